@@ -244,14 +244,13 @@ fn positive_power(x: f32, e: f32) -> f32 {
   let big = k * 0.693359375;
   let hi = bitcast<f32>(bitcast<u32>(big + 2.0 * s) & 0xfffff000u);
   let lo = ((big - hi) + 2.0 * s) + (tail + k * -2.12194440e-4);
-  let y = e * hi;
-  if (!(abs(y) < 200.0)) {
-    return st_exp(y);
+  if (!(abs(e * hi) < 200.0)) {
+    return st_exp(e * hi);
   }
+  // Both factors of y have 12 bits. So y is exact, whether or not a driver fuses it into a sum.
   let eh = bitcast<f32>(bitcast<u32>(e) & 0xfffff000u);
-  let el = e - eh;
-  // hi has 12 bits: two products are exact.
-  let y_low = ((eh * hi - y) + el * hi) + e * lo;
+  let y = eh * hi;
+  let y_low = (e - eh) * hi + e * lo;
   let upper = bitcast<f32>(bitcast<u32>(y + y_low) & 0xffffff00u);
   let rest_y = (y - upper) + y_low;
   let power = st_exp(upper);
