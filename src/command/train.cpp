@@ -71,7 +71,7 @@ void add_model(CLI::App& c, EmbedArguments& a) {
   add("--local-negatives", "N", "of the negatives, from a random ancestor's subtree",
       o.local_negatives, whole);
   add("--local-from", "X", "part of the run without them", o.local_from, real);
-  add("--mode", "auto|pools|hogwild|batch", "how steps are taken (auto)", o.mode, word);
+  add("--mode", "auto|tiles|pools|hogwild|batch", "how steps are taken (auto)", o.mode, word);
   c.add_flag("--closure,!--no-closure", o.closure,
              "train on the closure (yes) or on the edges as given")
       ->group(kModel);

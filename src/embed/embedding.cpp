@@ -7,6 +7,7 @@
 #include "embed/distances/training.hpp"
 #include "embed/places.hpp"
 #include "embed/state.hpp"
+#include "embed/tiles/training.hpp"
 #include "embed/training_turn.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -35,6 +36,7 @@ Nodes nodes_of(const Hierarchy& hierarchy, Nodes present) {
 std::unique_ptr<const EpochTraining> training_for(std::string_view op, const Hierarchy& hierarchy,
                                                   const EmbeddingOptions& options) {
   if (options.goal == "distances") return distance_training(hierarchy, options);
+  if (mode_of(options) == TrainingMode::tiles) return tile_training(op, hierarchy, options);
   return std::make_unique<const LinkTraining>(op, hierarchy, options);
 }
 

@@ -57,9 +57,7 @@ Json options_json(const EmbeddingOptions& o) {
           {"closure", o.closure},
           {"goal", o.goal},
           // What "auto" was: the file keeps no device.
-          {"mode", o.mode != "auto"                    ? o.mode
-                   : mode_of(o) == TrainingMode::pools ? "pools"
-                                                       : "batch"}};
+          {"mode", word_of(mode_of(o))}};
 }
 
 EmbeddingOptions options_of(const Json& j) {
@@ -228,8 +226,10 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
   if (const std::string device = given("device"); !device.empty()) options.device = device;
   if (const std::string mode = given("mode"); !mode.empty()) {
     const std::string began_by = std::exchange(options.mode, mode);
-    // A training in batches goes on by them where "auto" has come to mean pools.
-    const bool differs = began_by == "batch" && mode_of(options) != TrainingMode::batch;
+    // A training goes on as it began where "auto" has come to mean a newer mode.
+    const TrainingMode now = mode_of(options);
+    const bool differs = (began_by == "batch" && now != TrainingMode::batch) ||
+                         (began_by == "pools" && now == TrainingMode::tiles);
     if (out.current_.get() && differs) options.mode = began_by;
   }
   if (const int threads = std::atoi(given("threads").c_str()); threads > 0) {

@@ -100,6 +100,25 @@ bool changes_loss(const EmbeddingOptions& o) {
          o.local_negatives.value_or(0) > 0;
 }
 
+bool has_tiles(const EmbeddingOptions& o) {
+  return o.grouped && o.manifold != "euclidean" && o.sampling_power == 0 && device_of(o) == "cpu";
+}
+
+// Where tiles are measured to do as well as pools. Rates and local negatives that somebody has set
+// were found for pools, and keep their meaning.
+bool suits_tiles(const EmbeddingOptions& o) {
+  const bool is_tuned = o.lr || o.burn_in_factor || o.local_negatives || o.local_from;
+  return o.goal == "ancestors" && o.closure && o.init == "tree" && !is_tuned && has_tiles(o);
+}
+
+void check_tiles(const EmbeddingOptions& o) {
+  if (has_tiles(o)) return;
+  fail(Errc::unsupported, kName,
+       text("mode: got 'tiles' on '", o.device, "' with manifold '", o.manifold, "', grouped ",
+            o.grouped ? "true" : "false", " and sampling_power ", o.sampling_power,
+            ", expected the cpu, a hyperbolic manifold, grouped true and 0, or mode 'auto'"));
+}
+
 // More dimensions than a card's pools hold are trained in batches, where these do.
 void check_card_dims(const EmbeddingOptions& o) {
   const bool batches_do = o.goal == "ancestors" && o.manifold != "euclidean" &&
@@ -117,6 +136,7 @@ void check_together(const EmbeddingOptions& o) {
     fail(Errc::invalid_value, kName,
          text("curvature: got ", o.curvature, " with a euclidean manifold, expected none"));
   }
+  if (o.mode == "tiles") return check_tiles(o);
   if (mode_of(o) != TrainingMode::batch) {
     if (on_cpu(o) || (has_pools(o) && o.mode != "hogwild")) return;
     fail(Errc::unsupported, kName,
@@ -192,15 +212,23 @@ double leaf_norm(const EmbeddingOptions& o, std::int64_t nodes) {
 TrainingMode mode_of(const EmbeddingOptions& o) {
   if (o.mode == "batch") return TrainingMode::batch;
   if (o.mode == "hogwild") return TrainingMode::hogwild;
-  return o.mode == "pools" || has_pools(o) ? TrainingMode::pools : TrainingMode::batch;
+  if (o.mode == "pools") return TrainingMode::pools;
+  if (o.mode == "tiles" || suits_tiles(o)) return TrainingMode::tiles;
+  return has_pools(o) ? TrainingMode::pools : TrainingMode::batch;
+}
+
+const char* word_of(TrainingMode mode) {
+  constexpr const char* kWords[] = {"tiles", "pools", "hogwild", "batch"};
+  return kWords[static_cast<std::size_t>(mode)];
 }
 
 Schedule::Schedule(const EmbeddingOptions& o, std::int64_t nodes) : mode(mode_of(o)) {
   const bool focused = o.objective == "focused";
   const bool plane = o.dim == 2 && o.manifold != "euclidean";
+  const bool tiles = mode == TrainingMode::tiles;
   negatives = o.negatives.value_or(o.grouped ? 200 : 50);
-  local_negatives =
-      o.local_negatives.value_or(focused ? std::max<std::int64_t>(1, negatives / 200) : 0);
+  local_negatives = o.local_negatives.value_or(
+      focused && !tiles ? std::max<std::int64_t>(1, negatives / 200) : 0);
   local_from = o.local_from.value_or(0.0);
   loss_power = o.loss_power.value_or(focused ? 2.5 : 1.0);
   parent = puts_parents_first(o) ? parent_weight(nodes, negatives) : 0.0;
@@ -223,6 +251,12 @@ Schedule::Schedule(const EmbeddingOptions& o, std::int64_t nodes) : mode(mode_of
     if (plane) usual_lr = std::min(0.2, 3 * usual_lr);  // rows hardly get past each other
     tail = 0.7;
   }
+  if (tiles) {  // `reach` begins and ends the training gently, so the rate is high and constant
+    epochs = o.epochs.value_or(o.dim < 5 ? 300 : 100);
+    burn_in_factor = o.burn_in_factor.value_or(1.0);
+    usual_lr *= 20;
+    tail = 0.0;
+  }
   lr = o.lr.value_or(usual_lr);
   init_radius = o.init_radius.value_or(leaf_norm(o, nodes));
   // An even number, for two threads to share.
@@ -233,6 +267,17 @@ double Schedule::rate(std::int64_t epoch) const {
   if (epoch < burn_in) return lr * burn_in_factor;
   const double left = 1.0 - static_cast<double>(epoch - burn_in) / static_cast<double>(epochs);
   return left < tail ? lr * left / tail : lr;
+}
+
+// Points find their directions near the origin, where they get past each other: so steps begin
+// short, unless the run is. Long ones then shake the points, and shorter ones let them settle.
+double Schedule::reach(std::int64_t epoch) const {
+  constexpr double kFirst = 0.025, kLongest = 1.4, kPeak = 0.75, kUsualRun = 150;
+  const auto all = static_cast<double>(total());
+  const double done = (static_cast<double>(epoch) + 0.5) / all;
+  if (done >= kPeak) return kLongest * std::pow((1 - done) / (1 - kPeak), 2);
+  const double first = std::clamp(kFirst * std::pow(kUsualRun / all, 1.5), kFirst, kLongest);
+  return first + (kLongest - first) * std::pow(done / kPeak, 3);
 }
 
 std::int64_t Schedule::local(std::int64_t epoch) const {
@@ -247,7 +292,7 @@ void check_embedding_options(const EmbeddingOptions& o) {
   check_choice("manifold", o.manifold, {"poincare", "lorentz", "euclidean"});
   check_choice("dtype", o.dtype, {"float32", "float64"});
   check_choice("init", o.init, {"tree", "uniform"});
-  check_choice("mode", o.mode, {"auto", "pools", "hogwild", "batch"});
+  check_choice("mode", o.mode, {"auto", "tiles", "pools", "hogwild", "batch"});
   check_choice("objective", o.objective, {"papers", "focused"});
   check_choice("goal", o.goal, {"ancestors", "parent", "links", "distances"});
   check_card_dims(o);

@@ -10,10 +10,11 @@
 namespace spiraltorch {
 
 /// How an epoch is run.
-enum class TrainingMode : std::uint8_t { pools, hogwild, batch };
+enum class TrainingMode : std::uint8_t { tiles, pools, hogwild, batch };
 
 /// What the options' mode means on their device.
 [[nodiscard]] TrainingMode mode_of(const EmbeddingOptions& options);
+[[nodiscard]] const char* word_of(TrainingMode mode);
 
 /// The options with every choice made; defaults by size as docs/embedding.md derives them.
 struct Schedule {
@@ -36,6 +37,8 @@ struct Schedule {
   [[nodiscard]] std::int64_t total() const { return burn_in + epochs; }
   /// Step of an epoch, counted from 0.
   [[nodiscard]] double rate(std::int64_t epoch) const;
+  /// In tiles: how far a leaf goes in an epoch at most.
+  [[nodiscard]] double reach(std::int64_t epoch) const;
   /// Local negatives of an epoch.
   [[nodiscard]] std::int64_t local(std::int64_t epoch) const;
 };

@@ -59,6 +59,8 @@ std::vector<std::int32_t> items_of(const NodeRows& links, bool grouped) {
   return items;
 }
 
+}  // namespace
+
 TrainingLinks links_for(std::string_view op, const Hierarchy& hierarchy,
                         const EmbeddingOptions& options) {
   TrainingLinks out(op, hierarchy, options.closure);
@@ -66,7 +68,13 @@ TrainingLinks links_for(std::string_view op, const Hierarchy& hierarchy,
   return out;
 }
 
-}  // namespace
+EmbeddingTable table_on(DeviceId device, const std::vector<double>& points,
+                        const EmbeddingOptions& options) {
+  const std::vector<float> narrow = rounded_points(points, options.dim);
+  const Tensor table(std::ssize(points) / options.dim, options.dim, std::span<const float>(narrow),
+                     kOnHost);
+  return {table.to(device), options.dtype == "float64" ? points : std::vector<double>()};
+}
 
 EmbeddingTraining::EmbeddingTraining(const TrainingLinks& links, const EmbeddingOptions& options,
                                      const Schedule& schedule)
@@ -94,9 +102,7 @@ EmbeddingTraining::EmbeddingTraining(const TrainingLinks& links, const Embedding
 }
 
 EmbeddingTable EmbeddingTraining::table_of(const std::vector<double>& points) const {
-  const std::vector<float> narrow = rounded_points(points, options_.dim);
-  const Tensor table(links_.nodes(), options_.dim, std::span<const float>(narrow), kOnHost);
-  return {table.to(device_), options_.dtype == "float64" ? points : std::vector<double>()};
+  return table_on(device_, points, options_);
 }
 
 double EmbeddingTraining::scale() const {

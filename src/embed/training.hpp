@@ -18,6 +18,14 @@ struct EmbeddingTable {
   WidePoints wide;
 };
 
+/// The table of `points`, which stand row by row.
+[[nodiscard]] EmbeddingTable table_on(DeviceId device, const std::vector<double>& points,
+                                      const EmbeddingOptions& options);
+
+/// The links that these options train on.
+[[nodiscard]] TrainingLinks links_for(std::string_view op, const Hierarchy& hierarchy,
+                                      const EmbeddingOptions& options);
+
 /// What `HierarchyEmbedding` runs, whatever the goal: starting points, then one call an epoch. Only
 /// the table and the number of an epoch go from one epoch to the next, so that a training stops,
 /// is saved and goes on anywhere. Equal tables and numbers give equal bits.
@@ -65,7 +73,7 @@ class EmbeddingTraining {
   std::shared_ptr<Buffer> offsets_, linked_, weights_, last_words_, preorder_, sizes_, direct_;
 };
 
-/// The training by links, of every goal but "distances".
+/// The training by links in pools or batches, which are kernels of a device.
 class LinkTraining final : public EpochTraining {
  public:
   LinkTraining(std::string_view op, const Hierarchy& hierarchy, const EmbeddingOptions& options);

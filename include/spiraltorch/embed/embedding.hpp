@@ -69,6 +69,7 @@ struct EmbeddingDtype {
 /// Words for `EmbeddingOptions::mode`.
 struct EmbeddingMode {
   static constexpr OptionWord automatic{"auto"};
+  static constexpr OptionWord tiles{"tiles"};
   static constexpr OptionWord pools{"pools"};
   static constexpr OptionWord hogwild{"hogwild"};
   static constexpr OptionWord batch{"batch"};
@@ -97,13 +98,13 @@ struct EmbeddingOptions {
   std::string manifold = "poincare";
   double curvature = -1.0;  ///< of the space, below 0
   /// "papers": the negative log-likelihood of Nickel & Kiela (2017). "focused": a `loss_power` of
-  /// 2.5 and some local negatives, which finds ancestors far better.
+  /// 2.5, in pools with some local negatives, which finds ancestors far better.
   std::string objective = "papers";
   /// p of a pair's loss ℓ^p/p, from 1 to 4. The larger, the harder badly placed pairs pull. 1 is
   /// the papers'.
   std::optional<double> loss_power{};
   /// How many of a step's negatives stand for the nodes near its node alone. They change the
-  /// objective; 0 unless focused.
+  /// objective; 0 unless focused in pools.
   std::optional<std::int64_t> local_negatives{};
   std::optional<double> local_from{};    ///< the part of the epochs that passes without them
   std::optional<std::int64_t> epochs{};  ///< passes over the hierarchy, after burn-in
@@ -127,10 +128,11 @@ struct EmbeddingOptions {
   /// pair.
   bool grouped = true;
   bool closure = true;  ///< train on all ancestors; false: on the edges as they are
-  /// "auto": batches by WebGPU, else pools. "pools": sequential steps in pools of nodes, on cards a
-  /// few large batches; equal bits for any number of threads. "hogwild": pools that share ancestors
-  /// without locks (Recht et al. 2011), not reproducible with several threads. "batch": gradients
-  /// of a batch against one snapshot.
+  /// "auto": batches by WebGPU; on the CPU tiles, unless an option needs pools or sets their rate;
+  /// else pools. "tiles": 16 nodes share negatives, and every node takes one step an epoch; the
+  /// fastest on the CPU. "pools": sequential steps in pools of nodes, on cards a few large batches.
+  /// "hogwild": pools that share ancestors without locks (Recht et al. 2011); it alone gives other
+  /// bits with other numbers of threads. "batch": gradients of a batch against one snapshot.
   std::string mode = "auto";
   /// The question that the embedding is to answer; it chooses what is left out. "ancestors": a
   /// node's ancestors are its nearest. "parent": its direct parent is, and the other ancestors come

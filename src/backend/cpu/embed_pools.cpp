@@ -17,9 +17,6 @@ namespace {
 
 // Longer steps than the longest in any case; in float32 times anything they do not overflow.
 constexpr double kMostRate = 1e9;
-// A node's step adds up over its ancestors and would grow with their number; it is taken for this
-// many, and with the root of the number. (WordNet's nouns have nine on the average.)
-constexpr double kUsualLinks = 9;
 
 std::size_t at(std::int64_t i) { return static_cast<std::size_t>(i); }
 
@@ -56,7 +53,7 @@ class Training {
     rule_.scale = static_cast<T>(e.scale);
     rule_.power = static_cast<T>(e.power);
     rule_.parent = static_cast<T>(e.parent);
-    rule_.alpha_least = PoolRows<T>::kAlphaLeast;
+    rule_.alpha_least = kLeastAlpha<T>;
     rule_.space = e.euclidean ? EmbedSpace::euclidean : EmbedSpace::ball;
     for (std::int64_t i = 0; i < e.nodes; ++i) {
       most_linked_ = std::max(most_linked_, e.offsets[at(i) + 1] - e.offsets[at(i)]);

@@ -15,8 +15,6 @@ namespace spiraltorch::cpu {
 template <class T>
 class PoolRows {
  public:
-  /// Rows stay where 1 − |x|² is at least this: radius 14.5 in float32.
-  static constexpr T kAlphaLeast = sizeof(T) == 4 ? T(2e-6) : T(1e-12);
   static constexpr double kFlatRadius = 1024;  ///< Euclidean rows stay within
 
   PoolRows(const PoolEpoch& e, const PoolLayout& layout, const T* table)
@@ -54,7 +52,7 @@ class PoolRows {
       settle_flat(x);
       return;
     }
-    pool_settle(x, dim_, kAlphaLeast);
+    pool_settle(x, dim_, kLeastAlpha<T>);
   }
 
   /// Tables hold flat points in a part of the ball that is flat to within rounding.

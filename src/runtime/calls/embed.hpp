@@ -31,6 +31,14 @@ inline constexpr std::int64_t kMostRankedDim = 64;
 /// ancestors are found less well, with less the parent is.
 inline constexpr double kParentRival = 0.7;
 
+/// A node's step adds up over its ancestors and would grow with their number; it is taken for this
+/// many, and with the root of the number. (WordNet's nouns have nine on the average.)
+inline constexpr double kUsualLinks = 9;
+
+/// Rows stay where 1 − |x|² is at least this: radius 14.5 in float32.
+template <class T>
+inline constexpr T kLeastAlpha = sizeof(T) == 4 ? T(2e-6) : T(1e-12);
+
 /// `embed_pools`
 struct EmbedPoolsCall {
   double rate = 0.0;

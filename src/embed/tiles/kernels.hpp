@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+// The vector parts of a training in tiles. A tile's nodes stand in the lanes, and a candidate's
+// coordinates are broadcast: nothing is gathered, masked in memory or compressed.
+namespace spiraltorch::tiles {
+
+inline constexpr std::int64_t kTile = 16;   ///< nodes, whatever the width of a vector
+inline constexpr std::int64_t kAtOnce = 4;  ///< candidates that share a load of the tile
+
+/// A node that a tile always meets: one of its own, a linked one, or one above them in the forest.
+/// Bit i of a mask is about the tile's node i.
+struct Kin {
+  std::int32_t place;    ///< in the forest's preorder
+  std::int32_t size;     ///< of its subtree, itself included
+  std::int32_t above;    ///< the nearest kin above it, counted from 1; 0: none
+  std::uint16_t linked;  ///< whose positive it is
+  std::uint16_t direct;  ///< whose parent
+};
+
+/// One tile's candidates: its kin, then negatives that were drawn. The three arrays go on to a
+/// multiple of kAtOnce, with any place, no layer and a weight of 0.
+struct Candidates {
+  std::int32_t first = 0;    ///< place of the tile's first node
+  std::span<const Kin> kin;  ///< by place
+  std::int64_t count = 0;
+  const std::int32_t* places = nullptr;
+  const std::int32_t* layers = nullptr;  ///< the nearest kin at or above each, as `Kin::above`
+  const float* weights = nullptr;        ///< the inverse of its chance of being drawn
+};
+
+/// The objective of docs/embedding.md.
+struct Objective {
+  double negatives = 1, local = 0;
+  double scale = 1;  ///< 1/√κ
+  double power = 1;
+  double parent = 0;  ///< weight of the second part, for direct parents
+};
+
+/// Points by place, `stride` numbers apart: `dim` coordinates, 1 − |x|², zeros.
+template <class T>
+struct Rows {
+  T* first = nullptr;
+  std::int64_t count = 0, dim = 0, stride = 0;
+
+  [[nodiscard]] T* operator[](std::int64_t place) const { return first + place * stride; }
+};
+
+/// A force is a row too: the steepest descent of the loss, divided by 1 − |x|² and by the scale.
+/// What follows its coordinates means nothing.
+template <class T>
+struct Kernels {
+  std::int64_t lanes;  ///< a stride is a multiple of these and of kAtOnce
+  /// Writes the force on each candidate, and returns the sum of ℓ over the tile's pairs.
+  double (*forces)(const Rows<T>& points, const Candidates& tile, const Objective& objective,
+                   T* forces);
+  /// sums[places[i]] += forces[i]
+  void (*add)(const Rows<T>& sums, std::span<const std::int32_t> places, const T* forces);
+};
+
+template <class T>
+[[nodiscard]] const Kernels<T>& kernels();
+
+}  // namespace spiraltorch::tiles
