@@ -7,6 +7,7 @@
 
 #include "embed.hpp"
 #include "hierarchy_edges.hpp"
+#include "spiraltorch/base/text.hpp"
 
 using namespace nb::literals;
 using st::EmbeddingGuess;

@@ -9,6 +9,7 @@
 #include <spiraltorch/zspace/differential_trace.hpp>
 
 #include "arrays.hpp"
+#include "spiraltorch/base/text.hpp"
 
 using namespace nb::literals;
 using st::DifferentialResonance;

@@ -4,6 +4,7 @@
 // the host (embed_nearest), and trains embeddings in batches, not in pools.
 TEST_CASE("the op table is complete on cards") {
   using namespace spiraltorch;
+  using conformance::kCard;
   const BackendInfo* backend = find_backend(kCard.type);
   REQUIRE(backend != nullptr);
   for (const OpInfo& op : kOps) {

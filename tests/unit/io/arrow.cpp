@@ -1,5 +1,7 @@
 #include "io/arrow.hpp"
 
+#include <cmath>
+
 #include "arrow_stream.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/base/format_error.hpp"

@@ -10,6 +10,7 @@
 #include "ball_oracle.hpp"
 #include "check_error.hpp"
 #include "spiraltorch/nn/poincare_fc.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
 
 using namespace spiraltorch;
 using namespace spiraltorch::nn;
