@@ -1,8 +1,10 @@
 #include "embed/ancestors.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
+#include "base/large_lists.hpp"
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -14,14 +16,15 @@ namespace {
 
 using Ids = std::vector<std::int32_t>;
 
+constexpr std::size_t kAhead = 16;  // nodes whose numbers are on their way from memory
+
 std::size_t at(std::int32_t i) { return static_cast<std::size_t>(i); }
 
 // A stable counting sort of the edges by one end.
 NodeRows rows_by(const Hierarchy& h, std::int32_t Edge::*key, std::int32_t Edge::*value) {
   check_interrupt();
-  NodeRows out;
-  out.offsets.assign(h.nodes().size() + 2, 0);
-  out.ids.resize(h.edges().size());
+  NodeRows out{large_list<std::int64_t>(h.nodes().size() + 2),
+               large_list<std::int32_t>(h.edges().size())};
   for (const Edge& e : h.edges()) ++out.offsets[at(e.*key) + 2];
   for (std::size_t i = 2; i < out.offsets.size(); ++i) out.offsets[i] += out.offsets[i - 1];
   for (const Edge& e : h.edges()) {
@@ -65,36 +68,60 @@ NodeRows rows_by(const Hierarchy& h, std::int32_t Edge::*key, std::int32_t Edge:
        text("closure: got ", got, ", expected at most ", most, " pairs of a node and an ancestor"));
 }
 
-// Fresh memory takes its time.
-void resize_in_parts(Ids& ids, std::size_t size) {
-  constexpr std::size_t kPart = std::size_t{1} << 24;
-  ids.reserve(size);
-  while (ids.size() < size) {
-    check_interrupt();
-    ids.resize(std::min(size, ids.size() + kPart));
+// A hierarchy in which no node has two parents.
+struct SingleParents {
+  Ids parents;  // -1: a root
+  Ids depths;
+  Ids order;  // parents first, and else by id: so rows are mostly written one after the other
+};
+
+// Nothing for any other hierarchy, or one with a cycle.
+std::optional<SingleParents> single_parents(const Hierarchy& h) {
+  const std::size_t nodes = h.nodes().size();
+  if (h.edges().size() >= nodes) return {};
+  SingleParents out{large_list(nodes, -1), large_list(nodes, -1), {}};
+  for (const Edge& e : h.edges()) {
+    if (std::exchange(out.parents[at(e.child)], e.parent) >= 0) return {};
   }
+  reserve_large(out.order, nodes);
+  Ids path;
+  for (std::size_t i = 0; i < nodes; ++i) {
+    check_interrupt();
+    if (i + kAhead < nodes)
+      __builtin_prefetch(&out.depths[at(std::max(0, out.parents[i + kAhead]))]);
+    auto node = static_cast<std::int32_t>(i);
+    for (; node >= 0 && out.depths[at(node)] < 0; node = out.parents[at(node)]) {
+      if (path.size() == nodes) return {};
+      path.push_back(node);
+    }
+    for (std::int32_t depth = node < 0 ? -1 : out.depths[at(node)]; !path.empty();
+         path.pop_back()) {
+      out.depths[at(path.back())] = ++depth;
+      out.order.push_back(path.back());
+    }
+  }
+  return out;
 }
 
-// Where no node has two parents, counts are known beforehand and a row is the parent's plus the
-// parent.
-AncestorLists forest_ancestors(std::string_view op, const NodeRows& parents, const Ids& order,
+// Counts are known beforehand, and a row is the parent's plus the parent.
+AncestorLists forest_ancestors(std::string_view op, const SingleParents& forest,
                                std::int64_t most) {
-  AncestorLists out;
-  out.offsets.assign(parents.offsets.size(), 0);
-  std::int64_t total = 0;
-  for (const std::int32_t node : order) {
-    if (parents.size(node) == 0) continue;
-    const std::int64_t depth = out.offsets[at(parents.row(node)[0]) + 1] + 1;
-    out.offsets[at(node) + 1] = depth;
-    total += depth;
-  }
-  if (total > most) fail_pairs(op, text(total), most);
-  for (std::size_t i = 1; i < out.offsets.size(); ++i) out.offsets[i] += out.offsets[i - 1];
-  resize_in_parts(out.ids, static_cast<std::size_t>(total));
-  for (const std::int32_t node : order) {
+  const std::size_t nodes = forest.order.size();
+  AncestorLists out{large_list<std::int64_t>(nodes + 1), {}};
+  for (std::size_t i = 0; i < nodes; ++i) out.offsets[i + 1] = out.offsets[i] + forest.depths[i];
+  if (out.offsets.back() > most) fail_pairs(op, text(out.offsets.back()), most);
+  out.ids = large_list<std::int32_t>(static_cast<std::size_t>(out.offsets.back()));
+  const auto later_parent = [&](std::size_t i) {
+    return std::max(0, forest.parents[at(forest.order[std::min(i, nodes - 1)])]);
+  };
+  for (std::size_t i = 0; i < nodes; ++i) {
     check_interrupt();
-    if (parents.size(node) == 0) continue;
-    const std::int32_t parent = parents.row(node)[0];
+    __builtin_prefetch(&out.offsets[at(later_parent(i + 2 * kAhead))]);
+    const auto later = out.row(later_parent(i + kAhead));
+    __builtin_prefetch(later.data());
+    __builtin_prefetch(later.data() + later.size());
+    const std::int32_t node = forest.order[i], parent = forest.parents[at(node)];
+    if (parent < 0) continue;
     const auto above = out.row(parent);
     const auto split = std::lower_bound(above.begin(), above.end(), parent);
     auto to = std::copy(above.begin(), split, out.ids.begin() + out.begin(node));
@@ -141,7 +168,7 @@ class Union {
     AncestorLists out;
     out.offsets.reserve(rows_.size() + 1);
     out.offsets.push_back(0);
-    out.ids.reserve(ids_.size());
+    reserve_large(out.ids, ids_.size());
     for (const auto& [first, count] : rows_) {
       check_interrupt();
       out.ids.insert(out.ids.end(), ids_.begin() + first, ids_.begin() + first + count);
@@ -176,15 +203,21 @@ NodeRows rows_of_children(const Hierarchy& hierarchy) {
 std::vector<std::int32_t> placed_order(const Hierarchy& hierarchy, const NodeRows& parents) {
   const NodeRows children = rows_of_children(hierarchy);
   const auto nodes = static_cast<std::int32_t>(hierarchy.len());
-  Ids waiting(at(nodes));  // parents that are not placed yet
+  Ids waiting = large_list(at(nodes), 0);  // parents that are not placed yet
   Ids order;
-  order.reserve(at(nodes));
+  reserve_large(order, at(nodes));
   for (std::int32_t i = 0; i < nodes; ++i) {
     waiting[at(i)] = static_cast<std::int32_t>(parents.size(i));
     if (waiting[at(i)] == 0) order.push_back(i);
   }
   for (std::size_t k = 0; k < order.size(); ++k) {
     check_interrupt();
+    if (k + 3 * kAhead < order.size()) {
+      __builtin_prefetch(&children.offsets[at(order[k + 3 * kAhead])]);
+      __builtin_prefetch(children.row(order[k + 2 * kAhead]).data());
+      for (const std::int32_t c : children.row(order[k + kAhead]))
+        __builtin_prefetch(&waiting[at(c)]);
+    }
     for (const std::int32_t child : children.row(order[k])) {
       if (--waiting[at(child)] == 0) order.push_back(child);
     }
@@ -201,9 +234,15 @@ std::vector<std::int32_t> topological_order(std::string_view op, const Hierarchy
 
 std::vector<std::int64_t> longest_paths(const std::vector<std::int32_t>& order,
                                         const NodeRows& parents) {
-  std::vector<std::int64_t> out(parents.offsets.size() - 1, 0);
-  for (const std::int32_t node : order) {
+  auto out = large_list<std::int64_t>(parents.offsets.size() - 1);
+  for (std::size_t k = 0; k < order.size(); ++k) {
     check_interrupt();
+    if (k + 2 * kAhead < order.size()) {
+      __builtin_prefetch(&parents.offsets[at(order[k + 2 * kAhead])]);
+      __builtin_prefetch(parents.row(order[k + kAhead]).data());
+      __builtin_prefetch(&out[at(order[k + kAhead])]);
+    }
+    const std::int32_t node = order[k];
     for (const std::int32_t parent : parents.row(node)) {
       out[at(node)] = std::max(out[at(node)], out[at(parent)] + 1);
     }
@@ -212,11 +251,9 @@ std::vector<std::int64_t> longest_paths(const std::vector<std::int32_t>& order,
 }
 
 AncestorLists ancestors_of(std::string_view op, const Hierarchy& hierarchy, std::int64_t most) {
+  if (const auto forest = single_parents(hierarchy)) return forest_ancestors(op, *forest, most);
   const NodeRows parents = rows_of_parents(hierarchy);
   const Ids order = topological_order(op, hierarchy, parents);
-  const bool forest = std::all_of(order.begin(), order.end(),
-                                  [&](std::int32_t node) { return parents.size(node) <= 1; });
-  if (forest) return forest_ancestors(op, parents, order, most);
   LongCall closing("closure", std::ssize(order));
   Union rows(parents, order);
   for (std::size_t i = 0; i < order.size(); ++i) {

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/large_lists.hpp"
 #include "embed/ancestors.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/embed/hierarchy.hpp"
@@ -12,7 +13,7 @@ Hierarchy Hierarchy::closure(CyclePolicy cycles) const {
   const AncestorLists ancestors = ancestors_of("closure", *this);
   Hierarchy out;
   out.names_ = names_;
-  out.edges_.reserve(ancestors.ids.size());
+  reserve_large(out.edges_, ancestors.ids.size());
   for (std::int32_t node = 0; std::cmp_less(node, len()); ++node) {
     check_interrupt();
     for (const std::int32_t ancestor : ancestors.row(node)) {

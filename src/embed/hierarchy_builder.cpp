@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/large_lists.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -68,7 +69,7 @@ void EdgeTable::add_last(const std::vector<Edge>& edges) {
 
 void HierarchyBuilder::reserve(std::size_t nodes, std::size_t edges) {
   names_->reserve(nodes);
-  out_.edges_.reserve(edges);
+  reserve_large(out_.edges_, edges);
 }
 
 std::int32_t HierarchyBuilder::node(std::string_view name) {
@@ -140,6 +141,7 @@ void HierarchyBuilder::distinct_edge(std::int32_t child, std::int32_t parent, do
     fail(Errc::invalid_value, op_,
          text("edges: got more than ", out_.edges_.size(), ", expected fewer"));
   }
+  grow_large(out_.edges_);
   out_.edges_.push_back({child, parent, weight});
 }
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <bit>
 #include <functional>
+#include <utility>
 
+#include "base/large_lists.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch {
@@ -20,7 +22,7 @@ std::uint32_t hash_of(std::string_view name) noexcept {
 }  // namespace
 
 void NameTable::reserve(std::size_t count) {
-  names_.reserve(count);
+  reserve_large(names_, count);
   const std::size_t slots = std::bit_ceil(std::max(kFewestSlots, count + count / 3 + 1));
   if (slots > slots_.size()) grow(slots);
 }
@@ -48,13 +50,16 @@ std::int32_t NameTable::add(std::string_view name) {
   if (names_.size() + 1 > slots_.size() / 4 * 3) grow(std::max(kFewestSlots, 2 * slots_.size()));
   const std::uint32_t hash = hash_of(name);
   const auto id = static_cast<std::int32_t>(names_.size());
-  names_.emplace_back(name);
-  slots_[probe(name, hash)] = {hash, id};
+  const std::size_t slot = probe(name, hash);
+  std::string own(name);  // which may be a part of a name that moves now
+  grow_large(names_);
+  names_.push_back(std::move(own));
+  slots_[slot] = {hash, id};
   return id;
 }
 
 void NameTable::grow(std::size_t slots) {
-  std::vector<Slot> bigger(slots);
+  auto bigger = large_list<Slot>(slots);
   const std::size_t mask = slots - 1;
   for (const Slot& slot : slots_) {
     if (slot.id < 0) continue;

@@ -1,8 +1,10 @@
 #include <algorithm>
+#include <array>
 #include <cmath>
-#include <numeric>
+#include <span>
 #include <utility>
 
+#include "base/large_lists.hpp"
 #include "base/long_call.hpp"
 #include "embed/ancestors.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -27,10 +29,65 @@ void check_share(double test) {
        text("test: got ", test, ", expected more than 0, less than 1"));
 }
 
-std::int32_t child_of(const AncestorLists& ancestors, std::int64_t pair) {
-  const auto after = std::upper_bound(ancestors.offsets.begin(), ancestors.offsets.end(), pair);
-  return static_cast<std::int32_t>(after - ancestors.offsets.begin() - 1);
-}
+// All pairs in random order: Fisher-Yates, as far as it is needed. A pair's ends are five reads
+// from anywhere in memory, so each read is made for a whole batch, which waits only once.
+class ShuffledPairs {
+ public:
+  struct Pair {
+    std::int32_t number, child, ancestor;
+  };
+
+  ShuffledPairs(const AncestorLists& ancestors, std::uint64_t seed)
+      : ancestors_(ancestors), seed_(seed), moved_(large_list(ancestors.ids.size(), 0)) {
+    const auto nodes = static_cast<std::int32_t>(ancestors.offsets.size() - 1);
+    reserve_large(children_, moved_.size() / kEvery + 2);
+    for (std::int32_t node = 0; node < nodes; ++node) {
+      while (std::ssize(children_) * kEvery < ancestors.begin(node + 1)) children_.push_back(node);
+    }
+    children_.push_back(nodes - 1);
+  }
+
+  // None at the end.
+  std::span<const Pair> next() {
+    const auto batch = std::span(batch_).first(std::min(batch_.size(), moved_.size() - done_));
+    std::size_t i = done_;
+    for (Pair& pair : batch) {
+      const auto words = philox_block(seed_, i, kSubstream, PhiloxDomain::split);
+      const std::uint64_t word = std::uint64_t{words[1]} << 32 | words[0];
+      pair.number = static_cast<std::int32_t>(i + word % (moved_.size() - i));
+      __builtin_prefetch(&moved_[at(pair.number)]);
+      ++i;
+    }
+    for (Pair& pair : batch) {
+      const std::int32_t front = static_cast<std::int32_t>(done_) + moved_[done_];
+      pair.number += std::exchange(moved_[at(pair.number)], front - pair.number);
+      __builtin_prefetch(&children_[at(pair.number / kEvery)]);
+      ++done_;
+    }
+    const std::int64_t* offsets = ancestors_.offsets.data();
+    for (Pair& pair : batch) {
+      pair.ancestor = ancestors_.ids[at(pair.number)];
+      pair.child = children_[at(pair.number / kEvery)];
+      __builtin_prefetch(offsets + pair.child + 1);
+    }
+    for (Pair& pair : batch) {
+      const std::int64_t* end = offsets + children_[at(pair.number / kEvery) + 1] + 1;
+      const std::int64_t* after = std::upper_bound(offsets + pair.child + 1, end, pair.number);
+      pair.child = static_cast<std::int32_t>(after - offsets - 1);
+    }
+    return batch;
+  }
+
+ private:
+  static constexpr std::int32_t kEvery = 32;
+
+  const AncestorLists& ancestors_;
+  std::uint64_t seed_;
+  std::vector<std::int32_t> moved_;     // place i holds the pair i + moved_[i]
+  std::vector<std::int32_t> children_;  // of every kEvery-th pair, then the last node
+  std::array<Pair, 256> batch_{};
+  std::size_t done_ = 0;
+};
 
 // Pairs that are edges of the hierarchy itself stay in training.
 std::vector<bool> own_edges(const Hierarchy& h, const AncestorLists& ancestors) {
@@ -69,7 +126,7 @@ std::vector<bool> staying(const Hierarchy& h, const AncestorLists& ancestors, Sp
     case SplitPairs::inner:
       return outer_pairs(ancestors);
   }
-  return std::vector<bool>(ancestors.ids.size(), false);
+  return {};
 }
 
 // Which pairs are held out: pairs in random order, each taken if both its ends keep another one and
@@ -78,29 +135,30 @@ std::vector<bool> held_out(const AncestorLists& ancestors, std::int64_t wanted, 
                            const std::vector<bool>& stay) {
   const auto nodes = static_cast<std::int32_t>(ancestors.offsets.size() - 1);
   const std::size_t pairs = ancestors.ids.size();
-  std::vector<std::int32_t> degree(at(nodes), 0);
+  auto degree = large_list(at(nodes), 0);
   for (std::int32_t node = 0; node < nodes; ++node) {
     degree[at(node)] += static_cast<std::int32_t>(ancestors.size(node));
   }
   for (const std::int32_t ancestor : ancestors.ids) ++degree[at(ancestor)];
-  std::vector<std::int32_t> order(pairs);  // Fisher-Yates, as far as it is needed
-  std::iota(order.begin(), order.end(), 0);
+  ShuffledPairs shuffled(ancestors, seed);
   std::vector<bool> out(pairs, false);
   LongCall splitting("split", wanted);
-  for (std::size_t i = 0; i < pairs && wanted > 0; ++i) {
+  for (auto batch = shuffled.next(); !batch.empty() && wanted > 0; batch = shuffled.next()) {
     check_interrupt();
-    const auto words = philox_block(seed, i, kSubstream, PhiloxDomain::split);
-    const std::uint64_t word = std::uint64_t{words[1]} << 32 | words[0];
-    std::swap(order[i], order[i + static_cast<std::size_t>(word % (pairs - i))]);
-    const std::size_t pair = at(order[i]);
-    std::int32_t& low = degree[at(child_of(ancestors, order[i]))];
-    std::int32_t& high = degree[at(ancestors.ids[pair])];
-    if (low < 2 || high < 2 || stay[pair]) continue;
-    --low;
-    --high;
-    --wanted;
-    splitting.advance();
-    out[pair] = true;
+    for (const auto& pair : batch) {
+      __builtin_prefetch(&degree[at(pair.child)]);
+      __builtin_prefetch(&degree[at(pair.ancestor)]);
+    }
+    for (const auto& pair : batch) {
+      std::int32_t& low = degree[at(pair.child)];
+      std::int32_t& high = degree[at(pair.ancestor)];
+      if (wanted == 0 || low < 2 || high < 2 || (!stay.empty() && stay[at(pair.number)])) continue;
+      --low;
+      --high;
+      --wanted;
+      splitting.advance();
+      out[at(pair.number)] = true;
+    }
   }
   return out;
 }
@@ -111,10 +169,13 @@ HierarchySplit Hierarchy::split(double test, std::uint64_t seed, SplitPairs pair
   check_share(test);
   const AncestorLists ancestors = ancestors_of("split", *this);
   const std::vector<bool> stay = staying(*this, ancestors, pairs);
-  const auto free = static_cast<double>(std::ranges::count(stay, false));
+  const auto free = static_cast<double>(std::ssize(ancestors.ids) - std::ranges::count(stay, true));
   const auto wanted = std::max<std::int64_t>(1, std::llround(test * free));
   const std::vector<bool> held = held_out(ancestors, wanted, seed, stay);
   HierarchySplit out{Hierarchy{}, Hierarchy{}};
+  const auto tests = static_cast<std::size_t>(std::ranges::count(held, true));
+  reserve_large(out.test.edges_, tests);
+  reserve_large(out.train.edges_, held.size() - tests);
   for (std::int32_t node = 0; std::cmp_less(node, len()); ++node) {
     check_interrupt();
     for (std::int64_t i = ancestors.begin(node); i < ancestors.begin(node + 1); ++i) {

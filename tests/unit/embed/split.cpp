@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <set>
 
 #include "check_error.hpp"
+#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/hierarchy.hpp"
 #include "trees.hpp"
@@ -111,4 +113,30 @@ TEST_CASE("a split takes what can be held out, and needs something") {
   check_error(Errc::invalid_value, [] {
     (void)Hierarchy::from_edges({{"a", "b"}, {"b", "a"}}).split();
   });
+}
+
+TEST_CASE("a split is that of a plain shuffle of the closure's edges") {
+  std::vector<std::int64_t> parents;  // with runs of roots, which have no pairs
+  for (std::int64_t i = 0; i < 900; ++i) parents.push_back(i % 300 < 70 ? -1 : i * 9 / 10);
+  const Hierarchy h = Hierarchy::from_parents(parents), closed = h.closure();
+  for (const double share : {0.3, 0.99}) {
+    std::vector<Edge> edges = closed.edges();
+    std::map<std::int32_t, int> degree;
+    for (const Edge& e : edges) {
+      ++degree[e.child];
+      ++degree[e.parent];
+    }
+    Pairs held;
+    const auto wanted = std::llround(share * static_cast<double>(edges.size()));
+    for (std::size_t i = 0; i < edges.size() && std::ssize(held) < wanted; ++i) {
+      const auto words = philox_block(4, i, 0xFFFFFFFFU, PhiloxDomain::split);
+      std::swap(edges[i],
+                edges[i + (std::uint64_t{words[1]} << 32 | words[0]) % (edges.size() - i)]);
+      if (degree[edges[i].child] < 2 || degree[edges[i].parent] < 2) continue;
+      --degree[edges[i].child];
+      --degree[edges[i].parent];
+      held.emplace(edges[i].child, edges[i].parent);
+    }
+    CHECK(pairs(h.split(share, 4).test) == held);
+  }
 }
