@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <numeric>
 
 #include "backend/cpu/allocator.hpp"
 #include "backend/cpu/blas.hpp"
@@ -20,7 +21,10 @@ constexpr std::int64_t kBlockRows = 144;   // rows of a per packed block: 147 KB
 constexpr std::int64_t kBlockCols = 3072;  // columns of b packed at a time: 3 MB, shared
 constexpr std::int64_t kPlainWork = 96 * 96 * 96;  // below this packing costs more than it gains
 constexpr std::int64_t kPlainDepth = 256;
-constexpr std::int64_t kThreadWork = 1 << 21;  // multiplications worth waking a thread
+constexpr std::int64_t kThreadWork = 1 << 21;   // multiplications worth waking a thread
+constexpr std::int64_t kStripWork = 1 << 20;    // the same where no thread waits for another
+constexpr std::int64_t kStripFloats = 1 << 16;  // of b: 256 KB
+constexpr std::int64_t kStripRows = 2048;       // of a task
 
 // Packing space of one thread, kept for the next product.
 class Scratch {
@@ -51,18 +55,21 @@ Scratch& scratch_b() { return per_thread<Scratch, struct Own>(); }
 
 // What a tile at (i, j) does with its sums of the terms from k0 on.
 MicroTile tile_at(const Product& p, std::int64_t i, std::int64_t j, std::int64_t rows,
-                  std::int64_t k0, std::int64_t depth) {
+                  std::int64_t nr, std::int64_t k0, std::int64_t depth) {
   const bool last = k0 + depth == p.k;
-  MicroTile tile{};
-  tile.c = p.c + i * p.n + j;
-  tile.c_stride = p.n;
-  tile.rows = rows;
-  tile.cols = std::min(gemm_table().tile_cols, p.n - j);
-  tile.k = depth;
-  tile.accumulate = p.accumulate || k0 > 0;
-  tile.bias = last && p.bias != nullptr ? p.bias + j : nullptr;
-  tile.relu = last && p.relu;
-  return tile;
+  return {.a = nullptr,
+          .a_row_stride = 1,
+          .a_k_stride = 1,
+          .b = nullptr,
+          .b_k_stride = nr,
+          .c = p.c + i * p.n + j,
+          .c_stride = p.n,
+          .rows = rows,
+          .cols = std::min(nr, p.n - j),
+          .k = depth,
+          .accumulate = p.accumulate || k0 > 0,
+          .bias = last && p.bias != nullptr ? p.bias + j : nullptr,
+          .relu = last && p.relu};
 }
 
 std::int64_t round_up(std::int64_t x, std::int64_t step) { return (x + step - 1) / step * step; }
@@ -106,7 +113,7 @@ void multiply_plain(const Product& p) {
         const float* b =
             inside ? p.b.data + k0 * p.b.row_stride + j : edge + (j - whole) * p.k + k0 * nr;
         for (std::int64_t i = 0; i < rows; i += mr) {
-          MicroTile tile = tile_at(p, i0 + i, j, std::min(mr, rows - i), k0, depth);
+          MicroTile tile = tile_at(p, i0 + i, j, std::min(mr, rows - i), nr, k0, depth);
           tile.a = in_place ? a.data + i * a.row_stride : packed + i * depth;
           tile.a_row_stride = in_place ? a.row_stride : 1;
           tile.a_k_stride = in_place ? a.col_stride : mr;
@@ -132,12 +139,10 @@ void multiply_block(const Product& p, const float* packed_b, std::int64_t i0, st
       depth, packed_a);
   for (std::int64_t j = 0; j < cols; j += nr) {
     for (std::int64_t i = 0; i < rows; i += mr) {
-      MicroTile tile = tile_at(p, i0 + i, j0 + j, std::min(mr, rows - i), k0, depth);
+      MicroTile tile = tile_at(p, i0 + i, j0 + j, std::min(mr, rows - i), nr, k0, depth);
       tile.a = packed_a + i * depth;
-      tile.a_row_stride = 1;
       tile.a_k_stride = mr;
       tile.b = packed_b + j * depth;
-      tile.b_k_stride = nr;
       table.tile(tile);
     }
   }
@@ -177,12 +182,63 @@ void multiply_packed(const Product& p) {
   }
 }
 
+// Rows [i0, i1) of a strip of the result. The strip of b is packed and stays in the second-level
+// cache; a few rows of a, as they lie, stay in the first.
+void multiply_strip(const Product& p, std::int64_t i0, std::int64_t i1, std::int64_t j0,
+                    std::int64_t cols) {
+  const GemmTable& table = gemm_table();
+  const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
+  const bool is_far = p.m * p.k > kStripFloats;
+  float* packed = scratch_a().get(round_up(cols, nr) * most);
+  for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
+    check_interrupt();
+    const std::int64_t depth = std::min(most, p.k - k0);
+    table.pack_b(
+        {p.b.data + k0 * p.b.row_stride + j0 * p.b.col_stride, p.b.row_stride, p.b.col_stride},
+        depth, cols, packed);
+    for (std::int64_t i = i0; i < i1; i += mr) {
+      for (std::int64_t j = 0, ahead = i + mr; j < cols; j += nr) {
+        MicroTile tile = tile_at(p, i, j0 + j, std::min(mr, i1 - i), nr, k0, depth);
+        tile.a = p.a.data + i * p.a.row_stride + k0;
+        tile.a_row_stride = p.a.row_stride;
+        tile.b = packed + j * depth;
+        if (is_far && ahead < std::min(i1, i + 2 * mr)) {  // one of the next rows with each tile
+          const float* row = p.a.data + ahead++ * p.a.row_stride + k0;
+          for (std::int64_t k = 0; k < depth; k += 16) __builtin_prefetch(row + k);
+        }
+        table.tile(tile);
+      }
+    }
+  }
+}
+
+// Threads share nothing that is packed, and so never wait for each other.
+void multiply_strips(const Product& p) {
+  const std::int64_t mr = gemm_table().tile_rows, nr = gemm_table().tile_cols;
+  const auto threads = std::clamp<std::int64_t>(p.m * p.n * p.k / kStripWork, 1, thread_count());
+  const std::int64_t across = (p.n + nr - 1) / nr, down = (p.m + mr - 1) / mr;  // tiles
+  const std::int64_t fewest = (across * nr * depth_of(p.k) + kStripFloats - 1) / kStripFloats;
+  // As many tasks for each thread: by strips where these stay wide, else by rows.
+  const bool wide = across >= 4 * threads;
+  const std::int64_t strips = wide ? std::min(across, round_up(fewest, threads)) : fewest;
+  const std::int64_t parts = std::min(
+      down, round_up((p.m + kStripRows - 1) / kStripRows, threads / std::gcd(threads, strips)));
+  parallel_blocks(strips * parts, 1, [&](std::int64_t task, std::int64_t, std::int64_t) {
+    const std::int64_t strip = task % strips, part = task / strips;
+    const std::int64_t j0 = across * strip / strips * nr;
+    multiply_strip(p, down * part / parts * mr, std::min(p.m, down * (part + 1) / parts * mr), j0,
+                   std::min(p.n, across * (strip + 1) / strips * nr) - j0);
+  });
+}
+
 void multiply_any(const Product& p) {
   const std::int64_t work = p.m * p.n * p.k;
   const bool plain_b = p.b.col_stride == 1;
   if (work <= kPlainWork || (plain_b && p.m <= 2 * gemm_table().tile_rows)) {
     return multiply_plain(p);
   }
+  // Rows that lie a power of two apart share a set of the first-level cache, which holds eight.
+  if (p.a.col_stride == 1 && gemm_table().tile_rows < 8) return multiply_strips(p);
   multiply_packed(p);
 }
 

@@ -74,6 +74,12 @@ TEST_CASE("products of odd shapes, transposed, added to the result") {
 
 TEST_CASE("a product wider than one block of columns") {
   check_product(20, 3100, 30, false, true, false);
+  check_product(20, 3100, 30, true, true, false);
+}
+
+TEST_CASE("products of several strips, passes and parts of rows") {
+  check_product(29, 301, 901, false, false, true);
+  check_product(4201, 19, 31, false, true, false);
 }
 
 TEST_CASE("an optional BLAS library computes when SPIRALTORCH_BLAS names one") {

@@ -39,9 +39,11 @@ HWY_INLINE V finished(const MicroTile& t, V sum, V before, V bias) {
 }
 
 template <std::int64_t rows, std::int64_t vectors, bool accumulate>
-HWY_INLINE void store_whole(const MicroTile& t, const V (&acc)[rows][vectors]) {
+HWY_INLINE void store_whole(const MicroTile& tile, const V (&acc)[rows][vectors]) {
+  const MicroTile t = tile;  // a copy: stores of vectors could be to anything else
   const D d;
   const V zero = hn::Zero(d);
+  HWY_UNROLL(2)
   for (std::int64_t v = 0; v < vectors; ++v) {
     const V bias = t.bias == nullptr ? zero : hn::LoadU(d, t.bias + v * kLanes);
     float* c = t.c + v * kLanes;
@@ -100,6 +102,7 @@ HWY_INLINE void store_tile(const MicroTile& t, const V (&acc)[rows][vectors]) {
   HWY_ALIGN float sums[rows * kWidth];
   HWY_UNROLL(12)
   for (std::int64_t i = 0; i < rows; ++i) {
+    HWY_UNROLL(2)
     for (std::int64_t v = 0; v < vectors; ++v) {
       hn::Store(acc[i][v], D(), sums + i * kWidth + v * kLanes);
     }
@@ -114,8 +117,10 @@ enum class Rows : std::uint8_t { adjacent, strided };
 template <std::int64_t rows, std::int64_t vectors, Rows lie>
 void tile_of(const MicroTile& t) {
   const D d;
-  V acc[rows][vectors];
+  V acc[rows][vectors];  // in registers only if every loop over it is unrolled early
+  HWY_UNROLL(12)
   for (std::int64_t i = 0; i < rows; ++i) {
+    HWY_UNROLL(2)
     for (std::int64_t v = 0; v < vectors; ++v) acc[i][v] = hn::Zero(d);
   }
   constexpr std::int64_t kThirds = lie == Rows::adjacent ? 1 : (rows + 2) / 3;
@@ -124,12 +129,16 @@ void tile_of(const MicroTile& t) {
   const float* a[kThirds];
   for (std::int64_t i = 0; i < kThirds; ++i) a[i] = t.a + 3 * i * stride;
   const float* b = t.b;
+  for (std::int64_t i = 0; i < rows; ++i) __builtin_prefetch(t.c + i * t.c_stride + t.cols - 1);
   for (std::int64_t k = t.k; k > 0; --k) {
     V right[vectors];
+    __builtin_prefetch(b + 8 * kNr);
+    HWY_UNROLL(2)
     for (std::int64_t v = 0; v < vectors; ++v) right[v] = hn::LoadU(d, b + v * kLanes);
     HWY_UNROLL(12)
     for (std::int64_t i = 0; i < rows; ++i) {
       const V x = hn::Set(d, lie == Rows::adjacent ? a[0][i] : a[i / 3][i % 3 * stride]);
+      HWY_UNROLL(2)
       for (std::int64_t v = 0; v < vectors; ++v) acc[i][v] = hn::MulAdd(x, right[v], acc[i][v]);
     }
     for (std::int64_t i = 0; i < kThirds; ++i) a[i] += k_stride;
