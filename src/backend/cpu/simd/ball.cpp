@@ -36,12 +36,21 @@ struct Block {
 struct Gram {
   W xx, yy, vv, xy, xv, yv, ss;
   W px, py;
-  W kappa, root;  ///< κ and √κ
+  W squares;         ///< of all operands as they came
+  W length, staged;  ///< from one stage of an operation to the next
+  W a, b, c;         ///< the result
+  W kappa, root;     ///< κ and √κ
   double rim;
   W t, rate;
   const Block* block;  ///< the coordinates themselves, of the rows from `first` on
   std::int64_t first;
 };
+
+// `clamp_factor` of rows with this |x|², without a root where all lie inside the rim.
+HWY_INLINE W factor_of_square(const Gram& g, W square) {
+  if (hn::AllFalse(Wide(), hn::Gt(hn::Mul(g.kappa, square), set(g.rim * g.rim)))) return set(1.0);
+  return clamp_factor(hn::Mul(g.root, hn::Sqrt(square)), g.rim);
+}
 
 // |a·x + b·y|² from the products, or, where that cancels (a step that leads back through the ball),
 // from the coordinates.
@@ -71,10 +80,13 @@ struct Traits {
   static constexpr int kSign = sign;
   static constexpr bool kNumber = number;
   static constexpr bool kProjectX = true;
+  // What comes before `apply`, where that would be a long chain.
+  static HWY_INLINE void begin(Gram&) {}
+  static HWY_INLINE void go_on(Gram&) {}
 };
 
 struct Project : Traits<1, false, 0> {
-  static Result apply(const Gram& g) { return {g.px, set(0), set(0)}; }
+  static HWY_INLINE Result apply(const Gram& g) { return {g.px, set(0), set(0)}; }
 };
 
 struct Unprojected : Traits<1, false, 0> {
@@ -91,34 +103,34 @@ HWY_INLINE W import_factor(W s, double rim) {
 }
 
 struct Import : Unprojected {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     return {import_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim), set(0), set(0)};
   }
 };
 
 struct Expmap0 : Unprojected {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     return {exp0_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim), set(0), set(0)};
   }
 };
 
 struct Logmap0 : Traits<1, false, 0> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const W s = hn::Mul(g.root, hn::Sqrt(g.xx));
     return {hn::Mul(g.px, ratio(artanh_of(s), s, set(1.0))), set(0), set(0)};
   }
 };
 
 struct MobiusAdd : Traits<2, true, 1> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const Sum sum = mobius_sum(g.kappa, g.xx, g.yy, g.ss);
-    const W q = clamp_factor(hn::Mul(g.root, hn::Sqrt(sum.norm_squared)), g.rim);
+    const W q = factor_of_square(g, sum.norm_squared);
     return {hn::Mul(hn::Mul(q, sum.alpha), g.px), hn::Mul(hn::Mul(q, sum.beta), g.py), set(0)};
   }
 };
 
 struct MobiusScalar : Traits<1, false, 0> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const W s = hn::Mul(g.root, hn::Sqrt(g.xx));
     const W y = tanh_of(hn::Mul(g.t, artanh_of(s)));
     const W factor = hn::Mul(ratio(y, s, g.t), clamp_factor(hn::Abs(y), g.rim));
@@ -134,26 +146,27 @@ HWY_INLINE Result add_scaled(const Gram& g, W px, W xx, W k) {
   const W ss = combined_squares(g, px, k, hn::Add(terms, hn::Add(xy, xy)), terms);
   const Sum sum = mobius_sum(g.kappa, xx, yy, ss);
   // A step of zero leaves the row bit for bit: it is inside already.
-  const W q = hn::IfThenElse(hn::Eq(yy, hn::Zero(Wide())), set(1.0),
-                             clamp_factor(hn::Mul(g.root, hn::Sqrt(sum.norm_squared)), g.rim));
+  const W q =
+      hn::IfThenElse(hn::Eq(yy, hn::Zero(Wide())), set(1.0), factor_of_square(g, sum.norm_squared));
   return {hn::Mul(hn::Mul(q, sum.alpha), px), hn::Mul(hn::Mul(q, sum.beta), k), set(0)};
 }
 
 struct Expmap : Traits<2, false, 0> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE void begin(Gram& g) {
     const W half = hn::Div(set(1.0), hn::NegMulAdd(g.kappa, g.xx, set(1.0)));  // λ/2
-    const W length = hn::Mul(g.root, hn::Sqrt(g.yy));
-    const W k = ratio(tanh_of(hn::Mul(half, length)), length, set(0.0));
-    // Gram holds <x, v> of the scaled x already.
-    Gram raw = g;
-    raw.xy = hn::Div(g.xy, g.px);
-    return add_scaled(raw, g.px, g.xx, k);
+    g.length = hn::Mul(g.root, hn::Sqrt(g.yy));
+    g.staged = hn::Mul(half, g.length);
+    g.xy = hn::Div(g.xy, g.px);  // it was that of the scaled x
+  }
+  static HWY_INLINE void go_on(Gram& g) { g.staged = tanh_of(g.staged); }
+  static HWY_INLINE Result apply(const Gram& g) {
+    return add_scaled(g, g.px, g.xx, ratio(g.staged, g.length, set(0.0)));
   }
 };
 
 struct SgdStep : Traits<2, false, 0> {
   static constexpr bool kProjectX = false;
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const W px = import_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim);
     const W xx = hn::Mul(hn::Mul(px, px), g.xx);
     const W inverse = hn::Mul(set(0.5), hn::NegMulAdd(g.kappa, xx, set(1.0)));  // 1/λ
@@ -176,7 +189,7 @@ HWY_INLINE Difference difference(const Gram& g) {
 }
 
 struct Logmap : Traits<2, true, -1> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const Difference u = difference(g);
     const W length = hn::Mul(g.root, hn::Sqrt(u.norm_squared));
     const W cx = hn::NegMulAdd(g.kappa, g.xx, set(1.0));  // 2/λ
@@ -186,7 +199,7 @@ struct Logmap : Traits<2, true, -1> {
 };
 
 struct Geodesic : Traits<2, true, -1> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const Difference u = difference(g);
     const W length = hn::Mul(g.root, hn::Sqrt(u.norm_squared));
     const W step = tanh_of(hn::Mul(g.t, asinh_of(u.q)));
@@ -200,7 +213,7 @@ struct Geodesic : Traits<2, true, -1> {
     const W on_y = hn::Mul(g.py, hn::Mul(k, u.beta));
     const W ss = combined_squares(g, on_x, on_y, hn::Add(terms, hn::Add(xw, xw)), terms);
     const Sum sum = mobius_sum(g.kappa, g.xx, ww, ss);
-    const W q = clamp_factor(hn::Mul(g.root, hn::Sqrt(sum.norm_squared)), g.rim);
+    const W q = factor_of_square(g, sum.norm_squared);
     const W along = hn::Mul(sum.beta, k);
     const W a = hn::NegMulAdd(along, u.alpha, sum.alpha);
     return {hn::Mul(hn::Mul(q, a), g.px), hn::Mul(hn::Mul(q, hn::Mul(along, u.beta)), g.py),
@@ -225,12 +238,12 @@ HWY_INLINE Result gyrate(const Gram& g, W sign) {
 }
 
 struct Gyration : Traits<3, true, 1> {
-  static Result apply(const Gram& g) { return gyrate(g, set(1.0)); }
+  static HWY_INLINE Result apply(const Gram& g) { return gyrate(g, set(1.0)); }
 };
 
 // (λ_x/λ_y) gyr[y, −x]v; the operands come as (y, x, v), so that x of the Gram is y of the call.
 struct ParallelTransport : Traits<3, true, -1> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const Result r = gyrate(g, set(-1.0));
     const W scale =
         hn::Div(hn::NegMulAdd(g.kappa, g.xx, set(1.0)), hn::NegMulAdd(g.kappa, g.yy, set(1.0)));
@@ -238,23 +251,27 @@ struct ParallelTransport : Traits<3, true, -1> {
   }
 };
 
+// 2·asinh √t = log(1 + 2t + 2√(t(1 + t)))
 struct Dist : Traits<2, true, -1, true> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE void begin(Gram& g) {
     const W p =
         hn::Mul(hn::NegMulAdd(g.kappa, g.xx, set(1.0)), hn::NegMulAdd(g.kappa, g.yy, set(1.0)));
-    const W q = hn::Sqrt(hn::Div(hn::Mul(g.kappa, g.ss), p));
-    return {hn::Mul(hn::Div(set(2.0), g.root), asinh_of(q)), set(0), set(0)};
+    const W t = hn::Div(hn::Mul(g.kappa, g.ss), p);
+    g.staged = hn::Mul(set(2.0), hn::Add(t, hn::Sqrt(hn::MulAdd(t, t, t))));
+  }
+  static HWY_INLINE Result apply(const Gram& g) {
+    return {hn::Mul(hn::Div(set(1.0), g.root), hn::Log1p(Wide(), g.staged)), set(0), set(0)};
   }
 };
 
 struct ConformalFactor : Traits<1, false, 0, true> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     return {hn::Div(set(2.0), hn::NegMulAdd(g.kappa, g.xx, set(1.0))), set(0), set(0)};
   }
 };
 
 struct Egrad2Rgrad : Traits<2, false, 0> {
-  static Result apply(const Gram& g) {
+  static HWY_INLINE Result apply(const Gram& g) {
     const W inverse = hn::Mul(set(0.5), hn::NegMulAdd(g.kappa, g.xx, set(1.0)));
     return {set(0), hn::Mul(inverse, inverse), set(0)};
   }
@@ -263,35 +280,42 @@ struct Egrad2Rgrad : Traits<2, false, 0> {
 template <class Op>
 HWY_INLINE void add_products(Gram& g, const Block& b, std::int64_t r) {
   const W zero = hn::Zero(Wide());
-  g.xx = g.yy = g.vv = g.xy = g.xv = g.yv = g.ss = zero;
+  W xx = zero, yy = zero, vv = zero, xy = zero, xv = zero, yv = zero, ss = zero;
   for (std::int64_t j = 0; j < b.cols; ++j) {
     const W x = load_wide(b.x + j * b.stride + r);
-    g.xx = hn::MulAdd(x, x, g.xx);
+    xx = hn::MulAdd(x, x, xx);
     if constexpr (Op::kRows >= 2) {
       const W y = load_wide(b.y + j * b.stride + r);
-      g.yy = hn::MulAdd(y, y, g.yy);
-      g.xy = hn::MulAdd(x, y, g.xy);
+      yy = hn::MulAdd(y, y, yy);
+      xy = hn::MulAdd(x, y, xy);
       if constexpr (Op::kSign != 0) {
         const W s = Op::kSign > 0 ? hn::Add(x, y) : hn::Sub(x, y);
-        g.ss = hn::MulAdd(s, s, g.ss);
+        ss = hn::MulAdd(s, s, ss);
       }
       if constexpr (Op::kRows == 3) {
         const W v = load_wide(b.v + j * b.stride + r);
-        g.vv = hn::MulAdd(v, v, g.vv);
-        g.xv = hn::MulAdd(x, v, g.xv);
-        g.yv = hn::MulAdd(y, v, g.yv);
+        vv = hn::MulAdd(v, v, vv);
+        xv = hn::MulAdd(x, v, xv);
+        yv = hn::MulAdd(y, v, yv);
       }
     }
   }
+  g.xx = xx;
+  g.yy = yy;
+  g.vv = vv;
+  g.xy = xy;
+  g.xv = xv;
+  g.yv = yv;
+  g.ss = ss;
 }
 
 // Points outside the ball: their products are scaled, and |x ± y|² is formed anew from the scaled
 // coordinates. Rare, so a second pass over the block is cheap.
 template <class Op>
 HWY_INLINE void bring_inside(Gram& g, const Block& b, std::int64_t r) {
-  g.px = Op::kProjectX ? clamp_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim) : set(1.0);
-  g.py = Op::kYIsPoint ? clamp_factor(hn::Mul(g.root, hn::Sqrt(g.yy)), g.rim) : set(1.0);
   const W one = set(1.0);
+  g.px = Op::kProjectX ? factor_of_square(g, g.xx) : one;
+  g.py = Op::kYIsPoint ? factor_of_square(g, g.yy) : one;
   if (hn::AllTrue(Wide(), hn::And(hn::Eq(g.px, one), hn::Eq(g.py, one)))) return;
   if constexpr (Op::kSign != 0) {
     g.ss = hn::Zero(Wide());
@@ -310,7 +334,7 @@ HWY_INLINE void bring_inside(Gram& g, const Block& b, std::int64_t r) {
 }
 
 template <class Op>
-HWY_INLINE void combine(const Result& k, const Block& b, std::int64_t r) {
+HWY_INLINE void combine(const Result& k, const Block b, std::int64_t r) {
   const W zero = hn::Zero(Wide());
   const auto without_y = hn::Eq(k.b, zero);
   for (std::int64_t j = 0; j < b.cols; ++j) {
@@ -326,8 +350,13 @@ HWY_INLINE void combine(const Result& k, const Block& b, std::int64_t r) {
 }
 
 HWY_INLINE void store_number(W value, const BallJob& job, std::int64_t first, std::int64_t rows) {
+  if (job.squared) value = hn::Mul(value, value);
+  if (rows >= kWideLanes && !job.wide_out) {
+    return hn::StoreU(hn::DemoteTo(Narrow(), value), Narrow(),
+                      static_cast<float*>(job.out) + first);
+  }
   HWY_ALIGN double lanes[kWideLanes];
-  hn::Store(job.squared ? hn::Mul(value, value) : value, Wide(), lanes);
+  hn::Store(value, Wide(), lanes);
   for (std::int64_t i = 0; i < std::min(kWideLanes, rows); ++i) {
     if (job.wide_out) {
       static_cast<double*>(job.out)[first + i] = lanes[i];
@@ -346,27 +375,52 @@ HWY_INLINE W load_t(const BallJob& job, std::int64_t first, std::int64_t rows) {
   return hn::Load(Wide(), lanes);
 }
 
+// A vector of rows of the next block: they come from memory while this one is computed.
 template <class Op>
-void run_block(const BallJob& job, const Block& b, std::int64_t first) {
-  Gram g;
-  g.kappa = set(job.kappa);
-  g.root = hn::Sqrt(g.kappa);
-  g.rim = job.rim;
-  g.rate = set(job.rate);
-  g.block = &b;
-  for (std::int64_t r = 0; r < b.rows; r += kWideLanes) {
-    g.first = r;
-    add_products<Op>(g, b, r);
-    const W squares = hn::Add(hn::Add(g.xx, g.yy), g.vv);
-    g.t = load_t(job, first + r, b.rows - r);
-    bring_inside<Op>(g, b, r);
-    Result k = Op::apply(g);
-    k.a = nan_where_not_finite(k.a, squares);
+HWY_INLINE void fetch_next(const BallJob& job, std::int64_t row) {
+  if (row + kWideLanes > job.rows || job.cols > 32) return;
+  for (std::size_t k = 0; k < Op::kRows; ++k) {
+    const float* from = job.in[k] + row * job.stride[k];
+    for (std::int64_t j = 0; j < kWideLanes * job.stride[k]; j += 16) __builtin_prefetch(from + j);
+  }
+}
+
+// Each stage runs over the whole block: a processor overlaps short chains of roots and divisions,
+// but waits for a long one.
+template <class Op>
+void run_block(const BallJob& job, const Block b, std::int64_t first) {
+  const std::int64_t count = (b.rows + kWideLanes - 1) / kWideLanes;
+  const W kappa = set(job.kappa), root = hn::Sqrt(kappa);
+  Gram grams[kMostBlockRows / kWideLanes];
+  for (std::int64_t i = 0; i < count; ++i) {
+    Gram& g = grams[i];
+    g.kappa = kappa;
+    g.root = root;
+    g.rim = job.rim;
+    g.rate = set(job.rate);
+    g.block = &b;
+    g.first = i * kWideLanes;
+    fetch_next<Op>(job, first + b.rows + g.first);
+    add_products<Op>(g, b, g.first);
+    g.squares = hn::Add(hn::Add(g.xx, g.yy), g.vv);
+    g.t = load_t(job, first + g.first, b.rows - g.first);
+    bring_inside<Op>(g, b, g.first);
+  }
+  for (std::int64_t i = 0; i < count; ++i) Op::begin(grams[i]);
+  for (std::int64_t i = 0; i < count; ++i) Op::go_on(grams[i]);
+  for (std::int64_t i = 0; i < count; ++i) {
+    Gram& g = grams[i];
+    const Result k = Op::apply(g);
+    g.a = nan_where_not_finite(k.a, g.squares);
+    g.b = nan_where_not_finite(k.b, g.squares);
+    g.c = k.c;
+  }
+  for (std::int64_t i = 0; i < count; ++i) {
+    const Gram& g = grams[i];
     if constexpr (Op::kNumber) {
-      store_number(k.a, job, first + r, b.rows - r);
+      store_number(g.a, job, first + g.first, b.rows - g.first);
     } else {
-      k.b = nan_where_not_finite(k.b, squares);
-      combine<Op>(k, b, r);
+      combine<Op>({g.a, g.b, g.c}, b, g.first);
     }
   }
 }
@@ -424,8 +478,8 @@ void dist_to_block(const float* x, const Block& y, const BallJob& whole, float* 
       g.ss = hn::MulAdd(s, s, g.ss);
     }
     const W squares = hn::Add(g.xx, g.yy);
-    g.px = clamp_factor(hn::Mul(g.root, hn::Sqrt(g.xx)), g.rim);
-    g.py = clamp_factor(hn::Mul(g.root, hn::Sqrt(g.yy)), g.rim);
+    g.px = factor_of_square(g, g.xx);
+    g.py = factor_of_square(g, g.yy);
     const W one = set(1.0);
     if (!hn::AllTrue(Wide(), hn::And(hn::Eq(g.px, one), hn::Eq(g.py, one)))) {
       g.ss = hn::Zero(Wide());
@@ -437,6 +491,7 @@ void dist_to_block(const float* x, const Block& y, const BallJob& whole, float* 
       g.xx = hn::Mul(g.xx, hn::Mul(g.px, g.px));
       g.yy = hn::Mul(g.yy, hn::Mul(g.py, g.py));
     }
+    Dist::begin(g);
     store_number(nan_where_not_finite(Dist::apply(g).a, squares), job, r, y.rows - r);
   }
 }
