@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <memory>
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
 #include "runtime/calls/ball.hpp"
+#include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // nn.PoincareMLR.
@@ -15,9 +17,20 @@ namespace {
 
 enum Wanted : std::uint8_t { want_x = 1, want_z = 2, want_r = 4 };
 
+// Memory that the allocator keeps: fresh pages would cost as much as a product.
+class Doubles {
+ public:
+  explicit Doubles(std::int64_t count)
+      : buffer_(Buffer::allocate({}, static_cast<std::size_t>(count + 1) * sizeof(double))) {}
+  [[nodiscard]] double* data() const { return static_cast<double*>(buffer_->native()); }
+
+ private:
+  std::shared_ptr<Buffer> buffer_;
+};
+
 // The classes of one call, arranged for the kernel.
 struct Classes {
-  std::vector<double> normals;
+  Doubles normals;
   std::vector<MlrClass> parameters;
 };
 
@@ -34,23 +47,24 @@ void set_offset(MlrClass& k, double r, double kappa) {
 
 Classes arrange(const KernelOperand& z, const float* r, double kappa) {
   const std::int64_t padded = padded_classes(z.cols);
-  Classes out;
-  out.normals.resize(static_cast<std::size_t>(padded * z.rows));
-  out.parameters.resize(static_cast<std::size_t>(padded));
-  const auto* from = data<const float>(z);
-  for (std::int64_t j = 0; j < z.rows; ++j) {
-    for (std::int64_t c = 0; c < z.cols; ++c) {
-      const double v = from[j * z.cols + c];
-      const std::int64_t tile = c / kMlrTile;
-      out.normals[static_cast<std::size_t>((tile * z.rows + j) * kMlrTile + c % kMlrTile)] = v;
-      out.parameters[static_cast<std::size_t>(c)].length += v * v;
+  Classes out{Doubles(padded * z.rows), std::vector<MlrClass>(static_cast<std::size_t>(padded))};
+  for (std::int64_t first = 0; first < padded; first += kMlrTile) {
+    const std::int64_t count = std::min(kMlrTile, z.cols - first);
+    const float* from = data<const float>(z) + first;
+    double* to = out.normals.data() + first * z.rows;
+    double squares[kMlrTile] = {};
+    for (std::int64_t j = 0; j < z.rows; ++j, to += kMlrTile) {
+      for (std::int64_t c = 0; c < kMlrTile; ++c) {
+        to[c] = c < count ? from[j * z.cols + c] : 0.0;
+        squares[c] += to[c] * to[c];
+      }
     }
-  }
-  for (std::int64_t c = 0; c < z.cols; ++c) {
-    MlrClass& k = out.parameters[static_cast<std::size_t>(c)];
-    k.length = std::sqrt(k.length);
-    k.inverse = k.length == 0.0 ? 0.0 : 1.0 / k.length;
-    set_offset(k, r[c], kappa);
+    for (std::int64_t c = 0; c < count; ++c) {
+      MlrClass& k = out.parameters[static_cast<std::size_t>(first + c)];
+      k.length = std::sqrt(squares[c]);
+      k.inverse = k.length == 0.0 ? 0.0 : 1.0 / k.length;
+      set_offset(k, r[first + c], kappa);
+    }
   }
   return out;
 }
@@ -84,9 +98,9 @@ void poincare_mlr(const KernelArgs& args) {
 }
 
 // Gradients by normals and offsets from the sums over rows.
-void finish(const MlrJob& job, const std::vector<double>& sums, float* by_z, float* by_r) {
+void finish(const MlrJob& job, const double* sums, float* by_z, float* by_r) {
   const std::int64_t padded = padded_classes(job.classes);
-  const double* along = sums.data() + padded * job.cols;
+  const double* along = sums + padded * job.cols;
   const double* turn = along + padded;
   const double two = 2.0 / std::sqrt(job.kappa);
   for (std::int64_t c = 0; c < job.classes; ++c) {
@@ -97,7 +111,7 @@ void finish(const MlrJob& job, const std::vector<double>& sums, float* by_z, flo
     for (std::int64_t j = 0; j < job.cols; ++j) {
       const double unit = normal[j * kMlrTile] * k.inverse;
       // A normal of 0 has no direction: its gradient is 0, or NaN as the sums are.
-      const double across = k.length == 0.0 ? 0.0 * along[c] : sums[std::size_t(c * job.cols + j)];
+      const double across = k.length == 0.0 ? 0.0 * along[c] : sums[c * job.cols + j];
       by_z[j * job.classes + c] = static_cast<float>(two * (across + unit * along[c]));
     }
   }
@@ -115,23 +129,24 @@ void poincare_mlr_grad(const KernelArgs& args) {
   // Blocks depend on the rows only, so that equal calls sum in equal order; 16 at most.
   const std::int64_t block = std::max<std::int64_t>(64, (job.rows / 16 + 64) / 64 * 64);
   const std::int64_t blocks = (job.rows + block - 1) / block;
-  const auto width = static_cast<std::size_t>(padded_classes(job.classes) * (job.cols + 2));
   const bool sums_wanted = by_z != nullptr || by_r != nullptr;
-  std::vector<std::vector<double>> sums(sums_wanted ? static_cast<std::size_t>(blocks) : 0);
+  const std::int64_t width = sums_wanted ? padded_classes(job.classes) * (job.cols + 2) : 0;
+  const Doubles sums(blocks * width);
   parallel_blocks(job.rows, block, [&](std::int64_t i, std::int64_t begin, std::int64_t end) {
-    double* into = nullptr;
-    if (sums_wanted) {
-      sums[static_cast<std::size_t>(i)].assign(width, 0.0);
-      into = sums[static_cast<std::size_t>(i)].data();
-    }
+    double* into = sums.data() + i * width;
+    std::fill_n(into, width, 0.0);
     mlr_table().backward(part_of(job, begin, end), g + begin * job.classes,
-                         by_x == nullptr ? nullptr : by_x + begin * job.cols, into);
+                         by_x == nullptr ? nullptr : by_x + begin * job.cols,
+                         sums_wanted ? into : nullptr);
   });
   if (!sums_wanted) return;
-  for (std::size_t i = 1; i < sums.size(); ++i) {
-    std::transform(sums[0].begin(), sums[0].end(), sums[i].begin(), sums[0].begin(), std::plus<>());
-  }
-  finish(job, sums[0], by_z, by_r);
+  parallel_blocks(width, 4096, [&](std::int64_t, std::int64_t begin, std::int64_t end) {
+    double* all = sums.data();
+    for (std::int64_t i = 1; i < blocks; ++i) {
+      std::transform(all + begin, all + end, all + i * width + begin, all + begin, std::plus<>());
+    }
+  });
+  finish(job, sums.data(), by_z, by_r);
 }
 
 }  // namespace

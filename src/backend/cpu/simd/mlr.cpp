@@ -2,12 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <utility>
-#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
-#include "base/per_thread.hpp"
 
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/mlr.cpp"
@@ -102,7 +99,7 @@ void forward(const MlrJob& job, float* out) {
   const double two = 2.0 / std::sqrt(job.kappa);
   for (std::int64_t first = 0; first < job.rows; first += b.size) {
     load_rows(job, first, b);
-    for (std::int64_t tile = 0; tile * kTile < job.classes; ++tile) tile_products(job, tile, b);
+    class_products(job, b);
     for (std::int64_t c = 0; c < job.classes; ++c) {
       const W factor = set(two * job.parameters[c].length);
       for (std::int64_t r = 0; r < b.rows; r += kWideLanes) {
@@ -141,43 +138,7 @@ void weigh(const MlrJob& job, const Block& b, double* sums) {
   std::fill(b.dots + job.classes * b.size, b.dots + classes * b.size, 0.0);
 }
 
-// sums[c][j] += Σ_rows weight·x for the classes of a tile and two vectors of columns; x are the
-// rows as they came.
-HWY_INLINE void add_columns(const Block& b, const float* x, std::int64_t tile, std::int64_t cols,
-                            std::int64_t j, double* sums) {
-  double* to = sums + tile * kTile * cols + j;
-  const double* w = b.dots + tile * kTile * b.size;
-  W a0 = load(to);
-  W b0 = load(to + kWideLanes);
-  W a1 = load(to + cols);
-  W b1 = load(to + cols + kWideLanes);
-  W a2 = load(to + 2 * cols);
-  W b2 = load(to + 2 * cols + kWideLanes);
-  W a3 = load(to + 3 * cols);
-  W b3 = load(to + 3 * cols + kWideLanes);
-  for (std::int64_t r = 0; r < b.rows; ++r) {
-    const W x0 = load_wide(x + r * cols + j);
-    const W x1 = load_wide(x + r * cols + j + kWideLanes);
-    const W w0 = set(w[r]);
-    const W w1 = set(w[b.size + r]);
-    a0 = hn::MulAdd(w0, x0, a0);
-    b0 = hn::MulAdd(w0, x1, b0);
-    a1 = hn::MulAdd(w1, x0, a1);
-    b1 = hn::MulAdd(w1, x1, b1);
-    const W w2 = set(w[2 * b.size + r]);
-    const W w3 = set(w[3 * b.size + r]);
-    a2 = hn::MulAdd(w2, x0, a2);
-    b2 = hn::MulAdd(w2, x1, b2);
-    a3 = hn::MulAdd(w3, x0, a3);
-    b3 = hn::MulAdd(w3, x1, b3);
-  }
-  store_two(a0, b0, to);
-  store_two(a1, b1, to + cols);
-  store_two(a2, b2, to + 2 * cols);
-  store_two(a3, b3, to + 3 * cols);
-}
-
-// The same for one class and column.
+// sums[c][j] += Σ_rows weight·x
 HWY_INLINE void add_column(const Block& b, std::int64_t c, std::int64_t cols, std::int64_t j,
                            double* sums) {
   W sum = hn::Zero(Wide());
@@ -188,11 +149,26 @@ HWY_INLINE void add_column(const Block& b, std::int64_t c, std::int64_t cols, st
 }
 
 // sums += Σ_rows weight·x for all classes.
-void sum_rows(const MlrJob& job, const Block& b, std::int64_t first, double* sums) {
-  const float* x = job.x + first * job.cols;
+HWY_NOINLINE void sum_rows(const MlrJob job, const Block b, std::int64_t first, double* sums) {
   const std::int64_t whole = job.cols / kPair * kPair;
-  for (std::int64_t tile = 0; tile * kTile < job.classes; ++tile) {
-    for (std::int64_t j = 0; j < whole; j += kPair) add_columns(b, x, tile, job.cols, j, sums);
+  double* x = b.gradient;  // free until `sum_classes`
+  for (std::int64_t begin = 0; begin < whole; begin += kNear) {
+    const std::int64_t width = std::min(kNear, whole - begin);
+    for (std::int64_t r = 0; r < b.rows; ++r) {
+      const float* row = job.x + (first + r) * job.cols + begin;
+      for (std::int64_t j = 0; j < width; j += kWideLanes)
+        store(load_wide(row + j), x + r * width + j);
+    }
+    for (std::int64_t c = 0; c < job.classes; c += kTile) {
+      for (std::int64_t j = 0; j < width; j += kPair) {
+        double* to = sums + c * job.cols + begin + j;
+        for (std::int64_t i = 0; i < kTile; ++i) __builtin_prefetch(to + (kTile + i) * job.cols);
+        Patch patch(to, job.cols);
+        for (std::int64_t r = 0; r < b.rows; ++r)
+          patch.add(b.dots + c * b.size + r, b.size, x + r * width + j);
+        patch.finish();
+      }
+    }
   }
   for (std::int64_t c = 0; c < job.classes; ++c) {
     for (std::int64_t j = whole; j < job.cols; ++j) add_column(b, c, job.cols, j, sums);
@@ -203,39 +179,14 @@ void sum_rows(const MlrJob& job, const Block& b, std::int64_t first, double* sum
 // rows.
 HWY_INLINE void add_rows(const MlrJob& job, const Block& b, std::int64_t first, std::int64_t last,
                          std::int64_t j, std::int64_t r) {
-  double* to = b.gradient + j * b.size + r;
-  W a0 = load(to);
-  W a1 = load(to + b.size);
-  W a2 = load(to + 2 * b.size);
-  W a3 = load(to + 3 * b.size);
-  W b0 = load(to + kWideLanes);
-  W b1 = load(to + b.size + kWideLanes);
-  W b2 = load(to + 2 * b.size + kWideLanes);
-  W b3 = load(to + 3 * b.size + kWideLanes);
+  Patch patch(b.gradient + j * b.size + r, b.size);
   for (std::int64_t tile = first; tile < last; ++tile) {
     const double* z = job.normals + (tile * job.cols + j) * kTile;
     const double* w = b.dots + tile * kTile * b.size + r;
-    for (std::int64_t c = 0; c < kTile; ++c, ++z, w += b.size) {
-      const W w0 = load(w);
-      const W w1 = load(w + kWideLanes);
-      const W z0 = set(z[0]);
-      const W z1 = set(z[kTile]);
-      a0 = hn::MulAdd(w0, z0, a0);
-      b0 = hn::MulAdd(w1, z0, b0);
-      a1 = hn::MulAdd(w0, z1, a1);
-      b1 = hn::MulAdd(w1, z1, b1);
-      const W z2 = set(z[2 * kTile]);
-      const W z3 = set(z[3 * kTile]);
-      a2 = hn::MulAdd(w0, z2, a2);
-      b2 = hn::MulAdd(w1, z2, b2);
-      a3 = hn::MulAdd(w0, z3, a3);
-      b3 = hn::MulAdd(w1, z3, b3);
-    }
+    __builtin_prefetch(z + 32 + r % 16);
+    for (std::int64_t c = 0; c < kTile; ++c) patch.add(z + c, kTile, w + c * b.size);
   }
-  store_two(a0, b0, to);
-  store_two(a1, b1, to + b.size);
-  store_two(a2, b2, to + 2 * b.size);
-  store_two(a3, b3, to + 3 * b.size);
+  patch.finish();
 }
 
 // The same for one column.
@@ -251,8 +202,8 @@ HWY_INLINE void add_row(const MlrJob& job, const Block& b, std::int64_t first, s
 }
 
 // Σ_c weight·z, some tiles at a time: they stay in the cache.
-void sum_classes(const MlrJob& job, const Block& b) {
-  constexpr std::int64_t kTiles = 4;
+HWY_NOINLINE void sum_classes(const MlrJob job, const Block b) {
+  constexpr std::int64_t kTiles = 6;
   const std::int64_t tiles = padded_classes(job.classes) / kTile;
   std::fill(b.gradient, b.gradient + job.cols * b.size, 0.0);
   for (std::int64_t first = 0; first < tiles; first += kTiles) {
@@ -298,7 +249,7 @@ void backward(const MlrJob& job, const float* g, float* by_x, double* sums) {
   for (std::int64_t first = 0; first < job.rows; first += b.size) {
     load_rows(job, first, b);
     load_block(g + first * job.classes, job.classes, b.rows, job.classes, b.turned, b.size);
-    for (std::int64_t tile = 0; tile * kTile < job.classes; ++tile) tile_products(job, tile, b);
+    class_products(job, b);
     weigh(job, b, sums);
     if (sums != nullptr) sum_rows(job, b, first, sums);
     if (by_x != nullptr) rows_gradient(job, b, by_x + first * job.cols);

@@ -9,11 +9,12 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "backend/cpu/simd/ball_block-inl.hpp"
 #include "backend/cpu/simd/ball_math-inl.hpp"
 #include "backend/cpu/simd/mlr.hpp"
+#include "base/aligned.hpp"
+#include "base/per_thread.hpp"
 
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
@@ -21,9 +22,6 @@ namespace {
 
 constexpr std::int64_t kTile = kMlrTile;
 constexpr std::int64_t kPair = 2 * kWideLanes;  // rows of two vectors
-
-// Working space of one thread, kept between calls.
-inline std::vector<double>& scratch() { return per_thread<std::vector<double>, struct Own>(); }
 
 // A block of turned rows and what belongs to them; one number a row and class in `dots`.
 struct Block {
@@ -48,10 +46,8 @@ Block make_block(const MlrJob& job) {
   const std::int64_t size = block_size(job.cols);
   const std::int64_t classes = padded_classes(job.classes);
   const std::int64_t widest = std::max(job.cols, classes);
-  const auto doubles =
-      static_cast<std::size_t>(size * (2 * job.cols + classes + 5) + (size * widest + 1) / 2);
-  if (scratch().size() < doubles) scratch().resize(doubles);
-  double* at = scratch().data();
+  double* at = per_thread<Aligned<double>, MlrJob>().at_least(size * (2 * job.cols + classes + 5) +
+                                                              (size * widest + 1) / 2);
   const auto take = [&at, size](std::int64_t count) {
     return std::exchange(at, at + count * size);
   };
@@ -71,10 +67,6 @@ Block make_block(const MlrJob& job) {
 
 HWY_INLINE W load(const double* from) { return hn::LoadU(Wide(), from); }
 HWY_INLINE void store(W v, double* to) { hn::StoreU(v, Wide(), to); }
-HWY_INLINE void store_two(W low, W high, double* to) {
-  store(low, to);
-  store(high, to + kWideLanes);
-}
 HWY_INLINE double total(W v) { return hn::GetLane(hn::SumOfLanes(Wide(), v)); }
 
 // Rows [first, first + rows) of x, and what follows from their lengths.
@@ -102,34 +94,53 @@ void load_rows(const MlrJob& job, std::int64_t first, Block& b) {
   }
 }
 
-// dots = ⟨x, z⟩ for the classes of one tile.
-void tile_products(const MlrJob& job, std::int64_t tile, const Block& b) {
-  const double* normals = job.normals + tile * job.cols * kTile;
-  double* out = b.dots + tile * kTile * b.size;
-  for (std::int64_t r = 0; r < b.size; r += kPair) {
-    W a0 = hn::Zero(Wide());
-    W a1 = a0, a2 = a0, a3 = a0, b0 = a0, b1 = a0, b2 = a0, b3 = a0;
-    for (std::int64_t j = 0; j < job.cols; ++j) {
-      const W x0 = load(b.x + j * b.size + r);
-      const W x1 = load(b.x + j * b.size + r + kWideLanes);
-      const double* z = normals + j * kTile;
-      const W z0 = set(z[0]);
-      const W z1 = set(z[1]);
-      a0 = hn::MulAdd(x0, z0, a0);
-      b0 = hn::MulAdd(x1, z0, b0);
-      a1 = hn::MulAdd(x0, z1, a1);
-      b1 = hn::MulAdd(x1, z1, b1);
-      const W z2 = set(z[2]);
-      const W z3 = set(z[3]);
-      a2 = hn::MulAdd(x0, z2, a2);
-      b2 = hn::MulAdd(x1, z2, b2);
-      a3 = hn::MulAdd(x0, z3, a3);
-      b3 = hn::MulAdd(x1, z3, b3);
+// Four rows of two vectors of a matrix, in registers while products are added to them.
+class Patch {
+ public:
+  HWY_INLINE Patch(double* to, std::int64_t stride, bool is_new = false)
+      : to_(to), stride_(stride) {
+    HWY_UNROLL(8)
+    for (int i = 0; i < 8; ++i) sums_[i] = is_new ? hn::Zero(Wide()) : load(place(i));
+  }
+  // Row i gets numbers[i·apart] times the two vectors.
+  HWY_INLINE void add(const double* numbers, std::int64_t apart, const double* vectors) {
+    HWY_UNROLL(8)
+    for (int i = 0; i < 8; ++i) {
+      sums_[i] =
+          hn::MulAdd(set(numbers[i / 2 * apart]), load(vectors + i % 2 * kWideLanes), sums_[i]);
     }
-    store_two(a0, b0, out + r);
-    store_two(a1, b1, out + b.size + r);
-    store_two(a2, b2, out + 2 * b.size + r);
-    store_two(a3, b3, out + 3 * b.size + r);
+  }
+  HWY_INLINE void finish() const {
+    HWY_UNROLL(8)
+    for (int i = 0; i < 8; ++i) store(sums_[i], place(i));
+  }
+
+ private:
+  HWY_INLINE double* place(int i) const { return to_ + i / 2 * stride_ + i % 2 * kWideLanes; }
+
+  W sums_[8];
+  double* to_;
+  std::int64_t stride_;
+};
+
+// Columns, or classes, of which a block's numbers stay in the first-level cache.
+constexpr std::int64_t kNear = 64;
+
+// dots = ⟨x, z⟩
+HWY_NOINLINE void class_products(const MlrJob job, const Block b) {
+  for (std::int64_t first = 0; first < job.cols; first += kNear) {
+    const std::int64_t end = std::min(job.cols, first + kNear);
+    for (std::int64_t c = 0; c < job.classes; c += kTile) {
+      const double* normals = job.normals + c * job.cols;
+      for (std::int64_t j = first; j < end; j += 2)
+        __builtin_prefetch(normals + (job.cols + j) * kTile);
+      for (std::int64_t r = 0; r < b.size; r += kPair) {
+        Patch patch(b.dots + c * b.size + r, b.size, first == 0);
+        for (std::int64_t j = first; j < end; ++j)
+          patch.add(normals + j * kTile, 1, b.x + j * b.size + r);
+        patch.finish();
+      }
+    }
   }
 }
 
