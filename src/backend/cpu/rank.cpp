@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <limits>
 
@@ -35,12 +36,24 @@ WorkerParts filter_parts(const RankJob& job, std::int64_t slot) {
   return w;
 }
 
-void put_index(const RankJob& job, std::int64_t at, std::int64_t index) {
-  if (job.narrow != nullptr) {
-    job.narrow[at] = static_cast<std::int32_t>(index);
-  } else {
-    job.wide[at] = index;
-  }
+// A row's answer from n columns that stand `apart`.
+void put_row(const RankJob& job, std::int64_t r, const std::uint32_t* columns, std::int64_t apart,
+             std::int64_t n) {
+  const float* row = job.row(r);
+  const std::int64_t k = job.k();
+  float* values = job.values + r * k;
+  const auto put = [=]<class Index>(Index* indices) {
+    for (std::int64_t j = 0; j < n; ++j) {
+      const std::uint32_t column = columns[j * apart];
+      std::memcpy(values + j, row + column, sizeof(float));  // the bits, NaN included
+      indices[j] = static_cast<Index>(column);
+    }
+    for (std::int64_t j = n; j < k; ++j) {
+      std::memcpy(values + j, &kMissing, sizeof kMissing);
+      indices[j] = -1;
+    }
+  };
+  job.narrow != nullptr ? put(job.narrow + r * k) : put(job.wide + r * k);
 }
 
 }  // namespace
@@ -48,17 +61,7 @@ void put_index(const RankJob& job, std::int64_t at, std::int64_t index) {
 void finish_row(const RankJob& job, std::int64_t r, std::uint32_t* survivors, std::int64_t n,
                 std::uint32_t* scratch) {
   if (job.sorts) job.simd.sort(job.order, job.row(r), survivors, n, scratch);
-  n = std::min(n, job.plan.k_effective);  // short lists come uncut
-  const float* row = job.row(r);
-  const std::int64_t at = r * job.k();
-  for (std::int64_t j = 0; j < n; ++j) {
-    std::memcpy(job.values + at + j, row + survivors[j], sizeof(float));  // the bits, NaN included
-    put_index(job, at + j, survivors[j]);
-  }
-  for (std::int64_t j = n; j < job.k(); ++j) {
-    std::memcpy(job.values + at + j, &kMissing, sizeof kMissing);
-    put_index(job, at + j, -1);
-  }
+  put_row(job, r, survivors, 1, std::min(n, job.plan.k_effective));  // short lists come uncut
 }
 
 namespace {
@@ -102,9 +105,31 @@ void argreduce_merge(const RankJob& job, std::int64_t r) {
 // --- reservoir and quickselect
 // --------------------------------------------------------------------
 
+// `each_row` for those rows of a task that cannot be answered side by side, a row a lane.
+template <class F>
+void each_row_left(const RankJob& job, std::int64_t task, F&& body) {
+  const std::int64_t lanes = job.simd.lanes, k = job.plan.k_effective;
+  if (job.central || lanes == 1 || job.cols() > kLaneColumns || k > kLaneBest) {
+    return each_row(job, task, body);
+  }
+  std::int64_t r = task * job.layout.rows_per_task;
+  const std::int64_t end = std::min(job.rows(), r + job.layout.rows_per_task);
+  // Where most rows have ties among their best, the next ones will too.
+  for (bool pays = true; pays && r + lanes <= end; r += lanes) {
+    std::uint32_t best[kLaneBest * kMostLanes];
+    const std::uint64_t unsure =
+        job.simd.best_by_lanes(job.select, job.row(r), job.cols(), k, job.sorts, best);
+    for (std::int64_t i = 0; i < lanes; ++i) {
+      (unsure >> i & 1U) != 0 ? body(r + i) : put_row(job, r + i, best + i, lanes, k);
+    }
+    pays = std::popcount(unsure) <= lanes * 3 / 4;
+  }
+  for (; r < end; ++r) body(r);
+}
+
 void reservoir_rows(const RankJob& job, std::int64_t task, std::int64_t slot) {
   const WorkerParts w = filter_parts(job, slot);
-  each_row(job, task, [&](std::int64_t r) {
+  each_row_left(job, task, [&](std::int64_t r) {
     const std::int64_t n =
         job.simd.reservoir(job.select, job.row(r), job.cols(), job.plan.k_effective, w.lists,
                            job.sorts ? kRankShortSort : 0, w.survivors);
@@ -141,7 +166,7 @@ void reservoir_merge(const RankJob& job, std::int64_t r, std::int64_t slot) {
 
 void quickselect_rows(const RankJob& job, std::int64_t task, std::int64_t slot) {
   const WorkerParts w = filter_parts(job, slot);
-  each_row(job, task, [&](std::int64_t r) {
+  each_row_left(job, task, [&](std::int64_t r) {
     const std::int64_t n = job.simd.quickselect(job.select, job.central, job.row(r), job.cols(),
                                                 job.plan.k_effective, w.lists, w.survivors);
     finish_row(job, r, w.survivors, n, w.sort);

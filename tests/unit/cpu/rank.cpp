@@ -136,6 +136,21 @@ TEST_CASE("rank: long rows, where brackets and filters fill and miss") {
   }
 }
 
+TEST_CASE("rank: short rows side by side, with and without ties") {
+  for (const RankKind kind : {RankKind::topk, RankKind::bottomk}) {
+    for (const auto& [family, element] : rank_data::families()) {
+      check_problem({kind, 35, 128, 8}, family, 10);
+    }
+    for (const std::int64_t cols : {2, 3, 8, 9, 16, 17, 65, 511, 512}) {
+      for (const std::int64_t k : {2, 8, 9, 16}) {
+        if (k > cols) continue;
+        for (const char* family : {"uniform", "nan"})
+          check_problem({kind, 35, cols, k}, family, 11);
+      }
+    }
+  }
+}
+
 TEST_CASE("rank: many short rows") {
   const auto bits = rank_data::make("few", 7, 70000, 3);
   const Tensor x = rank_data::tensor(70000, 3, bits);

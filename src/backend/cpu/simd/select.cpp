@@ -1,5 +1,7 @@
 #include "backend/cpu/simd/select.hpp"
 
+#include <numeric>
+
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
 
@@ -7,12 +9,34 @@
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/select.cpp"
 #include "hwy/foreach_target.h"
 // Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/select_lanes-inl.hpp"
 #include "backend/cpu/simd/select_walk-inl.hpp"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
+
+// `places_of` with one comparison a pair, four vectors at a time. False if two keys are equal: then
+// the places add up to less than 0 + 1 + … + (n − 1).
+template <class D, class T = hn::TFromD<D>>
+bool distinct_places(D d, const T* keys, std::int64_t n, std::int32_t* places) {
+  const DI di;
+  const std::int64_t lanes = lanes_of();
+  for (std::int64_t i = 0; i < n; i += 4 * lanes) {
+    hn::Vec<DI> above[4] = {hn::Zero(di), hn::Zero(di), hn::Zero(di), hn::Zero(di)};
+    for (std::int64_t j = 0; j < n; ++j) {
+      HWY_UNROLL(4)
+      for (int v = 0; v < 4; ++v) {
+        const auto larger = hn::Gt(hn::Set(d, keys[j]), hn::LoadU(d, keys + i + v * lanes));
+        above[v] = hn::Sub(above[v], hn::BitCast(di, hn::VecFromMask(d, larger)));
+      }
+    }
+    HWY_UNROLL(4)
+    for (int v = 0; v < 4; ++v) hn::StoreU(above[v], di, places + i + v * lanes);
+  }
+  return std::accumulate(places, places + n, 0) == n * (n - 1) / 2;
+}
 
 template <class K>
 void sort_by_places(const float* row, std::uint32_t* index, std::int64_t n,
@@ -21,8 +45,9 @@ void sort_by_places(const float* row, std::uint32_t* index, std::int64_t n,
   T keys[kRankShortSort + 64];
   std::int32_t places[kRankShortSort + 64];
   for (std::int64_t i = 0; i < n; ++i) keys[i] = K::key(row[index[i]]);
-  std::fill(keys + n, keys + n + lanes_of(), K::lowest());
-  places_of(typename K::D(), keys, n, places);
+  std::fill(keys + n, keys + n + 4 * lanes_of(), K::lowest());
+  const typename K::D d;
+  if (!distinct_places(d, keys, n, places)) places_of(d, keys, n, places);
   for (std::int64_t i = 0; i < n; ++i) scratch[places[i]] = index[i];
   std::copy(scratch, scratch + n, index);
 }
@@ -74,6 +99,10 @@ void sort_of(const float* row, std::uint32_t* index, std::int64_t n, std::uint32
   sort_by_digits<K, 11>(row, index, n, scratch);
 }
 
+std::uint64_t best_by_lanes(KeyPolicy policy, const float* x, std::int64_t n, std::int64_t k,
+                            bool sorted, std::uint32_t* out) {
+  SPIRALTORCH_BY_POLICY(best_by_lanes_of, x, n, k, sorted, out);
+}
 std::int64_t argbest(KeyPolicy policy, const float* x, std::int64_t n) {
   SPIRALTORCH_BY_POLICY(argbest_of, x, n);
 }
@@ -180,8 +209,9 @@ std::int64_t range_emit(const float* x, std::int64_t n, float low, float high, f
 }
 
 }  // namespace
-const SelectTable kSelect{argbest,   reservoir, best_of_list, quickselect, bracket,     collect,
-                          histogram, compact,   sort,         first_nan,   range_count, range_emit};
+const SelectTable kSelect{kRowsAtOnce, best_by_lanes, argbest,     reservoir, best_of_list,
+                          quickselect, bracket,       collect,     histogram, compact,
+                          sort,        first_nan,     range_count, range_emit};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -85,7 +85,16 @@ struct Bracket {
   std::uint32_t high;
 };
 
+/// Up to so many columns and so large a k, rows are selected from side by side.
+inline constexpr int kLaneColumns = 512, kLaneBest = 16;
+inline constexpr int kMostLanes = 16;
+
 struct SelectTable {
+  std::int64_t lanes;
+  /// out[j·lanes + i]: the index of the j-th largest of row i, of `lanes` rows of n; unless
+  /// `sorted`, the same k indices ascending. Returns a bit for each row that has no answer there.
+  std::uint64_t (*best_by_lanes)(KeyPolicy, const float* x, std::int64_t n, std::int64_t k,
+                                 bool sorted, std::uint32_t* out);
   /// Index of the first largest key, or −1 without participants.
   std::int64_t (*argbest)(KeyPolicy, const float* x, std::int64_t n);
   /// Indices of the k largest in ascending order; returns how many (fewer than k if there are not

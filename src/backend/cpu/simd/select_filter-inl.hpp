@@ -157,76 +157,44 @@ HWY_INLINE hn::Mask<D> beats(D d, V v, V tau) {
   return at_least(d, v, tau);
 }
 
-template <class K, class V, class M>
-HWY_INLINE void accept(Reservoir<K>& r, V v, M mask, std::uint32_t first) {
-  const VU at = hn::Iota(DU(), first);
-  pack(at, hn::RebindMask(DU(), mask), DU(), r.index + r.size);
-  r.size += pack(v, mask, typename K::D(), r.keys + r.size);
-}
-
-// Every element accepted: no compression.
-template <class K, class V>
-HWY_INLINE void accept_all(Reservoir<K>& r, V v, std::uint32_t first) {
-  hn::StoreU(hn::Iota(DU(), first), DU(), r.index + r.size);
-  hn::StoreU(v, typename K::D(), r.keys + r.size);
-  r.size += lanes_of();
-}
-
-// Four vectors at column i, of which some elements are accepted: few one by one, else packed.
-template <class K, class V, class M>
-HWY_INLINE void accept_block(Reservoir<K>& r, const float* x, std::int64_t i, V v0, V v1, V v2,
-                             V v3, M m0, M m1, M m2, M m3) {
-  constexpr int kFew = 6;
-  const typename K::D d;
-  const auto lanes = static_cast<int>(lanes_of());
-  std::uint64_t bits = bits_of(d, m0) | bits_of(d, m1) << lanes | bits_of(d, m2) << (2 * lanes) |
-                       bits_of(d, m3) << (3 * lanes);
-  const int count = std::popcount(bits);
-  const auto at = static_cast<std::uint32_t>(i);
-  if (count <= kFew) {
-    for (; bits != 0; bits &= bits - 1) {
-      const int j = std::countr_zero(bits);
-      r.keys[r.size] = K::key(x[i + j]);
-      r.index[r.size++] = at + static_cast<std::uint32_t>(j);
-    }
-    return;
-  }
-  const auto step = static_cast<std::uint32_t>(lanes);
-  if (count == 4 * lanes) {
-    accept_all(r, v0, at);
-    accept_all(r, v1, at + step);
-    accept_all(r, v2, at + 2 * step);
-    accept_all(r, v3, at + 3 * step);
-    return;
-  }
-  accept(r, v0, m0, at);
-  accept(r, v1, m1, at + step);
-  accept(r, v2, m2, at + 2 * step);
-  accept(r, v3, m3, at + 3 * step);
-}
-
-// Reads on from i until the reservoir is full or the row ends; returns where it stopped.
+// Reads on from i until the reservoir is full or the row ends; returns where it stopped. No branch
+// could guess which pairs of vectors hold a candidate: so these are listed first, part by part.
 template <bool kStrict, class K>
 std::int64_t scan(const float* x, std::int64_t i, std::int64_t n, typename K::T tau,
                   Reservoir<K>& r) {
+  constexpr std::int64_t kPairs = 128;
   const typename K::D d;
   const std::int64_t lanes = lanes_of();
-  constexpr std::int64_t kAhead =
-      512;  // columns: hides the memory behind the accepted elements' branches
+  // A short row has been read for its bound, and the next row is what is needed from memory.
+  const std::int64_t ahead = n <= 4096 ? n : 1024;
   const std::int64_t full = r.capacity - 4 * lanes;
   const auto t = hn::Set(d, tau);
-  for (; i + 4 * lanes <= n; i += 4 * lanes) {
-    __builtin_prefetch(x + i + kAhead);
-    if (lanes >= 8) __builtin_prefetch(x + i + kAhead + 16);
-    const auto v0 = K::load(x + i);
-    const auto v1 = K::load(x + i + lanes);
-    const auto v2 = K::load(x + i + 2 * lanes);
-    const auto v3 = K::load(x + i + 3 * lanes);
-    const auto m0 = beats<kStrict>(d, v0, t), m1 = beats<kStrict>(d, v1, t);
-    const auto m2 = beats<kStrict>(d, v2, t), m3 = beats<kStrict>(d, v3, t);
-    if (HWY_LIKELY(hn::AllFalse(d, hn::Or(hn::Or(m0, m1), hn::Or(m2, m3))))) continue;
-    accept_block(r, x, i, v0, v1, v2, v3, m0, m1, m2, m3);
-    if (r.size > full) return i + 4 * lanes;
+  while (i + 2 * lanes <= n) {
+    std::uint32_t found[kPairs];
+    std::int64_t count = 0;
+    for (const std::int64_t end = std::min(n, i + 2 * lanes * kPairs); i + 2 * lanes <= end;
+         i += 2 * lanes) {
+      for (std::int64_t line = 0; line < 2 * lanes; line += 16)
+        __builtin_prefetch(x + i + ahead + line);
+      const auto any = hn::Or(beats<kStrict>(d, K::load(x + i), t),
+                              beats<kStrict>(d, K::load(x + i + lanes), t));
+      found[count] = static_cast<std::uint32_t>(i);
+      count += hn::AllFalse(d, any) ? 0 : 1;
+    }
+    const Reservoir<K> into = r;  // a copy: stores of vectors could be to anything else
+    std::int64_t size = r.size;
+    for (std::int64_t k = 0; k < count; ++k) {
+      for (std::int64_t half = 0; half < 2; ++half) {
+        const std::int64_t at = found[k] + half * lanes;
+        const auto v = K::load(x + at);
+        const auto mask = beats<kStrict>(d, v, t);
+        const VU index = hn::Add(hn::Iota(DU(), 0), hn::Set(DU(), static_cast<std::uint32_t>(at)));
+        pack(index, hn::RebindMask(DU(), mask), DU(), into.index + size);
+        size += pack(v, mask, d, into.keys + size);
+      }
+      r.size = size;
+      if (size > full) return found[k] + 2 * lanes;
+    }
   }
   for (; i < n; ++i) {
     const auto v = K::key(x[i]);
