@@ -4034,7 +4034,7 @@ class HierarchyEmbedding:
         - `dtype`: 'float32', or 'float64', whose points reach twice as far out in about twice the time.
         - `grouped`: one step for a node with all its ancestors; False: one for each pair.
         - `closure`: train on all ancestors; False: on the edges as they are.
-        - `mode`: 'auto'; 'pools', the same result for any number of threads; 'hogwild', without locks;
+        - `mode`: 'auto'; 'tiles', the fastest on the CPU; 'pools'; 'hogwild', not reproducible;
           'batch', gradients of a batch against one snapshot.
         - `objective`: 'papers', that of Nickel & Kiela (2017), or 'focused', which finds ancestors better.
         - `loss_power`: from 1 to 4; the larger, the harder badly placed pairs pull.

@@ -12,6 +12,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
 
 // Starting points, laid out along the spanning forest.
 namespace spiraltorch {
@@ -194,11 +195,16 @@ void turn_all(const Forest& forest, std::int64_t dim, std::uint64_t seed,
     sizes[at(forest.preorder[i])] = static_cast<double>(forest.sizes[i]);
   }
   const double widest = widest_turn(static_cast<double>(sizes.size()));
+  parallel_for(std::ssize(sizes), 4096 / dim + 1, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t node = begin; node < end; ++node) {
+      const std::span v(points.data() + node * dim, at(dim));
+      random_direction(seed, static_cast<std::int32_t>(node), v);
+      normalise(v);
+    }
+  });
   for (const std::int32_t node : forest.preorder) {
     check_interrupt();
     const std::span v(points.data() + node * dim, at(dim));
-    random_direction(seed, node, v);
-    normalise(v);
     // Children of a root of most nodes go anywhere: its own direction would press them into half of
     // the space. Those of one root among many stay together.
     const std::int32_t p = forest.parent[at(node)];

@@ -140,8 +140,8 @@ void Engine<T>::compute(Wave& wave, Slot& slot, const Epoch& epoch) const {
       philox_block(epoch.seed, (std::uint64_t{1} << 62U) + static_cast<std::uint64_t>(slot.tile),
                    static_cast<std::uint32_t>(epoch.number), PhiloxDomain::embedding);
   const Candidates candidates = plan_.draw(slot.tile, words[0], wave.places.data() + slot.first,
-                                           per_thread<Lines<std::int32_t>, Plan>().at_least(room),
-                                           per_thread<Lines<float>, Plan>().at_least(room));
+                                           per_thread<Aligned<std::int32_t>, Plan>().at_least(room),
+                                           per_thread<Aligned<float>, Plan>().at_least(room));
   slot.loss = kernels_.forces(points_, candidates, epoch.objective, wave.forces[slot.first]);
   slot.kin = std::ssize(candidates.kin);
   slot.count = candidates.count;

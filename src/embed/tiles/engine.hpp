@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/aligned.hpp"
 #include "embed/schedule.hpp"
 #include "embed/tiles/kernels.hpp"
-#include "embed/tiles/lines.hpp"
 #include "embed/tiles/plan.hpp"
 
 namespace spiraltorch::tiles {
@@ -43,7 +43,7 @@ class Engine {
   struct Wave {
     std::vector<Slot> slots;
     std::vector<std::int32_t> places;
-    Lines<T> memory;
+    Aligned<T> memory;
     Rows<T> forces;
   };
 
@@ -58,7 +58,7 @@ class Engine {
   Plan plan_;
   std::vector<std::int64_t> order_;  // of the tiles
   std::vector<float> reaches_;       // by place, a leaf's being 1
-  Lines<T> memory_;
+  Aligned<T> memory_;
   Rows<T> points_, sums_;
   std::array<Wave, 2> waves_;
 };

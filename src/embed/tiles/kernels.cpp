@@ -1,7 +1,6 @@
 #include "embed/tiles/kernels.hpp"
 
 #include <algorithm>
-#include <cmath>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
@@ -36,8 +35,10 @@ template <class T>
 void add_forces(const Rows<T>& into, std::span<const std::int32_t> places, const T* forces) {
   const Tag<T> d;
   const Rows<T> sums = into;
-  for (const std::int32_t place : places) {
-    T* sum = sums[place];
+  constexpr std::size_t kAhead = 24;
+  for (std::size_t i = 0; i < places.size(); ++i) {
+    hwy::Prefetch(sums[places[std::min(i + kAhead, places.size() - 1)]]);
+    T* sum = sums[places[i]];
     for (std::int64_t j = 0; j < sums.stride; j += kLanes<T>) {
       hn::Store(hn::Add(hn::Load(d, sum + j), hn::Load(d, forces + j)), d, sum + j);
     }

@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/aligned.hpp"
 #include "base/per_thread.hpp"
 #include "embed/tiles/kernels.hpp"
-#include "embed/tiles/lines.hpp"
 #include "hwy/cache_control.h"
 #include "hwy/highway.h"
 
@@ -44,7 +44,7 @@ struct Pairs {
   Pairs(const Rows<T>& all, const Candidates& candidates)
       : points(all), tile(candidates), padded((tile.count + kAtOnce - 1) / kAtOnce * kAtOnce) {
     const std::int64_t layers = std::ssize(tile.kin) + 1;
-    T* next = per_thread<Lines<T>, Candidates>().at_least(
+    T* next = per_thread<Aligned<T>, Candidates>().at_least(
         kTile * (4 * padded + 2 * layers + points.stride + 1));
     const auto take = [&next](std::int64_t rows) {
       return std::exchange(next, next + rows * kTile);
@@ -71,15 +71,19 @@ struct Sums {
   hn::Vec<Tag<T>> at[kAtOnce][kWide];
 
   HWY_INLINE Sums() {
-    for (auto& row : at) {
-      for (auto& sum : row) sum = hn::Zero(Tag<T>());
+    HWY_UNROLL(4)
+    for (std::int64_t i = 0; i < kAtOnce; ++i) {
+      HWY_UNROLL(2)
+      for (std::int64_t v = 0; v < kWide; ++v) at[i][v] = hn::Zero(Tag<T>());
     }
   }
   // Row i gets numbers[i·apart] times the vectors.
   HWY_INLINE void add(const T* numbers, std::int64_t apart, const T* vectors) {
     const Tag<T> d;
+    HWY_UNROLL(4)
     for (std::int64_t i = 0; i < kAtOnce; ++i) {
       const auto x = hn::Set(d, numbers[i * apart]);
+      HWY_UNROLL(2)
       for (std::int64_t v = 0; v < kWide; ++v) {
         at[i][v] = hn::MulAdd(x, hn::Load(d, vectors + v * kLanes<T>), at[i][v]);
       }
@@ -96,7 +100,9 @@ HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t
   Sums<T, kSide<T>> sums;
   const T* own = p.own + lane;
   for (std::int64_t j = 0; j < p.points.dim; ++j, own += kTile) {
+    HWY_UNROLL(4)
     for (std::int64_t i = 0; i < kAtOnce; ++i) {
+      HWY_UNROLL(2)
       for (std::int64_t v = 0; v < kSide<T>; ++v) {
         const auto apart = hn::Sub(hn::Set(d, rows[i][j]), hn::Load(d, own + v * kLanes<T>));
         sums.at[i][v] = hn::MulAdd(apart, apart, sums.at[i][v]);
@@ -104,7 +110,7 @@ HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t
     }
   }
   const auto tiny = hn::Set(d, sizeof(T) == 4 ? T(1e-10) : T(1e-18));
-#pragma GCC unroll 8
+  HWY_UNROLL(8)
   for (std::int64_t k = 0; k < kAtOnce * kSide<T>; ++k) {
     const std::int64_t i = k / kSide<T>, v = k % kSide<T>;
     const std::int64_t at = (first + i) * kTile + lane + v * kLanes<T>;
@@ -123,11 +129,14 @@ HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t
 // Fills `own`, `squares`, `inverses` and `decays`. The points go on to a whole tile.
 template <class T>
 HWY_NOINLINE void measure(const Pairs<T> p) {
-  for (std::int64_t c = 0; c < p.padded; ++c) hwy::Prefetch(p.points[p.tile.places[c]]);
+  constexpr std::int64_t kAhead = 20;  // candidates on their way into the cache
   for (std::int64_t j = 0; j <= p.points.dim; ++j) {
     for (std::int64_t i = 0; i < kTile; ++i) p.own[j * kTile + i] = p.points[p.tile.first + i][j];
   }
   for (std::int64_t c = 0; c < p.padded; c += kAtOnce) {
+    for (std::int64_t i = c + kAhead; i < std::min(c + kAhead + kAtOnce, p.padded); ++i) {
+      hwy::Prefetch(p.points[p.tile.places[i]]);
+    }
     for (std::int64_t lane = 0; lane < kTile; lane += kSide<T> * kLanes<T>)
       measure_some(p, c, lane);
   }
@@ -139,13 +148,15 @@ HWY_INLINE void push_some(const Pairs<T>& p, std::int64_t first, std::int64_t co
                           const T* totals, T* forces) {
   const Tag<T> d;
   Sums<T, kWide> sums;
-#pragma GCC unroll 2
+  HWY_UNROLL(2)
   for (std::int64_t i = 0; i < kTile; ++i) {
     sums.add(p.pulls + first * kTile + i, kTile, p.points[p.tile.first + i] + column);
   }
+  HWY_UNROLL(4)
   for (std::int64_t i = 0; i < kAtOnce; ++i) {
     const T* x = p.points[p.tile.places[first + i]] + column;
     T* force = forces + (first + i) * p.points.stride + column;
+    HWY_UNROLL(2)
     for (std::int64_t v = 0; v < kWide; ++v) {
       const auto part = hn::Load(d, x + v * kLanes<T>);
       hn::Store(hn::NegMulAdd(hn::Set(d, totals[i]), part, sums.at[i][v]), d,
@@ -188,7 +199,9 @@ HWY_NOINLINE void push_own(const Pairs<T> p, T* forces) {
       for (std::int64_t c = 0; c < p.tile.count; ++c) {
         sums.add(p.points[p.tile.places[c]] + j, 1, p.pulls + c * kTile + lane);
       }
+      HWY_UNROLL(4)
       for (std::int64_t i = 0; i < kAtOnce; ++i) {
+        HWY_UNROLL(2)
         for (std::int64_t v = 0; v < kSide<T>; ++v) {
           hn::Store(sums.at[i][v], d, p.own + (j + i) * kTile + lane + v * kLanes<T>);
         }

@@ -125,9 +125,8 @@ void Plan::share_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
     s.apart = takes_all ? 1.0F : std::max(1.0F, static_cast<float>(apart));
     teeth += static_cast<double>(s.end - s.begin) / s.apart;
   }
-  const std::int64_t most =
-      std::min(nodes, std::ssize(tile.kin) + static_cast<std::int64_t>(teeth));
-  tile.room = (most + kAtOnce) / kAtOnce * kAtOnce;  // a repeated draw is written behind the last
+  tile.room =
+      (std::ssize(tile.kin) + static_cast<std::int64_t>(teeth) + kAtOnce - 1) / kAtOnce * kAtOnce;
 }
 
 // A comb falls on the tickets at random (systematic sampling; Madow 1949). A node counts by the
@@ -136,30 +135,36 @@ Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* place
                       std::int32_t* layers, float* weights) const {
   const Tile& own = tiles_[at(tile)];
   std::int64_t count = 0;
-  const auto put = [&](std::int32_t place, std::int64_t layer, float weight) {
-    places[count] = place;
-    layers[count] = static_cast<std::int32_t>(layer);
-    weights[count] = weight;
+  const auto put = [=](std::int64_t i, std::int32_t place, std::int64_t layer, float weight) {
+    places[i] = place;
+    layers[i] = static_cast<std::int32_t>(layer);
+    weights[i] = weight;
   };
-  for (; count < std::ssize(own.kin); ++count) put(own.kin[at(count)].place, count + 1, 1.0F);
+  for (; count < std::ssize(own.kin); ++count)
+    put(count, own.kin[at(count)].place, count + 1, 1.0F);
   double ahead = word * 0x1p-32;  // to the next tooth, as a part of their distance
-  std::int32_t last = -1;
+  std::int64_t teeth = count;
   for (const Stretch s : own.stretches) {
     const Ticket* tickets = tickets_.data() + s.begin;
     const auto length = static_cast<double>(s.end - s.begin);
     double tooth = ahead * s.apart;
-    while (tooth < length) {
+    for (; tooth < length; ++teeth) {
       const Ticket ticket = tickets[static_cast<std::int64_t>(tooth)];
-      put(ticket.place, s.layer, std::max(1.0F, s.apart * ticket.part));
-      count += ticket.place != last ? 1 : 0;
-      last = ticket.place;
+      put(teeth, ticket.place, s.layer, std::max(1.0F, s.apart * ticket.part));
       tooth += s.apart;
     }
     ahead = (tooth - length) / s.apart;
   }
+  // Repeated ones go in a pass of its own, so that no read of a ticket waits for the one before.
+  for (std::int64_t i = count, last = -1; i < teeth; ++i) {
+    const std::int32_t place = places[i];
+    put(count, place, layers[i], weights[i]);
+    count += place != last ? 1 : 0;
+    last = place;
+  }
   const Candidates out{
       static_cast<std::int32_t>(tile * kTile), own.kin, count, places, layers, weights};
-  for (; count % kAtOnce != 0; ++count) put(out.first, 0, 0.0F);
+  for (; count % kAtOnce != 0; ++count) put(count, out.first, 0, 0.0F);
   return out;
 }
 

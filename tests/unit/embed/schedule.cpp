@@ -12,10 +12,10 @@ using doctest::Approx;
 
 // Rates and local negatives by hand, from the tables of docs/embedding.md.
 
-TEST_CASE("any number of nodes: 50 epochs at a fiftieth, then 300 whose last 210 fall to 0") {
+TEST_CASE("pools: 50 epochs at a fiftieth, then 300 whose last 210 fall to 0") {
   for (const std::int64_t nodes : {10, 5000, 1'000'000}) {
     CAPTURE(nodes);
-    const Schedule s({}, nodes);
+    const Schedule s({.mode = "pools"}, nodes);
     CHECK(s.total() == 350);
     CHECK(s.rate(0) == Approx(0.001));
     CHECK(s.rate(49) == Approx(0.001));
@@ -23,7 +23,7 @@ TEST_CASE("any number of nodes: 50 epochs at a fiftieth, then 300 whose last 210
     CHECK(s.rate(139) == 0.05);
     CHECK(s.rate(245) == Approx(0.025));
     CHECK(s.rate(349) == Approx(0.05 / 210));  // one step before 0
-    CHECK(Schedule({.dim = 2}, nodes).rate(50) == Approx(0.15));
+    CHECK(Schedule({.dim = 2, .mode = "pools"}, nodes).rate(50) == Approx(0.15));
     CHECK(Schedule({.dim = 2, .manifold = "euclidean"}, nodes).rate(50) == 0.05);
   }
 }
@@ -33,10 +33,10 @@ TEST_CASE(
   for (const auto& [nodes, times] : {std::pair(10, 1.0), std::pair(200, 1.0), std::pair(2000, 10.0),
                                      std::pair(20480, 102.4), std::pair(1'000'000, 102.4)}) {
     CAPTURE(nodes);
-    const Schedule s({.objective = "focused"}, nodes);
+    const Schedule s({.objective = "focused", .mode = "pools"}, nodes);
     CHECK(s.rate(0) == Approx(0.005));
     CHECK(s.rate(50) == Approx(0.0083 * std::pow(times, 0.7)));
-    const Schedule plane({.dim = 2, .objective = "focused"}, nodes);
+    const Schedule plane({.dim = 2, .objective = "focused", .mode = "pools"}, nodes);
     CHECK(plane.rate(50) == Approx(std::min(0.2, 3 * s.rate(50))));
     CHECK(plane.rate(0) == Approx(0.005 * plane.rate(50) / s.rate(50)));
   }
@@ -57,7 +57,7 @@ TEST_CASE("batches: a constant rate up to 5,000 nodes, then one that falls to 0"
 
 TEST_CASE("what a device trains by") {
   for (const char* device : {"cpu", "cuda", "cuda:1", "hip"}) {
-    CHECK(mode_of({.device = device}) == TrainingMode::pools);
+    CHECK(mode_of({.lr = 0.1, .device = device}) == TrainingMode::pools);
     check_embedding_options({.objective = "focused", .device = device, .dtype = "float64"});
     CHECK(mode_of({.device = device, .mode = "batch"}) == TrainingMode::batch);
   }
@@ -83,11 +83,11 @@ TEST_CASE("a schedule's options") {
 }
 
 TEST_CASE("focused: one of 200 negatives is local, from the first epoch after burn-in") {
-  const Schedule s({.objective = "focused"}, 6000);
+  const Schedule s({.objective = "focused", .mode = "pools"}, 6000);
   CHECK(s.negatives == 200);
   CHECK(s.local(49) == 0);
   for (const std::int64_t epoch : {50, 51, 349}) CHECK(s.local(epoch) == 1);
-  CHECK(Schedule({}, 6000).local(349) == 0);
+  CHECK(Schedule({.mode = "pools"}, 6000).local(349) == 0);
   const Schedule later({.local_negatives = 7, .local_from = 0.2, .epochs = 10, .burn_in = 3}, 100);
   CHECK(later.local(4) == 0);
   CHECK(later.local(5) == 7);

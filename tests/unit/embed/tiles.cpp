@@ -1,0 +1,114 @@
+#include <doctest/doctest.h>
+
+#include <cmath>
+#include <vector>
+
+#include "check_error.hpp"
+#include "embed/schedule.hpp"
+#include "small_fits.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+
+using namespace spiraltorch;
+
+TEST_CASE("tiles: equal bits for any number of threads, and after a stop") {
+  const Hierarchy h = random_tree(3000);  // several waves
+  for (const char* dtype : {"float32", "float64"}) {
+    EmbeddingOptions o{.epochs = 4, .burn_in = 0, .threads = 1, .dtype = dtype};
+    const auto one = fitted(h, o).vectors().data();
+    for (const int threads : {2, 3, 4, 8, 16}) {
+      o.threads = threads;
+      CHECK(fitted(h, o).vectors().data() == one);
+    }
+    HierarchyEmbedding stopped(o);
+    CHECK_FALSE(stopped.fit(h, [](const EmbeddingProgress& p) { return p.epoch < 2; }));
+    HierarchyEmbedding again = HierarchyEmbedding::from_bytes(stopped.to_bytes());
+    CHECK(again.resume(h));
+    CHECK(again.vectors().data() == one);
+  }
+}
+
+TEST_CASE("tiles: what 'auto' means on the CPU, and what they refuse") {
+  CHECK(mode_of({}) == TrainingMode::tiles);
+  CHECK(mode_of({.curvature = -2, .objective = "focused", .epochs = 9}) == TrainingMode::tiles);
+  for (EmbeddingOptions o : std::vector<EmbeddingOptions>{{.lr = 0.1},
+                                                          {.burn_in_factor = 0.1},
+                                                          {.local_negatives = 2},
+                                                          {.local_from = 0.5},
+                                                          {.init = "uniform"},
+                                                          {.closure = false},
+                                                          {.goal = "parent"},
+                                                          {.goal = "links"}}) {
+    CHECK(mode_of(o) == TrainingMode::pools);
+    o.mode = EmbeddingMode::tiles;
+    o.epochs = o.burn_in = 3;
+    CHECK(all_finite(fitted(tree(40), o)));
+  }
+  for (EmbeddingOptions o : std::vector<EmbeddingOptions>{{.manifold = "euclidean"},
+                                                          {.sampling_power = 1},
+                                                          {.device = "cuda"},
+                                                          {.grouped = false}}) {
+    CHECK(mode_of(o) == TrainingMode::pools);
+    o.mode = EmbeddingMode::tiles;
+    check_fails(Errc::unsupported, {"tiles", "auto"}, [&] { check_embedding_options(o); });
+  }
+}
+
+TEST_CASE("tiles: a pickled training that began in pools by 'auto' goes on in pools") {
+  const Hierarchy h = tree(60);
+  EmbeddingOptions o = quick();
+  o.mode = "pools";
+  HierarchyEmbedding stopped(o);
+  CHECK_FALSE(stopped.fit(h, [](const EmbeddingProgress& p) { return p.epoch < 5; }));
+  SafetensorsFile file = parse_safetensors("test", "test", stopped.to_bytes());
+  file.metadata["mode"] = "auto";
+  auto old = HierarchyEmbedding::from_bytes(pack_safetensors("test", file.entries, file.metadata));
+  CHECK(old.resume(h));
+  CHECK(old.vectors().data() == fitted(h, o).vectors().data());
+}
+
+TEST_CASE("tiles: a constant rate, and a reach that rises for three quarters of the run") {
+  using doctest::Approx;
+  const Schedule s({}, 1000);
+  CHECK(s.total() == 150);
+  CHECK(Schedule({.dim = 4}, 1000).total() == 350);
+  for (const std::int64_t epoch : {0, 50, 149}) CHECK(s.rate(epoch) == Approx(1.0));
+  CHECK(s.reach(0) == Approx(0.025));
+  CHECK(s.reach(37) == Approx(0.025 + 1.375 / 27));
+  CHECK(s.reach(112) == Approx(1.4));
+  CHECK(s.reach(137) == Approx(1.4 / 9));
+  CHECK(Schedule({.epochs = 6, .burn_in = 0}, 1000).reach(0) == Approx(1.4));
+  CHECK(Schedule({.objective = "focused"}, 1000).local(149) == 0);
+}
+
+TEST_CASE("tiles: absurd rates, curvatures and powers leave points inside the ball") {
+  for (const Hierarchy& h : {star(2), chain(20), random_tree(70)}) {
+    for (const double curvature : {-1e-8, -1.0, -1e8}) {
+      for (const double lr : {1e-300, 1.0, 1e300}) {
+        for (const double radius : {1e-9, 0.9999999}) {
+          for (const std::int64_t dim : {1, 3}) {
+            const auto e = fitted(h, {.dim = dim,
+                                      .curvature = curvature,
+                                      .loss_power = dim == 1 ? 1 : 4,
+                                      .epochs = 30,
+                                      .lr = lr,
+                                      .negatives = dim == 1 ? 1 : 1'000'000'000'000,
+                                      .burn_in = 0,
+                                      .init_radius = radius,
+                                      .mode = "tiles"});
+            CHECK(all_finite(HierarchyEmbedding::from_bytes(e.to_bytes())));  // which checks norms
+          }
+        }
+      }
+    }
+  }
+}
+
+TEST_CASE("tiles rank as well as pools") {
+  const Hierarchy h = random_tree(400);
+  for (const double curvature : {-1.0, -0.5, -2.0}) {
+    EmbeddingOptions o{.dim = 5, .curvature = curvature};
+    const double map = fitted(h, o).evaluate(h).map;
+    o.mode = "pools";
+    CHECK(map > fitted(h, o).evaluate(h).map - 0.005);
+  }
+}
