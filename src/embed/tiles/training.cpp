@@ -11,8 +11,12 @@
 namespace spiraltorch {
 namespace {
 
-// A tile's nodes share their draws: with fewer, most points would not be pushed in an epoch.
-constexpr std::int64_t kFewestDraws = 100;
+// A tile's nodes share their draws: with few, most points would not be pushed in an epoch. In few
+// dimensions far branches lie side by side, which the layers of the tree do not tell.
+std::int64_t draws_of(std::int64_t negatives, std::int64_t dim) {
+  constexpr std::int64_t kFewest = 100, kAll = std::int64_t{1} << 31;
+  return std::clamp(negatives, kFewest, kAll) * (dim < 5 ? 3 : 1);
+}
 
 template <class T>
 class TileTraining final : public EpochTraining {
@@ -31,7 +35,7 @@ class TileTraining final : public EpochTraining {
 
   [[nodiscard]] double epoch(EmbeddingTable& table, std::int64_t number) const override {
     if (!engine_)
-      engine_.emplace(links_, options_.dim, std::max(schedule_.negatives, kFewestDraws));
+      engine_.emplace(links_, options_.dim, draws_of(schedule_.negatives, options_.dim));
     double sum = 0.0;
     if constexpr (std::is_same_v<T, float>) {
       sum = engine_->run(static_cast<float*>(table.narrow.buffer()->native()), epoch_of(number));

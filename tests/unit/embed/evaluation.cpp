@@ -19,6 +19,7 @@ HierarchyEmbedding trained() {
   o.dim = 3;
   o.epochs = 6;
   o.burn_in = 2;
+  o.mode = "pools";  // far from done, so that nodes differ in their figures
   HierarchyEmbedding e(o);
   e.fit(binary_tree(kNodes));
   return e;
