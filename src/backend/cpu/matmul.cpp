@@ -26,7 +26,7 @@ constexpr std::int64_t kStripWork = 1 << 20;    // the same where no thread wait
 constexpr std::int64_t kStripFloats = 1 << 16;  // of b: 256 KB
 constexpr std::int64_t kStripRows = 2048;       // of a task
 
-// Packing space of one thread, kept for the next product.
+// Packing space.
 class Scratch {
  public:
   Scratch() = default;
@@ -50,8 +50,10 @@ class Scratch {
   void* data_ = nullptr;
   std::size_t bytes_ = 0;
 };
-Scratch& scratch_a() { return per_thread<Scratch, struct Own>(); }
-Scratch& scratch_b() { return per_thread<Scratch, struct Own>(); }
+
+// Kept for the next product. Nobody holds it across a look for interruptions, whose handler may
+// multiply too.
+Scratch& own_scratch() { return per_thread<Scratch, struct Own>(); }
 
 // What a tile at (i, j) does with its sums of the terms from k0 on.
 MicroTile tile_at(const Product& p, std::int64_t i, std::int64_t j, std::int64_t rows,
@@ -89,9 +91,10 @@ void multiply_plain(const Product& p) {
   const std::int64_t mr = table.tile_rows;
   const std::int64_t nr = table.tile_cols;
   const std::int64_t whole = p.b.col_stride == 1 ? p.n / nr * nr : 0;
+  Scratch room;
   float* edge = nullptr;
   if (whole < p.n) {
-    edge = scratch_b().get(p.k * round_up(p.n - whole, nr));
+    edge = room.get(p.k * round_up(p.n - whole, nr));
     table.pack_b({p.b.data + whole * p.b.col_stride, p.b.row_stride, p.b.col_stride}, p.k,
                  p.n - whole, edge);
   }
@@ -102,7 +105,7 @@ void multiply_plain(const Product& p) {
   parallel_for(panels, grain, [&](std::int64_t begin, std::int64_t end) {
     const std::int64_t i0 = begin * mr;
     const std::int64_t rows = std::min(p.m, end * mr) - i0;
-    float* packed = in_place ? nullptr : scratch_a().get(round_up(rows, mr) * most);
+    float* packed = in_place ? nullptr : own_scratch().get(round_up(rows, mr) * most);
     for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
       const std::int64_t depth = std::min(most, p.k - k0);
       const MatrixView a{p.a.data + i0 * p.a.row_stride + k0 * p.a.col_stride, p.a.row_stride,
@@ -133,7 +136,7 @@ void multiply_block(const Product& p, const float* packed_b, std::int64_t i0, st
   const GemmTable& table = gemm_table();
   const std::int64_t mr = table.tile_rows;
   const std::int64_t nr = table.tile_cols;
-  float* packed_a = scratch_a().get(round_up(kBlockRows, mr) * kBlockK);
+  float* packed_a = own_scratch().get(round_up(kBlockRows, mr) * kBlockK);
   table.pack_a(
       {p.a.data + i0 * p.a.row_stride + k0 * p.a.col_stride, p.a.row_stride, p.a.col_stride}, rows,
       depth, packed_a);
@@ -153,7 +156,8 @@ void multiply_packed(const Product& p) {
   const std::int64_t nr = table.tile_cols;
   const std::int64_t mr = table.tile_rows;
   const std::int64_t most = depth_of(p.k);
-  float* packed_b = scratch_b().get(round_up(std::min(p.n, kBlockCols), nr) * most);
+  Scratch room;
+  float* packed_b = room.get(round_up(std::min(p.n, kBlockCols), nr) * most);
   // Enough blocks of rows for every thread to have the same number.
   const std::int64_t rounds =
       (p.m + kBlockRows * thread_count() - 1) / (kBlockRows * thread_count());
@@ -189,9 +193,9 @@ void multiply_strip(const Product& p, std::int64_t i0, std::int64_t i1, std::int
   const GemmTable& table = gemm_table();
   const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
   const bool is_far = p.m * p.k > kStripFloats;
-  float* packed = scratch_a().get(round_up(cols, nr) * most);
   for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
     check_interrupt();
+    float* packed = own_scratch().get(round_up(cols, nr) * most);
     const std::int64_t depth = std::min(most, p.k - k0);
     table.pack_b(
         {p.b.data + k0 * p.b.row_stride + j0 * p.b.col_stride, p.b.row_stride, p.b.col_stride},

@@ -2,9 +2,13 @@
 
 #include <cmath>
 #include <cstdlib>
+#include <thread>
 
 #include "check_error.hpp"
 #include "kernel_test.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
 
 using namespace spiraltorch;
 using namespace kernel_test;
@@ -80,6 +84,27 @@ TEST_CASE("a product wider than one block of columns") {
 TEST_CASE("products of several strips, passes and parts of rows") {
   check_product(29, 301, 901, false, false, true);
   check_product(4201, 19, 31, false, true, false);
+}
+
+TEST_CASE("who looks for interruptions during a product may multiply larger matrices") {
+  const Tensor a = Tensor::rand(500, 44800, 1), b = Tensor::rand(44800, 96, 2);
+  const Tensor c = Tensor::rand(200, 448, 3), d = Tensor::rand(448, 1024, 4);
+  Tensor zeros = Tensor::zeros(1, 1), got = zeros;
+  std::thread([&] {  // whose packing space is new
+    const ScopedThreadCount one(1);
+    int looks = 0;
+    const InterruptScope scope(
+        [&] {
+          if (++looks != 3) return;
+          (void)c.matmul(d);
+          zeros = Tensor::zeros(96, 448);  // as large as the space that was given up
+        },
+        TimeSpan(0.0));
+    got = a.matmul(b);
+  })
+      .join();
+  CHECK(got.data() == a.matmul(b).data());
+  CHECK(zeros.data() == std::vector<float>(zeros.data().size()));
 }
 
 TEST_CASE("an optional BLAS library computes when SPIRALTORCH_BLAS names one") {
