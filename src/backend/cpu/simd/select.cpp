@@ -47,7 +47,7 @@ void sort_by_places(const float* row, std::uint32_t* index, std::int64_t n,
   for (std::int64_t i = 0; i < n; ++i) keys[i] = K::key(row[index[i]]);
   std::fill(keys + n, keys + n + 4 * lanes_of(), K::lowest());
   const typename K::D d;
-  if (!distinct_places(d, keys, n, places)) places_of(d, keys, n, places);
+  if (n <= 32 || !distinct_places(d, keys, n, places)) places_of(d, keys, n, places);
   for (std::int64_t i = 0; i < n; ++i) scratch[places[i]] = index[i];
   std::copy(scratch, scratch + n, index);
 }
