@@ -94,6 +94,10 @@ EmbeddingOptions options_of(const Json& j) {
   read("closure", o.closure);
   read("mode", o.mode);
   if (j.contains("goal")) read("goal", o.goal);
+  if (o.mode == "tiles") {  // "auto" where it means the same: it goes with any other option
+    o.mode = "auto";
+    if (mode_of(o) != TrainingMode::tiles) o.mode = "tiles";
+  }
   return o;
 }
 

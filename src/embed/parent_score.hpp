@@ -8,12 +8,15 @@ namespace spiraltorch {
 
 /// The part of a candidate's radius that its distance counts less, after a training on ancestors.
 inline constexpr double kParentPull = 0.6;
+/// Tiles come nearer to the objective's optimum, where all ancestors are about equally far.
+inline constexpr double kParentPullOfTiles = 0.9;
 
 /// The same by what an embedding was trained for. The goal "parent" draws the parent near by
 /// itself, and a training on the edges alone knows no other ancestors.
-[[nodiscard]] inline double parent_pull(const EmbeddingOptions& options) {
+[[nodiscard]] inline double parent_pull(const EmbeddingOptions& options, bool in_tiles = false) {
   if (!options.closure || options.goal == "distances") return 0.0;
-  return options.goal == "parent" ? 0.3 : kParentPull;
+  if (options.goal == "parent") return 0.3;
+  return in_tiles ? kParentPullOfTiles : kParentPull;
 }
 
 /// The smaller, the likelier that a candidate is a node's direct parent. Parents and grandparents

@@ -17,6 +17,7 @@ constexpr const char* kName = "HierarchyEmbedding";
 constexpr std::int64_t kLargeHierarchy = 5000;  // nodes; below it the mammals' settings hold
 constexpr std::int64_t kMostCardDims = 1024;    // of embed_pools on a card
 constexpr std::int64_t kPoolNodes = 20480;      // rows that a core's second cache holds
+constexpr double kUsualRun = 150;               // epochs in tiles
 
 void check_count(std::string_view what, std::optional<std::int64_t> value, std::int64_t least) {
   if (!value || *value >= least) return;
@@ -254,7 +255,8 @@ Schedule::Schedule(const EmbeddingOptions& o, std::int64_t nodes) : mode(mode_of
   if (tiles) {  // `reach` begins and ends the training gently, so the rate is high and constant
     epochs = o.epochs.value_or(o.dim < 5 ? 300 : 100);
     burn_in_factor = o.burn_in_factor.value_or(1.0);
-    usual_lr *= 20;
+    // The sum of the rates tells how far out points end.
+    usual_lr *= (focused ? 20 : 6) * std::min(1.0, kUsualRun / static_cast<double>(total()));
     tail = 0.0;
   }
   lr = o.lr.value_or(usual_lr);
@@ -272,7 +274,8 @@ double Schedule::rate(std::int64_t epoch) const {
 // Points find their directions near the origin, where they get past each other: so steps begin
 // short, unless the run is. Long ones then shake the points, and shorter ones let them settle.
 double Schedule::reach(std::int64_t epoch) const {
-  constexpr double kFirst = 0.025, kLongest = 1.4, kPeak = 0.75, kUsualRun = 150;
+  constexpr double kFirst = 0.025, kLongest = 1.4, kPeak = 0.75;
+  if (total() == 1) return kFirst;  // no later step would mend a long one
   const auto all = static_cast<double>(total());
   const double done = (static_cast<double>(epoch) + 0.5) / all;
   if (done >= kPeak) return kLongest * std::pow((1 - done) / (1 - kPeak), 2);

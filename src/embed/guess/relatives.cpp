@@ -7,6 +7,7 @@
 
 #include "embed/goal.hpp"
 #include "embed/parent_score.hpp"
+#include "embed/schedule.hpp"
 #include "search/forest.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -50,8 +51,9 @@ KeptGuesses::Nodes nodes_at(std::vector<double> radii, double far) {
 
 }  // namespace
 
-RelativesRule rule_for(const EmbeddingOptions& options) {
-  return {.pull = parent_pull(options),
+RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state) {
+  const bool in_tiles = state.epochs_done > 0 && mode_of(options) == TrainingMode::tiles;
+  return {.pull = parent_pull(options, in_tiles),
           .closed = options.closure && options.goal != EmbeddingGoal::distances,
           .parent_first = puts_parents_first(options)};
 }

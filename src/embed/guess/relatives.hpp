@@ -16,7 +16,7 @@ struct RelativesRule {
   bool closed;
   bool parent_first;  ///< whether all are drawn near, and the parent nearest
 };
-[[nodiscard]] RelativesRule rule_for(const EmbeddingOptions& options);
+[[nodiscard]] RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state);
 
 /// The relatives of nodes, as their places suggest them. An inner node is one nearer the origin.
 class Relatives {

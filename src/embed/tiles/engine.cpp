@@ -38,7 +38,8 @@ std::vector<std::int64_t> spread_order(std::int64_t tiles) {
 // A Möbius translation along the force. Its length is the harmonic sum of rate·strength and the
 // reach. Far out a point can hardly turn any more, so the part along the radius is held back.
 template <class T>
-void step(const T* x, const T* force, std::int64_t dim, double rate, double reach, T* out) {
+void step(const T* x, const T* force, std::int64_t dim, double rate, double reach, double gap,
+          T* out) {
   double square = 0, along = 0;
   for (std::int64_t j = 0; j < dim; ++j) {
     square += static_cast<double>(force[j]) * force[j];
@@ -51,7 +52,7 @@ void step(const T* x, const T* force, std::int64_t dim, double rate, double reac
   const double shorter = (15 + z) / (15 + 6 * z);  // tanh(√z)/√z
   const double on_way = half * shorter, tt = z * shorter * shorter;
   const double r = alpha / (1 + 2 * on_way * (along - back * norm) + norm * tt);
-  const double shrink = 1 - 0.5 * std::max(0.0, kLeastAlpha<T> - r * (1 - tt));
+  const double shrink = 1 - 0.5 * std::max(0.0, gap - r * (1 - tt));
   const double on_x = shrink * (1 + r * (tt - on_way * back)), on_force = shrink * r * on_way;
   for (std::int64_t j = 0; j < dim; ++j) out[j] = static_cast<T>(on_x * x[j] + on_force * force[j]);
 }
@@ -169,7 +170,7 @@ void Engine<T>::move(T* table, const Epoch& epoch, std::int64_t begin, std::int6
     const auto i = static_cast<std::size_t>(place);
     step(points_[place], sums_[place], points_.dim, rate,
          std::min(epoch.reach * reaches_[i], kLongestStep),
-         table + forest_.preorder[i] * points_.dim);
+         std::max<double>(epoch.gap, kLeastAlpha<T>), table + forest_.preorder[i] * points_.dim);
   }
 }
 

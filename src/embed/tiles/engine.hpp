@@ -16,6 +16,7 @@ struct Epoch {
   Objective objective;
   double rate = 0;   ///< a weak force moves its point by this times its strength
   double reach = 0;  ///< a strong one moves a leaf this far
+  double gap = 0;    ///< the least 1 − |x|², if that is more than the type needs
   std::uint64_t seed = 0;
   std::int64_t number = 0;
 };

@@ -18,6 +18,14 @@ std::int64_t draws_of(std::int64_t negatives, std::int64_t dim) {
   return std::clamp(negatives, kFewest, kAll) * (dim < 5 ? 3 : 1);
 }
 
+// Where there is room enough, points stay inside the rim of a default PoincareBall, whose functions
+// then give the embedding's own distances.
+double gap_of(const EmbeddingOptions& o, std::int64_t nodes, std::int64_t pairs) {
+  constexpr std::int64_t kCrowded = 20'000, kDeep = 16;
+  const bool has_room = o.dim >= 3 && nodes < kCrowded && pairs <= kDeep * nodes;
+  return has_room && o.dtype == "float32" ? 2.1e-5 : 0.0;
+}
+
 template <class T>
 class TileTraining final : public EpochTraining {
  public:
@@ -57,6 +65,7 @@ class TileTraining final : public EpochTraining {
                           .parent = schedule_.parent},
             .rate = schedule_.rate(number),
             .reach = schedule_.reach(number),
+            .gap = gap_of(options_, links_.nodes(), pairs()),
             .seed = options_.seed,
             .number = number};
   }

@@ -1,12 +1,14 @@
 #include <doctest/doctest.h>
 
-#include <cmath>
+#include <algorithm>
+#include <string>
 #include <vector>
 
 #include "check_error.hpp"
 #include "embed/schedule.hpp"
 #include "small_fits.hpp"
 #include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/geometry/poincare_ball.hpp"
 
 using namespace spiraltorch;
 
@@ -71,7 +73,9 @@ TEST_CASE("tiles: a constant rate, and a reach that rises for three quarters of 
   const Schedule s({}, 1000);
   CHECK(s.total() == 150);
   CHECK(Schedule({.dim = 4}, 1000).total() == 350);
-  for (const std::int64_t epoch : {0, 50, 149}) CHECK(s.rate(epoch) == Approx(1.0));
+  for (const std::int64_t epoch : {0, 50, 149}) CHECK(s.rate(epoch) == Approx(0.3));
+  CHECK(Schedule({.epochs = 400}, 1000).rate(0) == Approx(0.1));
+  CHECK(Schedule({.epochs = 1, .burn_in = 0}, 1000).reach(0) == Approx(0.025));
   CHECK(s.reach(0) == Approx(0.025));
   CHECK(s.reach(37) == Approx(0.025 + 1.375 / 27));
   CHECK(s.reach(112) == Approx(1.4));
@@ -110,5 +114,21 @@ TEST_CASE("tiles rank as well as pools") {
     const double map = fitted(h, o).evaluate(h).map;
     o.mode = "pools";
     CHECK(map > fitted(h, o).evaluate(h).map - 0.005);
+  }
+}
+
+TEST_CASE("tiles find parents about as well as pools, inside the rim of a default ball") {
+  const Hierarchy h = random_tree(400);
+  const auto right_parents = [&](const HierarchyEmbedding& e) {
+    return std::ranges::count_if(h.edges(), [&](const Edge& edge) {
+      const auto guess = e.closest_parents(std::to_string(edge.child), 1);
+      return !guess.nodes.empty() && guess.nodes[0].first == std::to_string(edge.parent);
+    });
+  };
+  const auto in_pools = right_parents(fitted(h, {.dim = 5, .mode = "pools"}));
+  for (const std::int64_t epochs : {100, 600}) {
+    const HierarchyEmbedding e = fitted(h, {.dim = 5, .epochs = epochs});
+    CHECK(right_parents(e) > in_pools - 12);
+    CHECK(PoincareBall(-1.0).project(e.vectors()).data() == e.vectors().data());
   }
 }

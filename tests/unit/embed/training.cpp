@@ -222,7 +222,7 @@ TEST_CASE("save and load keep every option of the training") {
   CHECK(got.seed == o.seed);
   // "auto" is kept as what it was: the file names no device.
   fitted(tree(20), quick()).save(folder.file("auto"));
-  CHECK(HierarchyEmbedding::load(folder.file("auto")).options().mode == "tiles");
+  CHECK(HierarchyEmbedding::load(folder.file("auto")).options().mode == "auto");
 }
 
 TEST_CASE("a file of format 1 has none of the newer options and goes on in batches") {
