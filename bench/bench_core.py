@@ -30,6 +30,12 @@ def optional(name):
         return None
 
 
+def spread(times: list[float]) -> float:
+    """Half the distance of the quartiles, as a part of the median."""
+    low, middle, high = statistics.quantiles(times, n=4)
+    return (high - low) / 2 / middle
+
+
 def compete(name, unit, work, calls):
     """Prints the median time of each call; the calls take turns in batches.
 
@@ -51,6 +57,7 @@ def compete(name, unit, work, calls):
     median = {k: statistics.median(v) for k, v in times.items()}
     ours = median["spiraltorch"]
     line = f"{name:26} {1e3 * ours:10.3f} ms {work / ours:10.2f} {unit:10}"
+    line += f" ±{spread(times['spiraltorch']):.0%}"
     for k, s in median.items():
         if k != "spiraltorch":
             line += f"  {k} {1e3 * s:.3f} ms ({s / ours:.2f}x)"

@@ -16,7 +16,7 @@ import subprocess
 import sys
 import time
 
-from bench_core import optional
+from bench_core import optional, spread
 
 GRID = [
     (1, 10_000_000, 100),
@@ -35,12 +35,16 @@ def parse():
     p = argparse.ArgumentParser(description=__doc__)
     p.add_argument("--threads", type=int, default=os.cpu_count())
     p.add_argument("--rows", type=int, nargs="*", help="rows of the grid, from 0; default all")
+    p.add_argument("--kinds", nargs="+", default=["topk", "bottomk", "midk", "median"])
     p.add_argument("--program", default=ROOT / "build/release/bench/bench_rank")
     return p.parse_args()
 
 
 def median_times(calls, rounds=3, seconds=0.3, most=30):
-    """Milliseconds of each call: medians over rounds in which the contenders take turns."""
+    """Milliseconds of each call: medians over rounds in which the contenders take turns.
+
+    Then the spread of "auto".
+    """
     times = {name: [] for name in calls}
     for call in calls.values():
         call()
@@ -54,7 +58,7 @@ def median_times(calls, rounds=3, seconds=0.3, most=30):
                 times[name].append(time.perf_counter() - before)
                 if time.perf_counter() - start > seconds:
                     break
-    return {name: statistics.median(t) * 1e3 for name, t in times.items()}
+    return {name: statistics.median(t) * 1e3 for name, t in times.items()}, spread(times["auto"])
 
 
 def floor_of(program, rows, cols, threads):
@@ -122,7 +126,7 @@ def run_row(st, np, torch, args, rows, cols, k):
         np.ascontiguousarray(np.broadcast_to(np.arange(cols, dtype=np.float32), (rows, cols)))
     )
     floor = floor_of(args.program, rows, cols, args.threads)
-    for kind in ("topk", "bottomk", "midk", "median"):
+    for kind in args.kinds:
         wanted = 1 if kind == "median" else k
         kind = "midk" if kind == "median" else kind
         select = getattr(st, kind)
@@ -137,8 +141,8 @@ def run_row(st, np, torch, args, rows, cols, k):
         if kind == "topk":
             calls["ascending"] = lambda select=select, wanted=wanted: select(ascending, wanted)
         calls.update(peers(np, torch, kind, x, wanted))
-        times = median_times(calls)
-        title = f"{rows:>7}x{cols:<9} k={wanted:<5} {kind:<8} {plan.algorithm:<11}"
+        times, wide = median_times(calls)
+        title = f"{rows:>7}x{cols:<9} k={wanted:<5} {kind:<8} {plan.algorithm:<11} ±{wide:<4.0%}"
         report(title, times, floor, times.get("ascending"))
 
 

@@ -1,6 +1,6 @@
 """MAP and mean rank of many kinds of hierarchies, by dimension and objective.
 
-python bench/bench_trees.py [--dims 2,3,5,10,20] [--objectives papers,focused] [FILE ...]
+python bench/bench_trees.py [--dims 2,3,5,10,20] [--objectives papers,focused] [--mode M] [FILE ...]
 
 Without files: trees and graphs made by rule, and WordNet's mammals. A file is any hierarchy.
 """
@@ -66,6 +66,7 @@ def main() -> None:
     parser.add_argument("files", nargs="*")
     parser.add_argument("--dims", default="2,3,5,10,20")
     parser.add_argument("--objectives", default="papers,focused")
+    parser.add_argument("--mode", default="auto")
     args = parser.parse_args()
     dims = [int(dim) for dim in args.dims.split(",")]
     hierarchies = {pathlib.Path(path).stem: Hierarchy.read(path) for path in args.files}
@@ -78,7 +79,7 @@ def main() -> None:
         for objective in args.objectives.split(","):
             cells, began = [], time.process_time()
             for dim in dims:
-                embedding = HierarchyEmbedding(dim=dim, objective=objective, seed=0)
+                embedding = HierarchyEmbedding(dim=dim, objective=objective, mode=args.mode)
                 embedding.fit(hierarchy)
                 score = embedding.evaluate(hierarchy)
                 cells.append(f"{score.map:.3f} / {score.mean_rank:.2f}")
