@@ -9,7 +9,7 @@ namespace spiraltorch {
 /// The part of a candidate's radius that its distance counts less, after a training on ancestors.
 inline constexpr double kParentPull = 0.6;
 /// Tiles come nearer to the objective's optimum, where all ancestors are about equally far.
-inline constexpr double kParentPullOfTiles = 0.9;
+inline constexpr double kParentPullOfTiles = 0.8;
 
 /// The same by what an embedding was trained for. The goal "parent" draws the parent near by
 /// itself, and a training on the edges alone knows no other ancestors.

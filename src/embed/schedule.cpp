@@ -109,7 +109,8 @@ bool has_tiles(const EmbeddingOptions& o) {
 // were found for pools, and keep their meaning.
 bool suits_tiles(const EmbeddingOptions& o) {
   const bool is_tuned = o.lr || o.burn_in_factor || o.local_negatives || o.local_from;
-  return o.goal == "ancestors" && o.closure && o.init == "tree" && !is_tuned && has_tiles(o);
+  return o.goal == "ancestors" && o.dim >= 3 && o.closure && o.init == "tree" && !is_tuned &&
+         has_tiles(o);
 }
 
 void check_tiles(const EmbeddingOptions& o) {

@@ -32,7 +32,8 @@ TEST_CASE("tiles: equal bits for any number of threads, and after a stop") {
 TEST_CASE("tiles: what 'auto' means on the CPU, and what they refuse") {
   CHECK(mode_of({}) == TrainingMode::tiles);
   CHECK(mode_of({.curvature = -2, .objective = "focused", .epochs = 9}) == TrainingMode::tiles);
-  for (EmbeddingOptions o : std::vector<EmbeddingOptions>{{.lr = 0.1},
+  for (EmbeddingOptions o : std::vector<EmbeddingOptions>{{.dim = 2},
+                                                          {.lr = 0.1},
                                                           {.burn_in_factor = 0.1},
                                                           {.local_negatives = 2},
                                                           {.local_from = 0.5},
