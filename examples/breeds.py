@@ -9,10 +9,10 @@ Measured:
 
                                       eats                  name
                        points  indicators   points  indicators
-     2 rows each          0.969      0.385      0.406      0.365
-     5 rows each          0.967      0.863      0.446      0.875
-    20 rows each          0.967      0.967      0.676      0.971
-    new species           0.983      0.408      0.325      0.454
+     2 rows each          0.969      0.385      0.396      0.365
+     5 rows each          0.967      0.863      0.463      0.875
+    20 rows each          0.967      0.967      0.678      0.971
+    new species           0.983      0.408      0.346      0.454
 
 Points win where rows are few or species new, and lose where the answer has nothing to do with the
 tree.

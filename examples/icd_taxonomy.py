@@ -103,7 +103,7 @@ def hyperbolic_prototypes(paths):
     from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 
     edges = sorted({edge for path in paths for edge in zip(path, path[1:], strict=False)})
-    embedding = HierarchyEmbedding(dim=DIM, epochs=200, seed=0)
+    embedding = HierarchyEmbedding(dim=DIM, epochs=200, seed=0, mode="pools")
     embedding.fit(Hierarchy.from_edges(edges))
     points = embedding.vectors.index_select([embedding.index(path[0]) for path in paths])
     # A quarter of the way from the root: sections of one chapter are then about 1.2 apart, others
