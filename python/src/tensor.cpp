@@ -292,7 +292,8 @@ nb::object answer_of(const Tensor& self, nb::handle other, const char* reflected
     return answer_to_array(nb::cast(self), other, reflected);
   }
   const nb::object method = nb::getattr(other.type(), reflected, nb::none());
-  return PyFunction_Check(method.ptr()) ? method(other, nb::find(self)) : not_implemented();
+  const nb::object function = nb::module_::import_("types").attr("FunctionType");
+  return method.type().is(function) ? method(other, nb::find(self)) : not_implemented();
 }
 
 // `reflected` is the method of the other object, null where it is not to be asked.
