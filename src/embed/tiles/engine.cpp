@@ -35,11 +35,15 @@ std::vector<std::int64_t> spread_order(std::int64_t tiles) {
   return out;
 }
 
+struct StepRule {
+  double rate, reach, gap;  // as in `Epoch`
+};
+
 // A Möbius translation along the force. Its length is the harmonic sum of rate·strength and the
 // reach. Far out a point can hardly turn any more, so the part along the radius is held back.
 template <class T>
-void step(const T* x, const T* force, std::int64_t dim, double rate, double reach, double gap,
-          T* out) {
+void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
+  const auto [rate, reach, gap] = rule;
   double square = 0, along = 0;
   for (std::int64_t j = 0; j < dim; ++j) {
     square += static_cast<double>(force[j]) * force[j];
@@ -166,11 +170,12 @@ void Engine<T>::add(const Wave& wave, std::int64_t begin, std::int64_t end) cons
 template <class T>
 void Engine<T>::move(T* table, const Epoch& epoch, std::int64_t begin, std::int64_t end) const {
   const double rate = std::min(epoch.rate * epoch.objective.scale, kMostRate);
+  const double gap = std::max<double>(epoch.gap, kLeastAlpha<T>);
   for (std::int64_t place = begin; place < end; ++place) {
     const auto i = static_cast<std::size_t>(place);
-    step(points_[place], sums_[place], points_.dim, rate,
-         std::min(epoch.reach * reaches_[i], kLongestStep),
-         std::max<double>(epoch.gap, kLeastAlpha<T>), table + forest_.preorder[i] * points_.dim);
+    const double reach = std::min(epoch.reach * reaches_[i], kLongestStep);
+    step(points_[place], sums_[place], points_.dim, {rate, reach, gap},
+         table + forest_.preorder[i] * points_.dim);
   }
 }
 

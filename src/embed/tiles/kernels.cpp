@@ -58,7 +58,7 @@ namespace spiraltorch::tiles {
 template <class T>
 const Kernels<T>& kernels() {
   using cpu::SimdLevel;
-  static const cpu::SimdVersion<Kernels<T>> kVersions[] = {
+  static constexpr cpu::SimdVersion<Kernels<T>> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kKernels<T>
 #include "backend/cpu/simd/versions.inc"
   };

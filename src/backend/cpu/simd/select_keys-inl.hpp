@@ -384,8 +384,8 @@ HWY_INLINE float largest_up_to(const float* a, std::int64_t n, float v) {
 // Short lists of floats: a secant search for a number with k − 1 (to k − 1 + slack) elements above
 // it, each step one count over the list, nothing moved. False where ties, infinities or a skew
 // keep it from getting there.
-bool kth_by_secant(const float* a, std::int64_t n, std::int64_t k, std::int64_t slack,
-                   Kth<float>& out) {
+[[maybe_unused]] bool kth_by_secant(const float* a, std::int64_t n, std::int64_t k,
+                                    std::int64_t slack, Kth<float>& out) {
   constexpr int kMostSteps = 9;
   const DF d;
   const std::int64_t lanes = lanes_of();

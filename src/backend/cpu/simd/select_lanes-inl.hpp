@@ -20,10 +20,11 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-constexpr auto kRowsAtOnce = static_cast<std::int64_t>(hn::MaxLanes(DU()));
+inline constexpr auto kRowsAtOnce = static_cast<std::int64_t>(hn::MaxLanes(DU()));
 
-HWY_INLINE void larger_first(VU& a, VU& b) {
-  const VU smaller = hn::Min(a, b);
+template <class V>
+HWY_INLINE void larger_first(V& a, V& b) {
+  const V smaller = hn::Min(a, b);
   a = hn::Max(a, b);
   b = smaller;
 }
