@@ -218,6 +218,11 @@ fn st_atan2(y: f32, x: f32) -> f32 {
   return with_sign(angle, sign_bit(y));
 }
 
+// An exact difference of few bits. The mask keeps drivers from adding other terms to `a` first.
+fn exact_difference(a: f32, b: f32) -> f32 {
+  return bitcast<f32>(bitcast<u32>(a - b) & 0xfffffffeu);
+}
+
 // |x|^e for finite positive |x|: the logarithm is kept in two parts, so that the product with a
 // large exponent does not lose what the exponential magnifies.
 fn positive_power(x: f32, e: f32) -> f32 {
@@ -243,7 +248,7 @@ fn positive_power(x: f32, e: f32) -> f32 {
   // The sum's upper part is cut by a mask: drivers may simplify (a + b) - a, but not that.
   let big = k * 0.693359375;
   let hi = bitcast<f32>(bitcast<u32>(big + 2.0 * s) & 0xfffff000u);
-  let lo = ((big - hi) + 2.0 * s) + (tail + k * -2.12194440e-4);
+  let lo = (exact_difference(big, hi) + 2.0 * s) + (tail + k * -2.12194440e-4);
   if (!(abs(e * hi) < 200.0)) {
     return st_exp(e * hi);
   }
@@ -252,7 +257,7 @@ fn positive_power(x: f32, e: f32) -> f32 {
   let y = eh * hi;
   let y_low = (e - eh) * hi + e * lo;
   let upper = bitcast<f32>(bitcast<u32>(y + y_low) & 0xffffff00u);
-  let rest_y = (y - upper) + y_low;
+  let rest_y = exact_difference(y, upper) + y_low;
   let power = st_exp(upper);
   let grown = fma(power, rest_y * fma(rest_y, fma(rest_y, 1.0 / 6.0, 0.5), 1.0), power);
   return select(power, grown, is_finite(power));
