@@ -92,7 +92,8 @@ double Engine<T>::run(T* table, const Epoch& epoch) {
     parallel_blocks(tasks, 1, [&](std::int64_t i, std::int64_t, std::int64_t) {
       if (i < threads) return add(before, nodes * i / threads, nodes * (i + 1) / threads);
       const std::int64_t first = (i - threads) * kTask;
-      for (std::int64_t k = first; k < std::min(first + kTask, std::ssize(now.slots)); ++k) {
+      for (std::int64_t k = first; k < std::min<std::int64_t>(first + kTask, std::ssize(now.slots));
+           ++k) {
         compute(now, now.slots[static_cast<std::size_t>(k)], epoch);
       }
     });

@@ -181,7 +181,7 @@ TEST_CASE("tiles: over all places of the comb every node counts once") {
       Numbers counted(at(links.nodes()));
       for (std::uint32_t comb = 0; comb < kCombs; ++comb) {
         const auto c = plan.draw(tile, comb << 19U, places.data(), layers.data(), weights.data());
-        REQUIRE(c.count <= std::min(plan.room(tile), std::ssize(c.kin) + 31));
+        REQUIRE(c.count <= std::min<std::int64_t>(plan.room(tile), std::ssize(c.kin) + 31));
         REQUIRE(std::is_sorted(c.places + c.kin.size(), c.places + c.count));
         for (std::size_t i = 0; i < at(c.count); ++i) counted[at(places[i])] += weights[i];
       }
