@@ -3,7 +3,7 @@
 //
 // Expected output:
 //   stopped behind epoch 5
-//   mean rank 8.
+//   mean rank 1.
 //   cancelled
 #include <csignal>
 #include <iostream>

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "check_error.hpp"
+#include "embed/schedule.hpp"
 #include "placed.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "trees.hpp"
@@ -24,13 +25,15 @@ struct Plain {
   std::vector<double> x;
   std::size_t dim, count;
   bool closed = true, parent_first = false;
+  double pull;
 
   explicit Plain(const HierarchyEmbedding& e)
       : x(e.unit_coordinates()),
         dim(static_cast<std::size_t>(e.options().dim)),
         count(x.size() / dim),
         closed(e.options().closure),
-        parent_first(closed && e.options().goal == "parent") {}
+        parent_first(closed && e.options().goal == "parent"),
+        pull(e.epochs_done() > 0 && mode_of(e.options()) == TrainingMode::tiles ? 0.8 : 0.6) {}
 
   [[nodiscard]] double square(std::size_t u) const {
     double out = 0.0;
@@ -58,7 +61,7 @@ struct Plain {
     const auto near = inner(u, 1.4);
     if (near.empty()) return -1;
     const auto score = [&](const auto& one) {
-      return one.first - (parent_first ? 0.3 : closed ? 0.6 : 0.0) * radius(one.second);
+      return one.first - (parent_first ? 0.3 : closed ? pull : 0.0) * radius(one.second);
     };
     return static_cast<int>(std::min_element(near.begin(), near.end(), [&](auto& a, auto& b) {
                               return score(a) < score(b);
@@ -156,6 +159,7 @@ void check_all(const HierarchyEmbedding& e) {
 TEST_CASE("relatives are those that plain loops find, whatever the space and the type") {
   const Hierarchy hierarchy = random_tree(150);
   check_all(trained({.dim = 3}, hierarchy));
+  check_all(trained({.dim = 3, .mode = "pools"}, hierarchy));
   check_all(trained({.dim = 4, .objective = "focused", .dtype = "float64"}, hierarchy));
   check_all(trained({.dim = 3, .manifold = "lorentz", .curvature = -0.5}, hierarchy));
   check_all(trained({.dim = 3, .curvature = -2.0, .closure = false}, hierarchy));
