@@ -248,7 +248,9 @@ def pack(name: str, version: str, programs: pathlib.Path, out: pathlib.Path) -> 
     """The wheel: the module, the Python files and what pyproject.toml says."""
     stage = build_module(name, version, programs)
     for path in run("git", "ls-files", "python/spiraltorch").splitlines():
-        shutil.copy(ROOT / path, stage / "spiraltorch")
+        place = stage / pathlib.Path(path).relative_to("python")
+        place.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / path, place)
     code = (
         "import sys, scikit_build_core.build as build;"
         "print(build.prepare_metadata_for_build_wheel(sys.argv[1]))"
