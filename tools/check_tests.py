@@ -74,7 +74,7 @@ CHANGES = [
         "if (PyErr_CheckSignals() != 0) nb::raise_python_error();",
         "",
         "test_interruptions.py",
-        "fit ignores signals",
+        "fit goes on for epochs after a signal",
     ),
     Change(
         "src/geometry/lorentz.cpp",

@@ -1,5 +1,7 @@
 """Ctrl-C amid a computation; files on a full disk, behind links and in pipes."""
 
+import _thread
+import functools
 import gzip
 import os
 import signal
@@ -44,6 +46,17 @@ def test_ctrl_c_ends_the_training_of_an_embedding_without_a_callback(method):
         child.kill()
         child.wait()
     assert child.returncode == 0 and int(epochs) > 1
+
+
+def test_ctrl_c_ends_a_training_with_its_next_epoch(interruptible):
+    # No line of Python runs in this callback, so the interpreter itself looks for no signal.
+    interrupt = functools.partial(next, iter(_thread.interrupt_main, "never"))
+    embedding = HierarchyEmbedding(dim=3, epochs=10**7)
+    tree = Hierarchy.from_parents([-1, 0, 0])
+    for _ in range(3):
+        with pytest.raises(KeyboardInterrupt):
+            embedding.fit(tree, interrupt)
+        assert embedding.epochs_done <= 2
 
 
 class InterruptLater:
