@@ -4,10 +4,10 @@
 # and what unpacks files and reads XML.
 build_packages="g++ cmake ninja-build python3 python3-venv python3-dev libhwy-dev libkissfft-dev nlohmann-json3-dev
   libcli11-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev"
-# Tests and lint on top: doctest, WordNet's database, a software Vulkan adapter, formatters, and the
+# Tests and lint on top: doctest, WordNet's database, a software Vulkan adapter, formatters, two MPIs, and the
 # browser that the view is tested in (135 MB to fetch, the largest part).
 test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 clang-format clang clang-tidy codespell git pkg-config
-  chromium chromium-driver g++-aarch64-linux-gnu"
+  chromium chromium-driver g++-aarch64-linux-gnu libopenmpi-dev openmpi-bin libmpich-dev mpich"
 
 say() { printf '\n== %s\n' "$*"; }
 

@@ -19,6 +19,7 @@ target_sources(spiraltorch PRIVATE
   rank.cpp
   rocblas.cpp
   rtc.cpp
+  side_stream.cpp
   translate.cpp
   wgsl_tokens.cpp)
 

@@ -16,6 +16,12 @@ struct Calls {
   int (*driver_version)(int* version) = nullptr;
   int (*create_stream)(void** stream, unsigned flags) = nullptr;
   int (*wait)(void* stream) = nullptr;
+  int (*query)(void* stream) = nullptr;
+  int (*destroy_stream)(void* stream) = nullptr;
+  int (*create_event)(void** event, unsigned flags) = nullptr;
+  int (*record)(void* event, void* stream) = nullptr;
+  int (*follow)(void* stream, void* event, unsigned flags) = nullptr;
+  int (*destroy_event)(void* event) = nullptr;
   int (*allocate)(void** memory, std::size_t bytes) = nullptr;
   int (*release)(void* memory) = nullptr;
   int (*upload)(void* to, const void* from, std::size_t bytes, void* stream) = nullptr;

@@ -66,6 +66,7 @@ class Device final : public gpu::Device {
   [[nodiscard]] bool multiply(Gemm product);
 
  private:
+  friend class SecondStream;
   class Turn;
   struct Kernel {
     void* function = nullptr;

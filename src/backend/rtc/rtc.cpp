@@ -104,6 +104,7 @@ BackendInfo backend(std::string_view name) {
   });
   if (kType == DeviceType::cuda) rtc::offer_dense_steps(kType);
   rtc::offer_distance_epoch(kType);
+  rtc::offer_side_stream(kType);
   return {kType, name, &kernels(), &kDriver<kType>};
 }
 

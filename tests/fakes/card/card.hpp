@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-// A card without a card: driver, compiler and BLAS of CUDA in one library, or with -DFAKE_HIP
+// A card without a card: driver, compiler, BLAS and NCCL of CUDA in one library, or with -DFAKE_HIP
 // those of HIP. Kernels run on the host. A use that a real driver forbids ends the process with a
 // message.
 //
@@ -11,7 +11,8 @@
 //   FAKE_CARD_UNITS     its multiprocessors (104)
 //   FAKE_CARD_ARCH      CUDA: the architecture, such as 75; HIP: what ROCm 5 names it (nothing)
 //   FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
-//                       from the third on
+//                       from the third on; "ncclLater" is the asynchronous error
+//   FAKE_CARD_NCCL      NCCL's version (22105)
 //   FAKE_CARD_TEXTS     a folder that takes the kernels' texts
 //   FAKE_CARD_COMPILED  a file that takes a line for every kernel compiled
 #ifdef FAKE_HIP
@@ -28,6 +29,9 @@ int failure(const char* call);
 [[noreturn]] void forbidden(const char* what);
 /// Ends the process unless the thread may enqueue work on these bytes.
 void check_use(void* stream, const void* at, std::size_t bytes);
+
+/// Lets the collectives on the stream go on; returns whether all are done.
+bool run_collectives();
 
 struct Three {
   unsigned x, y, z;

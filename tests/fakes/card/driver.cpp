@@ -198,6 +198,42 @@ CALL NAMED(cuStreamSynchronize, hipStreamSynchronize)(void* stream) {
   return failure(__func__);
 }
 
+CALL NAMED(cuStreamQuery, hipStreamQuery)(void* stream) {
+  need_device();
+  check_stream(stream);
+  if (!fake::run_collectives()) return 600;  // …_ERROR_NOT_READY
+  return failure(__func__);
+}
+
+CALL NAMED(cuStreamDestroy_v2, hipStreamDestroy)(void* stream) {
+  need_device();
+  check_stream(stream);
+  return failure(__func__);
+}
+
+CALL NAMED(cuEventCreate, hipEventCreateWithFlags)(void** event, unsigned) {
+  need_device();
+  *event = &stream_memory;
+  return failure(__func__);
+}
+
+CALL NAMED(cuEventRecord, hipEventRecord)(void*, void* stream) {
+  need_device();
+  check_stream(stream);
+  return failure(__func__);
+}
+
+CALL NAMED(cuStreamWaitEvent, hipStreamWaitEvent)(void* stream, void*, unsigned) {
+  need_device();
+  check_stream(stream);
+  return failure(__func__);
+}
+
+CALL NAMED(cuEventDestroy_v2, hipEventDestroy)(void*) {
+  need_device();
+  return failure(__func__);
+}
+
 CALL NAMED(cuMemAlloc_v2, hipMalloc)(void** out, std::size_t bytes) {
   need_device();
   if (const int failed = failure(__func__)) return failed;
@@ -324,11 +360,6 @@ extern "C" __attribute__((visibility("default"))) const char* hipGetErrorName(in
   if (code == kOutOfMemory) return "hipErrorOutOfMemory";
   if (code == 719) return "hipErrorLaunchFailure";
   return code == kNoDevice ? "hipErrorNoDevice" : "hipErrorUnknown";
-}
-// RCCL's, so that one file stands for it as well.
-CALL ncclGetVersion(int* version) {
-  *version = 22105;
-  return failure(__func__);
 }
 #else
 CALL cuLaunchCooperativeKernel(void* function, unsigned x, unsigned y, unsigned z, unsigned threads,

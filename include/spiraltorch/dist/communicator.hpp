@@ -1,0 +1,121 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+/// Several processes that work as one: by MPI, NCCL or RCCL. Python calls it `dist`; here that
+/// name would hide `geometry::dist` from programs that use both namespaces.
+namespace spiraltorch::distributed {
+
+class Group;
+
+/// Settings of `init`. Numbers that are left out are those of the launcher.
+struct InitOptions {
+  /// "nccl" for cuda, "rccl" for hip, "mpi" for the cpu and through it for any card; "auto" goes by
+  /// the device.
+  std::string backend = "auto";
+  std::optional<int> rank{};        ///< of this process, from 0
+  std::optional<int> world_size{};  ///< the number of processes
+  std::optional<int> local_rank{};  ///< among those of this host
+  /// A card without a number is that of `local_rank`. By default the back end's kind.
+  std::optional<std::string> device{};
+  double timeout = 300.0;  ///< seconds that a rank waits for another
+};
+
+/// The processes of a group, its ranks. A handle: copies mean the same group.
+///
+/// Every rank makes the same calls in the same order, from one thread at a time. Tensors may lie on
+/// any device, results lie beside them, and no gradient is recorded.
+///
+/// A rank that dies, a timeout, or calls that differ between ranks abort the group. Every rank then
+/// gets a DeviceError that names rank and operation, and so does each later call. Tensors keep
+/// their contents.
+///
+/// @code
+///   const distributed::Communicator comm = distributed::init();
+///   Tensor x = Tensor::full(1, 3, comm.rank());
+///   comm.all_reduce(x, "mean");
+/// @endcode
+class SPIRALTORCH_API Communicator {
+ public:
+  /// This process alone: every collective is the identity.
+  Communicator();
+  /// For the library's own layers.
+  explicit Communicator(std::shared_ptr<Group> group) noexcept;
+  // No moves: who was moved from would have no group.
+  Communicator(const Communicator&) = default;
+  Communicator& operator=(const Communicator&) = default;
+  ~Communicator() = default;
+
+  /// This process' number, from 0.
+  [[nodiscard]] int rank() const noexcept;
+  /// The number of ranks.
+  [[nodiscard]] int world_size() const noexcept;
+  /// This process' number among those of its host.
+  [[nodiscard]] int local_rank() const noexcept;
+  /// "mpi", "nccl" or "rccl"; "none" for a single rank without a library.
+  [[nodiscard]] std::string backend() const;
+  /// Where this rank should keep its model.
+  [[nodiscard]] DeviceId device() const noexcept;
+  /// What this rank has sent so far; collectives are counted as rings send them.
+  [[nodiscard]] std::int64_t bytes_sent() const noexcept;
+  [[nodiscard]] std::string repr() const;
+
+  /// In place: the "sum", "mean", "max" or "min" over all ranks, the same bytes on each. A NaN on
+  /// any rank gives NaN.
+  void all_reduce(Tensor& tensor, std::string_view op = "sum") const;
+  /// In place: the tensor of rank `root`.
+  void broadcast(Tensor& tensor, int root = 0) const;
+  /// All ranks' tensors below each other, in the order of the ranks.
+  [[nodiscard]] Tensor all_gather(const Tensor& tensor) const;
+  /// This rank's block of the rows that `all_reduce` would give. `shape_mismatch` unless the ranks
+  /// divide the rows.
+  [[nodiscard]] Tensor reduce_scatter(const Tensor& tensor, std::string_view op = "sum") const;
+  /// Returns once every rank has called it.
+  void barrier() const;
+  /// A new group of the ranks that give the same color >= 0, in their order here.
+  [[nodiscard]] Communicator split(int color) const;
+
+  /// Makes every rank's present or next call raise. Any thread may call it.
+  void abort(std::string_view reason = "by the program") const;
+  /// This rank makes no further call. The end of the process closes, too.
+  void close() const;
+
+  /// For the library's own layers.
+  [[nodiscard]] const std::shared_ptr<Group>& group() const noexcept { return group_; }
+
+ private:
+  std::shared_ptr<Group> group_;
+};
+
+/// Joins the processes that mpirun, srun or torchrun has started; without a launcher there is one
+/// rank. Until `close`, trainers and `fit` of embeddings use all ranks.
+///
+/// Errors: `invalid_value` for numbers that are missing or contradict each other, and for a second
+/// call; `device` without the back end's library, or without all ranks within the timeout.
+SPIRALTORCH_API Communicator init(const InitOptions& options = {});
+/// Whether the communicator of `init` is open.
+[[nodiscard]] SPIRALTORCH_API bool is_initialized();
+/// The communicator of this thread's Scope, else that of `init`, else this process alone.
+[[nodiscard]] SPIRALTORCH_API Communicator current();
+
+/// While it lives, `current` is this communicator on this thread. By default the process works
+/// alone.
+class SPIRALTORCH_API Scope {
+ public:
+  explicit Scope(const Communicator& communicator = {});
+  ~Scope();
+  Scope(const Scope&) = delete;
+  Scope& operator=(const Scope&) = delete;
+
+ private:
+  std::shared_ptr<Group> outer_;
+};
+
+}  // namespace spiraltorch::distributed

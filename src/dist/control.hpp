@@ -1,0 +1,72 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <limits>
+#include <mutex>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "dist/line.hpp"
+
+namespace spiraltorch::distributed {
+
+/// Knows whether the other ranks live, which neither MPI nor NCCL tells. A thread of each rank
+/// sends its state to rank 0 five times a second, and rank 0 sends the group's. No data travel
+/// here.
+class Control {
+ public:
+  /// `lines` are those of a Meeting.
+  Control(int rank, std::vector<Line> lines);
+  ~Control();
+  Control(const Control&) = delete;
+  Control& operator=(const Control&) = delete;
+
+  /// This rank begins its next transfer.
+  void count() noexcept { ++begun_; }
+  /// Tells all ranks. The first failure stands.
+  void fail(const std::string& why);
+  /// Why this rank's present transfer cannot end; empty if it can.
+  [[nodiscard]] std::string failure();
+  /// The rank that has begun the fewest transfers, if these are fewer than this rank's; else −1.
+  [[nodiscard]] int laggard() const;
+  /// This rank begins no further transfer.
+  void leave();
+  /// Whether every rank has left or is lost.
+  [[nodiscard]] bool is_over() const noexcept { return is_over_; }
+
+ private:
+  struct Mark {
+    std::int64_t begun = std::numeric_limits<std::int64_t>::max();
+    int rank = -1;
+    auto operator<=>(const Mark&) const = default;
+  };
+  struct Peer {
+    Line line;
+    int rank = 0;
+    Mark slowest{0, 0};
+    bool has_left = false;
+    double silence = 0;
+  };
+
+  void run();
+  // With the lock held:
+  void listen(Peer& peer, double seconds);
+  void note(const std::string& why);
+  void tell();
+  [[nodiscard]] Mark slowest() const;
+
+  const int rank_;
+  std::atomic<std::int64_t> begun_{0};
+  std::atomic<bool> is_calm_{true};  // nobody has failed or left
+  std::atomic<bool> is_over_{false};
+  mutable std::mutex mutex_;
+  std::vector<Peer> peers_;
+  std::string failure_;
+  Mark first_gone_;  // of the ranks that have left
+  bool has_left_ = false, has_news_ = false;
+  std::thread thread_;
+};
+
+}  // namespace spiraltorch::distributed

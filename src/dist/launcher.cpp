@@ -1,0 +1,123 @@
+#include "dist/launcher.hpp"
+
+#include <array>
+#include <charconv>
+
+#include "base/shown.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "system/environment.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+constexpr int kMostRanks = 1 << 16, kLastPort = 65535;
+
+struct Variables {
+  const char *ranks, *rank, *local_rank, *local_ranks;
+};
+// Launchers run inside each other, so the innermost comes first.
+constexpr std::array<Variables, 4> kLaunchers{{
+    {"WORLD_SIZE", "RANK", "LOCAL_RANK", "LOCAL_WORLD_SIZE"},
+    {"OMPI_COMM_WORLD_SIZE", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_LOCAL_RANK",
+     "OMPI_COMM_WORLD_LOCAL_SIZE"},
+    {"PMI_SIZE", "PMI_RANK", "MPI_LOCALRANKID", "MPI_LOCALNRANKS"},
+    {"SLURM_STEP_NUM_TASKS", "SLURM_PROCID", "SLURM_LOCALID", ""},
+}};
+
+std::string text_in(const char* name) { return system::variable(name).value_or(""); }
+
+void check_range(const char* name, int value, int least, int most) {
+  if (value >= least && value <= most) return;
+  fail(Errc::invalid_value, "init",
+       text(name, ": got ", value, ", expected ", least, " to ", most));
+}
+
+std::optional<int> number_in(const char* name) {
+  const std::string given = text_in(name);
+  if (given.empty()) return {};
+  int value = 0;
+  const auto [end, code] = std::from_chars(given.data(), given.data() + given.size(), value);
+  if (code == std::errc() && end == given.data() + given.size()) return value;
+  fail(Errc::invalid_value, "init",
+       text(name, ": got '", shown(given), "', expected a whole number"));
+}
+
+std::optional<int> launched(const char* Variables::*which) {
+  for (const Variables& launcher : kLaunchers) {
+    // A batch script of Slurm has a SLURM_PROCID, and is no rank.
+    if (&launcher == &kLaunchers.back() && !number_in(launcher.ranks)) break;
+    if (const auto value = number_in(launcher.*which)) return value;
+  }
+  return {};
+}
+
+std::string mpi_flavor() {
+  std::string given = text_in("SPIRALTORCH_MPI");
+  if (given == "openmpi" || given == "mpich") return given;
+  if (!given.empty()) {
+    fail(Errc::invalid_value, "init",
+         text("SPIRALTORCH_MPI: got '", shown(given), "', expected 'openmpi' or 'mpich'"));
+  }
+  if (!text_in("TORCHELASTIC_RUN_ID").empty()) return {};
+  if (number_in("OMPI_COMM_WORLD_SIZE")) return "openmpi";
+  if (number_in("PMI_SIZE")) return "mpich";
+  return number_in("PMIX_RANK") ? "openmpi" : "";
+}
+
+bool is_one_host() {
+  const auto here = launched(&Variables::local_ranks);
+  return here && here == launched(&Variables::ranks);
+}
+
+}  // namespace
+
+Launched read_launch(const InitOptions& options) {
+  const auto ranks = options.world_size ? options.world_size : launched(&Variables::ranks);
+  auto rank = options.rank ? options.rank : launched(&Variables::rank);
+  if (options.world_size == 1 && !options.rank) rank = 0;
+  if (ranks ? (!rank && *ranks > 1) : rank.has_value()) {
+    fail(Errc::invalid_value, "init",
+         text("got ", ranks ? "a world_size without a rank" : "a rank without a world_size",
+              ", expected both: as arguments, or as RANK and WORLD_SIZE"));
+  }
+  Launched out{{rank.value_or(0), ranks.value_or(1)},
+               options.local_rank ? options.local_rank : launched(&Variables::local_rank),
+               launched(&Variables::local_ranks).value_or(0),
+               mpi_flavor()};
+  check_range("world_size", out.seat.ranks, 1, kMostRanks);
+  check_range("rank", out.seat.rank, 0, out.seat.ranks - 1);
+  check_range("local_rank", out.local_rank.value_or(0), 0, kMostRanks - 1);
+  return out;
+}
+
+std::optional<Invitation> given_invitation() {
+  const std::string host = text_in("MASTER_ADDR");
+  const auto own = number_in("SPIRALTORCH_PORT"), master = number_in("MASTER_PORT");
+  if (host.empty() || (!own && !master)) return {};
+  Invitation out{
+      {is_one_host() ? "127.0.0.1" : host}, own ? *own : *master, text_in("SPIRALTORCH_TOKEN")};
+  check_range(own ? "SPIRALTORCH_PORT" : "MASTER_PORT", out.port, 1, kLastPort);
+  // There torchrun itself listens on MASTER_PORT.
+  if (!own && text_in("TORCHELASTIC_USE_AGENT_STORE") == "True")
+    out.port += out.port < kLastPort ? 1 : -1;
+  if (!out.token.empty()) return out;
+  require(is_loopback(out.hosts.front()), Errc::invalid_value, "init",
+          "SPIRALTORCH_TOKEN: got none, expected the same secret text on all ranks, as rank 0 "
+          "listens to other hosts");
+  out.token = text_in("TORCHELASTIC_RUN_ID");
+  return out;
+}
+
+Invitation own_invitation() {
+  Invitation out{.token = random_token()};
+  if (const std::string given = text_in("SPIRALTORCH_ADDRESS"); !given.empty()) {
+    out.hosts = {given};
+  } else if (!is_one_host() && !is_loopback(text_in("MASTER_ADDR"))) {
+    out.hosts = system::own_addresses();
+  }
+  if (out.hosts.empty()) out.hosts = {"127.0.0.1"};
+  return out;
+}
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "dist/line.hpp"
+#include "dist/transport.hpp"
+
+// How the ranks of a new group find their rank 0.
+namespace spiraltorch::distributed {
+
+/// Where rank 0 listens, and the token without which it lets nobody in.
+struct Invitation {
+  std::vector<std::string> hosts{};
+  int port = 0;
+  std::string token{};
+
+  [[nodiscard]] std::string text() const;
+  [[nodiscard]] static std::optional<Invitation> of(std::string_view text);
+};
+
+/// Rank 0's socket. Sets the port where the invitation has none.
+[[nodiscard]] system::Socket open_door(Invitation& invitation);
+[[nodiscard]] std::string random_token();
+[[nodiscard]] bool is_loopback(const std::string& host);
+
+struct Meeting {
+  Seat seat;
+  double timeout = 0;
+  std::string kind;           ///< release and back end, which all ranks must share
+  std::string id{};           ///< NCCL's: rank 0 brings it, and the others get it
+  std::vector<Line> lines{};  ///< by rank: rank 0's to all others, or another's to rank 0
+
+  /// Rank 0 waits for all others.
+  void host(const system::Socket& door, const std::string& token);
+  /// Another rank tries until rank 0 answers. It asks for the invitation before each attempt.
+  void join(const std::function<std::optional<Invitation>()>& invitation);
+};
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,175 @@
+// NCCL and RCCL: two libraries with the same functions.
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "dist/transport.hpp"
+#include "dist/wait.hpp"
+#include "runtime/side_stream.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/library.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+// As nccl.h has them.
+constexpr int kInProgress = 7;
+constexpr int kUint8 = 1, kUint32 = 3, kFloat32 = 7;
+constexpr int kOldestNccl = 21400;  // the first whose calls need not wait for other ranks
+using NcclId = std::array<char, 128>;
+struct NcclConfig {  // later versions take their defaults for what follows
+  std::size_t size = sizeof(NcclConfig);
+  unsigned magic = 0xcafebeef;
+  unsigned version = kOldestNccl;
+  int blocking = 0;
+};
+
+int nccl_type(Fold fold) { return fold == Fold::count ? kUint32 : kFloat32; }
+int nccl_op(Fold fold) { return fold == Fold::max ? 2 : fold == Fold::min ? 3 : 0; }
+
+class NcclLibrary {
+ public:
+  explicit NcclLibrary(DeviceId device)
+      : device_(device), library_(open_library(text("lib", name()))) {}
+
+  [[nodiscard]] const char* name() const {
+    return device_.type == DeviceType::hip ? "rccl" : "nccl";
+  }
+  [[nodiscard]] const std::string& error() const { return library_.error; }
+
+  // The arguments have the function's own types.
+  template <class... Arguments>
+  void call(const char* function, Arguments... arguments) const {
+    const auto found = library_.function<int (*)(Arguments...)>(function);
+    if (found == nullptr) {
+      fail(Errc::device, name(), text(library_.path, ": got no ", function, ", expected one"));
+    }
+    check(function, found(arguments...));
+  }
+
+  void check(const char* function, int code) const {
+    if (code == 0 || code == kInProgress) return;
+    const auto words_of = library_.function<const char* (*)(int)>("ncclGetErrorString");
+    const std::string words = words_of == nullptr ? "error" : words_of(code);
+    fail_device(name(), text(function, ": got ", words, " (", code, "), expected success"),
+                {function, code, words, device_});
+  }
+
+ private:
+  DeviceId device_;
+  Library library_;
+};
+
+class Nccl final : public Transport {
+ public:
+  Nccl(DeviceId device, Seat seat, const NcclId& id)
+      : device_(device), library_(device), stream_(offer_of<OpenSideStream>(device.type)(device)) {
+    stream_->enter([&](void*) {
+      NcclConfig config;
+      library_.call(last_, &group_, seat.ranks, id, seat.rank, &config);
+    });
+  }
+  // No rank uses the group by now. ncclCommDestroy would wait for the others.
+  ~Nccl() override { abort(); }
+
+  [[nodiscard]] std::string_view name() const override { return library_.name(); }
+  [[nodiscard]] DeviceId memory() const override { return device_; }
+
+  void reduce(Buffer& values, std::size_t count, Fold fold) override {
+    enqueue("ncclAllReduce", at(values), at(values), count, nccl_type(fold), nccl_op(fold));
+  }
+  void reduce_scatter(Buffer& from, Buffer& to, std::size_t each, Fold fold) override {
+    enqueue("ncclReduceScatter", at(from), at(to), each, nccl_type(fold), nccl_op(fold));
+  }
+  void broadcast(Buffer& values, std::size_t count, int root) override {
+    enqueue("ncclBroadcast", at(values), at(values), count, kUint32, root);
+  }
+  void gather(Buffer& from, Buffer& to, std::size_t each) override {
+    enqueue("ncclAllGather", at(from), at(to), each, kUint32);
+  }
+
+  void exchange(std::span<const Parcel> parcels) override {
+    last_ = "ncclGroupEnd";
+    stream_->follow();
+    stream_->enter([&](void* stream) {
+      library_.call("ncclGroupStart");
+      try {
+        for (const Parcel& p : parcels) {
+          library_.call(p.is_sent ? "ncclSend" : "ncclRecv", at(*p.buffer), p.size, kUint8, p.rank,
+                        group_, stream);
+        }
+      } catch (const Error&) {
+        library_.call(last_);  // else the thread's later calls would join this group
+        throw;
+      }
+      library_.call(last_);
+    });
+  }
+
+  // Work is on the stream once the library has no call in progress. A failure may end it there.
+  bool is_done() override { return is_enqueued() && stream_->is_idle() && is_enqueued(); }
+
+  void abort() noexcept override {
+    constexpr double kPatience = 3;
+    if (group_ == nullptr) return;
+    const NoInterrupt whole;
+    try {
+      const auto has_ended =
+          run_aside([library = library_, stream = stream_, group = std::exchange(group_, nullptr)] {
+            stream->enter([&](void*) { library.call("ncclCommAbort", group); });
+          });
+      (void)wait_for(kPatience, has_ended);
+    } catch (const std::exception&) {
+      return;  // the caller reports the first failure
+    }
+  }
+
+ private:
+  [[nodiscard]] void* at(const Buffer& buffer) const { return stream_->address_of(buffer); }
+
+  template <class... Arguments>
+  void enqueue(const char* function, Arguments... arguments) {
+    last_ = function;
+    stream_->follow();
+    stream_->enter([&](void* stream) { library_.call(function, arguments..., group_, stream); });
+  }
+
+  [[nodiscard]] bool is_enqueued() const {
+    int state = 0;
+    library_.call("ncclCommGetAsyncError", group_, &state);
+    library_.check(last_, state);
+    return state == 0;
+  }
+
+  DeviceId device_;
+  NcclLibrary library_;
+  std::shared_ptr<SideStream> stream_;
+  void* group_ = nullptr;
+  const char* last_ = "ncclCommInitRankConfig";  // whose error may come later
+};
+
+}  // namespace
+
+std::string nccl_absence(DeviceType type) {
+  const NcclLibrary library({type, 0});
+  if (!library.error().empty()) return library.error();
+  int version = 0;
+  library.call("ncclGetVersion", &version);
+  return version >= kOldestNccl ? "" : text("version ", version, " is older than 2.14");
+}
+
+std::string nccl_id(DeviceId device) {
+  NcclId id{};
+  NcclLibrary(device).call("ncclGetUniqueId", &id);
+  return {id.data(), id.size()};
+}
+
+std::unique_ptr<Transport> nccl_transport(DeviceId device, Seat seat, const std::string& id) {
+  NcclId bytes{};
+  id.copy(bytes.data(), bytes.size());
+  return std::make_unique<Nccl>(device, seat, bytes);
+}
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,301 @@
+// The beginning and the end of groups.
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <mutex>
+#include <thread>
+
+#include "base/per_process.hpp"
+#include "base/per_thread.hpp"
+#include "base/process_limits.hpp"
+#include "base/shown.hpp"
+#include "dist/control.hpp"
+#include "dist/group.hpp"
+#include "dist/launcher.hpp"
+#include "dist/wait.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/version.hpp"
+#include "spiraltorch/runtime/backend.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+#include "system/environment.hpp"
+#include "system/file.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+using SharedGroup = std::shared_ptr<Group>;
+
+// A group stays until all its ranks have left: rank 0's control serves the others until then.
+struct Groups {
+  std::mutex mutex;
+  OneThread starting;
+  SharedGroup world;
+  std::vector<SharedGroup> living;
+  bool ends_at_exit = false;
+  static bool survives_fork() { return false; }
+};
+Groups& groups() { return PerProcess<Groups>::get(); }
+
+SharedGroup& in_scope() { return per_thread<SharedGroup, Scope>(); }
+
+// Launchers kill all ranks when one ends badly. So after a failure a rank gives the others a moment
+// to raise, too.
+void end_process() {
+  constexpr double kAfterFailure = 2;
+  if (!groups().ends_at_exit) return;  // a forked child
+  const NoInterrupt whole;
+  const std::vector<SharedGroup>& all = groups().living;
+  for (const SharedGroup& group : all) group->close();
+  const auto are_over = [&] {
+    return std::ranges::all_of(all, [](const auto& g) { return g->control().is_over(); });
+  };
+  const auto has_failed = [&] { return std::ranges::any_of(all, &Group::has_failed); };
+  (void)wait_for(HUGE_VAL, [&] { return are_over() || has_failed(); });
+  (void)wait_for(kAfterFailure, are_over);
+  try {
+    for (const SharedGroup& group : all) group->end();
+  } catch (const Error&) {
+    return;  // another thread is still inside
+  }
+  if (!has_failed()) finish_mpi();
+}
+
+// After the libraries' start, so that it precedes their own ends.
+void end_at_exit() {
+  if (!std::exchange(groups().ends_at_exit, true)) (void)std::atexit(end_process);
+}
+
+SharedGroup started(const Membership& member, std::vector<Line> lines,
+                    std::unique_ptr<Transport> transport) {
+  auto out = std::make_shared<Group>(
+      member, std::make_unique<Control>(member.seat.rank, std::move(lines)), std::move(transport));
+  out->await_start();
+  return out;
+}
+
+// `parent` and `color` are for MPI.
+SharedGroup group_of(const Membership& member, Meeting& met, Transport* parent, int color) {
+  SharedGroup out = started(member, std::move(met.lines),
+                            met.id.empty() ? mpi_transport(parent, color)
+                                           : nccl_transport(member.device, member.seat, met.id));
+  const std::scoped_lock lock(groups().mutex);
+  std::erase_if(groups().living, [](const SharedGroup& g) {
+    return g.use_count() == 1 && g->control().is_over() && !g->has_failed();
+  });
+  groups().living.push_back(out);
+  end_at_exit();
+  return out;
+}
+
+Meeting meeting_for(const Membership& member, std::string_view backend) {
+  Meeting out{member.seat, member.timeout, text(backend, ", release ", version())};
+  if (backend != "mpi" && member.seat.rank == 0) out.id = nccl_id(member.device);
+  return out;
+}
+
+// The invitation travels through a group that exists, in which the new rank 0 is `host`.
+void meet_through(Group& group, int host, Meeting& meeting) {
+  Invitation own = own_invitation();
+  Packet packet;
+  system::Socket door;
+  if (group.rank() == host) {
+    door = open_door(own);
+    packet.put_list(own.text());
+  }
+  auto given = Invitation::of(group.gather(packet)[static_cast<std::size_t>(host)].take_text());
+  door.is_open() ? meeting.host(door, own.token) : meeting.join([&] { return given; });
+}
+
+void meet_by_mpi(const Membership& member, const std::string& flavor, Meeting& meeting) {
+  const Seat seat = start_mpi(flavor, member.timeout);
+  if (seat.rank != member.seat.rank || seat.ranks != member.seat.ranks) {
+    fail(Errc::invalid_value, "init",
+         text("got rank ", member.seat.rank, " of ", member.seat.ranks, ", expected ", seat.rank,
+              " of ", seat.ranks, " as ", flavor,
+              " says. If the launcher is another MPI's, SPIRALTORCH_MPI names it"));
+  }
+  meet_through(*started(member, {}, mpi_transport(nullptr, 0)), 0, meeting);
+}
+
+std::optional<Invitation> invitation_in(const std::string& path) {
+  std::string line(1 << 16, '\0');
+  std::ifstream file(system::path_of(path));
+  file.read(line.data(), std::ssize(line));
+  return Invitation::of({line.data(), static_cast<std::size_t>(file.gcount())});
+}
+
+// The file holds the token, so its owner alone may read it. That of a killed job is replaced.
+void meet_by_file(const std::string& path, Meeting& meeting) {
+  if (meeting.seat.rank > 0) return meeting.join([&] { return invitation_in(path); });
+  if (const auto there = system::facts_of(path);
+      there && (!there->is_regular || (there->size > 0 && !invitation_in(path)))) {
+    fail(Errc::io, "init",
+         text("SPIRALTORCH_ID_FILE: got '", path,
+              "', which holds something else, expected a new name"));
+  }
+  Invitation own = own_invitation();
+  const system::Socket door = open_door(own);
+  const std::string partial = text(path, '.', random_token()), line = own.text();
+  const std::shared_ptr<void> until_met(nullptr, [&](void*) {
+    std::error_code ignored;
+    for (const auto& name : {partial, path})
+      std::filesystem::remove(system::path_of(name), ignored);
+  });
+  const int file = system::create(partial, true);
+  const bool is_whole =
+      file >= 0 && system::write(file, line.data(), line.size()) == std::ssize(line);
+  if (file < 0 || !system::close(file) || !is_whole || !system::replace(partial, path)) {
+    fail(Errc::io, "init",
+         text("SPIRALTORCH_ID_FILE: got '", path, "' (", std::generic_category().message(errno),
+              "), expected a file that can be written"));
+  }
+  meeting.host(door, own.token);
+}
+
+// Cards need no plug-in for MPI where the environment names another way.
+void meet(const Membership& member, const Launched& launch, bool needs_mpi, Meeting& meeting) {
+  if (auto given = needs_mpi ? std::nullopt : given_invitation()) {
+    if (member.seat.rank > 0) return meeting.join([&] { return given; });
+    return meeting.host(open_door(*given), given->token);
+  }
+  const std::string path = system::variable("SPIRALTORCH_ID_FILE").value_or("");
+  if (!needs_mpi && !path.empty()) return meet_by_file(path, meeting);
+  if (!launch.mpi.empty()) return meet_by_mpi(member, launch.mpi, meeting);
+  fail(Errc::device, "init",
+       text("launcher: got ", member.seat.ranks, " ranks that MPI has not started, expected mpirun",
+            needs_mpi ? " for the back end 'mpi'"
+                      : ", or MASTER_ADDR and MASTER_PORT, or SPIRALTORCH_ID_FILE"));
+}
+
+// A card without a number is that of the local rank, or the only one that the process sees.
+DeviceId device_for(const InitOptions& o, int local_rank) {
+  const std::string& b = o.backend;
+  const std::string name = o.device.value_or(b == "nccl"   ? "cuda"
+                                             : b == "rccl" ? "hip"
+                                             : b == "mpi"  ? "cpu"
+                                                           : "auto");
+  DeviceId device = requested_device("init", name);
+  if (device.type == DeviceType::wgpu && parse_device("init", name).is_auto) return {};
+  const BackendInfo* backend = find_backend(device.type);
+  const bool has_several = backend != nullptr && backend->driver->device_count() > 1;
+  if (has_several && device.index == 0 && name.find(':') == std::string::npos)
+    device.index = local_rank;
+  return resolve_device("init", to_text(device), true);
+}
+
+std::string backend_for(const std::string& asked, DeviceId device) {
+  const char* own = device.type == DeviceType::cuda  ? "nccl"
+                    : device.type == DeviceType::hip ? "rccl"
+                                                     : "mpi";
+  if (asked == "mpi" || asked == own) return asked;
+  if (asked == "auto" && device.type != DeviceType::wgpu) return own;
+  fail(Errc::device, "init",
+       text("backend: got '", asked, "' for the device ", to_text(device), ", expected '", own,
+            '\''));
+}
+
+void check_options(const InitOptions& o) {
+  if (o.backend != "auto" && o.backend != "nccl" && o.backend != "rccl" && o.backend != "mpi") {
+    fail(Errc::invalid_value, "init",
+         text("backend: got '", shown(o.backend), "', expected 'auto', 'nccl', 'rccl' or 'mpi'"));
+  }
+  if (!(o.timeout > 0))
+    fail(Errc::invalid_value, "init", text("timeout: got ", o.timeout, ", expected seconds > 0"));
+}
+
+// A number of threads that somebody has chosen stays, and so do cores that a launcher has bound.
+void share_cores(int local_ranks) {
+  if (local_ranks < 2 || system::variable("SPIRALTORCH_NUM_THREADS") ||
+      thread_count() != usable_cores())
+    return;
+  const std::int64_t quota = group_limits().cores;
+  const auto cores = static_cast<int>(quota > 0 ? quota : std::thread::hardware_concurrency());
+  set_thread_count(std::clamp(cores / local_ranks, 1, usable_cores()));
+}
+
+SharedGroup world_of(const InitOptions& options) {
+  const Launched launch = read_launch(options);
+  const int local_rank = launch.local_rank.value_or(launch.seat.rank);
+  const Membership member{launch.seat, local_rank, device_for(options, local_rank),
+                          options.timeout};
+  const std::string backend = backend_for(options.backend, member.device);
+  const bool is_single = launch.seat.ranks == 1;
+  if (is_single && (options.backend == "auto" || backend == "mpi")) return started(member, {}, {});
+  if (const std::string why = backend == "mpi" ? "" : nccl_absence(member.device.type);
+      !why.empty()) {
+    if (is_single) return started(member, {}, {});
+    fail(Errc::device, "init",
+         text("lib", backend, ": got none (", why, "), expected it, or the back end 'mpi'"));
+  }
+  Meeting meeting = meeting_for(member, backend);
+  if (!is_single) meet(member, launch, backend == "mpi", meeting);
+  share_cores(launch.local_ranks);
+  return group_of(member, meeting, nullptr, 0);
+}
+
+SharedGroup open_world() {
+  const std::scoped_lock lock(groups().mutex);
+  return groups().world && !groups().world->is_closed() ? groups().world : nullptr;
+}
+
+}  // namespace
+
+Communicator::Communicator() : group_(started({}, {}, {})) {}
+
+Communicator init(const InitOptions& options) {
+  check_options(options);
+  const auto alone = groups().starting.enter("init", "process");
+  require(!is_initialized(), Errc::invalid_value, "init",
+          "got a second call, expected one: current() gives the communicator, and close() ends it");
+  const SharedGroup world = world_of(options);
+  const std::scoped_lock lock(groups().mutex);
+  groups().world = world;
+  return Communicator(world);
+}
+
+Communicator Communicator::split(int color) const {
+  if (color < 0) fail(Errc::invalid_value, "split", text("color: got ", color, ", expected >= 0"));
+  SharedGroup out;
+  group_->together("split", "", [&] {
+    Packet own;
+    own.put(color);
+    std::vector<int> ranks;
+    int rank = 0;
+    for (Packet& from : group_->gather(own)) {
+      if (from.take<int>() == color) ranks.push_back(rank);
+      ++rank;
+    }
+    Membership member = group_->member();
+    member.seat = {static_cast<int>(std::ranges::find(ranks, group_->rank()) - ranks.begin()),
+                   static_cast<int>(ranks.size())};
+    if (group_->transport() == nullptr) {
+      out = started(member, {}, {});
+      return;
+    }
+    const InterruptScope watching([&] { group_->check_sound(); });
+    Meeting meeting = meeting_for(member, backend());
+    meet_through(*group_, ranks.front(), meeting);
+    out = group_of(member, meeting, group_->transport(), color);
+  });
+  return Communicator(out);
+}
+
+bool is_initialized() { return open_world() != nullptr; }
+
+Communicator current() {
+  const SharedGroup group = in_scope() ? in_scope() : open_world();
+  return group ? Communicator(group) : Communicator();
+}
+
+std::shared_ptr<Group> current_group() {
+  SharedGroup group = in_scope() ? in_scope() : open_world();
+  return group && group->transport() != nullptr ? group : nullptr;
+}
+
+Scope::Scope(const Communicator& communicator)
+    : outer_(std::exchange(in_scope(), communicator.group())) {}
+Scope::~Scope() { in_scope() = std::move(outer_); }
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "dist/mpi/plugin.hpp"
+#include "spiraltorch/runtime/buffer.hpp"
+
+namespace spiraltorch::distributed {
+
+/// Bytes for one rank, or from one.
+struct Parcel {
+  int rank = 0;
+  bool is_sent = false;
+  std::shared_ptr<Buffer> buffer{};
+  std::size_t size = 0;
+};
+
+/// A library that moves data between ranks. No call waits for another rank: a call begins one
+/// operation, as the constructor does, and `is_done` tells of its end. Buffers lie in `memory`.
+/// Counts are those of words of 32 bits. What the library refuses is a DeviceError.
+class Transport {
+ public:
+  Transport() = default;
+  virtual ~Transport() = default;
+  Transport(const Transport&) = delete;
+  Transport& operator=(const Transport&) = delete;
+
+  [[nodiscard]] virtual std::string_view name() const = 0;
+  [[nodiscard]] virtual DeviceId memory() const = 0;
+
+  virtual void reduce(Buffer& values, std::size_t count, Fold fold) = 0;
+  virtual void reduce_scatter(Buffer& from, Buffer& to, std::size_t each, Fold fold) = 0;
+  virtual void broadcast(Buffer& values, std::size_t count, int root) = 0;
+  virtual void gather(Buffer& from, Buffer& to, std::size_t each) = 0;
+  virtual void exchange(std::span<const Parcel> parcels) = 0;
+  [[nodiscard]] virtual bool is_done() = 0;
+  /// Gives up what is under way. Nothing is called afterwards.
+  virtual void abort() noexcept = 0;
+};
+
+/// Which rank a process is, and of how many.
+struct Seat {
+  int rank = 0;
+  int ranks = 1;
+};
+
+/// Opens the plug-in of "openmpi" or "mpich" and initialises MPI, once in a process.
+[[nodiscard]] Seat start_mpi(const std::string& flavor, double timeout);
+/// Of the ranks that name the same color; without a parent, among all of the job.
+[[nodiscard]] std::unique_ptr<Transport> mpi_transport(Transport* parent, int color);
+/// At the end of the process. After an abort MPI would wait for ever, and is left as it is.
+void finish_mpi() noexcept;
+
+/// Empty, or why NCCL (for cuda) or RCCL (for hip) cannot be used.
+[[nodiscard]] std::string nccl_absence(DeviceType type);
+/// What the ranks of a new group must all know; its rank 0 makes it.
+[[nodiscard]] std::string nccl_id(DeviceId device);
+[[nodiscard]] std::unique_ptr<Transport> nccl_transport(DeviceId device, Seat seat,
+                                                        const std::string& id);
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,24 @@
+#include "system/socket.hpp"
+
+// Sockets serve groups of several ranks alone, and none of their libraries exists for Windows.
+namespace spiraltorch::system {
+
+Socket::~Socket() = default;
+
+Socket Socket::listen(const std::string&, int, std::string& error) {
+  error = "Windows runs one rank alone";
+  return {};
+}
+
+Socket Socket::connect(const std::string& host, int port, std::string& error) {
+  return listen(host, port, error);
+}
+
+void Socket::wait(std::span<const Socket* const>, int) {}
+int Socket::port() const { return 0; }
+Socket Socket::accept() const { return {}; }
+bool Socket::read(std::string&) const { return false; }
+void Socket::write(std::string&) const {}
+std::vector<std::string> own_addresses() { return {}; }
+
+}  // namespace spiraltorch::system
