@@ -49,8 +49,21 @@ std::optional<Sample> BatchMaker::next_sample() {
   return sample;
 }
 
+bool BatchMaker::pass_over(std::int64_t batches) {
+  for (; batches > 0; --batches) {
+    if (!stream_ && drawn_ == positions_.count) return false;
+    if (!stream_) drawn_ += std::min(plan_->batch, positions_.count - drawn_);
+    for (std::int64_t i = 0; stream_ && i < plan_->batch; ++i) {
+      if (stopped_ || !stream_->skip()) return false;
+    }
+  }
+  return true;
+}
+
 std::optional<Batch> BatchMaker::next() {
+  const std::int64_t of_others = started_ ? plan_->deal.every - 1 : plan_->deal.first;
   if (!started_) start();
+  if (!pass_over(of_others)) return {};
   const std::int64_t least = plan_->drop_last ? plan_->batch : 1;
   if (!stream_ && positions_.count - drawn_ < least) return {};
   if (!stream_ && maps_.empty()) return gathered();

@@ -5,6 +5,7 @@
 #include <optional>
 #include <vector>
 
+#include "data/deal.hpp"
 #include "data/order.hpp"
 #include "spiraltorch/data/data_loader.hpp"
 
@@ -24,6 +25,7 @@ struct DataLoader::Plan {
   bool drop_last = false;
   std::int64_t depth = 0;
   std::shared_ptr<const dataset::TableEncoding> encoding{};
+  data::Deal deal{};  ///< of one pass of a trainer: no adapter follows
   mutable std::atomic<std::uint64_t> epoch{0};
 
   Plan() = default;
@@ -38,6 +40,11 @@ struct DataLoader::Plan {
         encoding(o.encoding) {}
   Plan& operator=(const Plan&) = delete;
   ~Plan() = default;
+
+  [[nodiscard]] static const Plan& of(const DataLoader& loader) { return *loader.plan_; }
+  [[nodiscard]] static DataLoader loader(std::shared_ptr<const Plan> plan) {
+    return DataLoader(std::move(plan));
+  }
 };
 
 namespace data {
@@ -56,6 +63,8 @@ class BatchMaker {
 
  private:
   void start();
+  /// False at the end.
+  [[nodiscard]] bool pass_over(std::int64_t batches);
   [[nodiscard]] std::optional<Batch> gathered();
   [[nodiscard]] Sample mapped(Sample sample) const;
 

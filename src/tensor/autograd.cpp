@@ -10,6 +10,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "tensor/early_gradients.hpp"
 #include "tensor/kept_memory.hpp"
 #include "tensor/leaf_gradients.hpp"
 
@@ -161,6 +162,26 @@ class Pass {
     at_node_.resize(order_.size());
     at_node_[numbers_.of(order_.front())] = std::move(gradient);
     for (GraphNode* node : order_) visit(*node, node->needed, true);
+    detail::add_to_leaves(leaves_);
+  }
+
+  // A leaf's gradient is complete once all nodes that read the leaf are visited.
+  void run(Tensor gradient, const detail::TakeGradient& take) {
+    at_node_.resize(order_.size());
+    at_node_[numbers_.of(order_.front())] = std::move(gradient);
+    std::unordered_map<const detail::TensorImpl*, int> readers;
+    for (const GraphNode* node : order_) {
+      for (const GraphEdge& edge : node->edges) ++readers[edge.leaf.get()];
+    }
+    for (GraphNode* node : order_) {
+      visit(*node, node->needed, false);
+      for (const GraphEdge& edge : node->edges) {
+        if (edge.leaf == nullptr || --readers[edge.leaf.get()] > 0) continue;
+        std::optional<Tensor>& found = at_leaf(edge.leaf).dense;
+        if (found && take(Tensor(edge.leaf), *found)) found.reset();
+      }
+    }
+    std::erase_if(leaves_, [](const detail::FoundGradient& found) { return !found.dense; });
     detail::add_to_leaves(leaves_);
   }
 
@@ -493,6 +514,21 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
   Pass pass(impl()->node.get());
   pass.run(start);
   if (!retain_graph) pass.free_after();
+}
+
+void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
+                              const TakeGradient& take) {
+  check_same_shape("backward", "gradient", gradient.shape(), result.shape());
+  check_same_device("backward", {&result, &gradient});
+  check_unwritten("backward", result);
+  const NoGrad guard;
+  if (result.is_leaf()) {
+    if (!take(result, gradient)) result.backward(gradient);
+    return;
+  }
+  Pass pass(result.impl()->node.get());
+  pass.run(gradient.detach(), take);
+  pass.free_after();
 }
 
 std::optional<Tensor> gradient_by(const Tensor& leaf, const Tensor& result, const Tensor& weights) {

@@ -16,7 +16,7 @@
 
 // A checkpoint is a state file of kind "checkpoint": tensors model/<name>, tape/<name>,
 // optim/<slot>/<name>, best/<name>, other/<name> of parameters that only the optimiser has, and the
-// metadata `trainer`.
+// metadata `trainer`. Several ranks add residual/<rank>/<name> and the metadata `generators`.
 namespace spiraltorch {
 namespace {
 
@@ -289,7 +289,8 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
     }
   }
   file.metadata.emplace("trainer", train::to_json(facts));
-  nn::write_state_file("checkpoint", path, kKind, file);
+  state_->ranks.write_checkpoint(file, StreamPath::output(path) == nullptr,
+                                 [&] { nn::write_state_file("checkpoint", path, kKind, file); });
 }
 
 void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
@@ -298,18 +299,22 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   const NoGrad guard;
   require(!state_->in_epoch, Errc::invalid_value, "resume", train::kAmidEpoch);
   const nn::ModulePtr module = module_for("resume", given, state_->module);
-  const nn::StateFile file = nn::read_state_file("resume", path, kKind);
+  nn::StateFile file = nn::read_state_file("resume", path, kKind);
   const auto trainer = file.metadata.find("trainer");
   if (trainer == file.metadata.end()) {
     throw FormatError("resume", text("file '", path, "': got no metadata 'trainer', expected it"));
   }
   CheckpointFacts facts = train::facts_of(path, trainer->second);
+  train::RankState own =
+      state_->ranks.take_own(file, train::all_parameters(*module, state_->options.optimizer.get()));
+  facts.generator = own.generator.value_or(facts.generator);
   Changes changes = gather(path, file, facts, *module, state_->options);
   state_->module = module;
   state_->attach_scheduler(*module);
   write(changes, facts, *state_);
   nn::set_metadata_of(*module, file.modules);
   if (loader) loader->set_epoch(static_cast<std::int64_t>(facts.position.loader_epoch));
+  state_->ranks.residuals = std::move(own.residuals);
   state_->epoch = facts.epoch;
   state_->step = facts.step;
   state_->position = facts.position;

@@ -168,6 +168,7 @@ CheckpointFacts facts_of(const Json& j) {
   const Json& loader = j.at("loader");
   f.position.in_epoch = loader.at("in_epoch").get<bool>();
   f.position.loader_epoch = loader.at("epoch").get<std::uint64_t>();
+  f.position.of_other_ranks = j.value<std::uint32_t>("batches_of_other_ranks", 0);
   read(j.at("sums"), f.position.sums);
   if (!j.at("sums").contains("mass")) {
     f.position.sums.mass = static_cast<double>(f.position.sums.samples);
@@ -185,20 +186,20 @@ CheckpointFacts facts_of(const Json& j) {
 }  // namespace
 
 std::string to_json(const CheckpointFacts& f) {
-  const Json out{
-      {"epoch", f.epoch},
-      {"step", f.step},
-      {"generator", {{"seed", f.generator.seed}, {"block", f.generator.block}}},
-      {"loader",
-       {{"in_epoch", f.position.in_epoch},
-        {"epoch", f.position.loader_epoch},
-        {"batches", f.position.sums.batches}}},
-      {"sums", json_of(f.position.sums)},
-      {"rates",
-       {{"fallback", f.fallback_rate}, {"groups", f.group_rates}, {"tapes", f.tape_rates}}},
-      {"optimizer_step", json_of(f.optimizer_step)},
-      {"scheduler", json_of(f.scheduler)},
-      {"fit", json_of(f.fit)}};
+  Json out{{"epoch", f.epoch},
+           {"step", f.step},
+           {"generator", {{"seed", f.generator.seed}, {"block", f.generator.block}}},
+           {"loader",
+            {{"in_epoch", f.position.in_epoch},
+             {"epoch", f.position.loader_epoch},
+             {"batches", f.position.sums.batches}}},
+           {"sums", json_of(f.position.sums)},
+           {"rates",
+            {{"fallback", f.fallback_rate}, {"groups", f.group_rates}, {"tapes", f.tape_rates}}},
+           {"optimizer_step", json_of(f.optimizer_step)},
+           {"scheduler", json_of(f.scheduler)},
+           {"fit", json_of(f.fit)}};
+  if (f.position.of_other_ranks > 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   return out.dump({.sorted = true});
 }
 

@@ -64,5 +64,6 @@ void check_merge(const Metric& into, const Metric& from, bool same);
 [[nodiscard]] std::unique_ptr<Metric> class_metric(std::string_view name);
 /// The same for metrics of numbers.
 [[nodiscard]] std::unique_ptr<Metric> number_metric(std::string_view name);
+[[nodiscard]] bool is_number_metric(const Metric& metric);
 
 }  // namespace spiraltorch::train

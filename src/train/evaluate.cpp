@@ -6,6 +6,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "train/ranks/shares.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -58,8 +59,14 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
     if (hooks.classes != nullptr) hooks.classes->add(batch.target);
     if (interrupt_check) interrupt_check();
   };
-  const LongCall passing("evaluate", train::known_batches(batches));
-  train::each_output_on(home_of(*evaluated), *evaluated, batches, add);
+  if (hooks.group != nullptr) {
+    const train::Share share(*hooks.group, batches, ranks.options.shard);
+    const LongCall passing("evaluate", share.steps_of(train::known_batches(batches)));
+    share.each_output(home_of(*evaluated), *evaluated, gathered.may_read_inputs(), add);
+  } else {
+    const LongCall passing("evaluate", train::known_batches(batches));
+    train::each_output_on(home_of(*evaluated), *evaluated, batches, add);
+  }
   train::require_batches(hooks.op, sums);
   if (!bad.empty()) warn(text("[", hooks.op, "] ", bad));
   const EpochStats all = sums.stats();

@@ -12,6 +12,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
+#include "train/ranks/replica.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -70,10 +71,22 @@ class Fit {
   }
 
   History run() {
+    if (!group_) return run_epochs();
+    History out;
+    const InterruptScope interruptible(state_.interrupt_check);
+    group_->together("fit", train::settings_of(epochs_, validation_.has_value(), options_), [&] {
+      has_callbacks_ = group_->agree(text(done(), " epochs done"), !options_.callbacks.empty());
+      out = run_epochs();
+    });
+    return out;
+  }
+
+ private:
+  History run_epochs() {
     call(&Callback::on_fit_start);
     if (seen_.stop && !ended()) end(StopReason::callback);
     {
-      const std::int64_t batches = train::known_batches(batches_);
+      const std::int64_t batches = state_.steps_of(batches_, train::known_batches(batches_));
       const std::int64_t amid = state_.position.in_epoch ? state_.position.sums.batches : 0;
       const LongCall fitting("fit", done() * batches + amid, epochs_ * batches);
       while (!ended()) epoch();
@@ -93,7 +106,6 @@ class Fit {
     return out;
   }
 
- private:
   [[nodiscard]] std::int64_t done() const { return std::ssize(progress_->history); }
   [[nodiscard]] bool ended() const { return done() >= epochs_ || progress_->stopped.has_value(); }
 
@@ -132,6 +144,7 @@ class Fit {
       if (state_.to_finish && state_.to_finish->fit) progress_ = state_.to_finish->fit;
       remember();
     }
+    if (has_callbacks_) seen_.stop = group_->agree("the end of callbacks", seen_.stop);
   }
 
   [[nodiscard]] bool steps_each_batch() const {
@@ -171,8 +184,9 @@ class Fit {
   // The epoch's numbers, or nothing where a callback cut it short.
   std::optional<HistoryEntry> trained() {
     const train::Flag running = state_.begin("fit");
-    // One look at the classes is enough, and only cross entropy has them.
-    const bool look = validation_ && !looked_ && find_type<const nn::CrossEntropy>(&loss_);
+    // One look at the classes is enough, and only cross entropy has them. A rank sees a part alone.
+    const bool look =
+        validation_ && !group_ && !looked_ && find_type<const nn::CrossEntropy>(&loss_);
     train::ClassCounts here;
     train::ClassCounts there;
     train::Gathered metrics(options_.metrics, *seen_.module);
@@ -187,7 +201,7 @@ class Fit {
     // Before the epoch's end: an interrupted validation is made anew after a resume.
     if (validation_) {
       entry.validation = state_.evaluate(seen_.module, loss_, *validation_, options_.metrics,
-                                         {"fit", true, look ? &there : nullptr});
+                                         {"fit", true, look ? &there : nullptr, group_.get()});
     }
     state_.end_epoch();
     looked_ = looked_ || look;
@@ -296,7 +310,7 @@ class Fit {
   }
 
   void show(const std::optional<EvalStats>& validation, bool epoch_ended = false) {
-    if (options_.progress == nullptr) return;
+    if (options_.progress == nullptr || (group_ && group_->rank() > 0)) return;
     ProgressEvent event{
         epoch_ended, seen_.epoch, epochs_, seen_.stats.batches, batches_of_epoch(epoch_ended),
         seen_.stats, validation,  {}};
@@ -312,7 +326,10 @@ class Fit {
   // A file's records are counted by the first epoch, not by a pass before it.
   std::optional<std::int64_t> batches_of_epoch(bool epoch_ended) {
     if (epoch_ended) batches_each_ = seen_.stats.batches;
-    if (!batches_each_ && batches_.loader()) batches_each_ = batches_.loader()->known_num_batches();
+    if (!batches_each_ && batches_.loader()) {
+      if (const auto all = batches_.loader()->known_num_batches())
+        batches_each_ = state_.steps_of(batches_, *all);
+    }
     return batches_each_;
   }
 
@@ -323,6 +340,8 @@ class Fit {
   const std::optional<EpochSource>& validation_;
   const FitOptions& options_;
   FitState seen_;
+  std::shared_ptr<distributed::Group> group_ = state_.ranks.group();
+  bool has_callbacks_ = false;  // on any rank of the group
   std::shared_ptr<FitProgress> progress_ = std::make_shared<FitProgress>();
   std::optional<std::int64_t> batches_each_{};  // of an epoch, once known
   bool looked_ = false;                         // at the classes

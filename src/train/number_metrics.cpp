@@ -137,4 +137,8 @@ std::unique_ptr<Metric> number_metric(std::string_view name) {
   return nullptr;
 }
 
+bool is_number_metric(const Metric& metric) {
+  return find_type<const NumberMetric>(&metric) != nullptr;
+}
+
 }  // namespace spiraltorch::train

@@ -1,5 +1,7 @@
 #include "spiraltorch/train/stats.hpp"
 
+#include <algorithm>
+
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "train/class_metrics.hpp"
@@ -77,6 +79,12 @@ train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metr
 void train::Gathered::add(const Tensor& output, const Batch& batch) {
   any_ = true;
   for (const auto& metric : metrics_) metric->update(output, batch);
+}
+
+bool train::Gathered::may_read_inputs() const {
+  return std::any_of(metrics_.begin(), metrics_.end(), [](const auto& metric) {
+    return find_type<ClassMetric>(metric.get()) == nullptr && !is_number_metric(*metric);
+  });
 }
 
 MetricValues train::Gathered::values() const {

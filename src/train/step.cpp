@@ -12,6 +12,7 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/recording.hpp"
+#include "train/ranks/replica.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {
@@ -157,7 +158,7 @@ nn::LossResult Step::loss_at(const Tensor& output, const Batch& batch) const {
   return loss_.weighted(output.detach(), batch.target, *batch.weight);
 }
 
-void Step::checked_first(const Work& work, StepResult& result) {
+Tensor Step::checked_gradient(const Work& work, StepResult& result) const {
   result.loss = work.at.value.item();
   if (!std::isfinite(result.loss)) refuse("loss", result.loss, work, first_bad(work));
   Tensor gradient = work.at.gradient;
@@ -170,7 +171,11 @@ void Step::checked_first(const Work& work, StepResult& result) {
     gradient = weighted.gradient;
     result.energy = weighted.energy;
   }
-  backward(work, gradient);
+  return gradient;
+}
+
+void Step::checked_first(const Work& work, StepResult& result) {
+  backward(work, checked_gradient(work, result));
   result.norm = optim::gradient_norm(parameters_);
   if (!std::isfinite(result.norm)) refuse("gradient norm", result.norm, work, bad_gradient());
 }
@@ -191,7 +196,7 @@ void Step::checked_last(const Work& work, StepResult& result) {
 }
 
 std::optional<DenseSteps> Step::dense(const Gathered* metrics) const {
-  if (schedule_ != nullptr || metrics != nullptr) return {};
+  if (schedule_ != nullptr || metrics != nullptr || replica_ != nullptr) return {};
   optim::Optimizer* optimizer = fallback_ != nullptr ? fallback_.get() : options_.optimizer.get();
   return DenseSteps::find(module_, loss_, optimizer, device_);
 }
@@ -221,6 +226,7 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
 StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered* metrics) {
   const NoInterrupt whole;  // or not at all
   const Recording recording;
+  if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const Tensor input = brought_to(batch.input, device_);
   const Tensor output = module_.forward(input);
   const Batch here = beside(output, input, batch);
@@ -236,6 +242,30 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   update();
   clear();
   return result;
+}
+
+StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics) {
+  const auto forward = [&] {
+    if (!batch.input.defined()) return Forward{};
+    const Tensor input = brought_to(batch.input, device_);
+    Forward out{.output = module_.forward(input),
+                .result = {.rows = input.rows(), .mass = mass_of(batch)}};
+    out.batch = beside(out.output, input, batch);
+    out.gradient = checked_gradient({out.batch, index, out.output, loss_at(out.output, out.batch)},
+                                    out.result);
+    return out;
+  };
+  return replica_->step(forward, metrics, [&](StepResult& result) {
+    result.norm = optim::gradient_norm(parameters_);
+    if (!std::isfinite(result.norm)) {
+      fail(Errc::non_finite, "train_epoch",
+           text("batch ", index, ", gradient norm of all ranks: got ", result.norm,
+                ", expected a finite number; not finite: ", bad_gradient()));
+    }
+    clip(result.norm);
+    update();
+    clear();
+  });
 }
 
 }  // namespace spiraltorch::train

@@ -20,6 +20,7 @@
 namespace spiraltorch::train {
 
 class Gathered;
+class Replica;
 
 struct StepResult {
   double loss = 0.0;
@@ -28,6 +29,7 @@ struct StepResult {
   std::int64_t rows = 0;
   double mass = 0.0;           ///< what the loss is the mean over: rows, or the sum of weights
   double learning_rate = 0.0;  ///< the trainer sets it
+  std::int64_t batches = 1;    ///< one a rank
 };
 
 /// Untracked, on the device.
@@ -53,6 +55,8 @@ class Step {
        const TrainerOptions& options, std::shared_ptr<const double> fallback_rate, DeviceId device);
   /// Whether it trains parameters of the module and no others.
   [[nodiscard]] bool trains_module() const noexcept { return !parameters_.empty() && !foreign_; }
+  /// From now on a step is one of all ranks; null: of this process.
+  void take_with(Replica* replica) noexcept { replica_ = replica; }
   /// Gradients to zero.
   void clear();
   /// Whether a card may take this batch's step and further ones in one launch.
@@ -65,6 +69,7 @@ class Step {
  private:
   [[nodiscard]] std::optional<DenseSteps> dense(const Gathered* metrics) const;
   [[nodiscard]] StepResult by_operations(const Batch& batch, std::int64_t index, Gathered* metrics);
+  [[nodiscard]] StepResult with_ranks(const Batch& batch, std::int64_t index, Gathered* metrics);
   /// A batch on its way through the step, on the output's device.
   struct Work {
     const Batch& batch;
@@ -73,6 +78,8 @@ class Step {
     nn::LossResult at;
   };
   [[nodiscard]] nn::LossResult loss_at(const Tensor& output, const Batch& batch) const;
+  /// Checks the loss, and returns its gradient as the schedule weights it.
+  [[nodiscard]] Tensor checked_gradient(const Work& work, StepResult& result) const;
   /// Loss, gradients and their norm, each checked before the next is made.
   void checked_first(const Work& work, StepResult& result);
   /// The same on a card, where the loss is checked last, so that the host waits once.
@@ -95,6 +102,7 @@ class Step {
   const TrainerOptions& options_;
   std::shared_ptr<const double> fallback_rate_;
   DeviceId device_;
+  Replica* replica_ = nullptr;
   nn::NamedParameters named_;
   std::vector<nn::Parameter> parameters_;
   std::vector<nn::Parameter> on_tape_;

@@ -13,6 +13,7 @@
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/train/table_model.hpp"
 #include "train/drawn_batches.hpp"
+#include "train/ranks/replica.hpp"
 #include "train/step.hpp"
 #include "train/trainer_state.hpp"
 
@@ -178,19 +179,24 @@ train::Flag ModuleTrainer::State::begin(std::string_view op) {
   return train::Flag(in_epoch);
 }
 
-NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source) {
+NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Replica* replica) {
   const std::optional<train::Position> from =
       to_finish ? std::optional(to_finish->place) : std::nullopt;
   loader = source.loader();
   if (from && loader) loader->set_epoch(static_cast<std::int64_t>(from->loader_epoch));
   position = {};
   position.loader_epoch = loader ? loader->epoch() : (from ? from->loader_epoch : 0);
-  NextBatch next = source.next_epoch();
+  const std::int64_t done = from && from->in_epoch ? from->sums.batches + from->of_other_ranks : 0;
+  NextBatch next = replica != nullptr ? replica->next_epoch(source, done) : source.next_epoch();
   position.in_epoch = true;
   if (from && from->in_epoch) {
     position = *from;  // what a checkpoint stores if the way there is interrupted
-    for (std::int64_t i = 0; i < from->sums.batches; ++i) {
+    for (std::int64_t i = 0; i < done && replica == nullptr; ++i) {
       if (next()) continue;
+      if (i >= from->sums.batches) {  // some ranks had no batch in the last step
+        next = [] { return std::optional<Batch>(); };
+        break;
+      }
       fail(Errc::invalid_value, "train_epoch",
            text("batches: got ", i, ", expected the ", from->sums.batches,
                 " that the interrupted epoch had done"));
@@ -208,6 +214,7 @@ double ModuleTrainer::State::take_steps(train::Step& work, std::span<const Batch
     for (train::StepResult& result : work.run(batches, position.sums.batches, hooks.metrics)) {
       result.learning_rate = rate;
       position.sums.add(result);
+      position.of_other_ranks += result.batches - 1;
       ++step;
       LongCall::step();
       last_loss = result.loss;
@@ -222,6 +229,28 @@ double ModuleTrainer::State::take_steps(train::Step& work, std::span<const Batch
 bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Loss& loss,
                                      const EpochSource& source, const RoundtableSchedule* schedule,
                                      const train::EpochHooks& hooks) {
+  if (module != nullptr && module != trained) ranks.residuals.clear();
+  const auto group = ranks.group();
+  if (!group) return run_batches(trained, loss, source, schedule, hooks, nullptr);
+  bool whole = false;
+  const InterruptScope interruptible(interrupt_check);
+  group->together(hooks.op, train::settings_of(schedule), [&] {
+    train::Replica replica(*group, *this, *trained, loss);
+    whole = run_batches(trained, loss, source, schedule, hooks, &replica);
+    replica.end_epoch();
+  });
+  return whole;
+}
+
+std::int64_t ModuleTrainer::State::steps_of(const EpochSource& source, std::int64_t batches) const {
+  const auto group = ranks.group();
+  return group ? train::Share(*group, source, ranks.options.shard).steps_of(batches) : batches;
+}
+
+bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::Loss& loss,
+                                       const EpochSource& source,
+                                       const RoundtableSchedule* schedule,
+                                       const train::EpochHooks& hooks, train::Replica* replica) {
   std::string untrained = train::advice_on_parameters(hooks.op, *trained, options.optimizer.get());
   advise(nn::doubtful(*trained, loss));
   module = trained;
@@ -235,7 +264,8 @@ bool ModuleTrainer::State::run_epoch(const nn::ModulePtr& trained, const nn::Los
   const InterruptScope interruptible(interrupt_check);
   train::Step work(*module, loss, schedule, options, fallback_rate, home_of(*module));
   work.clear();
-  train::DrawnBatches pass(begin_epoch(source), [&](const Batch& first) -> std::int64_t {
+  work.take_with(replica);
+  train::DrawnBatches pass(begin_epoch(source, replica), [&](const Batch& first) -> std::int64_t {
     const bool is_wanted = batches_at_once > 1 && !hooks.steps_rate;
     return is_wanted && work.takes_several(first, hooks.metrics) ? batches_at_once : 1;
   });
@@ -308,7 +338,7 @@ EpochStats ModuleTrainer::train_epoch(const nn::ModulePtr& module, const nn::Any
   state_->first_loss.reset();
   state_->advise_on_steps();
   train::describe(*module, batches);
-  const LongCall passing("train_epoch", train::known_batches(batches));
+  const LongCall passing("train_epoch", state_->steps_of(batches, train::known_batches(batches)));
   state_->run_epoch(module, *loss, batches, schedule, {});
   state_->end_epoch();
   ++state_->single_epochs;

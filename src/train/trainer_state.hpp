@@ -15,6 +15,7 @@
 
 #include "spiraltorch/train/trainer.hpp"
 #include "train/advice.hpp"
+#include "train/ranks/distribution.hpp"
 #include "train/step.hpp"
 
 namespace spiraltorch {
@@ -40,8 +41,9 @@ struct Sums {
 /// Where training is in its data.
 struct Position {
   bool in_epoch = false;
-  std::uint64_t loader_epoch = 0;  ///< the running epoch's, else the next one's
-  Sums sums{};                     ///< of the batches delivered
+  std::uint64_t loader_epoch = 0;   ///< the running epoch's, else the next one's
+  Sums sums{};                      ///< of the batches delivered
+  std::int64_t of_other_ranks = 0;  ///< batches beside these, or turns without one
 };
 
 /// Fresh metrics that gather batches.
@@ -50,6 +52,8 @@ class Gathered {
   /// `module` makes the outputs.
   Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics, const nn::Module& module);
   void add(const Tensor& output, const Batch& batch);
+  /// The library's own metrics do not.
+  [[nodiscard]] bool may_read_inputs() const;
   /// None without a batch.
   [[nodiscard]] MetricValues values() const;
 
@@ -109,6 +113,7 @@ struct EvalHooks {
   std::string_view op = "evaluate";
   bool strict = false;  ///< whether a loss that is not finite is an error, else a warning
   ClassCounts* classes = nullptr;
+  distributed::Group* group = nullptr;  ///< whose ranks share the batches
 };
 
 /// `empty_input` without a batch, `invalid_value` where no row counts.
@@ -147,6 +152,7 @@ struct ModuleTrainer::State {
   std::optional<EpochStats> last_stats{};
   std::function<void()> interrupt_check{};
 
+  train::Distribution ranks{};
   nn::ModulePtr module{};  ///< used last
   std::shared_ptr<Hypergrad> first_tape{};
   std::optional<DataLoader> loader{};  ///< used last
@@ -170,6 +176,8 @@ struct ModuleTrainer::State {
   /// Whether the epoch ran to its end.
   bool run_epoch(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
                  const RoundtableSchedule* schedule, const train::EpochHooks& hooks);
+  /// How many steps so many batches of a source are.
+  [[nodiscard]] std::int64_t steps_of(const EpochSource& source, std::int64_t batches) const;
   void end_epoch();
   void publish_stats();
   /// The next epoch is a new one, also after a checkpoint.
@@ -190,7 +198,10 @@ struct ModuleTrainer::State {
   void advise_on_rate(std::string_view op);
 
  private:
-  NextBatch begin_epoch(const EpochSource& source);
+  NextBatch begin_epoch(const EpochSource& source, train::Replica* replica);
+  bool run_batches(const nn::ModulePtr& module, const nn::Loss& loss, const EpochSource& source,
+                   const RoundtableSchedule* schedule, const train::EpochHooks& hooks,
+                   train::Replica* replica);
   /// Trains on them and counts them. Returns the last loss.
   double take_steps(train::Step& work, std::span<const Batch> batches,
                     const train::EpochHooks& hooks);

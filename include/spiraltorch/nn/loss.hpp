@@ -207,6 +207,8 @@ class SPIRALTORCH_API CrossEntropy final : public Loss {
   [[nodiscard]] LossResult weighted(const Tensor& prediction, const Tensor& target,
                                     const Tensor& weight) const override;
   [[nodiscard]] std::string repr() const override;
+  /// None where all are 1.
+  [[nodiscard]] const std::vector<double>& class_weights() const noexcept { return class_weights_; }
   /// Whether it has neither weights of classes nor smoothing.
   [[nodiscard]] bool plain() const noexcept { return class_weights_.empty() && smoothing_ == 0.0; }
 

@@ -15,6 +15,7 @@
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
+#include "spiraltorch/train/distribution.hpp"
 #include "spiraltorch/train/epoch_source.hpp"
 #include "spiraltorch/train/fit.hpp"
 #include "spiraltorch/train/prediction.hpp"
@@ -80,6 +81,15 @@ class SPIRALTORCH_API ModuleTrainer {
   /// What was trained or resumed last, which checkpoints take where none is given; null before.
   [[nodiscard]] const nn::ModulePtr& module() const noexcept;
   void forget_module() noexcept;
+
+  /// Chooses the ranks that train together; without this call they are those of
+  /// `distributed::current`. Each takes one batch of a step, and all apply the gradient of these
+  /// batches together. Every rank then calls `train_epoch`, `fit` and `checkpoint` with a path,
+  /// which rank 0 writes.
+  void distribute(const distributed::Communicator& comm,
+                  const distributed::DistributeOptions& options = {});
+  /// The gradients that this rank has sent.
+  [[nodiscard]] distributed::Traffic traffic() const;
 
   /// One pass in training mode.
   EpochStats train_epoch(const nn::ModulePtr& module, const nn::AnyLoss& loss,

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "spiraltorch/data/data_loader.hpp"
+
+// A loader's batches among several ranks.
+namespace spiraltorch::data {
+
+/// The batches first, first + every, …
+struct Deal {
+  std::int64_t first = 0;
+  std::int64_t every = 1;
+};
+
+/// A loader that makes these batches alone. Its epochs count from 0.
+[[nodiscard]] DataLoader dealt(const DataLoader& loader, Deal deal);
+/// Whether `shard` has already made it a part.
+[[nodiscard]] bool is_shard(const DataLoader& loader);
+/// Lines that are equal where two loaders cut one source into the same batches.
+[[nodiscard]] std::string order_of(const DataLoader& loader);
+/// The source's first sample, where that takes no pass over a file.
+[[nodiscard]] std::optional<Sample> first_sample(const DataLoader& loader);
+
+}  // namespace spiraltorch::data

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <functional>
+
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch::detail {
+
+/// Says whether it has taken a leaf's gradient, which is then not added to the leaf.
+using TakeGradient = std::function<bool(const Tensor& leaf, const Tensor& gradient)>;
+
+/// `result.backward(gradient)`, which offers each leaf's dense gradient as soon as it is complete.
+void backward_by_leaf(const Tensor& result, const Tensor& gradient, const TakeGradient& take);
+
+}  // namespace spiraltorch::detail

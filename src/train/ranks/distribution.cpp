@@ -1,0 +1,151 @@
+#include "train/ranks/distribution.hpp"
+
+#include <array>
+
+#include "base/checksum.hpp"
+#include "base/json.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "train/trainer_state.hpp"
+
+namespace spiraltorch {
+namespace train {
+namespace {
+
+constexpr const char* kGenerators = "generators";  // metadata: seed and block of each rank
+using Generators = std::vector<std::array<std::uint64_t, 2>>;
+
+std::string residual_name(std::size_t rank, std::string_view parameter) {
+  return text("residual/", rank, '/', parameter);
+}
+
+void add_ranks(Packets all, nn::StateFile& file) {
+  Generators generators;
+  for (Packet& from : all) {
+    const auto [seed, block] = from.take<PhiloxState>();
+    while (!from.is_read()) {
+      std::string name = residual_name(generators.size(), from.take_text());
+      file.tensors.emplace_back(std::move(name), take_tensor(from));
+    }
+    generators.push_back({seed, block});
+  }
+  file.metadata.emplace(kGenerators, Json(generators).dump());
+}
+
+Generators generators_in(const nn::StateFile& file) {
+  const auto found = file.metadata.find(kGenerators);
+  if (found == file.metadata.end()) return {};
+  try {
+    return Json::parse(found->second).get<Generators>();
+  } catch (const JsonError& error) {
+    throw FormatError("resume", text("generators: got ", error.what(), ", expected each rank's"));
+  }
+}
+
+}  // namespace
+
+void put_tensor(Packet& packet, const Tensor& x) {
+  packet.put(x.defined());
+  if (!x.defined()) return;
+  packet.put(x.shape());
+  packet.put(x.host().get(), static_cast<std::size_t>(x.size()));
+}
+
+Tensor take_tensor(Packet& packet) {
+  if (!packet.take<bool>()) return {};
+  const auto shape = packet.take<Shape>();
+  Tensor out = Tensor::empty(shape.rows, shape.cols);
+  std::copy_n(packet.take<float>(static_cast<std::size_t>(out.size())), out.size(),
+              static_cast<float*>(out.buffer()->native()));
+  return out;
+}
+
+std::uint64_t checksum_of(const Tensor& x) {
+  return spiraltorch::checksum_of(
+      std::as_bytes(std::span(x.host().get(), static_cast<std::size_t>(x.size()))), 0);
+}
+
+std::shared_ptr<distributed::Group> Distribution::group() const {
+  auto out = chosen ? chosen : distributed::current_group();
+  if (out && out->transport() != nullptr) return out;
+  return options.compression || !residuals.empty() ? distributed::Communicator().group() : nullptr;
+}
+
+void Distribution::write_checkpoint(nn::StateFile& file, bool together,
+                                    const std::function<void()>& write) const {
+  auto ranks = group();
+  if (!ranks) return write();
+  if (!together || ranks->is_closed() || ranks->has_failed())
+    ranks = distributed::Communicator().group();
+  ranks->together("checkpoint", "", [&] {
+    Packets out = ranks->empty_packets(), in;
+    out.front().put(rng_state());
+    for (const auto& [name, residual] : residuals) {
+      out.front().put_list(name);
+      put_tensor(out.front(), residual);
+    }
+    ranks->exchange(out, in);
+    ranks->alike([&] {
+      if (ranks->rank() != 0) return;
+      add_ranks(std::move(in), file);
+      write();
+    });
+  });
+}
+
+// With fewer ranks than wrote the file, a rank takes the residuals of several.
+RankState Distribution::take_own(nn::StateFile& file, const nn::NamedParameters& all) const {
+  const auto ranks = group();
+  const auto own = static_cast<std::size_t>(ranks ? ranks->rank() : 0);
+  const auto count = static_cast<std::size_t>(ranks ? ranks->ranks() : 1);
+  const Generators stored = generators_in(file);
+  RankState out;
+  if (own < stored.size()) out.generator = {stored[own][0], stored[own][1]};
+  std::map<std::string, Tensor> left(file.tensors.begin(), file.tensors.end());
+  for (std::size_t rank = 0; rank < stored.size(); ++rank) {
+    for (const auto& [name, parameter] : all) {
+      const auto found = left.extract(residual_name(rank, name));
+      if (found.empty()) continue;
+      check_same_shape("resume", found.key(), found.mapped().shape(), parameter.shape());
+      if (rank % count == own) out.residuals[name] += found.mapped();
+    }
+  }
+  file.tensors.assign(left.begin(), left.end());
+  return out;
+}
+
+}  // namespace train
+
+std::string distributed::AboveBand::repr() const {
+  return text("AboveBand(density=", density, ", warmup_steps=", warmup_steps, ')');
+}
+
+std::string distributed::Traffic::repr() const {
+  return text("Traffic(bytes_sent=", bytes_sent, ", bytes_saved=", bytes_saved,
+              ", buckets=", buckets, ", overlapped_buckets=", overlapped_buckets, ')');
+}
+
+void ModuleTrainer::distribute(const distributed::Communicator& comm,
+                               const distributed::DistributeOptions& options) {
+  constexpr const char* kOp = "distribute";
+  const auto alone = hold(kOp);
+  require(!state_->in_epoch, Errc::invalid_value, kOp, train::kAmidEpoch);
+  if (options.bucket_bytes < 1) {
+    fail(Errc::invalid_value, kOp,
+         text("bucket_bytes: got ", options.bucket_bytes, ", expected >= 1"));
+  }
+  const distributed::AboveBand band = options.compression.value_or(distributed::AboveBand{});
+  if (!(band.density > 0 && band.density <= 1) || band.warmup_steps < 0) {
+    fail(Errc::invalid_value, kOp,
+         text("compression: got ", band.repr(), ", expected a density in (0, 1] and steps >= 0"));
+  }
+  state_->ranks.chosen = comm.group();
+  state_->ranks.options = options;
+}
+
+distributed::Traffic ModuleTrainer::traffic() const {
+  const auto alone = state_->door.enter("traffic", "trainer");
+  return state_->ranks.traffic;
+}
+
+}  // namespace spiraltorch

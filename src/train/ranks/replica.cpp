@@ -1,0 +1,194 @@
+#include "train/ranks/replica.hpp"
+
+#include <algorithm>
+
+#include "base/type.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+#include "train/trainer_state.hpp"
+
+namespace spiraltorch::train {
+namespace {
+
+// While it lives, ranks with equal seeds draw different masks of dropout.
+class OwnRandomNumbers {
+ public:
+  explicit OwnRandomNumbers(int rank)
+      : salt_(static_cast<std::uint64_t>(rank) * 0x9E3779B97F4A7C15U) {
+    turn();
+  }
+  ~OwnRandomNumbers() { turn(); }
+  OwnRandomNumbers(const OwnRandomNumbers&) = delete;
+  OwnRandomNumbers& operator=(const OwnRandomNumbers&) = delete;
+
+ private:
+  void turn() const {
+    const PhiloxState now = rng_state();
+    set_rng_state({now.seed ^ salt_, now.block});
+  }
+  std::uint64_t salt_;
+};
+
+// The module's from last to first, as a backward pass finds them; then the optimiser's others.
+nn::NamedParameters in_backward_order(const nn::Module& module, const optim::Optimizer* optimizer) {
+  nn::NamedParameters out = all_parameters(module, optimizer);
+  std::reverse(out.begin(), out.begin() + std::ssize(module.named_parameters()));
+  return out;
+}
+
+// What a batch's loss is the mean over.
+double divisor_of(const nn::Loss& loss, const Forward& f) {
+  const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
+  if (entropy == nullptr || entropy->class_weights().empty() || f.batch.target.cols() != 1)
+    return f.result.mass;
+  const std::vector<float> classes = f.batch.target.data();
+  const auto weights = f.batch.weight ? f.batch.weight->data() : std::vector(classes.size(), 1.0F);
+  double sum = 0;
+  for (std::size_t i = 0; i < classes.size(); ++i) {
+    sum += weights[i] * entropy->class_weights()[static_cast<std::size_t>(classes[i])];
+  }
+  return sum;
+}
+
+// The text of a user's class may hold its address, which differs between processes.
+std::string portable(const std::string& repr) { return repr.substr(0, repr.find(" at 0x")); }
+
+std::string settings_of(const ModuleTrainer::State& state) {
+  const TrainerOptions& o = state.options;
+  const distributed::DistributeOptions& d = state.ranks.options;
+  std::string out =
+      text("a trainer at step ", state.step, '\n',
+           o.optimizer != nullptr ? o.optimizer->repr() : "no optimizer", '\n',
+           o.scheduler != nullptr ? portable(o.scheduler->repr()) : "no scheduler", "\nclip_norm ",
+           o.clip_norm ? text(*o.clip_norm) : "none", "\nfallback_learning_rate ",
+           *state.fallback_rate, "\nbucket_bytes ", d.bucket_bytes, '\n',
+           d.compression ? d.compression->repr() : "no compression", '\n');
+  if (o.optimizer == nullptr) return out;
+  for (const optim::ParamGroup& g : o.optimizer->param_groups()) {
+    out += text(g.params.size(), " parameters with lr ", g.lr, " and weight_decay ", g.weight_decay,
+                '\n');
+  }
+  return out;
+}
+
+void add_rank(StepResult& sum, const StepResult& one, double share) {
+  sum.rows += one.rows;
+  sum.mass += one.mass;
+  sum.loss += share * one.loss;
+  if (!one.energy) return;
+  const BandEnergy before = sum.energy.value_or(BandEnergy{});
+  sum.energy = {before.above + share * one.energy->above, before.here + share * one.energy->here,
+                before.beneath + share * one.energy->beneath};
+}
+
+}  // namespace
+
+std::string settings_of(std::int64_t epochs, bool validates, const FitOptions& options) {
+  std::string out = text(epochs, " epochs\n", validates ? "a" : "no", " validation\nmetrics");
+  for (const auto& metric : options.metrics) out += text(" '", metric->name(), '\'');
+  const auto& e = options.early_stopping;
+  if (!e) return out + "\nno early stopping";
+  return text(out, "\nearly stopping on '", e->monitor, "' with patience ", e->patience,
+              ", min_delta ", e->min_delta, e->restore_best ? ", restore_best" : "");
+}
+
+std::string settings_of(const RoundtableSchedule* schedule) {
+  return schedule != nullptr ? schedule->repr() : "no schedule";
+}
+
+Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
+                 const nn::Loss& loss)
+    : group_(group),
+      state_(state),
+      module_(module),
+      loss_(loss),
+      parameters_(in_backward_order(module, state.options.optimizer.get())),
+      buckets_(group, state.ranks, parameters_) {
+  const DeviceId home = state.home_of(module), card = group.memory();
+  nn::StateDict all = module.named_buffers();
+  all.insert(all.end(), parameters_.begin(), parameters_.end());
+  std::string facts =
+      text(settings_of(state), portable(loss.repr()), '\n', distributed::arithmetic_of(home));
+  for (const auto& [name, x] : all) {
+    facts +=
+        text('\'', name, "' of ", to_text(x.shape()), x.requires_grad() ? "" : ", not trained");
+    if (const auto p = nn::Parameter::of(x); p && curvature_of(p->manifold()) != 0) {
+      facts += text(", curvature ", curvature_of(p->manifold()),
+                    p->tape() ? text(", tape's rate ", p->tape()->learning_rate()) : "");
+    }
+    facts += '\n';
+  }
+  group.agree(facts);
+  group.alike([&] {
+    if (home.type != card.type || home == card) return;
+    fail(Errc::device, "distribute",
+         text("module: got one on ", to_text(home), ", expected it on the communicator's device ",
+              to_text(card)));
+  });
+  take_first(std::move(all));
+}
+
+// After the first epoch parameters are equal, and their checksums alone travel.
+void Replica::take_first(nn::StateDict tensors) const {
+  const NoGrad guard;
+  Packet own;
+  for (const auto& [name, x] : tensors) own.put(checksum_of(x));
+  Packets all = group_.gather(own);
+  std::vector<std::pair<Tensor, Tensor>> changes;
+  for (auto& [name, x] : tensors) {
+    std::set<std::uint64_t> kinds;
+    for (Packet& from : all) kinds.insert(from.take<std::uint64_t>());
+    if (kinds.size() == 1) continue;
+    const Tensor first = brought_to(x, group_.memory()).clone();
+    group_.broadcast(first.buffer(), static_cast<std::size_t>(x.size()), 0);
+    if (group_.rank() > 0) changes.emplace_back(x, brought_to(first, x.device()));
+  }
+  const NoInterrupt whole;
+  for (auto& [x, first] : changes) x.copy_(first);
+}
+
+NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
+  const Share share(group_, source, state_.ranks.options.shard);
+  state_.advise(share.advice());
+  return [this, next = share.next_epoch(done)]() mutable -> std::optional<Batch> {
+    const std::optional<Batch> own = next ? next() : std::nullopt;
+    if (!own) next = nullptr;
+    if (!group_.agree(text("a step with the learning rate ", state_.learning_rate()),
+                      own.has_value()))
+      return {};
+    return own.value_or(Batch{});
+  };
+}
+
+StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metrics,
+                         const std::function<void(StepResult&)>& update) {
+  Forward own;
+  Packets all = group_.gather_results([&](Packet& figures) {
+    const OwnRandomNumbers different(group_.rank());
+    own = forward();
+    figures.put(divisor_of(loss_, own));
+    figures.put(own.result);
+  });
+  std::vector<double> shares;
+  double total = 0;
+  for (Packet& from : all) total += shares.emplace_back(from.take<double>());
+  StepResult sum;
+  for (std::size_t r = 0; r < all.size(); ++r) {
+    if (total > 0) shares[r] /= total;
+    add_rank(sum, all[r].take<StepResult>(), shares[r]);
+  }
+  sum.batches = group_.ranks();
+  const auto& band = state_.ranks.options.compression;
+  buckets_.sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
+               band && state_.step >= band->warmup_steps);
+  if (metrics != nullptr) {
+    visit_ranks(group_, own.output, own.batch, metrics->may_read_inputs(),
+                std::bind_front(&Gathered::add, metrics));
+  }
+  group_.same([&] { update(sum); });
+  buckets_.commit();
+  return sum;
+}
+
+}  // namespace spiraltorch::train

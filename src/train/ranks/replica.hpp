@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "train/ranks/buckets.hpp"
+#include "train/ranks/shares.hpp"
+#include "train/step.hpp"
+
+namespace spiraltorch::train {
+
+/// A batch after its forward pass.
+struct Forward {
+  Batch batch{};
+  Tensor output{};
+  Tensor gradient{};  ///< of the loss, by the output
+  StepResult result{};
+};
+
+/// One rank's copy of a module, for an epoch. It lives within `Group::together`.
+class Replica {
+ public:
+  /// Compares module and trainer with the other ranks', and takes rank 0's parameters and buffers.
+  Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
+          const nn::Loss& loss);
+
+  /// A batch for each step of all ranks. Where this rank has none, its tensors are undefined.
+  [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
+  /// One step of all ranks: `forward` of this rank's batch, the sum of the gradients, and `update`,
+  /// which gets the figures of all batches together.
+  [[nodiscard]] StepResult step(const std::function<Forward()>& forward, Gathered* metrics,
+                                const std::function<void(StepResult&)>& update);
+  /// Buffers follow each rank's own batches, and rank 0's count.
+  void end_epoch() const { take_first(module_.named_buffers()); }
+
+ private:
+  void take_first(nn::StateDict tensors) const;
+
+  distributed::Group& group_;
+  ModuleTrainer::State& state_;
+  const nn::Module& module_;
+  const nn::Loss& loss_;
+  nn::NamedParameters parameters_;
+  Buckets buckets_;
+};
+
+/// What ranks compare at the start of a fit, and of an epoch.
+[[nodiscard]] std::string settings_of(std::int64_t epochs, bool validates,
+                                      const FitOptions& options);
+[[nodiscard]] std::string settings_of(const RoundtableSchedule* schedule);
+
+}  // namespace spiraltorch::train
