@@ -3,7 +3,7 @@ target_sources(spiraltorch
   PRIVATE ancestors.cpp closure.cpp compare.cpp cycles.cpp embedding.cpp embedding_file.cpp embedding_labels.cpp
           embedding_report.cpp evaluation.cpp export.cpp export_vectors.cpp forest.cpp from_points.cpp goal.cpp hierarchy.cpp
           hierarchy_builder.cpp kept_tree.cpp name_table.cpp node_names.cpp packed_hierarchy.cpp
-          places.cpp points.cpp queries.cpp report.cpp
+          places.cpp points.cpp queries.cpp ranks.cpp report.cpp
           report_text.cpp schedule.cpp searched.cpp split.cpp start.cpp store.cpp training.cpp wide_points.cpp wordnet.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/compare.hpp ${inc}/distortion.hpp ${inc}/embedding.hpp ${inc}/growth.hpp ${inc}/hierarchy.hpp
@@ -17,6 +17,7 @@ add_subdirectory(grow)
 add_subdirectory(distances)
 add_subdirectory(guess)
 add_subdirectory(read)
+add_subdirectory(shards)
 add_subdirectory(tiles)
 add_subdirectory(view)
 add_subdirectory(write)

@@ -20,20 +20,6 @@ constexpr std::size_t kAhead = 16;  // nodes whose numbers are on their way from
 
 std::size_t at(std::int32_t i) { return static_cast<std::size_t>(i); }
 
-// A stable counting sort of the edges by one end.
-NodeRows rows_by(const Hierarchy& h, std::int32_t Edge::*key, std::int32_t Edge::*value) {
-  check_interrupt();
-  NodeRows out{large_list<std::int64_t>(h.nodes().size() + 2),
-               large_list<std::int32_t>(h.edges().size())};
-  for (const Edge& e : h.edges()) ++out.offsets[at(e.*key) + 2];
-  for (std::size_t i = 2; i < out.offsets.size(); ++i) out.offsets[i] += out.offsets[i - 1];
-  for (const Edge& e : h.edges()) {
-    out.ids[static_cast<std::size_t>(out.offsets[at(e.*key) + 1]++)] = e.*value;
-  }
-  out.offsets.pop_back();
-  return out;
-}
-
 // One cycle among nodes that a topological sweep could not place: each has a parent among them.
 [[noreturn]] void fail_cycle(std::string_view op, const Hierarchy& h, const NodeRows& parents,
                              const Ids& order) {
@@ -193,16 +179,19 @@ class Union {
 }  // namespace
 
 NodeRows rows_of_parents(const Hierarchy& hierarchy) {
-  return rows_by(hierarchy, &Edge::child, &Edge::parent);
+  return rows_by(hierarchy.size(), hierarchy.edges(), &Edge::child, &Edge::parent);
 }
 
 NodeRows rows_of_children(const Hierarchy& hierarchy) {
-  return rows_by(hierarchy, &Edge::parent, &Edge::child);
+  return rows_by(hierarchy.size(), hierarchy.edges(), &Edge::parent, &Edge::child);
 }
 
 std::vector<std::int32_t> placed_order(const Hierarchy& hierarchy, const NodeRows& parents) {
-  const NodeRows children = rows_of_children(hierarchy);
-  const auto nodes = static_cast<std::int32_t>(hierarchy.len());
+  return placed_order(parents, rows_of_children(hierarchy));
+}
+
+std::vector<std::int32_t> placed_order(const NodeRows& parents, const NodeRows& children) {
+  const auto nodes = static_cast<std::int32_t>(parents.offsets.size() - 1);
   Ids waiting = large_list(at(nodes), 0);  // parents that are not placed yet
   Ids order;
   reserve_large(order, at(nodes));

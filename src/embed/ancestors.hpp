@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/large_lists.hpp"
 #include "spiraltorch/embed/hierarchy.hpp"
 
 namespace spiraltorch {
@@ -26,6 +27,23 @@ struct NodeRows {
   }
 };
 
+/// A stable counting sort of edges by one end.
+template <class E>
+[[nodiscard]] NodeRows rows_by(std::int64_t nodes, const std::vector<E>& edges,
+                               std::int32_t E::*key, std::int32_t E::*value) {
+  check_interrupt();
+  NodeRows out{large_list<std::int64_t>(static_cast<std::size_t>(nodes) + 2),
+               large_list<std::int32_t>(edges.size())};
+  for (const E& e : edges) ++out.offsets[static_cast<std::size_t>(e.*key) + 2];
+  for (std::size_t i = 2; i < out.offsets.size(); ++i) out.offsets[i] += out.offsets[i - 1];
+  for (const E& e : edges) {
+    out.ids[static_cast<std::size_t>(out.offsets[static_cast<std::size_t>(e.*key) + 1]++)] =
+        e.*value;
+  }
+  out.offsets.pop_back();
+  return out;
+}
+
 /// Each node's parents or children, in the order of the edges.
 [[nodiscard]] NodeRows rows_of_parents(const Hierarchy& hierarchy);
 [[nodiscard]] NodeRows rows_of_children(const Hierarchy& hierarchy);
@@ -33,6 +51,8 @@ struct NodeRows {
 /// Nodes, parents before children (Kahn 1962), without those in a cycle or below one.
 [[nodiscard]] std::vector<std::int32_t> placed_order(const Hierarchy& hierarchy,
                                                      const NodeRows& parents);
+[[nodiscard]] std::vector<std::int32_t> placed_order(const NodeRows& parents,
+                                                     const NodeRows& children);
 /// All nodes in this order; `invalid_value` naming a cycle.
 [[nodiscard]] std::vector<std::int32_t> topological_order(std::string_view op,
                                                           const Hierarchy& hierarchy,

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/dist/communicator.hpp"
 
 // Settings compared by training each on the same part of a hierarchy.
 namespace spiraltorch {
@@ -139,6 +140,7 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
     fail(Errc::unsupported, kCompare,
          "goal: got 'distances', expected another: settings are compared by ranks of ancestors");
   }
+  const distributed::Scope alone;              // one rank may ask for a report
   std::vector<HierarchyEmbedding> embeddings;  // which check their options first
   embeddings.reserve(settings.size());
   for (const ComparedSetting& setting : settings) embeddings.emplace_back(with(model, setting));

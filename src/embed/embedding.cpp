@@ -1,14 +1,15 @@
 #include "spiraltorch/embed/embedding.hpp"
 
-#include <chrono>
 #include <utility>
 
 #include "base/long_call.hpp"
 #include "embed/distances/training.hpp"
 #include "embed/places.hpp"
+#include "embed/ranks.hpp"
 #include "embed/state.hpp"
 #include "embed/tiles/training.hpp"
 #include "embed/training_turn.hpp"
+#include "runtime/peers.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
@@ -34,13 +35,30 @@ Nodes nodes_of(const Hierarchy& hierarchy, Nodes present) {
 }
 
 std::unique_ptr<const EpochTraining> training_for(std::string_view op, const Hierarchy& hierarchy,
-                                                  const EmbeddingOptions& options) {
+                                                  const EmbeddingOptions& options,
+                                                  distributed::Group* group) {
   if (options.goal == "distances") return distance_training(hierarchy, options);
-  if (mode_of(options) == TrainingMode::tiles) return tile_training(op, hierarchy, options);
+  if (mode_of(options) == TrainingMode::tiles)
+    return tiles::training(op, hierarchy, options, group);
   return std::make_unique<const LinkTraining>(op, hierarchy, options);
 }
 
+// Pools on the CPU divide themselves among peers.
+double epoch_on(distributed::Group* group, const EpochTraining& training, EmbeddingTable& table,
+                std::int64_t number) {
+  if (group == nullptr) return training.epoch(table, number);
+  const Peers peers = group->peers();
+  return training.epoch(table, number);
+}
+
 }  // namespace
+
+HierarchyEmbedding EmbeddingState::embedding(const EmbeddingOptions& options,
+                                             EmbeddingState state) {
+  HierarchyEmbedding out(options);
+  out.current_.set(std::make_shared<const EmbeddingState>(std::move(state)));
+  return out;
+}
 
 void HierarchyEmbedding::Current::set(State next) {
   const std::lock_guard lock(mutex_);
@@ -120,9 +138,31 @@ bool HierarchyEmbedding::resume(const Hierarchy& hierarchy, const ProgressCallba
 bool HierarchyEmbedding::train(std::string_view op, const Hierarchy& hierarchy, State state,
                                const ProgressCallback& progress) {
   require(hierarchy.size() > 0, Errc::empty_input, op, "hierarchy: got no node, expected some");
+  const auto group = distributed::current_group();
+  if (!group) return run_epochs(op, hierarchy, std::move(state), progress);
+  check_division(op, *group, options_, hierarchy.size());
+  const std::string facts =
+      text(facts_of(options_), facts_of(hierarchy),
+           state ? text(state->epochs_done, " epochs done\n", facts_of(state->table)) : "");
+  bool is_done = false;
+  group->together(op, facts, [&] {
+    is_done = run_epochs(op, hierarchy, std::move(state), [&](const EmbeddingProgress& report) {
+      return !group->agree("the end of an epoch", progress && !progress(report));
+    });
+  });
+  return is_done;
+}
+
+bool HierarchyEmbedding::run_epochs(std::string_view op, const Hierarchy& hierarchy, State state,
+                                    const ProgressCallback& progress) {
+  const auto group = distributed::current_group();
+  const auto on_all = [&](const std::function<void()>& work) {
+    group ? group->same(work) : work();
+  };
   const NoGrad guard;
   const ScopedThreadCount threads(options_.threads);
-  const std::unique_ptr<const EpochTraining> training = training_for(op, hierarchy, options_);
+  std::unique_ptr<const EpochTraining> training;
+  on_all([&] { training = training_for(op, hierarchy, options_, group.get()); });
   const auto trained_on = std::make_shared<const Hierarchy>(hierarchy);
   const auto replace = [&](EmbeddingState next) {
     next.hierarchy = trained_on;
@@ -136,27 +176,19 @@ bool HierarchyEmbedding::train(std::string_view op, const Hierarchy& hierarchy, 
   } else {
     replace({nodes_of(hierarchy, current_.nodes()), training->start(op)});
   }
-  const auto began = std::chrono::steady_clock::now();
-  const std::int64_t first = state->epochs_done;
   const std::int64_t epochs = training->epochs();
-  LongCall training_call("fit", first, epochs);
+  const EpochClock clock(state->epochs_done, epochs, training->pairs());
+  LongCall training_call("fit", state->epochs_done, epochs);
   while (state->epochs_done < epochs) {
     // The last good state stays until this epoch is known to be good.
     EmbeddingState next{
         state->nodes, {state->table.narrow.clone(), state->table.wide}, state->epochs_done + 1};
-    EmbeddingProgress report;
-    report.loss = training->epoch(next.table, state->epochs_done);
-    check_epoch(next);
+    const double loss = epoch_on(group.get(), *training, next.table, state->epochs_done);
+    on_all([&] { check_epoch(next); });
     replace(std::move(next));
     training_call.advance();
-    if (!progress) continue;
-    const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began;
-    const auto done = static_cast<double>(state->epochs_done - first);
-    report.epoch = state->epochs_done;
-    report.epochs = epochs;
-    report.pairs_per_second = done * static_cast<double>(training->pairs()) / spent.count();
-    report.seconds_left = spent.count() / done * static_cast<double>(epochs - state->epochs_done);
-    if (!progress(report)) return state->epochs_done == epochs;
+    if (progress && !progress(clock.after(state->epochs_done, loss)))
+      return state->epochs_done == epochs;
   }
   return true;
 }

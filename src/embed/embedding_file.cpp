@@ -31,35 +31,6 @@ constexpr const char* kBatchFormat = "spiraltorch.embedding/1";  // of 0.1, whic
        text("file '", path, "': got ", what, ", expected an embedding in safetensors"));
 }
 
-// Everything that fit() depends on: numbers as JSON, absent ones as null.
-Json options_json(const EmbeddingOptions& o) {
-  const auto optional = [](const auto& v) { return v ? Json(*v) : Json(); };
-  return {{"dim", o.dim},
-          {"manifold", o.manifold},
-          {"curvature", o.curvature},
-          {"epochs", optional(o.epochs)},
-          {"batch", optional(o.batch)},
-          {"lr", optional(o.lr)},
-          {"negatives", optional(o.negatives)},
-          {"burn_in", optional(o.burn_in)},
-          {"burn_in_factor", optional(o.burn_in_factor)},
-          {"sampling_power", o.sampling_power},
-          {"init", o.init},
-          {"init_radius", optional(o.init_radius)},
-          {"init_scale", o.init_scale},
-          {"seed", o.seed},
-          {"dtype", o.dtype},
-          {"grouped", o.grouped},
-          {"objective", o.objective},
-          {"loss_power", optional(o.loss_power)},
-          {"local_negatives", optional(o.local_negatives)},
-          {"local_from", optional(o.local_from)},
-          {"closure", o.closure},
-          {"goal", o.goal},
-          // What "auto" was: the file keeps no device.
-          {"mode", word_of(mode_of(o))}};
-}
-
 EmbeddingOptions options_of(const Json& j) {
   EmbeddingOptions o;
   const auto read = [&j](const char* name, auto& into) { j.at(name).get_to(into); };
@@ -141,6 +112,34 @@ void check_inside(const std::vector<T>& values, std::int64_t cols, const std::st
 }
 
 }  // namespace
+
+Json options_json(const EmbeddingOptions& o) {
+  const auto optional = [](const auto& v) { return v ? Json(*v) : Json(); };
+  return {{"dim", o.dim},
+          {"manifold", o.manifold},
+          {"curvature", o.curvature},
+          {"epochs", optional(o.epochs)},
+          {"batch", optional(o.batch)},
+          {"lr", optional(o.lr)},
+          {"negatives", optional(o.negatives)},
+          {"burn_in", optional(o.burn_in)},
+          {"burn_in_factor", optional(o.burn_in_factor)},
+          {"sampling_power", o.sampling_power},
+          {"init", o.init},
+          {"init_radius", optional(o.init_radius)},
+          {"init_scale", o.init_scale},
+          {"seed", o.seed},
+          {"dtype", o.dtype},
+          {"grouped", o.grouped},
+          {"objective", o.objective},
+          {"loss_power", optional(o.loss_power)},
+          {"local_negatives", optional(o.local_negatives)},
+          {"local_from", optional(o.local_from)},
+          {"closure", o.closure},
+          {"goal", o.goal},
+          // What "auto" was: the file keeps no device.
+          {"mode", word_of(mode_of(o))}};
+}
 
 // What a file holds; entries point into the tensors.
 struct HierarchyEmbedding::Contents {

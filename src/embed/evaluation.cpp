@@ -10,12 +10,15 @@
 #include "embed/cycles.hpp"
 #include "embed/device_copy.hpp"
 #include "embed/places.hpp"
+#include "embed/ranks.hpp"
 #include "embed/state.hpp"
+#include "runtime/peers.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/embedding.hpp"
+#include "spiraltorch/embed/sharded.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
 // Reconstruction and link prediction: ranks by kernel, figures from them.
@@ -79,31 +82,38 @@ NodeRanks rank(const KernelOperand& table, NodeRows links, const NodeRows* known
   return ranked;
 }
 
-// Keeps the links of `sample` nodes that have any: the first places of a shuffle by seed.
-void keep_sample(NodeRows& links, std::int64_t sample, std::uint64_t seed) {
-  std::vector<std::size_t> nodes;
-  for (std::size_t i = 0; i + 1 < links.offsets.size(); ++i) {
-    if (count_of(links, i) > 0) nodes.push_back(i);
+// The links of these nodes alone, which ascend.
+NodeRows links_of(const NodeRows& links, const std::vector<std::int32_t>& nodes) {
+  NodeRows out{std::vector<std::int64_t>(links.offsets.size()), {}};
+  for (const std::int32_t node : nodes) {
+    const auto row = links.row(node);
+    out.ids.insert(out.ids.end(), row.begin(), row.end());
+    out.offsets[static_cast<std::size_t>(node) + 1] = std::ssize(row);
   }
-  std::vector<char> kept(links.offsets.size() - 1, 0);
-  for (std::size_t i = 0; std::cmp_less(i, sample); ++i) {
-    const auto words = philox_block(seed, (std::uint64_t{1} << 61) + i, 0, PhiloxDomain::embedding);
-    const std::uint64_t left = nodes.size() - i;
-    const std::uint64_t word = (std::uint64_t{words[0]} << 32) | words[1];
-    std::swap(nodes[i], nodes[i + static_cast<std::size_t>(word % left)]);
-    kept[nodes[i]] = 1;
+  std::partial_sum(out.offsets.begin(), out.offsets.end(), out.offsets.begin());
+  return out;
+}
+
+// Peers take the nodes in turn.
+NodeRanks rank_among(const Peers& peers, const KernelOperand& table, NodeRows links,
+                     std::vector<std::int64_t> depths) {
+  const std::vector<std::int32_t> nodes = linked_nodes(links);
+  std::vector<std::int32_t> own;
+  for (std::int64_t i = peers.rank; i < std::ssize(nodes); i += peers.count)
+    own.push_back(nodes[static_cast<std::size_t>(i)]);
+  NodeRanks out = rank(table, links_of(links, own), nullptr, std::move(depths));
+  Packet found;
+  for (const std::int32_t node : own) {
+    found.put(out.sums[static_cast<std::size_t>(node)]);
+    found.put(out.precisions[static_cast<std::size_t>(node)]);
   }
-  std::vector<std::int64_t> offsets{0};
-  std::vector<std::int32_t> linked;
-  for (std::size_t i = 0; i < kept.size(); ++i) {
-    if (kept[i] != 0) {
-      linked.insert(linked.end(), links.ids.begin() + links.offsets[i],
-                    links.ids.begin() + links.offsets[i + 1]);
-    }
-    offsets.push_back(std::ssize(linked));
+  Packets all = peers.gather(found);
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    out.sums[static_cast<std::size_t>(nodes[i])] = all[i % all.size()].take<std::int64_t>();
+    out.precisions[static_cast<std::size_t>(nodes[i])] = all[i % all.size()].take<double>();
   }
-  links.offsets = std::move(offsets);
-  links.ids = std::move(linked);
+  out.links = std::move(links);
+  return out;
 }
 
 // Longest path from a node without ancestors to each node, along the links of both; a node of a
@@ -207,53 +217,83 @@ std::vector<std::int64_t> rows_in(const EmbeddedNodes& nodes, const Hierarchy& h
   return rows;
 }
 
-EmbeddingEvaluation NodeRanks::figures() const {
-  EmbeddingEvaluation result;
-  const auto add = [&](EmbeddingEvaluation::Level& level, std::size_t node) {
-    level.mean_rank += static_cast<double>(sums[node]);
-    level.map += precisions[node];
-    level.pairs += count_of(links, node);
-    ++level.nodes;
-  };
-  const auto divide = [](EmbeddingEvaluation::Level& level) {
-    level.mean_rank /= static_cast<double>(level.pairs);
-    level.map /= static_cast<double>(level.nodes);
-  };
-  EmbeddingEvaluation::Level all;
-  for (std::size_t node = 0; node < depths.size(); ++node) {
-    if (count_of(links, node) == 0) continue;
-    add(all, node);
-    add(result.per_depth[depths[node]], node);
+void check_sample(std::optional<std::int64_t> sample) {
+  if (!sample || *sample >= 1) return;
+  fail(Errc::invalid_value, "evaluate", text("sample: got ", *sample, ", expected at least 1"));
+}
+
+std::vector<std::int32_t> linked_nodes(const NodeRows& links) {
+  std::vector<std::int32_t> out;
+  out.reserve(links.offsets.size());
+  for (std::int32_t node = 0; node + 1 < std::ssize(links.offsets); ++node) {
+    if (links.size(node) > 0) out.push_back(node);
   }
-  divide(all);
-  for (auto& [depth, level] : result.per_depth) divide(level);
-  result.mean_rank = all.mean_rank;
-  result.map = all.map;
-  result.nodes = all.nodes;
-  result.pairs = all.pairs;
-  result.sampled = sampled;
-  return result;
+  return out;
+}
+
+bool draw_sample(std::vector<std::int32_t>& nodes, std::optional<std::int64_t> sample,
+                 std::uint64_t seed) {
+  if (!sample || *sample >= std::ssize(nodes)) return false;
+  for (std::size_t i = 0; std::cmp_less(i, *sample); ++i) {
+    const auto words = philox_block(seed, (std::uint64_t{1} << 61) + i, 0, PhiloxDomain::embedding);
+    const std::uint64_t left = nodes.size() - i;
+    const std::uint64_t word = (std::uint64_t{words[0]} << 32) | words[1];
+    std::swap(nodes[i], nodes[i + static_cast<std::size_t>(word % left)]);
+  }
+  nodes.resize(static_cast<std::size_t>(*sample));
+  nodes.shrink_to_fit();
+  std::ranges::sort(nodes);
+  return true;
+}
+
+void RankSums::add(std::int64_t depth, std::int64_t pairs, std::int64_t ranks, double precision) {
+  for (EmbeddingEvaluation::Level* level : {&all_, &per_depth_[depth]}) {
+    level->mean_rank += static_cast<double>(ranks);
+    level->map += precision;
+    level->pairs += pairs;
+    ++level->nodes;
+  }
+}
+
+EmbeddingEvaluation RankSums::figures(bool sampled) const {
+  const auto divide = [](auto& sums) {
+    sums.mean_rank /= static_cast<double>(sums.pairs);
+    sums.map /= static_cast<double>(sums.nodes);
+  };
+  EmbeddingEvaluation out{all_.mean_rank, all_.map, all_.nodes, all_.pairs, sampled, per_depth_};
+  divide(out);
+  for (auto& [depth, level] : out.per_depth) divide(level);
+  return out;
+}
+
+EmbeddingEvaluation NodeRanks::figures() const {
+  RankSums all;
+  for (std::size_t node = 0; node < depths.size(); ++node) {
+    if (count_of(links, node) > 0)
+      all.add(depths[node], count_of(links, node), sums[node], precisions[node]);
+  }
+  return all.figures(sampled);
 }
 
 NodeRanks rank_ancestors(std::string_view op, const EmbeddingPlaces& places,
                          const Hierarchy& hierarchy, const std::vector<std::int64_t>& rows,
                          std::optional<std::int64_t> sample, std::uint64_t seed, Ranked ranked) {
+  const Peers* peers = Peers::take();
   const std::int64_t nodes = places.table().rows;
   NodeRows links =
       renamed(ranked == Ranked::parents ? rows_of_parents(hierarchy) : ancestors_of(op, hierarchy),
               rows, nodes);
-  std::int64_t ranked_nodes = 0;
-  for (std::size_t i = 0; i + 1 < links.offsets.size(); ++i) {
-    ranked_nodes += count_of(links, i) > 0 ? 1 : 0;
-  }
-  const bool sampled = sample && *sample < ranked_nodes;
-  if (sampled) keep_sample(links, *sample, seed);
+  std::vector<std::int32_t> asked = linked_nodes(links);
+  const bool sampled = draw_sample(asked, sample, seed);
+  if (sampled) links = links_of(links, asked);
   std::vector<std::int64_t> depths(static_cast<std::size_t>(nodes), 0);
   const std::vector<std::int64_t> theirs = hierarchy.depths();
   for (std::size_t i = 0; i < rows.size(); ++i) {
     depths[static_cast<std::size_t>(rows[i])] = theirs[i];
   }
-  NodeRanks out = rank(places.table(), std::move(links), nullptr, std::move(depths));
+  NodeRanks out = peers != nullptr
+                      ? rank_among(*peers, places.table(), std::move(links), std::move(depths))
+                      : rank(places.table(), std::move(links), nullptr, std::move(depths));
   out.sampled = sampled;
   return out;
 }
@@ -267,15 +307,29 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate(const Hierarchy& hierarchy,
                                                  std::uint64_t seed,
                                                  const std::string& relation) const {
   const State now = finite("evaluate");
-  if (sample && *sample < 1) {
-    fail(Errc::invalid_value, "evaluate", text("sample: got ", *sample, ", expected at least 1"));
-  }
+  check_sample(sample);
   if (relation != "ancestors" && relation != "parents") {
     fail(Errc::invalid_value, "evaluate",
          text("relation: got '", relation, "', expected 'ancestors' or 'parents'"));
   }
   return evaluated(places(now, false), *now->nodes, hierarchy, sample, seed,
                    relation == "parents" ? Ranked::parents : Ranked::ancestors);
+}
+
+EmbeddingEvaluation distributed::evaluate(const HierarchyEmbedding& embedding,
+                                          const Hierarchy& hierarchy,
+                                          std::optional<std::int64_t> sample, std::uint64_t seed,
+                                          const std::string& relation, const Communicator& comm) {
+  Group& group = *comm.group();
+  const std::string facts =
+      text(facts_of(hierarchy), facts_of(EmbeddingState::of(embedding, "evaluate")->table),
+           "sample ", sample ? text(*sample) : "none", "\nseed ", seed, "\nrelation ", relation);
+  EmbeddingEvaluation out;
+  group.together("evaluate", facts, [&] {
+    const Peers peers = group.peers();
+    group.same([&] { out = embedding.evaluate(hierarchy, sample, seed, relation); });
+  });
+  return out;
 }
 
 EmbeddingEvaluation HierarchyEmbedding::evaluate_links(const Hierarchy& train,

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string_view>
 #include <vector>
@@ -14,6 +15,25 @@ namespace spiraltorch {
 /// Where an embedding has the nodes of a hierarchy; `out_of_range` for one that it lacks.
 [[nodiscard]] std::vector<std::int64_t> rows_in(const EmbeddedNodes& nodes,
                                                 const Hierarchy& hierarchy);
+
+/// `invalid_value` below 1.
+void check_sample(std::optional<std::int64_t> sample);
+/// The nodes that have links, ascending.
+[[nodiscard]] std::vector<std::int32_t> linked_nodes(const NodeRows& links);
+/// Keeps `sample` of them, ascending: the first places of a shuffle by seed. False if all stay.
+bool draw_sample(std::vector<std::int32_t>& nodes, std::optional<std::int64_t> sample,
+                 std::uint64_t seed);
+
+/// Adds up ranked nodes. The figures' bits depend on their order.
+class RankSums {
+ public:
+  void add(std::int64_t depth, std::int64_t pairs, std::int64_t ranks, double precision);
+  [[nodiscard]] EmbeddingEvaluation figures(bool sampled) const;
+
+ private:
+  EmbeddingEvaluation::Level all_;
+  std::map<std::int64_t, EmbeddingEvaluation::Level> per_depth_;
+};
 
 /// What an evaluation finds of each node, by row of the embedding. Its figures are means of these.
 struct NodeRanks {

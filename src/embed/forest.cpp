@@ -57,43 +57,35 @@ std::vector<std::int32_t> training_order(std::string_view op, const Hierarchy& h
   return topological_order(op, hierarchy, parents);
 }
 
-Forest::Forest(const NodeRows& links, const std::vector<std::int32_t>& order)
-    : parent(order.size(), -1) {
-  std::vector<std::int64_t> first(order.size() + 1, 0);  // of each node's children
-  std::vector<bool> before(order.size(), false);         // in the order
+Forest::Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
+               std::span<const std::int32_t> ancestors)
+    : parent(large_list(order.size(), -1)),
+      preorder(large_list(order.size(), 0)),
+      sizes(large_list(order.size(), 0)) {
+  const auto above = [&](std::int32_t a) {
+    return ancestors.empty() ? links.size(a) : ancestors[at(a)];
+  };
+  std::vector<bool> before(order.size(), false);  // in the order
   for (const std::int32_t node : order) {
     check_interrupt();
     std::int32_t& best = parent[at(node)];
     for (const std::int32_t a : links.row(node)) {
-      if (before[at(a)] && (best < 0 || links.size(a) > links.size(best))) best = a;
+      if (before[at(a)] && (best < 0 || above(a) > above(best))) best = a;
     }
     before[at(node)] = true;
-    if (best >= 0) ++first[at(best) + 1];
   }
-  std::partial_sum(first.begin(), first.end(), first.begin());
-  std::vector<std::int64_t> next(first.begin(), first.end() - 1);
-  std::vector<std::int32_t> children(at(first.back()));
-  std::vector<std::int32_t> pending;
-  std::vector<std::int32_t> below(order.size(), 1);
-  for (auto node = order.rbegin(); node != order.rend();
-       ++node) {  // from the end: first child last
+  auto counts = large_list(order.size(), 1);  // a subtree's size; then its next child's place
+  for (auto node = order.rbegin(); node != order.rend(); ++node) {
     check_interrupt();
-    const std::int32_t p = parent[at(*node)];
-    if (p < 0) {
-      pending.push_back(*node);
-      continue;
-    }
-    children[at(next[at(p)]++)] = *node;
-    below[at(p)] += below[at(*node)];
+    if (parent[at(*node)] >= 0) counts[at(parent[at(*node)])] += counts[at(*node)];
   }
-  while (!pending.empty()) {
+  std::int32_t next_root = 0;
+  for (const std::int32_t node : order) {
     check_interrupt();
-    const std::int32_t node = pending.back();
-    pending.pop_back();
-    preorder.push_back(node);
-    sizes.push_back(below[at(node)]);
-    pending.insert(pending.end(), children.begin() + first[at(node)],
-                   children.begin() + first[at(node) + 1]);
+    std::int32_t& place = parent[at(node)] < 0 ? next_root : counts[at(parent[at(node)])];
+    preorder[at(place)] = node;
+    sizes[at(place)] = std::exchange(counts[at(node)], place + 1);
+    place += sizes[at(place)];
   }
 }
 

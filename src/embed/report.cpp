@@ -30,7 +30,7 @@ std::string skipped_text(std::string what, std::int64_t count) {
 
 std::string counted(std::int64_t count, std::string_view one, std::string_view many) {
   std::string digits = text(count);
-  for (std::size_t i = digits.size(); i > 3; i -= 3) digits.insert(i - 3, ",");
+  for (std::size_t i = digits.size(); i > 3; i -= 3) digits.insert(i - 3, 1, ',');
   return digits + " " + std::string(count == 1 ? one : many);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -53,7 +54,9 @@ struct Forest {
   std::vector<std::int32_t> sizes;     ///< of the subtree of preorder[i], itself included
 
   /// `order` has parents before children. Links to what comes later are left out.
-  Forest(const NodeRows& links, const std::vector<std::int32_t>& order);
+  /// With each node's number of `ancestors`, its parents alone give the closure's forest.
+  Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
+         std::span<const std::int32_t> ancestors = {});
 };
 
 /// All nodes, parents before children as far as edges do not go round; `invalid_value` naming a
@@ -77,6 +80,20 @@ struct TrainingLinks {
 /// A Euclidean table holds coordinates times this: the ball's machinery then ranks and measures
 /// them as points so near the origin that the ball is flat to within 2⁻²⁰.
 inline constexpr double kEuclideanUnit = 0x1p-20;
+
+/// The nodes whose points are wanted, with all that lie above them in the forest.
+struct WantedRows {
+  std::span<const std::int32_t> by_node{};  ///< −1: not wanted. Empty: each node's is its id
+  std::int64_t count = 0;
+
+  [[nodiscard]] std::int64_t of(std::int64_t node) const {
+    return by_node.empty() ? node : by_node[static_cast<std::size_t>(node)];
+  }
+};
+
+/// Points along the forest, whose leaves have the norm `radius`.
+[[nodiscard]] std::vector<double> tree_points(const Forest& forest, std::int64_t dim, double radius,
+                                              std::uint64_t seed, WantedRows rows);
 
 /// (nodes, dim) starting points in the unit ball, row by row; Euclidean ones times
 /// `kEuclideanUnit`.

@@ -95,8 +95,14 @@ void direction_in_cube(std::span<const double> u, std::span<double> v) {
 // chain may be as deep as there are nodes.
 class Cells {
  public:
-  Cells(const Forest& forest, std::int64_t dim, std::uint64_t seed, std::vector<double>& points)
-      : forest_(forest), seed_(seed), dim_(at(dim)), axes_(at(cube_axes(dim))), points_(points) {}
+  Cells(const Forest& forest, std::int64_t dim, std::uint64_t seed, WantedRows rows,
+        std::vector<double>& points)
+      : forest_(forest),
+        seed_(seed),
+        dim_(at(dim)),
+        axes_(at(cube_axes(dim))),
+        rows_(rows),
+        points_(points) {}
 
   void place_all() {
     Cell whole;
@@ -107,6 +113,7 @@ class Cells {
       const Range range = ranges_.back();
       ranges_.pop_back();
       if (range.first + size(range.first) == range.end) {
+        if (rows_.of(forest_.preorder[at(range.first)]) < 0) continue;
         place(range);
         push({range.first + 1, range.end, range.cell});
       } else {
@@ -136,7 +143,7 @@ class Cells {
     Cell::Point centre;
     std::transform(range.cell.low.begin(), range.cell.low.end(), range.cell.high.begin(),
                    centre.begin(), [](double low, double high) { return 0.5 * (low + high); });
-    const std::span v(points_.data() + at(node) * dim_, dim_);
+    const std::span v(points_.data() + at(rows_.of(node)) * dim_, dim_);
     direction_in_cube(std::span(centre).first(axes_), v);
     std::array<double, kCellsBelow - 1> memory;
     const auto sway = std::span(memory).first(dim_);
@@ -182,66 +189,44 @@ class Cells {
   const Forest& forest_;
   std::uint64_t seed_;
   std::size_t dim_, axes_;
+  WantedRows rows_;
   std::vector<double>& points_;
   std::vector<Range> ranges_;
 };
 
 // A child's direction is its parent's plus a random turn that narrows with the parent's subtree
 // (after Sarkar 2011).
-void turn_all(const Forest& forest, std::int64_t dim, std::uint64_t seed,
+void turn_all(const Forest& forest, std::int64_t dim, std::uint64_t seed, WantedRows rows,
               std::vector<double>& points) {
-  std::vector<double> sizes(forest.preorder.size());
-  for (std::size_t i = 0; i < sizes.size(); ++i) {
-    sizes[at(forest.preorder[i])] = static_cast<double>(forest.sizes[i]);
-  }
-  const double widest = widest_turn(static_cast<double>(sizes.size()));
-  parallel_for(std::ssize(sizes), 4096 / dim + 1, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t node = begin; node < end; ++node) {
-      const std::span v(points.data() + node * dim, at(dim));
-      random_direction(seed, static_cast<std::int32_t>(node), v);
-      normalise(v);
-    }
-  });
-  for (const std::int32_t node : forest.preorder) {
+  const auto nodes = static_cast<double>(forest.preorder.size());
+  const double widest = widest_turn(nodes);
+  parallel_for(std::ssize(forest.preorder), 4096 / dim + 1,
+               [&](std::int64_t begin, std::int64_t end) {
+                 for (std::int64_t node = begin; node < end; ++node) {
+                   if (rows.of(node) < 0) continue;
+                   const std::span v(points.data() + rows.of(node) * dim, at(dim));
+                   random_direction(seed, static_cast<std::int32_t>(node), v);
+                   normalise(v);
+                 }
+               });
+  std::vector<std::int32_t> sizes(at(rows.count));
+  for (std::size_t place = 0; place < forest.preorder.size(); ++place) {
     check_interrupt();
-    const std::span v(points.data() + node * dim, at(dim));
+    const std::int32_t node = forest.preorder[place];
+    if (rows.of(node) < 0) continue;
+    sizes[at(rows.of(node))] = forest.sizes[place];
+    const std::int32_t p = forest.parent[at(node)];
+    if (p < 0) continue;
     // Children of a root of most nodes go anywhere: its own direction would press them into half of
     // the space. Those of one root among many stay together.
-    const std::int32_t p = forest.parent[at(node)];
-    if (p < 0 ||
-        (forest.parent[at(p)] < 0 && 2 * sizes[at(p)] > static_cast<double>(sizes.size()))) {
-      continue;
-    }
-    const double turn =
-        widest * width_of(sizes[at(p)], static_cast<double>(sizes.size()), v.size());
-    const double* from = points.data() + p * dim;
+    const double size = sizes[at(rows.of(p))];
+    if (forest.parent[at(p)] < 0 && 2 * size > nodes) continue;
+    const std::span v(points.data() + rows.of(node) * dim, at(dim));
+    const double turn = widest * width_of(size, nodes, v.size());
+    const double* from = points.data() + rows.of(p) * dim;
     for (std::size_t j = 0; j < v.size(); ++j) v[j] = from[j] + turn * v[j];
     normalise(v);
   }
-}
-
-// The hyperbolic radius grows from 0 for a subtree of all nodes to that of `radius` for a leaf, in
-// proportion to the logarithm of its share.
-std::vector<double> tree_points(const Forest& forest, std::int64_t dim, double radius,
-                                std::uint64_t seed) {
-  const auto count = std::ssize(forest.preorder);
-  std::vector<double> points(at(count * dim));
-  if (dim < kCellsBelow) {
-    Cells(forest, dim, seed, points).place_all();
-  } else {
-    turn_all(forest, dim, seed, points);
-  }
-  const double leaf = std::atanh(radius);
-  const double all = std::log(static_cast<double>(count));
-  for (std::int64_t i = 0; i < count; ++i) {
-    check_interrupt();
-    const double size = static_cast<double>(forest.sizes[at(i)]);
-    const double share = count > 1 ? std::log(size) / all : 1.0;
-    const double r = std::max(std::tanh(leaf * (1.0 - share)), kLeastRadius);
-    double* point = points.data() + forest.preorder[at(i)] * dim;
-    for (std::int64_t j = 0; j < dim; ++j) point[j] *= r;
-  }
-  return points;
 }
 
 std::vector<double> uniform_points(std::int64_t nodes, const EmbeddingOptions& o) {
@@ -267,12 +252,39 @@ void check_memory(std::string_view op, std::int64_t nodes, std::int64_t dim) {
 
 }  // namespace
 
+// The hyperbolic radius grows from 0 for a subtree of all nodes to that of `radius` for a leaf, in
+// proportion to the logarithm of its share.
+std::vector<double> tree_points(const Forest& forest, std::int64_t dim, double radius,
+                                std::uint64_t seed, WantedRows rows) {
+  const auto count = std::ssize(forest.preorder);
+  std::vector<double> points(at(rows.count * dim));
+  if (dim < kCellsBelow) {
+    Cells(forest, dim, seed, rows, points).place_all();
+  } else {
+    turn_all(forest, dim, seed, rows, points);
+  }
+  const double leaf = std::atanh(radius);
+  const double all = std::log(static_cast<double>(count));
+  for (std::int64_t i = 0; i < count; ++i) {
+    check_interrupt();
+    const std::int64_t row = rows.of(forest.preorder[at(i)]);
+    if (row < 0) continue;
+    const double size = static_cast<double>(forest.sizes[at(i)]);
+    const double share = count > 1 ? std::log(size) / all : 1.0;
+    const double r = std::max(std::tanh(leaf * (1.0 - share)), kLeastRadius);
+    double* point = points.data() + row * dim;
+    for (std::int64_t j = 0; j < dim; ++j) point[j] *= r;
+  }
+  return points;
+}
+
 std::vector<double> initial_points(std::string_view op, const TrainingLinks& links,
                                    const EmbeddingOptions& o, const Schedule& schedule) {
   check_memory(op, links.nodes(), o.dim);
-  std::vector<double> out = o.init == "tree"
-                                ? tree_points(links.forest, o.dim, schedule.init_radius, o.seed)
-                                : uniform_points(links.nodes(), o);
+  std::vector<double> out =
+      o.init == "tree"
+          ? tree_points(links.forest, o.dim, schedule.init_radius, o.seed, {.count = links.nodes()})
+          : uniform_points(links.nodes(), o);
   if (o.manifold == "euclidean") {
     for (double& x : out) x *= kEuclideanUnit;
   }

@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/json.hpp"
 #include "embed/guess/kept_guesses.hpp"
 #include "embed/kept_tree.hpp"
 #include "embed/name_table.hpp"
@@ -54,6 +55,17 @@ struct EmbeddingState {
   std::shared_ptr<KeptTree> tree = std::make_shared<KeptTree>();  ///< of the table
   std::shared_ptr<const Hierarchy> hierarchy{};  ///< trained on; none of a loaded one
   std::shared_ptr<KeptGuesses> guesses = std::make_shared<KeptGuesses>();  ///< of the table
+
+  /// An embedding's present one, whose points are finite.
+  [[nodiscard]] static std::shared_ptr<const EmbeddingState> of(const HierarchyEmbedding& embedding,
+                                                                std::string_view op) {
+    return embedding.finite(op);
+  }
+  [[nodiscard]] static HierarchyEmbedding embedding(const EmbeddingOptions& options,
+                                                    EmbeddingState state);
 };
+
+/// Everything that `fit` depends on: numbers as JSON, absent ones as null.
+[[nodiscard]] Json options_json(const EmbeddingOptions& options);
 
 }  // namespace spiraltorch

@@ -76,6 +76,13 @@ EmbeddingTable table_on(DeviceId device, const std::vector<double>& points,
   return {table.to(device), options.dtype == "float64" ? points : std::vector<double>()};
 }
 
+EmbeddingProgress EpochClock::after(std::int64_t epoch, double loss) const {
+  const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began_;
+  const double each = spent.count() / static_cast<double>(epoch - first_);
+  return {epoch, epochs_, loss, static_cast<double>(pairs_) / each,
+          each * static_cast<double>(epochs_ - epoch)};
+}
+
 EmbeddingTraining::EmbeddingTraining(const TrainingLinks& links, const EmbeddingOptions& options,
                                      const Schedule& schedule)
     : links_(links),

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string_view>
@@ -42,6 +43,18 @@ class EpochTraining {
   [[nodiscard]] virtual EmbeddingTable start(std::string_view op) const = 0;
   /// The epoch of this number, counted from 0, in place; returns the mean loss of a pair.
   [[nodiscard]] virtual double epoch(EmbeddingTable& table, std::int64_t epoch) const = 0;
+};
+
+/// Says how a training goes that begins now, behind `first` of its `epochs`.
+class EpochClock {
+ public:
+  EpochClock(std::int64_t first, std::int64_t epochs, std::int64_t pairs)
+      : first_(first), epochs_(epochs), pairs_(pairs) {}
+  [[nodiscard]] EmbeddingProgress after(std::int64_t epoch, double loss) const;
+
+ private:
+  std::int64_t first_, epochs_, pairs_;
+  std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
 };
 
 /// Epochs on a table: what stays on the device between them.

@@ -59,6 +59,11 @@ class Chosen {
 
 }  // namespace
 
+float rounded_distance(const Forest& forest, double radius, double order) {
+  const double apart = std::sqrt(order);
+  return static_cast<float>(radius * (forest.flat ? apart : 2.0 * std::asinh(apart)));
+}
+
 PointRows::PointRows(const Tensor& points) : rows(points.rows()) {
   const std::vector<float> all = points.data();
   values.assign(all.begin(), all.end());
@@ -105,10 +110,8 @@ Neighbours answer(const Forest& forest, double radius, std::int64_t queries, std
       search_forest(forest, query, hits);
       const double gap = forest.flat ? 1.0 : gap_of(query.point, forest.dim);
       for (std::size_t i = 0; i < hits.size(); ++i) {
-        const double apart = std::sqrt(hits[i].order / gap);
         rows[at(q * most) + i] = hits[i].row;
-        distances[at(q * most) + i] =
-            static_cast<float>(radius * (forest.flat ? apart : 2.0 * std::asinh(apart)));
+        distances[at(q * most) + i] = rounded_distance(forest, radius, hits[i].order / gap);
       }
     }
   });

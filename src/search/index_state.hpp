@@ -48,6 +48,9 @@ class ListedNames : public RowNames {
   std::unordered_map<std::string_view, std::int64_t> rows_;
 };
 
+/// As `Neighbours` has it. `order` is a hit's, divided by the query's 1 − |u|².
+[[nodiscard]] float rounded_distance(const Forest& forest, double radius, double order);
+
 struct IndexState {
   Forest forest;
   Space space;
@@ -59,6 +62,7 @@ class IndexParts {
  public:
   explicit IndexParts(std::shared_ptr<const IndexState> state) : state_(std::move(state)) {}
   IndexParts(const IndexParts& other);
+  [[nodiscard]] static const IndexParts& of(const Index& index) { return *index.parts_; }
 
   [[nodiscard]] std::shared_ptr<const IndexState> get() const;
   [[nodiscard]] std::int64_t find(std::string_view name) const;

@@ -224,7 +224,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
   explicit HierarchyEmbedding(EmbeddingOptions options = {});
 
   /// Trains on the hierarchy's closure (or edges: `closure`) from the start. Returns whether it ran
-  /// to the end.
+  /// to the end. After `distributed::init` every rank calls it, and all get the bits of one
+  /// process.
   bool fit(const Hierarchy& hierarchy, const ProgressCallback& progress = {});
   /// Goes on where a stopped or loaded training is; the same result, bit for bit, as one run.
   bool resume(const Hierarchy& hierarchy, const ProgressCallback& progress = {});
@@ -414,6 +415,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
  private:
   friend SPIRALTORCH_API dataset::NamedPoints named_points(const HierarchyEmbedding& embedding);
   friend class search::Index;
+  friend struct EmbeddingState;
   template <class F>
   [[nodiscard]] static ProgressCallback looking_on(F f) {
     return [f = std::move(f)](const EmbeddingProgress& progress) mutable {
@@ -437,6 +439,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
   // From this state on; without one from the start.
   bool train(std::string_view op, const Hierarchy& hierarchy, State state,
              const ProgressCallback& progress);
+  bool run_epochs(std::string_view op, const Hierarchy& hierarchy, State state,
+                  const ProgressCallback& progress);
   [[nodiscard]] bool is_euclidean() const noexcept;
   [[nodiscard]] search::Space space() const;
   [[nodiscard]] double radius() const;  // vectors are points of the unit ball times this

@@ -118,6 +118,7 @@ class SPIRALTORCH_API Index {
   [[nodiscard]] std::string repr() const;
 
  private:
+  friend class IndexParts;
   explicit Index(std::unique_ptr<IndexParts> parts) noexcept;
   [[nodiscard]] static Index read(const SafetensorsFile& file, const std::string& path);
   std::unique_ptr<IndexParts> parts_;

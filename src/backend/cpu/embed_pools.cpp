@@ -10,6 +10,7 @@
 #include "backend/cpu/embed_pools_draw.hpp"
 #include "backend/cpu/embed_pools_merge.hpp"
 #include "hwy/cache_control.h"
+#include "runtime/peers.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -65,10 +66,12 @@ class Training {
     for (std::int64_t round = 0; round < rounds; ++round) {
       if (sharing()) shared_.keep();
       parallel_blocks(e_.pools, 1, [&](std::int64_t pool, std::int64_t, std::int64_t) {
+        if (is_divided() && pool % peers_->count != peers_->rank) return;
         if (round == 0) plans_[at(pool)] = PoolPlan(e_, layout_, pool);
         const auto count = std::ssize(plans_[at(pool)].items);
         run_pool(pool, count * round / rounds, count * (round + 1) / rounds);
       });
+      if (is_divided()) swap_pools();
       if (sharing()) shared_.merge();
     }
     rows_.store(layout_, table_);
@@ -78,6 +81,24 @@ class Training {
  private:
   // Whether pools have copies of each other's rows.
   [[nodiscard]] bool sharing() const { return e_.pools > 1 && !e_.racing; }
+
+  [[nodiscard]] bool is_divided() const { return peers_ != nullptr && sharing(); }
+
+  // Each peer gets what the others' pools have done, and then merges as a single process does.
+  void swap_pools() {
+    Packet own;
+    for (std::int64_t pool = peers_->rank; pool < e_.pools; pool += peers_->count) {
+      own.put(losses_[at(pool)]);
+      shared_.put_pool(layout_, pool, own);
+    }
+    Packets all = peers_->gather(own);
+    for (std::int64_t pool = 0; pool < e_.pools; ++pool) {
+      if (pool % peers_->count == peers_->rank) continue;
+      Packet& from = all[at(pool % peers_->count)];
+      losses_[at(pool)] = from.take<double>();
+      shared_.take_pool(layout_, pool, from);
+    }
+  }
 
   void run_pool(std::int64_t pool, std::int64_t first, std::int64_t last) {
     if (first == last) return;
@@ -169,6 +190,7 @@ class Training {
     idle_.push_back(std::move(worker));
   }
 
+  const Peers* peers_ = Peers::take();
   const PoolEpoch& e_;
   PoolLayout layout_;
   T* table_;

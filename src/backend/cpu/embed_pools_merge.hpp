@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "backend/cpu/embed_pools.hpp"
+#include "runtime/packet.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // The rows of an epoch of embed_pools, and how pools share the rows of ancestors.
@@ -145,6 +146,26 @@ class SharedRows {
   }
   /// A touch by the pool that owns the row at this position.
   void mark_own(std::int32_t position) { own_[static_cast<std::size_t>(position)] = 1; }
+
+  /// What a pool has changed in this round, for another process: its rows and its copies.
+  void put_pool(const PoolLayout& layout, std::int64_t pool, Packet& out) {
+    const auto width = static_cast<std::size_t>(rows_.dim() + 1);
+    out.put_list(std::span(own_.begin() + layout.begin(pool), own_.begin() + layout.end(pool)));
+    for (std::int32_t p = layout.begin(pool); p < layout.end(pool); ++p)
+      out.put(rows_.row(p), width);
+    Touched<T>& t = touched(pool);
+    out.put_list(t.ids);
+    for (std::size_t k = 0; k < t.ids.size(); ++k) out.put(t.row(k, rows_.stride()), width);
+  }
+  void take_pool(const PoolLayout& layout, std::int64_t pool, Packet& from) {
+    const auto width = static_cast<std::size_t>(rows_.dim() + 1);
+    std::ranges::copy(from.take_list<char>(), own_.begin() + layout.begin(pool));
+    for (std::int32_t p = layout.begin(pool); p < layout.end(pool); ++p)
+      std::copy_n(from.take<T>(width), width, rows_.row(p));
+    for (const std::int32_t i : from.take_list<std::int32_t>()) {
+      std::copy_n(from.take<T>(width), width, touched(pool).add(i, kept(i), rows_.stride()));
+    }
+  }
 
   void merge() {
     parallel_blocks(count(), kMergeBlock, [&](std::int64_t, std::int64_t begin, std::int64_t end) {

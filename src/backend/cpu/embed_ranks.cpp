@@ -178,7 +178,7 @@ struct Query {
 
   // Sum of ranks and average precision, without u itself and the nodes linked to it.
   void finish(const Points<T>& points, Nodes linked, Nodes known, std::int64_t& sum,
-              double& precision) {
+              double& precision, std::int32_t* each) {
     if (!steps.empty()) {
       add(points.order(u, u), -1);
       for (const std::int32_t v : linked) add(points.order(u, v), -1);
@@ -189,6 +189,7 @@ struct Query {
     for (std::size_t i = 0; i < hits.size(); ++i) {
       for (; step < steps.size() && steps[step] <= hits[i]; ++step) started += starts[step];
       const std::int64_t before = step == 0 ? 0 : started + closer[step - 1];
+      if (each != nullptr) each[i] = static_cast<std::int32_t>(before);
       sum += before + 1;
       precision += static_cast<double>(i + 1) /
                    static_cast<double>(before + static_cast<std::int64_t>(i) + 1);
@@ -326,7 +327,8 @@ void rank_all(const KernelArgs& args) {
     const auto count = static_cast<std::size_t>(end - begin);
     Task<T> task(points, {asked.data() + begin, count}, linked);
     for (Query<T>& q : task.run()) {
-      q.finish(points, linked.of(q.u), known.of(q.u), sums[q.u], precisions[q.u]);
+      q.finish(points, linked.of(q.u), known.of(q.u), sums[q.u], precisions[q.u],
+               args.out.size() > 2 ? data<std::int32_t>(args.out[2]) + offsets[q.u] : nullptr);
     }
     ranking.advance(end - begin);
   });

@@ -1,2 +1,2 @@
-target_sources(spiraltorch PRIVATE engine.cpp plan.cpp training.cpp)
+target_sources(spiraltorch PRIVATE engine.cpp plan.cpp points.cpp shared_engine.cpp training.cpp)
 spiraltorch_kernels(tiles kernels.cpp)

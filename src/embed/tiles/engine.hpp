@@ -8,18 +8,9 @@
 #include "embed/schedule.hpp"
 #include "embed/tiles/kernels.hpp"
 #include "embed/tiles/plan.hpp"
+#include "embed/tiles/points.hpp"
 
 namespace spiraltorch::tiles {
-
-/// What an epoch gets beside the table.
-struct Epoch {
-  Objective objective;
-  double rate = 0;   ///< a weak force moves its point by this times its strength
-  double reach = 0;  ///< a strong one moves a leaf this far
-  double gap = 0;    ///< the least 1 − |x|², if that is more than the type needs
-  std::uint64_t seed = 0;
-  std::int64_t number = 0;
-};
 
 /// Epochs in tiles. All forces are found at the table as it was, and each point takes one step.
 /// Forces are summed in one order of the tiles, so any number of threads gives the same bits.
@@ -48,19 +39,15 @@ class Engine {
     Rows<T> forces;
   };
 
-  void load(const T* table);
   void lay_out(Wave& wave, std::size_t& next, std::int64_t threads) const;
   void compute(Wave& wave, Slot& slot, const Epoch& epoch) const;
   void add(const Wave& wave, std::int64_t begin, std::int64_t end) const;
-  void move(T* table, const Epoch& epoch, std::int64_t begin, std::int64_t end) const;
 
-  const Forest& forest_;
   const Kernels<T>& kernels_ = kernels<T>();
   Plan plan_;
   std::vector<std::int64_t> order_;  // of the tiles
-  std::vector<float> reaches_;       // by place, a leaf's being 1
-  Aligned<T> memory_;
-  Rows<T> points_, sums_;
+  Points<T> rows_;
+  const Rows<T> points_ = rows_.all();
   std::array<Wave, 2> waves_;
 };
 

@@ -30,6 +30,9 @@ struct Candidates {
   const std::int32_t* places = nullptr;
   const std::int32_t* layers = nullptr;  ///< the nearest kin at or above each, as `Kin::above`
   const float* weights = nullptr;        ///< the inverse of its chance of being drawn
+  /// Where the points lie of the tile's first node and of the candidates, if not at their places.
+  std::int32_t first_row = first;
+  const std::int32_t* rows = places;
 };
 
 /// The objective of docs/embedding.md.

@@ -96,7 +96,7 @@ template <class T>
 HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t lane) {
   const Tag<T> d;
   const T* rows[kAtOnce];
-  for (std::int64_t i = 0; i < kAtOnce; ++i) rows[i] = p.points[p.tile.places[first + i]];
+  for (std::int64_t i = 0; i < kAtOnce; ++i) rows[i] = p.points[p.tile.rows[first + i]];
   Sums<T, kSide<T>> sums;
   const T* own = p.own + lane;
   for (std::int64_t j = 0; j < p.points.dim; ++j, own += kTile) {
@@ -131,11 +131,12 @@ template <class T>
 HWY_NOINLINE void measure(const Pairs<T> p) {
   constexpr std::int64_t kAhead = 20;  // candidates on their way into the cache
   for (std::int64_t j = 0; j <= p.points.dim; ++j) {
-    for (std::int64_t i = 0; i < kTile; ++i) p.own[j * kTile + i] = p.points[p.tile.first + i][j];
+    for (std::int64_t i = 0; i < kTile; ++i)
+      p.own[j * kTile + i] = p.points[p.tile.first_row + i][j];
   }
   for (std::int64_t c = 0; c < p.padded; c += kAtOnce) {
     for (std::int64_t i = c + kAhead; i < std::min(c + kAhead + kAtOnce, p.padded); ++i) {
-      hwy::Prefetch(p.points[p.tile.places[i]]);
+      hwy::Prefetch(p.points[p.tile.rows[i]]);
     }
     for (std::int64_t lane = 0; lane < kTile; lane += kSide<T> * kLanes<T>)
       measure_some(p, c, lane);
@@ -150,11 +151,11 @@ HWY_INLINE void push_some(const Pairs<T>& p, std::int64_t first, std::int64_t co
   Sums<T, kWide> sums;
   HWY_UNROLL(2)
   for (std::int64_t i = 0; i < kTile; ++i) {
-    sums.add(p.pulls + first * kTile + i, kTile, p.points[p.tile.first + i] + column);
+    sums.add(p.pulls + first * kTile + i, kTile, p.points[p.tile.first_row + i] + column);
   }
   HWY_UNROLL(4)
   for (std::int64_t i = 0; i < kAtOnce; ++i) {
-    const T* x = p.points[p.tile.places[first + i]] + column;
+    const T* x = p.points[p.tile.rows[first + i]] + column;
     T* force = forces + (first + i) * p.points.stride + column;
     HWY_UNROLL(2)
     for (std::int64_t v = 0; v < kWide; ++v) {
@@ -171,7 +172,7 @@ HWY_NOINLINE void push_candidates(const Pairs<T> p, T* forces) {
   const std::int64_t dim = p.points.dim, stride = p.points.stride;
   T* totals = p.decays;  // no longer needed
   for (std::int64_t c = 0; c < p.padded; ++c) {
-    const auto inverse = hn::Set(d, 1 / p.points[p.tile.places[c]][dim]);
+    const auto inverse = hn::Set(d, 1 / p.points[p.tile.rows[c]][dim]);
     auto total = hn::Zero(d);
     for (std::int64_t lane = 0; lane < kTile; lane += kLanes<T>) {
       const std::int64_t at = c * kTile + lane;
@@ -197,7 +198,7 @@ HWY_NOINLINE void push_own(const Pairs<T> p, T* forces) {
     for (std::int64_t j = 0; j < dim; j += kAtOnce) {
       Sums<T, kSide<T>> sums;
       for (std::int64_t c = 0; c < p.tile.count; ++c) {
-        sums.add(p.points[p.tile.places[c]] + j, 1, p.pulls + c * kTile + lane);
+        sums.add(p.points[p.tile.rows[c]] + j, 1, p.pulls + c * kTile + lane);
       }
       HWY_UNROLL(4)
       for (std::int64_t i = 0; i < kAtOnce; ++i) {
@@ -211,7 +212,7 @@ HWY_NOINLINE void push_own(const Pairs<T> p, T* forces) {
   const std::int32_t* kin = p.tile.places;
   forces += (std::lower_bound(kin, kin + p.tile.kin.size(), p.tile.first) - kin) * p.points.stride;
   for (std::int64_t i = 0; i < std::min(kTile, p.points.count - p.tile.first); ++i) {
-    const T* u = p.points[p.tile.first + i];
+    const T* u = p.points[p.tile.first_row + i];
     const T total = p.totals[i];
     for (std::int64_t j = 0; j < dim; ++j) forces[j] += p.own[j * kTile + i] - total * u[j];
     forces += p.points.stride;

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/large_lists.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::tiles {
@@ -19,27 +20,26 @@ std::int64_t tickets_of(std::int32_t size) {
 }
 
 // Some more than once.
-std::vector<Kin> mentioned(const TrainingLinks& links, std::span<const std::int32_t> places,
-                           std::int64_t first) {
+std::vector<Kin> mentioned(const Forest& forest, const LinksOf& links,
+                           std::span<const std::int32_t> places, std::int64_t first) {
+  const std::int64_t nodes = std::ssize(places);
   std::vector<Kin> out;
+  std::vector<Link> own;
   const auto add = [&](std::int32_t node, std::uint16_t linked, bool direct) {
     const std::int32_t place = places[at(node)];
-    out.push_back(
-        {place, links.forest.sizes[at(place)], 0, linked, direct ? linked : std::uint16_t{0}});
+    out.push_back({place, forest.sizes[at(place)], 0, linked, direct ? linked : std::uint16_t{0}});
   };
-  for (std::int64_t lane = 0; lane < std::min(kTile, links.nodes() - first); ++lane) {
-    const std::int32_t node = links.forest.preorder[at(first + lane)];
+  for (std::int64_t lane = 0; lane < std::min(kTile, nodes - first); ++lane) {
+    const std::int32_t node = forest.preorder[at(first + lane)];
     add(node, 0, false);
-    std::int64_t link = links.links.begin(node);
-    for (const std::int32_t a : links.links.row(node)) {
-      add(a, static_cast<std::uint16_t>(1U << lane),
-          !links.direct.empty() && links.direct[at(link)] != 0);
-      ++link;
-    }
+    own.clear();
+    links(node, own);
+    for (const Link link : own)
+      add(link.node, static_cast<std::uint16_t>(1U << lane), link.is_direct);
   }
   // What lies above a later node and outside the tile lies above the first node too.
-  std::int32_t above = links.forest.parent[at(links.forest.preorder[at(first)])];
-  for (int i = 0; i < kMostLayers && above >= 0; ++i, above = links.forest.parent[at(above)]) {
+  std::int32_t above = forest.parent[at(forest.preorder[at(first)])];
+  for (int i = 0; i < kMostLayers && above >= 0; ++i, above = forest.parent[at(above)]) {
     add(above, 0, false);
   }
   return out;
@@ -56,27 +56,54 @@ std::vector<Kin> each_once(std::vector<Kin> all) {
   return {all.begin(), last + 1};
 }
 
+LinksOf listed(const TrainingLinks& links) {
+  return [&links](std::int32_t node, std::vector<Link>& out) {
+    for (std::size_t i = at(links.links.begin(node)); i < at(links.links.begin(node + 1)); ++i) {
+      out.push_back({links.links.ids[i], !links.direct.empty() && links.direct[i] != 0});
+    }
+  };
+}
+
 }  // namespace
 
-Plan::Plan(const TrainingLinks& links, std::int64_t draws)
-    : tiles_(at((links.nodes() + kTile - 1) / kTile)) {
-  std::vector<std::int32_t> places(at(links.nodes()));
-  std::vector<std::int64_t> first_tickets(1, 0);
-  for (std::int32_t place = 0; place < links.nodes(); ++place) {
+Plan::Plan(const TrainingLinks& links, std::int64_t draws, Spread spread)
+    : Plan(links.forest, listed(links), draws, spread) {}
+
+Plan::Plan(const Forest& forest, const LinksOf& links, std::int64_t draws, Spread spread)
+    : spread_(spread), count_((std::ssize(forest.preorder) + kTile - 1) / kTile) {
+  const std::int64_t nodes = std::ssize(forest.preorder);
+  tiles_.resize(at((spread.count(nodes) + kTile - 1) / kTile));
+  std::vector<std::int32_t> places(at(nodes));
+  std::vector<std::int64_t> first_tickets(at(nodes) + 1);
+  for (std::int32_t place = 0; place < nodes; ++place) {
     check_interrupt();
-    places[at(links.forest.preorder[at(place)])] = place;
-    const std::int64_t count = tickets_of(links.forest.sizes[at(place)]);
-    tickets_.insert(tickets_.end(), at(count), {place, 1.0F / static_cast<float>(count)});
-    first_tickets.push_back(std::ssize(tickets_));
+    places[at(forest.preorder[at(place)])] = place;
+    first_tickets[at(place) + 1] = first_tickets[at(place)] + tickets_of(forest.sizes[at(place)]);
   }
-  parallel_for(tiles(), 16, [&](std::int64_t begin, std::int64_t end) {
+  reserve_large(tickets_, at(first_tickets.back()));
+  for (std::int32_t place = 0; place < nodes; ++place) {
+    const std::int64_t count = first_tickets[at(place) + 1] - first_tickets[at(place)];
+    tickets_.insert(tickets_.end(), at(count), {place, 1.0F / static_cast<float>(count)});
+  }
+  parallel_for(std::ssize(tiles_), 16, [&](std::int64_t begin, std::int64_t end) {
     for (std::int64_t i = begin; i < end; ++i) {
       Tile& tile = tiles_[at(i)];
-      tile.kin = each_once(mentioned(links, places, i * kTile));
+      tile.kin = each_once(mentioned(forest, links, places, spread.place(i * kTile)));
       find_stretches(tile, first_tickets);
-      share_draws(tile, links.nodes(), draws);
+      share_draws(tile, nodes, draws);
     }
   });
+}
+
+// Neighbours share rows in the cache, so short runs of tiles stay together. Runs that follow each
+// other lie far apart, so that a wave's forces fall on all threads' rows alike.
+std::vector<std::int64_t> Plan::runs() const {
+  const std::int64_t part = (count_ / (kRun * kParts) + 1) * kRun;
+  std::vector<std::int64_t> out;
+  for (std::int64_t offset = 0; offset < part; offset += kRun) {
+    for (std::int64_t first = offset; first < count_; first += part) out.push_back(first);
+  }
+  return out;
 }
 
 // Subtrees are ranges of places, one inside the other. Sets `Kin::above` on the way.
@@ -133,7 +160,7 @@ void Plan::share_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
 // inverse of its chance, which keeps the expectation of a sum (Horvitz & Thompson 1952).
 Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* places,
                       std::int32_t* layers, float* weights) const {
-  const Tile& own = tiles_[at(tile)];
+  const Tile& own = find(tile);
   std::int64_t count = 0;
   const auto put = [=](std::int64_t i, std::int32_t place, std::int64_t layer, float weight) {
     places[i] = place;

@@ -3,13 +3,22 @@
 #include <memory>
 #include <string_view>
 
+#include "dist/group.hpp"
+#include "embed/tiles/points.hpp"
 #include "embed/training.hpp"
 
-namespace spiraltorch {
+namespace spiraltorch::tiles {
 
-/// The training of the mode "tiles". One epoch runs at a time.
-[[nodiscard]] std::unique_ptr<const EpochTraining> tile_training(std::string_view op,
-                                                                 const Hierarchy& hierarchy,
-                                                                 const EmbeddingOptions& options);
+/// The training by links in tiles, on the CPU. The ranks of a group divide it, and each holds the
+/// whole table.
+[[nodiscard]] std::unique_ptr<const EpochTraining> training(std::string_view op,
+                                                            const Hierarchy& hierarchy,
+                                                            const EmbeddingOptions& options,
+                                                            distributed::Group* group);
 
-}  // namespace spiraltorch
+/// The negatives of a tile.
+[[nodiscard]] std::int64_t draws_of(const Schedule& schedule, std::int64_t dim);
+[[nodiscard]] Epoch epoch_of(const EmbeddingOptions& options, const Schedule& schedule,
+                             std::int64_t nodes, std::int64_t pairs, std::int64_t number);
+
+}  // namespace spiraltorch::tiles

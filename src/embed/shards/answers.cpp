@@ -1,0 +1,254 @@
+// Questions to a sharded embedding. Their few points go to every rank, which compares them with its
+// own.
+#include <algorithm>
+#include <array>
+#include <numeric>
+#include <utility>
+
+#include "base/long_call.hpp"
+#include "base/shown.hpp"
+#include "embed/device_copy.hpp"
+#include "embed/evaluation.hpp"
+#include "embed/shards/state.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+using State = ShardedEmbedding::State;
+using Ids = std::vector<std::int32_t>;
+
+void sort_distinct(Ids& ids) {
+  std::ranges::sort(ids);
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+}
+
+// The nodes that all ranks offer by their rows; −1 is no row.
+Guests invite(const State& state, Ids rows) {
+  std::erase(rows, -1);
+  sort_distinct(rows);
+  const std::size_t bytes = state.points->row_bytes();
+  Packet own;
+  for (const std::int32_t row : rows) {
+    own.put(state.tree->nodes[at(row)]);
+    own.put(state.points->row(row), bytes);
+    own.put_list(state.tree->names.names()[at(row)]);
+  }
+  struct One {
+    std::int32_t node;
+    const std::byte* point;
+    std::string_view name;
+  };
+  std::vector<One> all;
+  Packets packets = state.group().gather(own);
+  for (Packet& from : packets) {
+    while (!from.is_read())
+      all.push_back({from.take<std::int32_t>(), from.take<std::byte>(bytes), from.take_text()});
+  }
+  std::ranges::sort(all, {}, &One::node);
+  Guests out{{state.options, std::ssize(all)}};
+  for (const One& one : all) {
+    out.points.set(std::ssize(out.nodes), one.point);
+    out.nodes.push_back(one.node);
+    out.names.emplace_back(one.name);
+  }
+  return out;
+}
+
+std::string names_as_facts(List<std::string> names) {
+  std::string out;
+  for (const std::string& name : names) out += text("the name '", name, "'\n");
+  return out;
+}
+
+Ids rows_called(const State& state, std::string_view op, List<std::string> names) {
+  Ids rows;
+  std::vector<std::uint32_t> owners;
+  for (const std::string& name : names)
+    owners.push_back(rows.emplace_back(state.tree->names.find(name)) < 0 ? 0 : 1);
+  state.group().add_up(owners);
+  state.group().same([&] {
+    require(!names.empty(), Errc::empty_input, op, "names: got none, expected at least one");
+    const auto unknown = std::ranges::find(owners, 0U);
+    if (unknown == owners.end()) return;
+    fail(Errc::out_of_range, op,
+         text("name: got '", shown(names[at(unknown - owners.begin())]), "', expected one of the ",
+              state.tree->skeleton.size(), " nodes"));
+  });
+  return rows;
+}
+
+// For each link, nearest first: the table's rows that are nearer, without the linked ones.
+std::vector<std::uint32_t> strangers_before(const KernelOperand& table, NodeRows links) {
+  links.offsets.resize(at(table.rows) + 1, std::ssize(links.ids));
+  const auto offsets = to_buffer({}, links.offsets), linked = to_buffer({}, links.ids);
+  const auto sums = Buffer::allocate({}, 8 * at(table.rows)),
+             precisions = Buffer::allocate({}, 8 * at(table.rows));
+  const auto counts = Buffer::allocate({}, 4 * links.ids.size());
+  const Shape line{1, table.rows}, pairs{1, std::ssize(links.ids)};
+  const std::array in{table, operand(*offsets, {1, table.rows + 1}, ElementType::i64),
+                      operand(*linked, pairs, ElementType::i32)};
+  const std::array out{operand(*sums, line, ElementType::i64),
+                       operand(*precisions, line, ElementType::f64),
+                       operand(*counts, pairs, ElementType::i32)};
+  launch(OpId::embed_ranks, {.in = in, .out = out, .scalars = {}, .ints = {}});
+  const auto* first = static_cast<const std::uint32_t*>(counts->native());
+  return {first, first + pairs.cols};
+}
+
+// Ranks the ancestors of some nodes. Each rank counts in a table of these guests and its own other
+// rows. All ranks but the first then take the guests off again, so that each node counts once.
+class Ranking {
+ public:
+  explicit Ranking(const State& state) : state_(state), depths_(state.tree->skeleton.depths()) {}
+
+  // Nodes ascend.
+  void ask(std::int32_t node) {
+    constexpr std::size_t kPairsAtOnce = 1 << 15;
+    find_ancestors(state_.tree->skeleton.parents, node, above_);
+    std::ranges::sort(above_);
+    asked_.emplace_back(node, above_.size());
+    linked_.insert(linked_.end(), above_.begin(), above_.end());
+    if (linked_.size() >= kPairsAtOnce) rank();
+  }
+
+  EmbeddingEvaluation figures(bool sampled) {
+    if (!asked_.empty()) rank();
+    return sums_.figures(sampled);
+  }
+
+ private:
+  [[nodiscard]] NodeRows links_among(const Ids& guests) const {
+    const auto place = [&](std::int32_t node) {
+      return static_cast<std::int32_t>(std::ranges::lower_bound(guests, node) - guests.begin());
+    };
+    NodeRows out{std::vector<std::int64_t>(guests.size() + 1), Ids(linked_.size())};
+    std::ranges::transform(linked_, out.ids.begin(), place);
+    for (const auto& [node, count] : asked_) out.offsets[at(place(node)) + 1] = count;
+    std::partial_sum(out.offsets.begin(), out.offsets.end(), out.offsets.begin());
+    return out;
+  }
+
+  [[nodiscard]] std::vector<std::uint32_t> count() const {
+    const ShardPoints& own = *state_.points;
+    Ids rows = linked_;
+    for (const auto& one : asked_) rows.push_back(one.first);
+    std::vector<bool> is_guest(at(own.rows()));
+    for (std::int32_t& node : rows) {
+      if ((node = state_.tree->row_of(node)) >= 0) is_guest[at(node)] = true;
+    }
+    const Guests guests = invite(state_, rows);
+    const NodeRows links = links_among(guests.nodes);
+    const ShardPoints both(state_.options, guests.points.rows() + own.rows());
+    std::int64_t filled = 0;
+    for (; filled < guests.points.rows(); ++filled) both.set(filled, guests.points.row(filled));
+    for (std::int64_t row = 0; row < own.rows(); ++row) {
+      if (!is_guest[at(row)]) both.set(filled++, own.row(row));
+    }
+    std::vector<std::uint32_t> before = strangers_before(both.table(filled), links);
+    if (state_.group().rank() > 0) {
+      std::ranges::transform(before, strangers_before(both.table(guests.points.rows()), links),
+                             before.begin(), std::minus());
+    }
+    state_.group().add_up(before);
+    return before;
+  }
+
+  void rank() {
+    const std::vector<std::uint32_t> all = count();
+    const std::uint32_t* before = all.data();
+    for (const auto& [node, pairs] : asked_) {
+      std::int64_t sum = 0;
+      double precision = 0;
+      for (std::int64_t i = 1; i <= pairs; ++i, ++before) {
+        sum += *before + 1;
+        precision += static_cast<double>(i) / static_cast<double>(*before + i);
+      }
+      sums_.add(depths_[at(node)], pairs, sum, precision / static_cast<double>(pairs));
+    }
+    LongCall::step(std::ssize(asked_));
+    asked_.clear();
+    linked_.clear();
+  }
+
+  const State& state_;
+  const Ids depths_;
+  std::vector<std::pair<std::int32_t, std::int64_t>> asked_;  // node, ancestors
+  Ids linked_, above_;
+  RankSums sums_;
+};
+
+// This rank's nearest rows of each point.
+Ids rows_near(State& state, const ShardPoints& asked, std::int64_t k) {
+  k = std::min(k, state.points->rows());
+  if (k == 0) return {};
+  const std::int64_t dim = state.options.dim;
+  if (!state.index) state.index.emplace(search::tree_of(state.points->widened(), dim, false));
+  const std::vector<double> points = asked.widened();
+  Ids out(at(asked.rows() * k), -1);
+  parallel_for(asked.rows(), 16, [&](std::int64_t begin, std::int64_t end) {
+    std::vector<search::Hit> hits;
+    for (std::int64_t q = begin; q < end; ++q) {
+      search::search_forest(*state.index, {.point = &points[at(q * dim)], .k = k}, hits);
+      for (std::size_t i = 0; i < hits.size(); ++i)
+        out[at(q * k) + i] = static_cast<std::int32_t>(hits[i].row);
+    }
+  });
+  return out;
+}
+
+}  // namespace
+
+EmbeddingEvaluation ShardedEmbedding::evaluate(std::optional<std::int64_t> sample,
+                                               std::uint64_t seed) const {
+  check_sample(sample);
+  EmbeddingEvaluation out;
+  state_->together("evaluate", text("sample ", sample.value_or(0), "\nseed ", seed), [&] {
+    Ids nodes = linked_nodes(state_->tree->skeleton.parents);
+    const bool sampled = draw_sample(nodes, sample, seed);
+    const LongCall evaluating("evaluate", std::ssize(nodes));
+    Ranking ranking(*state_);
+    for (const std::int32_t node : nodes) ranking.ask(node);
+    out = ranking.figures(sampled);
+  });
+  return out;
+}
+
+// The answer lies among each rank's nearest, and a small embedding of these gives it.
+std::vector<ShardedEmbedding::Found> ShardedEmbedding::nearest_many(List<std::string> names,
+                                                                    std::int64_t k) const {
+  constexpr const char* kOp = "nearest";
+  if (k < 1) fail(Errc::invalid_value, kOp, text("k: got ", k, ", expected at least 1"));
+  HierarchyEmbedding few;
+  state_->together(kOp, text(names_as_facts(names), "k ", k), [&] {
+    const Ids asked = rows_called(*state_, kOp, names);
+    Ids rows = rows_near(*state_, invite(*state_, asked).points,
+                         std::min(k, state_->tree->skeleton.size()) + 1);
+    rows.insert(rows.end(), asked.begin(), asked.end());
+    const Guests guests = invite(*state_, std::move(rows));
+    few = state_->embedding_of(guests.names, guests.points);
+  });
+  std::vector<Found> out;
+  out.reserve(names.size());
+  for (const std::string& name : names) out.push_back(few.nearest(name, k));
+  return out;
+}
+
+ShardedEmbedding::Found ShardedEmbedding::nearest(const std::string& name, std::int64_t k) const {
+  return nearest_many({name}, k).front();
+}
+
+HierarchyEmbedding ShardedEmbedding::gather(
+    const std::optional<std::vector<std::string>>& names) const {
+  HierarchyEmbedding out;
+  state_->together("gather", names ? names_as_facts(*names) : "all names", [&] {
+    Ids rows = names ? rows_called(*state_, "gather", *names) : Ids(state_->tree->nodes.size());
+    if (!names) std::iota(rows.begin(), rows.end(), 0);
+    const Guests guests = invite(*state_, std::move(rows));
+    out = state_->embedding_of(guests.names, guests.points);
+  });
+  return out;
+}
+
+}  // namespace spiraltorch::distributed

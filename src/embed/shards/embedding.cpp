@@ -1,0 +1,243 @@
+// A sharded embedding's points, and their training.
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "base/long_call.hpp"
+#include "base/per_thread.hpp"
+#include "base/process_limits.hpp"
+#include "embed/goal.hpp"
+#include "embed/places.hpp"
+#include "embed/ranks.hpp"
+#include "embed/shards/state.hpp"
+#include "embed/state.hpp"
+#include "embed/tiles/shared_engine.hpp"
+#include "embed/tiles/training.hpp"
+#include "embed/training_turn.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+using State = ShardedEmbedding::State;
+
+EmbeddingOptions in_tiles(EmbeddingOptions o) {
+  if (o.mode == "auto") o.mode = "tiles";
+  if (o.device == "auto") o.device = "cpu";
+  check_embedding_options(o);
+  if (o.mode == "tiles" && o.init == "tree" && o.closure && o.goal != "distances") return o;
+  fail(Errc::unsupported, "ShardedEmbedding",
+       text("got mode '", o.mode, "', init '", o.init, "', closure ", o.closure ? "true" : "false",
+            " and goal '", o.goal,
+            "', expected 'tiles', 'tree', true and another goal than 'distances'"));
+}
+
+Workload work_of(const State& state, const Schedule& schedule) {
+  const Skeleton& s = state.tree->skeleton;
+  return {.nodes = s.size(),
+          .ancestors = static_cast<double>(s.pairs) / static_cast<double>(s.size()),
+          .dim = state.options.dim,
+          .negatives = tiles::draws_of(schedule, state.options.dim),
+          .dtype = state.options.dtype};
+}
+
+std::string embedding_facts(const State& state) {
+  return text("a sharded hierarchy with the checksum ", state.tree->checksum, '\n',
+              facts_of(state.options));
+}
+
+class ShardTraining {
+ public:
+  ShardTraining(State& state, std::string_view op) : state_(state), op_(op) {
+    const Cost planned = cost("sharded embedding", group_.ranks(), work_of(state, schedule_));
+    group_.alike([&] {
+      if (planned.memory_bytes <= static_cast<double>(usable_memory())) return;
+      fail(Errc::out_of_memory, op,
+           text("memory of a rank: got a plan of ", std::ceil(planned.memory_bytes),
+                " bytes, expected at most ", usable_memory(), "; more ranks need less each"));
+    });
+    const std::vector<std::int32_t> by_node = rows_by_node();
+    rows_.resize(tree_.nodes.size());
+    for (std::int64_t i = 0; i < std::ssize(rows_); ++i) {
+      rows_[at(i)] = by_node[at(forest_.preorder[at(spread_.place(i))])];
+    }
+  }
+
+  // A point's direction follows from those above it, which get rows behind this rank's own.
+  void start() {
+    std::vector<std::int32_t> rows = rows_by_node();
+    auto count = static_cast<std::int32_t>(tree_.nodes.size());
+    for (std::int32_t node : tree_.nodes) {
+      while ((node = forest_.parent[at(node)]) >= 0 && rows[at(node)] < 0) rows[at(node)] = count++;
+    }
+    const std::int64_t dim = options_.dim;
+    const std::vector<double> wide =
+        tree_points(forest_, dim, schedule_.init_radius, options_.seed, {rows, count});
+    const std::vector<float> narrow =
+        options_.dtype == "float64" ? std::vector<float>() : rounded_points(wide, dim);
+    ShardPoints points(options_, std::ssize(rows_));
+    for (std::int64_t i = 0; i < points.rows(); ++i) {
+      narrow.empty() ? points.set(i, &wide[at(i * dim)]) : points.set(i, &narrow[at(i * dim)]);
+    }
+    state_.points = std::move(points);
+    state_.index.reset();
+    state_.epochs_done = 0;
+  }
+
+  bool run(const ProgressCallback& progress) {
+    return options_.dtype == "float64" ? run_in<double>(progress) : run_in<float>(progress);
+  }
+
+ private:
+  [[nodiscard]] std::vector<std::int32_t> rows_by_node() const {
+    std::vector<std::int32_t> out(forest_.preorder.size(), -1);
+    std::int32_t row = 0;
+    for (const std::int32_t node : tree_.nodes) out[at(node)] = row++;
+    return out;
+  }
+
+  [[nodiscard]] tiles::Plan own_tiles() const {
+    const NodeRows& parents = tree_.skeleton.parents;
+    const bool marks = puts_parents_first(options_);
+    const auto links = [&](std::int32_t node, std::vector<tiles::Link>& out) {
+      auto& above = per_thread<std::vector<std::int32_t>, ShardTraining>();
+      find_ancestors(parents, node, above);
+      for (const std::int32_t a : above)
+        out.push_back({a, marks && std::ssize(out) < parents.size(node)});
+    };
+    return {forest_, links, tiles::draws_of(schedule_, options_.dim), spread_};
+  }
+
+  template <class T>
+  bool run_in(const ProgressCallback& progress) {
+    const Skeleton& skeleton = tree_.skeleton;
+    tiles::SharedEngine<T> engine(group_, own_tiles(), forest_, rows_, options_.dim);
+    auto* table = reinterpret_cast<T*>(state_.points->row(0));
+    const std::int64_t epochs = schedule_.total();
+    const EpochClock clock(state_.epochs_done, epochs, skeleton.pairs);
+    LongCall training("fit", state_.epochs_done, epochs);
+    while (state_.epochs_done < epochs) {
+      const auto epoch =
+          tiles::epoch_of(options_, schedule_, skeleton.size(), skeleton.pairs, state_.epochs_done);
+      const double loss = engine.find_forces(table, epoch) / static_cast<double>(skeleton.pairs);
+      group_.alike([&] {
+        if (engine.are_finite()) return;
+        fail(Errc::non_finite, op_,
+             text("epoch ", epoch.number + 1,
+                  ": got forces that are not finite, expected finite ones"));
+      });
+      {
+        const NoInterrupt whole;
+        engine.move(table, epoch);
+        state_.index.reset();
+        ++state_.epochs_done;
+      }
+      training.advance();
+      const bool stops = progress && !progress(clock.after(state_.epochs_done, loss));
+      if (group_.agree("the end of an epoch", stops)) break;
+    }
+    return state_.epochs_done >= epochs;
+  }
+
+  State& state_;
+  std::string_view op_;
+  Group& group_ = state_.group();
+  const ShardedHierarchy::Parts& tree_ = *state_.tree;
+  const Forest& forest_ = tree_.skeleton.forest;
+  const tiles::Spread spread_ = tiles::spread_of(group_);
+  const EmbeddingOptions options_ = with_goal(state_.options);
+  const Schedule schedule_{options_, tree_.skeleton.size()};
+  const ScopedThreadCount threads_{options_.threads};
+  std::vector<std::int32_t> rows_;  // by local place
+};
+
+}  // namespace
+
+ShardPoints::ShardPoints(const EmbeddingOptions& options, std::int64_t rows)
+    : rows_(rows),
+      dim_(options.dim),
+      is_wide_(options.dtype == "float64"),
+      memory_(Buffer::allocate({}, at(rows) * row_bytes())) {}
+
+KernelOperand ShardPoints::table(std::int64_t rows) const {
+  return operand(*memory_, {rows, dim_}, is_wide_ ? ElementType::f64 : ElementType::f32);
+}
+
+std::vector<double> ShardPoints::widened() const {
+  const auto all = [this](const auto* first) {
+    return std::vector<double>(first, first + rows_ * dim_);
+  };
+  return is_wide_ ? all(static_cast<double*>(memory_->native()))
+                  : all(static_cast<float*>(memory_->native()));
+}
+
+void State::together(std::string_view op, const std::string& facts,
+                     const std::function<void()>& work) const {
+  group().together(
+      op, text(embedding_facts(*this), epochs_done.load(), " epochs done\n", facts), [&] {
+        group().same([&] {
+          require(points.has_value(), Errc::empty_input, op,
+                  "embedding: got one without vectors, expected a fitted or loaded one");
+        });
+        work();
+      });
+}
+
+HierarchyEmbedding State::embedding_of(const std::vector<std::string>& names,
+                                       const ShardPoints& some) const {
+  const auto* narrow = reinterpret_cast<const float*>(some.row(0));
+  EmbeddingTable table =
+      options.dtype == "float64"
+          ? table_on({}, some.widened(), options)
+          : EmbeddingTable{{some.rows(), options.dim,
+                            std::span(narrow, at(some.rows() * options.dim)), kOnHost},
+                           {}};
+  return EmbeddingState::embedding(
+      options, {std::make_shared<const EmbeddedNodes>(names), std::move(table), epochs_done});
+}
+
+ShardedEmbedding::ShardedEmbedding(const ShardedHierarchy& hierarchy, EmbeddingOptions options)
+    : state_(std::shared_ptr<State>(new State{hierarchy.parts_, in_tiles(std::move(options))})) {}
+
+bool ShardedEmbedding::fit(const ProgressCallback& progress) {
+  const TrainingTurn turn(state_->in_training, "fit");
+  bool is_done = false;
+  state_->group().together("fit", embedding_facts(*state_), [&] {
+    ShardTraining training(*state_, "fit");
+    training.start();
+    is_done = training.run(progress);
+  });
+  return is_done;
+}
+
+bool ShardedEmbedding::resume(const ProgressCallback& progress) {
+  const TrainingTurn turn(state_->in_training, "resume");
+  bool is_done = false;
+  state_->together("resume", "", [&] { is_done = ShardTraining(*state_, "resume").run(progress); });
+  return is_done;
+}
+
+std::string ShardedEmbedding::plan(const Cluster& cluster) const {
+  const Skeleton& s = state_->tree->skeleton;
+  const int ranks = state_->group().ranks();
+  const Schedule schedule(with_goal(options()), s.size());
+  const tiles::Spread first{0, static_cast<std::uint32_t>(ranks)};
+  return text(
+      s.size(), " nodes with ", s.pairs, " links to ancestors, in ", options().dim,
+      " dimensions of ", options().dtype, ".\nRanks: ", ranks, ". Each owns up to ",
+      first.count(s.size()), " nodes with their names, points and links.\nIn each of ",
+      schedule.total(),
+      " epochs a rank fetches the points that its nodes meet, and sends the forces back.\n",
+      cost("sharded embedding", ranks, work_of(*state_, schedule), cluster).text(schedule.total()));
+}
+
+const EmbeddingOptions& ShardedEmbedding::options() const noexcept { return state_->options; }
+std::int64_t ShardedEmbedding::epochs_done() const noexcept { return state_->epochs_done; }
+
+std::string ShardedEmbedding::repr() const {
+  return text("ShardedEmbedding(dim=", options().dim, ", nodes=", state_->tree->skeleton.size(),
+              ", world_size=", state_->group().ranks(), ')');
+}
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,236 @@
+// A sharded embedding as a folder: files of ordinary embeddings, and shards.json, which lists them.
+// Each save has a number in its files' names, so the former files stay until the list is replaced.
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+
+#include "base/checksum.hpp"
+#include "base/json.hpp"
+#include "base/shown.hpp"
+#include "embed/shards/state.hpp"
+#include "embed/state.hpp"
+#include "embed/tiles/shared_engine.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "system/file.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+using State = ShardedEmbedding::State;
+constexpr const char* kShardsFormat = "spiraltorch.shards/1";
+
+// Rows that follow each other on the rank that wrote them.
+struct ShardFile {
+  std::uint32_t rank = 0, first = 0, rows = 0;
+};
+
+struct Listing {
+  std::string folder;
+  std::uint32_t save = 0, ranks = 1;
+  std::int64_t epochs_done = 0;
+  std::string hierarchy{};
+  std::vector<ShardFile> files{};
+
+  [[nodiscard]] std::string path() const { return folder + "/shards.json"; }
+  [[nodiscard]] std::string name_of(const ShardFile& file) const {
+    return text("shard-", save, '-', file.rank, '-', file.first, ".safetensors");
+  }
+  [[nodiscard]] std::string path_of(const ShardFile& file) const {
+    return text(folder, '/', name_of(file));
+  }
+
+  void write() const {
+    Json list = Json::array();
+    for (const ShardFile& f : files) {
+      list.push_back(
+          {{"name", name_of(f)}, {"rank", f.rank}, {"first", f.first}, {"rows", f.rows}});
+    }
+    const std::string all =
+        Json{{"format", kShardsFormat},    {"save", save},           {"world_size", ranks},
+             {"epochs_done", epochs_done}, {"hierarchy", hierarchy}, {"files", list}}
+            .dump({.indent = 1});
+    write_file("save", path(), [&](const PutBytes& put) { put(std::as_bytes(std::span(all))); });
+  }
+
+  void read(std::string_view op) {
+    std::ifstream in(system::path_of(path()));
+    if (!in)
+      fail(Errc::io, op,
+           text("file: got no '", path(), "' to read, expected that of a sharded embedding"));
+    std::ostringstream all;
+    all << in.rdbuf();
+    try {
+      const Json j = Json::parse(all.str());
+      if (j.at("format").string() != kShardsFormat) throw JsonError("another format");
+      j.at("save").get_to(save);
+      j.at("world_size").get_to(ranks);
+      j.at("epochs_done").get_to(epochs_done);
+      j.at("hierarchy").get_to(hierarchy);
+      for (const Json& f : j.at("files")) {
+        files.push_back({f.at("rank").get<std::uint32_t>(), f.at("first").get<std::uint32_t>(),
+                         f.at("rows").get<std::uint32_t>()});
+        if (files.back().rank >= ranks) throw JsonError("a rank beyond the world size");
+      }
+      if (files.empty()) throw JsonError("no files");
+    } catch (const JsonError& error) {
+      throw FormatError(
+          op, text("file '", path(), "': got ", error.what(), ", expected a list of shards"));
+    }
+  }
+};
+
+// Names stand in a file's header, which readers of safetensors limit to 100 MB.
+std::vector<ShardFile> write_own(const State& state, const Listing& to) {
+  constexpr std::size_t kNameBytes = std::size_t{1} << 22, kBesideName = 5;
+  const std::vector<std::string>& names = state.tree->names.names();
+  std::vector<ShardFile> out;
+  for (std::uint32_t first = 0, end = 0; first < names.size(); first = end) {
+    for (std::size_t bytes = 0; end < names.size() && bytes < kNameBytes; ++end)
+      bytes += names[end].size() + kBesideName;
+    const ShardPoints some(state.options, end - first);
+    std::copy(state.points->row(first), state.points->row(end), some.row(0));
+    out.push_back({static_cast<std::uint32_t>(state.group().rank()), first, end - first});
+    state.embedding_of({names.begin() + first, names.begin() + end}, some)
+        .save(to.path_of(out.back()));
+  }
+  return out;
+}
+
+void replace_list(const Listing& former, const Listing& next) {
+  for (const ShardFile& file : next.files) {
+    if (system::facts_of(next.path_of(file))) continue;
+    fail(Errc::io, "save",
+         text("folder '", next.folder, "': got no file of rank ", file.rank,
+              ", expected a folder that all ranks share"));
+  }
+  next.write();
+  std::error_code ignored;
+  for (const ShardFile& file : former.files)
+    std::filesystem::remove(system::path_of(former.path_of(file)), ignored);
+}
+
+// Each rank reads one file at a time, and sends its rows to their present owners.
+class Loading {
+ public:
+  Loading(const State& state, const Listing& from) : state_(state), from_(from) {}
+
+  ShardPoints run() {
+    for (std::size_t first = 0; first < from_.files.size(); first += at(group_.ranks())) {
+      group_.alike([&] {
+        if (const std::size_t own = first + at(group_.rank()); own < from_.files.size())
+          send(from_.files[own]);
+      });
+      group_.exchange(out_, in_);
+      group_.alike([&] { receive(); });
+    }
+    group_.alike([&] {
+      const auto missing = std::find(is_there_.begin(), is_there_.end(), false);
+      if (missing != is_there_.end()) refuse(tree_.names.names()[at(missing - is_there_.begin())]);
+    });
+    return points_;
+  }
+
+ private:
+  [[noreturn]] void refuse(std::string_view name) const {
+    throw FormatError("load", text("file '", from_.path(), "': got no row of '", shown(name),
+                                   "' in its place, expected the files of one save"));
+  }
+
+  void send(const ShardFile& file) {
+    const auto part = HierarchyEmbedding::load(from_.path_of(file));
+    if (std::exchange(writer_, file.rank) != file.rank)
+      nodes_ = tree_.skeleton.nodes_of({file.rank, from_.ranks});
+    if (part.size() != file.rows || std::size_t{file.first} + file.rows > nodes_.size() ||
+        part.epochs_done() != from_.epochs_done ||
+        options_json(part.options()) != options_json(state_.options)) {
+      throw FormatError("load",
+                        text("file '", from_.path_of(file),
+                             "': got another embedding, expected the shard that is listed"));
+    }
+    const auto stored = EmbeddingState::of(part, "load");
+    const auto& [narrow, wide] = stored->table;
+    const auto* row = static_cast<const std::byte*>(
+        wide.empty() ? narrow.buffer()->native() : static_cast<const void*>(wide.values().data()));
+    for (std::uint32_t i = 0; i < file.rows; ++i, row += points_.row_bytes()) {
+      Packet& to = out_[owners_[at(nodes_[file.first + i])]];
+      to.put_list(stored->nodes->names[i]);
+      to.put(row, points_.row_bytes());
+    }
+  }
+
+  void receive() {
+    for (Packet& packet : in_) {
+      while (!packet.is_read()) {
+        const std::string_view name = packet.take_text();
+        const std::int32_t row = tree_.names.find(name);
+        if (row < 0) refuse(name);
+        points_.set(row, packet.take<std::byte>(points_.row_bytes()));
+        is_there_[at(row)] = true;
+      }
+    }
+  }
+
+  const State& state_;
+  const Listing& from_;
+  Group& group_ = state_.group();
+  const ShardedHierarchy::Parts& tree_ = *state_.tree;
+  const std::vector<std::uint16_t> owners_ = tree_.skeleton.owners(tiles::spread_of(group_));
+  ShardPoints points_{state_.options, std::ssize(tree_.nodes)};
+  std::vector<bool> is_there_ = std::vector<bool>(tree_.nodes.size());
+  Packets out_ = group_.empty_packets(), in_;
+  std::int64_t writer_ = -1;
+  std::vector<std::int32_t> nodes_;  // that rank's
+};
+
+}  // namespace
+
+void ShardedEmbedding::save(const std::string& folder) const {
+  require(!folder.empty(), Errc::invalid_value, "save", "folder: got an empty name, expected one");
+  Group& group = state_->group();
+  state_->together("save", text("the folder '", folder, '\''), [&] {
+    Listing former{folder};
+    Packets found = group.gather_results([&](Packet& own) {
+      std::error_code ignored;  // the first file tells
+      std::filesystem::create_directories(system::path_of(folder), ignored);
+      if (group.rank() == 0 && system::facts_of(former.path())) former.read("save");
+      own.put(former.save);
+    });
+    Listing next{folder, found.front().take<std::uint32_t>() + 1,
+                 static_cast<std::uint32_t>(group.ranks()), epochs_done(), state_->tree->checksum};
+    for (Packet& from :
+         group.gather_results([&](Packet& own) { own.put_list(write_own(*state_, next)); })) {
+      for (const ShardFile& file : from.take_list<ShardFile>()) next.files.push_back(file);
+    }
+    group.alike([&] {
+      if (group.rank() == 0) replace_list(former, next);
+    });
+  });
+}
+
+ShardedEmbedding ShardedEmbedding::load(const std::string& folder,
+                                        const ShardedHierarchy& hierarchy) {
+  Group& group = *hierarchy.parts_->group;
+  ShardedEmbedding out(hierarchy);
+  group.together("load", text("the folder '", folder, '\''), [&] {
+    Listing from{folder};
+    group.alike([&] {
+      from.read("load");
+      if (from.hierarchy != hierarchy.parts_->checksum) {
+        fail(Errc::invalid_value, "load",
+             text("hierarchy: got other names or edges than '", folder,
+                  "' was trained on, expected the same records in the same order"));
+      }
+      out = ShardedEmbedding(hierarchy,
+                             HierarchyEmbedding::load(from.path_of(from.files.front())).options());
+    });
+    group.agree(text("save ", from.save, " of ", from.files.size(), " files"));
+    out.state_->points = Loading(*out.state_, from).run();
+    out.state_->epochs_done = from.epochs_done;
+  });
+  return out;
+}
+
+}  // namespace spiraltorch::distributed

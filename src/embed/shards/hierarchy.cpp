@@ -1,0 +1,211 @@
+#include <algorithm>
+#include <utility>
+
+#include "base/checksum.hpp"
+#include "base/shown.hpp"
+#include "embed/shards/edge_file.hpp"
+#include "embed/shards/state.hpp"
+#include "embed/tiles/shared_engine.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+std::uint64_t hash_of(std::string_view name, std::uint64_t seed = 0) {
+  return checksum_of(std::as_bytes(std::span(name)), seed);
+}
+
+// Numbers names by their first appearance in all files. A name's hash says which rank keeps it.
+class Directory {
+ public:
+  explicit Directory(Group& group) : group_(group) {}
+  [[nodiscard]] std::int64_t size() const noexcept { return count_; }
+
+  // Each rank brings the names of one file, and lower ranks have earlier files.
+  std::vector<std::int32_t> ids_of(const std::vector<std::string>& given) {
+    std::vector<std::uint16_t> keepers;
+    keepers.reserve(given.size());
+    for (const std::string& name : given) {
+      out_[keepers.emplace_back(hash_of(name) % out_.size())].put_list(name);
+    }
+    group_.exchange(out_, in_);
+    const auto asked = tell_which_are_new();
+    number_new(keepers);
+    for (Packet& from : in_) {
+      while (!from.is_read()) ids_.push_back(from.take<std::int32_t>());
+    }
+    for (std::size_t r = 0; r < asked.size(); ++r) {
+      for (const std::int32_t entry : asked[r]) out_[r].put(ids_[at(entry)]);
+    }
+    group_.exchange(out_, in_);
+    std::vector<std::int32_t> ids;
+    ids.reserve(keepers.size());
+    for (const std::uint16_t keeper : keepers) ids.push_back(in_[keeper].take<std::int32_t>());
+    return ids;
+  }
+
+  void refuse_cycle(std::int32_t node) const {
+    group_.alike([&] {
+      const auto found = std::ranges::find(ids_, node);
+      if (found == ids_.end()) return;
+      fail(Errc::invalid_value, "read",
+           text("edges: got a cycle through '", shown(names_.names()[at(found - ids_.begin())]),
+                "', expected none"));
+    });
+  }
+
+  // Sends each name to the rank that owns its node; returns a checksum of all.
+  std::uint64_t hand_over(ShardedHierarchy::Parts& to) {
+    std::uint64_t sum = 0;
+    const auto owners = to.skeleton.owners(tiles::spread_of(group_));
+    for (std::size_t i = 0; i < ids_.size(); ++i) {
+      out_[owners[at(ids_[i])]].put(ids_[i]);
+      out_[owners[at(ids_[i])]].put_list(names_.names()[i]);
+      sum += hash_of(names_.names()[i], at(ids_[i]));
+    }
+    names_ = {};
+    group_.exchange(out_, in_);
+    out_.clear();
+    std::vector<std::string_view> by_row(to.nodes.size());
+    for (Packet& from : in_) {
+      for (auto row = to.nodes.begin(); !from.is_read();) {  // a keeper's ids ascend
+        row = std::find(row, to.nodes.end(), from.take<std::int32_t>());
+        by_row[at(row - to.nodes.begin())] = from.take_text();
+      }
+    }
+    to.names.reserve(by_row.size());
+    for (const std::string_view name : by_row) to.names.add(name);
+    Packet own;
+    own.put(std::exchange(sum, 0));
+    for (Packet& from : group_.gather(own)) sum += from.take<std::uint64_t>();
+    return sum;
+  }
+
+ private:
+  // Returns the entries that each rank has asked for.
+  std::vector<std::vector<std::int32_t>> tell_which_are_new() {
+    std::vector<std::vector<std::int32_t>> asked(in_.size());
+    for (std::size_t r = 0; r < in_.size(); ++r) {
+      while (!in_[r].is_read()) {
+        const std::string_view name = in_[r].take_text();
+        const std::int32_t known = names_.find(name);
+        out_[r].put(known < 0);
+        asked[r].push_back(known < 0 ? names_.add(name) : known);
+      }
+    }
+    group_.exchange(out_, in_);
+    return asked;
+  }
+
+  void number_new(const std::vector<std::uint16_t>& keepers) {
+    std::vector<std::uint32_t> counts(in_.size());
+    std::vector<std::uint16_t> of_new;
+    for (const std::uint16_t keeper : keepers) {
+      if (in_[keeper].take<bool>()) of_new.push_back(keeper);
+    }
+    counts[at(group_.rank())] = static_cast<std::uint32_t>(of_new.size());
+    group_.add_up(counts);
+    std::int64_t next = 0;
+    for (int r = 0; r < group_.ranks(); count_ += counts[at(r++)]) {
+      if (r == group_.rank()) next = count_;
+    }
+    if (!std::in_range<std::int32_t>(count_ + tiles::Spread::kPlaces)) {
+      fail(Errc::invalid_value, "read",
+           text("nodes: got ", count_, " so far, expected fewer than 2^31"));
+    }
+    for (const std::uint16_t keeper : of_new) out_[keeper].put(static_cast<std::int32_t>(next++));
+    group_.exchange(out_, in_);
+  }
+
+  Group& group_;
+  Packets out_ = group_.empty_packets(), in_;
+  NameTable names_;
+  std::vector<std::int32_t> ids_;  // of `names_`
+  std::int64_t count_ = 0;         // of all ranks
+};
+
+std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const ShardOptions& options,
+                               Directory& directory) {
+  Group& group = *options.comm.group();
+  std::vector<BareEdge> edges;
+  bool some_by_default = false, some_other = false;
+  for (std::size_t first = 0; first < files.size(); first += at(group.ranks())) {
+    EdgeFile file;
+    group.alike([&] {
+      if (const std::size_t own = first + at(group.rank()); own < files.size())
+        file = {files[own], options};
+    });
+    some_by_default |= group.agree("", file.is_by_default);
+    some_other |= group.agree("", file.has_other_columns);
+    const std::vector<std::int32_t> ids = directory.ids_of(file.names.names());
+    for (BareEdge& e : file.edges) e = {ids[at(e.child)], ids[at(e.parent)]};
+    Packet own;
+    own.put_list(std::exchange(file, {}).edges);
+    for (Packet& from : group.gather(own)) {
+      const auto more = from.take_list<BareEdge>();
+      edges.insert(edges.end(), more.begin(), more.end());
+    }
+  }
+  group.same([&] {
+    require(!some_by_default || !some_other, Errc::invalid_value, "read",
+            "files: got some without a header beside a header that does not begin with child and "
+            "parent, expected the option columns with their numbers");
+    require(!edges.empty(), Errc::empty_input, "read",
+            "edges: got none, expected at least one between two nodes");
+  });
+  return edges;
+}
+
+std::string reading_of(const std::vector<std::string>& files, const ShardOptions& o) {
+  std::string out = "columns";
+  for (const auto& column : o.columns)
+    out += std::visit([](const auto& c) { return text(' ', c); }, column);
+  out += text("\nheader ", o.header ? (*o.header ? "true" : "false") : "none", "\ndelimiter ",
+              o.delimiter.value_or('?'), "\nencoding ", o.encoding.value_or("none"), '\n');
+  for (const std::string& file : files) out += text("the file '", file, "'\n");
+  return out;
+}
+
+}  // namespace
+
+ShardedHierarchy::ShardedHierarchy(std::shared_ptr<const Parts> parts) : parts_(std::move(parts)) {}
+
+ShardedHierarchy ShardedHierarchy::read(const std::vector<std::string>& paths,
+                                        const ShardOptions& options) {
+  Group& group = *options.comm.group();
+  std::shared_ptr<Parts> parts;
+  group.together("read", "", [&] {
+    std::vector<std::string> files;
+    group.alike([&] { files = files_in(paths); });
+    group.agree(reading_of(files, options));
+    Directory directory(group);
+    std::vector<BareEdge> edges = edges_in(files, options, directory);
+    const std::uint64_t sum = checksum_of(std::as_bytes(std::span(edges)), 0);
+    parts = std::make_shared<Parts>(
+        Parts{options.comm.group(),
+              Skeleton::of(directory.size(), std::move(edges),
+                           [&](std::int32_t node) { directory.refuse_cycle(node); })});
+    parts->nodes = parts->skeleton.nodes_of(tiles::spread_of(group));
+    parts->checksum = hex_digits(sum + directory.hand_over(*parts));
+  });
+  return ShardedHierarchy(std::move(parts));
+}
+
+std::int32_t ShardedHierarchy::Parts::row_of(std::int32_t node) const {
+  const auto found = std::ranges::lower_bound(nodes, node);
+  return found != nodes.end() && *found == node ? static_cast<std::int32_t>(found - nodes.begin())
+                                                : -1;
+}
+
+std::int64_t ShardedHierarchy::size() const noexcept { return parts_->skeleton.size(); }
+std::int64_t ShardedHierarchy::pairs() const noexcept { return parts_->skeleton.pairs; }
+std::vector<std::string> ShardedHierarchy::local_names() const { return parts_->names.names(); }
+
+std::string ShardedHierarchy::repr() const {
+  const Skeleton& s = parts_->skeleton;
+  return text("ShardedHierarchy(nodes=", size(), ", edges=", s.parents.ids.size(),
+              ", roots=", std::ranges::count(s.forest.parent, -1),
+              ", world_size=", parts_->group->ranks(), ')');
+}
+
+}  // namespace spiraltorch::distributed

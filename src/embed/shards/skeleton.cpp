@@ -1,0 +1,120 @@
+#include "embed/shards/skeleton.hpp"
+
+#include <algorithm>
+#include <unordered_set>
+#include <utility>
+
+#include "spiraltorch/base/interrupt.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+using Ids = std::vector<std::int32_t>;
+
+NodeRows sorted_parents_of(std::int64_t nodes, const std::vector<BareEdge>& edges) {
+  NodeRows out = rows_by(nodes, edges, &BareEdge::child, &BareEdge::parent);
+  for (std::int32_t node = 0; node < nodes; ++node) {
+    std::sort(out.ids.begin() + out.begin(node), out.ids.begin() + out.begin(node + 1));
+  }
+  return out;
+}
+
+// Keeps the first of equal edges; returns whether there were any.
+bool drop_repeated(std::vector<BareEdge>& edges, const NodeRows& parents) {
+  std::vector<bool> seen(edges.size());
+  return std::erase_if(edges, [&](const BareEdge& e) {
+           const auto row = parents.row(e.child);
+           if (row.size() == 1) return false;
+           const std::size_t i = at(&*std::ranges::lower_bound(row, e.parent) - parents.ids.data());
+           const bool is_repeated = seen[i];
+           seen[i] = true;
+           return is_repeated;
+         }) > 0;
+}
+
+// Each node that is not in the order has a parent that is not either.
+std::int32_t node_of_cycle(const NodeRows& parents, const Ids& order) {
+  std::vector<bool> placed(parents.offsets.size() - 1), seen(placed);
+  for (const std::int32_t node : order) placed[at(node)] = true;
+  std::int32_t node = 0;
+  while (placed[at(node)]) ++node;
+  while (!seen[at(node)]) {
+    seen[at(node)] = true;
+    node = *std::ranges::find_if(parents.row(node), [&](std::int32_t p) { return !placed[at(p)]; });
+  }
+  return node;
+}
+
+}  // namespace
+
+void find_ancestors(const NodeRows& parents, std::int32_t node, Ids& out) {
+  out.clear();
+  while (parents.size(node) == 1) node = out.emplace_back(parents.row(node).front());
+  std::unordered_set<std::int32_t> seen;
+  for (std::size_t next = out.size();; node = out[next++]) {
+    for (const std::int32_t parent : parents.row(node)) {
+      if (seen.insert(parent).second) out.push_back(parent);
+    }
+    if (next == out.size()) return;
+  }
+}
+
+Skeleton Skeleton::of(std::int64_t nodes, std::vector<BareEdge> edges,
+                      const std::function<void(std::int32_t)>& refuse) {
+  NodeRows above = sorted_parents_of(nodes, edges);
+  if (drop_repeated(edges, above)) above = sorted_parents_of(nodes, edges);
+  const Ids order = placed_order(
+      above, rows_by(nodes, std::exchange(edges, {}), &BareEdge::parent, &BareEdge::child));
+  if (std::ssize(order) < nodes) refuse(node_of_cycle(above, order));
+  Ids counts(at(nodes)), ancestors;
+  std::int64_t all = 0;
+  for (const std::int32_t node : order) {
+    check_interrupt();
+    if (above.size(node) == 1) {
+      counts[at(node)] = counts[at(above.row(node).front())] + 1;
+    } else {
+      find_ancestors(above, node, ancestors);
+      counts[at(node)] = static_cast<std::int32_t>(ancestors.size());
+    }
+    all += counts[at(node)];
+  }
+  Forest spanning(above, order, counts);
+  return {std::move(above), std::move(spanning), all};
+}
+
+Ids Skeleton::nodes_of(tiles::Spread spread) const {
+  Ids out(at(spread.count(size())));
+  for (std::int64_t i = 0; i < std::ssize(out); ++i)
+    out[at(i)] = forest.preorder[at(spread.place(i))];
+  std::ranges::sort(out);
+  return out;
+}
+
+std::vector<std::uint16_t> Skeleton::owners(tiles::Spread spread) const {
+  std::vector<std::uint16_t> out(at(size()));
+  for (std::int64_t place = 0; place < size(); ++place) {
+    out[at(forest.preorder[at(place)])] = static_cast<std::uint16_t>(spread.owner(place));
+  }
+  return out;
+}
+
+Ids Skeleton::depths() const {
+  Ids out(at(size()), -1), open;
+  for (std::int32_t first = 0; first < size(); ++first) {
+    check_interrupt();
+    for (open.push_back(first); !open.empty();) {
+      const std::int32_t node = open.back();
+      std::int32_t depth = 0;
+      for (const std::int32_t parent : parents.row(node)) {
+        if (out[at(parent)] < 0) open.push_back(parent);
+        depth = std::max(depth, out[at(parent)] + 1);
+      }
+      if (open.back() != node) continue;
+      out[at(node)] = depth;
+      open.pop_back();
+    }
+  }
+  return out;
+}
+
+}  // namespace spiraltorch::distributed

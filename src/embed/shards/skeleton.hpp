@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <vector>
+
+#include "embed/schedule.hpp"
+#include "embed/tiles/spread.hpp"
+
+namespace spiraltorch::distributed {
+
+[[nodiscard]] inline std::size_t at(std::int64_t i) { return static_cast<std::size_t>(i); }
+
+struct BareEdge {
+  std::int32_t child, parent;
+};
+
+/// What every rank knows of a sharded hierarchy: 20 bytes a node and 4 an edge.
+struct Skeleton {
+  NodeRows parents;  ///< sorted by id
+  Forest forest;     ///< that of the closure
+  std::int64_t pairs = 0;
+
+  /// Edges may repeat. `refuse` gets a node of a cycle, and throws.
+  [[nodiscard]] static Skeleton of(std::int64_t nodes, std::vector<BareEdge> edges,
+                                   const std::function<void(std::int32_t)>& refuse);
+
+  [[nodiscard]] std::int64_t size() const { return std::ssize(forest.preorder); }
+  /// A rank's nodes, ascending.
+  [[nodiscard]] std::vector<std::int32_t> nodes_of(tiles::Spread spread) const;
+  /// The rank of each node.
+  [[nodiscard]] std::vector<std::uint16_t> owners(tiles::Spread spread) const;
+  /// The longest path from a root to each node.
+  [[nodiscard]] std::vector<std::int32_t> depths() const;
+};
+
+/// A node's ancestors, each once: its parents first.
+void find_ancestors(const NodeRows& parents, std::int32_t node, std::vector<std::int32_t>& out);
+
+}  // namespace spiraltorch::distributed

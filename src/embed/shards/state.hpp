@@ -1,0 +1,77 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "dist/group.hpp"
+#include "embed/name_table.hpp"
+#include "embed/shards/skeleton.hpp"
+#include "embed/training.hpp"
+#include "search/forest.hpp"
+#include "spiraltorch/embed/sharded.hpp"
+
+// A rank's rows are its nodes in ascending order. Equally near points are then in the order that
+// they have in one process.
+namespace spiraltorch::distributed {
+
+struct ShardedHierarchy::Parts {
+  std::shared_ptr<Group> group;
+  Skeleton skeleton;
+  std::vector<std::int32_t> nodes{};  ///< by row
+  NameTable names{};                  ///< by row
+  std::string checksum{};             ///< of all edges and names
+
+  /// −1 for a node of another rank.
+  [[nodiscard]] std::int32_t row_of(std::int32_t node) const;
+};
+
+/// Points of the unit ball in an embedding's dtype. There may be none.
+class ShardPoints {
+ public:
+  ShardPoints(const EmbeddingOptions& options, std::int64_t rows);
+  [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
+  [[nodiscard]] std::size_t row_bytes() const noexcept { return at(dim_) * (is_wide_ ? 8 : 4); }
+  [[nodiscard]] std::byte* row(std::int64_t i) const {
+    return static_cast<std::byte*>(memory_->native()) + at(i) * row_bytes();
+  }
+  void set(std::int64_t i, const void* from) const { std::memcpy(row(i), from, row_bytes()); }
+  /// Of the first rows.
+  [[nodiscard]] KernelOperand table(std::int64_t rows) const;
+  [[nodiscard]] std::vector<double> widened() const;
+
+ private:
+  std::int64_t rows_, dim_;
+  bool is_wide_;
+  std::shared_ptr<Buffer> memory_;
+};
+
+/// Some nodes of any ranks, ascending.
+struct Guests {
+  ShardPoints points;
+  std::vector<std::int32_t> nodes{};
+  std::vector<std::string> names{};
+};
+
+struct ShardedEmbedding::State {
+  std::shared_ptr<const ShardedHierarchy::Parts> tree;
+  EmbeddingOptions options;
+  std::optional<ShardPoints> points{};
+  std::atomic<std::int64_t> epochs_done{0};
+  std::atomic<bool> in_training{false};
+  std::optional<search::Forest> index{};  ///< of the points, once they were searched
+
+  [[nodiscard]] Group& group() const { return *tree->group; }
+  /// `Group::together`, for ranks that hold this embedding at one epoch; `empty_input` without
+  /// points.
+  void together(std::string_view op, const std::string& facts,
+                const std::function<void()>& work) const;
+  [[nodiscard]] HierarchyEmbedding embedding_of(const std::vector<std::string>& names,
+                                                const ShardPoints& some) const;
+};
+
+}  // namespace spiraltorch::distributed

@@ -1,0 +1,99 @@
+#include "spiraltorch/search/sharded.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/checksum.hpp"
+#include "dist/group.hpp"
+#include "search/index_state.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+using search::at;
+
+// Distances in float32 tie where orders do not, so both travel.
+struct Neighbour {
+  search::Hit hit;
+  float distance;
+};
+
+void put_nearest(const search::IndexState& index, const search::PointRows& points, std::int64_t k,
+                 Packet& out) {
+  const search::Forest& forest = index.forest;
+  const std::vector<double> placed = index.space.placed("nearest", points);
+  k = std::min(k, forest.count);
+  out.put_list(text(forest.flat ? "flat" : "hyperbolic", " points of ", forest.dim,
+                    " dimensions and curvature ", index.space.curvature));
+  out.put(forest.count);
+  auto* found = out.add<Neighbour>(at(points.rows * k));
+  parallel_for(points.rows, 16, [&](std::int64_t begin, std::int64_t end) {
+    std::vector<search::Hit> hits;
+    for (std::int64_t q = begin; q < end; ++q) {
+      const double* point = &placed[at(q * forest.dim)];
+      search_forest(forest, {.point = point, .k = k}, hits);
+      const double gap = forest.flat ? 1.0 : search::gap_of(point, forest.dim);
+      std::ranges::transform(hits, found + q * k, [&](const search::Hit& hit) {
+        return Neighbour{hit,
+                         search::rounded_distance(forest, index.space.radius, hit.order / gap)};
+      });
+    }
+  });
+}
+
+search::Neighbours merged(Packets all, std::int64_t queries, std::int64_t k) {
+  std::erase_if(all, std::mem_fn(&Packet::is_read));
+  require(!all.empty(), Errc::empty_input, "nearest", "index: got none on all ranks, expected one");
+  const std::string space(Packet(all.front()).take_text());
+  std::vector<std::int64_t> firsts{0};
+  for (Packet& from : all) {
+    if (const std::string_view other = from.take_text(); other != space) {
+      fail(Errc::invalid_value, "nearest",
+           text("index: got ", other, ", expected ", space, " on all ranks"));
+    }
+    firsts.push_back(firsts.back() + from.take<std::int64_t>());
+  }
+  k = std::min(k, firsts.back());
+  std::vector<std::int64_t> rows;
+  std::vector<float> distances;
+  std::vector<Neighbour> best;
+  for (std::int64_t q = 0; q < queries; ++q, best.clear()) {
+    for (std::size_t r = 0; r < all.size(); ++r) {
+      for (std::int64_t i = std::min(k, firsts[r + 1] - firsts[r]); i > 0; --i) {
+        best.emplace_back(all[r].take<Neighbour>()).hit.row += firsts[r];
+      }
+    }
+    std::partial_sort(best.begin(), best.begin() + k, best.end(),
+                      [](const auto& a, const auto& b) { return a.hit < b.hit; });
+    for (const Neighbour& one : std::span(best).first(at(k))) {
+      rows.push_back(one.hit.row);
+      distances.push_back(one.distance);
+    }
+  }
+  const auto type =
+      std::in_range<std::int32_t>(firsts.back()) ? ElementType::i32 : ElementType::i64;
+  return {IndexTensor::from_values(queries, k, rows, type, DeviceId{}),
+          Tensor(queries, k, std::span<const float>(distances), kOnHost)};
+}
+
+}  // namespace
+
+search::Neighbours nearest(const search::Index* local, const search::PointRows& points,
+                           std::int64_t k, const Communicator& comm) {
+  constexpr const char* kOp = "nearest";
+  if (k < 1) fail(Errc::invalid_value, kOp, text("k: got ", k, ", expected at least 1"));
+  require(points.rows > 0, Errc::empty_input, kOp, "points: got none, expected at least one");
+  const std::uint64_t sum = checksum_of(std::as_bytes(std::span(points.values)), 0);
+  Packets all;
+  comm.group()->together(
+      kOp, text("k ", k, '\n', points.rows, " points with the checksum ", hex_digits(sum)), [&] {
+        all = comm.group()->gather_results([&](Packet& own) {
+          if (local != nullptr) put_nearest(*search::IndexParts::of(*local).get(), points, k, own);
+        });
+      });
+  return merged(std::move(all), points.rows, k);
+}
+
+}  // namespace spiraltorch::distributed
