@@ -35,6 +35,15 @@ say "The long tests at full length"
 SPIRALTORCH_LONG_TESTS=1 ctest --preset dev --no-tests=error -R '^unit_(cpu|embed)'
 SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q tests/python/test_hierarchy_files.py tests/python/test_writers.py
 
+say "Four and eight ranks by both MPIs, and hosts in network namespaces"
+ensure_packages iproute2
+for mpi in openmpi mpich; do
+  for count in 4 8; do
+    LD_LIBRARY_PATH=build/dev tools/ranks.py $mpi $count build/dev/tests/unit/dist/unit_dist
+  done
+done
+SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q -rs tests/python/test_dist.py tests/python/test_dist_hosts.py
+
 say "Lines changed on purpose: a test notices each"
 "$python" tools/check_tests.py
 

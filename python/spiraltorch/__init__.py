@@ -93,7 +93,7 @@ with Watch():
 
     # For programs that name the types which callbacks get.
     from ._core import FitState as FitState, ProgressEvent as ProgressEvent
-    from . import dataset, embed, filing, geometry, nn, optim, search, sot
+    from . import dataset, dist, embed, filing, geometry, nn, optim, search, sot
 
 __all__ = [
     "BarycenterIntermediate",
@@ -161,6 +161,7 @@ __all__ = [
     "dataset",
     "describe_device",
     "devices",
+    "dist",
     "embed",
     "filing",
     "free_unused_memory",

@@ -27,11 +27,14 @@ _ARGUMENTS = {
 
 # Why the others stay where they are, and what to do instead.
 _REASONS = {
+    "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
     "Hypergrad": "a tape belongs to a parameter: attach a new one to the copy",
     "ModuleTrainer": "trainer.checkpoint(path) stores a training, and resume(path) goes on",
     "PathAnswers": "keep list(answers), or its paths and confidences",
     "PathReport": "keep its text, report.json()",
+    "ShardedEmbedding": "embedding.save(folder) stores it, and gather() gives one to pickle",
+    "ShardedHierarchy": "its ranks hold it together: read its files again",
     "TableFit": "pickle its model, and keep its report's text",
     "TableReport": "keep its text, str(report)",
     "SpiralSession": "a session holds a device of this process: make one there with its settings",

@@ -3398,6 +3398,21 @@ class ModuleTrainer:
         What a module says of each row, as a Prediction: in evaluation mode, without a graph. rows are a Tensor or anything that Tensor.from_array takes, a DataLoader (its epoch 0, without the targets), or an iterable of batches. A module that was trained with a table's loader takes new rows of it as well: a path, a data frame, a dict of columns or a list of dicts.
         """
 
+    def distribute(self, comm: Communicator, *, bucket_bytes: int = 16777216, compression: AboveBand | None = None, shard: bool = True) -> None:
+        """
+        Chooses the ranks that train together; without this call they are those of `dist.init`.
+
+        Every rank calls `train_epoch`, `fit` and `checkpoint`, which rank 0 writes.
+
+        - `bucket_bytes`: gradients travel in buckets of this size, while the backward pass goes on.
+        - `compression`: by default all entries are sent.
+        - `shard`: every rank has the same batches and takes its share; False: each brings its own.
+        """
+
+    @property
+    def traffic(self) -> Traffic:
+        """The gradients that this rank has sent."""
+
 class Prediction:
     """
     What a module says of rows: classes with names and probabilities, or numbers. What has no meaning for its outputs raises Unsupported.
@@ -4650,6 +4665,460 @@ class Index:
     def __copy__(self) -> Index: ...
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Index: ...
+
+class Communicator:
+    """
+    The processes of a group, its ranks. Every rank makes the same calls in the same order.
+
+    A rank that dies, a timeout, or calls that differ abort the group: every rank gets a
+    DeviceError, and tensors keep their contents.
+    """
+
+    def __init__(self) -> None:
+        """This process alone: every collective is the identity."""
+
+    @property
+    def rank(self) -> int:
+        """This process' number, from 0."""
+
+    @property
+    def world_size(self) -> int:
+        """The number of ranks."""
+
+    @property
+    def local_rank(self) -> int:
+        """This process' number among those of its host."""
+
+    @property
+    def backend(self) -> str:
+        """'mpi', 'nccl' or 'rccl'; 'none' for a single rank without a library."""
+
+    @property
+    def device(self) -> str:
+        """Where this rank should keep its model."""
+
+    @property
+    def bytes_sent(self) -> int:
+        """
+        What this rank has sent so far; collectives are counted as rings send them.
+        """
+
+    def all_reduce(self, tensor: spiraltorch.typing.TensorLike, op: str = 'sum') -> None:
+        """
+        In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.
+        """
+
+    def broadcast(self, tensor: spiraltorch.typing.TensorLike, root: int = 0) -> None:
+        """In place: the tensor of rank `root`."""
+
+    def all_gather(self, tensor: spiraltorch.typing.TensorLike) -> Tensor:
+        """All ranks' tensors below each other, in the order of the ranks."""
+
+    def reduce_scatter(self, tensor: spiraltorch.typing.TensorLike, op: str = 'sum') -> Tensor:
+        """This rank's block of the rows that `all_reduce` would give."""
+
+    def barrier(self) -> None:
+        """Returns once every rank has called it."""
+
+    def split(self, color: int) -> Communicator:
+        """
+        A new group of the ranks that give the same color >= 0, in their order here.
+        """
+
+    def abort(self, reason: str = 'by the program') -> None:
+        """Makes every rank's present or next call raise."""
+
+    def close(self) -> None:
+        """This rank makes no further call. The end of the process closes, too."""
+
+    def __enter__(self) -> Self:
+        """The communicator itself."""
+
+    def __exit__(self, *args: Any) -> None:
+        """Closes it. An exception aborts the group first."""
+
+    def __repr__(self) -> str: ...
+
+def init(backend: str = 'auto', *, rank: int | None = None, world_size: int | None = None, local_rank: int | None = None, device: str | None = None, timeout: float = 300.0) -> Communicator:
+    """
+    Joins the processes that mpirun, srun or torchrun has started.
+
+    Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher there is one.
+
+    - `backend`: 'nccl' for cuda, 'rccl' for hip, 'mpi' for any device; 'auto' goes by the device.
+    - `rank`, `world_size`, `local_rank`: by default those of the launcher.
+    - `device`: a card without a number is that of `local_rank`.
+    - `timeout`: seconds that a rank waits for another.
+    """
+
+def is_initialized() -> bool:
+    """Whether the communicator of `init` is open."""
+
+def current() -> Communicator:
+    """
+    The communicator of this thread's Scope, else that of `init`, else this process alone.
+    """
+
+class Scope:
+    """
+    Within `with`, this thread trains with `comm`. By default the process works alone.
+    """
+
+    def __init__(self, comm: Communicator | None = None) -> None: ...
+
+    def __enter__(self) -> Communicator:
+        """Makes the communicator the current one, and gives it."""
+
+    def __exit__(self, *args: Any) -> None:
+        """The former communicator is the current one again."""
+
+class AboveBand:
+    """
+    Compression of gradients: a rank sends the largest entries, and adds the rest to its next gradient.
+    """
+
+    def __init__(self, density: float = 0.01, warmup_steps: int = 0) -> None: ...
+
+    @property
+    def density(self) -> float:
+        """The share of a bucket's entries that is sent, in (0, 1]."""
+
+    @property
+    def warmup_steps(self) -> int:
+        """A trainer's first steps send all entries."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[float, int]: ...
+
+    def __setstate__(self, arg: tuple[float, int], /) -> None: ...
+
+class Traffic:
+    """The gradients that a trainer's rank has sent, as rings send them."""
+
+    @property
+    def bytes_sent(self) -> int:
+        """Entries and their indices."""
+
+    @property
+    def bytes_saved(self) -> int:
+        """By compression."""
+
+    @property
+    def buckets(self) -> int:
+        """That were sent."""
+
+    @property
+    def overlapped_buckets(self) -> int:
+        """Of these, while the backward pass went on."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[int, int, int, int]: ...
+
+    def __setstate__(self, arg: tuple[int, int, int, int], /) -> None: ...
+
+class Cluster:
+    """
+    What one rank and its link can do. The defaults are one core with AVX2 and 10 Gbit/s.
+    """
+
+    def __init__(self, *, latency: float = 3e-05, message_seconds: float = 2e-06, bandwidth: float = 1250000000.0, flops: float = 90000000000.0, memory_bandwidth: float = 16000000000.0, tile_pairs: float = 180000000.0, ranked_pairs: float = 1300000000.0, ranks_per_core: float = 1.0) -> None:
+        """
+        - `latency`: Seconds for a short message to arrive.
+        - `message_seconds`: What a rank spends on each further message.
+        - `bandwidth`: Bytes a second that a rank sends while it receives as many.
+        - `flops`: Of a network's training.
+        - `memory_bandwidth`: Bytes a second of a pass over a tensor.
+        - `tile_pairs`: Pairs a second that tiles train, at 10 dimensions.
+        - `ranked_pairs`: Pairs a second of an evaluation, at 10 dimensions.
+        - `ranks_per_core`: Above 1 where ranks take turns on fewer cores.
+        """
+
+    @property
+    def latency(self) -> float:
+        """Seconds for a short message to arrive."""
+
+    @property
+    def message_seconds(self) -> float:
+        """What a rank spends on each further message."""
+
+    @property
+    def bandwidth(self) -> float:
+        """Bytes a second that a rank sends while it receives as many."""
+
+    @property
+    def flops(self) -> float:
+        """Of a network's training."""
+
+    @property
+    def memory_bandwidth(self) -> float:
+        """Bytes a second of a pass over a tensor."""
+
+    @property
+    def tile_pairs(self) -> float:
+        """Pairs a second that tiles train, at 10 dimensions."""
+
+    @property
+    def ranked_pairs(self) -> float:
+        """Pairs a second of an evaluation, at 10 dimensions."""
+
+    @property
+    def ranks_per_core(self) -> float:
+        """Above 1 where ranks take turns on fewer cores."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[float, float, float, float, float, float, float, float]: ...
+
+    def __setstate__(self, arg: tuple[float, float, float, float, float, float, float, float], /) -> None: ...
+
+class Workload:
+    """The sizes of a job, for all ranks together."""
+
+    def __init__(self, *, nodes: int = 10000000, ancestors: float = 15.0, dim: int = 10, negatives: int = 200, dtype: str = 'float32', sample: int = 10000, parameters: int = 25000000, batch: int = 65536, density: float = 0.001, rows: int = 1024, cols: int = 10000000, k: int = 100) -> None:
+        """
+        - `nodes`: Of a hierarchy.
+        - `ancestors`: Of a node, on average.
+        - `dim`: Of its points.
+        - `negatives`: That a tile draws.
+        - `dtype`: 'float32' or 'float64'.
+        - `sample`: Nodes that an evaluation ranks.
+        - `parameters`: Of a network.
+        - `batch`: Rows of a step.
+        - `density`: Of compressed gradients.
+        - `rows`: Of a matrix to select from.
+        - `cols`: Which the ranks divide.
+        - `k`: To select in each row.
+        """
+
+    @property
+    def nodes(self) -> int:
+        """Of a hierarchy."""
+
+    @property
+    def ancestors(self) -> float:
+        """Of a node, on average."""
+
+    @property
+    def dim(self) -> int:
+        """Of its points."""
+
+    @property
+    def negatives(self) -> int:
+        """That a tile draws."""
+
+    @property
+    def dtype(self) -> str:
+        """'float32' or 'float64'."""
+
+    @property
+    def sample(self) -> int:
+        """Nodes that an evaluation ranks."""
+
+    @property
+    def parameters(self) -> int:
+        """Of a network."""
+
+    @property
+    def batch(self) -> int:
+        """Rows of a step."""
+
+    @property
+    def density(self) -> float:
+        """Of compressed gradients."""
+
+    @property
+    def rows(self) -> int:
+        """Of a matrix to select from."""
+
+    @property
+    def cols(self) -> int:
+        """Which the ranks divide."""
+
+    @property
+    def k(self) -> int:
+        """To select in each row."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[int, float, int, int, str, int, int, int, float, int, int, int]: ...
+
+    def __setstate__(self, arg: tuple[int, float, int, int, str, int, int, int, float, int, int, int], /) -> None: ...
+
+class Cost:
+    """What one epoch, step or call costs each rank."""
+
+    @property
+    def divided_seconds(self) -> float:
+        """Work that more ranks make shorter."""
+
+    @property
+    def repeated_seconds(self) -> float:
+        """Work that every rank does whole."""
+
+    @property
+    def transfer_seconds(self) -> float:
+        """Bytes over bandwidth."""
+
+    @property
+    def latency_seconds(self) -> float:
+        """Messages, however short."""
+
+    @property
+    def bytes_sent(self) -> float:
+        """By one rank."""
+
+    @property
+    def memory_bytes(self) -> float:
+        """Of one rank at its peak, beside the program's own."""
+
+    @property
+    def seconds(self) -> float:
+        """The sum of the four times."""
+
+    def text(self, times: int = 1) -> str:
+        """In words, for so many epochs, steps or calls."""
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[float, float, float, float, float, float]: ...
+
+    def __setstate__(self, arg: tuple[float, float, float, float, float, float], /) -> None: ...
+
+def cost(part: str, ranks: int, work: Workload | None = None, cluster: Cluster | None = None) -> Cost:
+    """
+    What a part costs on so many ranks, by a model.
+
+    The parts are 'embedding', 'sharded embedding', 'evaluation', 'training',
+    'compressed training' and 'selection'.
+    """
+
+def simulate(work: Workload | None = None, cluster: Cluster | None = None, most_ranks: int = 1024) -> str:
+    """
+    A table of each part's time on 1, 2, 4, ... ranks, and where and why the part stops scaling.
+    """
+
+def sharded_topk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
+    """
+    The k largest elements of each row of a matrix in shards.
+
+    The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or None,
+    and each gets the whole answer. With 'rows' each gets that of its own rows.
+    """
+
+def sharded_midk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
+    """
+    The k central elements of each row of a matrix in shards.
+
+    The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or None,
+    and each gets the whole answer. With 'rows' each gets that of its own rows.
+    """
+
+def sharded_bottomk(local: spiraltorch.typing.TensorLike | None, k: int, *, comm: Communicator | None = None, shard: str = 'cols', sorted: bool = True, nan: str = 'last') -> RankResult:
+    """
+    The k smallest elements of each row of a matrix in shards.
+
+    The bytes are those of one tensor. With shard='cols' ranks hold consecutive columns, or None,
+    and each gets the whole answer. With 'rows' each gets that of its own rows.
+    """
+
+def sharded_nearest(local: Index | None, points: spiraltorch.typing.Points, k: int = 10, *, comm: Communicator | None = None) -> tuple[IndexTensor, Tensor]:
+    """
+    Rows and distances of the k nearest of each point among the indexes of all ranks.
+
+    Ranks hold consecutive rows, or None. All give the same points, and get the bytes of one index.
+    """
+
+def sharded_evaluate(embedding: HierarchyEmbedding, hierarchy: Hierarchy, sample: int | None = None, seed: int = 0, *, relation: str = 'ancestors', comm: Communicator | None = None) -> EmbeddingEvaluation:
+    """
+    `embedding.evaluate` where every rank holds the whole embedding, and ranks a part of the nodes.
+    """
+
+class ShardedHierarchy:
+    """A hierarchy of which each rank holds a part of the names."""
+
+    @staticmethod
+    def read(paths: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath], columns: Sequence[int | str] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, *, comm: Communicator | None = None) -> ShardedHierarchy:
+        """
+        Tables of child and parent, or folders of them. An empty parent makes a root.
+
+        Every rank names all files, and opens its share of them.
+
+        - `columns`: child and parent, by number or name; else a header tells, else the first two.
+        - `header`: whether each file's first record names the columns.
+        - `delimiter`: between the cells of a text.
+        - `encoding`: by default UTF-8.
+        - `comm`: whose ranks hold the shards.
+        """
+
+    def __len__(self) -> int: ...
+
+    @property
+    def pairs(self) -> int:
+        """Pairs of a node and an ancestor, of all ranks."""
+
+    def local_names(self) -> list[str]:
+        """This rank's nodes."""
+
+    def __repr__(self) -> str: ...
+
+class ShardedEmbedding:
+    """
+    An embedding of which each rank holds and trains a part of the points.
+
+    Its bits and answers are those of a HierarchyEmbedding with mode='tiles'. Every rank makes
+    each call but `plan`, with the same arguments.
+    """
+
+    def __init__(self, hierarchy: ShardedHierarchy, **options: Any) -> None:
+        """The options are those of HierarchyEmbedding."""
+
+    def plan(self, cluster: Cluster | None = None) -> str:
+        """What `fit` will do and cost, in words."""
+
+    def fit(self, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
+        """
+        Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops all.
+        """
+
+    def resume(self, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
+        """Goes on where a stopped or loaded training is, to the bits of one run."""
+
+    def evaluate(self, sample: int | None = None, seed: int = 0) -> EmbeddingEvaluation:
+        """Ranks the ancestors of all nodes, or of a sample, exactly."""
+
+    def nearest(self, name: str, k: int = 10) -> list[tuple[str, float]]:
+        """
+        The k nearest other nodes among those of all ranks, with their distances.
+        """
+
+    def nearest_many(self, names: Sequence[str], k: int = 10) -> list[list[tuple[str, float]]]:
+        """The answers of `nearest` for several nodes, in one exchange."""
+
+    def gather(self, names: Sequence[str] | None = None) -> HierarchyEmbedding:
+        """
+        The embedding of these nodes, in the hierarchy's order, on every rank. By default of all nodes.
+        """
+
+    def save(self, folder: spiraltorch.typing.AnyPath) -> None:
+        """
+        Writes files that HierarchyEmbedding.load reads, and their list, into a folder that all ranks see.
+        """
+
+    @staticmethod
+    def load(folder: spiraltorch.typing.AnyPath, hierarchy: ShardedHierarchy) -> ShardedEmbedding:
+        """What `save` wrote, by any number of ranks."""
+
+    @property
+    def options(self) -> dict[str, Any]:
+        """As HierarchyEmbedding has them."""
+
+    @property
+    def epochs_done(self) -> int:
+        """Burn-in included."""
+
+    def __repr__(self) -> str: ...
 
 class PathAnswer:
     """Where a text belongs."""

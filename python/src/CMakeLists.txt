@@ -14,5 +14,6 @@ spiraltorch_sources(_core
   train_table.cpp embed_growth.cpp
   "embed_guess.cpp embed_points.cpp point_rows.cpp search.cpp"
   "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
+  "dist.cpp dist_cost.cpp dist_shards.cpp"
   "filing.cpp filing_results.cpp")
 target_precompile_headers(_core PRIVATE precompiled.hpp)

@@ -10,6 +10,7 @@
 
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/dist/communicator.hpp>
 #include <spiraltorch/embed/embedding.hpp>
 
 #include "arrays.hpp"
@@ -22,9 +23,12 @@ using st::Hierarchy;
 using st::HierarchyEmbedding;
 
 st::ProgressCallback progress_of(nb::handle progress) {
-  const bool given = !progress.is_none() && !progress.is(nb::handle(Py_False));
+  const bool is_bar_of_another =
+      progress.is(nb::handle(Py_True)) && st::distributed::current().rank() > 0;
+  const bool given =
+      !progress.is_none() && !progress.is(nb::handle(Py_False)) && !is_bar_of_another;
   auto callback = nb::borrow<nb::object>(progress);
-  if (progress.is(nb::handle(Py_True))) {
+  if (given && progress.is(nb::handle(Py_True))) {
     callback = nb::module_::import_("spiraltorch._progress").attr("embedding_bar")();
   }
   if (given && PyCallable_Check(callback.ptr()) == 0) {

@@ -1,4 +1,5 @@
 #include "bind.hpp"
+#include "dist.hpp"
 #include "filing.hpp"
 
 NB_MODULE(_core, m) {
@@ -31,6 +32,9 @@ NB_MODULE(_core, m) {
   bind_hierarchy_write(m);
   bind_embed(m);
   bind_search(m);
+  bind_dist(m);
+  bind_dist_cost(m);
+  bind_dist_shards(m);
   bind_filing(m);
   bind_hierarchy_view(m);
   bind_command(m);

@@ -3,6 +3,7 @@
 import ast
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -300,10 +301,22 @@ CASES["PathClassifier.predict_many"] = Case(classifier, {"features": Y}, {"texts
 for name in ("predict", "top", "why"):
     CASES[f"PathClassifier.{name}"] = Case(classifier, {"features": P}, {"text": "saw"})
 
+for name in ("all_reduce", "broadcast", "all_gather", "reduce_scatter"):
+    CASES[f"Communicator.{name}"] = Case(st.dist.Communicator, {"tensor": X})
+for name in ("topk", "midk", "bottomk"):
+    CASES[f"sharded_{name}"] = Case(
+        lambda: import_module("spiraltorch._core"), {"local": X}, {"k": 1}
+    )
+
 # Positions belong to another mode, which has a test of its own.
 TRANSPORT = ["z_space_barycenter", "SpiralSession.barycenter"]
 # They change their argument, so they need one that can be changed.
-IN_PLACE = {"OpenTopos.saturate_tensor", "Hypergrad.apply"}
+IN_PLACE = {
+    "OpenTopos.saturate_tensor",
+    "Hypergrad.apply",
+    "Communicator.all_reduce",
+    "Communicator.broadcast",
+}
 
 
 def stubs():

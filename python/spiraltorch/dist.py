@@ -1,0 +1,98 @@
+"""Several processes that work as one: by MPI, NCCL or RCCL.
+
+Collectives here are those of the `current` communicator.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from ._core import (
+    AboveBand,
+    Cluster,
+    Communicator,
+    Cost,
+    Scope,
+    ShardedEmbedding,
+    ShardedHierarchy,
+    Tensor,
+    Traffic,
+    Workload,
+    cost,
+    current,
+    init,
+    is_initialized,
+    simulate,
+)
+from ._core import sharded_bottomk as bottomk
+from ._core import sharded_evaluate as evaluate
+from ._core import sharded_midk as midk
+from ._core import sharded_nearest as nearest
+from ._core import sharded_topk as topk
+
+if TYPE_CHECKING:
+    from .typing import TensorLike
+
+__all__ = [
+    "AboveBand",
+    "Cluster",
+    "Communicator",
+    "Cost",
+    "Scope",
+    "ShardedEmbedding",
+    "ShardedHierarchy",
+    "Traffic",
+    "Workload",
+    "all_gather",
+    "all_reduce",
+    "barrier",
+    "bottomk",
+    "broadcast",
+    "cost",
+    "current",
+    "evaluate",
+    "init",
+    "is_initialized",
+    "midk",
+    "nearest",
+    "rank",
+    "reduce_scatter",
+    "simulate",
+    "topk",
+    "world_size",
+]
+
+
+def rank() -> int:
+    """This process' number, from 0."""
+    return current().rank
+
+
+def world_size() -> int:
+    """The number of ranks."""
+    return current().world_size
+
+
+def all_reduce(tensor: TensorLike, op: str = "sum") -> None:
+    """In place: the 'sum', 'mean', 'max' or 'min' over all ranks."""
+    current().all_reduce(tensor, op)
+
+
+def broadcast(tensor: TensorLike, root: int = 0) -> None:
+    """In place: the tensor of rank `root`."""
+    current().broadcast(tensor, root)
+
+
+def all_gather(tensor: TensorLike) -> Tensor:
+    """All ranks' tensors below each other, in the order of the ranks."""
+    return current().all_gather(tensor)
+
+
+def reduce_scatter(tensor: TensorLike, op: str = "sum") -> Tensor:
+    """This rank's block of the rows that `all_reduce` would give."""
+    return current().reduce_scatter(tensor, op)
+
+
+def barrier() -> None:
+    """Returns once every rank has called it."""
+    current().barrier()

@@ -1,0 +1,190 @@
+#include "dist.hpp"
+
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/string_view.h>
+
+#include <list>
+#include <spiraltorch/train/trainer.hpp>
+
+#include "embed.hpp"
+
+using namespace nb::literals;
+using st::distributed::AboveBand;
+using st::distributed::Communicator;
+using st::distributed::Traffic;
+
+namespace {
+
+struct RankScope {
+  Communicator comm;
+};
+
+// Of this thread's blocks, innermost first.
+std::list<st::distributed::Scope>& rank_scopes() {
+  thread_local std::list<st::distributed::Scope> all;
+  return all;
+}
+
+// `sys.exit(0)` is an orderly end.
+void leave(const Communicator& self, const nb::args& raised) {
+  if (raised.size() > 1 && !raised[0].is_none() && !raised[0].is(nb::handle(PyExc_SystemExit))) {
+    self.abort(nb::repr(raised[1]).c_str());
+  }
+  self.close();
+}
+
+void bind_collectives(nb::class_<Communicator>& c) {
+  c.def(
+      "all_reduce",
+      [](const Communicator& self, st::Tensor& tensor, const std::string& op) {
+        const Unlock unlock;
+        self.all_reduce(tensor, op);
+      },
+      "tensor"_a, "op"_a = "sum",
+      "In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.");
+  c.def(
+      "broadcast",
+      [](const Communicator& self, st::Tensor& tensor, int root) {
+        const Unlock unlock;
+        self.broadcast(tensor, root);
+      },
+      "tensor"_a, "root"_a = 0, "In place: the tensor of rank `root`.");
+  c.def("all_gather", &Communicator::all_gather, "tensor"_a, Unlocked(),
+        "All ranks' tensors below each other, in the order of the ranks.");
+  c.def("reduce_scatter", &Communicator::reduce_scatter, "tensor"_a, "op"_a = "sum", Unlocked(),
+        "This rank's block of the rows that `all_reduce` would give.");
+  c.def("barrier", &Communicator::barrier, Unlocked(), "Returns once every rank has called it.");
+  c.def("split", &Communicator::split, "color"_a, Unlocked(),
+        "A new group of the ranks that give the same color >= 0, in their order here.");
+}
+
+void bind_communicator(nb::module_& m) {
+  nb::class_<Communicator> c(
+      m, "Communicator",
+      "The processes of a group, its ranks. Every rank makes the same calls in the same order.\n\n"
+      "A rank that dies, a timeout, or calls that differ abort the group: every rank gets a\n"
+      "DeviceError, and tensors keep their contents.");
+  c.def(nb::init<>(), "This process alone: every collective is the identity.");
+  c.def_prop_ro("rank", &Communicator::rank, "This process' number, from 0.");
+  c.def_prop_ro("world_size", &Communicator::world_size, "The number of ranks.");
+  c.def_prop_ro("local_rank", &Communicator::local_rank,
+                "This process' number among those of its host.");
+  c.def_prop_ro("backend", &Communicator::backend,
+                "'mpi', 'nccl' or 'rccl'; 'none' for a single rank without a library.");
+  c.def_prop_ro(
+      "device", [](const Communicator& self) { return st::to_text(self.device()); },
+      "Where this rank should keep its model.");
+  c.def_prop_ro("bytes_sent", &Communicator::bytes_sent,
+                "What this rank has sent so far; collectives are counted as rings send them.");
+  bind_collectives(c);
+  c.def("abort", &Communicator::abort, "reason"_a = "by the program",
+        "Makes every rank's present or next call raise.");
+  c.def("close", &Communicator::close,
+        "This rank makes no further call. The end of the process closes, too.");
+  c.def(
+      "__enter__", [](nb::handle self) -> SelfResult { return nb::borrow(self); },
+      "The communicator itself.");
+  c.def("__exit__", leave, nb::sig(kExit), "Closes it. An exception aborts the group first.");
+  c.def("__repr__", &Communicator::repr);
+}
+
+void bind_start(nb::module_& m) {
+  m.def(
+      "init",
+      [](std::string backend, std::optional<int> rank, std::optional<int> world_size,
+         std::optional<int> local_rank, std::optional<std::string> device, double timeout) {
+        return st::distributed::init(
+            {std::move(backend), rank, world_size, local_rank, std::move(device), timeout});
+      },
+      "backend"_a = "auto", nb::kw_only(), "rank"_a = nb::none(), "world_size"_a = nb::none(),
+      "local_rank"_a = nb::none(), "device"_a = nb::none(),
+      "timeout"_a = st::distributed::InitOptions().timeout, Unlocked(),
+      "Joins the processes that mpirun, srun or torchrun has started.\n\n"
+      "Until `close`, trainers and `fit` of embeddings use all ranks. Without a launcher there is "
+      "one.\n\n"
+      "- `backend`: 'nccl' for cuda, 'rccl' for hip, 'mpi' for any device; 'auto' goes by the "
+      "device.\n"
+      "- `rank`, `world_size`, `local_rank`: by default those of the launcher.\n"
+      "- `device`: a card without a number is that of `local_rank`.\n"
+      "- `timeout`: seconds that a rank waits for another.");
+  m.def("is_initialized", st::distributed::is_initialized,
+        "Whether the communicator of `init` is open.");
+  m.def("current", st::distributed::current,
+        "The communicator of this thread's Scope, else that of `init`, else this process alone.");
+  nb::class_<RankScope>(
+      m, "Scope",
+      "Within `with`, this thread trains with `comm`. By default the process works alone.")
+      .def(
+          "__init__",
+          [](RankScope* self, const GivenCommunicator& comm) {
+            new (self) RankScope{comm.value_or(Communicator())};
+          },
+          "comm"_a = nb::none())
+      .def(
+          "__enter__",
+          [](const RankScope& self) {
+            rank_scopes().emplace_front(self.comm);
+            return self.comm;
+          },
+          "Makes the communicator the current one, and gives it.")
+      .def(
+          "__exit__",
+          [](const RankScope&, const nb::args&) {
+            if (!rank_scopes().empty()) rank_scopes().pop_front();
+          },
+          nb::sig(kExit), "The former communicator is the current one again.");
+}
+
+void bind_training(nb::module_& m) {
+  auto band = nb::class_<AboveBand>(m, "AboveBand",
+                                    "Compression of gradients: a rank sends the largest entries, "
+                                    "and adds the rest to its next gradient.")
+                  .def(nb::init<double, std::int64_t>(), "density"_a = AboveBand().density,
+                       "warmup_steps"_a = 0)
+                  .def_ro("density", &AboveBand::density,
+                          "The share of a bucket's entries that is sent, in (0, 1].")
+                  .def_ro("warmup_steps", &AboveBand::warmup_steps,
+                          "A trainer's first steps send all entries.")
+                  .def("__repr__", &AboveBand::repr);
+  bind_state(band, &AboveBand::density, &AboveBand::warmup_steps);
+  auto traffic =
+      nb::class_<Traffic>(m, "Traffic",
+                          "The gradients that a trainer's rank has sent, as rings send them.")
+          .def_ro("bytes_sent", &Traffic::bytes_sent, "Entries and their indices.")
+          .def_ro("bytes_saved", &Traffic::bytes_saved, "By compression.")
+          .def_ro("buckets", &Traffic::buckets, "That were sent.")
+          .def_ro("overlapped_buckets", &Traffic::overlapped_buckets,
+                  "Of these, while the backward pass went on.")
+          .def("__repr__", &Traffic::repr);
+  bind_state(traffic, &Traffic::bytes_sent, &Traffic::bytes_saved, &Traffic::buckets,
+             &Traffic::overlapped_buckets);
+  nb::borrow<nb::class_<st::ModuleTrainer>>(nb::type<st::ModuleTrainer>())
+      .def(
+          "distribute",
+          [](st::ModuleTrainer& self, const Communicator& comm, std::int64_t bucket_bytes,
+             std::optional<AboveBand> compression, bool shard) {
+            self.distribute(comm, {bucket_bytes, compression, shard});
+          },
+          "comm"_a, nb::kw_only(),
+          "bucket_bytes"_a = st::distributed::DistributeOptions().bucket_bytes,
+          "compression"_a = nb::none(), "shard"_a = true,
+          "Chooses the ranks that train together; without this call they are those of "
+          "`dist.init`.\n\n"
+          "Every rank calls `train_epoch`, `fit` and `checkpoint`, which rank 0 writes.\n\n"
+          "- `bucket_bytes`: gradients travel in buckets of this size, while the backward pass "
+          "goes on.\n"
+          "- `compression`: by default all entries are sent.\n"
+          "- `shard`: every rank has the same batches and takes its share; False: each brings its "
+          "own.")
+      .def_prop_ro("traffic", &st::ModuleTrainer::traffic,
+                   "The gradients that this rank has sent.");
+}
+
+}  // namespace
+
+void bind_dist(nb::module_& m) {
+  bind_communicator(m);
+  bind_start(m);
+  bind_training(m);
+}

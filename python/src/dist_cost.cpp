@@ -1,0 +1,116 @@
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/string.h>
+
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/dist/cost.hpp>
+
+#include "dist.hpp"
+#include "embed.hpp"
+
+using namespace nb::literals;
+using st::distributed::Cluster;
+using st::distributed::Cost;
+using st::distributed::Workload;
+
+namespace {
+
+template <class T, class Value>
+struct Setting {
+  const char* name;
+  Value T::*member;
+  const char* help;
+};
+template <class T, class Value>
+Setting(const char*, Value T::*, const char*) -> Setting<T, Value>;
+
+// A struct whose members, in their order, are keywords with its defaults.
+template <class T, class... Values>
+void bind_settings(nb::module_& m, const char* name, const char* help, Setting<T, Values>... all) {
+  nb::class_<T> c(m, name, help);
+  const std::string listed = (st::text("- `", all.name, "`: ", all.help, '\n') + ...);
+  c.def(nb::init<Values...>(), nb::kw_only(), (nb::arg(all.name) = T().*all.member)...,
+        listed.c_str());
+  (c.def_ro(all.name, all.member, all.help), ...);
+  c.def("__repr__", [=](const T& x) {
+    const std::string each =
+        (st::text(", ", all.name, '=', nb::repr(nb::cast(x.*all.member)).c_str()) + ...);
+    return st::text(name, '(', each.substr(2), ')');
+  });
+  bind_state(c, all.member...);
+}
+
+void bind_job(nb::module_& m) {
+  bind_settings(
+      m, "Cluster",
+      "What one rank and its link can do. The defaults are one core with AVX2 and 10 Gbit/s.",
+      Setting{"latency", &Cluster::latency, "Seconds for a short message to arrive."},
+      Setting{"message_seconds", &Cluster::message_seconds,
+              "What a rank spends on each further message."},
+      Setting{"bandwidth", &Cluster::bandwidth,
+              "Bytes a second that a rank sends while it receives as many."},
+      Setting{"flops", &Cluster::flops, "Of a network's training."},
+      Setting{"memory_bandwidth", &Cluster::memory_bandwidth,
+              "Bytes a second of a pass over a tensor."},
+      Setting{"host_bandwidth", &Cluster::host_bandwidth,
+              "The same in the host's memory, where embeddings lie."},
+      Setting{"tile_pairs", &Cluster::tile_pairs,
+              "Pairs a second that tiles train, at 10 dimensions."},
+      Setting{"ranked_pairs", &Cluster::ranked_pairs,
+              "Pairs a second of an evaluation, at 10 dimensions."},
+      Setting{"ranks_per_core", &Cluster::ranks_per_core,
+              "Above 1 where ranks take turns on fewer cores."});
+  bind_settings(m, "Workload", "The sizes of a job, for all ranks together.",
+                Setting{"nodes", &Workload::nodes, "Of a hierarchy."},
+                Setting{"ancestors", &Workload::ancestors, "Of a node, on average."},
+                Setting{"dim", &Workload::dim, "Of its points."},
+                Setting{"negatives", &Workload::negatives, "That a tile draws."},
+                Setting{"dtype", &Workload::dtype, "'float32' or 'float64'."},
+                Setting{"sample", &Workload::sample, "Nodes that an evaluation ranks."},
+                Setting{"parameters", &Workload::parameters, "Of a network."},
+                Setting{"batch", &Workload::batch, "Rows of a step."},
+                Setting{"density", &Workload::density, "Of compressed gradients."},
+                Setting{"rows", &Workload::rows, "Of a matrix to select from."},
+                Setting{"cols", &Workload::cols, "Which the ranks divide."},
+                Setting{"k", &Workload::k, "To select in each row."});
+}
+
+}  // namespace
+
+void bind_dist_cost(nb::module_& m) {
+  bind_job(m);
+  auto cost =
+      nb::class_<Cost>(m, "Cost", "What one epoch, step or call costs each rank.")
+          .def_ro("divided_seconds", &Cost::divided_seconds, "Work that more ranks make shorter.")
+          .def_ro("repeated_seconds", &Cost::repeated_seconds, "Work that every rank does whole.")
+          .def_ro("transfer_seconds", &Cost::transfer_seconds, "Bytes over bandwidth.")
+          .def_ro("latency_seconds", &Cost::latency_seconds, "Messages, however short.")
+          .def_ro("bytes_sent", &Cost::bytes_sent, "By one rank.")
+          .def_ro("memory_bytes", &Cost::memory_bytes,
+                  "Of one rank at its peak, beside the program's own.")
+          .def_prop_ro("seconds", &Cost::seconds, "The sum of the four times.")
+          .def("text", &Cost::text, "times"_a = 1, "In words, for so many epochs, steps or calls.")
+          .def("__repr__", &Cost::repr);
+  bind_state(cost, &Cost::divided_seconds, &Cost::repeated_seconds, &Cost::transfer_seconds,
+             &Cost::latency_seconds, &Cost::bytes_sent, &Cost::memory_bytes);
+  m.def(
+      "cost",
+      [](const std::string& part, int ranks, const std::optional<Workload>& work,
+         const std::optional<Cluster>& cluster) {
+        return st::distributed::cost(part, ranks, work.value_or(Workload()),
+                                     cluster.value_or(Cluster()));
+      },
+      "part"_a, "ranks"_a, "work"_a = nb::none(), "cluster"_a = nb::none(),
+      "What a part costs on so many ranks, by a model.\n\n"
+      "The parts are 'embedding', 'sharded embedding', 'evaluation', 'training',\n'compressed "
+      "training' and 'selection'.");
+  m.def(
+      "simulate",
+      [](const std::optional<Workload>& work, const std::optional<Cluster>& cluster,
+         int most_ranks) {
+        return st::distributed::simulate(work.value_or(Workload()), cluster.value_or(Cluster()),
+                                         most_ranks);
+      },
+      "work"_a = nb::none(), "cluster"_a = nb::none(), "most_ranks"_a = 1024,
+      "A table of each part's time on 1, 2, 4, ... ranks, and where and why the part stops "
+      "scaling.");
+}

@@ -1,0 +1,280 @@
+"""Several ranks on loopback: by both MPIs, and by NCCL on emulated cards.
+
+Two ranks, and with SPIRALTORCH_LONG_TESTS=1 four and eight.
+"""
+
+import json
+import os
+import pathlib
+import re
+import runpy
+import shutil
+import socket
+import subprocess
+import sys
+import time
+
+import pytest
+from conftest import ROOT, build_card
+
+import spiraltorch as st
+
+pytestmark = pytest.mark.xdist_group("ranks")
+RANKS = runpy.run_path(str(ROOT / "tools" / "ranks.py"))
+FAILING = str(ROOT / "tests" / "ranks" / "failing.py")
+COUNTS = [4, 8] if os.environ.get("SPIRALTORCH_LONG_TESTS") == "1" else [2]
+# Without these a launcher kills all ranks when one dies.
+SPARING = {"openmpi": ["--enable-recovery"], "mpich": ["-disable-auto-cleanup"], "plain": []}
+SUM = """import spiraltorch as st
+comm = st.dist.init(timeout={})
+print(comm.device, comm.all_gather([[comm.rank]]).data())
+"""
+
+
+@pytest.fixture(scope="module")
+def cards(root, tmp_path_factory):
+    library = tmp_path_factory.mktemp("cards") / "card.so"
+    build_card(root, library)
+    own = {f"SPIRALTORCH_LIB_{name}": str(library) for name in ("CUDA", "NVRTC", "NCCL")}
+    return own | {"FAKE_CARD_DEVICES": "8", "SPIRALTORCH_CACHE_DIR": str(library.parent)}
+
+
+def run(launcher, count, program, settings=None):
+    plugins = pathlib.Path(st.__file__).parent.glob(f"libspiraltorch_{launcher}.*")
+    if launcher != "plain":
+        if not shutil.which(f"mpirun.{launcher}"):
+            pytest.skip(f"no mpirun.{launcher}")
+        assert list(plugins), "the package was built without this MPI's headers"
+    return RANKS["run"](launcher, count, program, settings, timeout=400)
+
+
+@pytest.fixture
+def fail(tmp_path, cards):
+    """Runs a case of failing.py, and gives what each rank but the victim has raised."""
+
+    def job(launcher, count, case, victim, **settings):
+        backend = "nccl" if launcher == "plain" else "mpi"
+        program = [
+            *SPARING[launcher],
+            sys.executable,
+            FAILING,
+            str(tmp_path),
+            case,
+            str(victim),
+            backend,
+        ]
+        done = run(launcher, count, program, cards | settings)
+        paths = [tmp_path / f"{rank}.json" for rank in range(count) if rank != victim]
+        assert all(path.exists() for path in paths), done.stdout
+        said = [json.loads(path.read_text()) for path in paths]
+        for first, later in said:
+            assert later["text"].startswith("[barrier] rank ") and later["time"] < first["time"] + 1
+        return [first for first, _ in said]
+
+    return job
+
+
+def check_checkpoint(folder):
+    net, trainer = runpy.run_path(FAILING)["learner"]()
+    trainer.resume(folder / "checkpoint", net)
+    assert trainer.step >= 1
+
+
+@pytest.mark.parametrize("count", COUNTS)
+@pytest.mark.parametrize("mpi", ["openmpi", "mpich"])
+def test_every_rank_passes_its_tests(mpi, count):
+    done = run(
+        mpi,
+        count,
+        [
+            sys.executable,
+            "-m",
+            "pytest",
+            "-qx",
+            "--color=no",
+            "--tb=short",
+            "-p",
+            "no:cacheprovider",
+            str(ROOT / "tests" / "ranks"),
+        ],
+    )
+    assert done.returncode == 0 and done.stdout.count(" passed") == count, done.stdout
+
+
+@pytest.mark.parametrize("count", COUNTS)
+@pytest.mark.parametrize("launcher", SPARING)
+@pytest.mark.parametrize(("case", "victim"), [("training", 0), ("training", 1), ("embedding", 1)])
+def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, case, victim):
+    for error in fail(launcher, count, case, victim):
+        assert re.match(
+            rf"\[(fit|checkpoint)\] rank {victim}: got a closed connection", error["text"]
+        )
+    assert time.time() < float((tmp_path / "moment").read_text()) + 10
+    if case == "training":
+        check_checkpoint(tmp_path)
+
+
+@pytest.mark.parametrize("mpi", ["openmpi", "mpich"])
+def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
+    done = run(mpi, COUNTS[0], [sys.executable, FAILING, str(tmp_path), "training", "1"])
+    assert done.returncode != 0 and "Killed" in done.stdout
+    assert time.time() < float((tmp_path / "moment").read_text()) + 10
+    check_checkpoint(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("launcher", "case", "message"),
+    [
+        ("plain", "silence", "[all_reduce] rank 2: got no part in all_reduce within 6 s"),
+        ("plain", "standstill", "rank 2: got no sign of life for 5 s"),
+        ("openmpi", "end", "[all_reduce] rank 2: got one that has ended"),
+        (
+            "mpich",
+            "shape",
+            "[all_reduce] rank 2: got shape (3, 2), expected shape (2, 3) as on rank 0",
+        ),
+        ("plain", "call", "[all_reduce] rank 2: got barrier, expected all_reduce as on rank 0"),
+        ("openmpi", "rate", "[fit] rank 2: got SGD(lr=0.5"),
+        ("mpich", "order", "[fit] rank 2: got a loader's shuffle with the seed 1"),
+        ("openmpi", "option", "[fit] rank 2: got seed 1, expected seed 0 as on rank 0"),
+        ("mpich", "exception", "rank 2: got an abort (in fit, ZeroDivisionError"),
+    ],
+)
+def test_every_rank_hears_what_one_does_wrong(fail, launcher, case, message):
+    for error in fail(launcher, 3, case, 2):
+        assert message in error["text"]
+
+
+@pytest.mark.parametrize(
+    "fails",
+    [
+        "ncclAllReduce:1",
+        "ncclAllGather:2",
+        "ncclReduceScatter:3",
+        "ncclBroadcast:4",
+        "ncclSend:5",
+        "ncclGroupEnd:2",
+        "ncclLater:6@9",
+        "cuStreamQuery:719",
+    ],
+)
+def test_an_error_of_the_library_reaches_every_rank(fail, tmp_path, fails):
+    code = int(re.split("[:@]", fails)[1])
+    (error,) = fail("plain", 2, "library", 1, FAILS=fails)
+    assert "rank 1: " in error["text"] and f"({code})" in error["text"]
+    assert json.loads((tmp_path / "1.json").read_text())[0]["status"] == code
+
+
+@pytest.mark.parametrize("way", ["file", "stale file", "beside torchrun", "openmpi", "mpich"])
+def test_ranks_of_cards_meet(cards, tmp_path, way):
+    path = tmp_path / "id"
+    port = RANKS["free_port"]()
+    if way == "stale file":
+        path.write_text(json.dumps({"hosts": ["127.0.0.1"], "port": port, "token": "old"}))
+    settings = {"MASTER_ADDR": "", "SPIRALTORCH_ID_FILE": str(path)} if "file" in way else {}
+    if way == "beside torchrun":
+        settings = {"MASTER_PORT": str(port - 1), "TORCHELASTIC_USE_AGENT_STORE": "True"}
+    done = run(
+        way if way in SPARING else "plain",
+        2,
+        [sys.executable, "-c", SUM.format(60)],
+        cards | settings,
+    )
+    assert (
+        done.returncode == 0 and done.stdout.count("[0.0, 1.0]") == 2 and "cuda:1" in done.stdout
+    ), done.stdout
+    assert not list(tmp_path.iterdir())
+
+
+def test_rank_0_lets_nobody_in_without_the_token(cards):
+    port = RANKS["free_port"]()
+    job = (
+        os.environ
+        | cards
+        | {"MASTER_ADDR": "127.0.0.1", "MASTER_PORT": str(port), "WORLD_SIZE": "2"}
+    )
+
+    def start(rank, token, timeout=60):
+        own = job | {"RANK": str(rank), "SPIRALTORCH_TOKEN": token}
+        return subprocess.Popen(
+            [sys.executable, "-c", SUM.format(timeout)], env=own, stderr=subprocess.PIPE, text=True
+        )
+
+    with start(0, "right") as first:
+        while "another token" not in start(1, "wrong", 0.5).communicate()[1]:
+            assert first.poll() is None
+        for nonsense in b"GET / HTTP/1.1\r\n\r\n", b"[1]\n", b'{"token": "right"}\n', b"\xff" * 999:
+            with socket.create_connection(("127.0.0.1", port)) as stranger:
+                stranger.sendall(nonsense)
+        assert start(1, "right").communicate()[1] == "" and first.wait() == 0
+
+
+@pytest.mark.parametrize(
+    ("settings", "message"),
+    [
+        ({"WORLD_SIZE": "2"}, "rank 1: got no call within 0.3 s"),
+        ({"WORLD_SIZE": "2", "MASTER_ADDR": ""}, "expected mpirun, or MASTER_ADDR"),
+        ({"WORLD_SIZE": "2", "MASTER_ADDR": "host.invalid"}, "SPIRALTORCH_TOKEN: got none"),
+        ({"WORLD_SIZE": "2", "FAKE_CARD_NCCL": "21300"}, "older than 2.14"),
+        ({"WORLD_SIZE": "2", "FAKE_CARD_FAIL": "ncclGetUniqueId:2"}, "unhandled system error (2)"),
+        ({"WORLD_SIZE": "2", "SPIRALTORCH_LIB_NCCL": "/nonexistent"}, "libnccl: got none"),
+        (
+            {"WORLD_SIZE": "2", "SPIRALTORCH_DEVICE": "cpu"},
+            "expected mpirun for the back end 'mpi'",
+        ),
+        ({"WORLD_SIZE": "two"}, "WORLD_SIZE: got 'two'"),
+        ({"WORLD_SIZE": ""}, "a rank without a world_size"),
+    ],
+)
+def test_a_start_that_cannot_succeed_says_why(cards, settings, message):
+    assert (
+        message in run("plain", 1, [sys.executable, "-c", SUM.format(0.3)], cards | settings).stdout
+    )
+
+
+def test_the_plug_in_is_built_from_what_the_package_holds(tmp_path):
+    settings = {
+        "SPIRALTORCH_LIB_SPIRALTORCH_MPICH": str(tmp_path / "own.so"),
+        "SPIRALTORCH_DEVICE": "cpu",
+    }
+    program = [sys.executable, "-c", SUM.format(60)]
+    assert "plug-in for mpich: got none" in run("mpich", 2, program, settings).stdout
+    source = pathlib.Path(st.__file__).parent / "mpi" / "plugin.cpp"
+    subprocess.run(
+        ["mpicxx.mpich", "-std=c++17", "-shared", "-fPIC", source, "-o", tmp_path / "own.so"],
+        check=True,
+    )
+    assert run("mpich", 2, program, settings).stdout.count("[0.0, 1.0]") == 2
+
+
+def test_a_single_rank_needs_no_library():
+    with st.dist.init(device="cpu") as comm:
+        assert st.dist.is_initialized() and (comm.backend, st.dist.world_size()) == ("none", 1)
+        x = st.Tensor(1, 2, [1, 2])
+        st.dist.all_reduce(x, "mean")
+        st.dist.broadcast(x)
+        st.dist.barrier()
+        assert st.dist.reduce_scatter(st.dist.all_gather(x)).data() == [1, 2]
+    assert not st.dist.is_initialized()
+    for options in {"backend": "gloo"}, {"timeout": 0}, {"rank": 2, "world_size": 2}:
+        with pytest.raises(st.InvalidArgument):
+            st.dist.init(**options)
+    with pytest.raises(st.InvalidArgument, match="density"):
+        st.ModuleTrainer().distribute(comm, compression=st.dist.AboveBand(0))
+
+
+def test_the_cost_model_counts_as_rings_do():
+    work = st.dist.Workload(parameters=1000, batch=80, density=0.01, rows=3, k=5)
+    cluster = st.dist.Cluster(bandwidth=2000, flops=1000)
+    step = st.dist.cost("training", 4, work, cluster)
+    assert (step.bytes_sent, step.transfer_seconds, step.divided_seconds) == (6000, 3, 120)
+    assert st.dist.cost("compressed training", 4, work).bytes_sent == 3 * 10 * 8
+    assert st.dist.cost("selection", 4, work).bytes_sent == 3 * 15 * 8
+    table = st.dist.simulate(work, cluster)
+    # 480 s / P + 4 s: twice 128 ranks gain 1.32, twice 256 gain 1.19.
+    assert (
+        re.search(r"\ntraining: stops scaling at 256 .* for bandwidth", table) and "1024" in table
+    )
+    for arguments in ("nothing", 1), ("training", 0), ("training", 1, st.dist.Workload(k=-1)):
+        with pytest.raises(st.InvalidArgument):
+            st.dist.cost(*arguments)

@@ -1,0 +1,141 @@
+"""Shards from Python, and the files that they are read from and stored in."""
+
+import gzip
+import json
+import random
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import dist
+
+EDGES = [(f"n{i}", f"n{random.Random(i).randrange(i)}") for i in range(1, 1500)]
+OPTIONS = {"dim": 5, "epochs": 3, "burn_in": 1}
+
+
+def read(folder, texts, **options):
+    if dist.rank() == 0:
+        (folder / "in").mkdir()
+        for name, text in texts.items():
+            data = text.encode()
+            (folder / "in" / name).write_bytes(
+                gzip.compress(data) if name.endswith(".gz") else data
+            )
+    return dist.ShardedHierarchy.read(folder / "in", **options)
+
+
+@pytest.fixture
+def shards(folder):
+    lines = [f"{child}\t{parent}\n" for child, parent in EDGES]
+    return read(folder, {f"part-{i}": "".join(lines[500 * i : 500 * i + 500]) for i in range(3)})
+
+
+def test_selections_and_neighbours(comm):
+    x = np.random.default_rng(0).integers(0, 50, (3, 3000)).astype(np.float32)
+    own = [None, *np.array_split(x, comm.world_size - 1, axis=1)][comm.rank]
+    rising = np.argsort(x, kind="stable")
+    assert dist.topk(own, 5).indices.tolist() == np.argsort(-x, kind="stable")[:, :5].tolist()
+    assert dist.bottomk(own, 5, comm=comm).indices.tolist() == rising[:, :5].tolist()
+    assert dist.midk(own, 4).indices.tolist() == rising[:, 1498:1502].tolist()
+    found = dist.nearest(None if own is None else st.search.Index(own.T / 99), x.T[:9] / 100, 4)
+    expected = st.search.Index(x.T / 99).nearest(x.T[:9] / 100, 4)
+    assert [part.tolist() for part in found] == [part.tolist() for part in expected]
+
+
+def test_shards_go_on_at_another_world_size(comm, folder, shards):
+    tree, whole = st.Hierarchy.from_edges(EDGES), st.HierarchyEmbedding(**OPTIONS)
+    whole.fit(tree)
+    assert (
+        dist.evaluate(whole, tree, relation="parents").map
+        == whole.evaluate(tree, relation="parents").map
+    )
+    embedding = dist.ShardedEmbedding(shards, **OPTIONS)
+    assert f"Ranks: {comm.world_size}." in embedding.plan()
+    assert len(shards.local_names()) <= len(shards) / comm.world_size + 256
+    embedding.fit(lambda p: embedding.save(folder / "out") or p.epoch < 2)
+    parts = [st.HierarchyEmbedding.load(path) for path in (folder / "out").glob("*.safetensors")]
+    assert sorted(name for part in parts for name in part.names) == sorted(whole.names)
+    with comm.split(min(comm.rank, 1)) as fewer, dist.Scope(fewer):
+        again = dist.ShardedEmbedding.load(
+            folder / "out", dist.ShardedHierarchy.read(folder / "in")
+        )
+        assert again.epochs_done == 2 and again.resume()
+        assert again.gather().vectors.tolist() == whole.vectors.tolist()
+        assert again.gather(["n9", "n7"]).distance("n7", "n9") == whole.distance("n7", "n9")
+        assert again.nearest_many(["n9", "n7"], 3) == [whole.nearest(n, 3) for n in ("n9", "n7")]
+        assert again.evaluate().map == whole.evaluate(tree).map
+
+
+def test_a_save_that_fails_or_is_damaged(comm, folder, shards):
+    embedding, out = dist.ShardedEmbedding(shards, **OPTIONS), folder / "out"
+    embedding.fit(lambda p: False)
+    embedding.save(out)
+    embedding.resume()
+    (out / "shard-2-1-0.safetensors").mkdir(exist_ok=True)
+    with pytest.raises(st.IoError, match="on rank 1"):
+        embedding.save(out)
+    assert dist.ShardedEmbedding.load(out, shards).epochs_done == 1
+    with pytest.raises(st.InvalidArgument, match="other names or edges"):
+        dist.ShardedEmbedding.load(out, dist.ShardedHierarchy.read([folder / "in" / "part-0"]))
+    listing = json.loads((out / "shards.json").read_text())
+    for change in (
+        {"files": listing["files"][1:]},
+        {"epochs_done": 2},
+        {"world_size": 0},
+        {"save": "x"},
+    ):
+        comm.barrier()
+        if comm.rank == 0:
+            (out / "shards.json").write_text(json.dumps(listing | change))
+        with pytest.raises(st.FormatError):
+            dist.ShardedEmbedding.load(out, shards)
+
+
+@pytest.mark.parametrize(
+    ("texts", "options"),
+    [
+        ({"1": "a,b\n", "2.gz": "c,b\nb,r\nr,\na,b\n", "3": "", "_SUCCESS": "x"}, {}),
+        ({"1": "parent_id;id\nb;a\n", "2": "parent_id;id\nb;c\nr;b\n", "3": "parent_id;id\n"}, {}),
+        ({"1": "child\tparent\nr\na\tb\n", "2": "c\tb\nb\tr\n"}, {}),
+        ({"1": "x,up,n\n1,b,a\n", "2": "n,up\nc,b\nb,r\n"}, {"columns": ["n", "up"]}),
+        ({"1": "b|a\n", "2": "b|c\nr|b\n"}, {"columns": [1, 0], "delimiter": "|"}),
+        ({"1": '{"n":"r"}\n{"n":"b","up":"r"}\n', "2": "n,up\na,b\nc,b"}, {"columns": ["n", "up"]}),
+    ],
+)
+def test_files_as_they_are_written(folder, texts, options):
+    tree = read(folder, texts, **options)
+    assert "nodes=4, edges=3, roots=1," in repr(tree) and tree.pairs == 5
+
+
+@pytest.mark.parametrize(
+    ("texts", "message"),
+    [
+        ({"1": "x,a\na,b\n", "2": "b,a\n"}, "a cycle through '[ab]'"),
+        ({"1": "a,b\n", "2": "c,b\n,b\n"}, "line 2.*no name.*on rank 1"),
+        ({"1": "parent,child\nb,a\n", "2": "b,c\n"}, "some without a header"),
+        ({"1": "source,target\nb,a\n"}, "a header or an edge"),
+        ({"1": "id,name,parent\n1,a,2\n"}, "the option columns"),
+        ({"1": "1,a,2\n"}, "3 columns"),
+        ({"1": "a,\n"}, "edges: got none"),
+        ({}, "files: got none"),
+    ],
+)
+def test_every_rank_refuses_what_one_cannot_read(folder, texts, message):
+    with pytest.raises(st.InvalidArgument, match=message):
+        read(folder, texts)
+
+
+def test_what_ranks_cannot_do(shards):
+    for options in (
+        {"mode": "pools"},
+        {"goal": "distances"},
+        {"closure": False},
+        {"init": "uniform"},
+    ):
+        with pytest.raises(st.Unsupported):
+            dist.ShardedEmbedding(shards, **options)
+    with pytest.raises(st.OutOfMemory, match="a plan of"):
+        dist.ShardedEmbedding(shards, dim=10**11).fit()
+    with pytest.raises(st.Unsupported, match="hogwild"):
+        st.HierarchyEmbedding(mode="hogwild").fit(st.Hierarchy.from_edges(EDGES))

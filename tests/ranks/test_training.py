@@ -1,0 +1,245 @@
+"""Trainings of several ranks against one process, and against NumPy."""
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import dist, nn, optim
+
+X = st.Tensor.randn(131, 4, seed=1)
+CLASSES = st.Tensor(131, 1, [float(np.argmax(row[:3])) for row in X.tolist()])
+DATA = st.dataset.from_tensors(X, CLASSES)
+
+
+def weights(net):
+    return np.concatenate([p.detach().numpy().ravel() for p in net.parameters()])
+
+
+def is_everywhere(values):
+    everyone = dist.all_gather(np.float32(values).reshape(1, -1)).numpy()
+    return (everyone == everyone[0]).all()
+
+
+def plain(*between, seed=0):
+    st.manual_seed(seed)
+    net = nn.Sequential([nn.Linear(4, 8, name="a"), nn.Tanh(), *between, nn.Linear(8, 3, name="b")])
+    optimizer = optim.SGD(net.parameters(), lr=0.05, momentum=0.5)
+    return net, st.ModuleTrainer(optimizer=optimizer, scheduler=optim.CosineLR(9), clip_norm=0.8)
+
+
+class AfterBatch:
+    def __init__(self, function):
+        self.on_batch_end = function
+
+
+def with_weights():
+    data = st.dataset.from_tensors(X, CLASSES, weights=st.Tensor.rand(131, 1, seed=3))
+    return *plain(), nn.CrossEntropy([1, 5, 0.2], 0.1), data
+
+
+def with_tapes():
+    net, _ = plain(nn.PoincareLinear(8, 8))
+    session = st.SpiralSession(device="cpu")
+    session.prepare_module(net)
+    return net, session.trainer(), nn.CrossEntropy(), DATA
+
+
+def with_a_table():
+    st.manual_seed(0)
+    net = nn.PoincareEmbedding(500, 3)
+    data = st.dataset.from_tensors(st.Tensor(131, 1, [i * i % 97 for i in range(131)]), CLASSES)
+    optimizer = optim.Adam(net.parameters(), lr=0.01, eps=1e-3, lazy=True)
+    return net, st.ModuleTrainer(optimizer=optimizer), nn.CrossEntropy(), data
+
+
+def with_parameters_in_the_loss():
+    net, _ = plain()
+    scale, unused = nn.Parameter(st.Tensor.ones(1, 1)), nn.Parameter(st.Tensor.ones(1, 1))
+    optimizer = optim.SGD([*net.parameters(), scale, unused], lr=0.05, weight_decay=0.1)
+
+    def loss(output, target):
+        assert unused.item() == 1
+        return nn.CrossEntropy()(output * scale, target) + (net.parameters()[0] ** 2).mean()
+
+    return net, st.ModuleTrainer(optimizer=optimizer), loss, DATA
+
+
+@pytest.mark.parametrize(
+    "make", [with_weights, with_tapes, with_a_table, with_parameters_in_the_loss]
+)
+def test_a_training_is_that_of_the_summed_batch(comm, make):
+    def run(group, batch):
+        net, trainer, loss, data = make()
+        trainer.distribute(group, bucket_bytes=100)
+        history = trainer.fit(
+            net,
+            loss,
+            data.shuffle(1).batched(batch).prefetch(2),
+            3,
+            data.batched(50),
+            progress=False,
+            metrics=["accuracy"],
+        )
+        return weights(net), [(s.mean_loss, s.metrics["accuracy"], s.samples) for s in history[-1]]
+
+    found, expected = run(comm, 4), run(dist.Communicator(), 4 * comm.world_size)
+    np.testing.assert_allclose(found[0], expected[0], rtol=0, atol=1e-6)
+    np.testing.assert_allclose(found[1], expected[1], rtol=1e-5)
+    assert is_everywhere(found[0]) and is_everywhere(found[1])
+
+
+def test_lists_files_and_shards_give_the_same_steps(comm, folder):
+    def run(batches, **options):
+        net, trainer = plain()
+        trainer.distribute(comm, **options)
+        assert trainer.train_epoch(net, nn.CrossEntropy(), batches).samples == 131
+        return weights(net)
+
+    path = folder / f"{comm.rank}.csv"
+    np.savetxt(path, np.hstack([X.numpy(), CLASSES.numpy()]), delimiter=",")
+    expected, listed = run(DATA.batched(4)), list(DATA.batched(4))
+    assert (run(listed) == expected).all()
+    assert (run(iter(listed[comm.rank :: comm.world_size]), shard=False) == expected).all()
+    assert (
+        run(st.dataset.from_csv(path, [0, 1, 2, 3], [4], header=False).batched(4)) == expected
+    ).all()
+    np.testing.assert_allclose(
+        run(DATA.shard(comm.rank, comm.world_size).batched(4)), expected, atol=1e-6
+    )
+
+
+def test_an_epoch_has_the_samples_of_one_process_and_a_rank_makes_its_own_alone(comm):
+    seen = np.zeros((1, 131), np.float32)
+
+    def count(x, number):
+        seen[0, int(number.item())] += 1
+        return x, st.Tensor(1, 1)
+
+    data = (
+        st.dataset.from_tensors(X, st.Tensor(131, 1, range(131)))
+        .shuffle(5)
+        .batched(7, drop_last=True)
+    )
+    net, trainer = plain()
+    trainer.train_epoch(net, nn.CrossEntropy(), data.map(count))
+    comm.all_reduce(seen)
+    expected = [int(n) for _, numbers in data for n in numbers.data()]
+    assert (seen[0] == np.bincount(expected, minlength=131)).all()
+
+
+def test_data_that_differ_are_told_of(comm):
+    net, trainer = plain()
+    with pytest.warns(RuntimeWarning, match="data that differ"):
+        trainer.train_epoch(
+            net, nn.CrossEntropy(), st.dataset.from_tensors(X + comm.rank, CLASSES).batched(50)
+        )
+
+
+def test_one_rank_or_early_stopping_stops_all(comm):
+    net, trainer = plain()
+    stop = AfterBatch(lambda fit: setattr(fit, "stop", fit.batch == 2))
+    history = trainer.fit(
+        net,
+        nn.CrossEntropy(),
+        DATA.batched(4),
+        5,
+        progress=False,
+        callbacks=[stop] if comm.rank == 1 else [],
+    )
+    assert (history.stopped, trainer.step) == ("callback", 2)
+    history = trainer.fit(
+        net,
+        nn.CrossEntropy(),
+        DATA.batched(20),
+        9,
+        DATA.batched(99),
+        progress=False,
+        early_stopping=st.EarlyStopping(2, min_delta=9),
+    )
+    assert (history.stopped, len(history)) == ("early", 3) and is_everywhere(weights(net))
+
+
+@pytest.mark.parametrize("compression", [None, dist.AboveBand(0.1)])
+def test_a_number_that_is_not_finite_stops_every_rank_before_the_update(comm, compression):
+    net, trainer = plain()
+    trainer.distribute(comm, shard=False, compression=compression)
+    before = weights(net)
+    with pytest.raises(st.InvalidArgument, match=r"row 0 of the input.*on rank 1"):
+        trainer.train_epoch(net, nn.CrossEntropy(), [(X / (comm.rank - 1), CLASSES)])
+
+    def steep(output, target):  # finite, with a gradient of 1e60 on one rank
+        w = net.parameters()[0]
+        return output.mean() + ((w - w.detach()) * 1e30 * (1e30 if comm.rank == 1 else 0)).sum()
+
+    with pytest.raises(st.InvalidArgument, match="gradient norm of all ranks"):
+        trainer.train_epoch(net, steep, [(X, CLASSES)])
+    assert (weights(net) == before).all()
+    trainer.train_epoch(net, nn.CrossEntropy(), [(X, CLASSES)])
+
+
+def test_dropout_differs_between_ranks_and_goes_on_from_a_checkpoint(comm, folder):
+    outputs = []
+
+    def loss(output, target):
+        outputs.append(output.detach().numpy().copy())
+        return nn.CrossEntropy()(output, target)
+
+    net, trainer = plain(nn.Dropout(0.5))
+    trainer.train_epoch(net, loss, [(X, CLASSES)] * comm.world_size)
+    assert not is_everywhere(outputs[0])
+    save = AfterBatch(
+        lambda fit: (fit.epoch, fit.batch) == (1, 2) and trainer.checkpoint(folder / "half")
+    )
+    trainer.fit(net, loss, DATA.shuffle(1).batched(4), 3, progress=False, callbacks=[save])
+    again, resumed = plain(nn.Dropout(0.5), seed=9)
+    resumed.resume(folder / "half", again)
+    resumed.fit(again, loss, DATA.shuffle(1).batched(4), 3, progress=False)
+    assert (weights(again) == weights(net)).all()
+    with pytest.raises(st.IoError, match="on rank 0"):
+        trainer.checkpoint(folder / "no" / "folder")
+
+
+@pytest.mark.parametrize("stop_at", [30, 131])
+def test_a_checkpoint_amid_an_epoch_goes_on_at_any_world_size(comm, folder, stop_at):
+    alone = dist.Communicator()
+    for first, second in (comm, alone), (alone, comm):
+        net, trainer = plain()
+        trainer.distribute(first)
+        stop = AfterBatch(lambda fit: setattr(fit, "stop", fit.stats.samples >= stop_at))
+        trainer.fit(net, nn.CrossEntropy(), DATA.batched(4), 1, progress=False, callbacks=[stop])
+        comm.barrier()
+        trainer.checkpoint(folder / "half")
+        net, trainer = plain()
+        trainer.distribute(second)
+        trainer.resume(folder / "half", net)
+        assert trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(4)).samples == 131
+
+
+def test_compression_delays_and_loses_nothing(comm, folder):
+    # The gradient of the loss x·w is x.
+    ranks, steps = comm.world_size, 5
+    x = np.random.default_rng(0).normal(size=(steps, ranks, 20)).astype(np.float32)
+    sent, rest = np.zeros(20), np.zeros((ranks, 20))
+    for step in range(steps):
+        rest += x[step] / ranks
+        for own in rest:
+            above = np.argsort(-abs(own))[: 20 if step == 0 else 3]
+            sent[above] += own[above]
+            own[above] = 0
+
+    def run(trainer, rows):
+        trainer.train_epoch(net, lambda y, _: y.mean(), st.dataset.from_tensors(rows, rows))
+        return start - weights(net)
+
+    st.manual_seed(0)
+    net = nn.Linear(20, 1, bias=False)
+    start, trainer = weights(net), st.ModuleTrainer(fallback_learning_rate=1)
+    trainer.distribute(comm, compression=dist.AboveBand(0.11, warmup_steps=1))
+    np.testing.assert_allclose(run(trainer, x.reshape(-1, 20)), sent, atol=1e-5)
+    whole, traffic = 160 * (ranks - 1) // ranks, trainer.traffic
+    assert traffic.bytes_sent == whole + 4 * 24 * (ranks - 1) == steps * whole - traffic.bytes_saved
+    trainer.checkpoint(folder / "due")
+    with dist.Scope():
+        trainer = st.ModuleTrainer()
+        trainer.resume(folder / "due", net)
+        np.testing.assert_allclose(run(trainer, st.Tensor(1, 20)), x.sum((0, 1)) / ranks, atol=1e-5)
