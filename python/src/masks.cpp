@@ -102,6 +102,8 @@ void bind_mask(nb::module_& m) {
   c.def(
       "__deepcopy__", [](const Mask& x, GivenMemo) { return x; }, "memo"_a);  // it never changes
   c.def("__bool__", &Mask::operator bool);
+  c.def("__int__", [](const Mask& x) { return x ? 1 : 0; });
+  c.def("__float__", [](const Mask& x) { return x ? 1.0 : 0.0; });
   c.def("__invert__", [](const Mask& x) { return ~x; });
   const auto def = [&c](const char* name, Mask (Mask::*f)(const Mask&) const) {
     c.def(name, f, nb::is_operator(),

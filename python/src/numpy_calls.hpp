@@ -131,7 +131,14 @@ void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient 
               .attr("reduce")(name, self, axis, nb::arg("out") = out, **options);
         }
         const nb::object array = nb::module_::import_("numpy").attr("asarray")(self);
-        return array.attr(name)(nb::arg("axis") = axis, nb::arg("out") = out, **options);
+        try {
+          return array.attr(name)(nb::arg("axis") = axis, nb::arg("out") = out, **options);
+        } catch (const nb::python_error& error) {
+          if (!error.type().is(nb::handle(PyExc_ValueError))) throw;  // AxisError stays NumPy's
+          st::fail(st::Errc::invalid_value, name,
+                   st::text("got what NumPy refuses (", nb::str(error.value()).c_str(),
+                            "), expected arguments that fit the array"));
+        }
       },
       nb::arg("axis") = nb::none(), nb::kw_only(), nb::arg("out").none(),
       nb::arg("options: typing.Any"), "As NumPy's function of that name calls it.");

@@ -435,3 +435,5 @@ def test_refusals_of_numpy_calls_have_their_codes():
     for x in (tensor(), tracked(), tensor() > 0):
         with pytest.raises(st.OutOfRange):
             np.sum(x, axis=2**64)
+    with pytest.raises(st.InvalidArgument):
+        np.min(tensor(), out=np.ones((5, 5)))

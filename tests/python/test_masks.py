@@ -287,3 +287,10 @@ def test_losses_and_loaders_take_one_number_a_row():
     before = trainer.evaluate(model, loss, [(logits, labels)]).average_loss
     trainer.train_epoch(model, loss, [(logits, labels)])
     assert trainer.evaluate(model, loss, [(logits, labels)]).average_loss < before
+
+
+def test_a_mask_of_one_element_is_a_number():
+    one = st.Tensor.ones(1, 1)
+    assert (int(one > 0), float(one < 0)) == (1, 0.0)
+    with pytest.raises(st.InvalidArgument):
+        int(st.Tensor.ones(2, 2) > 0)
