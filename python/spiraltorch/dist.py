@@ -5,6 +5,8 @@ Collectives here are those of the `current` communicator.
 
 from __future__ import annotations
 
+import atexit
+import sys
 from typing import TYPE_CHECKING
 
 from ._core import (
@@ -61,6 +63,13 @@ __all__ = [
     "topk",
     "world_size",
 ]
+
+
+@atexit.register
+def _abort_after_exception() -> None:
+    """A rank that ends in order waits for the others, and its launcher would hear of no failure."""
+    if is_initialized() and hasattr(sys, "last_value"):
+        current().abort(repr(sys.last_value))
 
 
 def rank() -> int:

@@ -41,7 +41,9 @@ std::string order_of(const DataLoader& loader) {
 
 std::optional<Sample> first_sample(const DataLoader& loader) {
   const SampleSource& source = *DataLoader::Plan::of(loader).source;
-  if (source.known_size().value_or(0) == 0) return {};
+  if (!source.sized()) return {};
+  if (const auto stream = source.stream()) return stream->next();
+  if (source.size() == 0) return {};
   return source.at(0);
 }
 

@@ -40,7 +40,9 @@ class Control {
   struct Mark {
     std::int64_t begun = std::numeric_limits<std::int64_t>::max();
     int rank = -1;
-    auto operator<=>(const Mark&) const = default;
+    bool operator<(const Mark& o) const {
+      return begun != o.begun ? begun < o.begun : rank < o.rank;
+    }
   };
   struct Peer {
     Line line;

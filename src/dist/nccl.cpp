@@ -17,12 +17,13 @@ namespace {
 // As nccl.h has them.
 constexpr int kInProgress = 7;
 constexpr int kUint8 = 1, kUint32 = 3, kFloat32 = 7;
-constexpr int kOldestNccl = 21400;  // the first whose calls need not wait for other ranks
+// Earlier ones keep a call in progress in memory of its thread, which may end before the next call.
+constexpr int kOldestNccl = 22700;
 using NcclId = std::array<char, 128>;
 struct NcclConfig {  // later versions take their defaults for what follows
   std::size_t size = sizeof(NcclConfig);
   unsigned magic = 0xcafebeef;
-  unsigned version = kOldestNccl;
+  unsigned version = 21400;
   int blocking = 0;
 };
 
@@ -157,7 +158,7 @@ std::string nccl_absence(DeviceType type) {
   if (!library.error().empty()) return library.error();
   int version = 0;
   library.call("ncclGetVersion", &version);
-  return version >= kOldestNccl ? "" : text("version ", version, " is older than 2.14");
+  return version >= kOldestNccl ? "" : text("version ", version, " is older than 2.27");
 }
 
 std::string nccl_id(DeviceId device) {

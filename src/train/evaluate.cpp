@@ -39,11 +39,15 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   train::Gathered gathered(metrics, *evaluated);
   train::Sums sums;
   std::string bad;  // what was wrong first
-  const auto add = [&](const Tensor& output, const Batch& batch) {
+  const auto measure = [&](const Tensor& output, const Batch& batch) {
     const Tensor value = batch.weight ? loss.weighted(output, batch.target, *batch.weight).value
                                       : loss.forward(output, batch.target);
+    return train::Outcome{output, batch, value.item()};
+  };
+  const auto add = [&](const train::Outcome& outcome) {
+    const auto& [output, batch, value] = outcome;
     train::StepResult result;
-    result.loss = value.item();
+    result.loss = value;
     result.rows = batch.input.rows();
     result.mass = train::mass_of(batch);
     if (!std::isfinite(result.loss) && bad.empty()) {
@@ -62,10 +66,12 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   if (hooks.group != nullptr) {
     const train::Share share(*hooks.group, batches, ranks.options.shard);
     const LongCall passing("evaluate", share.steps_of(train::known_batches(batches)));
-    share.each_output(home_of(*evaluated), *evaluated, gathered.may_read_inputs(), add);
+    share.evaluate(home_of(*evaluated), *evaluated, measure, gathered.may_read_inputs(), add);
   } else {
     const LongCall passing("evaluate", train::known_batches(batches));
-    train::each_output_on(home_of(*evaluated), *evaluated, batches, add);
+    train::each_output_on(
+        home_of(*evaluated), *evaluated, batches,
+        [&](const Tensor& output, const Batch& batch) { add(measure(output, batch)); });
   }
   train::require_batches(hooks.op, sums);
   if (!bad.empty()) warn(text("[", hooks.op, "] ", bad));

@@ -232,6 +232,7 @@ class Fit {
   void finish(const HistoryEntry& entry) {
     FitProgress& fit = *progress_;
     const double cost = cost_of(entry);
+    if (group_) group_->agree(text("an epoch that early stopping judges by ", cost));
     const auto& early = options_.early_stopping;
     const bool best = !fit.best_epoch || better(cost, fit.best);
     if (best) fit.best = cost;

@@ -148,8 +148,9 @@ std::unique_ptr<nn::Loss> loss_of(const TableEncoding& encoding, const DataLoade
 History teach(const std::shared_ptr<TableModel>& model, const Loaders& loaders,
               const FitTableOptions& o) {
   const std::int64_t rows = *loaders.first.len();
-  const std::int64_t size = o.batch_size.value_or(batch_size_for(rows));
-  const std::int64_t steps = (rows + size - 1) / size;
+  const std::int64_t ranks = distributed::current().world_size();  // which divide each batch
+  const std::int64_t size = (o.batch_size.value_or(batch_size_for(rows)) - 1) / ranks + 1;
+  const std::int64_t steps = ((rows + size - 1) / size + ranks - 1) / ranks;
   const std::int64_t epochs = o.epochs.value_or(epochs_for(steps));
   const auto loss = loss_of(model->encoding(), loaders.first, o.balanced);
   ModuleTrainer trainer({.optimizer = optim::Adam(groups_of(*model, o, rows)),

@@ -224,9 +224,9 @@ std::span<StepResult> Step::run(std::span<const Batch> batches, std::int64_t ind
 }
 
 StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered* metrics) {
-  const NoInterrupt whole;  // or not at all
   const Recording recording;
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
+  const NoInterrupt whole;  // or not at all
   const Tensor input = brought_to(batch.input, device_);
   const Tensor output = module_.forward(input);
   const Batch here = beside(output, input, batch);

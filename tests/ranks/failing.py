@@ -94,6 +94,17 @@ class Job:
         self.on_batch_end = lambda fit: 1 / (not self.is_victim)
         self.training()
 
+    def crash(self):
+        assert not self.is_victim, "nobody catches this"
+        self.comm.all_reduce(self.x)
+
+    def head_start(self):
+        net, trainer = learner()
+        if self.is_victim:
+            net(st.Tensor(1, 200)).sum().backward()
+            trainer.optimizer.step()
+        trainer.train_epoch(net, nn.MeanSquaredError(), DATA)
+
     def library(self):
         if self.is_victim:
             os.environ["FAKE_CARD_FAIL"] = os.environ["FAILS"]

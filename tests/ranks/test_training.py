@@ -127,12 +127,52 @@ def test_an_epoch_has_the_samples_of_one_process_and_a_rank_makes_its_own_alone(
     assert (seen[0] == np.bincount(expected, minlength=131)).all()
 
 
-def test_data_that_differ_are_told_of(comm):
-    net, trainer = plain()
-    with pytest.warns(RuntimeWarning, match="data that differ"):
-        trainer.train_epoch(
-            net, nn.CrossEntropy(), st.dataset.from_tensors(X + comm.rank, CLASSES).batched(50)
-        )
+def test_data_that_are_left_out_or_repeated_are_told_of(comm, folder):
+    path = folder / f"{comm.rank}.csv"
+    path.write_text(f"a,b,c,d,y\n{comm.rank},0,0,0,1\n")
+    for batches, advice in [
+        (st.dataset.from_tensors(X + comm.rank, CLASSES), "data that differ"),
+        (st.dataset.from_csv(path, [0, 1, 2, 3], [4]), "data that differ"),
+        (iter([(X + comm.rank, CLASSES)]), "data that differ"),
+        (DATA.shard(0, 20), "the same shard"),
+    ]:
+        net, trainer = plain()
+        with pytest.warns(RuntimeWarning, match=advice):
+            trainer.train_epoch(net, nn.CrossEntropy(), batches)
+
+
+def test_a_loss_reads_what_its_module_has_kept(comm):
+    class Keeps(nn.Module):
+        def forward(self, x):
+            self.kept = (x * x).mean()
+            return x
+
+    def loss(output, target):
+        return nn.CrossEntropy()(output, target) + keeps.kept.detach()
+
+    keeps = Keeps()
+    net, trainer = plain(keeps)
+    history = trainer.fit(net, loss, DATA.batched(9), 1, DATA.batched(9), progress=False)
+    assert history[0][1].mean_loss == trainer.evaluate(net, loss, DATA.batched(9)).mean_loss
+
+
+def test_parameters_that_a_callback_thaws_stay_equal_and_so_do_generators(comm):
+    net, trainer = plain(nn.Dropout(0.5))
+    first = net.parameters()[0]
+    first.requires_grad_(False)
+    before, thaw = first.tolist(), AfterBatch(lambda fit: first.requires_grad_(True))
+    trainer.fit(net, nn.CrossEntropy(), DATA.batched(4), 1, progress=False, callbacks=[thaw])
+    assert first.tolist() != before and is_everywhere(weights(net))
+    assert is_everywhere(st.Tensor.rand(1, 4).data())
+
+
+def test_a_table_is_fitted_as_by_one_process(comm):
+    table = {"x": X.numpy()[:, 0], "y": X.numpy()[:, :2].sum(1)}
+    options = {"epochs": 3, "dropout": 0, "batch_size": 4 * comm.world_size, "progress": False}
+    found = st.fit_table(table, "y", **options).model
+    with dist.Scope():
+        expected = st.fit_table(table, "y", **options).model
+    np.testing.assert_allclose(weights(found), weights(expected), atol=1e-4)
 
 
 def test_one_rank_or_early_stopping_stops_all(comm):
@@ -212,6 +252,9 @@ def test_a_checkpoint_amid_an_epoch_goes_on_at_any_world_size(comm, folder, stop
         net, trainer = plain()
         trainer.distribute(second)
         trainer.resume(folder / "half", net)
+        if stop_at == 131:
+            with pytest.raises(st.InvalidArgument, match="interrupted epoch"):
+                trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(200))
         assert trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(4)).samples == 131
 
 

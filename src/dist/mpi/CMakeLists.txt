@@ -15,7 +15,7 @@ function(spiraltorch_mpi name package)
   endif()
   set(target spiraltorch_${name})
   add_library(${target} SHARED plugin.cpp)
-  target_compile_features(${target} PRIVATE cxx_std_17)
+  target_compile_features(${target} PRIVATE cxx_std_20)
   target_link_libraries(${target} PRIVATE PkgConfig::SPIRALTORCH_${name})
   set_target_properties(${target} PROPERTIES CXX_VISIBILITY_PRESET hidden
     LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR} INSTALL_RPATH_USE_LINK_PATH ON)

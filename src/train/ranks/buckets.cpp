@@ -169,7 +169,7 @@ void Buckets::deliver(Bucket& bucket) {
   if (compresses_)
     sum = ops::index_add(Tensor(bucket.size, 1, {.device = device}), bucket.places.to(device), sum);
   for (Entry& entry : entries_of(bucket)) {
-    if (!entry.is_present || !entry.parameter.requires_grad()) continue;
+    if (!entry.is_present) continue;
     const Tensor gradient = piece_of(sum, entry.offset, entry.parameter);
     entry.parameter.tape() != nullptr ? entry.parameter.backward(gradient)
                                       : entry.parameter.set_grad(gradient);

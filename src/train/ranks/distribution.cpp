@@ -6,6 +6,7 @@
 #include "base/json.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -75,8 +76,14 @@ void Distribution::write_checkpoint(nn::StateFile& file, bool together,
                                     const std::function<void()>& write) const {
   auto ranks = group();
   if (!ranks) return write();
-  if (!together || ranks->is_closed() || ranks->has_failed())
+  if (!together || ranks->is_closed() || ranks->has_failed()) {
+    if (ranks->ranks() > 1 && !residuals.empty()) {
+      warn(
+          "[checkpoint] got no part of the other ranks: the gradients that their compression has "
+          "held back are left out");
+    }
     ranks = distributed::Communicator().group();
+  }
   ranks->together("checkpoint", "", [&] {
     Packets out = ranks->empty_packets(), in;
     out.front().put(rng_state());

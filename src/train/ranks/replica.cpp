@@ -1,6 +1,8 @@
 #include "train/ranks/replica.hpp"
 
 #include <algorithm>
+#include <set>
+#include <utility>
 
 #include "base/type.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -69,7 +71,26 @@ std::string settings_of(const ModuleTrainer::State& state) {
     out += text(g.params.size(), " parameters with lr ", g.lr, " and weight_decay ", g.weight_decay,
                 '\n');
   }
-  return out;
+  const optim::OptimizerState kept = o.optimizer->state();
+  std::uint64_t moments = 0;
+  for (const auto& slots : kept.slots) {
+    for (const auto& [name, x] : slots) moments += checksum_of(x);
+  }
+  return text(out, "an optimizer after ", kept.step, " steps, whose state has the checksum ",
+              moments, '\n');
+}
+
+// Generators that were equal stay so, though ranks draw unequally many numbers: a program may
+// shuffle by them.
+void keep_generators_equal(Packets& all) {
+  std::set<std::pair<std::uint64_t, std::uint64_t>> starts;
+  std::uint64_t end = 0;
+  for (Packet& from : all) {
+    const auto [seed, block] = from.take<PhiloxState>();
+    starts.emplace(seed, block);
+    end = std::max(end, from.take<std::uint64_t>());
+  }
+  if (starts.size() == 1) set_rng_state({rng_state().seed, std::max(end, rng_state().block)});
 }
 
 void add_rank(StepResult& sum, const StepResult& one, double share) {
@@ -103,8 +124,7 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
       state_(state),
       module_(module),
       loss_(loss),
-      parameters_(in_backward_order(module, state.options.optimizer.get())),
-      buckets_(group, state.ranks, parameters_) {
+      parameters_(in_backward_order(module, state.options.optimizer.get())) {
   const DeviceId home = state.home_of(module), card = group.memory();
   nn::StateDict all = module.named_buffers();
   all.insert(all.end(), parameters_.begin(), parameters_.end());
@@ -126,11 +146,11 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
          text("module: got one on ", to_text(home), ", expected it on the communicator's device ",
               to_text(card)));
   });
-  take_first(std::move(all));
+  take_first(all);
 }
 
 // After the first epoch parameters are equal, and their checksums alone travel.
-void Replica::take_first(nn::StateDict tensors) const {
+void Replica::take_first(const nn::StateDict& tensors) const {
   const NoGrad guard;
   Packet own;
   for (const auto& [name, x] : tensors) own.put(checksum_of(x));
@@ -148,14 +168,43 @@ void Replica::take_first(nn::StateDict tensors) const {
   for (auto& [x, first] : changes) x.copy_(first);
 }
 
+void Replica::end_epoch() const {
+  std::string facts;
+  for (const auto& [name, x] : parameters_)
+    facts += text("parameter '", name, "' with the checksum ", checksum_of(x), " after an epoch\n");
+  group_.agree(facts);
+  take_first(module_.named_buffers());
+}
+
+std::string Replica::follow_freezing() {
+  std::string now;
+  for (const auto& [name, x] : parameters_) now += x.requires_grad() ? '1' : '0';
+  if (std::exchange(trained_, now) != now || !buckets_)
+    buckets_.emplace(group_, state_.ranks, parameters_);
+  return text("requires_grad ", now, ", last parameter first");
+}
+
 NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   const Share share(group_, source, state_.ranks.options.shard);
-  state_.advise(share.advice());
-  return [this, next = share.next_epoch(done)]() mutable -> std::optional<Batch> {
+  const auto advise = [this](const std::string& advice) { state_.advise(advice); };
+  if (done > 0) {
+    const std::int64_t steps = state_.to_finish->place.sums.batches;
+    const std::int64_t batches = source.num_batches().value_or(steps);
+    const bool has_enough =
+        group_.agree("a resumed epoch", share.steps_of(batches) * group_.ranks() >= steps);
+    group_.same([&] {
+      if (has_enough) return;
+      fail(Errc::invalid_value, "train_epoch",
+           text("batches: got ", batches, ", expected the ", done,
+                " that the interrupted epoch had done"));
+    });
+  }
+  return [this, next = share.next_epoch(done, advise)]() mutable -> std::optional<Batch> {
     const std::optional<Batch> own = next ? next() : std::nullopt;
     if (!own) next = nullptr;
-    if (!group_.agree(text("a step with the learning rate ", state_.learning_rate()),
-                      own.has_value()))
+    if (!group_.agree(
+            text("a step with the learning rate ", state_.learning_rate(), '\n', follow_freezing()),
+            own.has_value()))
       return {};
     return own.value_or(Batch{});
   };
@@ -163,13 +212,19 @@ NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
 
 StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metrics,
                          const std::function<void(StepResult&)>& update) {
+  std::optional<NoInterrupt> without_waits;
+  if (group_.ranks() == 1) without_waits.emplace();
   Forward own;
   Packets all = group_.gather_results([&](Packet& figures) {
+    const NoInterrupt whole;
+    figures.put(rng_state());
     const OwnRandomNumbers different(group_.rank());
     own = forward();
+    figures.put(rng_state().block);
     figures.put(divisor_of(loss_, own));
     figures.put(own.result);
   });
+  keep_generators_equal(all);
   std::vector<double> shares;
   double total = 0;
   for (Packet& from : all) total += shares.emplace_back(from.take<double>());
@@ -180,14 +235,16 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
   }
   sum.batches = group_.ranks();
   const auto& band = state_.ranks.options.compression;
-  buckets_.sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
-               band && state_.step >= band->warmup_steps);
+  buckets_->sum(own.output, own.gradient, shares[static_cast<std::size_t>(group_.rank())],
+                band && state_.step >= band->warmup_steps);
   if (metrics != nullptr) {
-    visit_ranks(group_, own.output, own.batch, metrics->may_read_inputs(),
-                std::bind_front(&Gathered::add, metrics));
+    const auto outcome = [&] { return Outcome{own.output, own.batch}; };
+    visit_ranks(group_, outcome, metrics->may_read_inputs(),
+                [&](const Outcome& one) { metrics->add(one.output, one.batch); });
   }
+  const NoInterrupt whole;
   group_.same([&] { update(sum); });
-  buckets_.commit();
+  buckets_->commit();
   return sum;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "train/ranks/buckets.hpp"
@@ -30,18 +31,21 @@ class Replica {
   /// which gets the figures of all batches together.
   [[nodiscard]] StepResult step(const std::function<Forward()>& forward, Gathered* metrics,
                                 const std::function<void(StepResult&)>& update);
-  /// Buffers follow each rank's own batches, and rank 0's count.
-  void end_epoch() const { take_first(module_.named_buffers()); }
+  /// Compares the parameters. Buffers follow each rank's own batches, and rank 0's count.
+  void end_epoch() const;
 
  private:
-  void take_first(nn::StateDict tensors) const;
+  void take_first(const nn::StateDict& tensors) const;
+  /// Callbacks may freeze parameters and thaw them. Returns a line that says which are trained.
+  [[nodiscard]] std::string follow_freezing();
 
   distributed::Group& group_;
   ModuleTrainer::State& state_;
   const nn::Module& module_;
   const nn::Loss& loss_;
   nn::NamedParameters parameters_;
-  Buckets buckets_;
+  std::string trained_;  // a digit for each parameter
+  std::optional<Buckets> buckets_;
 };
 
 /// What ranks compare at the start of a fit, and of an epoch.

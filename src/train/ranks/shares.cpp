@@ -20,78 +20,84 @@ std::int64_t Share::steps_of(std::int64_t batches) const {
   return is_dealt_ ? (batches + group_.ranks() - 1) / group_.ranks() : batches;
 }
 
-NextBatch Share::pass(std::int64_t epoch, std::int64_t done) const {
+NextBatch Share::pass(std::int64_t epoch, std::int64_t done, const Advise& advise) const {
   const auto& loader = source_.loader();
   group_.agree(!is_dealt_ ? "batches of its own"
                : loader   ? text(data::order_of(*loader), "a loader's epoch ", epoch)
                           : "batches without a loader");
   const data::Deal deal = is_dealt_ ? data::Deal{done + group_.rank(), group_.ranks()}
                                     : data::Deal{done / group_.ranks(), 1};
-  if (loader)
+  if (loader) {
+    if (advise) advise(advice_on(data::first_sample(*loader)));
     return [own = data::dealt(*loader, deal).at_epoch(epoch)]() mutable { return own.next(); };
-  return [all = source_.next_epoch(), deal, others = deal.first]() mutable -> std::optional<Batch> {
-    for (std::int64_t i = std::exchange(others, deal.every - 1); i > 0; --i) {
-      if (!all()) return {};
-    }
-    return all();
+  }
+  const NextBatch all = source_.next_epoch();
+  std::optional<Batch> first = all();
+  if (advise) advise(advice_on(first));
+  return [all, first, deal, has_begun = false]() mutable {
+    std::optional<Batch> batch = has_begun ? all() : std::exchange(first, {});
+    for (std::int64_t i = has_begun ? deal.every - 1 : deal.first; i > 0 && batch; --i)
+      batch = all();
+    has_begun = true;
+    return batch;
   };
 }
 
-NextBatch Share::next_epoch(std::int64_t done) const {
+NextBatch Share::next_epoch(std::int64_t done, const Advise& advise) const {
   const auto& loader = source_.loader();
   const auto epoch = static_cast<std::int64_t>(loader ? loader->epoch() : 0);
   if (loader) loader->set_epoch(epoch + 1);
-  return pass(epoch, done);
+  return pass(epoch, done, advise);
 }
 
-std::string Share::advice() const {
-  std::optional<Sample> first;
-  if (is_dealt_ && source_.loader()) first = data::first_sample(*source_.loader());
-  if (is_dealt_ && !source_.loader() && source_.num_batches()) first = source_.for_evaluation()();
+std::string Share::advice_on(const std::optional<Sample>& first) const {
+  const auto& loader = source_.loader();
   Packet own;
-  if (first)
-    own.put(checksum_of(first->input) + static_cast<std::uint64_t>(known_batches(source_)));
-  std::set<std::uint64_t> kinds;
-  for (Packet& from : group_.gather(own)) {
-    if (!from.is_read()) kinds.insert(from.take<std::uint64_t>());
+  own.put_list(text(first ? checksum_of(first->input) : 0, loader ? data::order_of(*loader) : ""));
+  std::set<std::string> kinds;
+  for (Packet& from : group_.gather(own)) kinds.emplace(from.take_text());
+  if (is_dealt_ && kinds.size() > 1) {
+    return text(
+        "[distribute] batches: got data that differ between the ranks, and each rank takes one "
+        "batch in ",
+        group_.ranks(),
+        ". Give all ranks the same data in the same order, or call distribute with shard false");
   }
-  if (kinds.size() < 2) return {};
-  return text(
-      "[distribute] batches: got data that differ between the ranks, and each rank takes one batch "
-      "in ",
-      group_.ranks(), ". Give all ranks the same data, or call distribute with shard false");
+  if (!loader || !data::is_shard(*loader) || std::ssize(kinds) == group_.ranks()) return {};
+  return "[distribute] batches: got the same shard on several ranks, and each of them trains on "
+         "all of it";
 }
 
-void Share::each_output(DeviceId device, nn::Module& module, bool with_inputs,
-                        const VisitOutput& visit) const {
+void Share::evaluate(DeviceId device, nn::Module& module,
+                     const std::function<Outcome(const Tensor&, const Batch&)>& measure,
+                     bool with_inputs, const VisitOutcome& visit) const {
   const NoGrad guard;
   const auto visit_all = [&](const Tensor& output, const Batch& batch) {
-    return visit_ranks(group_, output, batch, with_inputs,
-                       [&](const Tensor& other, const Batch& its) {
-                         const Tensor here = brought_to(other, device);
-                         visit(here, beside(here, its.input, its));
-                       });
+    const auto own = [&] { return output.defined() ? measure(output, batch) : Outcome{}; };
+    return visit_ranks(group_, own, with_inputs, visit);
   };
-  const std::function<NextBatch()> start = [this] { return pass(0, 0); };
+  const std::function<NextBatch()> start = [this] { return pass(0, 0, {}); };
   each_output_on(device, module, EpochSource(start), visit_all);
   while (visit_all({}, {})) continue;
 }
 
-bool visit_ranks(distributed::Group& group, const Tensor& output, const Batch& batch,
-                 bool with_inputs, const VisitOutput& visit) {
-  Packet own;
-  if (output.defined()) {
+bool visit_ranks(distributed::Group& group, const std::function<Outcome()>& own, bool with_inputs,
+                 const VisitOutcome& visit) {
+  Packets all = group.gather_results([&](Packet& out) {
+    const auto [output, batch, loss] = own();
+    if (!output.defined()) return;
     const Tensor input = with_inputs ? batch.input : Tensor::empty(batch.input.rows(), 0);
     for (const Tensor& x : {output, input, batch.target, batch.weight.value_or(Tensor())})
-      put_tensor(own, x);
-  }
-  Packets all = group.gather(own);
+      put_tensor(out, x);
+    out.put(loss);
+  });
   std::erase_if(all, std::mem_fn(&Packet::is_read));
   for (Packet& from : all) {
-    const Tensor other = take_tensor(from);
-    Batch its{take_tensor(from), take_tensor(from), take_tensor(from)};
-    if (!its.weight->defined()) its.weight.reset();
-    group.same([&] { visit(other, its); });
+    Outcome one{take_tensor(from),
+                {take_tensor(from), take_tensor(from), take_tensor(from)},
+                from.take<double>()};
+    if (!one.batch.weight->defined()) one.batch.weight.reset();
+    group.same([&] { visit(one); });
   }
   return !all.empty();
 }

@@ -12,7 +12,7 @@
 //   FAKE_CARD_ARCH      CUDA: the architecture, such as 75; HIP: what ROCm 5 names it (nothing)
 //   FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
 //                       from the third on; "ncclLater" is the asynchronous error
-//   FAKE_CARD_NCCL      NCCL's version (22105)
+//   FAKE_CARD_NCCL      NCCL's version (22705)
 //   FAKE_CARD_TEXTS     a folder that takes the kernels' texts
 //   FAKE_CARD_COMPILED  a file that takes a line for every kernel compiled
 #ifdef FAKE_HIP

@@ -124,7 +124,7 @@ extern "C" __attribute__((visibility("default"))) const char* ncclGetErrorString
 
 CALL ncclGetVersion(int* version) {
   const char* given = std::getenv("FAKE_CARD_NCCL");
-  *version = given == nullptr ? 22105 : std::atoi(given);
+  *version = given == nullptr ? 22705 : std::atoi(given);
   return fake::failure(__func__);
 }
 

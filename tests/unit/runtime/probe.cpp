@@ -229,7 +229,7 @@ TEST_CASE("process: a described HIP device" * doctest::skip()) {
   CHECK(caps.libraries[0].text == "6.3.42131");
   CHECK(caps.libraries[1].usable);  // hipRTC's symbols inside the runtime, as in older ROCm
   CHECK(caps.libraries[1].text == "6.3");
-  CHECK(caps.libraries[3].text == "2.21.5");
+  CHECK(caps.libraries[3].text == "2.27.5");
   CHECK(available_devices().back() == DeviceId{DeviceType::hip, 1});
   const DeviceCaps beyond = describe_device("hip:2");
   CHECK(!beyond.available);
