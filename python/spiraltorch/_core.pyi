@@ -639,6 +639,10 @@ class Mask:
 
     def __bool__(self) -> bool: ...
 
+    def __int__(self) -> int: ...
+
+    def __float__(self) -> float: ...
+
     def __invert__(self) -> Mask: ...
 
     def __and__(self, other: Mask, /) -> Mask: ...
@@ -4823,13 +4827,14 @@ class Cluster:
     What one rank and its link can do. The defaults are one core with AVX2 and 10 Gbit/s.
     """
 
-    def __init__(self, *, latency: float = 3e-05, message_seconds: float = 2e-06, bandwidth: float = 1250000000.0, flops: float = 90000000000.0, memory_bandwidth: float = 16000000000.0, tile_pairs: float = 180000000.0, ranked_pairs: float = 1300000000.0, ranks_per_core: float = 1.0) -> None:
+    def __init__(self, *, latency: float = 3e-05, message_seconds: float = 2e-06, bandwidth: float = 1250000000.0, flops: float = 90000000000.0, memory_bandwidth: float = 16000000000.0, host_bandwidth: float = 16000000000.0, tile_pairs: float = 180000000.0, ranked_pairs: float = 1300000000.0, ranks_per_core: float = 1.0) -> None:
         """
         - `latency`: Seconds for a short message to arrive.
         - `message_seconds`: What a rank spends on each further message.
         - `bandwidth`: Bytes a second that a rank sends while it receives as many.
         - `flops`: Of a network's training.
         - `memory_bandwidth`: Bytes a second of a pass over a tensor.
+        - `host_bandwidth`: The same in the host's memory, where embeddings lie.
         - `tile_pairs`: Pairs a second that tiles train, at 10 dimensions.
         - `ranked_pairs`: Pairs a second of an evaluation, at 10 dimensions.
         - `ranks_per_core`: Above 1 where ranks take turns on fewer cores.
@@ -4856,6 +4861,10 @@ class Cluster:
         """Bytes a second of a pass over a tensor."""
 
     @property
+    def host_bandwidth(self) -> float:
+        """The same in the host's memory, where embeddings lie."""
+
+    @property
     def tile_pairs(self) -> float:
         """Pairs a second that tiles train, at 10 dimensions."""
 
@@ -4869,9 +4878,9 @@ class Cluster:
 
     def __repr__(self) -> str: ...
 
-    def __getstate__(self) -> tuple[float, float, float, float, float, float, float, float]: ...
+    def __getstate__(self) -> tuple[float, float, float, float, float, float, float, float, float]: ...
 
-    def __setstate__(self, arg: tuple[float, float, float, float, float, float, float, float], /) -> None: ...
+    def __setstate__(self, arg: tuple[float, float, float, float, float, float, float, float, float], /) -> None: ...
 
 class Workload:
     """The sizes of a job, for all ranks together."""
@@ -5045,8 +5054,8 @@ class ShardedHierarchy:
 
         Every rank names all files, and opens its share of them.
 
-        - `columns`: child and parent, by number or name; else a header tells, else the first two.
-        - `header`: whether each file's first record names the columns.
+        - `columns`: child and parent, by number or name. By default the first file tells.
+        - `header`: whether the first file has one; the others may repeat it.
         - `delimiter`: between the cells of a text.
         - `encoding`: by default UTF-8.
         - `comm`: whose ranks hold the shards.

@@ -101,9 +101,8 @@ void bind_sharded_hierarchy(nb::module_& m) {
           "comm"_a = nb::none(),
           "Tables of child and parent, or folders of them. An empty parent makes a root.\n\n"
           "Every rank names all files, and opens its share of them.\n\n"
-          "- `columns`: child and parent, by number or name; else a header tells, else the first "
-          "two.\n"
-          "- `header`: whether each file's first record names the columns.\n"
+          "- `columns`: child and parent, by number or name. By default the first file tells.\n"
+          "- `header`: whether the first file has one; the others may repeat it.\n"
           "- `delimiter`: between the cells of a text.\n"
           "- `encoding`: by default UTF-8.\n"
           "- `comm`: whose ranks hold the shards.")

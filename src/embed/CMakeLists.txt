@@ -7,7 +7,7 @@ target_sources(spiraltorch
           report_text.cpp schedule.cpp searched.cpp split.cpp start.cpp store.cpp training.cpp wide_points.cpp wordnet.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/compare.hpp ${inc}/distortion.hpp ${inc}/embedding.hpp ${inc}/growth.hpp ${inc}/hierarchy.hpp
-               ${inc}/points.hpp ${inc}/report.hpp ${inc}/vectors.hpp)
+               ${inc}/points.hpp ${inc}/report.hpp ${inc}/sharded.hpp ${inc}/vectors.hpp)
 spiraltorch_apart(closure.cpp cycles.cpp export_vectors.cpp from_points.cpp kept_tree.cpp name_table.cpp schedule.cpp
   searched.cpp split.cpp start.cpp wordnet.cpp)
 # Distances are those of unfused arithmetic, as the order of neighbours is.

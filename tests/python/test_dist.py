@@ -137,6 +137,8 @@ def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
         ("openmpi", "rate", "[fit] rank 2: got SGD(lr=0.5"),
         ("mpich", "order", "[fit] rank 2: got a loader's shuffle with the seed 1"),
         ("openmpi", "option", "[fit] rank 2: got seed 1, expected seed 0 as on rank 0"),
+        ("openmpi", "crash", "rank 2: got an abort (AssertionError("),
+        ("mpich", "head_start", "[train_epoch] rank 2: got an optimizer after 1 steps"),
         ("mpich", "exception", "rank 2: got an abort (in fit, ZeroDivisionError"),
     ],
 )
@@ -215,7 +217,7 @@ def test_rank_0_lets_nobody_in_without_the_token(cards):
         ({"WORLD_SIZE": "2"}, "rank 1: got no call within 0.3 s"),
         ({"WORLD_SIZE": "2", "MASTER_ADDR": ""}, "expected mpirun, or MASTER_ADDR"),
         ({"WORLD_SIZE": "2", "MASTER_ADDR": "host.invalid"}, "SPIRALTORCH_TOKEN: got none"),
-        ({"WORLD_SIZE": "2", "FAKE_CARD_NCCL": "21300"}, "older than 2.14"),
+        ({"WORLD_SIZE": "2", "FAKE_CARD_NCCL": "21300"}, "older than 2.27"),
         ({"WORLD_SIZE": "2", "FAKE_CARD_FAIL": "ncclGetUniqueId:2"}, "unhandled system error (2)"),
         ({"WORLD_SIZE": "2", "SPIRALTORCH_LIB_NCCL": "/nonexistent"}, "libnccl: got none"),
         (
@@ -278,3 +280,18 @@ def test_the_cost_model_counts_as_rings_do():
     for arguments in ("nothing", 1), ("training", 0), ("training", 1, st.dist.Workload(k=-1)):
         with pytest.raises(st.InvalidArgument):
             st.dist.cost(*arguments)
+
+
+def test_what_two_ranks_of_the_first_version_stored_opens(root):
+    folder = root / "tests" / "compat" / "ranks"
+    tree = st.dist.ShardedHierarchy.read(folder / "tree.csv")
+    whole = st.dist.ShardedEmbedding.load(folder / "shards", tree).gather()
+    assert (len(whole.names), whole.epochs_done) == (600, 3)
+    for part in map(st.HierarchyEmbedding.load, (folder / "shards").glob("*.safetensors")):
+        assert [whole.vector(name).data() for name in part.names] == part.vectors.tolist()
+    # From 0, by the gradients (2, 4) and (16, 8). Each rank has sent its larger entry.
+    net, trainer = st.nn.Linear(2, 1, bias=False), st.ModuleTrainer()
+    trainer.resume(folder / "checkpoint.safetensors", net)
+    assert net.parameters()[0].data() == [-8, -2]
+    trainer.train_epoch(net, lambda y, _: y.mean(), [(st.Tensor(1, 2), st.Tensor(1, 1))])
+    assert net.parameters()[0].data() == [-9, -6]

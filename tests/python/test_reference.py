@@ -304,11 +304,11 @@ def test_a_search_leads_to_a_name(folder, browser):
     browser.open((folder / "index.html").as_uri())
     browser.run("document.querySelector('#search-box input').focus()")
     browser.wait("return window.spiraltorchNames")
-    browser.type("nearest_many")
+    browser.type("ancestors_guess")
     first = "return document.querySelector('#found [aria-selected=true]')?.textContent"
-    assert "HierarchyEmbedding.nearest_many" in browser.wait(first)
+    assert "HierarchyEmbedding.ancestors_guess" in browser.wait(first)
     browser.type("\ue007")  # Enter
-    browser.wait("return location.hash === '#HierarchyEmbedding.nearest_many'")
+    browser.wait("return location.hash === '#HierarchyEmbedding.ancestors_guess'")
     assert browser.log("browser") == []
 
 

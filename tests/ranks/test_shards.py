@@ -18,6 +18,7 @@ def read(folder, texts, **options):
     if dist.rank() == 0:
         (folder / "in").mkdir()
         for name, text in texts.items():
+            (folder / "in" / name).parent.mkdir(exist_ok=True)
             data = text.encode()
             (folder / "in" / name).write_bytes(
                 gzip.compress(data) if name.endswith(".gz") else data
@@ -95,12 +96,18 @@ def test_a_save_that_fails_or_is_damaged(comm, folder, shards):
 @pytest.mark.parametrize(
     ("texts", "options"),
     [
-        ({"1": "a,b\n", "2.gz": "c,b\nb,r\nr,\na,b\n", "3": "", "_SUCCESS": "x"}, {}),
-        ({"1": "parent_id;id\nb;a\n", "2": "parent_id;id\nb;c\nr;b\n", "3": "parent_id;id\n"}, {}),
-        ({"1": "child\tparent\nr\na\tb\n", "2": "c\tb\nb\tr\n"}, {}),
+        ({"1": "a,b\nc,b\n", "2.gz": "b,r\nr,\na,b\n", "3": "", "_SUCCESS": "x"}, {}),
+        ({"0": "parent_id;id\n", "1": "parent_id;id\nb;a\n", "2": "id;parent_id\nc;b\nb;r\n"}, {}),
+        ({"1": "child\tparent\nr s\na\tb\n", "2": "c\tb\nchild\tparent\nb\tr s", "3": "r s"}, {}),
         ({"1": "x,up,n\n1,b,a\n", "2": "n,up\nc,b\nb,r\n"}, {"columns": ["n", "up"]}),
-        ({"1": "b|a\n", "2": "b|c\nr|b\n"}, {"columns": [1, 0], "delimiter": "|"}),
-        ({"1": '{"n":"r"}\n{"n":"b","up":"r"}\n', "2": "n,up\na,b\nc,b"}, {"columns": ["n", "up"]}),
+        ({"1": "u|v\nb|a\n", "2": "b|c\nr|b\n"}, {"columns": [1, 0], "header": True}),
+        ({"1": "id,parent_id,children\n5,,1\n6,5.0,2\n", "2": "7,6,0\n8,6,0\n"}, {}),
+        ({"1.csv": "# parent,child\n1,2\n2,3\n", "x=1/2.csv": "2,4\n", "1.csv.md5": "ab 1"}, {}),
+        ({"1": "child,parent\na,\u00e9\n", "2": "c,e\u0301\ne\u0301,r\n"}, {}),
+        (
+            {"1": '{"n":"a","up":"b"}\n{"n":"b","up":"r"}\n', "2": '{"n":"r"}\n{"up":"b","n":"c"}'},
+            {"columns": ["n", "up"]},
+        ),
     ],
 )
 def test_files_as_they_are_written(folder, texts, options):
@@ -111,13 +118,14 @@ def test_files_as_they_are_written(folder, texts, options):
 @pytest.mark.parametrize(
     ("texts", "message"),
     [
-        ({"1": "x,a\na,b\n", "2": "b,a\n"}, "a cycle through '[ab]'"),
-        ({"1": "a,b\n", "2": "c,b\n,b\n"}, "line 2.*no name.*on rank 1"),
-        ({"1": "parent,child\nb,a\n", "2": "b,c\n"}, "some without a header"),
-        ({"1": "source,target\nb,a\n"}, "a header or an edge"),
-        ({"1": "id,name,parent\n1,a,2\n"}, "the option columns"),
-        ({"1": "1,a,2\n"}, "3 columns"),
-        ({"1": "a,\n"}, "edges: got none"),
+        ({"1": "child,parent\nx,a\na,b\n", "2": "b,a\n"}, "a cycle through '[ab]'"),
+        ({"1": "child,parent\na,b\n", "2": "c,b\n,b\n"}, "line 2.*no name.*on rank 1"),
+        ({"1": "foo,bar\na,b\nc,b\n", "2": "foo,bar\nb,r\n"}, "header=True"),
+        ({"1": "n8,n9\nn1,n2\nn3,n2\n", "2": "n2,n0\n"}, "header"),
+        ({"1": "child,parent\na,b\n", "2": "1,c,b\n"}, "3 columns"),
+        ({"1": "child,parent\na,b\n", "2": '{"child": "c"}'}, "format of the first file"),
+        ({"1": "level1,level2,level3\nr,b,a\nr,b,c\n"}, "the option columns"),
+        ({"1": ""}, "edges: got none"),
         ({}, "files: got none"),
     ],
 )

@@ -16,11 +16,10 @@ namespace spiraltorch::distributed {
 
 /// How the files of a ShardedHierarchy are read.
 struct ShardOptions {
-  /// Child and parent, by number (from 0) or name. By default a header tells, else they are the
-  /// first two.
+  /// Child and parent, by number (from 0) or name. By default the first file tells.
   std::vector<ArrowEdgeColumn> columns{};
-  std::optional<bool> header{};           ///< whether each file's first record names the columns
-  std::optional<char> delimiter{};        ///< between the cells of a text
+  std::optional<bool> header{};     ///< whether the first file has one; the others may repeat it
+  std::optional<char> delimiter{};  ///< between the cells of a text
   std::optional<std::string> encoding{};  ///< by default UTF-8
   Communicator comm = current();          ///< whose ranks hold the shards
 };
@@ -59,8 +58,10 @@ class SPIRALTORCH_API ShardedHierarchy {
 /// handle, for one thread at a time. Errors are those of HierarchyEmbedding and Communicator.
 ///
 /// @code
-///   distributed::ShardedEmbedding embedding(distributed::ShardedHierarchy::read({"edges"}), {.dim
-///   = 10}); std::cout << embedding.plan(); embedding.fit(); embedding.save("embedding");
+///   ShardedEmbedding embedding(ShardedHierarchy::read({"edges"}), {.dim = 10});
+///   std::cout << embedding.plan();
+///   embedding.fit();
+///   embedding.save("embedding");
 /// @endcode
 class SPIRALTORCH_API ShardedEmbedding {
  public:

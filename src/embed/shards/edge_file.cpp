@@ -5,93 +5,81 @@
 #include <filesystem>
 #include <limits>
 
-#include "base/shown.hpp"
 #include "embed/read/cell_name.hpp"
+#include "embed/read/reading.hpp"
 #include "embed/read/several.hpp"
-#include "embed/read/words.hpp"
+#include "embed/read/unicode_form.hpp"
+#include "io/archive.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "system/file.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
 
 constexpr const char* kRead = "read";
-using Titles = std::vector<std::string>;
-using Ends = std::array<std::size_t, 2>;  // the columns of child and parent
+using Ends = std::array<std::size_t, 2>;
+constexpr std::size_t kNoColumn = std::numeric_limits<std::size_t>::max();
 
-// Of a table at its first record; none where that is an edge.
-Titles titles_of(const io::Table& table, const ShardOptions& options) {
-  if (!table.names().empty()) return table.names();
-  Titles first;
-  for (std::size_t i = 0; i < table.size(); ++i) first.emplace_back(read::stripped(table.text(i)));
-  const bool by_name =
-      std::ranges::any_of(options.columns, [](const auto& c) { return c.index() == 1; });
-  if (options.header || by_name) return options.header.value_or(true) ? first : Titles();
-  std::size_t known = 0, parents = 0;
-  for (const std::string& title : first) {
-    const read::ColumnWord word = read::understand(title);
-    if (!word.known || (std::ranges::any_of(title, read::is_digit) && !word.loose)) continue;
-    ++known;
-    parents += word.word.find("parent") != std::string::npos ? 1U : 0U;
+// Null for a file without bytes.
+std::unique_ptr<io::Table> table_at(const std::string& path, const ShardOptions& options,
+                                    char delimiter) {
+  const auto facts = system::facts_of(path);
+  if (path == "-" || (facts && !facts->is_regular)) {
+    fail(Errc::io, kRead, text("file: got the stream '", path, "', expected a file"));
   }
-  if (known >= 2 && parents > 0) return first;
-  if (known == 0) return {};
-  table.refuse("a record that may be a header or an edge", "the option header to say which");
+  if (facts && facts->size == 0) return nullptr;
+  io::TableOptions how =
+      read::table_options(kRead, {.delimiter = options.delimiter, .encoding = options.encoding});
+  how.graphs = false;
+  if (delimiter != 0 && delimiter != ' ')
+    how.delimiter = delimiter;  // a given space is a single one
+  return io::open_table(kRead, path, how);
 }
 
-Ends ends_by_titles(const io::Table& table, const Titles& titles) {
-  std::vector<std::size_t> parents, children, others;
-  for (std::size_t i = 0; i < titles.size(); ++i) {
-    const read::ColumnWord word = read::understand(titles[i]);
-    const read::Role role = word.loose ? read::Role::none : word.role;
-    (role == read::Role::parent  ? parents
-     : role == read::Role::child ? children
-                                 : others)
-        .push_back(i);
+read::Reading pairs_in(const read::Sample& sample, const ShardOptions& options) {
+  read::Reading out =
+      read::choose_reading(sample, {.columns = options.columns, .header = options.header});
+  if (out.kind != read::Reading::Kind::pairs || out.parents.size() != 1 || out.relation ||
+      out.by_label || out.alias) {
+    sample.refuse_file(out.text(),
+                       "a child and its parent a record, which the option columns names");
   }
-  if (children.empty()) children = others;
-  if (parents.size() == 1 && children.size() == 1) return {children.front(), parents.front()};
-  table.refuse("the columns " + shown_names(titles), "the option columns to name child and parent");
-}
-
-// Keys of JSON appear as records bring them: a root may lack that of its parent.
-constexpr std::size_t kNotYet = std::numeric_limits<std::size_t>::max();
-
-Ends ends_by_columns(const Titles& titles, const std::vector<ArrowEdgeColumn>& columns) {
-  Ends out{};
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    if (const auto* number = std::get_if<std::int64_t>(&columns[i])) {
-      out[i] = at(*number);
-    } else {
-      const auto found = std::ranges::find(titles, std::get<std::string>(columns[i]));
-      out[i] = found == titles.end() ? kNotYet : at(found - titles.begin());
-    }
-  }
+  if (out.doubted_header)
+    sample.refuse_file("a first record that may be an edge", "the option header");
   return out;
 }
 
-void check_columns(const std::vector<ArrowEdgeColumn>& columns) {
-  const auto is_negative = [](const auto& c) { return c.index() == 0 && std::get<0>(c) < 0; };
-  if (columns.empty() || (columns.size() == 2 && columns[0] != columns[1] &&
-                          std::ranges::none_of(columns, is_negative)))
-    return;
-  fail(Errc::invalid_value, kRead,
-       text("columns: got ", columns.size(),
-            ", expected two different names or numbers >= 0: child and parent"));
+Ends ends_among(const std::vector<std::string>& names, const EdgeLayout& layout) {
+  Ends out{};
+  std::ranges::transform(layout.titles, out.begin(), [&](const std::string& title) {
+    const auto found = std::ranges::find(names, title);
+    return title.empty() || found == names.end() ? kNoColumn : at(found - names.begin());
+  });
+  return out;
+}
+
+// A file's own header may have the columns in another order.
+bool take_header(const io::Table& table, const EdgeLayout& layout, EdgeLayout::Form& form) {
+  std::vector<std::string> cells;
+  for (std::size_t i = 0; i < table.size(); ++i) cells.emplace_back(read::stripped(table.text(i)));
+  const Ends ends = ends_among(cells, layout);
+  if (std::max(ends[0], ends[1]) == kNoColumn) return false;
+  form.ends = ends;
+  form.width = cells.size();
+  return true;
 }
 
 // Editors cut the tab before a root's empty parent.
-void check_width(const io::Table& table, Ends ends, std::size_t& width) {
-  if (!table.names().empty()) return;
-  const bool may_be_cut = table.delimiter() == '\t' || table.delimiter() == ' ';
-  if (may_be_cut && table.size() == ends[1] && ends[0] < ends[1]) return;
-  if (width == 0) width = std::max({table.size(), ends[0] + 1, ends[1] + 1});
-  if (table.size() == width || (may_be_cut && table.size() < width && table.size() > ends[1]))
-    return;
-  table.refuse(Errc::length_mismatch, text(table.size(), " columns"), text(width));
+void check_width(const io::Table& table, const EdgeLayout::Form& form) {
+  const bool may_be_cut = form.delimiter == '\t' || form.delimiter == ' ';
+  if (table.size() == form.width || (may_be_cut && table.size() < form.width)) return;
+  table.refuse(Errc::length_mismatch, text(table.size(), " columns"), text(form.width));
 }
 
 std::int32_t node_in(NameTable& names, const io::Table& table, std::string_view name) {
+  const std::string whole = read::may_compose(name) ? read::composed(name) : std::string();
+  if (!whole.empty()) name = whole;
   if (const std::int32_t known = names.find(name); known >= 0) return known;
   if (name.empty()) table.refuse("no name", "a child beside its parent");
   if (name.find('\0') != std::string_view::npos) table.refuse("a NUL", "names without one");
@@ -99,64 +87,98 @@ std::int32_t node_in(NameTable& names, const io::Table& table, std::string_view 
   return names.add(name);
 }
 
-}  // namespace
-
-EdgeFile::EdgeFile(const std::string& path, const ShardOptions& options) {
-  check_columns(options.columns);
-  if (const auto facts = system::facts_of(path); facts && facts->is_regular && facts->size == 0)
-    return;
-  io::TableOptions how =
-      read::table_options(kRead, {.delimiter = options.delimiter, .encoding = options.encoding});
-  how.graphs = false;
-  const auto table = io::open_table(kRead, path, how);
-  if (!table->next()) return;
-  const Titles titles = titles_of(*table, options);
-  is_by_default = options.columns.empty() && titles.empty();
-  Ends ends = is_by_default             ? Ends{0, 1}
-              : options.columns.empty() ? ends_by_titles(*table, titles)
-                                        : ends_by_columns(titles, options.columns);
-  has_other_columns = ends != Ends{0, 1};
-  const auto check_found = [&](std::size_t column) {
-    if (column == kNotYet)
-      table->refuse("the columns " + shown_names(titles), "those of the option columns");
-  };
-  const bool has_keys = !table->names().empty();
-  check_found(has_keys ? ends[0] : std::max(ends[0], ends[1]));
-  read::CellNames name_in;
-  std::size_t width = is_by_default ? 2 : 0;
-  for (bool has_more = has_keys || titles.empty() || table->next(); has_more;
-       has_more = table->next()) {
-    if (ends[1] == kNotYet) ends = ends_by_columns(table->names(), options.columns);
-    check_width(*table, ends, width);
-    const std::int32_t child = node_in(names, *table, name_in(*table, ends[0]));
-    const std::string_view above = name_in(*table, ends[1]);
-    const std::int32_t parent = above.empty() ? child : node_in(names, *table, above);
-    if (parent != child) edges.push_back({child, parent});
-  }
-  check_found(ends[1]);
+// Data frames write a column of whole numbers as floats if a cell is empty, as a root's parent is.
+std::string_view as_children_are(std::string_view parent, std::string_view child) {
+  const std::string_view whole = read::is_whole(child) ? read::whole_part(parent) : "";
+  return whole.empty() ? parent : whole;
 }
 
 // Names that begin with a dot or an underscore are what Spark and its like leave beside the parts.
+void add_folder(const std::string& path, std::vector<std::string>& out) {
+  std::vector<std::string> names;
+  std::error_code error;
+  const std::filesystem::path folder = system::path_of(path);
+  for (std::filesystem::recursive_directory_iterator it(folder, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string name = system::text_of(it->path().filename());
+    std::error_code ignored;
+    if (name.starts_with('.') || name.starts_with('_')) {
+      it.disable_recursion_pending();
+    } else if (it->is_symlink(ignored) || !it->is_directory(ignored)) {
+      names.push_back(system::text_of(it->path().lexically_relative(folder)));
+    }
+  }
+  if (error)
+    fail(Errc::io, kRead,
+         text("folder: got '", path, "' (", error.message(), "), expected one to read"));
+  std::ranges::sort(names);
+  for (const std::size_t i : io::data_files(names))
+    out.push_back(system::text_of(folder / system::path_of(names[i])));
+}
+
+}  // namespace
+
+// A file with a single record may hold a header or a root alone, and tells too little.
+void EdgeLayout::put(const std::vector<std::string>& files, const ShardOptions& options,
+                     Packet& out) {
+  std::unique_ptr<read::Sample> sample;
+  for (const std::string& path : files) {
+    const auto table = table_at(path, options, 0);
+    if (table == nullptr) continue;
+    auto next = std::make_unique<read::Sample>(kRead, path, Errc::invalid_value, *table);
+    if (next->rows() > (sample ? sample->rows() : 0)) sample = std::move(next);
+    if (sample && sample->rows() > 1) break;
+  }
+  require(sample != nullptr, Errc::empty_input, kRead,
+          "edges: got none, expected at least one between two nodes");
+  const read::Reading reading = pairs_in(*sample, options);
+  const Form form{{reading.child, reading.parents.front()},
+                  reading.titles.empty() ? sample->columns() : reading.titles.size(),
+                  sample->delimiter(),
+                  !sample->names().empty()};
+  out.put(form);
+  for (const std::size_t end : form.ends)
+    out.put_list(end < reading.titles.size() ? reading.titles[end] : std::string());
+  for (std::size_t row = 0; row < reading.skip; ++row) out.put_list(sample->line(row));
+}
+
+EdgeLayout::EdgeLayout(Packet from) : form(from.take<Form>()) {
+  for (std::string& title : titles) title = from.take_text();
+  while (!from.is_read()) heading.emplace_back(from.take_text());
+}
+
+EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const ShardOptions& options) {
+  EdgeLayout::Form form = layout.form;
+  const auto table = table_at(path, options, form.delimiter);
+  read::CellNames name_in;
+  for (std::size_t keys = 0; table != nullptr && table->next();) {
+    if (form.has_keys == table->names().empty())
+      table->refuse(table->format(), "the format of the first file");
+    if (form.has_keys) {  // they appear as records bring them: a root may lack that of its parent
+      if (std::exchange(keys, table->names().size()) != table->names().size())
+        form.ends = ends_among(table->names(), layout);
+    } else {
+      if (names.size() == 0 && take_header(*table, layout, form)) continue;
+      if (!table->record().empty() && std::ranges::count(layout.heading, table->record()) > 0)
+        continue;
+      check_width(*table, form);
+    }
+    const std::string_view own = name_in(*table, form.ends[0]);
+    const std::int32_t child = node_in(names, *table, own);
+    const std::string_view above = as_children_are(name_in(*table, form.ends[1]), own);
+    const std::int32_t parent = above.empty() ? child : node_in(names, *table, above);
+    if (parent != child) edges.push_back({child, parent});
+  }
+  if (!edges.empty() || names.size() < 2) return;
+  warn(text("[read] ", path, ": got ", names.size(), " names without any parent, which are roots"));
+}
+
 std::vector<std::string> files_in(const std::vector<std::string>& paths) {
   std::vector<std::string> out;
   for (const std::string& path : paths) {
-    std::error_code error;
-    const std::ptrdiff_t before = std::ssize(out);
-    if (!std::filesystem::is_directory(system::path_of(path), error)) {
-      out.push_back(path);
-      continue;
-    }
-    for (std::filesystem::directory_iterator it(system::path_of(path), error), end;
-         !error && it != end; it.increment(error)) {
-      const std::string name = system::text_of(it->path().filename());
-      if (!name.starts_with('.') && !name.starts_with('_') && !name.starts_with("README")) {
-        out.push_back(system::text_of(it->path()));
-      }
-    }
-    if (error)
-      fail(Errc::io, kRead,
-           text("folder: got '", path, "' (", error.message(), "), expected one to read"));
-    std::sort(out.begin() + before, out.end());
+    std::error_code ignored;
+    std::filesystem::is_directory(system::path_of(path), ignored) ? add_folder(path, out)
+                                                                  : out.push_back(path);
   }
   require(!out.empty(), Errc::empty_input, kRead, "files: got none, expected one or more");
   return out;

@@ -1,24 +1,38 @@
 #pragma once
 
+#include <array>
 #include <string>
 #include <vector>
 
 #include "embed/name_table.hpp"
 #include "embed/shards/skeleton.hpp"
+#include "runtime/packet.hpp"
 #include "spiraltorch/embed/sharded.hpp"
 
 namespace spiraltorch::distributed {
 
-/// One file of a sharded hierarchy, with numbers of its own for its nodes. A part of a hierarchy
-/// does not show which end of an edge is the parent, so nothing is guessed from its data.
+/// How all files of a sharded hierarchy are read. The first tells, as `Hierarchy::read` would.
+struct EdgeLayout {
+  struct Form {
+    std::array<std::size_t, 2> ends{};  ///< the columns of child and parent
+    std::size_t width = 0;
+    char delimiter = 0;
+    bool has_keys = false;
+  } form;
+  std::array<std::string, 2> titles;  ///< of those columns, if they have any
+  std::vector<std::string> heading;   ///< the records before the first edge
+
+  static void put(const std::vector<std::string>& files, const ShardOptions& options, Packet& out);
+  explicit EdgeLayout(Packet from);
+};
+
+/// One file, with numbers of its own for its nodes.
 struct EdgeFile {
   NameTable names;
   std::vector<BareEdge> edges;
-  bool is_by_default = false;      ///< nothing told its columns
-  bool has_other_columns = false;  ///< than the first two, in this order
 
   EdgeFile() = default;
-  EdgeFile(const std::string& path, const ShardOptions& options);
+  EdgeFile(const std::string& path, const EdgeLayout& layout, const ShardOptions& options);
 };
 
 /// Folders become their files, by name.

@@ -16,6 +16,7 @@
 #include "embed/training_turn.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -33,13 +34,34 @@ EmbeddingOptions in_tiles(EmbeddingOptions o) {
             "', expected 'tiles', 'tree', true and another goal than 'distances'"));
 }
 
-Workload work_of(const State& state, const Schedule& schedule) {
+// The model's hierarchy is a tree with short names.
+Cost epoch_cost(const State& state, const Schedule& schedule, const Cluster& cluster) {
   const Skeleton& s = state.tree->skeleton;
-  return {.nodes = s.size(),
-          .ancestors = static_cast<double>(s.pairs) / static_cast<double>(s.size()),
-          .dim = state.options.dim,
-          .negatives = tiles::draws_of(schedule, state.options.dim),
-          .dtype = state.options.dtype};
+  const Workload work{.nodes = s.size(),
+                      .ancestors = static_cast<double>(s.pairs) / static_cast<double>(s.size()),
+                      .dim = state.options.dim,
+                      .negatives = tiles::draws_of(schedule, state.options.dim),
+                      .dtype = state.options.dtype};
+  Cost out = cost("sharded embedding", state.group().ranks(), work, cluster);
+  out.memory_bytes +=
+      static_cast<double>(4 * (std::ssize(s.parents.ids) - s.size()) + state.tree->long_name_bytes);
+  return out;
+}
+
+// Ranks of one host share its memory. A control group's limit may be that of a single rank.
+void check_host_memory(Group& group, std::string_view op, double bytes) {
+  const std::string host = system::process_space();
+  Packet own;
+  own.put_list(host);
+  double here = 0;
+  for (Packet& from : group.gather(own)) here += from.take_text() == host ? bytes : 0;
+  if (group_limits().memory_bytes > 0) here = bytes;
+  group.alike([&] {
+    if (here <= static_cast<double>(usable_memory())) return;
+    fail(Errc::out_of_memory, op,
+         text("memory: got a plan of ", std::ceil(here), " bytes on this host, expected at most ",
+              usable_memory(), ": take more hosts or fewer dimensions"));
+  });
 }
 
 std::string embedding_facts(const State& state) {
@@ -50,13 +72,7 @@ std::string embedding_facts(const State& state) {
 class ShardTraining {
  public:
   ShardTraining(State& state, std::string_view op) : state_(state), op_(op) {
-    const Cost planned = cost("sharded embedding", group_.ranks(), work_of(state, schedule_));
-    group_.alike([&] {
-      if (planned.memory_bytes <= static_cast<double>(usable_memory())) return;
-      fail(Errc::out_of_memory, op,
-           text("memory of a rank: got a plan of ", std::ceil(planned.memory_bytes),
-                " bytes, expected at most ", usable_memory(), "; more ranks need less each"));
-    });
+    check_host_memory(group_, op, epoch_cost(state, schedule_, {}).memory_bytes);
     const std::vector<std::int32_t> by_node = rows_by_node();
     rows_.resize(tree_.nodes.size());
     for (std::int64_t i = 0; i < std::ssize(rows_); ++i) {
@@ -224,12 +240,13 @@ std::string ShardedEmbedding::plan(const Cluster& cluster) const {
   const Schedule schedule(with_goal(options()), s.size());
   const tiles::Spread first{0, static_cast<std::uint32_t>(ranks)};
   return text(
-      s.size(), " nodes with ", s.pairs, " links to ancestors, in ", options().dim,
-      " dimensions of ", options().dtype, ".\nRanks: ", ranks, ". Each owns up to ",
-      first.count(s.size()), " nodes with their names, points and links.\nIn each of ",
-      schedule.total(),
-      " epochs a rank fetches the points that its nodes meet, and sends the forces back.\n",
-      cost("sharded embedding", ranks, work_of(*state_, schedule), cluster).text(schedule.total()));
+      "Nodes: ", s.size(), ". Edges: ", s.parents.ids.size(),
+      ". Roots: ", std::ranges::count(s.forest.parent, -1), ". Links to ancestors: ", s.pairs,
+      ".\nRanks: ", ranks, ". Each owns up to ", first.count(s.size()),
+      " nodes with their names, links and points of ", options().dim,
+      " dimensions.\nEpochs: ", schedule.total(),
+      ". In each a rank fetches the points that its nodes meet, and sends the forces back.\n",
+      epoch_cost(*state_, schedule, cluster).text(schedule.total()));
 }
 
 const EmbeddingOptions& ShardedEmbedding::options() const noexcept { return state_->options; }

@@ -77,7 +77,8 @@ struct Listing {
       if (files.empty()) throw JsonError("no files");
     } catch (const JsonError& error) {
       throw FormatError(
-          op, text("file '", path(), "': got ", error.what(), ", expected a list of shards"));
+          op, text("file '", path(), "': got ", error.what(), ", expected a list of shards",
+                   op == "save" ? ": remove it, or take another folder" : ""));
     }
   }
 };

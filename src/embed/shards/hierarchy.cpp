@@ -74,7 +74,10 @@ class Directory {
       }
     }
     to.names.reserve(by_row.size());
-    for (const std::string_view name : by_row) to.names.add(name);
+    for (const std::string_view name : by_row) {
+      to.names.add(name);
+      if (name.size() > 15) to.long_name_bytes += std::ssize(name) + 16;
+    }
     Packet own;
     own.put(std::exchange(sum, 0));
     for (Packet& from : group_.gather(own)) sum += from.take<std::uint64_t>();
@@ -124,19 +127,28 @@ class Directory {
   std::int64_t count_ = 0;         // of all ranks
 };
 
+// As a header does that was taken for an edge.
+bool begins_apart(const std::vector<BareEdge>& edges) {
+  const auto is_first = [](const BareEdge& e) { return e.child < 2 && e.parent < 2; };
+  const auto joins = [](const BareEdge& e) { return (e.child < 2) != (e.parent < 2); };
+  return !std::ranges::all_of(edges, is_first) && is_first(edges.front()) &&
+         std::ranges::none_of(edges, joins);
+}
+
 std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const ShardOptions& options,
                                Directory& directory) {
   Group& group = *options.comm.group();
   std::vector<BareEdge> edges;
-  bool some_by_default = false, some_other = false;
+  Packets told = group.gather_results([&](Packet& own) {
+    if (group.rank() == 0) EdgeLayout::put(files, options, own);
+  });
+  const EdgeLayout layout(told.front());
   for (std::size_t first = 0; first < files.size(); first += at(group.ranks())) {
     EdgeFile file;
     group.alike([&] {
       if (const std::size_t own = first + at(group.rank()); own < files.size())
-        file = {files[own], options};
+        file = {files[own], layout, options};
     });
-    some_by_default |= group.agree("", file.is_by_default);
-    some_other |= group.agree("", file.has_other_columns);
     const std::vector<std::int32_t> ids = directory.ids_of(file.names.names());
     for (BareEdge& e : file.edges) e = {ids[at(e.child)], ids[at(e.parent)]};
     Packet own;
@@ -147,9 +159,11 @@ std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const Shar
     }
   }
   group.same([&] {
-    require(!some_by_default || !some_other, Errc::invalid_value, "read",
-            "files: got some without a header beside a header that does not begin with child and "
-            "parent, expected the option columns with their numbers");
+    require(
+        options.header || !layout.heading.empty() || layout.form.has_keys || !begins_apart(edges),
+        Errc::invalid_value, "read",
+        "first record: got two names that are linked to no other, expected the option header to "
+        "say whether they name the columns");
     require(!edges.empty(), Errc::empty_input, "read",
             "edges: got none, expected at least one between two nodes");
   });

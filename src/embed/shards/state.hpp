@@ -25,6 +25,7 @@ struct ShardedHierarchy::Parts {
   std::vector<std::int32_t> nodes{};  ///< by row
   NameTable names{};                  ///< by row
   std::string checksum{};             ///< of all edges and names
+  std::int64_t long_name_bytes = 0;   ///< of this rank's names that do not fit into a string itself
 
   /// −1 for a node of another rank.
   [[nodiscard]] std::int32_t row_of(std::int32_t node) const;
