@@ -3,6 +3,8 @@
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
 #include <spiraltorch/embed/embedding.hpp>
 
 #include "embed.hpp"
@@ -69,7 +71,10 @@ void bind_guess(nb::module_& m) {
               "__getitem__",
               [](const EmbeddingGuess& g, std::int64_t i) {
                 const auto count = static_cast<std::int64_t>(g.size());
-                if (i < -count || i >= count) throw nb::index_error();
+                if (i < -count || i >= count) {
+                  st::fail(st::Errc::out_of_range, "EmbeddingGuess",
+                           st::text("index: got ", i, ", expected one of its ", count, " nodes"));
+                }
                 return g[static_cast<std::size_t>(i < 0 ? i + count : i)];
               },
               "index"_a)

@@ -86,6 +86,8 @@ def complaint(error: BaseException) -> str:
         if getattr(error, "code", "") == "internal":
             return "an internal error"
         return "" if "got" in text or "expected" in text else "an error that names nothing"
+    if isinstance(error, pickle.PicklingError) and "<lambda>" in text:
+        return ""  # the program's own function
     if isinstance(error, PLAIN_ERRORS) or re.search(FOREIGN, text):
         return ""
     return f"a bare {type(error).__name__}"
