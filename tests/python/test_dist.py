@@ -24,7 +24,12 @@ RANKS = runpy.run_path(str(ROOT / "tools" / "ranks.py"))
 FAILING = str(ROOT / "tests" / "ranks" / "failing.py")
 COUNTS = [4, 8] if os.environ.get("SPIRALTORCH_LONG_TESTS") == "1" else [2]
 # Without these a launcher kills all ranks when one dies.
-SPARING = {"openmpi": ["--enable-recovery"], "mpich": ["-disable-auto-cleanup"], "plain": []}
+SHELL = ["sh", "-c", 'trap "" USR1; "$@"; exit $?', "-"]
+SPARING = {
+    "openmpi": ["--enable-recovery"],
+    "mpich": ["-disable-auto-cleanup", "-genv", "UCX_TLS", "^cma", *SHELL],
+    "plain": [],
+}
 SUM = """import spiraltorch as st
 comm = st.dist.init(timeout={})
 print(comm.device, comm.all_gather([[comm.rank]]).data())
@@ -287,8 +292,9 @@ def test_what_two_ranks_of_the_first_version_stored_opens(root):
     tree = st.dist.ShardedHierarchy.read(folder / "tree.csv")
     whole = st.dist.ShardedEmbedding.load(folder / "shards", tree).gather()
     assert (len(whole.names), whole.epochs_done) == (600, 3)
+    points = dict(zip(whole.names, whole.vectors.tolist(), strict=True))
     for part in map(st.HierarchyEmbedding.load, (folder / "shards").glob("*.safetensors")):
-        assert [whole.vector(name).data() for name in part.names] == part.vectors.tolist()
+        assert [points[name] for name in part.names] == part.vectors.tolist()
     # From 0, by the gradients (2, 4) and (16, 8). Each rank has sent its larger entry.
     net, trainer = st.nn.Linear(2, 1, bias=False), st.ModuleTrainer()
     trainer.resume(folder / "checkpoint.safetensors", net)

@@ -114,7 +114,6 @@ class Job:
 
 
 def main(folder, case, victim, backend="mpi"):
-    signal.signal(signal.SIGUSR1, signal.SIG_IGN)  # how MPICH tells of a death
     comm = st.dist.init(backend, timeout=6 if case == "silence" else 20)
     job = Job(pathlib.Path(folder), comm, comm.rank == int(victim))
     said = []
