@@ -40,7 +40,7 @@ int main(int argc, char** argv) {
   const st::EmbeddingOptions options{.objective = "focused",
                                      .mode = part == "pools" ? part : "tiles"};
   if (part == "tiles") {
-    second_epoch(*st::tile_training("bench", tree, options));
+    second_epoch(*st::tiles::training("bench", tree, options, nullptr));
   } else if (part == "pools") {
     second_epoch(st::LinkTraining("bench", tree, options));
   } else if (part == "start") {
