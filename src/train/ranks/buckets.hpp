@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
 #include "train/ranks/distribution.hpp"
 
 namespace spiraltorch::train {
