@@ -28,6 +28,12 @@ class Job:
         self.folder, self.comm, self.is_victim = folder, comm, is_victim
         self.x = st.Tensor.ones(2, 3)
 
+    def wait_for_all(self):
+        """An abort also ends the `init` or the barrier of a slower rank, so ranks meet by files."""
+        (self.folder / f"{self.comm.rank}.ready").touch()
+        while len(list(self.folder.glob("*.ready"))) < self.comm.world_size:
+            time.sleep(0.01)
+
     def note_moment(self):
         (self.folder / "moment").write_text(str(time.time()))
 
@@ -116,6 +122,7 @@ class Job:
 def main(folder, case, victim, backend="mpi"):
     comm = st.dist.init(backend, timeout=6 if case == "silence" else 20)
     job = Job(pathlib.Path(folder), comm, comm.rank == int(victim))
+    job.wait_for_all()
     said = []
     for call in getattr(job, case), comm.barrier:
         try:
