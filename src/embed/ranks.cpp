@@ -6,6 +6,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
+#include "tensor/checksum.hpp"
 
 namespace spiraltorch {
 
@@ -27,9 +28,7 @@ std::string facts_of(const Hierarchy& hierarchy) {
 }
 
 std::string facts_of(const EmbeddingTable& table) {
-  const auto points = table.narrow.host();
-  const std::span all(points.get(), static_cast<std::size_t>(table.narrow.size()));
-  return text("points with the checksum ", hex_digits(checksum_of(std::as_bytes(all), 0)), '\n');
+  return text("points with the checksum ", hex_digits(checksum_of(table.narrow)), '\n');
 }
 
 void check_division(std::string_view op, const distributed::Group& group,

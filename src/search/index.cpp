@@ -7,16 +7,14 @@
 
 #include "base/shown.hpp"
 #include "search/index_state.hpp"
+#include "search/many_queries.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::search {
 namespace {
-
-constexpr std::int64_t kGrain = 16;  // queries worth a thread
 
 Space space_of(const PointRows& points, const IndexOptions& options) {
   constexpr const char* kOp = "Index";
@@ -97,26 +95,17 @@ namespace {
 
 // Answers to several queries: the point and the row that is left out, by number.
 template <class PointOf>
-Neighbours answer(const Forest& forest, double radius, std::int64_t queries, std::int64_t most,
-                  const Query& like, const PointOf& point_of) {
-  std::vector<std::int64_t> rows(at(queries * most), -1);
+Neighbours answer(const Forest& forest, double radius, std::int64_t queries, const Query& like,
+                  const PointOf& point_of) {
+  std::vector<std::int64_t> rows(at(queries * like.k), -1);
   std::vector<float> distances(rows.size(), std::numeric_limits<float>::infinity());
-  parallel_for(queries, kGrain, [&](std::int64_t begin, std::int64_t end) {
-    std::vector<double> room(at(forest.dim));
-    std::vector<Hit> hits;
-    Query query = like;
-    for (std::int64_t q = begin; q < end; ++q) {
-      query.point = point_of(q, room, query.skip);
-      search_forest(forest, query, hits);
-      const double gap = forest.flat ? 1.0 : gap_of(query.point, forest.dim);
-      for (std::size_t i = 0; i < hits.size(); ++i) {
-        rows[at(q * most) + i] = hits[i].row;
-        distances[at(q * most) + i] = rounded_distance(forest, radius, hits[i].order / gap);
-      }
-    }
-  });
-  return {IndexTensor::from_values(queries, most, rows, ElementType::i32, DeviceId{}),
-          Tensor(queries, most, std::span<const float>(distances), kOnHost)};
+  search_many(forest, queries, like, point_of,
+              [&](std::size_t place, const Hit& hit, double order) {
+                rows[place] = hit.row;
+                distances[place] = rounded_distance(forest, radius, order);
+              });
+  return {IndexTensor::from_values(queries, like.k, rows, ElementType::i32, DeviceId{}),
+          Tensor(queries, like.k, std::span<const float>(distances), kOnHost)};
 }
 
 // A search's rows by name.
@@ -166,10 +155,7 @@ Neighbours Index::nearest(const PointRows& points, std::int64_t k, const Among& 
   const Chosen chosen(kOp, among, forest.count);
   const std::int64_t most = std::min(k, forest.count);
   const Query like{.k = most, .inner = among.ancestors, .among = chosen.get()};
-  return answer(forest, state->space.radius, points.rows, most, like,
-                [&](std::int64_t q, std::vector<double>&, std::int64_t&) {
-                  return &placed[at(q * forest.dim)];
-                });
+  return answer(forest, state->space.radius, points.rows, like, each_row_of(placed, forest.dim));
 }
 
 Neighbours Index::nearest_many(List<std::string> names, std::int64_t k, const Among& among) const {
@@ -187,7 +173,7 @@ Neighbours Index::nearest_many(List<std::string> names, std::int64_t k, const Am
             Tensor::empty(std::ssize(asked), 0)};
   }
   const Query like{.k = most, .inner = among.ancestors, .among = chosen.get()};
-  return answer(forest, state->space.radius, std::ssize(asked), most, like,
+  return answer(forest, state->space.radius, std::ssize(asked), like,
                 [&](std::int64_t q, std::vector<double>& room, std::int64_t& skip) {
                   skip = asked[at(q)];
                   forest.point(skip, room.data());

@@ -6,8 +6,8 @@
 #include "base/checksum.hpp"
 #include "dist/group.hpp"
 #include "search/index_state.hpp"
+#include "search/many_queries.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -29,18 +29,10 @@ void put_nearest(const search::IndexState& index, const search::PointRows& point
                     " dimensions and curvature ", index.space.curvature));
   out.put(forest.count);
   auto* found = out.add<Neighbour>(at(points.rows * k));
-  parallel_for(points.rows, 16, [&](std::int64_t begin, std::int64_t end) {
-    std::vector<search::Hit> hits;
-    for (std::int64_t q = begin; q < end; ++q) {
-      const double* point = &placed[at(q * forest.dim)];
-      search_forest(forest, {.point = point, .k = k}, hits);
-      const double gap = forest.flat ? 1.0 : search::gap_of(point, forest.dim);
-      std::ranges::transform(hits, found + q * k, [&](const search::Hit& hit) {
-        return Neighbour{hit,
-                         search::rounded_distance(forest, index.space.radius, hit.order / gap)};
-      });
-    }
-  });
+  search_many(forest, points.rows, {.k = k}, search::each_row_of(placed, forest.dim),
+              [&](std::size_t place, const search::Hit& hit, double order) {
+                found[place] = {hit, search::rounded_distance(forest, index.space.radius, order)};
+              });
 }
 
 search::Neighbours merged(Packets all, std::int64_t queries, std::int64_t k) {

@@ -11,8 +11,8 @@
 #include "embed/evaluation.hpp"
 #include "embed/read/unicode_form.hpp"
 #include "embed/shards/state.hpp"
+#include "search/many_queries.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -188,14 +188,10 @@ Ids rows_near(State& state, const ShardPoints& asked, std::int64_t k) {
   if (!state.index) state.index.emplace(search::tree_of(state.points->widened(), dim, false));
   const std::vector<double> points = asked.widened();
   Ids out(at(asked.rows() * k), -1);
-  parallel_for(asked.rows(), 16, [&](std::int64_t begin, std::int64_t end) {
-    std::vector<search::Hit> hits;
-    for (std::int64_t q = begin; q < end; ++q) {
-      search::search_forest(*state.index, {.point = &points[at(q * dim)], .k = k}, hits);
-      for (std::size_t i = 0; i < hits.size(); ++i)
-        out[at(q * k) + i] = static_cast<std::int32_t>(hits[i].row);
-    }
-  });
+  search_many(*state.index, asked.rows(), {.k = k}, search::each_row_of(points, dim),
+              [&](std::size_t place, const search::Hit& hit, double) {
+                out[place] = static_cast<std::int32_t>(hit.row);
+              });
   return out;
 }
 

@@ -2,7 +2,6 @@
 
 #include <array>
 
-#include "base/checksum.hpp"
 #include "base/json.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -59,11 +58,6 @@ Tensor take_tensor(Packet& packet) {
   std::copy_n(packet.take<float>(static_cast<std::size_t>(out.size())), out.size(),
               static_cast<float*>(out.buffer()->native()));
   return out;
-}
-
-std::uint64_t checksum_of(const Tensor& x) {
-  return spiraltorch::checksum_of(
-      std::as_bytes(std::span(x.host().get(), static_cast<std::size_t>(x.size()))), 0);
 }
 
 std::shared_ptr<distributed::Group> Distribution::group() const {

@@ -41,6 +41,5 @@ struct Distribution {
 /// A tensor may be undefined, and comes out on the host.
 void put_tensor(Packet& packet, const Tensor& x);
 [[nodiscard]] Tensor take_tensor(Packet& packet);
-[[nodiscard]] std::uint64_t checksum_of(const Tensor& x);
 
 }  // namespace spiraltorch::train

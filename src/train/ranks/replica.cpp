@@ -8,6 +8,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/checksum.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {

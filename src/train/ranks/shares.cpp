@@ -6,6 +6,7 @@
 #include "data/deal.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "tensor/checksum.hpp"
 #include "train/ranks/distribution.hpp"
 #include "train/step.hpp"
 

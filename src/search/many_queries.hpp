@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "search/forest.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+
+namespace spiraltorch::search {
+
+/// Runs queries on all threads. `point_of(q, room, skip)` gives the point of query q, and may name
+/// a row to leave out. `take(place, hit, order)` gets hit i at the place q · k + i, with its order
+/// over the query's own gap, as `rounded_distance` takes it.
+template <class PointOf, class Take>
+void search_many(const Forest& forest, std::int64_t queries, const Query& like,
+                 const PointOf& point_of, const Take& take) {
+  constexpr std::int64_t kGrain = 16;  // queries worth a thread
+  parallel_for(queries, kGrain, [&](std::int64_t begin, std::int64_t end) {
+    std::vector<double> room(at(forest.dim));
+    std::vector<Hit> hits;
+    Query query = like;
+    for (std::int64_t q = begin; q < end; ++q) {
+      query.point = point_of(q, room, query.skip);
+      search_forest(forest, query, hits);
+      const double gap = forest.flat ? 1.0 : gap_of(query.point, forest.dim);
+      std::size_t place = at(q * like.k);
+      for (const Hit& hit : hits) take(place++, hit, hit.order / gap);
+    }
+  });
+}
+
+/// The `point_of` for points that lie row by row.
+inline auto each_row_of(std::span<const double> points, std::int64_t dim) {
+  return [=](std::int64_t q, std::vector<double>&, std::int64_t&) { return &points[at(q * dim)]; };
+}
+
+}  // namespace spiraltorch::search
