@@ -22,7 +22,7 @@ class Change(NamedTuple):
     file: str
     old: str
     new: str
-    test: str  # a C++ test program, perhaps with a pattern of its cases; or a file of tests/python
+    test: str  # a name of CTest's, a program with a pattern of cases, or a file of tests/python
     what: str
 
 
@@ -167,6 +167,41 @@ CHANGES = [
         "unit_train",
         "a checkpoint leaves the generator as it is",
     ),
+    Change(
+        "src/train/ranks/buckets.cpp",
+        "gradient.scale(share),",
+        "gradient.scale(1.0 / group_.ranks()),",
+        "unit_dist.openmpi",
+        "ranks count alike, whatever their batches' sizes",
+    ),
+    Change(
+        "src/train/ranks/buckets.cpp",
+        "ops::index_add(flat, above, -chosen)",
+        "flat.scale(0.0)",
+        "unit_dist.openmpi",
+        "compression forgets what it has not sent",
+    ),
+    Change(
+        "src/dist/selection.cpp",
+        "end.place -= lower.take",
+        "end.place += lower.take",
+        "unit_dist.openmpi",
+        "ties of lower ranks do not come first",
+    ),
+    Change(
+        "src/search/sharded.cpp",
+        ".hit.row += firsts[r];",
+        ".hit.row += firsts[0];",
+        "unit_dist.openmpi",
+        "neighbours keep the rows of their shard",
+    ),
+    Change(
+        "src/embed/shards/answers.cpp",
+        "state_.group().rank() > 0",
+        "state_.group().rank() < 0",
+        "unit_dist.openmpi",
+        "every rank counts the guests as strangers",
+    ),
 ]
 
 
@@ -177,7 +212,7 @@ def run(*command: str, **environment: str) -> subprocess.CompletedProcess[str]:
 
 
 def build(test: str) -> None:
-    target = "_core" if test.endswith(".py") else test.split(" ")[0]
+    target = "_core" if test.endswith(".py") else test.split(" ")[0].split(".")[0]
     done = run("cmake", "--build", str(BUILD), "--target", target)
     if done.returncode != 0:
         sys.exit(done.stdout[-3000:])

@@ -35,6 +35,11 @@ say "The long tests at full length"
 SPIRALTORCH_LONG_TESTS=1 ctest --preset dev --no-tests=error -R '^unit_(cpu|embed)'
 SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q tests/python/test_hierarchy_files.py tests/python/test_writers.py
 
+say "The readers on ICD-10-CM and the Gene Ontology"
+ensure_packages r-bioc-go.db
+ensure_venv build/venv simple-icd-10-cm==1.5.0
+"$python" -m pytest -q -rs tests/python/test_forms_{json_xml,ontologies}.py
+
 say "Four and eight ranks by both MPIs, and hosts in network namespaces"
 ensure_packages iproute2
 for mpi in openmpi mpich; do
