@@ -51,7 +51,12 @@ double width_of(double size, double nodes, std::size_t dim) {
 
 // Of a root's grandchildren's directions, and so on down. Narrow turns keep subtrees from starting
 // among each other, wide ones give many nodes room: .3 is best at 1,000 nodes, .7 at 80,000.
-double widest_turn(double nodes) { return 0.075 * std::pow(nodes, 0.2); }
+// In larger trees a training does not part mixed subtrees again, so the turn narrows there.
+double widest_turn(double nodes) {
+  constexpr double kPeakNodes = 1e5;
+  if (nodes <= kPeakNodes) return 0.075 * std::pow(nodes, 0.2);
+  return std::max(0.5, 0.75 * std::pow(kPeakNodes / nodes, 0.2));
+}
 
 // Of the standard normal distribution: Newton's method from Abramowitz & Stegun 26.2.22.
 double normal_quantile(double u) {

@@ -7,6 +7,7 @@
 #include <numeric>
 #include <random>
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "embed/schedule.hpp"
@@ -126,6 +127,25 @@ TEST_CASE("start: a small tree beside a large one begins together") {
       }
     }
     CHECK(cosines / 36 > 0.8);  // of directions drawn at random: 0
+  }
+}
+
+// A unit vector plus one of the length t turns by asin(t) at most. From t = 1 on it may turn
+// around.
+TEST_CASE("start: children begin near their parent's direction, however large the tree") {
+  constexpr std::int64_t kDim = 8;
+  for (const auto& [nodes, turn] :
+       {std::pair{1'024, 0.3}, {100'000, 0.75}, {305'176, 0.6}, {1'000'000, 0.5}}) {
+    std::vector<std::int64_t> parents{-1, 0};
+    parents.resize(static_cast<std::size_t>(nodes), 1);
+    const auto points = start_of(Hierarchy::from_parents(parents), {.dim = kDim});
+    double cosine = 1;
+    for (std::int64_t i = 2; i < nodes; ++i) {
+      const double *x = points.data() + kDim, *y = points.data() + i * kDim;
+      cosine = std::min(cosine,
+                        std::inner_product(x, x + kDim, y, 0.0) / (norm(x, kDim) * norm(y, kDim)));
+    }
+    CHECK(std::acos(cosine) == doctest::Approx(std::asin(turn)).epsilon(1e-3));
   }
 }
 
