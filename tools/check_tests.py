@@ -235,7 +235,8 @@ def notices(test: str) -> bool:
             != 0
         )
     if not test.endswith(".py"):
-        return run("ctest", "--test-dir", str(BUILD), "-R", f"^{test}(\\.|$)").returncode != 0
+        ctest = ("ctest", "--test-dir", str(BUILD), "--no-tests=error")
+        return run(*ctest, "-R", f"^{test}(\\.|$)").returncode != 0
     # The package as it lies here, with the module of the build.
     package = BUILD / "mutated" / "spiraltorch"
     package.mkdir(parents=True, exist_ok=True)
@@ -255,10 +256,11 @@ def main() -> int:
     parts = sys.argv[1:]
     chosen = [c for c in CHANGES if not parts or any(p in c.file or p in c.what for p in parts)]
     missed = 0
-    for test in sorted({change.test for change in chosen}):
+    tests = sorted({change.test for change in chosen})
+    for test in tests:
         build(test)
         if notices(test):
-            sys.exit(f"{test} fails without a change")
+            sys.exit(f"{test} is missing, or fails without a change")
     for change in chosen:
         path = pathlib.Path(change.file)
         text = path.read_text(encoding="utf-8")
@@ -275,6 +277,8 @@ def main() -> int:
             path.write_text(text, encoding="utf-8")
         missed += not noticed
         print(f"{'noticed' if noticed else 'MISSED '}  {change.file}: {change.what}", flush=True)
+    for test in tests:
+        build(test)  # no program keeps a change
     print(f"{len(chosen) - missed} of {len(chosen)} changes noticed")
     return int(missed > 0)
 
