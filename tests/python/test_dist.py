@@ -193,6 +193,27 @@ def test_ranks_of_cards_meet(cards, tmp_path, way):
     assert not list(tmp_path.iterdir())
 
 
+@pytest.mark.parametrize("is_standalone", [False, True])
+def test_torchrun_starts_ranks_of_cards(cards, tmp_path, is_standalone):
+    pytest.importorskip("torch", reason="PyTorch is not installed")
+    script = tmp_path / "train.py"
+    script.write_text(SUM.format(60))
+    if is_standalone:
+        way = ["--standalone", "--local-addr=127.0.0.1"]
+    else:
+        way = ["--master-addr=127.0.0.1", f"--master-port={RANKS['free_port']()}"]
+    done = subprocess.run(
+        [sys.executable, "-m", "torch.distributed.run", "--nproc-per-node=2", *way, script],
+        env=os.environ | cards,
+        capture_output=True,
+        text=True,
+        timeout=200,
+        check=False,
+    )
+    assert done.returncode == 0, done.stderr
+    assert done.stdout.count("[0.0, 1.0]") == 2 and "cuda:1" in done.stdout
+
+
 def test_rank_0_lets_nobody_in_without_the_token(cards):
     port = RANKS["free_port"]()
     job = (
