@@ -59,6 +59,11 @@ void Sample::keep(const io::Table& table) {
   rows_.push_back(std::move(row));
 }
 
+void Sample::begin_with(const io::Table& table) {
+  keep(table);
+  std::rotate(rows_.begin(), rows_.end() - 1, rows_.end());
+}
+
 bool Sample::next() {
   if (at_ == rows_.size()) return false;
   cells_ = rows_[at_++].cells;

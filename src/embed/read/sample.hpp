@@ -16,6 +16,9 @@ class Sample final : public io::Table {
  public:
   Sample(const char* op, std::string path, Errc code, io::Table& table);
 
+  /// Puts the record at hand of another table before the first.
+  void begin_with(const io::Table& table);
+
   bool next() override;
   void rewind() noexcept { at_ = 0; }
   [[nodiscard]] std::string_view format() const noexcept override { return format_; }

@@ -37,9 +37,12 @@ std::unique_ptr<io::Table> table_at(const std::string& path, const ShardOptions&
   return io::open_table(kRead, path, how);
 }
 
+read::Reading reading_of(const read::Sample& sample, const ShardOptions& options) {
+  return read::choose_reading(sample, {.columns = options.columns, .header = options.header});
+}
+
 read::Reading pairs_in(const read::Sample& sample, const ShardOptions& options) {
-  read::Reading out =
-      read::choose_reading(sample, {.columns = options.columns, .header = options.header});
+  read::Reading out = reading_of(sample, options);
   if (out.kind != read::Reading::Kind::pairs || out.parents.size() != 1 || out.relation ||
       out.by_label || out.alias) {
     sample.refuse_file(out.text(),
@@ -48,6 +51,34 @@ read::Reading pairs_in(const read::Sample& sample, const ShardOptions& options) 
   if (out.doubted_header)
     sample.refuse_file("a first record that may be an edge", "the option header");
   return out;
+}
+
+std::vector<std::string> cells_of(const io::Table& table) {
+  std::vector<std::string> cells;
+  for (std::size_t i = 0; i < table.size(); ++i) cells.emplace_back(read::stripped(table.text(i)));
+  return cells;
+}
+
+std::unique_ptr<read::Sample> sample_of(const std::string& path, const ShardOptions& options) {
+  const auto table = table_at(path, options, 0);
+  if (table == nullptr) return nullptr;
+  return std::make_unique<read::Sample>(kRead, path, Errc::invalid_value, *table);
+}
+
+// Exports put the header into a file of its own. Gives the sample behind that header, or null if
+// the single record of `first` is no header, or if the sample begins with a header like it.
+std::unique_ptr<read::Sample> behind_header(const std::string& first, const read::Sample& sample,
+                                            const ShardOptions& options) {
+  if (!sample.names().empty()) return nullptr;
+  const auto lone = table_at(first, options, sample.delimiter());
+  auto out = sample_of(sample.path(), options);
+  if (lone == nullptr || out == nullptr || !lone->next() || !out->next()) return nullptr;
+  if (lone->size() != out->columns() ||
+      std::ranges::is_permutation(cells_of(*lone), cells_of(*out)))
+    return nullptr;
+  out->rewind();
+  out->begin_with(*lone);
+  return reading_of(*out, options).titles.empty() ? nullptr : std::move(out);
 }
 
 Ends ends_among(const std::vector<std::string>& names, const EdgeLayout& layout) {
@@ -61,8 +92,7 @@ Ends ends_among(const std::vector<std::string>& names, const EdgeLayout& layout)
 
 // A file's own header may have the columns in another order.
 bool take_header(const io::Table& table, const EdgeLayout& layout, EdgeLayout::Form& form) {
-  std::vector<std::string> cells;
-  for (std::size_t i = 0; i < table.size(); ++i) cells.emplace_back(read::stripped(table.text(i)));
+  const std::vector<std::string> cells = cells_of(table);
   const Ends ends = ends_among(cells, layout);
   if (std::max(ends[0], ends[1]) == kNoColumn) return false;
   form.ends = ends;
@@ -122,15 +152,19 @@ void add_folder(const std::string& path, std::vector<std::string>& out) {
 void EdgeLayout::put(const std::vector<std::string>& files, const ShardOptions& options,
                      Packet& out) {
   std::unique_ptr<read::Sample> sample;
+  std::string first;
   for (const std::string& path : files) {
-    const auto table = table_at(path, options, 0);
-    if (table == nullptr) continue;
-    auto next = std::make_unique<read::Sample>(kRead, path, Errc::invalid_value, *table);
-    if (next->rows() > (sample ? sample->rows() : 0)) sample = std::move(next);
-    if (sample && sample->rows() > 1) break;
+    auto next = sample_of(path, options);
+    if (next == nullptr || next->rows() <= (sample ? sample->rows() : 0)) continue;
+    if (sample == nullptr) first = path;
+    sample = std::move(next);
+    if (sample->rows() > 1) break;
   }
   require(sample != nullptr, Errc::empty_input, kRead,
           "edges: got none, expected at least one between two nodes");
+  if (first != sample->path()) {
+    if (auto whole = behind_header(first, *sample, options)) sample = std::move(whole);
+  }
   const read::Reading reading = pairs_in(*sample, options);
   const Form form{{reading.child, reading.parents.front()},
                   reading.titles.empty() ? sample->columns() : reading.titles.size(),
