@@ -169,6 +169,7 @@ CheckpointFacts facts_of(const Json& j) {
   f.position.in_epoch = loader.at("in_epoch").get<bool>();
   f.position.loader_epoch = loader.at("epoch").get<std::uint64_t>();
   f.position.of_other_ranks = j.value<std::uint32_t>("batches_of_other_ranks", 0);
+  f.position.dealt_to_others = j.value<std::uint32_t>("batches_dealt_to_others", 0);
   read(j.at("sums"), f.position.sums);
   if (!j.at("sums").contains("mass")) {
     f.position.sums.mass = static_cast<double>(f.position.sums.samples);
@@ -200,6 +201,8 @@ std::string to_json(const CheckpointFacts& f) {
            {"scheduler", json_of(f.scheduler)},
            {"fit", json_of(f.fit)}};
   if (f.position.of_other_ranks > 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
+  if (f.position.dealt_to_others > 0)
+    out.set("batches_dealt_to_others", f.position.dealt_to_others);
   return out.dump({.sorted = true});
 }
 

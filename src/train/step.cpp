@@ -251,8 +251,11 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     Forward out{.output = module_.forward(input),
                 .result = {.rows = input.rows(), .mass = mass_of(batch)}};
     out.batch = beside(out.output, input, batch);
-    out.gradient = checked_gradient({out.batch, index, out.output, loss_at(out.output, out.batch)},
-                                    out.result);
+    Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
+    out.divisor = divisor_of(loss_, out.batch);
+    if (const auto other = out.divisor > 0 ? std::nullopt : as_mean_over_rows(loss_, out.batch))
+      work.at = loss_at(out.output, *other);
+    out.gradient = checked_gradient(work, out.result);
     return out;
   };
   return replica_->step(forward, metrics, [&](StepResult& result) {

@@ -30,6 +30,8 @@ struct StepResult {
   double mass = 0.0;           ///< what the loss is the mean over: rows, or the sum of weights
   double learning_rate = 0.0;  ///< the trainer sets it
   std::int64_t batches = 1;    ///< one a rank
+  /// Batches beside the first, where all ranks take turns at one source.
+  std::int64_t dealt_to_others = 0;
 };
 
 /// Untracked, on the device.

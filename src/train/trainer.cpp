@@ -179,6 +179,12 @@ train::Flag ModuleTrainer::State::begin(std::string_view op) {
   return train::Flag(in_epoch);
 }
 
+void train::refuse_short_epoch(std::int64_t batches, std::int64_t done) {
+  fail(Errc::invalid_value, "train_epoch",
+       text("batches: got ", batches, ", expected the ", done,
+            " that the interrupted epoch had done"));
+}
+
 NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Replica* replica) {
   const std::optional<train::Position> from =
       to_finish ? std::optional(to_finish->place) : std::nullopt;
@@ -193,13 +199,9 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
     position = *from;  // what a checkpoint stores if the way there is interrupted
     for (std::int64_t i = 0; i < done && replica == nullptr; ++i) {
       if (next()) continue;
-      if (i >= from->sums.batches) {  // some ranks had no batch in the last step
-        next = [] { return std::optional<Batch>(); };
-        break;
-      }
-      fail(Errc::invalid_value, "train_epoch",
-           text("batches: got ", i, ", expected the ", from->sums.batches,
-                " that the interrupted epoch had done"));
+      if (i < from->least_batches()) train::refuse_short_epoch(i, from->least_batches());
+      next = [] { return std::optional<Batch>(); };  // some ranks had no batch in the last step
+      break;
     }
   }
   to_finish.reset();  // not before: a source that does not fit may be followed by the right one
@@ -215,6 +217,7 @@ double ModuleTrainer::State::take_steps(train::Step& work, std::span<const Batch
       result.learning_rate = rate;
       position.sums.add(result);
       position.of_other_ranks += result.batches - 1;
+      position.dealt_to_others += result.dealt_to_others;
       ++step;
       LongCall::step();
       last_loss = result.loss;

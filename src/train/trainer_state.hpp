@@ -41,10 +41,17 @@ struct Sums {
 /// Where training is in its data.
 struct Position {
   bool in_epoch = false;
-  std::uint64_t loader_epoch = 0;   ///< the running epoch's, else the next one's
-  Sums sums{};                      ///< of the batches delivered
-  std::int64_t of_other_ranks = 0;  ///< batches beside these, or turns without one
+  std::uint64_t loader_epoch = 0;    ///< the running epoch's, else the next one's
+  Sums sums{};                       ///< of the batches delivered
+  std::int64_t of_other_ranks = 0;   ///< batches beside these, or turns without one
+  std::int64_t dealt_to_others = 0;  ///< those of them that came from the same source
+
+  /// How many batches a source has at least, if it is that of the epoch.
+  [[nodiscard]] std::int64_t least_batches() const { return sums.batches + dealt_to_others; }
 };
+
+/// `invalid_value` for a source that ends before the place of a resumed epoch.
+[[noreturn]] void refuse_short_epoch(std::int64_t batches, std::int64_t done);
 
 /// Fresh metrics that gather batches.
 class Gathered {

@@ -322,3 +322,13 @@ def test_what_two_ranks_of_the_first_version_stored_opens(root):
     assert net.parameters()[0].data() == [-8, -2]
     trainer.train_epoch(net, lambda y, _: y.mean(), [(st.Tensor(1, 2), st.Tensor(1, 1))])
     assert net.parameters()[0].data() == [-9, -6]
+
+
+@pytest.mark.parametrize(("name", "least"), [("amid-an-epoch", 2), ("amid-an-epoch-counted", 4)])
+def test_what_two_ranks_stored_after_four_of_six_batches_goes_on(root, name, least):
+    net, trainer, loss = st.nn.Linear(1, 1), st.ModuleTrainer(), st.nn.MeanSquaredError()
+    data = st.dataset.from_tensors(st.Tensor.ones(6, 1), st.Tensor.ones(6, 1))
+    trainer.resume(root / "tests" / "compat" / "ranks" / f"{name}.safetensors", net)
+    with pytest.raises(st.InvalidArgument, match=f"got 1, expected the {least} that"):
+        trainer.train_epoch(net, loss, data.take(1))
+    assert (trainer.train_epoch(net, loss, data).samples, trainer.step) == (6, 4)

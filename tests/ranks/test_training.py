@@ -1,5 +1,7 @@
 """Trainings of several ranks against one process, and against NumPy."""
 
+import math
+
 import numpy as np
 import pytest
 
@@ -37,6 +39,11 @@ def with_weights():
     return *plain(), nn.CrossEntropy([1, 5, 0.2], 0.1), data
 
 
+def with_a_class_that_does_not_count():  # most batches hold no other, but smoothing gives a loss
+    classes = st.Tensor(131, 1, [i % 3 if i % 11 == 0 else 0 for i in range(131)])
+    return *plain(), nn.CrossEntropy([0, 1, 2], 0.1), st.dataset.from_tensors(X, classes)
+
+
 def with_tapes():
     net, _ = plain(nn.PoincareLinear(8, 8))
     session = st.SpiralSession(device="cpu")
@@ -65,7 +72,14 @@ def with_parameters_in_the_loss():
 
 
 @pytest.mark.parametrize(
-    "make", [with_weights, with_tapes, with_a_table, with_parameters_in_the_loss]
+    "make",
+    [
+        with_weights,
+        with_a_class_that_does_not_count,
+        with_tapes,
+        with_a_table,
+        with_parameters_in_the_loss,
+    ],
 )
 def test_a_training_is_that_of_the_summed_batch(comm, make):
     def run(group, batch):
@@ -242,7 +256,7 @@ def test_dropout_differs_between_ranks_and_goes_on_from_a_checkpoint(comm, folde
 @pytest.mark.parametrize("stop_at", [30, 131])
 def test_a_checkpoint_amid_an_epoch_goes_on_at_any_world_size(comm, folder, stop_at):
     alone = dist.Communicator()
-    for first, second in (comm, alone), (alone, comm):
+    for first, second in (comm, alone), (alone, comm), (comm, comm):
         net, trainer = plain()
         trainer.distribute(first)
         stop = AfterBatch(lambda fit: setattr(fit, "stop", fit.stats.samples >= stop_at))
@@ -252,9 +266,9 @@ def test_a_checkpoint_amid_an_epoch_goes_on_at_any_world_size(comm, folder, stop
         net, trainer = plain()
         trainer.distribute(second)
         trainer.resume(folder / "half", net)
-        if stop_at == 131:
-            with pytest.raises(st.InvalidArgument, match="interrupted epoch"):
-                trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(200))
+        done = min(33, math.ceil(stop_at / (4 * first.world_size)) * first.world_size)
+        with pytest.raises(st.InvalidArgument, match=f"got {done - 1}, expected the {done} that"):
+            trainer.train_epoch(net, nn.CrossEntropy(), DATA.take(4 * (done - 1)).batched(4))
         assert trainer.train_epoch(net, nn.CrossEntropy(), DATA.batched(4)).samples == 131
 
 

@@ -40,18 +40,11 @@ nn::NamedParameters in_backward_order(const nn::Module& module, const optim::Opt
   return out;
 }
 
-// What a batch's loss is the mean over.
-double divisor_of(const nn::Loss& loss, const Forward& f) {
+// The weights of the classes, where they decide what a batch's loss is the mean over.
+std::span<const double> class_weights_of(const nn::Loss& loss, const Batch& batch) {
   const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
-  if (entropy == nullptr || entropy->class_weights().empty() || f.batch.target.cols() != 1)
-    return f.result.mass;
-  const std::vector<float> classes = f.batch.target.data();
-  const auto weights = f.batch.weight ? f.batch.weight->data() : std::vector(classes.size(), 1.0F);
-  double sum = 0;
-  for (std::size_t i = 0; i < classes.size(); ++i) {
-    sum += weights[i] * entropy->class_weights()[static_cast<std::size_t>(classes[i])];
-  }
-  return sum;
+  if (entropy == nullptr || batch.target.cols() != 1) return {};
+  return entropy->class_weights();
 }
 
 // The text of a user's class may hold its address, which differs between processes.
@@ -106,6 +99,31 @@ void add_rank(StepResult& sum, const StepResult& one, double share) {
 
 }  // namespace
 
+double divisor_of(const nn::Loss& loss, const Batch& batch) {
+  const std::span<const double> of_classes = class_weights_of(loss, batch);
+  if (of_classes.empty()) return mass_of(batch);
+  const std::vector<float> classes = batch.target.data();
+  const auto weights = batch.weight ? batch.weight->data() : std::vector(classes.size(), 1.0F);
+  double sum = 0;
+  for (std::size_t i = 0; i < classes.size(); ++i)
+    sum += weights[i] * of_classes[static_cast<std::size_t>(classes[i])];
+  return sum;
+}
+
+// The loss of probabilities is a mean over the rows, whatever the classes weigh.
+std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch) {
+  const std::span<const double> of_classes = class_weights_of(loss, batch);
+  if (of_classes.empty()) return {};
+  const std::vector<float> classes = batch.target.data();
+  std::vector<float> ones(classes.size() * of_classes.size());
+  for (std::size_t i = 0; i < classes.size(); ++i)
+    ones[i * of_classes.size() + static_cast<std::size_t>(classes[i])] = 1;
+  Batch out = batch;
+  out.target = Tensor(std::ssize(classes), std::ssize(of_classes), std::span<const float>(ones),
+                      {.requires_grad = false, .device = batch.target.device()});
+  return out;
+}
+
 std::string settings_of(std::int64_t epochs, bool validates, const FitOptions& options) {
   std::string out = text(epochs, " epochs\n", validates ? "a" : "no", " validation\nmetrics");
   for (const auto& metric : options.metrics) out += text(" '", metric->name(), '\'');
@@ -124,7 +142,6 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
     : group_(group),
       state_(state),
       module_(module),
-      loss_(loss),
       parameters_(in_backward_order(module, state.options.optimizer.get())) {
   const DeviceId home = state.home_of(module), card = group.memory();
   nn::StateDict all = module.named_buffers();
@@ -187,17 +204,18 @@ std::string Replica::follow_freezing() {
 
 NextBatch Replica::next_epoch(const EpochSource& source, std::int64_t done) {
   const Share share(group_, source, state_.ranks.options.shard);
+  is_dealt_ = share.is_dealt();
   const auto advise = [this](const std::string& advice) { state_.advise(advice); };
   if (done > 0) {
-    const std::int64_t steps = state_.to_finish->place.sums.batches;
-    const std::int64_t batches = source.num_batches().value_or(steps);
-    const bool has_enough =
-        group_.agree("a resumed epoch", share.steps_of(batches) * group_.ranks() >= steps);
+    // Where ranks bring their own batches, a checkpoint tells little about their number.
+    const Position& place = state_.to_finish->place;
+    const std::int64_t ranks = group_.ranks();
+    const std::int64_t least =
+        is_dealt_ ? place.least_batches() : (place.sums.batches + ranks - 1) / ranks;
+    const std::int64_t batches = source.num_batches().value_or(least);
+    const bool has_enough = group_.agree("a resumed epoch", batches >= least);
     group_.same([&] {
-      if (has_enough) return;
-      fail(Errc::invalid_value, "train_epoch",
-           text("batches: got ", batches, ", expected the ", done,
-                " that the interrupted epoch had done"));
+      if (!has_enough) refuse_short_epoch(batches, least);
     });
   }
   return [this, next = share.next_epoch(done, advise)]() mutable -> std::optional<Batch> {
@@ -222,7 +240,7 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
     const OwnRandomNumbers different(group_.rank());
     own = forward();
     figures.put(rng_state().block);
-    figures.put(divisor_of(loss_, own));
+    figures.put(own.divisor);
     figures.put(own.result);
   });
   keep_generators_equal(all);
@@ -231,8 +249,10 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
   for (Packet& from : all) total += shares.emplace_back(from.take<double>());
   StepResult sum;
   for (std::size_t r = 0; r < all.size(); ++r) {
-    if (total > 0) shares[r] /= total;
-    add_rank(sum, all[r].take<StepResult>(), shares[r]);
+    const auto one = all[r].take<StepResult>();
+    if (total > 0) shares[r] = (shares[r] > 0 ? shares[r] : one.mass) / total;
+    add_rank(sum, one, shares[r]);
+    if (is_dealt_ && r > 0 && one.rows > 0) ++sum.dealt_to_others;
   }
   sum.batches = group_.ranks();
   const auto& band = state_.ranks.options.compression;

@@ -16,7 +16,16 @@ struct Forward {
   Tensor output{};
   Tensor gradient{};  ///< of the loss, by the output
   StepResult result{};
+  /// The batch's part of what the step's loss is the mean over. Where it is 0, loss and gradient
+  /// are means over `result.mass`.
+  double divisor = 0;
 };
+
+/// What the loss of a batch is the mean over. The loss has checked the targets.
+[[nodiscard]] double divisor_of(const nn::Loss& loss, const Batch& batch);
+/// Rows whose classes weigh 0 have a loss from smoothing, which counts beside other ranks' rows.
+/// Gives a batch whose loss is their mean, or nothing for other losses.
+[[nodiscard]] std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch);
 
 /// One rank's copy of a module, for an epoch. It lives within `Group::together`.
 class Replica {
@@ -42,10 +51,10 @@ class Replica {
   distributed::Group& group_;
   ModuleTrainer::State& state_;
   const nn::Module& module_;
-  const nn::Loss& loss_;
   nn::NamedParameters parameters_;
   std::string trained_;  // a digit for each parameter
   std::optional<Buckets> buckets_;
+  bool is_dealt_ = false;
 };
 
 /// What ranks compare at the start of a fit, and of an epoch.

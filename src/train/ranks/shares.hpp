@@ -38,6 +38,8 @@ class Share {
                 bool with_inputs, const VisitOutcome& visit) const;
   /// Of so many batches of the source.
   [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const;
+  /// Whether the ranks take turns at one source. Otherwise each brings its own batches.
+  [[nodiscard]] bool is_dealt() const noexcept { return is_dealt_; }
 
  private:
   [[nodiscard]] NextBatch pass(std::int64_t epoch, std::int64_t done, const Advise& advise) const;
