@@ -19,7 +19,10 @@
 template <class Owner>
 [[nodiscard]] std::shared_ptr<void> keep_alive(Owner owner) {
   return {new Owner(std::move(owner)), [](void* p) {
-            if (Py_IsInitialized() == 0) return;  // the process is ending: leave it
+            if (Py_IsInitialized() == 0) {  // the process is ending: leave it, which is no leak
+              if (nb::is_alive()) nb::set_leak_warnings(false);
+              return;
+            }
             const Lock lock;
             delete static_cast<Owner*>(p);
           }};

@@ -150,6 +150,11 @@ PROGRAMS = {
             except st.InvalidArgument as error: assert "its own map" in str(error)
         print(True)
     """,
+    "a loader that holds a view of a tensor at the end": """
+        view = st.Tensor.randn(4, 4, seed=1).numpy()[:2]
+        loader = st.dataset.from_tensors(view, view)
+        print(len(loader) == 2)
+    """,
     "a long packing": """
         print(all(sum(pack(2**63 - 1)) == 2**63 - 1 for pack in (
             st.sot.pack_tribonacci_chunks, st.sot.pack_tetranacci_chunks, st.sot.fibonacci_pacing)))
