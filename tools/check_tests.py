@@ -249,36 +249,53 @@ def notices(test: str) -> bool:
     for file in modules:
         (package / file.name).symlink_to(file.resolve())
     command = (sys.executable, "-m", "pytest", "-q", "-x", f"tests/python/{test}")
-    return run(*command, PYTHONPATH=str(package.parent.resolve())).returncode != 0
+    # Bytecode would outlive a change that keeps the size of its file.
+    done = run(*command, PYTHONPATH=str(package.parent.resolve()), PYTHONDONTWRITEBYTECODE="1")
+    return done.returncode != 0
+
+
+def changes_for(parts: list[str]) -> list[Change]:
+    """Ends the program unless every part selects a change, and every change fits its file."""
+    for part in parts:
+        if not any(part in change.file or part in change.what for change in CHANGES):
+            sys.exit(f"got the part {part!r}, expected a piece of a change's file or description")
+    chosen = [c for c in CHANGES if not parts or any(p in c.file or p in c.what for p in parts)]
+    for change in chosen:
+        count = pathlib.Path(change.file).read_text(encoding="utf-8").count(change.old)
+        if count != 1:
+            sys.exit(f"{change.file}: {change.old!r} found {count} times, not once")
+    return chosen
+
+
+def is_noticed(change: Change) -> bool:
+    path = pathlib.Path(change.file)
+    text = path.read_text(encoding="utf-8")
+    try:
+        path.write_text(text.replace(change.old, change.new), encoding="utf-8")
+        if path.suffix == ".cpp":
+            build(change.test)
+        return notices(change.test)
+    finally:
+        path.write_text(text, encoding="utf-8")
 
 
 def main() -> int:
-    parts = sys.argv[1:]
-    chosen = [c for c in CHANGES if not parts or any(p in c.file or p in c.what for p in parts)]
-    missed = 0
+    chosen = changes_for(sys.argv[1:])
     tests = sorted({change.test for change in chosen})
     for test in tests:
         build(test)
         if notices(test):
             sys.exit(f"{test} is missing, or fails without a change")
-    for change in chosen:
-        path = pathlib.Path(change.file)
-        text = path.read_text(encoding="utf-8")
-        if text.count(change.old) != 1:
-            sys.exit(
-                f"{change.file}: {change.old!r} found {text.count(change.old)} times, not once"
-            )
-        try:
-            path.write_text(text.replace(change.old, change.new), encoding="utf-8")
-            if path.suffix == ".cpp":
-                build(change.test)
-            noticed = notices(change.test)
-        finally:
-            path.write_text(text, encoding="utf-8")
-        missed += not noticed
-        print(f"{'noticed' if noticed else 'MISSED '}  {change.file}: {change.what}", flush=True)
-    for test in tests:
-        build(test)  # no program keeps a change
+    missed = 0
+    try:
+        for change in chosen:
+            noticed = is_noticed(change)
+            missed += not noticed
+            verdict = "noticed" if noticed else "MISSED "
+            print(f"{verdict}  {change.file}: {change.what}", flush=True)
+    finally:
+        for test in tests:
+            build(test)  # no program keeps a change
     print(f"{len(chosen) - missed} of {len(chosen)} changes noticed")
     return int(missed > 0)
 

@@ -7,7 +7,7 @@ build_packages="g++ cmake ninja-build python3 python3-venv python3-dev libhwy-de
 # Tests and lint on top: doctest, WordNet's database, a software Vulkan adapter, formatters, two MPIs, and the
 # browser that the view is tested in (135 MB to fetch, the largest part).
 test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 clang-format clang clang-tidy codespell git pkg-config
-  chromium chromium-driver g++-aarch64-linux-gnu libopenmpi-dev openmpi-bin libmpich-dev mpich"
+  bsdextrautils chromium chromium-driver g++-aarch64-linux-gnu libopenmpi-dev openmpi-bin libmpich-dev mpich"
 
 say() { printf '\n== %s\n' "$*"; }
 
