@@ -83,10 +83,33 @@ def units_of(build: pathlib.Path) -> dict[str, str]:
     return {one["file"]: entry["file"] for entry in compiled for one in with_sources(entry)[1:]}
 
 
-def write_database(build: pathlib.Path) -> pathlib.Path:
-    """The folder of compile commands that clang understands."""
+def write_header_units(names: Sequence[str], build: pathlib.Path) -> dict[str, str]:
+    """The unit of each header that has no source among `names`: one for a layer, because most of
+    a check's time goes to the standard library. Highway's headers for kernels stay alone."""
+    layers: dict[str, list[str]] = {}
+    for name in names:
+        if name.endswith(".hpp") and name[:-3] + "cpp" not in names and "-inl." not in name:
+            layer = "-".join(name.split("/")[:-1][:2])
+            layers.setdefault(layer, []).append(str(pathlib.Path(name).resolve()))
     folder = build.resolve() / "clang-tidy"
     folder.mkdir(exist_ok=True)
+    units: dict[str, str] = {}
+    for layer, headers in layers.items():
+        unit = folder / f"{layer}.cpp"
+        unit.write_text("".join(f'#include "{header}"\n' for header in headers), encoding="utf-8")
+        units |= dict.fromkeys(headers, str(unit))
+    return units
+
+
+def entry_beside(header: str, unit: str, entries: Sequence[dict[str, Any]]) -> dict[str, Any]:
+    """For a header's unit, the command of the first of the sources that lie nearest to it."""
+    near = max(entries, key=lambda entry: len(os.path.commonpath([entry["file"], header])))
+    return {**near, "file": unit, "command": near["command"].replace(near["file"], unit)}
+
+
+def write_database(build: pathlib.Path, header_units: dict[str, str]) -> pathlib.Path:
+    """The folder of compile commands that clang understands."""
+    folder = build.resolve() / "clang-tidy"
 
     @functools.cache
     def copied(header: str) -> str:
@@ -94,6 +117,9 @@ def write_database(build: pathlib.Path) -> pathlib.Path:
 
     compiled = json.loads((build / DATABASE).read_text(encoding="utf-8"))
     entries = [one for entry in compiled for one in with_sources(entry)]
+    sources = [entry for entry in entries if "cmake_pch" not in entry["file"]]
+    one_header = {unit: header for header, unit in header_units.items()}
+    entries += [entry_beside(header, unit, sources) for unit, header in one_header.items()]
     for entry in entries:
         entry["arguments"] = for_clang(shlex.split(entry.pop("command")), copied)
     (folder / DATABASE).write_text(json.dumps(entries), encoding="utf-8")
@@ -125,8 +151,9 @@ def clang_tidy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
         return [(False, "it is not installed (Debian's package clang-tidy)\n")]
     if not (build / DATABASE).exists():
         return [(False, f"{build / DATABASE}: not there: cmake --preset dev makes it\n")]
-    database = write_database(build)
-    units = units_of(build)
+    header_units = write_header_units(names, build)
+    database = write_database(build, header_units)
+    units = units_of(build) | header_units
     # Each file where it is compiled: a unit's sources are read at once.
     places: dict[str, list[str]] = {}
     for name in names:

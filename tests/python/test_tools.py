@@ -1,7 +1,9 @@
 """The tools that check the tree find what they are there to find."""
 
 import importlib.util
+import json
 import pathlib
+import shutil
 import subprocess
 
 import pytest
@@ -142,3 +144,28 @@ def test_sources_of_a_unit_have_its_command(root, tmp_path):
 def test_lines_to_change_on_purpose_are_there(root):
     for change in tool(root, "check_tests").CHANGES:
         assert (root / change.file).read_text().count(change.old) == 1, change
+
+
+@pytest.mark.skipif(not shutil.which("clang-tidy"), reason="clang-tidy is not installed")
+def test_clang_tidy_reads_each_header_of_a_layer_in_one_unit(root, tmp_path, monkeypatch):
+    new = tool(root, "check_new_files")
+    monkeypatch.chdir(tmp_path)
+    shutil.copy(root / ".clang-tidy", tmp_path)
+    for folder in "build", "src/a", "src/b":
+        (tmp_path / folder).mkdir(parents=True)
+    sources = [str(tmp_path / "src" / layer / "old.cpp") for layer in "ab"]
+    entries = [
+        {"directory": str(tmp_path), "file": file, "command": f"c++ -DLAYER={i} -c {file}"}
+        for i, file in enumerate(sources)
+    ]
+    (tmp_path / "build" / new.DATABASE).write_text(json.dumps(entries))
+    headers = {
+        "src/a/one.hpp": 'static_assert(LAYER == 0, "");',
+        "src/b/one.hpp": 'static_assert(LAYER == 1, "");\nvoid BadFirst();',
+        "src/b/two.hpp": "void BadSecond();",
+    }
+    for name, text in headers.items():
+        (tmp_path / name).write_text(text)
+    (is_clean, _), (is_content, said) = new.clang_tidy(list(headers), pathlib.Path("build"))
+    assert is_clean and not is_content and said.count("error:") == 2
+    assert "BadFirst" in said and "BadSecond" in said
