@@ -7,12 +7,16 @@ import spiraltorch as st
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def fitted():
+    """On one thread: the caller alone reports, and a worker may do all of so short a call."""
     tree = Hierarchy.from_parents([-1, *(i // 3 for i in range(4000))])
     embedding = HierarchyEmbedding(dim=2, epochs=1, burn_in=0)
     embedding.fit(tree)
-    return tree, embedding
+    before = st.num_threads()
+    st.set_num_threads(1)
+    yield tree, embedding
+    st.set_num_threads(before)
 
 
 def test_the_progress_of_a_long_call(fitted):
