@@ -19,7 +19,7 @@ echo "  ($build_packages $test_packages)"
 echo "and Python packages from PyPI into build/venv:"
 echo "  $test_requirements $axe"
 echo "and, where micromamba is installed, PyTorch from conda-forge and JAX into build/torchenv."
-echo "Then it builds and tests: about half an hour on two cores."
+echo "Then it builds and tests: 40 to 80 minutes on two cores."
 ensure_packages $build_packages $test_packages
 mkdir -p build
 ensure_venv build/venv $test_requirements
@@ -43,9 +43,6 @@ cmake --preset dev -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python" \
   -DSPIRALTORCH_TEST_RACES=ON
 cmake --build --preset dev
 
-say "The same sources for 64-bit ARM, syntax alone"
-tools/check_arm.sh
-
 say "Another compiler, shared and without optimisation, for a stranger's project"
 tools/check_compilers.sh clang++-14
 
@@ -68,9 +65,6 @@ rm -rf build/dist
 ls -l build/dist
 echo "Instruction sets up to that of this machine are tested:"
 build/venv/bin/spiraltorch devices
-
-say "Each public header alone"
-cmake --build --preset dev --target all_verify_interface_header_sets
 
 say "C++ tests"
 ctest --preset dev --no-tests=error -j 2

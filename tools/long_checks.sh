@@ -9,7 +9,12 @@ cd "$(dirname "$0")/.."
 . tools/setup.sh
 python=$PWD/build/venv/bin/python
 export XDG_RUNTIME_DIR="$PWD/build/xdg"
-parts=(alone compilers wheels bridges sanitizers cards lengths ontologies ranks lines fuzz)
+parts=(headers alone arm compilers wheels bridges sanitizers cards lengths ontologies ranks lines fuzz)
+
+check_headers() {
+  say "Each public header alone"
+  cmake --build --preset dev --target all_verify_interface_header_sets
+}
 
 check_alone() {
   say "Each source alone, without precompiled headers: it includes what it uses"
@@ -17,6 +22,11 @@ check_alone() {
     -DSPIRALTORCH_UNITS=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DSPIRALTORCH_NATIVE=ON \
     -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python"
   cmake --build build/alone -- -k 0
+}
+
+check_arm() {
+  say "The library's sources for 64-bit ARM, syntax alone"
+  tools/check_arm.sh
 }
 
 check_compilers() {

@@ -8,20 +8,21 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp" "loss.cpp optim.cpp" matmul.cpp norm.cpp
     "parts.cpp survive.cpp" rank.cpp)
   target_include_directories(unit_gpu SYSTEM PRIVATE ${SPIRALTORCH_WEBGPU_INCLUDE})
+  set(patience 1500)  # seconds: a slow core needs nine minutes to compile all kernels
   # The golden vectors once more, their inputs on the adapter. (Python's tests do the traces.)
   foreach(layer IN ITEMS geometry zspace)
     spiraltorch_case(unit_${layer}.wgpu unit unit_${layer} -tc=golden* -tce=*traces*)
   endforeach()
   set_tests_properties(unit_gpu unit_gpu.points unit_geometry.wgpu unit_zspace.wgpu PROPERTIES
-    ENVIRONMENT "SPIRALTORCH_WGPU_SOFTWARE=1;SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_DEVICE=wgpu;\
+    TIMEOUT ${patience} ENVIRONMENT "SPIRALTORCH_WGPU_SOFTWARE=1;SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_DEVICE=wgpu;\
 SPIRALTORCH_LIB_WGPU_NATIVE=${SPIRALTORCH_TEST_WGPU_LIBRARY}")
   if(cuda IN_LIST SPIRALTORCH_BACKENDS)  # once more, on an emulated NVIDIA card
     add_dependencies(unit_gpu fake_cuda)
     spiraltorch_case(unit_gpu.cuda unit unit_gpu "-tce=ball:*,lorentz:*")
     spiraltorch_case(unit_gpu.cuda.points unit unit_gpu "-tc=ball:*,lorentz:*")
     set(fake $<TARGET_FILE:fake_cuda>)
-    set_tests_properties(unit_gpu.cuda unit_gpu.cuda.points PROPERTIES COST 100 ENVIRONMENT
-      "SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_CARD=cuda;SPIRALTORCH_LIB_CUDA=${fake};\
+    set_tests_properties(unit_gpu.cuda unit_gpu.cuda.points PROPERTIES COST 100 TIMEOUT ${patience}
+      ENVIRONMENT "SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_CARD=cuda;SPIRALTORCH_LIB_CUDA=${fake};\
 SPIRALTORCH_LIB_NVRTC=${fake};SPIRALTORCH_LIB_CUBLASLT=${fake};\
 SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
   endif()
