@@ -71,3 +71,22 @@ TEST_CASE("dist: a compressed training goes on from a checkpoint to the same bit
   CHECK(resumed.trainer.traffic().bytes_sent ==
         (resumed.trainer.step() - 2) * 7 * 8 * (comm.world_size() - 1));
 }
+
+// From w = 0 the gradient of (x·w − 1)² is −2x. Inputs of 0 have none, so only the rest travels.
+TEST_CASE("dist: compression sends later what it has held back, the largest first") {
+  const auto& comm = world();
+  if (comm.backend() == "none") return;  // nothing travels
+  const auto net =
+      st::nn::sequential({st::nn::Linear(4, 1, "w", {.bias = false, .init = st::nn::Init::zeros})});
+  for (auto& parameter : net->parameters()) parameter.move_to(comm.device());
+  st::ModuleTrainer trainer({.optimizer = st::optim::SGD(net->parameters(), {.lr = 1})});
+  trainer.distribute(comm, {.compression = st::distributed::AboveBand{0.25}, .shard = false});
+  const auto after = [&](const Tensor& x) {
+    trainer.train_epoch(net, st::nn::MeanSquaredError(),
+                        st::dataset::from_tensors(x, Tensor::ones(1, 1)));
+    return net->parameters().front().detach().to({});
+  };
+  CHECK(after(Tensor(1, 4, {1, 4, 2, 3})).allclose(Tensor(4, 1, {0, 8, 0, 0})));
+  CHECK(after(Tensor(1, 4)).allclose(Tensor(4, 1, {0, 8, 0, 6})));
+  CHECK(after(Tensor(1, 4)).allclose(Tensor(4, 1, {0, 8, 4, 6})));
+}
