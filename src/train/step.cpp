@@ -252,7 +252,7 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
                 .result = {.rows = input.rows(), .mass = mass_of(batch)}};
     out.batch = beside(out.output, input, batch);
     Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
-    out.divisor = divisor_of(loss_, out.batch);
+    out.divisor = divisor_of(loss_, out);
     if (const auto other = out.divisor > 0 ? std::nullopt : as_mean_over_rows(loss_, out.batch))
       work.at = loss_at(out.output, *other);
     out.gradient = checked_gradient(work, out.result);

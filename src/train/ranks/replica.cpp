@@ -99,9 +99,10 @@ void add_rank(StepResult& sum, const StepResult& one, double share) {
 
 }  // namespace
 
-double divisor_of(const nn::Loss& loss, const Batch& batch) {
+double divisor_of(const nn::Loss& loss, const Forward& forward) {
+  const Batch& batch = forward.batch;
   const std::span<const double> of_classes = class_weights_of(loss, batch);
-  if (of_classes.empty()) return mass_of(batch);
+  if (of_classes.empty()) return forward.result.mass;
   const std::vector<float> classes = batch.target.data();
   const auto weights = batch.weight ? batch.weight->data() : std::vector(classes.size(), 1.0F);
   double sum = 0;

@@ -22,7 +22,7 @@ struct Forward {
 };
 
 /// What the loss of a batch is the mean over. The loss has checked the targets.
-[[nodiscard]] double divisor_of(const nn::Loss& loss, const Batch& batch);
+[[nodiscard]] double divisor_of(const nn::Loss& loss, const Forward& forward);
 /// Rows whose classes weigh 0 have a loss from smoothing, which counts beside other ranks' rows.
 /// Gives a batch whose loss is their mean, or nothing for other losses.
 [[nodiscard]] std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch);
