@@ -3,6 +3,7 @@
 import gzip
 import json
 import random
+import warnings
 
 import numpy as np
 import pytest
@@ -106,6 +107,8 @@ def test_a_save_that_fails_or_is_damaged(comm, folder, shards):
         ({"0": "up;n\n", "1": "", "2": "b;a\n", "3": "b;c\nr;b\n"}, {"columns": ["n", "up"]}),
         ({"0": "parent,child\n", "1": "b,a\n", "2": "b,c\n", "3": "r,b\n"}, {}),
         ({"0": "r,\n", "1": "child,parent\na,b\nc,b\nb,r\n"}, {}),
+        ({"1": "child,parent\na,Child\nc,Child\n", "2": "Child,Parent\n"}, {}),
+        ({"1": "# child,parent\na,b\nc,b\n", "2": "# Parent,Child\nr,b\n"}, {}),
         ({"1": "id,parent_id,children\n5,,1\n6,5.0,2\n", "2": "7,6,0\n8,6,0\n"}, {}),
         ({"1.csv": "# parent,child\n1,2\n2,3\n", "x=1/2.csv": "2,4\n", "1.csv.md5": "ab 1"}, {}),
         ({"1": "child,parent\na,\u00e9\n", "2": "c,e\u0301\ne\u0301,r\n"}, {}),
@@ -127,6 +130,12 @@ def test_files_as_they_are_written(folder, texts, options):
         ({"1": "child,parent\na,b\n", "2": "c,b\n,b\n"}, "line 2.*no name.*on rank 1"),
         ({"1": "foo,bar\na,b\nc,b\n", "2": "foo,bar\nb,r\n"}, "header=True"),
         ({"1": "n8,n9\nn1,n2\nn3,n2\n", "2": "n2,n0\n"}, "header"),
+        ({"1": "child,parent\na,b\n", "2": "Parent,Child\nr,b\n"}, "2: first.*'Parent', 'Child'"),
+        ({"1": "child,parent\n", "2": "", "3": "Child,Parent\n"}, "3: first"),
+        ({"1": "xq,parent\na,b\nc,b\n", "2": "Parent,XQ\nr,b\n"}, "2: first"),
+        ({"1": "id,parent_id,x,y\n1,2,a,b\n", "2": "X,Y,ID,Parent ID\nc,d,2,9\n"}, "2: first"),
+        ({"1": "Export\nchild,parent\na,b\n", "2": "Export\nParent,Child\nr,b\n"}, "2: first"),
+        ({"1": "child\tparent\na\tb\n", "2": "Export\nParent\tChild\nr\tb\n"}, "2: first"),
         ({"1": "child,parent\na,b\n", "2": "1,c,b\n"}, "3 columns"),
         ({"1": "child,parent\na,b\n", "2": '{"child": "c"}'}, "format of the first file"),
         ({"1": "level1,level2,level3\nr,b,a\nr,b,c\n"}, "the option columns"),
@@ -137,6 +146,27 @@ def test_files_as_they_are_written(folder, texts, options):
 def test_every_rank_refuses_what_one_cannot_read(folder, texts, message):
     with pytest.raises(st.InvalidArgument, match=message):
         read(folder, texts)
+
+
+@pytest.mark.parametrize(
+    ("first", "later", "options", "is_doubted"),
+    [
+        ("id,parent", "x,y\nb,r", {}, False),
+        ("id,parent", "cat_1,cat_0\nb,r", {}, False),
+        ("id,parent", "b,r\nsource,target", {}, False),
+        ("id,parent", "id,parent\nBoise,ID\nb,r", {}, False),
+        ("a,b", "child,parent\nb,r", {"header": False}, False),
+        ("id,parent", "Boise,ID\nb,r", {}, True),
+        ("id,parent", "ParentAccount,Account\nb,r", {}, True),
+        ("a,b", "source,target\nb,r", {}, True),
+    ],
+)
+def test_a_pair_apart_from_the_others_is_a_tree(folder, first, later, options, is_doubted):
+    with warnings.catch_warnings(record=True) as seen:
+        warnings.simplefilter("always")
+        tree = read(folder, {"1": f"{first}\na,b\n", "2": later}, **options)
+    assert "nodes=5, edges=3, roots=2," in repr(tree)
+    assert ["2: first record" in str(warning.message) for warning in seen] == [True] * is_doubted
 
 
 def test_what_ranks_cannot_do(shards):

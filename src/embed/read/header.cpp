@@ -129,10 +129,7 @@ bool Chooser::differs_in_type() const {
   return differs || differs_in_shape();
 }
 
-// numpy writes "# parent,child": a comment that names the columns.
-void Chooser::take_heading() {
-  std::string_view rest = sample_.skipped().heading;
-  const char delimiter = sample_.delimiter();
+std::vector<std::string> titles_in_comment(std::string_view rest, char delimiter) {
   std::vector<std::string> titles;
   while (delimiter != 0 && !rest.empty()) {
     rest = stripped(rest);
@@ -140,6 +137,12 @@ void Chooser::take_heading() {
     titles.emplace_back(stripped(rest.substr(0, end)));
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
+  return titles;
+}
+
+// numpy writes "# parent,child": a comment that names the columns.
+void Chooser::take_heading() {
+  auto titles = titles_in_comment(sample_.skipped().heading, sample_.delimiter());
   if (titles.size() != sample_.columns()) return;
   const bool known = std::any_of(titles.begin(), titles.end(), [](const std::string& title) {
     const ColumnWord word = understand(title);

@@ -61,4 +61,7 @@ struct Reading {
 /// A reading that knows the names of the columns and where the data begin, but no columns.
 [[nodiscard]] Reading titles_of(const Sample& sample, const std::optional<bool>& header);
 
+/// The parts of a comment, if it were a header.
+[[nodiscard]] std::vector<std::string> titles_in_comment(std::string_view rest, char delimiter);
+
 }  // namespace spiraltorch::read

@@ -5,10 +5,12 @@
 #include <filesystem>
 #include <limits>
 
+#include "base/shown.hpp"
 #include "embed/read/cell_name.hpp"
 #include "embed/read/reading.hpp"
 #include "embed/read/several.hpp"
 #include "embed/read/unicode_form.hpp"
+#include "embed/read/words.hpp"
 #include "io/archive.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -81,23 +83,55 @@ std::unique_ptr<read::Sample> behind_header(const std::string& first, const read
   return reading_of(*out, options).titles.empty() ? nullptr : std::move(out);
 }
 
-Ends ends_among(const std::vector<std::string>& names, const EdgeLayout& layout) {
+Ends ends_among(const std::vector<std::string>& names, const std::array<std::string, 2>& titles) {
   Ends out{};
-  std::ranges::transform(layout.titles, out.begin(), [&](const std::string& title) {
+  std::ranges::transform(titles, out.begin(), [&](const std::string& title) {
     const auto found = std::ranges::find(names, title);
     return title.empty() || found == names.end() ? kNoColumn : at(found - names.begin());
   });
   return out;
 }
 
+bool has_both(const Ends& ends) { return std::max(ends[0], ends[1]) != kNoColumn; }
+
+// Whatever their case and punctuation: "Parent ID" for "parent_id".
+Ends ends_in_any_spelling(const std::vector<std::string>& names, const EdgeLayout& layout) {
+  const auto word_of = [](const std::string& name) { return read::understand(name).word; };
+  std::vector<std::string> words(names.size());
+  std::ranges::transform(names, words.begin(), word_of);
+  return ends_among(words, {word_of(layout.titles[0]), word_of(layout.titles[1])});
+}
+
 // A file's own header may have the columns in another order.
 bool take_header(const io::Table& table, const EdgeLayout& layout, EdgeLayout::Form& form) {
   const std::vector<std::string> cells = cells_of(table);
-  const Ends ends = ends_among(cells, layout);
-  if (std::max(ends[0], ends[1]) == kNoColumn) return false;
+  const Ends ends = ends_among(cells, layout.titles);
+  if (!has_both(ends)) return false;
   form.ends = ends;
   form.width = cells.size();
   return true;
+}
+
+// So may a header in a comment, as numpy writes it.
+bool take_comment(const io::Table& table, const EdgeLayout& layout, EdgeLayout::Form& form) {
+  const auto titles = read::titles_in_comment(table.skipped().heading, form.delimiter);
+  if (titles.size() != form.width) return false;
+  const Ends ends = ends_in_any_spelling(titles, layout);
+  if (has_both(ends)) form.ends = ends;
+  return has_both(ends);
+}
+
+// "cat_1" and "L20" are known as titles of levels, and far more often they name nodes.
+std::optional<HeaderDoubt> doubt_of(const io::Table& table, const EdgeLayout& layout) {
+  const std::vector<std::string> cells = cells_of(table);
+  const Ends ends = ends_in_any_spelling(cells, layout);
+  int signs = std::min(ends[0], ends[1]) != kNoColumn ? 2 : 0;
+  for (const std::string& cell : cells) {
+    const read::ColumnWord word = read::understand(cell);
+    if (word.known && !word.number) signs += word.role == read::Role::parent ? 2 : 1;
+  }
+  if (signs < 2) return std::nullopt;
+  return HeaderDoubt{shown_names(cells), has_both(ends)};
 }
 
 // Editors cut the tab before a root's empty parent.
@@ -185,14 +219,19 @@ EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const Shar
   EdgeLayout::Form form = layout.form;
   const auto table = table_at(path, options, form.delimiter);
   read::CellNames name_in;
+  bool is_settled = form.has_keys || options.header == false;  // no header can follow
   for (std::size_t keys = 0; table != nullptr && table->next();) {
     if (form.has_keys == table->names().empty())
       table->refuse(table->format(), "the format of the first file");
     if (form.has_keys) {  // they appear as records bring them: a root may lack that of its parent
       if (std::exchange(keys, table->names().size()) != table->names().size())
-        form.ends = ends_among(table->names(), layout);
+        form.ends = ends_among(table->names(), layout.titles);
     } else {
-      if (names.size() == 0 && take_header(*table, layout, form)) continue;
+      if (names.size() == 0 && take_header(*table, layout, form)) {
+        is_settled = true;
+        continue;
+      }
+      if (names.size() == 0 && !is_settled) is_settled = take_comment(*table, layout, form);
       if (!table->record().empty() && std::ranges::count(layout.heading, table->record()) > 0)
         continue;
       check_width(*table, form);
@@ -201,7 +240,9 @@ EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const Shar
     const std::int32_t child = node_in(names, *table, own);
     const std::string_view above = as_children_are(name_in(*table, form.ends[1]), own);
     const std::int32_t parent = above.empty() ? child : node_in(names, *table, above);
-    if (parent != child) edges.push_back({child, parent});
+    if (parent == child) continue;
+    edges.push_back({child, parent});
+    if (!std::exchange(is_settled, true)) doubt = doubt_of(*table, layout);
   }
   if (!edges.empty() || names.size() < 2) return;
   warn(text("[read] ", path, ": got ", names.size(), " names without any parent, which are roots"));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,10 +27,17 @@ struct EdgeLayout {
   explicit EdgeLayout(Packet from);
 };
 
+/// A record that was read as an edge, and has words as a header has them.
+struct HeaderDoubt {
+  std::string cells;        ///< for a message
+  bool is_respelt = false;  ///< both titles of the first file are among them
+};
+
 /// One file, with numbers of its own for its nodes.
 struct EdgeFile {
   NameTable names;
   std::vector<BareEdge> edges;
+  std::optional<HeaderDoubt> doubt;  ///< about the first edge
 
   EdgeFile() = default;
   EdgeFile(const std::string& path, const EdgeLayout& layout, const ShardOptions& options);

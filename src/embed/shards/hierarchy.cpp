@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <unordered_map>
 #include <utility>
 
 #include "base/checksum.hpp"
@@ -7,6 +8,7 @@
 #include "embed/shards/state.hpp"
 #include "embed/tiles/shared_engine.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -135,10 +137,40 @@ bool begins_apart(const std::vector<BareEdge>& edges) {
          std::ranges::none_of(edges, joins);
 }
 
+struct DoubtedEdge {
+  BareEdge edge;
+  std::string file;
+  HeaderDoubt doubt;
+};
+
+// The names of a header are linked to nothing but those of other headers. So may be those of a
+// forest's smallest tree, which is why most doubts are warnings.
+void check_doubted(const std::vector<DoubtedEdge>& doubted, const std::vector<BareEdge>& edges) {
+  if (doubted.empty()) return;
+  std::unordered_map<std::int32_t, bool> is_linked;
+  for (const DoubtedEdge& d : doubted) is_linked[d.edge.child] = is_linked[d.edge.parent] = false;
+  for (const BareEdge& e : edges) {
+    const auto child = is_linked.find(e.child), parent = is_linked.find(e.parent);
+    if ((child == is_linked.end()) != (parent == is_linked.end()))
+      (child == is_linked.end() ? parent : child)->second = true;
+  }
+  for (const DoubtedEdge& d : doubted) {
+    if (is_linked[d.edge.child] || is_linked[d.edge.parent]) continue;
+    const std::string got = text(d.file, ": first record: got ", d.doubt.cells);
+    if (d.doubt.is_respelt) {
+      fail(Errc::invalid_value, "read",
+           text(got, ", expected the header as the first file spells it"));
+    }
+    warn(text("[read] ", got, ", which is read as an edge; if it is a header, give the file the ",
+              "header and the columns of the first"));
+  }
+}
+
 std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const ShardOptions& options,
                                Directory& directory) {
   Group& group = *options.comm.group();
   std::vector<BareEdge> edges;
+  std::vector<DoubtedEdge> doubted;
   Packets told = group.gather_results([&](Packet& own) {
     if (group.rank() == 0) EdgeLayout::put(files, options, own);
   });
@@ -152,10 +184,16 @@ std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const Shar
     const std::vector<std::int32_t> ids = directory.ids_of(file.names.names());
     for (BareEdge& e : file.edges) e = {ids[at(e.child)], ids[at(e.parent)]};
     Packet own;
+    own.put_list(file.doubt ? file.doubt->cells : std::string());
+    own.put(file.doubt && file.doubt->is_respelt);
     own.put_list(std::exchange(file, {}).edges);
+    std::size_t next = first;
     for (Packet& from : group.gather(own)) {
+      const HeaderDoubt doubt{std::string(from.take_text()), from.take<bool>()};
       const auto more = from.take_list<BareEdge>();
+      if (!doubt.cells.empty()) doubted.push_back({more.front(), files[next], doubt});
       edges.insert(edges.end(), more.begin(), more.end());
+      ++next;
     }
   }
   group.same([&] {
@@ -164,6 +202,7 @@ std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const Shar
         Errc::invalid_value, "read",
         "first record: got two names that are linked to no other, expected the option header to "
         "say whether they name the columns");
+    check_doubted(doubted, edges);
     require(!edges.empty(), Errc::empty_input, "read",
             "edges: got none, expected at least one between two nodes");
   });
