@@ -42,7 +42,9 @@ CsvTable::CsvTable(LineReader lines, const TableOptions& options)
   read_separator();
   const std::string_view first = head();
   const char given = layout_.delimiter;
-  layout_ = layout_of(first, lines_.at_end(), end, comment_, given);
+  layout_ = options.continues
+                ? layout_after(*options.continues, first, lines_.at_end(), end, comment_)
+                : layout_of(first, lines_.at_end(), end, comment_, given);
   if (!of_numbers_) return;
   if (layout_.width < 2) layout_ = layout_of(first, lines_.at_end(), end, "", given);
   if (given != ' ') return;

@@ -205,4 +205,15 @@ Layout layout_of(std::string_view text, bool whole, char line_end, std::string_v
   return {};
 }
 
+Layout layout_after(const Layout& former, std::string_view text, bool whole, char line_end,
+                    std::string_view comment) {
+  const Layout own =
+      layout_of(text, whole, line_end, comment, former.runs ? '\0' : former.delimiter);
+  if (own.width < 2 && own.delimiter != '\t') return former;
+  if (own.width < 2) return {own.delimiter, false, former.width};
+  if (!former.runs || own.delimiter == '\t') return own;
+  const Fit blanks = fit_of(records_of({text, whole, line_end, comment}, ' '), ' ');
+  return blanks.width == former.width ? former : own;
+}
+
 }  // namespace spiraltorch::io

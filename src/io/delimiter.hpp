@@ -20,6 +20,11 @@ struct Layout {
 [[nodiscard]] Layout layout_of(std::string_view head, bool whole, char line_end,
                                std::string_view comment, char given = 0);
 
+/// The same of a text that continues one laid out as `former`. Its own lines may be too few to tell
+/// spaces from other signs, or may all begin as comments do.
+[[nodiscard]] Layout layout_after(const Layout& former, std::string_view head, bool whole,
+                                  char line_end, std::string_view comment);
+
 /// Cells of the first lines where blanks, spaces and tabs, align the columns: single spaces cut the
 /// lines unevenly, runs of blanks evenly. Else 0.
 [[nodiscard]] std::size_t aligned_width(std::string_view head, bool whole, char line_end,

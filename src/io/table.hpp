@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/delimiter.hpp"
 #include "spiraltorch/base/error.hpp"
 
 /// Files as bytes, lines and tables: what every reader of the layers above stands on.
@@ -127,6 +128,8 @@ struct TableOptions {
   /// does, a record is a whole line. Several spaces count as one where spaces were found, not
   /// given.
   std::optional<char> delimiter{};
+  /// Of CSV: the layout of the table that this one continues, instead of `delimiter`.
+  std::optional<Layout> continues{};
   /// "utf-8", "utf-16", "latin-1", "windows-1252", "cp850", …; by default the byte-order mark
   /// tells, and without one the text is UTF-8.
   std::optional<std::string> encoding{};

@@ -13,6 +13,7 @@ from spiraltorch import dist
 
 EDGES = [(f"n{i}", f"n{random.Random(i).randrange(i)}") for i in range(1, 1500)]
 OPTIONS = {"dim": 5, "epochs": 3, "burn_in": 1}
+KEYED = "".join(json.dumps({"id": c, "parent": p}) + "\n" for c, p in ("ab", "cb", "br"))
 
 
 def read(folder, texts, **options):
@@ -111,6 +112,22 @@ def test_a_save_that_fails_or_is_damaged(comm, folder, shards):
         ({"1": "# child,parent\na,b\nc,b\n", "2": "# Parent,Child\nr,b\n"}, {}),
         ({"1": "id,parent_id,children\n5,,1\n6,5.0,2\n", "2": "7,6,0\n8,6,0\n"}, {}),
         ({"1.csv": "# parent,child\n1,2\n2,3\n", "x=1/2.csv": "2,4\n", "1.csv.md5": "ab 1"}, {}),
+        ({"1": "child,parent\n#a,#b\n", "2": "#c,#b\n#b,r\n"}, {}),
+        ({"1": "#a,#b\n", "2": "child,parent\nc,#b\n#b,r\n"}, {}),
+        ({"1": "child parent\na b\n", "2": "c,_d  b\n", "3": "b r|1\n"}, {}),
+        ({"1": "child parent\na b\n", "2": "c d\tb\n", "3": "b,r\n"}, {}),
+        ({"1": "n,n,parent\nA,a,b\nC,c,b\n", "2": "parent,n,n\nr,B,b\n"}, {"columns": [1, 2]}),
+        ({"1": "id,x,id\na,1,b\nc,2,b\n", "2": "b,3,r\n"}, {"columns": [0, 2]}),
+        ({"1": "child\tparent\n1\ta\tb\n2\tc\tb\n", "2": "parent\tchild\n1\tr\tb\n"}, {}),
+        ({"1": ",child,parent\n0,a,b\n1,c,b\n", "2": "child,parent\nb,r\n"}, {}),
+        ({"1": "child,parent\n", "2": "parent,child\nb,a\nb,c\n", "3": "b,r\n"}, {}),
+        ({"1": "# Child,Parent\n", "2": "parent,child\nb,a\nb,c\n", "3": "b,r\n"}, {}),
+        ({"1": "u,v\n", "2": "v,u\nb,a\nb,c\n", "3": "b,r\n"}, {"columns": [0, 1], "header": True}),
+        ({"1": "# parent,child\n", "2": "r,b\nb,a\n", "3": "b,c\n"}, {}),
+        ({"1": "# parent,child\nb,c\n", "2": "# part 2\nr,b\nb,a\n"}, {}),
+        ({"1": "child\tparent\tnote\na\tb\tx\nc\tb\ty\n", "2": "# parent\tchild\nr\tb\n"}, {}),
+        ({"1": '{"id":"r"}\n{"id":"r"}\n', "2": KEYED}, {}),
+        ({"1": '{"id":"r","x":1}\n{"id":"r"}\n', "2": KEYED}, {"columns": ["id", "parent"]}),
         ({"1": "child,parent\na,\u00e9\n", "2": "c,e\u0301\ne\u0301,r\n"}, {}),
         (
             {"1": '{"n":"a","up":"b"}\n{"n":"b","up":"r"}\n', "2": '{"n":"r"}\n{"up":"b","n":"c"}'},
@@ -136,6 +153,8 @@ def test_files_as_they_are_written(folder, texts, options):
         ({"1": "id,parent_id,x,y\n1,2,a,b\n", "2": "X,Y,ID,Parent ID\nc,d,2,9\n"}, "2: first"),
         ({"1": "Export\nchild,parent\na,b\n", "2": "Export\nParent,Child\nr,b\n"}, "2: first"),
         ({"1": "child\tparent\na\tb\n", "2": "Export\nParent\tChild\nr\tb\n"}, "2: first"),
+        ({"1": "child,parent\na,b\n", "2": "# child,parent\nParent,Child\nr,b\n"}, "2: first"),
+        ({"1": "child\tparent\na\tb\n", "2": "Part 2\nparent\tchild\nr\tb\n"}, "no other record"),
         ({"1": "child,parent\na,b\n", "2": "1,c,b\n"}, "3 columns"),
         ({"1": "child,parent\na,b\n", "2": '{"child": "c"}'}, "format of the first file"),
         ({"1": "level1,level2,level3\nr,b,a\nr,b,c\n"}, "the option columns"),
@@ -167,6 +186,19 @@ def test_a_pair_apart_from_the_others_is_a_tree(folder, first, later, options, i
         tree = read(folder, {"1": f"{first}\na,b\n", "2": later}, **options)
     assert "nodes=5, edges=3, roots=2," in repr(tree)
     assert ["2: first record" in str(warning.message) for warning in seen] == [True] * is_doubted
+
+
+@pytest.mark.parametrize(
+    "texts",
+    [
+        {"1": "# parent,child\n8,9\n1,2\n", "2": "# parent,child\n2,3\n"},
+        {"1": "r,\na,r\nc,d\ne,d\n"},
+        {"1": "id,parent,x,y\n2,1,a,b\n3,1,a,b\n", "2": "7,8,ID,Parent\n"},
+    ],
+)
+@pytest.mark.filterwarnings("error")
+def test_a_first_pair_that_cannot_be_a_header(folder, texts):
+    assert "nodes=5, edges=3, roots=2," in repr(read(folder, texts))
 
 
 def test_what_ranks_cannot_do(shards):

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "io/table.hpp"
@@ -18,6 +19,9 @@ class Sample final : public io::Table {
 
   /// Puts the record at hand of another table before the first.
   void begin_with(const io::Table& table);
+
+  /// Puts the comment of another table above the first record.
+  void head_with(std::string comment) { skipped_.heading = std::move(comment); }
 
   bool next() override;
   void rewind() noexcept { at_ = 0; }

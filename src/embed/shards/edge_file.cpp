@@ -1,14 +1,12 @@
 #include "embed/shards/edge_file.hpp"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <limits>
+#include <utility>
 
 #include "base/shown.hpp"
 #include "embed/read/cell_name.hpp"
-#include "embed/read/reading.hpp"
-#include "embed/read/several.hpp"
 #include "embed/read/unicode_form.hpp"
 #include "embed/read/words.hpp"
 #include "io/archive.hpp"
@@ -19,112 +17,15 @@
 namespace spiraltorch::distributed {
 namespace {
 
-constexpr const char* kRead = "read";
-using Ends = std::array<std::size_t, 2>;
-constexpr std::size_t kNoColumn = std::numeric_limits<std::size_t>::max();
-
-// Null for a file without bytes.
-std::unique_ptr<io::Table> table_at(const std::string& path, const ShardOptions& options,
-                                    char delimiter) {
-  const auto facts = system::facts_of(path);
-  if (path == "-" || (facts && !facts->is_regular)) {
-    fail(Errc::io, kRead, text("file: got the stream '", path, "', expected a file"));
-  }
-  if (facts && facts->size == 0) return nullptr;
-  io::TableOptions how =
-      read::table_options(kRead, {.delimiter = options.delimiter, .encoding = options.encoding});
-  how.graphs = false;
-  if (delimiter != 0 && delimiter != ' ')
-    how.delimiter = delimiter;  // a given space is a single one
-  return io::open_table(kRead, path, how);
-}
-
-read::Reading reading_of(const read::Sample& sample, const ShardOptions& options) {
-  return read::choose_reading(sample, {.columns = options.columns, .header = options.header});
-}
-
-read::Reading pairs_in(const read::Sample& sample, const ShardOptions& options) {
-  read::Reading out = reading_of(sample, options);
-  if (out.kind != read::Reading::Kind::pairs || out.parents.size() != 1 || out.relation ||
-      out.by_label || out.alias) {
-    sample.refuse_file(out.text(),
-                       "a child and its parent a record, which the option columns names");
-  }
-  if (out.doubted_header)
-    sample.refuse_file("a first record that may be an edge", "the option header");
-  return out;
-}
-
-std::vector<std::string> cells_of(const io::Table& table) {
-  std::vector<std::string> cells;
-  for (std::size_t i = 0; i < table.size(); ++i) cells.emplace_back(read::stripped(table.text(i)));
-  return cells;
-}
-
-std::unique_ptr<read::Sample> sample_of(const std::string& path, const ShardOptions& options) {
-  const auto table = table_at(path, options, 0);
-  if (table == nullptr) return nullptr;
-  return std::make_unique<read::Sample>(kRead, path, Errc::invalid_value, *table);
-}
-
-// Exports put the header into a file of its own. Gives the sample behind that header, or null if
-// the single record of `first` is no header, or if the sample begins with a header like it.
-std::unique_ptr<read::Sample> behind_header(const std::string& first, const read::Sample& sample,
-                                            const ShardOptions& options) {
-  if (!sample.names().empty()) return nullptr;
-  const auto lone = table_at(first, options, sample.delimiter());
-  auto out = sample_of(sample.path(), options);
-  if (lone == nullptr || out == nullptr || !lone->next() || !out->next()) return nullptr;
-  if (lone->size() != out->columns() ||
-      std::ranges::is_permutation(cells_of(*lone), cells_of(*out)))
-    return nullptr;
-  out->rewind();
-  out->begin_with(*lone);
-  return reading_of(*out, options).titles.empty() ? nullptr : std::move(out);
-}
-
-Ends ends_among(const std::vector<std::string>& names, const std::array<std::string, 2>& titles) {
-  Ends out{};
-  std::ranges::transform(titles, out.begin(), [&](const std::string& title) {
-    const auto found = std::ranges::find(names, title);
-    return title.empty() || found == names.end() ? kNoColumn : at(found - names.begin());
-  });
-  return out;
-}
-
-bool has_both(const Ends& ends) { return std::max(ends[0], ends[1]) != kNoColumn; }
-
-// Whatever their case and punctuation: "Parent ID" for "parent_id".
-Ends ends_in_any_spelling(const std::vector<std::string>& names, const EdgeLayout& layout) {
-  const auto word_of = [](const std::string& name) { return read::understand(name).word; };
-  std::vector<std::string> words(names.size());
-  std::ranges::transform(names, words.begin(), word_of);
-  return ends_among(words, {word_of(layout.titles[0]), word_of(layout.titles[1])});
-}
-
-// A file's own header may have the columns in another order.
-bool take_header(const io::Table& table, const EdgeLayout& layout, EdgeLayout::Form& form) {
-  const std::vector<std::string> cells = cells_of(table);
-  const Ends ends = ends_among(cells, layout.titles);
-  if (!has_both(ends)) return false;
-  form.ends = ends;
-  form.width = cells.size();
-  return true;
-}
-
-// So may a header in a comment, as numpy writes it.
-bool take_comment(const io::Table& table, const EdgeLayout& layout, EdgeLayout::Form& form) {
-  const auto titles = read::titles_in_comment(table.skipped().heading, form.delimiter);
-  if (titles.size() != form.width) return false;
-  const Ends ends = ends_in_any_spelling(titles, layout);
-  if (has_both(ends)) form.ends = ends;
-  return has_both(ends);
-}
-
 // "cat_1" and "L20" are known as titles of levels, and far more often they name nodes.
-std::optional<HeaderDoubt> doubt_of(const io::Table& table, const EdgeLayout& layout) {
+std::optional<HeaderDoubt> doubt_of(const io::Table& table, const EdgeLayout& layout,
+                                    const EdgeLayout::Form& form) {
   const std::vector<std::string> cells = cells_of(table);
-  const Ends ends = ends_in_any_spelling(cells, layout);
+  const auto is_number = [&](std::size_t end) {
+    return read::is_number(read::stripped(table.text(end)));
+  };
+  if (std::ranges::all_of(form.ends, is_number)) return std::nullopt;
+  const Ends ends = layout.ends_in_any_spelling(cells);
   int signs = std::min(ends[0], ends[1]) != kNoColumn ? 2 : 0;
   for (const std::string& cell : cells) {
     const read::ColumnWord word = read::understand(cell);
@@ -182,42 +83,9 @@ void add_folder(const std::string& path, std::vector<std::string>& out) {
 
 }  // namespace
 
-// A file with a single record may hold a header or a root alone, and tells too little.
-void EdgeLayout::put(const std::vector<std::string>& files, const ShardOptions& options,
-                     Packet& out) {
-  std::unique_ptr<read::Sample> sample;
-  std::string first;
-  for (const std::string& path : files) {
-    auto next = sample_of(path, options);
-    if (next == nullptr || next->rows() <= (sample ? sample->rows() : 0)) continue;
-    if (sample == nullptr) first = path;
-    sample = std::move(next);
-    if (sample->rows() > 1) break;
-  }
-  require(sample != nullptr, Errc::empty_input, kRead,
-          "edges: got none, expected at least one between two nodes");
-  if (first != sample->path()) {
-    if (auto whole = behind_header(first, *sample, options)) sample = std::move(whole);
-  }
-  const read::Reading reading = pairs_in(*sample, options);
-  const Form form{{reading.child, reading.parents.front()},
-                  reading.titles.empty() ? sample->columns() : reading.titles.size(),
-                  sample->delimiter(),
-                  !sample->names().empty()};
-  out.put(form);
-  for (const std::size_t end : form.ends)
-    out.put_list(end < reading.titles.size() ? reading.titles[end] : std::string());
-  for (std::size_t row = 0; row < reading.skip; ++row) out.put_list(sample->line(row));
-}
-
-EdgeLayout::EdgeLayout(Packet from) : form(from.take<Form>()) {
-  for (std::string& title : titles) title = from.take_text();
-  while (!from.is_read()) heading.emplace_back(from.take_text());
-}
-
 EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const ShardOptions& options) {
   EdgeLayout::Form form = layout.form;
-  const auto table = table_at(path, options, form.delimiter);
+  const auto table = layout.open(path, options);
   read::CellNames name_in;
   bool is_settled = form.has_keys || options.header == false;  // no header can follow
   for (std::size_t keys = 0; table != nullptr && table->next();) {
@@ -225,13 +93,13 @@ EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const Shar
       table->refuse(table->format(), "the format of the first file");
     if (form.has_keys) {  // they appear as records bring them: a root may lack that of its parent
       if (std::exchange(keys, table->names().size()) != table->names().size())
-        form.ends = ends_among(table->names(), layout.titles);
+        form.ends = layout.ends_among(table->names());
     } else {
-      if (names.size() == 0 && take_header(*table, layout, form)) {
+      if (names.size() == 0 && layout.take_header(*table, form)) {
         is_settled = true;
         continue;
       }
-      if (names.size() == 0 && !is_settled) is_settled = take_comment(*table, layout, form);
+      if (names.size() == 0 && !is_settled) layout.take_comment(*table, form);
       if (!table->record().empty() && std::ranges::count(layout.heading, table->record()) > 0)
         continue;
       check_width(*table, form);
@@ -242,7 +110,7 @@ EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const Shar
     const std::int32_t parent = above.empty() ? child : node_in(names, *table, above);
     if (parent == child) continue;
     edges.push_back({child, parent});
-    if (!std::exchange(is_settled, true)) doubt = doubt_of(*table, layout);
+    if (!std::exchange(is_settled, true)) doubt = doubt_of(*table, layout, form);
   }
   if (!edges.empty() || names.size() < 2) return;
   warn(text("[read] ", path, ": got ", names.size(), " names without any parent, which are roots"));

@@ -1,31 +1,15 @@
 #pragma once
 
-#include <array>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "embed/name_table.hpp"
+#include "embed/shards/edge_layout.hpp"
 #include "embed/shards/skeleton.hpp"
-#include "runtime/packet.hpp"
 #include "spiraltorch/embed/sharded.hpp"
 
 namespace spiraltorch::distributed {
-
-/// How all files of a sharded hierarchy are read. The first tells, as `Hierarchy::read` would.
-struct EdgeLayout {
-  struct Form {
-    std::array<std::size_t, 2> ends{};  ///< the columns of child and parent
-    std::size_t width = 0;
-    char delimiter = 0;
-    bool has_keys = false;
-  } form;
-  std::array<std::string, 2> titles;  ///< of those columns, if they have any
-  std::vector<std::string> heading;   ///< the records before the first edge
-
-  static void put(const std::vector<std::string>& files, const ShardOptions& options, Packet& out);
-  explicit EdgeLayout(Packet from);
-};
 
 /// A record that was read as an edge, and has words as a header has them.
 struct HeaderDoubt {

@@ -129,12 +129,12 @@ class Directory {
   std::int64_t count_ = 0;         // of all ranks
 };
 
-// As a header does that was taken for an edge.
+// As a header does that was taken for an edge. The first record's child is node 0.
 bool begins_apart(const std::vector<BareEdge>& edges) {
   const auto is_first = [](const BareEdge& e) { return e.child < 2 && e.parent < 2; };
   const auto joins = [](const BareEdge& e) { return (e.child < 2) != (e.parent < 2); };
-  return !std::ranges::all_of(edges, is_first) && is_first(edges.front()) &&
-         std::ranges::none_of(edges, joins);
+  return !std::ranges::all_of(edges, is_first) && edges.front().child == 0 &&
+         edges.front().parent == 1 && std::ranges::none_of(edges, joins);
 }
 
 struct DoubtedEdge {
@@ -159,7 +159,7 @@ void check_doubted(const std::vector<DoubtedEdge>& doubted, const std::vector<Ba
     const std::string got = text(d.file, ": first record: got ", d.doubt.cells);
     if (d.doubt.is_respelt) {
       fail(Errc::invalid_value, "read",
-           text(got, ", expected the header as the first file spells it"));
+           text(got, ", expected the header as the first file spells it, below no other record"));
     }
     warn(text("[read] ", got, ", which is read as an edge; if it is a header, give the file the ",
               "header and the columns of the first"));
@@ -172,7 +172,7 @@ std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const Shar
   std::vector<BareEdge> edges;
   std::vector<DoubtedEdge> doubted;
   Packets told = group.gather_results([&](Packet& own) {
-    if (group.rank() == 0) EdgeLayout::put(files, options, own);
+    if (group.rank() == 0) EdgeLayout(files, options).put(own);
   });
   const EdgeLayout layout(told.front());
   for (std::size_t first = 0; first < files.size(); first += at(group.ranks())) {
@@ -198,8 +198,7 @@ std::vector<BareEdge> edges_in(const std::vector<std::string>& files, const Shar
   }
   group.same([&] {
     require(
-        options.header || !layout.heading.empty() || layout.form.has_keys || !begins_apart(edges),
-        Errc::invalid_value, "read",
+        options.header || layout.is_titled() || !begins_apart(edges), Errc::invalid_value, "read",
         "first record: got two names that are linked to no other, expected the option header to "
         "say whether they name the columns");
     check_doubted(doubted, edges);
