@@ -7,7 +7,7 @@ cd "$(dirname "$0")"
 . tools/setup.sh
 
 echo "This installs Debian packages where they are missing ($build_packages)"
-echo "and builds SpiralTorch for this machine into .venv beside this file: about 4 minutes on two cores."
+echo "and builds SpiralTorch for this machine into .venv beside this file: 4 to 10 minutes on two cores."
 ensure_packages $build_packages
 [ -x .venv/bin/python ] || python3 -m venv .venv
 say "Building and installing the Python package into .venv"
