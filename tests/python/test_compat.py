@@ -7,7 +7,15 @@ import pytest
 
 
 @pytest.mark.parametrize(
-    "check", [("check_files.py",), ("check_api.py", "--include", "include"), ("program.py",)]
+    "check",
+    [
+        ("check_files.py",),
+        ("check_api.py", "--include", "include"),
+        ("program.py",),
+        ("071f44b1/files.py",),
+        ("check_api.py", "--include", "include", "--api", "tests/compat/071f44b1/api.json"),
+    ],
+    ids=["997f6e4-files", "997f6e4-api", "997f6e4-program", "071f44b1-files", "071f44b1-api"],
 )
 def test_what_is_released_keeps_working(root, check):
     script, *arguments = check
