@@ -21,7 +21,8 @@ struct Deal {
 [[nodiscard]] bool is_shard(const DataLoader& loader);
 /// Lines that are equal where two loaders cut one source into the same batches.
 [[nodiscard]] std::string order_of(const DataLoader& loader);
-/// The source's first sample, unless it may give its samples once only.
-[[nodiscard]] std::optional<Sample> first_sample(const DataLoader& loader);
+/// The source's first sample. Where that may be read once only, `loader` becomes one whose next
+/// pass still has it.
+[[nodiscard]] std::optional<Sample> peek_sample(DataLoader& loader);
 
 }  // namespace spiraltorch::data

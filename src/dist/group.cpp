@@ -57,6 +57,12 @@ bool Group::has_failed() const { return !control_->failure().empty(); }
 
 void Group::abort(std::string_view why) {
   if (is_closed()) return;
+  is_abandoned_ = true;
+  fail_all(why);
+}
+
+void Group::fail_all(std::string_view why) {
+  if (is_closed()) return;
   control_->fail(text("rank ", rank(), ": got an abort (", why, "), expected it to go on"));
 }
 
@@ -76,6 +82,20 @@ void Group::check_sound() {
   if (const std::string why = control_->failure(); !why.empty()) fail(Errc::device, op_, why);
 }
 
+// An error that has passed through a callback in Python is another object, whose text is a
+// traceback that ends with the message.
+bool Group::is_thrown_by_all() const {
+  try {
+    throw;
+  } catch (const std::exception& error) {
+    std::string_view message = error.what();
+    while (message.ends_with('\n')) message.remove_suffix(1);
+    return !error_of_all_.empty() && message.ends_with(error_of_all_);
+  } catch (...) {
+    return false;
+  }
+}
+
 void Group::together(std::string_view op, std::string_view facts,
                      const std::function<void()>& work) {
   require(process_ == system::process_id(), Errc::device, op,
@@ -87,9 +107,7 @@ void Group::together(std::string_view op, std::string_view facts,
     agree(facts);
     work();
   } catch (...) {
-    if (ranks() > 1 && std::current_exception() != of_all_) {
-      abort(text("in ", op, ", ", words_of_exception()));
-    }
+    if (ranks() > 1 && !is_thrown_by_all()) fail_all(text("in ", op, ", ", words_of_exception()));
     op_ = outer;
     throw;
   }
@@ -136,8 +154,8 @@ void Group::refuse_facts(const std::string& facts) {
 void Group::same(const std::function<void()>& work) {
   try {
     work();
-  } catch (const InvalidArgument&) {
-    of_all_ = std::current_exception();
+  } catch (const InvalidArgument& error) {
+    error_of_all_ = error.what();
     throw;
   }
 }
@@ -168,8 +186,8 @@ Packets Group::gather_results(const std::function<void(Packet&)>& work) {
       const std::string message(from.take_text());
       if (!is_format) throw_error(code, message);
       throw FormatError(op_, message.substr(message.find("] ") + 2), code);
-    } catch (const Error&) {
-      of_all_ = std::current_exception();
+    } catch (const Error& error) {
+      error_of_all_ = error.what();
       throw;
     }
   }
@@ -205,6 +223,7 @@ void Group::transfer(const std::vector<Words>& buffers, std::size_t sent,
     throw;
   }
   if (!is_done) {
+    if (!has_failed()) is_abandoned_ = true;
     const int late = control_->laggard();
     give_up(text("rank ", late < 0 ? rank() : late, ": got no ", late < 0 ? "end of" : "part in",
                  ' ', op_, " within ", member_.timeout,

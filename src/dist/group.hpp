@@ -2,7 +2,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <exception>
 #include <functional>
 #include <memory>
 #include <string>
@@ -49,6 +48,8 @@ class Group {
   /// Also in a forked child.
   [[nodiscard]] bool is_closed() const noexcept;
   [[nodiscard]] bool has_failed() const;
+  /// Whether this rank has called `abort`, or has waited for another one until the timeout.
+  [[nodiscard]] bool is_abandoned() const noexcept { return is_abandoned_; }
   /// Throws that failure.
   void check_sound();
   [[nodiscard]] Control& control() const noexcept { return *control_; }
@@ -92,6 +93,9 @@ class Group {
   void end();
 
  private:
+  void fail_all(std::string_view why);
+  /// Of the exception that is being handled.
+  [[nodiscard]] bool is_thrown_by_all() const;
   void transfer(const std::vector<Words>& buffers, std::size_t sent,
                 const std::function<void()>& begin);
   void send_and_receive(const Packets& out, Packets& in);
@@ -104,8 +108,8 @@ class Group {
   int process_;
   OneThread door_;
   std::string op_ = "init";
-  std::exception_ptr of_all_;  // the last exception that all ranks have thrown
-  std::atomic<bool> is_closed_{false};
+  std::string error_of_all_;  // the message of the last error that all ranks have thrown
+  std::atomic<bool> is_closed_{false}, is_abandoned_{false};
   std::atomic<std::int64_t> bytes_sent_{0};
 };
 

@@ -2,11 +2,16 @@
 
 #include <array>
 #include <charconv>
+#include <filesystem>
+#include <sstream>
 
+#include "base/checksum.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/environment.hpp"
+#include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -65,8 +70,30 @@ std::string mpi_flavor() {
   return number_in("PMIX_RANK") ? "openmpi" : "";
 }
 
+// srun lists the tasks of all nodes: "2(x3),1" is two on each of three nodes, and one on the last.
+std::optional<int> slurm_local_ranks() {
+  const auto ranks = number_in("SLURM_STEP_NUM_TASKS");
+  if (!ranks || number_in("SLURM_STEP_NUM_NODES") == 1) return ranks;
+  std::int64_t node = number_in("SLURM_NODEID").value_or(0);
+  std::istringstream list(text_in("SLURM_STEP_TASKS_PER_NODE"));
+  for (int tasks = 0; list >> tasks; list.ignore()) {
+    int nodes = 1;
+    if (list.peek() == '(') (list.ignore(2) >> nodes).ignore();
+    node -= nodes;
+    if (node < 0) return tasks;
+  }
+  return {};
+}
+
+// Slurm's count holds where its tasks are the ranks, and no other launcher runs inside them.
+std::optional<int> ranks_on_this_host() {
+  if (const auto count = launched(&Variables::local_ranks)) return count;
+  const bool are_tasks = launched(&Variables::ranks) == number_in("SLURM_STEP_NUM_TASKS");
+  return are_tasks ? slurm_local_ranks() : std::nullopt;
+}
+
 bool is_one_host() {
-  const auto here = launched(&Variables::local_ranks);
+  const auto here = ranks_on_this_host();
   return here && here == launched(&Variables::ranks);
 }
 
@@ -83,7 +110,7 @@ Launched read_launch(const InitOptions& options) {
   }
   Launched out{{rank.value_or(0), ranks.value_or(1)},
                options.local_rank ? options.local_rank : launched(&Variables::local_rank),
-               launched(&Variables::local_ranks).value_or(0),
+               ranks_on_this_host().value_or(0),
                mpi_flavor()};
   check_range("world_size", out.seat.ranks, 1, kMostRanks);
   check_range("rank", out.seat.rank, 0, out.seat.ranks - 1);
@@ -107,6 +134,20 @@ std::optional<Invitation> given_invitation() {
           "listens to other hosts");
   out.token = text_in("TORCHELASTIC_RUN_ID");
   return out;
+}
+
+// "none" is the default of torchrun's --rdzv-id. Hosts may share a home folder, so the name tells
+// the host as well as the port.
+std::string token_file(const Invitation& given) {
+  const bool is_secret = !given.token.empty() && given.token != "none";
+  const std::string home = system::cache_home();
+  if (is_secret || !is_one_host() || home.empty()) return {};
+  const std::string folder = home + "/spiraltorch", host = system::process_space();
+  std::error_code ignored;
+  std::filesystem::create_directories(system::path_of(folder), ignored);
+  if (!system::is_writable(folder)) return {};
+  return text(folder, "/token-", hex_digits(checksum_of(std::as_bytes(std::span(host)), 0)), '-',
+              given.port);
 }
 
 Invitation own_invitation() {

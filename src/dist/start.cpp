@@ -40,8 +40,8 @@ Groups& groups() { return PerProcess<Groups>::get(); }
 
 SharedGroup& in_scope() { return per_thread<SharedGroup, Scope>(); }
 
-// Launchers kill all ranks when one ends badly. So after a failure a rank gives the others a moment
-// to raise, too.
+// Launchers kill all ranks when one ends badly, as every rank does after a failure. So a rank waits
+// for those that live. One that has abandoned the job gives the others a moment to raise, too.
 void end_process() {
   constexpr double kAfterFailure = 2;
   if (!groups().ends_at_exit) return;  // a forked child
@@ -52,7 +52,12 @@ void end_process() {
     return std::ranges::all_of(all, [](const auto& g) { return g->control().is_over(); });
   };
   const auto has_failed = [&] { return std::ranges::any_of(all, &Group::has_failed); };
-  (void)wait_for(HUGE_VAL, [&] { return are_over() || has_failed(); });
+  const auto has_ended = [&](const SharedGroup& g) {
+    return g->is_abandoned() || g->control().is_over();
+  };
+  const SharedGroup& world = groups().world;
+  if (!world || !world->is_abandoned())
+    (void)wait_for(HUGE_VAL, [&] { return std::ranges::all_of(all, has_ended); });
   (void)wait_for(kAfterFailure, are_over);
   try {
     for (const SharedGroup& group : all) group->end();
@@ -127,7 +132,7 @@ std::optional<Invitation> invitation_in(const std::string& path) {
 }
 
 // The file holds the token, so its owner alone may read it. That of a killed job is replaced.
-void meet_by_file(const std::string& path, Meeting& meeting) {
+void meet_by_file(const std::string& path, Invitation own, Meeting& meeting) {
   if (meeting.seat.rank > 0) return meeting.join([&] { return invitation_in(path); });
   if (const auto there = system::facts_of(path);
       there && (!there->is_regular || (there->size > 0 && !invitation_in(path)))) {
@@ -135,7 +140,6 @@ void meet_by_file(const std::string& path, Meeting& meeting) {
          text("SPIRALTORCH_ID_FILE: got '", path,
               "', which holds something else, expected a new name"));
   }
-  Invitation own = own_invitation();
   const system::Socket door = open_door(own);
   const std::string partial = text(path, '.', random_token()), line = own.text();
   const std::shared_ptr<void> until_met(nullptr, [&](void*) {
@@ -157,11 +161,13 @@ void meet_by_file(const std::string& path, Meeting& meeting) {
 // Cards need no plug-in for MPI where the environment names another way.
 void meet(const Membership& member, const Launched& launch, bool needs_mpi, Meeting& meeting) {
   if (auto given = needs_mpi ? std::nullopt : given_invitation()) {
+    if (const std::string path = token_file(*given); !path.empty())
+      return meet_by_file(path, {given->hosts, given->port, random_token()}, meeting);
     if (member.seat.rank > 0) return meeting.join([&] { return given; });
     return meeting.host(open_door(*given), given->token);
   }
   const std::string path = system::variable("SPIRALTORCH_ID_FILE").value_or("");
-  if (!needs_mpi && !path.empty()) return meet_by_file(path, meeting);
+  if (!needs_mpi && !path.empty()) return meet_by_file(path, own_invitation(), meeting);
   if (!launch.mpi.empty()) return meet_by_mpi(member, launch.mpi, meeting);
   fail(Errc::device, "init",
        text("launcher: got ", member.seat.ranks, " ranks that MPI has not started, expected mpirun",

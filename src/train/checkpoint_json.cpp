@@ -168,9 +168,12 @@ CheckpointFacts facts_of(const Json& j) {
   const Json& loader = j.at("loader");
   f.position.in_epoch = loader.at("in_epoch").get<bool>();
   f.position.loader_epoch = loader.at("epoch").get<std::uint64_t>();
-  f.position.of_other_ranks = j.value<std::uint32_t>("batches_of_other_ranks", 0);
-  f.position.dealt_to_others = j.value<std::uint32_t>("batches_dealt_to_others", 0);
+  f.position.of_other_ranks = j.value<std::int32_t>("batches_of_other_ranks", 0);
+  f.position.dealt_to_others = j.value<std::int32_t>("batches_dealt_to_others", 0);
+  f.position.batch_size = j.value<std::uint32_t>("batch_size", 0);
   read(j.at("sums"), f.position.sums);
+  if (f.position.of_other_ranks < 0 && f.position.sums.batches < -f.position.of_other_ranks)
+    throw JsonError("a negative number of batches");
   if (!j.at("sums").contains("mass")) {
     f.position.sums.mass = static_cast<double>(f.position.sums.samples);
   }
@@ -200,9 +203,11 @@ std::string to_json(const CheckpointFacts& f) {
            {"optimizer_step", json_of(f.optimizer_step)},
            {"scheduler", json_of(f.scheduler)},
            {"fit", json_of(f.fit)}};
-  if (f.position.of_other_ranks > 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
-  if (f.position.dealt_to_others > 0)
+  if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
+  if (f.position.dealt_to_others != 0)
     out.set("batches_dealt_to_others", f.position.dealt_to_others);
+  if (f.position.in_epoch && f.position.batch_size > 0 && f.position.batch_size <= UINT32_MAX)
+    out.set("batch_size", f.position.batch_size);
   return out.dump({.sorted = true});
 }
 

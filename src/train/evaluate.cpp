@@ -64,9 +64,10 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
     if (interrupt_check) interrupt_check();
   };
   if (hooks.group != nullptr) {
-    const train::Share share(*hooks.group, batches, ranks.options.shard);
+    const train::Share share(*hooks.group, batches, ranks.options.shard, "validation");
     const LongCall passing("evaluate", share.steps_of(train::known_batches(batches)));
-    share.evaluate(home_of(*evaluated), *evaluated, measure, gathered.may_read_inputs(), add);
+    share.evaluate(home_of(*evaluated), *evaluated, measure, gathered.may_read_inputs(), add,
+                   [this](const std::string& advice) { advise(advice); });
   } else {
     const LongCall passing("evaluate", train::known_batches(batches));
     train::each_output_on(

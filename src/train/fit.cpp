@@ -175,7 +175,6 @@ class Fit {
     }
     seen_.stats = entry->train;
     seen_.validation = entry->validation;
-    finish(*entry);
     show(entry->validation, true);
     call(&Callback::on_epoch_end);
     if (seen_.stop && !progress_->stopped) end(StopReason::callback);
@@ -203,7 +202,12 @@ class Fit {
       entry.validation = state_.evaluate(seen_.module, loss_, *validation_, options_.metrics,
                                          {"fit", true, look ? &there : nullptr, group_.get()});
     }
+    // No exchange follows, so that a failure of another rank finds the epoch either counted and
+    // recorded, or neither.
+    const double cost = cost_of(entry);
+    if (group_) group_->agree(text("an epoch that early stopping judges by ", cost));
     state_.end_epoch();
+    finish(entry, cost);
     looked_ = looked_ || look;
     if (look) state_.advise(train::ClassCounts::advice(here, there));
     return entry;
@@ -229,10 +233,8 @@ class Fit {
     return entry.validation ? entry.validation->mean_loss : entry.train.mean_loss;
   }
 
-  void finish(const HistoryEntry& entry) {
+  void finish(const HistoryEntry& entry, double cost) {
     FitProgress& fit = *progress_;
-    const double cost = cost_of(entry);
-    if (group_) group_->agree(text("an epoch that early stopping judges by ", cost));
     const auto& early = options_.early_stopping;
     const bool best = !fit.best_epoch || better(cost, fit.best);
     if (best) fit.best = cost;

@@ -185,7 +185,28 @@ void train::refuse_short_epoch(std::int64_t batches, std::int64_t done) {
             " that the interrupted epoch had done"));
 }
 
+void train::Position::convert_to(const DataLoader& loader) {
+  const std::int64_t size = loader.batch_size();
+  if (!in_epoch || batch_size == 0 || batch_size == size) return;
+  const std::int64_t samples = (sums.batches + of_other_ranks) * batch_size;
+  const bool is_complete = loader.known_num_batches() && loader.size() == sums.samples;
+  if (samples % size != 0 && !is_complete) {
+    fail(Errc::invalid_value, "train_epoch",
+         text("batch size: got ", size, ", expected one that divides the ", samples,
+              " samples of the interrupted epoch, such as its own ", batch_size));
+  }
+  // The last of the batches that were delivered may have had a single sample.
+  const std::int64_t least = std::max<std::int64_t>((least_batches() - 1) * batch_size + 1, 0);
+  of_other_ranks = (samples + size - 1) / size - sums.batches;
+  dealt_to_others = (least + size - 1) / size - sums.batches;
+  batch_size = size;
+}
+
 NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Replica* replica) {
+  if (to_finish && source.loader()) {
+    const auto convert = [&] { to_finish->place.convert_to(*source.loader()); };
+    replica != nullptr ? ranks.group()->same(convert) : convert();
+  }
   const std::optional<train::Position> from =
       to_finish ? std::optional(to_finish->place) : std::nullopt;
   loader = source.loader();
@@ -204,6 +225,7 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
       break;
     }
   }
+  position.batch_size = loader ? loader->batch_size() : 0;
   to_finish.reset();  // not before: a source that does not fit may be followed by the right one
   return next;
 }

@@ -45,7 +45,11 @@ struct Position {
   Sums sums{};                       ///< of the batches delivered
   std::int64_t of_other_ranks = 0;   ///< batches beside these, or turns without one
   std::int64_t dealt_to_others = 0;  ///< those of them that came from the same source
+  std::int64_t batch_size = 0;       ///< of the loader whose batches are counted; 0: unknown
 
+  /// Counts the same samples in this loader's batches, after which the counts beside `sums` may be
+  /// negative. `invalid_value` where they end amid a batch.
+  void convert_to(const DataLoader& loader);
   /// How many batches a source has at least, if it is that of the epoch.
   [[nodiscard]] std::int64_t least_batches() const { return sums.batches + dealt_to_others; }
 };

@@ -153,6 +153,19 @@ def test_every_rank_hears_what_one_does_wrong(fail, launcher, case, message):
 
 
 @pytest.mark.parametrize(
+    ("case", "result"),
+    [
+        ("slow_export", "exported"),
+        ("slow_export_after_a_trial", "exported"),
+        ("resume", "3 epochs, 12 steps"),  # 32 rows, in steps of two batches of 4
+    ],
+)
+def test_ranks_that_catch_a_failure_finish_their_work(tmp_path, case, result):
+    done = run("openmpi", 2, [sys.executable, ROOT / "tests/ranks/surviving.py", tmp_path, case])
+    assert [path.read_text() for path in tmp_path.glob("result")] == [result], done.stdout
+
+
+@pytest.mark.parametrize(
     "fails",
     [
         "ncclAllReduce:1",
@@ -235,6 +248,46 @@ def test_rank_0_lets_nobody_in_without_the_token(cards):
             with socket.create_connection(("127.0.0.1", port)) as stranger:
                 stranger.sendall(nonsense)
         assert start(1, "right").communicate()[1] == "" and first.wait() == 0
+
+
+ONE_HOST = {"MASTER_ADDR": "127.0.0.1", "WORLD_SIZE": "2", "LOCAL_WORLD_SIZE": "2"}
+
+
+@pytest.mark.parametrize("run_id", ["", "none"])
+def test_the_default_token_is_a_secret_of_the_user(cards, tmp_path, run_id):
+    port = RANKS["free_port"]()
+    job = os.environ | cards | ONE_HOST | {"MASTER_PORT": str(port), "TORCHELASTIC_RUN_ID": run_id}
+
+    def start(rank):
+        own = job | {"RANK": str(rank), "XDG_CACHE_HOME": str(tmp_path)}
+        return subprocess.Popen([sys.executable, "-c", SUM.format(60)], env=own)
+
+    with start(0) as first:
+        while not (files := list(tmp_path.glob(f"spiraltorch/token-*-{port}"))):
+            assert first.poll() is None
+            time.sleep(0.02)
+        assert files[0].stat().st_mode & 0o077 == 0
+        with socket.create_connection(("127.0.0.1", port)) as other_job:
+            other_job.sendall(json.dumps({"token": run_id, "rank": 1, "job": ""}).encode() + b"\n")
+            assert json.loads(other_job.recv(99)) == {"known": False}
+        assert start(1).wait() == 0 and first.wait() == 0
+    assert not files[0].exists()
+
+
+@pytest.mark.parametrize(
+    ("nodes", "tasks", "node", "local"),
+    [(1, "2", 0, 2), (2, "1(x2)", 1, 1), (4, "1(x3),2", 2, 1), (4, "1(x3),2", 3, 2)],
+)
+def test_ranks_of_slurm_divide_the_cores_of_their_node(cards, nodes, tasks, node, local):
+    program = "import spiraltorch as st; st.dist.init(); print('threads', st.num_threads())"
+    cores = int(subprocess.check_output([sys.executable, "-c", program]).split()[1])
+    step = {"NUM_TASKS": 2, "NUM_NODES": nodes, "TASKS_PER_NODE": tasks}
+    settings = {f"SLURM_STEP_{name}": str(value) for name, value in step.items()}
+    settings |= {"SLURM_NODEID": str(node), "LOCAL_WORLD_SIZE": ""}
+    threads = re.findall(
+        r"threads (\d+)", run("plain", 2, [sys.executable, "-c", program], cards | settings).stdout
+    )
+    assert threads == [str(max(1, min(cores, os.cpu_count() // local)))] * 2
 
 
 @pytest.mark.parametrize(

@@ -214,3 +214,73 @@ def test_what_ranks_cannot_do(shards):
         dist.ShardedEmbedding(shards, dim=10**11).fit()
     with pytest.raises(st.Unsupported, match="hogwild"):
         st.HierarchyEmbedding(mode="hogwild").fit(st.Hierarchy.from_edges(EDGES))
+
+
+FIRST, SECOND = "child,parent\na,r\n", "child,parent\nb,r\n"
+
+
+@pytest.mark.parametrize(
+    ("first", "second"),
+    [
+        ("a.csv", name)
+        for name in ("b.csv", "b.tsv.gz", "part-00000", "part-00000.gz", "edges.csv.00", "x/b.csv")
+    ]
+    + [("animals.txt", "licenses.txt"), ("a", "README"), ("a.csv", "shards.json.txt")],
+)
+def test_every_file_of_a_folder_is_read_or_named_in_a_warning(folder, first, second):
+    with warnings.catch_warnings(record=True) as heard:
+        warnings.simplefilter("always")
+        size = len(read(folder, {first: FIRST, second: SECOND}))
+    assert (size, [second in str(w.message) for w in heard]) in [(3, []), (2, [True])]
+
+
+def test_links_to_folders_are_followed_once(comm, folder):
+    if comm.rank == 0:
+        for name, text in (("in", FIRST), ("elsewhere", SECOND)):
+            (folder / name).mkdir()
+            (folder / name / "part.csv").write_text(text)
+        (folder / "in" / "2025").symlink_to("../elsewhere")
+        (folder / "elsewhere" / "back").symlink_to("../in")
+    assert len(dist.ShardedHierarchy.read(folder / "in")) == 3
+
+
+@pytest.mark.parametrize("below", [".", "shards"])
+def test_a_save_in_the_input_folder_is_not_read_as_edges(folder, shards, below):
+    embedding = dist.ShardedEmbedding(shards, **OPTIONS)
+    embedding.fit(lambda p: False)
+    embedding.save(folder / "in" / below)
+    again = dist.ShardedHierarchy.read(folder / "in")
+    assert dist.ShardedEmbedding.load(folder / "in" / below, again).epochs_done == 1
+
+
+def test_a_failed_save_in_a_callback_leaves_the_group_usable(folder, shards):
+    embedding = dist.ShardedEmbedding(shards, **OPTIONS)
+    with pytest.raises(st.IoError):
+        embedding.fit(lambda p: embedding.save(folder / "in" / "part-0" / "out"))
+    embedding.save(folder / "out")
+    assert dist.ShardedEmbedding.load(folder / "out", shards).epochs_done == 1
+
+
+def test_a_folder_holds_the_shards_of_one_save(comm, folder, shards):
+    def files():
+        comm.barrier()
+        names = {path.name for path in out.glob("*.safetensors") if path.is_file()}
+        listed = {file["name"] for file in json.loads((out / "shards.json").read_text())["files"]}
+        comm.barrier()
+        return names, listed
+
+    embedding, out = dist.ShardedEmbedding(shards, **OPTIONS), folder / "out"
+    embedding.fit(lambda p: False)
+    embedding.save(out)
+    before = files()
+    (out / "shard-2-1-0.safetensors").mkdir(exist_ok=True)  # rank 1 cannot write
+    with pytest.raises(st.IoError):
+        embedding.save(out)
+    assert files() == before
+    if comm.rank == 0:
+        (out / "shard-2-1-0.safetensors").rmdir()
+        (out / "shard-2-99-0.safetensors").write_text("of a killed job with more ranks")
+        (out / "mine.safetensors").write_text("a user's")
+    embedding.save(out)
+    names, listed = files()
+    assert names == listed | {"mine.safetensors"}

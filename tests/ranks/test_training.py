@@ -3,6 +3,7 @@
 import math
 
 import numpy as np
+import pyarrow as pa
 import pytest
 
 import spiraltorch as st
@@ -148,11 +149,45 @@ def test_data_that_are_left_out_or_repeated_are_told_of(comm, folder):
         (st.dataset.from_tensors(X + comm.rank, CLASSES), "data that differ"),
         (st.dataset.from_csv(path, [0, 1, 2, 3], [4]), "data that differ"),
         (iter([(X + comm.rank, CLASSES)]), "data that differ"),
+        (from_arrow(X + comm.rank), "data that differ"),
+        (DATA.take(20 + comm.rank).batched(50), "data that differ"),
+        ([(X, CLASSES)] * (1 + comm.rank), "data that differ"),
         (DATA.shard(0, 20), "the same shard"),
     ]:
         net, trainer = plain()
-        with pytest.warns(RuntimeWarning, match=advice):
+        with pytest.warns(RuntimeWarning, match=f"batches: got {advice}"):
             trainer.train_epoch(net, nn.CrossEntropy(), batches)
+        if iter(batches) is not batches:
+            with pytest.warns(RuntimeWarning, match=f"validation: got {advice}"):
+                trainer.fit(net, nn.CrossEntropy(), DATA.batched(50), 1, batches, progress=False)
+
+
+def from_arrow(x):
+    table = pa.table(dict(zip("abcdy", [*x.numpy().T, CLASSES.numpy().ravel()], strict=True)))
+    return st.dataset.from_arrow(table, list("abcd"), ["y"]).batched(4)
+
+
+def test_comparing_a_stream_takes_no_sample_from_it():
+    found = []
+    for data in from_arrow(X), from_arrow(X).prefetch(2), DATA.batched(4):
+        net, trainer = plain()
+        assert trainer.train_epoch(net, nn.CrossEntropy(), data).samples == 131
+        found.append(weights(net).tolist())
+    assert found[0] == found[1] == found[2]
+
+
+@pytest.mark.parametrize("column", ["v", "y"])
+def test_ranks_with_different_encodings_of_a_table_are_refused(comm, column):
+    columns = {"v": [i / 7 for i in range(40)], "y": ["cat", "dog"] * 20}
+    own = {"v": [i / 3 for i in range(40)], "y": ["ant", "cat"] * 20}[column]
+    net = nn.Linear(1, 2)
+    trainer = st.ModuleTrainer(optimizer=optim.SGD(net.parameters(), lr=0.1))
+    trainer.distribute(comm, shard=False)
+    table = st.dataset.from_table(columns | {column: own} if comm.rank else columns, "y")
+    with pytest.raises(st.InvalidArgument, match="differ between the ranks"):
+        trainer.train_epoch(net, nn.CrossEntropy(), table.loader().batched(8))
+    part = st.dataset.from_table(columns, "y").loader().shard(comm.rank, comm.world_size)
+    assert trainer.train_epoch(net, nn.CrossEntropy(), part.batched(8)).samples == 40
 
 
 def test_a_loss_reads_what_its_module_has_kept(comm):
@@ -300,3 +335,39 @@ def test_compression_delays_and_loses_nothing(comm, folder):
         trainer = st.ModuleTrainer()
         trainer.resume(folder / "due", net)
         np.testing.assert_allclose(run(trainer, st.Tensor(1, 20)), x.sum((0, 1)) / ranks, atol=1e-5)
+
+
+def test_a_failed_checkpoint_in_a_callback_leaves_the_group_usable(comm, folder):
+    net, trainer = plain()
+    save = AfterBatch(lambda fit: trainer.checkpoint(folder / "no" / "folder"))
+    with pytest.raises(st.IoError, match="on rank 0"):
+        trainer.fit(net, nn.CrossEntropy(), DATA.batched(4), 1, progress=False, callbacks=[save])
+    assert is_everywhere(weights(net))
+
+
+def test_an_epoch_resumes_at_its_next_sample_with_another_batch_size(comm, folder):
+    def rows_trained(group, batch, resume, stop_at=999):
+        def loss(output, target):
+            seen[0, target.numpy().astype(int).ravel()] += 1
+            return output.mean()
+
+        seen = np.zeros((1, 131), np.float32)
+        net, trainer = plain()
+        trainer.distribute(group)
+        if resume:
+            trainer.resume(folder / resume, net)
+        stop = AfterBatch(lambda fit: setattr(fit, "stop", fit.stats.samples >= stop_at))
+        trainer.fit(net, loss, data.batched(batch), 1, progress=False, callbacks=[stop])
+        trainer.checkpoint(folder / f"{stop_at}")
+        group.all_reduce(seen)
+        comm.barrier()
+        return seen
+
+    data = st.dataset.from_tensors(X, st.Tensor(131, 1, range(131))).shuffle(3)
+    alone, ranks = dist.Communicator(), comm.world_size
+    for first, second in ((comm, 2), (alone, 2 * ranks)), ((alone, 1), (comm, 4)):
+        seen = rows_trained(*first, None, 32) + rows_trained(*second, "32", 64)
+        assert (seen + rows_trained(*first, "64") == 1).all()
+    with pytest.raises(st.InvalidArgument, match="got 5, expected one that divides the 32 samples"):
+        rows_trained(comm, 5, "32")
+    comm.barrier()

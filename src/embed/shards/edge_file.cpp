@@ -1,7 +1,6 @@
 #include "embed/shards/edge_file.hpp"
 
 #include <algorithm>
-#include <filesystem>
 #include <limits>
 #include <utility>
 
@@ -9,10 +8,8 @@
 #include "embed/read/cell_name.hpp"
 #include "embed/read/unicode_form.hpp"
 #include "embed/read/words.hpp"
-#include "io/archive.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "system/file.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
@@ -58,29 +55,6 @@ std::string_view as_children_are(std::string_view parent, std::string_view child
   return whole.empty() ? parent : whole;
 }
 
-// Names that begin with a dot or an underscore are what Spark and its like leave beside the parts.
-void add_folder(const std::string& path, std::vector<std::string>& out) {
-  std::vector<std::string> names;
-  std::error_code error;
-  const std::filesystem::path folder = system::path_of(path);
-  for (std::filesystem::recursive_directory_iterator it(folder, error), end; !error && it != end;
-       it.increment(error)) {
-    const std::string name = system::text_of(it->path().filename());
-    std::error_code ignored;
-    if (name.starts_with('.') || name.starts_with('_')) {
-      it.disable_recursion_pending();
-    } else if (it->is_symlink(ignored) || !it->is_directory(ignored)) {
-      names.push_back(system::text_of(it->path().lexically_relative(folder)));
-    }
-  }
-  if (error)
-    fail(Errc::io, kRead,
-         text("folder: got '", path, "' (", error.message(), "), expected one to read"));
-  std::ranges::sort(names);
-  for (const std::size_t i : io::data_files(names))
-    out.push_back(system::text_of(folder / system::path_of(names[i])));
-}
-
 }  // namespace
 
 EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const ShardOptions& options) {
@@ -114,17 +88,6 @@ EdgeFile::EdgeFile(const std::string& path, const EdgeLayout& layout, const Shar
   }
   if (!edges.empty() || names.size() < 2) return;
   warn(text("[read] ", path, ": got ", names.size(), " names without any parent, which are roots"));
-}
-
-std::vector<std::string> files_in(const std::vector<std::string>& paths) {
-  std::vector<std::string> out;
-  for (const std::string& path : paths) {
-    std::error_code ignored;
-    std::filesystem::is_directory(system::path_of(path), ignored) ? add_folder(path, out)
-                                                                  : out.push_back(path);
-  }
-  require(!out.empty(), Errc::empty_input, kRead, "files: got none, expected one or more");
-  return out;
 }
 
 }  // namespace spiraltorch::distributed

@@ -27,7 +27,4 @@ struct EdgeFile {
   EdgeFile(const std::string& path, const EdgeLayout& layout, const ShardOptions& options);
 };
 
-/// Folders become their files, by name.
-[[nodiscard]] std::vector<std::string> files_in(const std::vector<std::string>& paths);
-
 }  // namespace spiraltorch::distributed

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <functional>
+#include <set>
 #include <sstream>
 
 #include "base/checksum.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "embed/shards/folder.hpp"
 #include "embed/shards/state.hpp"
 #include "embed/state.hpp"
 #include "embed/tiles/shared_engine.hpp"
@@ -34,7 +37,7 @@ struct Listing {
   std::string hierarchy{};
   std::vector<ShardFile> files{};
 
-  [[nodiscard]] std::string path() const { return folder + "/shards.json"; }
+  [[nodiscard]] std::string path() const { return text(folder, '/', kShardList); }
   [[nodiscard]] std::string name_of(const ShardFile& file) const {
     return text("shard-", save, '-', file.rank, '-', file.first, ".safetensors");
   }
@@ -100,17 +103,31 @@ std::vector<ShardFile> write_own(const State& state, const Listing& to) {
   return out;
 }
 
-void replace_list(const Listing& former, const Listing& next) {
+void remove_shards(const std::string& folder,
+                   const std::function<bool(const std::string& name)>& is_stale) {
+  std::vector<std::filesystem::path> stale;
+  std::error_code error, ignored;
+  for (std::filesystem::directory_iterator it(system::path_of(folder), error), end;
+       !error && it != end; it.increment(error)) {
+    const std::string name = system::text_of(it->path().filename());
+    if (is_saved_shard(name) && is_stale(name) && !it->is_directory(ignored))
+      stale.push_back(it->path());
+  }
+  for (const auto& path : stale) std::filesystem::remove(path, ignored);
+}
+
+// Then the files of former saves go, also of those that were killed before they had a list.
+void replace_list(const Listing& next) {
+  std::set<std::string> listed;
   for (const ShardFile& file : next.files) {
+    listed.insert(next.name_of(file));
     if (system::facts_of(next.path_of(file))) continue;
     fail(Errc::io, "save",
          text("folder '", next.folder, "': got no file of rank ", file.rank,
               ", expected a folder that all ranks share"));
   }
   next.write();
-  std::error_code ignored;
-  for (const ShardFile& file : former.files)
-    std::filesystem::remove(system::path_of(former.path_of(file)), ignored);
+  remove_shards(next.folder, [&](const std::string& name) { return !listed.contains(name); });
 }
 
 // Each rank reads one file at a time, and sends its rows to their present owners.
@@ -201,13 +218,21 @@ void ShardedEmbedding::save(const std::string& folder) const {
     });
     Listing next{folder, found.front().take<std::uint32_t>() + 1,
                  static_cast<std::uint32_t>(group.ranks()), epochs_done(), state_->tree->checksum};
-    for (Packet& from :
-         group.gather_results([&](Packet& own) { own.put_list(write_own(*state_, next)); })) {
-      for (const ShardFile& file : from.take_list<ShardFile>()) next.files.push_back(file);
+    try {
+      for (Packet& from :
+           group.gather_results([&](Packet& own) { own.put_list(write_own(*state_, next)); })) {
+        for (const ShardFile& file : from.take_list<ShardFile>()) next.files.push_back(file);
+      }
+      group.alike([&] {
+        if (group.rank() == 0) replace_list(next);
+      });
+    } catch (const Error&) {
+      // In a group that has failed, rank 0 may have written the list that names these files.
+      if (group.has_failed()) throw;
+      const std::string own = text("shard-", next.save, '-', group.rank(), '-');
+      remove_shards(folder, [&](const std::string& name) { return name.starts_with(own); });
+      throw;
     }
-    group.alike([&] {
-      if (group.rank() == 0) replace_list(former, next);
-    });
   });
 }
 

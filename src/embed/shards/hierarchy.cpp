@@ -5,6 +5,7 @@
 #include "base/checksum.hpp"
 #include "base/shown.hpp"
 #include "embed/shards/edge_file.hpp"
+#include "embed/shards/folder.hpp"
 #include "embed/shards/state.hpp"
 #include "embed/tiles/shared_engine.hpp"
 #include "spiraltorch/base/text.hpp"

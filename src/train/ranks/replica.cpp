@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -87,6 +88,28 @@ void keep_generators_equal(Packets& all) {
   if (starts.size() == 1) set_rng_state({rng_state().seed, std::max(end, rng_state().block)});
 }
 
+// Ranks that encode a table each from its own rows give one class different numbers, and
+// standardise by different means.
+void check_encodings(distributed::Group& group, const nn::Module& module) {
+  std::string encoding;
+  for (const char* key : {"classes", "table"}) {
+    if (const auto found = module.metadata().find(key); found != module.metadata().end())
+      encoding += found->second;
+  }
+  Packet own;
+  own.put(encoding.empty() ? std::uint64_t{0} : checksum_of(std::as_bytes(std::span(encoding)), 0));
+  std::set<std::uint64_t> kinds;
+  for (Packet& from : group.gather(own)) kinds.insert(from.take<std::uint64_t>());
+  kinds.erase(0);  // of a rank that has not loaded the module's file
+  group.same([&] {
+    require(
+        kinds.size() < 2, Errc::invalid_value, "distribute",
+        "table: got classes or encodings of columns that differ between the ranks, expected the "
+        "same. Call from_table with the same rows and seed on every rank, and take a part by the "
+        "loader's shard(rank, world_size)");
+  });
+}
+
 void add_rank(StepResult& sum, const StepResult& one, double share) {
   sum.rows += one.rows;
   sum.mass += one.mass;
@@ -158,6 +181,7 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
     }
     facts += '\n';
   }
+  check_encodings(group, module);
   group.agree(facts);
   group.alike([&] {
     if (home.type != card.type || home == card) return;

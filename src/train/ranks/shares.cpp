@@ -12,9 +12,11 @@
 
 namespace spiraltorch::train {
 
-Share::Share(distributed::Group& group, const EpochSource& source, bool shard)
+Share::Share(distributed::Group& group, const EpochSource& source, bool shard,
+             std::string_view name)
     : group_(group),
       source_(source),
+      name_(name),
       is_dealt_(shard && !(source.loader() && data::is_shard(*source.loader()))) {}
 
 std::int64_t Share::steps_of(std::int64_t batches) const {
@@ -29,12 +31,13 @@ NextBatch Share::pass(std::int64_t epoch, std::int64_t done, const Advise& advis
   const data::Deal deal = is_dealt_ ? data::Deal{done + group_.rank(), group_.ranks()}
                                     : data::Deal{done / group_.ranks(), 1};
   if (loader) {
-    if (advise) advise(advice_on(data::first_sample(*loader)));
-    return [own = data::dealt(*loader, deal).at_epoch(epoch)]() mutable { return own.next(); };
+    DataLoader peeked = *loader;
+    advise(advice_on(data::peek_sample(peeked)));
+    return [own = data::dealt(peeked, deal).at_epoch(epoch)]() mutable { return own.next(); };
   }
   const NextBatch all = source_.next_epoch();
   std::optional<Batch> first = all();
-  if (advise) advise(advice_on(first));
+  advise(advice_on(first));
   return [all, first, deal, has_begun = false]() mutable {
     std::optional<Batch> batch = has_begun ? all() : std::exchange(first, {});
     for (std::int64_t i = has_begun ? deal.every - 1 : deal.first; i > 0 && batch; --i)
@@ -55,29 +58,38 @@ std::string Share::advice_on(const std::optional<Sample>& first) const {
   const auto& loader = source_.loader();
   Packet own;
   own.put_list(text(first ? checksum_of(first->input) : 0, loader ? data::order_of(*loader) : ""));
+  // A file's length is not known before its first pass: -1.
+  own.put<std::int64_t>(!loader                       ? source_.num_batches().value_or(-1)
+                        : loader->known_num_batches() ? loader->size()
+                                                      : -1);
   std::set<std::string> kinds;
-  for (Packet& from : group_.gather(own)) kinds.emplace(from.take_text());
-  if (is_dealt_ && kinds.size() > 1) {
+  std::set<std::int64_t> lengths;
+  for (Packet& from : group_.gather(own)) {
+    kinds.emplace(from.take_text());
+    lengths.insert(from.take<std::int64_t>());
+  }
+  lengths.erase(-1);
+  if (is_dealt_ && (kinds.size() > 1 || lengths.size() > 1)) {
     return text(
-        "[distribute] batches: got data that differ between the ranks, and each rank takes one "
-        "batch in ",
+        "[distribute] ", name_,
+        ": got data that differ between the ranks, and each rank takes one batch in ",
         group_.ranks(),
         ". Give all ranks the same data in the same order, or call distribute with shard false");
   }
   if (!loader || !data::is_shard(*loader) || std::ssize(kinds) == group_.ranks()) return {};
-  return "[distribute] batches: got the same shard on several ranks, and each of them trains on "
-         "all of it";
+  return text("[distribute] ", name_,
+              ": got the same shard on several ranks, and each of them uses all of it");
 }
 
 void Share::evaluate(DeviceId device, nn::Module& module,
                      const std::function<Outcome(const Tensor&, const Batch&)>& measure,
-                     bool with_inputs, const VisitOutcome& visit) const {
+                     bool with_inputs, const VisitOutcome& visit, const Advise& advise) const {
   const NoGrad guard;
   const auto visit_all = [&](const Tensor& output, const Batch& batch) {
     const auto own = [&] { return output.defined() ? measure(output, batch) : Outcome{}; };
     return visit_ranks(group_, own, with_inputs, visit);
   };
-  const std::function<NextBatch()> start = [this] { return pass(0, 0, {}); };
+  const std::function<NextBatch()> start = [&] { return pass(0, 0, advise); };
   each_output_on(device, module, EpochSource(start), visit_all);
   while (visit_all({}, {})) continue;
 }

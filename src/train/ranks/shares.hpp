@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "dist/group.hpp"
 #include "spiraltorch/train/epoch_source.hpp"
@@ -25,8 +26,9 @@ class Share {
  public:
   using Advise = std::function<void(const std::string&)>;
 
-  /// `shard` is that of `DistributeOptions`.
-  Share(distributed::Group& group, const EpochSource& source, bool shard);
+  /// `shard` is that of `DistributeOptions`, and `name` what warnings call the source.
+  Share(distributed::Group& group, const EpochSource& source, bool shard,
+        std::string_view name = "batches");
 
   /// This rank's batches of the next epoch, behind the first `done` of all ranks. `advise` hears of
   /// data that the ranks seem to leave out or to repeat.
@@ -35,7 +37,7 @@ class Share {
   /// where the output was made: a loss may read what the module has kept of its input.
   void evaluate(DeviceId device, nn::Module& module,
                 const std::function<Outcome(const Tensor&, const Batch&)>& measure,
-                bool with_inputs, const VisitOutcome& visit) const;
+                bool with_inputs, const VisitOutcome& visit, const Advise& advise) const;
   /// Of so many batches of the source.
   [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const;
   /// Whether the ranks take turns at one source. Otherwise each brings its own batches.
@@ -47,6 +49,7 @@ class Share {
 
   distributed::Group& group_;
   const EpochSource& source_;
+  std::string_view name_;
   bool is_dealt_;
 };
 

@@ -1,0 +1,113 @@
+#include "embed/shards/folder.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+
+#include "base/shown.hpp"
+#include "embed/shards/edge_layout.hpp"
+#include "io/archive.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "system/file.hpp"
+
+namespace spiraltorch::distributed {
+namespace {
+
+// "a.csv.md5" beside "a.csv".
+bool is_checksum_file(const std::string& name, const std::set<std::string>& neighbours) {
+  constexpr std::string_view kSuffixes[]{".md5", ".sha1", ".sha256", ".sha512", ".crc"};
+  return std::ranges::any_of(kSuffixes, [&](std::string_view suffix) {
+    return name.ends_with(suffix) &&
+           neighbours.contains(name.substr(0, name.size() - suffix.size()));
+  });
+}
+
+// Lists the files that may hold edges. It follows links to folders, and enters each folder once.
+class FolderWalk {
+ public:
+  explicit FolderWalk(const std::string& root) : root_(system::path_of(root)) {
+    enter("");
+    std::ranges::sort(names_);
+  }
+  /// Relative to the root.
+  [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
+  [[nodiscard]] std::string path_of(const std::string& name) const {
+    return system::text_of(root_ / system::path_of(name));
+  }
+
+ private:
+  // Names that begin with a dot or an underscore are what Spark and its like leave beside the
+  // parts.
+  [[nodiscard]] std::set<std::string> entries_of(const std::string& folder) const {
+    std::set<std::string> out;
+    std::error_code error;
+    for (std::filesystem::directory_iterator it(root_ / system::path_of(folder), error), end;
+         !error && it != end; it.increment(error)) {
+      const std::string name = system::text_of(it->path().filename());
+      if (!name.starts_with('.') && !name.starts_with('_')) out.insert(name);
+    }
+    if (!error) return out;
+    fail(Errc::io, kRead,
+         text("folder: got '", path_of(folder), "' (", error.message(), "), expected one to read"));
+  }
+
+  void enter(const std::string& folder) {
+    const std::set<std::string> entries = entries_of(folder);
+    std::error_code ignored;
+    const auto real = std::filesystem::canonical(root_ / system::path_of(folder), ignored);
+    if (!real.empty() && !entered_.insert(real).second) return;
+    const bool has_save = std::ranges::any_of(entries, is_saved_shard);
+    for (const std::string& name : entries) {
+      const std::string path = folder + name;
+      if (has_save && (name == kShardList || is_saved_shard(name))) continue;
+      if (std::filesystem::is_directory(root_ / system::path_of(path), ignored)) {
+        enter(path + '/');
+      } else if (!is_checksum_file(name, entries)) {
+        names_.push_back(path);
+      }
+    }
+  }
+
+  std::filesystem::path root_;
+  std::set<std::filesystem::path> entered_;
+  std::vector<std::string> names_;
+};
+
+void add_folder(const std::string& path, std::vector<std::string>& out) {
+  const FolderWalk walk(path);
+  const std::vector<std::size_t> tables = io::data_files(walk.names());
+  std::vector<std::string> skipped;
+  for (std::size_t i = 0; i < walk.names().size(); ++i) {
+    const std::string& name = walk.names()[i];
+    std::ranges::binary_search(tables, i) ? out.push_back(walk.path_of(name))
+                                          : skipped.push_back(name);
+  }
+  if (skipped.empty()) return;
+  warn(text("[read] folder '", path, "': skipped ", skipped.size(),
+            skipped.size() == 1 ? " file" : " files", " not named like a table of edges: ",
+            shown_names(skipped), ". Pass a list of files to choose what is read"));
+}
+
+}  // namespace
+
+bool is_saved_shard(std::string_view name) {
+  constexpr std::string_view kPrefix = "shard-", kSuffix = ".safetensors";
+  if (!name.starts_with(kPrefix) || !name.ends_with(kSuffix)) return false;
+  name = name.substr(kPrefix.size(), name.size() - kPrefix.size() - kSuffix.size());
+  return std::ranges::count(name, '-') == 2 &&
+         name.find_first_not_of("0123456789-") == std::string_view::npos;
+}
+
+std::vector<std::string> files_in(const std::vector<std::string>& paths) {
+  std::vector<std::string> out;
+  for (const std::string& path : paths) {
+    std::error_code ignored;
+    std::filesystem::is_directory(system::path_of(path), ignored) ? add_folder(path, out)
+                                                                  : out.push_back(path);
+  }
+  require(!out.empty(), Errc::empty_input, kRead, "files: got none, expected one or more");
+  return out;
+}
+
+}  // namespace spiraltorch::distributed

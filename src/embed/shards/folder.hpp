@@ -1,0 +1,18 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+// The files in folders of shards: those that hold edges, and those that `save` has written.
+namespace spiraltorch::distributed {
+
+/// The list of a saved embedding's shards.
+inline constexpr std::string_view kShardList = "shards.json";
+/// Whether `save` gives its files such names: "shard-SAVE-RANK-ROW.safetensors".
+[[nodiscard]] bool is_saved_shard(std::string_view name);
+
+/// Replaces folders by the tables in and below them, sorted by name. Warns of other files.
+[[nodiscard]] std::vector<std::string> files_in(const std::vector<std::string>& paths);
+
+}  // namespace spiraltorch::distributed
