@@ -20,6 +20,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR MATCHES "^(aa
 endif()
 
 find_package(Threads REQUIRED)
+include(cmake/ccache.cmake)
 include(cmake/python.cmake)
 include(cmake/headers.cmake)
 include(cmake/units.cmake)
@@ -57,6 +58,8 @@ if(SPIRALTORCH_BUILD_PYTHON)
 endif()
 if(SPIRALTORCH_BUILD_BENCH)
   add_subdirectory(bench)
+elseif(SPIRALTORCH_BUILD_TESTS)
+  add_subdirectory(bench EXCLUDE_FROM_ALL)  # on request, and for clang-tidy's compile commands
 endif()
 if(SPIRALTORCH_BUILD_EXAMPLES)
   add_subdirectory(examples/cpp)

@@ -61,25 +61,6 @@ function(spiraltorch_units)
   endforeach()
 endfunction()
 
-# spiraltorch_rebuilt(target layers...): builds these layers anew into a target, with its options; it
-# takes the rest of the library as it is.
-function(spiraltorch_rebuilt target)
-  get_target_property(sources spiraltorch SOURCES)
-  list(TRANSFORM ARGN PREPEND ${PROJECT_SOURCE_DIR}/src/ OUTPUT_VARIABLE folders)
-  list(TRANSFORM ARGN REPLACE "/" "_" OUTPUT_VARIABLE units)
-  list(TRANSFORM units REPLACE "(.+)" "${PROJECT_BINARY_DIR}/src/units/\\1.cpp")
-  foreach(file IN LISTS sources)
-    cmake_path(GET file PARENT_PATH folder)
-    get_source_file_property(included ${file} TARGET_DIRECTORY spiraltorch HEADER_FILE_ONLY)
-    if(NOT included AND (folder IN_LIST folders OR file IN_LIST units))
-      target_sources(${target} PRIVATE ${file})
-    endif()
-  endforeach()
-  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/src)
-  target_include_directories(${target} SYSTEM PRIVATE
-    ${SPIRALTORCH_JSON_INCLUDE} ${SPIRALTORCH_UNPACK_INCLUDES})
-endfunction()
-
 # spiraltorch_kernels(name files...): the same for files that Highway includes once for every
 # instruction set. The unit stands in for each of them as the file to include again.
 function(spiraltorch_kernels name)

@@ -14,6 +14,13 @@ target_compile_options(${nanobind} PRIVATE -w)
 target_compile_options(${nanobind} PUBLIC "SHELL:-include cstdio")
 target_link_libraries(_core PRIVATE spiraltorch::spiraltorch)
 target_compile_definitions(_core PRIVATE SPIRALTORCH_VERSION="${PROJECT_VERSION}")
+# All that is compiled for the wheel.
+add_custom_target(python_package DEPENDS _core)
+foreach(plugin IN ITEMS spiraltorch_openmpi spiraltorch_mpich)
+  if(TARGET ${plugin})
+    add_dependencies(python_package ${plugin})
+  endif()
+endforeach()
 install(TARGETS _core LIBRARY DESTINATION spiraltorch COMPONENT python)
 
 # WebGPU's library travels in the wheel, beside the module: taken from PyPI's wgpu, a build

@@ -49,7 +49,8 @@ function(spiraltorch_test name label)
 endfunction()
 
 # spiraltorch_case(test label program arguments...): one run of a test program. doctest is content with
-# a filter that no case fits; this is not.
+# a filter that no case fits; this is not. The label long-PART moves it from test.sh to that part of
+# tools/long_checks.sh.
 function(spiraltorch_case test label program)
   add_test(NAME ${test} COMMAND ${program} ${ARGN})
   set_tests_properties(${test} PROPERTIES LABELS ${label} TIMEOUT 600

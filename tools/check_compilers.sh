@@ -57,6 +57,7 @@ if [ "${1:-}" = --here ]; then  # --here WEBGPU COMPILER LIBRARY TYPE STANDARD
 fi
 
 mkdir -p "$out"
+ensure_packages bsdextrautils
 webgpu=$(echo "$PWD"/build/venv/lib/python3*/site-packages/wgpu/resources)
 summary=""
 failed=0

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """Holds files that are new since the first release to ruff, mypy and clang-tidy.
 
-    build/venv/bin/python tools/check_new_files.py [--build build/dev]
+    build/venv/bin/python tools/check_new_files.py [--build build/dev] [--all] [--record]
 
 Run from the repository root, with the Python that has ruff and mypy. Files that stood at that
 commit are left alone, moved ones too. clang-tidy reads the compile commands of the build folder.
+It skips files that are unchanged since the commit in tools/clang-tidy-passed.txt, unless --all is
+given. --record writes the present commit there if everything passes.
 """
 
 import argparse
@@ -26,6 +28,7 @@ CPP = ("src/", "include/", "python/src/", "bench/")
 # Halves for other systems, whose headers Linux lacks.
 ELSEWHERE = ("src/system/macos/", "src/system/windows/", "src/backend/wgpu/windows")
 DATABASE = "compile_commands.json"
+PASSED = pathlib.Path("tools/clang-tidy-passed.txt")
 
 
 def git(*arguments: str) -> list[str]:
@@ -34,16 +37,41 @@ def git(*arguments: str) -> list[str]:
     return done.stdout.split("\0")[:-1]
 
 
+def is_known(commit: str) -> bool:
+    command = ["git", "cat-file", "-e", commit + "^{commit}"]
+    return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+
+def untracked_files() -> list[str]:
+    return git("ls-files", "-z", "--others", "--exclude-standard")
+
+
 def new_files(released: str = RELEASED) -> list[str]:
     """Of the checkout in the current folder: added since that commit, or not tracked yet."""
-    known = ["git", "cat-file", "-e", released + "^{commit}"]
-    if subprocess.run(known, capture_output=True, check=False).returncode != 0:
+    if not is_known(released):
         sys.exit(
             f"commit {released}: this clone lacks it, and new is what it lacks: fetch the whole "
             "history (git fetch --unshallow)"
         )
     added = git("diff", "-z", "--name-only", "--diff-filter=A", "-M", "-l0", released)
-    return sorted({*added, *git("ls-files", "-z", "--others", "--exclude-standard")})
+    return sorted({*added, *untracked_files()})
+
+
+def changed_since_passed(names: list[str]) -> list[str]:
+    """All of them, if the recorded commit is unknown or clang-tidy's checks have changed since."""
+    commit = PASSED.read_text(encoding="utf-8").strip() if PASSED.exists() else ""
+    if not commit or not is_known(commit):
+        return names
+    changed = {*git("diff", "-z", "--name-only", "--no-renames", commit), *untracked_files()}
+    return names if ".clang-tidy" in changed else [name for name in names if name in changed]
+
+
+def record() -> None:
+    """What passed must be what the commit holds."""
+    changed = [*git("diff", "-z", "--name-only", "HEAD"), *untracked_files()]
+    if cpp_files(changed) or ".clang-tidy" in changed:
+        sys.exit("--record: got uncommitted changes that clang-tidy reads: commit them first")
+    PASSED.write_text(run("git", "rev-parse", "HEAD")[1], encoding="utf-8")
 
 
 def python_files(names: Iterable[str]) -> list[str]:
@@ -176,16 +204,23 @@ def clang_tidy(names: list[str], build: pathlib.Path) -> list[tuple[bool, str]]:
 def main() -> int:
     p = argparse.ArgumentParser(description="Checks files that are new since the first release.")
     p.add_argument("--build", type=pathlib.Path, default=pathlib.Path("build/dev"))
-    build = p.parse_args().build
+    p.add_argument("--all", action="store_true", help="clang-tidy reads unchanged files too")
+    p.add_argument("--record", action="store_true", help="record this commit if all passes")
+    arguments = p.parse_args()
+    build = arguments.build
     names = new_files()
     failed = False
     for tool, select in ((ruff, python_files), (mypy, typed_files), (clang_tidy, cpp_files)):
         chosen = select(names)
+        if tool is clang_tidy and not arguments.all:
+            chosen = changed_since_passed(chosen)
         findings = [text for content, text in tool(chosen, build) if not content] if chosen else []
         print(*findings, sep="", end="")
         verdict = "see above" if findings else "nothing found"
-        print(f"{tool.__name__.replace('_', '-')}: {len(chosen)} new files, {verdict}", flush=True)
+        print(f"{tool.__name__.replace('_', '-')}: {len(chosen)} files, {verdict}", flush=True)
         failed = failed or bool(findings)
+    if arguments.record and not failed:
+        record()
     return int(failed)
 
 

@@ -235,7 +235,15 @@ def notices(test: str) -> bool:
             != 0
         )
     if not test.endswith(".py"):
-        ctest = ("ctest", "--test-dir", str(BUILD), "--no-tests=error")
+        ctest = (
+            "ctest",
+            "--test-dir",
+            str(BUILD),
+            "--no-tests=error",
+            "--stop-on-failure",
+            "-LE",
+            "^long-",
+        )
         return run(*ctest, "-R", f"^{test}(\\.|$)").returncode != 0
     # The package as it lies here, with the module of the build.
     package = BUILD / "mutated" / "spiraltorch"
@@ -248,7 +256,7 @@ def notices(test: str) -> bool:
         file.unlink()
     for file in modules:
         (package / file.name).symlink_to(file.resolve())
-    command = (sys.executable, "-m", "pytest", "-q", "-x", f"tests/python/{test}")
+    command = (sys.executable, "-m", "pytest", "-q", "-x", "--tier=test", f"tests/python/{test}")
     # Bytecode would outlive a change that keeps the size of its file.
     done = run(*command, PYTHONPATH=str(package.parent.resolve()), PYTHONDONTWRITEBYTECODE="1")
     return done.returncode != 0

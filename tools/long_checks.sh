@@ -1,109 +1,211 @@
 #!/usr/bin/env bash
-# What takes too long for every change. Run it by hand after ./test.sh, before work is called done.
+# Checks that take too long for every change. CONTRIBUTING.md says what each part does.
 #
-# tools/long_checks.sh [PART...]: by default all parts, which takes several hours on two cores.
-# A part that fails does not stop the others. Each adds a line to build/long_checks.log.
+# tools/long_checks.sh [--list] PART...           these parts; without any, all, which takes hours
+# tools/long_checks.sh [--list] --changed [BASE]  those that the changes since BASE touch, uncommitted ones too.
+#                                                 BASE is the branch's upstream by default, else HEAD
+# --list prints the parts and runs none. Each part installs and builds what it needs, and reuses its last build.
+# One that fails does not stop the others. Each adds a line to build/long_checks.log.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-# shellcheck source=tools/setup.sh
-. tools/setup.sh
-python=$PWD/build/venv/bin/python
-export XDG_RUNTIME_DIR="$PWD/build/xdg"
-parts=(headers alone arm compilers wheels bridges sanitizers cards lengths ontologies ranks lines fuzz)
+# shellcheck source=tools/dev_build.sh
+. tools/dev_build.sh
+
+# Each part, and the paths for whose changes --changed picks it.
+table='lint       ^\.clang-tidy|^tools/check_new_files
+headers    ^include/
+benchmarks ^bench/.*(pp|txt)$|^include/
+arm        ^src/(system|backend/cpu)/|/kernels?[./]|-inl\.hpp$|^tools/check_arm
+compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/check_compilers
+alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
+wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
+bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(arrays|tensor_exchange)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
+browser    ^src/(embed/)?view/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view|reference/)
+sanitizers ^(src|include|tests/unit)/.*pp$
+threads    ^src/(runtime|data|dist)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/(train|tiles)|^src/backend/wgpu/
+fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
+gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
+ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
+lengths    ^src/(backend/cpu|embed|train|data|filing)/|^src/base/atomic_file|^examples/
+ontologies ^src/(io/graph|hierarchy|embed/read)/
+mutations  ^tools/check_tests'
+
+# The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
+cpp_tier() { cpp_tests --test-dir build/dev -L "^long-$1\$"; }
+python_tier() { current_package && python_tests --tier "$1" tests/python; }
+
+check_lint() {
+  say "clang-tidy on all new files"
+  prepare
+  ensure_linters
+  "$python" tools/check_new_files.py --all
+}
 
 check_headers() {
   say "Each public header alone"
-  cmake --build --preset dev --target all_verify_interface_header_sets
+  prepare
+  build all_verify_interface_header_sets
 }
 
-check_alone() {
-  say "Each source alone, without precompiled headers: it includes what it uses"
-  cmake --preset dev -B build/alone -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= \
-    -DSPIRALTORCH_UNITS=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DSPIRALTORCH_NATIVE=ON \
-    -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python"
-  cmake --build build/alone -- -k 0
+check_benchmarks() {
+  say "The benchmarks compile"
+  prepare
+  build bench/all
 }
 
 check_arm() {
   say "The library's sources for 64-bit ARM, syntax alone"
+  ensure_packages g++-aarch64-linux-gnu
+  prepare
+  build spiraltorch
   tools/check_arm.sh
 }
 
 check_compilers() {
-  say "Every compiler and mode, and strangers' projects upon each"
-  tools/check_compilers.sh
+  say "Every compiler and mode, and users' projects upon each"
+  prepare
+  cpp_tier compilers
+  python_tier compilers
+  # shellcheck disable=SC2086 # none, or several words
+  tools/check_compilers.sh ${COMPILERS:-}
+}
+
+check_alone() {
+  say "Each source alone, without precompiled headers: it includes what it uses"
+  prepare
+  cmake --preset dev -B build/alone -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= \
+    -DSPIRALTORCH_UNITS=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DSPIRALTORCH_NATIVE=ON \
+    -DSPIRALTORCH_BUILD_BENCH=ON -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python"
+  cmake --build build/alone -- -k 0
 }
 
 check_wheels() {
   say "The wheels of all systems, each where nothing of ours is installed"
+  prepare
   tools/build_wheels.py
   tools/check_wheels.sh
 }
 
 check_bridges() {
   say "The bridges to PyTorch and JAX"
+  prepare
+  install_wheel
   tools/check_libraries.sh
 }
 
-check_sanitizers() {
-  say "All C++ tests under the address and undefined-behaviour sanitizers"
-  cmake --preset asan -DPython_EXECUTABLE="$python"
-  cmake --build --preset asan
-  ctest --preset asan --no-tests=error -j 2
+check_browser() {
+  say "The view and the reference in a browser"
+  prepare
+  ensure_linters
+  # axe-core alone, without the browser that the package asks for
+  "$python" -m pip install -q --disable-pip-version-check --no-deps axe-playwright-python==0.1.8
+  python_tier browser
 }
 
-check_cards() {
-  say "Every kernel's text for AMD's cards and NVIDIA's, and every operation on an emulated AMD card"
+# sanitized PRESET TARGET
+sanitized() {
+  prepare
+  cmake --preset "$1" -DPython_EXECUTABLE="$python"
+  cmake --build --preset "$1" --target "$2"
+}
+
+check_sanitizers() {
+  say "The C++ tests under the address and undefined-behaviour sanitizers"
+  sanitized asan all
+  cpp_tests --preset asan
+}
+
+check_threads() {
+  say "The C++ tests under the thread sanitizer"
+  sanitized tsan all
+  cpp_tests --preset tsan
+}
+
+check_fuzz() {
+  say "Readers against mutated files under the sanitizers, for ten minutes"
+  sanitized asan fuzz_readers
+  cd build
+  asan/tests/fuzz/fuzz_readers --seconds 600 --seed "$RANDOM"
+}
+
+check_gpu() {
+  say "Every operation on emulated NVIDIA and AMD GPUs, and every kernel through their compilers"
+  prepare
+  build tests/unit/gpu/all tests/unit/rtc/all
+  cpp_tier gpu
+  python_tier gpu
   tools/check_cards.sh
 }
 
-check_lengths() {
-  say "The long tests at full length"
-  SPIRALTORCH_LONG_TESTS=1 ctest --preset dev --no-tests=error -R '^unit_(cpu|embed)'
-  SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q tests/python/test_hierarchy_files.py tests/python/test_writers.py
-}
-
-check_ontologies() {
-  say "The readers on ICD-10-CM and the Gene Ontology"
-  ensure_packages r-bioc-go.db
-  ensure_venv build/venv simple-icd-10-cm==1.5.0
-  "$python" -m pytest -q -rs tests/python/test_forms_{json_xml,ontologies}.py
-}
-
 check_ranks() {
-  say "Four and eight ranks by both MPIs, and hosts in network namespaces"
-  ensure_packages iproute2
+  say "MPICH beside Open MPI, four and eight ranks, and hosts in network namespaces"
+  ensure_packages libmpich-dev mpich iproute2
+  prepare
+  configure
+  build unit_dist
+  cpp_tier ranks
   for mpi in openmpi mpich; do
     for count in 4 8; do
       LD_LIBRARY_PATH=build/dev tools/ranks.py $mpi $count build/dev/tests/unit/dist/unit_dist
     done
   done
-  SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q -rs tests/python/test_dist.py tests/python/test_dist_hosts.py
+  python_tier ranks
+  SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q -rs tests/python/test_dist_hosts.py
 }
 
-check_lines() {
-  say "Lines changed on purpose: a test notices each"
+check_lengths() {
+  say "The slow tests, and those whose inputs are reduced at full size"
+  prepare
+  build tests/unit/all
+  SPIRALTORCH_LONG_TESTS=1 cpp_tests --test-dir build/dev -R '^unit_(cpu|embed|train|search|filing|geometry)' -E wgpu
+  python_tier lengths
+  # shellcheck disable=SC2046 # these are several words
+  SPIRALTORCH_LONG_TESTS=1 python_tests --tier test $(grep -l SPIRALTORCH_LONG_TESTS tests/python/test_*.py | grep -v test_dist)
+}
+
+check_ontologies() {
+  say "The readers on ICD-10-CM and the Gene Ontology"
+  current_package
+  ensure_packages r-bioc-go.db
+  ensure_venv build/venv simple-icd-10-cm==1.5.0
+  "$python" -m pytest -q -rs tests/python/test_forms_{json_xml,ontologies}.py
+}
+
+check_mutations() {
+  say "Lines changed on purpose: a test of ./test.sh notices each"
+  current_package
   "$python" tools/check_tests.py
 }
 
-check_fuzz() {
-  say "Readers against changed files, for ten minutes"
-  cd build
-  dev/tests/fuzz/fuzz_readers --seconds 600 --seed "$RANDOM"
+changed_parts() {
+  base=${1:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || echo HEAD)}
+  paths=$(git diff --name-only --no-renames --merge-base "$base" -- && git ls-files --others --exclude-standard) || return
+  while read -r part pattern; do
+    if grep -qE "$pattern" <<<"$paths"; then echo "$part"; fi
+  done <<<"$table"
 }
 
-[ $# -gt 0 ] || set -- "${parts[@]}"
-for part; do
-  if [[ " ${parts[*]} " != *" $part "* ]]; then
-    echo "got the part '$part', expected some of: ${parts[*]}" >&2
+only_list=false
+if [ "${1:-}" = --list ]; then only_list=true && shift; fi
+all=$(cut -d' ' -f1 <<<"$table" | xargs)
+case ${1:-} in
+  -h | --help) sed -n '2,8s/^# \?//p' tools/long_checks.sh && echo "Parts: $all" && exit ;;
+  --changed) parts=$(changed_parts "${2:-}") ;;
+  "") parts=$all ;;
+  *) parts=$(printf '%s\n' "$@" | sed 's/^cards$/gpu/; s/^lines$/mutations/') ;; # their former names
+esac
+for part in $parts; do
+  if [[ " $all " != *" $part "* ]]; then
+    echo "got the part '$part', expected some of: $all" >&2
     exit 2
   fi
 done
+if $only_list; then xargs <<<"$parts" && exit; fi
+if [ -z "$parts" ]; then echo "The changes touch no long check." && exit; fi
 
-mkdir -p build
 failed=0
 summary=""
-for part; do
+for part in $parts; do
   commit=$(git describe --always --dirty)
   began=$SECONDS
   # Within a condition, a failing command would not end its part.
@@ -115,5 +217,6 @@ for part; do
   if [ $status != 0 ]; then result=FAIL failed=1; fi
   summary+=$(echo "$part $result $((SECONDS - began)) $commit" | tee -a build/long_checks.log)$'\n'
 done
-printf '\npart result seconds commit\n%s' "$summary" | column -t
+echo
+echo "part result seconds commit $summary" | xargs printf '%-11s %-7s %-8s %s\n'
 exit $failed

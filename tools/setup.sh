@@ -1,13 +1,9 @@
-# Shared by run.sh and test.sh: installs what is missing, and says so first. Source it, do not run it.
+# Shared by run.sh and the scripts that test: installs what is missing, and says so first. Source it, do not run it.
 
 # Builds and runs: compiler, CMake presets, Python with headers, headers of Highway, KISS FFT, JSON and CLI11,
 # and what unpacks files and reads XML.
 build_packages="g++ cmake ninja-build python3 python3-venv python3-dev libhwy-dev libkissfft-dev nlohmann-json3-dev
   libcli11-dev zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev"
-# Tests and lint on top: doctest, WordNet's database, a software Vulkan adapter, formatters, two MPIs, and the
-# browser that the view is tested in (135 MB to fetch, the largest part).
-test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 clang-format clang clang-tidy codespell git pkg-config
-  bsdextrautils chromium chromium-driver g++-aarch64-linux-gnu libopenmpi-dev openmpi-bin libmpich-dev mpich"
 
 say() { printf '\n== %s\n' "$*"; }
 

@@ -37,5 +37,5 @@ spiraltorch_example(plugin_host $<TARGET_FILE:plugin>)
 # Objects of a Debug build link without more libraries than a Release build's.
 add_test(NAME program.debug_build
   COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/debug_build.sh ${PROJECT_SOURCE_DIR})
-set_tests_properties(program.debug_build PROPERTIES LABELS program TIMEOUT 600
+set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOUT 600
   PASS_REGULAR_EXPRESSION "^pass")

@@ -15,14 +15,35 @@ import spiraltorch as st
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
 
+def pytest_addoption(parser):
+    parser.addoption(
+        "--tier",
+        help="run one tier's tests: test (./test.sh), lint (.ci/run) or a part of long_checks.sh",
+    )
+
+
 def pytest_configure(config):
     config.addinivalue_line(
         "markers", "xdist_group(name): tests that share what is slow to make run on one worker"
     )
+    config.addinivalue_line(
+        "markers", "tier(name): where a test runs; by default 'test', or 'browser' if it uses one"
+    )
 
 
-def pytest_collection_modifyitems(items):
-    """Such groups first, so that no worker is left alone with one at the end."""
+def tier_of(item):
+    """A parameter's mark comes before its function's, and that before the module's."""
+    of_parameters = getattr(getattr(item, "callspec", None), "marks", [])
+    marks = [*of_parameters, *item.iter_markers("tier")]
+    unmarked = "browser" if "browser" in item.fixturenames else "test"
+    return next((mark.args[0] for mark in marks if mark.name == "tier"), unmarked)
+
+
+def pytest_collection_modifyitems(config, items):
+    """Groups first, so that no worker is left alone with one at the end."""
+    if tier := config.getoption("--tier"):
+        config.hook.pytest_deselected(items=[item for item in items if tier_of(item) != tier])
+        items[:] = [item for item in items if tier_of(item) == tier]
     items.sort(key=lambda item: item.get_closest_marker("xdist_group") is None)
 
 

@@ -1,6 +1,6 @@
 """Several ranks on loopback: by both MPIs, and by NCCL on emulated cards.
 
-Two ranks, and with SPIRALTORCH_LONG_TESTS=1 four and eight.
+MPICH, and four and eight ranks, belong to `tools/long_checks.sh ranks`.
 """
 
 import json
@@ -22,7 +22,9 @@ import spiraltorch as st
 pytestmark = pytest.mark.xdist_group("ranks")
 RANKS = runpy.run_path(str(ROOT / "tools" / "ranks.py"))
 FAILING = str(ROOT / "tests" / "ranks" / "failing.py")
-COUNTS = [4, 8] if os.environ.get("SPIRALTORCH_LONG_TESTS") == "1" else [2]
+LONG = pytest.mark.tier("ranks")
+COUNTS = [2, pytest.param(4, marks=LONG), pytest.param(8, marks=LONG)]
+MPIS = ["openmpi", pytest.param("mpich", marks=LONG)]
 # Without these a launcher kills all ranks when one dies.
 SHELL = ["sh", "-c", 'trap "" USR1; "$@"; exit $?', "-"]
 SPARING = {
@@ -86,7 +88,7 @@ def check_checkpoint(folder):
 
 
 @pytest.mark.parametrize("count", COUNTS)
-@pytest.mark.parametrize("mpi", ["openmpi", "mpich"])
+@pytest.mark.parametrize("mpi", MPIS)
 def test_every_rank_passes_its_tests(mpi, count):
     done = run(
         mpi,
@@ -107,7 +109,7 @@ def test_every_rank_passes_its_tests(mpi, count):
 
 
 @pytest.mark.parametrize("count", COUNTS)
-@pytest.mark.parametrize("launcher", SPARING)
+@pytest.mark.parametrize("launcher", ["plain", *MPIS])
 @pytest.mark.parametrize(("case", "victim"), [("training", 0), ("training", 1), ("embedding", 1)])
 def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, case, victim):
     for error in fail(launcher, count, case, victim):
@@ -119,9 +121,9 @@ def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, ca
         check_checkpoint(tmp_path)
 
 
-@pytest.mark.parametrize("mpi", ["openmpi", "mpich"])
+@pytest.mark.parametrize("mpi", MPIS)
 def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
-    done = run(mpi, COUNTS[0], [sys.executable, FAILING, str(tmp_path), "training", "1"])
+    done = run(mpi, 2, [sys.executable, FAILING, str(tmp_path), "training", "1"])
     assert done.returncode != 0 and "Killed" in done.stdout
     assert time.time() < float((tmp_path / "moment").read_text()) + 10
     check_checkpoint(tmp_path)
@@ -134,17 +136,19 @@ def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
         ("plain", "standstill", "rank 2: got no sign of life for 5 s"),
         ("openmpi", "end", "[all_reduce] rank 2: got one that has ended"),
         (
-            "mpich",
+            "openmpi",
             "shape",
             "[all_reduce] rank 2: got shape (3, 2), expected shape (2, 3) as on rank 0",
         ),
         ("plain", "call", "[all_reduce] rank 2: got barrier, expected all_reduce as on rank 0"),
         ("openmpi", "rate", "[fit] rank 2: got SGD(lr=0.5"),
-        ("mpich", "order", "[fit] rank 2: got a loader's shuffle with the seed 1"),
+        ("openmpi", "order", "[fit] rank 2: got a loader's shuffle with the seed 1"),
         ("openmpi", "option", "[fit] rank 2: got seed 1, expected seed 0 as on rank 0"),
         ("openmpi", "crash", "rank 2: got an abort (AssertionError("),
-        ("mpich", "head_start", "[train_epoch] rank 2: got an optimizer after 1 steps"),
-        ("mpich", "exception", "rank 2: got an abort (in fit, ZeroDivisionError"),
+        ("openmpi", "head_start", "[train_epoch] rank 2: got an optimizer after 1 steps"),
+        ("openmpi", "exception", "rank 2: got an abort (in fit, ZeroDivisionError"),
+        pytest.param("mpich", "shape", "[all_reduce] rank 2: got shape (3, 2)", marks=LONG),
+        pytest.param("mpich", "exception", "rank 2: got an abort (in fit, Zero", marks=LONG),
     ],
 )
 def test_every_rank_hears_what_one_does_wrong(fail, launcher, case, message):
@@ -185,7 +189,7 @@ def test_an_error_of_the_library_reaches_every_rank(fail, tmp_path, fails):
     assert json.loads((tmp_path / "1.json").read_text())[0]["status"] == code
 
 
-@pytest.mark.parametrize("way", ["file", "stale file", "beside torchrun", "openmpi", "mpich"])
+@pytest.mark.parametrize("way", ["file", "stale file", "beside torchrun", *MPIS])
 def test_ranks_of_cards_meet(cards, tmp_path, way):
     path = tmp_path / "id"
     port = RANKS["free_port"]()
@@ -313,19 +317,20 @@ def test_a_start_that_cannot_succeed_says_why(cards, settings, message):
     )
 
 
-def test_the_plug_in_is_built_from_what_the_package_holds(tmp_path):
+@pytest.mark.parametrize("mpi", MPIS)
+def test_the_plug_in_is_built_from_what_the_package_holds(tmp_path, mpi):
     settings = {
-        "SPIRALTORCH_LIB_SPIRALTORCH_MPICH": str(tmp_path / "own.so"),
+        f"SPIRALTORCH_LIB_SPIRALTORCH_{mpi.upper()}": str(tmp_path / "own.so"),
         "SPIRALTORCH_DEVICE": "cpu",
     }
     program = [sys.executable, "-c", SUM.format(60)]
-    assert "plug-in for mpich: got none" in run("mpich", 2, program, settings).stdout
+    assert f"plug-in for {mpi}: got none" in run(mpi, 2, program, settings).stdout
     source = pathlib.Path(st.__file__).parent / "mpi" / "plugin.cpp"
     subprocess.run(
-        ["mpicxx.mpich", "-std=c++17", "-shared", "-fPIC", source, "-o", tmp_path / "own.so"],
+        [f"mpicxx.{mpi}", "-std=c++17", "-shared", "-fPIC", source, "-o", tmp_path / "own.so"],
         check=True,
     )
-    assert run("mpich", 2, program, settings).stdout.count("[0.0, 1.0]") == 2
+    assert run(mpi, 2, program, settings).stdout.count("[0.0, 1.0]") == 2
 
 
 def test_a_single_rank_needs_no_library():

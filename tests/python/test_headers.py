@@ -52,6 +52,7 @@ def copies(tmp_path):
     return out
 
 
+@pytest.mark.tier("compilers")
 def test_fetched_headers_serve_where_the_system_has_none(root, tmp_path, copies):
     build = tmp_path / "build"
     variable = "FETCHCONTENT_SOURCE_DIR_SPIRALTORCH"

@@ -20,6 +20,7 @@ pytest.importorskip("clang.cindex", reason="PyPI's package clang is not installe
 pytestmark = [
     pytest.mark.skipif(shutil.which("clang") is None, reason="clang is not installed"),
     pytest.mark.xdist_group("reference"),
+    pytest.mark.tier("lint"),
 ]
 in_browser = pytest.mark.skipif(webdriver.missing() is not None, reason=str(webdriver.missing()))
 
@@ -299,6 +300,7 @@ def browser():
         yield opened
 
 
+@pytest.mark.tier("browser")
 @in_browser
 def test_a_search_leads_to_a_name(folder, browser):
     browser.open((folder / "index.html").as_uri())
@@ -312,6 +314,7 @@ def test_a_search_leads_to_a_name(folder, browser):
     assert browser.log("browser") == []
 
 
+@pytest.mark.tier("browser")
 @in_browser
 @pytest.mark.parametrize(
     "path", ["index.html", "cpp/index.html", "cpp/runtime.html", "python/spiraltorch.embed.html"]

@@ -3,6 +3,7 @@
 import importlib.util
 import json
 import pathlib
+import re
 import shutil
 import subprocess
 
@@ -146,6 +147,7 @@ def test_lines_to_change_on_purpose_are_there(root):
         assert (root / change.file).read_text().count(change.old) == 1, change
 
 
+@pytest.mark.tier("lint")
 @pytest.mark.skipif(not shutil.which("clang-tidy"), reason="clang-tidy is not installed")
 def test_clang_tidy_reads_each_header_of_a_layer_in_one_unit(root, tmp_path, monkeypatch):
     new = tool(root, "check_new_files")
@@ -169,3 +171,74 @@ def test_clang_tidy_reads_each_header_of_a_layer_in_one_unit(root, tmp_path, mon
     (is_clean, _), (is_content, said) = new.clang_tidy(list(headers), pathlib.Path("build"))
     assert is_clean and not is_content and said.count("error:") == 2
     assert "BadFirst" in said and "BadSecond" in said
+
+
+def test_clang_tidy_reads_what_changed_since_the_recorded_commit(root, clone):
+    new = tool(root, "check_new_files")
+    names = ["src/same.cpp", "src/committed.cpp", "src/edited.hpp", "src/untracked.cpp"]
+    write(*names[:3], ".clang-tidy", "tools/other.py")
+    clone("add", "."), clone("commit", "-qm", "passed")
+    assert new.changed_since_passed(names) == names  # without a record
+    new.record()
+    assert new.changed_since_passed(names) == []
+    pathlib.Path(names[1]).write_text("changed")
+    clone("commit", "-qam", "later")
+    pathlib.Path(names[2]).write_text("changed")
+    write(names[3])
+    assert new.changed_since_passed(names) == names[1:]
+    with pytest.raises(SystemExit, match="commit them first"):
+        new.record()
+    pathlib.Path(".clang-tidy").write_text("other checks")
+    assert new.changed_since_passed(names) == names
+    write(".clang-tidy")
+    new.PASSED.write_text("0" * 40)  # lost in a rebase
+    assert new.changed_since_passed(names) == names
+
+
+def test_every_test_belongs_to_one_area(root):
+    areas = tool(root, "areas")
+    files = [file for area in areas.AREAS.values() for file in areas.files_of(area)]
+    there = [path.relative_to(root).as_posix() for path in root.glob("tests/python/test_*.py")]
+    assert sorted(files) == sorted(there), "list it in tools/areas.py"
+    folders = {folder for area in areas.AREAS.values() for folder in areas.folders_of(area)}
+    programs = {path.parent for path in root.glob("tests/unit/*/CMakeLists.txt")}
+    assert programs == {root / folder for folder in folders if folder.startswith("tests/unit/")}
+
+
+def test_every_tier_is_run_by_a_script(root):
+    def found(pattern, *globs):
+        texts = [path.read_text() for glob in globs for path in root.glob(glob)]
+        return {name for text in texts for name in re.findall(pattern, text)}
+
+    scripts = "test.sh", ".ci/run", "tools/long_checks.sh"
+    marked = found(r'mark\.tier\("(\w+)"\)', "tests/python/*.py")
+    assert marked == found(r"(?:--tier|python_tier) ([a-z]+)\b", *scripts)
+    labelled = found(r"\blong-([a-z]+)\b", "tests/**/CMakeLists.txt")
+    assert labelled == found(r"cpp_tier ([a-z]+)\b", *scripts)
+
+
+def test_long_checks_are_picked_by_what_changed(root, clone):
+    def picked(*arguments):
+        command = ["tools/long_checks.sh", "--list", *arguments]
+        return set(subprocess.check_output(command, text=True).split())
+
+    pathlib.Path("tools").mkdir()
+    for name in "long_checks.sh", "dev_build.sh", "setup.sh":
+        shutil.copy(root / "tools" / name, "tools")
+    write("src/dist/group.cpp", "docs/page.md")
+    clone("add", "."), clone("commit", "-qm", "first")
+    pathlib.Path("docs/page.md").write_text("changed")
+    assert picked("--changed") == set()
+    pathlib.Path("src/dist/group.cpp").write_text("changed")
+    assert picked("--changed") == {"ranks", "threads", "sanitizers", "compilers"}
+    clone("commit", "-qam", "second")
+    write("python/spiraltorch/torch/untracked.py")
+    assert picked("--changed") == {"bridges"}
+    assert picked("--changed", "HEAD~") > {"bridges", "ranks"}
+    for arguments in ["--changed", "no-such-commit"], ["no-such-part"]:
+        with pytest.raises(subprocess.CalledProcessError):
+            picked(*arguments)
+    manual = (root / "CONTRIBUTING.md").read_text()
+    assert all(f"| `{part}` |" in manual for part in picked())
+    script = (root / "tools" / "long_checks.sh").read_text()
+    assert picked() == set(re.findall(r"^check_(\w+)\(\)", script, re.MULTILINE))

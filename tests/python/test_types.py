@@ -61,11 +61,13 @@ def found(request, tmp_path_factory):
     return checker(folder, *PROGRAMS, MISTAKES)
 
 
+@pytest.mark.tier("lint")
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_programs_pass(found, name):
     assert {line: message for (file, line), message in found.items() if file == name} == {}
 
 
+@pytest.mark.tier("lint")
 def test_mistakes_are_reported(found, root):
     lines = (root / "tests" / "typing" / MISTAKES).read_text(encoding="utf-8").splitlines()
     wrong = {(MISTAKES, i) for i, line in enumerate(lines, 1) if line.endswith("# wrong")}
@@ -78,6 +80,7 @@ def test_programs_run(name, root):
     subprocess.run([sys.executable, str(root / "tests" / "typing" / name)], check=True)
 
 
+@pytest.mark.tier("lint")
 def test_the_package_passes(root, tmp_path):
     """Its stubs and what is written in Python."""
     pytest.importorskip("mypy")

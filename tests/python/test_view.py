@@ -70,6 +70,7 @@ def check_distances(browser):
     assert distances(browser) == pytest.approx(want, rel=2e-3, abs=1e-6)
 
 
+@pytest.mark.tier("test")
 @in_browser
 def test_it_loads_without_errors_and_without_a_network(small):
     assert small.log("browser") == []
@@ -86,6 +87,7 @@ def test_it_loads_without_errors_and_without_a_network(small):
     check_distances(small)
 
 
+@pytest.mark.tier("test")
 @in_browser
 def test_search_finds_a_node(small):
     small.type("/")
@@ -117,6 +119,7 @@ def test_a_node_at_the_rim_reaches_the_centre(small):
     check_distances(small)
 
 
+@pytest.mark.tier("test")
 @in_browser
 def test_dragging_is_an_isometry(small):
     small.run("window.spiraltorchView.setScale(1)")
@@ -170,6 +173,7 @@ def test_the_wheel_zooms_about_the_pointer(small):
     check_distances(small)
 
 
+@pytest.mark.tier("test")
 @in_browser
 def test_hovering_names_and_clicking_selects(small):
     x, y = map(round, position(small, "right")["screen"])
@@ -206,6 +210,7 @@ def test_the_picture_has_content(small, scheme):
     small.cdp("Emulation.setEmulatedMedia", features=[])
 
 
+@pytest.mark.tier("test")
 @in_browser
 def test_hostile_names(browser, tmp_path):
     edges = [(name, HOSTILE[0]) for name in HOSTILE[1:]]
@@ -315,6 +320,7 @@ def test_without_a_hierarchy_there_are_points_only(browser, tmp_path):
     assert browser.run(script) == pytest.approx(embedding.distance("left", "rim"), rel=1e-4)
 
 
+@pytest.mark.tier("browser")
 @in_browser
 def test_the_screenshot_tool(tmp_path, root):
     written(POINTS, EDGES, tmp_path / "view.html")

@@ -70,6 +70,7 @@ def requested(browser):
     return [url for url in urls if not url.startswith("data:")]
 
 
+@pytest.mark.tier("test")
 @in_browser
 @pytest.mark.parametrize("which", [0, 1])
 def test_the_card_has_the_embeddings_neighbours(browser, tmp_path, people, trained, which):
@@ -111,6 +112,7 @@ def table(request, tmp_path):
     return path
 
 
+@pytest.mark.tier("test")
 @in_browser
 def test_links_of_a_table_lead_nowhere_else(browser, tmp_path, people, table):
     people.view(tmp_path / "view.html", table=table, link="page", text="about")

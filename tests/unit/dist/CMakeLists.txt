@@ -6,6 +6,9 @@ foreach(mpi IN ITEMS openmpi mpich)
   if(TARGET spiraltorch_${mpi} AND SPIRALTORCH_RUN_${mpi})
     add_dependencies(unit_dist spiraltorch_${mpi})
     spiraltorch_case(unit_dist.${mpi} unit ${ranks} ${mpi} 2 $<TARGET_FILE:unit_dist>)
+    if(mpi STREQUAL "mpich")
+      set_tests_properties(unit_dist.mpich PROPERTIES LABELS long-ranks)
+    endif()
     string(TOUPPER ${mpi} name)
     # MPI keeps memory to its end.
     set_tests_properties(unit_dist.${mpi} PROPERTIES PROCESSORS 2 ENVIRONMENT

@@ -11,6 +11,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   set(patience 1500)  # seconds: a slow core needs nine minutes to compile all kernels
   # The golden vectors once more, their inputs on the adapter. (Python's tests do the traces.)
   foreach(layer IN ITEMS geometry zspace)
+    add_dependencies(unit_gpu unit_${layer})
     spiraltorch_case(unit_${layer}.wgpu unit unit_${layer} -tc=golden* -tce=*traces*)
   endforeach()
   set_tests_properties(unit_gpu unit_gpu.points unit_geometry.wgpu unit_zspace.wgpu PROPERTIES

@@ -1,0 +1,103 @@
+# Every change runs .ci/run, each week runs the long checks, and a tag builds the wheels.
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ["v*"]
+  pull_request:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.event_name }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    container: debian:12
+    timeout-minutes: 90
+    env:
+      CCACHE_DIR: /ccache
+      CCACHE_MAXSIZE: 2G
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates ccache zstd
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the history tells which files are new
+      - uses: actions/cache@v4
+        with:
+          path: /ccache
+          key: ccache-${{ github.sha }}
+          restore-keys: ccache-
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run
+
+  parts:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    outputs:
+      list: ${{ steps.parts.outputs.list }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: parts
+        run: echo "list=$(tools/long_checks.sh --list | jq -Rc 'split(" ")')" >>"$GITHUB_OUTPUT"
+
+  long:
+    needs: parts
+    runs-on: ubuntu-24.04
+    container:
+      image: debian:12
+      options: --privileged --shm-size=2g # for other Debians' roots, network namespaces and MPI
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.list) }}
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$PWD"
+      - if: matrix.part == 'bridges' || matrix.part == 'wheels'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - if: matrix.part == 'threads' || matrix.part == 'sanitizers' || matrix.part == 'fuzz'
+        name: Limit address randomisation to what GCC 12's sanitizers support
+        run: echo 28 >/proc/sys/vm/mmap_rnd_bits
+      - run: tools/long_checks.sh "$PART"
+        env:
+          PART: ${{ matrix.part }}
+
+  wheels:
+    if: github.ref_type == 'tag'
+    needs: test
+    runs-on: ubuntu-24.04
+    container: debian:12
+    timeout-minutes: 120
+    strategy:
+      matrix:
+        target: [linux-x86_64, linux-aarch64, macos-arm64, windows-x86_64]
+    steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates python3 python3-venv
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tools/build_wheels.py --only "$TARGET"
+        env:
+          TARGET: ${{ matrix.target }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: wheels-${{ matrix.target }}
+          path: build/dist/*.whl
+          if-no-files-found: error
