@@ -45,7 +45,7 @@ echo "Instruction sets up to that of this machine are tested:"
 build/venv/bin/spiraltorch devices
 
 say "C++ tests"
-cpp_tests --test-dir build/dev -LE '^long-'
+cpp_tests --test-dir build/dev -LE '^long-' --output-junit ctest.xml
 
 say "Python tests, documented programs, compatibility with the releases"
-python_tests --tier test tests/python
+python_tests --tier test --junit-xml=build/dev/pytest.xml tests/python

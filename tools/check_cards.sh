@@ -3,7 +3,7 @@
 # hipRTC and NVRTC. Needs the build of test.sh; installs Debian's HIP runtime and PyPI's NVRTC.
 #
 # On a machine with a card, this runs every operation there and compares it with the CPU:
-#   SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 build/dev/tests/unit/gpu/unit_gpu
+#   SPIRALTORCH_LONG_TESTS=1 SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 build/dev/tests/unit/gpu/unit_gpu
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
@@ -12,6 +12,7 @@ ensure_packages libamdhip64-5 libhiprtc-builtins5
 ensure_venv build/cards nvidia-cuda-nvrtc==13.5.79
 ensure_venv build/old_cards nvidia-cuda-nvrtc-cu11==11.7.99
 
+export SPIRALTORCH_LONG_TESTS=1
 texts=$PWD/build/cards/texts
 fake=$PWD/build/dev/tests/fakes/libfake_hip.so
 rm -rf "$texts" && mkdir -p "$texts"

@@ -26,7 +26,7 @@ threads    ^src/(runtime|data|dist)/[^/]*$|^src/base/(per_|interrupt)|^src/embed
 fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
-lengths    ^src/(backend/cpu|embed|train|data|filing)/|^src/base/atomic_file|^examples/
+lengths    ^src/(system|backend/cpu|embed|train|data|filing)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|embed/read)/
 mutations  ^tools/check_tests'
 
@@ -149,18 +149,19 @@ check_ranks() {
       LD_LIBRARY_PATH=build/dev tools/ranks.py $mpi $count build/dev/tests/unit/dist/unit_dist
     done
   done
-  python_tier ranks
-  SPIRALTORCH_LONG_TESTS=1 "$python" -m pytest -q -rs tests/python/test_dist_hosts.py
+  current_package
+  # One at a time: each test has several processes.
+  SPIRALTORCH_LONG_TESTS=1 python_tests -n 0 --tier ranks tests/python
 }
 
 check_lengths() {
   say "The slow tests, and those whose inputs are reduced at full size"
   prepare
   build tests/unit/all
-  SPIRALTORCH_LONG_TESTS=1 cpp_tests --test-dir build/dev -R '^unit_(cpu|embed|train|search|filing|geometry)' -E wgpu
+  SPIRALTORCH_LONG_TESTS=1 cpp_tests --test-dir build/dev -R '^unit_(system|cpu|embed|train)'
   python_tier lengths
   # shellcheck disable=SC2046 # these are several words
-  SPIRALTORCH_LONG_TESTS=1 python_tests --tier test $(grep -l SPIRALTORCH_LONG_TESTS tests/python/test_*.py | grep -v test_dist)
+  SPIRALTORCH_LONG_TESTS=1 python_tests --tier test $(grep -l SPIRALTORCH_LONG_TESTS tests/python/test_*.py)
 }
 
 check_ontologies() {

@@ -29,27 +29,31 @@ class Browser:
 
     def __init__(self, size=(1000, 800), scale=1):
         self.home = tempfile.TemporaryDirectory()
-        self.driver = subprocess.Popen(
-            ["chromedriver", "--port=0"],
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            env=os.environ | {"HOME": self.home.name},
-        )
         self.session = None
         try:
-            self.url = f"http://127.0.0.1:{self._port()}"
+            self.url = f"http://127.0.0.1:{self._start()}"
             self.session = self._open(size, scale)
         except BaseException:
             self.close()
             raise
 
-    def _port(self):
-        for line in self.driver.stdout:
-            found = re.search(r"started successfully on port (\d+)", line)
-            if found:
-                return int(found[1])
-        raise RuntimeError("chromedriver: ended before it listened")
+    def _start(self):
+        """The driver's port. It takes a free one for IPv6, and ends if IPv4 has that in use."""
+        for _ in range(5):
+            self.driver = subprocess.Popen(
+                ["chromedriver", "--port=0"],
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                env=os.environ | {"HOME": self.home.name},
+            )
+            output = ""
+            for line in self.driver.stdout:
+                output += line
+                if found := re.search(r"started successfully on port (\d+)", line):
+                    return int(found[1])
+            self.driver.communicate()
+        raise RuntimeError(f"chromedriver: ended before it listened:\n{output}")
 
     def _open(self, size, scale):
         arguments = [

@@ -5,7 +5,7 @@ target_compile_definitions(fuzz_readers PRIVATE
   SPIRALTORCH_FORMS="${PROJECT_SOURCE_DIR}/tests/files/forms")
 target_include_directories(fuzz_readers PRIVATE
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests/support)
-add_test(NAME fuzz_readers COMMAND fuzz_readers --runs 100000)
+add_test(NAME fuzz_readers COMMAND fuzz_readers --runs 20000)
 set_tests_properties(fuzz_readers PROPERTIES LABELS fuzz TIMEOUT 600)
 
 # The same entry under libFuzzer, which looks at the coverage: for builds by Clang with

@@ -11,10 +11,13 @@ import time
 import pytest
 from conftest import ROOT
 
-pytestmark = pytest.mark.skipif(
-    os.environ.get("SPIRALTORCH_LONG_TESTS") != "1" or os.geteuid() != 0 or not shutil.which("ip"),
-    reason="a long test, which needs root and iproute2",
-)
+pytestmark = [
+    pytest.mark.tier("ranks"),
+    pytest.mark.skipif(
+        os.environ.get("SPIRALTORCH_LONG_TESTS") != "1" or os.geteuid() != 0 or not shutil.which("ip"),
+        reason="a long test, which needs root and iproute2",
+    ),
+]
 FAILING = str(ROOT / "tests" / "ranks" / "failing.py")
 HOSTS = [f"192.0.2.{i}" for i in (1, 2, 3)]
 NET = f"spiraltorch{os.getpid()}"

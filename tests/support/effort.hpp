@@ -2,6 +2,8 @@
 
 #include <cstdlib>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 // How much a slow test does.
 
@@ -21,4 +23,10 @@ constexpr bool running_under_sanitizers() {
 inline bool long_tests() {
   const char* value = std::getenv("SPIRALTORCH_LONG_TESTS");
   return value != nullptr && std::string_view(value) == "1";
+}
+
+/// The inputs of a quick run, and those of a long one.
+template <class T>
+std::vector<T> by_effort(std::vector<T> quick, std::vector<T> full) {
+  return long_tests() ? std::move(full) : std::move(quick);
 }

@@ -1,5 +1,5 @@
 # Every operation on a card against the CPU. In these runs the card is WebGPU's first adapter, which must
-# be there; SPIRALTORCH_TEST_CARD=cuda names another.
+# be there; SPIRALTORCH_TEST_CARD=cuda names another, and SPIRALTORCH_LONG_TESTS=1 adds inputs of all sizes.
 if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* SOURCES
     "ball.cpp ball_tiles.cpp gather.cpp layers.cpp" elementwise.cpp
@@ -14,18 +14,32 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     add_dependencies(unit_gpu unit_${layer})
     spiraltorch_case(unit_${layer}.wgpu unit unit_${layer} -tc=golden* -tce=*traces*)
   endforeach()
-  set_tests_properties(unit_gpu unit_gpu.points unit_geometry.wgpu unit_zspace.wgpu PROPERTIES
-    TIMEOUT ${patience} ENVIRONMENT "SPIRALTORCH_WGPU_SOFTWARE=1;SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_DEVICE=wgpu;\
+  set(adapter "SPIRALTORCH_WGPU_SOFTWARE=1;SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_DEVICE=wgpu;\
 SPIRALTORCH_LIB_WGPU_NATIVE=${SPIRALTORCH_TEST_WGPU_LIBRARY}")
-  if(cuda IN_LIST SPIRALTORCH_BACKENDS)  # once more, on an emulated NVIDIA card
+  set_tests_properties(unit_gpu unit_gpu.points unit_geometry.wgpu unit_zspace.wgpu PROPERTIES
+    COST 100 TIMEOUT ${patience} ENVIRONMENT "${adapter}")
+
+  # at_full_size(name environment): all cases with all their inputs, in two halves.
+  function(at_full_size name environment)
+    spiraltorch_case(${name} long-gpu unit_gpu "-tce=ball:*,lorentz:*")
+    spiraltorch_case(${name}.points long-gpu unit_gpu "-tc=ball:*,lorentz:*")
+    set_tests_properties(${name} ${name}.points PROPERTIES
+      TIMEOUT ${patience} ENVIRONMENT "${environment};SPIRALTORCH_LONG_TESTS=1")
+  endfunction()
+  at_full_size(unit_gpu.full "${adapter}")
+
+  if(cuda IN_LIST SPIRALTORCH_BACKENDS)  # once more, on an emulated NVIDIA GPU
     add_dependencies(unit_gpu fake_cuda)
-    spiraltorch_case(unit_gpu.cuda unit unit_gpu "-tce=ball:*,lorentz:*")
-    spiraltorch_case(unit_gpu.cuda.points unit unit_gpu "-tc=ball:*,lorentz:*")
     set(fake $<TARGET_FILE:fake_cuda>)
-    set_tests_properties(unit_gpu.cuda unit_gpu.cuda.points PROPERTIES COST 100 TIMEOUT ${patience}
-      ENVIRONMENT "SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_CARD=cuda;SPIRALTORCH_LIB_CUDA=${fake};\
+    set(emulated "SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_CARD=cuda;SPIRALTORCH_LIB_CUDA=${fake};\
 SPIRALTORCH_LIB_NVRTC=${fake};SPIRALTORCH_LIB_CUBLASLT=${fake};\
 SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
+    at_full_size(unit_gpu.cuda.full "${emulated}")
+    # One case for each family of kernels that CUDA has of its own, and some translated ones.
+    spiraltorch_case(unit_gpu.cuda unit unit_gpu "-tc=*native* a warp a row,*native* split rows,\
+ball: tiles of rows,embed_pools: short steps*,embed: distances*,embed_ranks: coincident*,\
+embed_nearest*,softmax: rows sum*,ball: gyromidpoint,the op table*")
+    set_tests_properties(unit_gpu.cuda PROPERTIES COST 90 TIMEOUT ${patience} ENVIRONMENT "${emulated}")
   endif()
 else()
   message(STATUS "WebGPU's conformance tests are left out: no library (pip install wgpu==0.32.0)")

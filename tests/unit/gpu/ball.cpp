@@ -46,10 +46,12 @@ TEST_CASE("ball: row-wise operations") {
     double worst = 0.0;
     for (const double kappa : kKappas) {
       for (const std::int64_t cols : {1, 2, 5, 32, 64, 300}) {
+        if (!long_tests() && cols != 5 && c.op != OpId::ball_dist) continue;
         worst = std::max(worst, compare(c, operands(c, 257, cols, kappa), 257, cols, kappa));
       }
     }
     for (const std::int64_t rows : {1, 3}) {
+      if (!long_tests() && c.op != OpId::ball_mobius_add) continue;
       worst = std::max(worst, compare(c, operands(c, rows, 600, 1.0), rows, 600, 1.0));
     }
     MESSAGE(spiraltorch::kOps[static_cast<std::size_t>(c.op)].name << ": " << worst);

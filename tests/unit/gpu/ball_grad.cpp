@@ -42,6 +42,7 @@ TEST_CASE("ball: gradients of row-wise operations") {
     double at_rim = 0.0;
     for (const double kappa : kKappas) {
       for (const std::int64_t cols : {1, 2, 5, 32, 64, 300}) {
+        if (!long_tests() && cols != 5 && c.op != OpId::ball_expmap0) continue;
         worst = std::max(worst, compare(c, operands(c, 65, cols, kappa, kInnerNorms, kShortNorms),
                                         65, cols, kappa, 1e-5, 1e-5));
         // In one column a clamped point's gradient is a difference that cancels wholly, of terms up
@@ -51,7 +52,7 @@ TEST_CASE("ball: gradients of row-wise operations") {
                                           65, cols, kappa, 1e-2, 1e-2));
       }
     }
-    const bool long_rows = c.op == OpId::ball_geodesic || c.op == OpId::ball_gyration;
+    const bool long_rows = long_tests() && (c.op == OpId::ball_geodesic || c.op == OpId::ball_gyration);
     for (const std::int64_t rows :
          long_rows ? std::vector<std::int64_t>{1, 3} : std::vector<std::int64_t>{}) {
       worst = std::max(worst, compare(c, operands(c, rows, 600, 1.0, kInnerNorms, kShortNorms),

@@ -13,11 +13,13 @@
 #include <vector>
 
 #include "backend/gpu/device.hpp"
+#include "effort.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
 /// What the conformance tests share: an operation runs on a card and on the CPU
-/// over the same words, with sentinels in the memory beside its results.
+/// over the same words, with sentinels in the memory beside its results. A kernel is compiled for
+/// each class of widths, which is most of a run's time, so quick runs have few widths.
 namespace conformance {
 
 using Words = std::vector<std::uint32_t>;

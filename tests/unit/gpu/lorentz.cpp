@@ -85,6 +85,7 @@ TEST_CASE("lorentz: row-wise operations and their gradients") {
     std::array<double, 2> worst{};
     for (const double kappa : kKappas) {
       for (const std::int64_t space : {1, 2, 5, 64, 600}) {
+        if (!long_tests() && space != 5 && &info != &kLorentzOps[0]) continue;
         const std::int64_t rows = space == 600 ? 3 : 65;
         const auto in = operands(info, rows, space, kappa, kSpaces, kShortNorms);
         const auto one = compare(info, in, rows, space, kappa, 4e-6, 1e-7);

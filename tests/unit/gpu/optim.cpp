@@ -103,8 +103,8 @@ TEST_CASE("optim: flat rules, eager and lazy, all rows and some") {
 TEST_CASE("optim: rules on the ball, eager and lazy, all rows and some") {
   if (!adapter_here()) return;
   for (const Rule& rule : kRules) {
-    for (const double kappa : {0.5, 1.0, 2.0, 1e-6}) {
-      for (const std::int64_t cols : {1, 10, 600}) {
+    for (const double kappa : by_effort<double>({0.5, 1e-6}, {0.5, 1.0, 2.0, 1e-6})) {
+      for (const std::int64_t cols : by_effort<std::int64_t>({10}, {1, 10, 600})) {
         for (const bool lazy : {false, true}) {
           const std::int64_t rows = cols == 600 ? 5 : 129;
           const bool listed = lazy != (cols == 10);

@@ -65,7 +65,7 @@ TEST_CASE("A mapped file is read, and copied in pieces") {
 }
 
 // Linux copies 2 GiB less a page at once.
-TEST_CASE("More than 2 GiB are copied out of a mapped file") {
+TEST_CASE("More than 2 GiB are copied out of a mapped file" * doctest::skip(!long_tests())) {
   constexpr std::size_t kPart = std::size_t{3} << 20, kParts = 700;
   const Folder folder;
   const int file = system::create(folder.file("data"), false);
