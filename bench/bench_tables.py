@@ -128,6 +128,7 @@ def main() -> None:
     parser.add_argument("--splits", type=int, default=5)
     options = parser.parse_args()
     warnings.filterwarnings("ignore", module="sklearn")
+    warnings.filterwarnings("ignore", ".*left out, because the target")
     print(f"Python {platform.python_version()}, scikit-learn {sklearn.__version__},", end=" ")
     print(f"spiraltorch {st.__version__}, {platform.machine()}\n")
     columns = ["table", "rows", "columns", "classes", "commonest", "logistic", "fit_table"]

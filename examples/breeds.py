@@ -59,12 +59,15 @@ def table_of(species: Species, rows_each: int, target: str) -> Table:
 
 
 def accuracy(
-    table: Table, target: str, embedding: HierarchyEmbedding | None, test_rows: Sequence[int] = ()
+    table: Table,
+    target: str,
+    embedding: HierarchyEmbedding | None,
+    test_rows: Sequence[int] | None = None,
 ) -> float:
     choices: Any = (
         {"points": {"animal": embedding}} if embedding else {"kinds": {"animal": "category"}}
     )
-    fit = st.fit_table(table, target, test_rows=list(test_rows), **choices)
+    fit = st.fit_table(table, target, test_rows=test_rows, **choices)
     return float(fit.report.metrics["accuracy"])
 
 

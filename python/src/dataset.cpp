@@ -260,7 +260,7 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
       "share"_a, "seed"_a = 0, "stratify"_a = nb::none(),
       "The rest, and round(share·len) samples drawn by the seed for validation, the same in every "
       "epoch. stratify keeps the shares of the classes; by default it does so where targets are "
-      "whole numbers, each at least twice.");
+      "whole numbers, few of them unique.");
   c.def(
       "shard",
       [](const PyDataLoader& d, GivenInteger rank, GivenInteger world, bool even) {

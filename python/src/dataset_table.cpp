@@ -44,6 +44,8 @@ Rows are a path, a data frame, a dict of columns or a list of dicts.
 - `categories`: 'indicators', or 'indices' for an `Embedding`.
 - `points`: by name, columns whose values are nodes of a hierarchy, with its embedding.
 - `gaps`: further texts that stand for no value.
+- `default_gaps`: whether 'NA', 'null', '?' and the like are missing values among classes,
+  categories and texts too. By default they are, unless `gaps` is an empty list.
 - `dates`: 'dmy' or 'mdy': how 03/04/2021 is meant.
 - `most_columns`: the most columns that sparse rows may have.
 - `delimiter`, `header`, `decimal`, `encoding`: how a file is read; by default found out.)";
@@ -119,21 +121,21 @@ Table from_table(GivenTable rows, GivenColumn target,
                  const std::optional<std::string>& dates, GivenInteger most_columns,
                  const std::optional<std::string>& delimiter, std::optional<bool> header,
                  const std::optional<std::string>& decimal,
-                 const std::optional<std::string>& encoding) {
-  const TableChoices choices{
-      .kinds = kinds ? kinds_of(*kinds) : std::map<std::string, ColumnKind>(),
-      .skip = texts_of("skip", skip),
-      .weight = weight,
-      .task = task,
-      .categories = categories,
-      .points = all_points_of(points),
-      .gaps = texts_of("gaps", gaps),
-      .dates = dates,
-      .most_columns = integer(kName, "most_columns", most_columns),
-      .delimiter = character(kName, "delimiter", delimiter),
-      .header = header,
-      .decimal = character(kName, "decimal", decimal),
-      .encoding = encoding};
+                 const std::optional<std::string>& encoding, std::optional<bool> default_gaps) {
+  TableChoices choices{.kinds = kinds ? kinds_of(*kinds) : std::map<std::string, ColumnKind>(),
+                       .skip = texts_of("skip", skip),
+                       .weight = weight,
+                       .task = task,
+                       .categories = categories,
+                       .points = all_points_of(points),
+                       .gaps = texts_of("gaps", gaps),
+                       .dates = dates,
+                       .most_columns = integer(kName, "most_columns", most_columns),
+                       .delimiter = character(kName, "delimiter", delimiter),
+                       .header = header,
+                       .decimal = character(kName, "decimal", decimal),
+                       .encoding = encoding};
+  choices.default_gaps = default_gaps.value_or(gaps.is_none() || !choices.gaps.empty());
   const auto column = columns_of(kName, "target", target);
   if (column.size() != 1) throw nb::type_error("[from_table] target: expected one column");
   return with_rows(rows_of(kName, rows), [&](const auto& from) {
@@ -161,7 +163,8 @@ void bind_encoding(nb::module_& m) {
   nb::class_<EncodedTarget>(m, "EncodedTarget", "What a table's rows are to tell.")
       .def_ro("name", &EncodedTarget::name)
       .def_ro("classes", &EncodedTarget::classes, "None of them: the target is a number.")
-      .def_ro("mean", &EncodedTarget::mean, "Of a number, in the rows that were learnt from.")
+      .def_ro("mean", &EncodedTarget::mean,
+              "Of a number in the training rows, weighted if they have weights.")
       .def_ro("deviation", &EncodedTarget::deviation, "The same; 1 where all are equal.");
   nb::class_<TableEncoding>(m, "TableEncoding",
                             "How the rows of a table become inputs and targets, with all that was "
@@ -173,18 +176,22 @@ void bind_encoding(nb::module_& m) {
       .def_prop_ro("classes", &TableEncoding::classes, "Names of the classes.")
       .def(
           "encode",
-          [](const TableEncoding& e, GivenTable rows, const std::optional<std::string>& encoding) {
-            return with_rows(rows_of("encode", rows), [&](const auto& from) {
-              if constexpr (std::is_same_v<std::decay_t<decltype(from)>, std::string>) {
-                return e.encode(from, encoding);
-              } else {
-                return e.encode(from);
-              }
-            });
+          [](const TableEncoding& e, GivenTable rows, const std::optional<std::string>& encoding,
+             const std::optional<std::string>& decimal) {
+            return encode_table_rows("encode", e, rows, encoding, decimal);
           },
-          "rows"_a, nb::kw_only(), "encoding"_a = nb::none(),
+          "rows"_a, nb::kw_only(), "encoding"_a = nb::none(), "decimal"_a = nb::none(),
           "New rows as an input: a path, a data frame, a dict of columns or a list of dicts, in "
-          "any order of columns, the target left out or not.")
+          "any order of columns, the target left out or not. `encoding` and `decimal` say how the "
+          "rows are written, if not as in training.")
+      .def(
+          "with_decimal",
+          [](const TableEncoding& e, const std::string& mark) {
+            return e.with_decimal(mark.size() == 1 ? mark[0] : '\0');
+          },
+          "mark"_a, "A copy that reads all numbers of new rows with this decimal mark, '.' or ','.")
+      .def("agrees_with", &TableEncoding::agrees_with, "other"_a,
+           "Whether both have the same input columns, scales, categories and classes.")
       .def("to_json", &TableEncoding::to_json, Unlocked(), "All of it as JSON.")
       .def_static(
           "from_json", [](const std::string& json) { return TableEncoding::from_json(json); },
@@ -210,9 +217,11 @@ void bind_table_class(nb::module_& m) {
                     "A table that was read once. print() shows what its columns were found to be.")
       .def("__len__", &Table::rows, "Rows with a target.")
       .def_prop_ro("left_out", &Table::left_out,
-                   "Rows that were left out, as their target is a gap.")
+                   "Rows that were left out, with a warning, because their target is missing.")
       .def_prop_ro("columns", &Table::columns, "All columns but the target.")
       .def_prop_ro("target", &Table::target)
+      .def_prop_ro("weight", &Table::weight,
+                   "The name of the column with the rows' weights, or None.")
       .def_prop_ro("classes", &Table::classes,
                    "Names of the classes; none where the target is a number.")
       .def(
@@ -257,5 +266,6 @@ void bind_dataset_table(nb::module_& m) {
         "skip"_a = nb::none(), "weight"_a = nb::none(), "task"_a = nb::none(),
         "categories"_a = "indicators", "points"_a = nb::none(), "gaps"_a = nb::none(),
         "dates"_a = nb::none(), "most_columns"_a = 4096, "delimiter"_a = nb::none(),
-        "header"_a = nb::none(), "decimal"_a = nb::none(), "encoding"_a = nb::none(), kTable);
+        "header"_a = nb::none(), "decimal"_a = nb::none(), "encoding"_a = nb::none(),
+        "default_gaps"_a = nb::none(), kTable);
 }

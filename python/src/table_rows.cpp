@@ -6,6 +6,8 @@
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -19,11 +21,9 @@ namespace {
 
 constexpr std::size_t kBetweenSignals = 65536;  // cells
 
-// Empty for None and for numbers that are not finite; all else as it prints itself, dates too.
-std::string cell_of(const char* op, nb::handle value) {
-  PyObject* o = value.ptr();
-  if (value.is_none() || (PyFloat_Check(o) && !std::isfinite(PyFloat_AsDouble(o)))) return {};
-  const nb::object text = PyUnicode_Check(o) ? nb::borrow(value) : nb::object(nb::str(value));
+std::string utf8_of(const char* op, nb::handle value) {
+  const nb::object text =
+      PyUnicode_Check(value.ptr()) ? nb::borrow(value) : nb::object(nb::str(value));
   Py_ssize_t size = 0;
   const char* bytes = PyUnicode_AsUTF8AndSize(text.ptr(), &size);
   if (bytes != nullptr) return {bytes, static_cast<std::size_t>(size)};
@@ -32,63 +32,113 @@ std::string cell_of(const char* op, nb::handle value) {
            "rows: got invalid Unicode (a lone surrogate), expected code points");
 }
 
-// Numbers as such, for a text such as "1.234" may be a thousand; spans of time in seconds, as Arrow
-// has them. Nothing where others are among them, or whole numbers alone, whose text says all.
-std::optional<std::vector<double>> numbers_of(nb::handle list) {
-  std::vector<double> out;
-  bool real = false;
-  for (nb::handle cell : list) {
-    if (out.size() % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) nb::raise_python_error();
-    if (PyUnicode_Check(cell.ptr()) || PyBool_Check(cell.ptr())) return {};
-    const nb::object value = nb::hasattr(cell, "total_seconds")
-                                 ? nb::object(cell.attr("total_seconds")())
-                                 : nb::borrow(cell);
-    PyObject* o = value.ptr();
-    const bool whole = PyIndex_Check(o) != 0;
-    // Also a Decimal, a Fraction and NumPy's scalars.
-    const bool is_real = PyFloat_Check(o) || (!whole && nb::hasattr(value, "as_integer_ratio"));
-    if (!is_real && !whole && !value.is_none()) return {};
-    real = real || is_real;
-    out.push_back(value.is_none() ? std::nan("") : PyFloat_AsDouble(o));
-    if (PyErr_Occurred() != nullptr) {  // a whole number beyond double
-      PyErr_Clear();
-      return {};
-    }
-  }
-  if (!real) return {};
-  return out;
+struct TypedCell {
+  std::string text{};  // empty: a missing value
+  bool number = false;
+};
+
+// Also of a Decimal, a Fraction and NumPy's scalars. Whole ones keep all their digits.
+TypedCell real_cell(const char* op, nb::handle value) {
+  const double number = PyFloat_AsDouble(value.ptr());
+  if (PyErr_Occurred() != nullptr) nb::raise_python_error();
+  if (!std::isfinite(number)) return {};
+  if (PyFloat_Check(value.ptr()) || std::abs(number) < 0x1p53) return {st::to_text(number), true};
+  return {utf8_of(op, nb::int_(value)), true};
 }
 
-// A column of cells that were looked at one by one.
-ColumnBatch::Values column_of_cells(const char* op, const nb::list& list) {
-  if (auto numbers = numbers_of(list)) return std::move(*numbers);
-  Texts out;
-  for (nb::handle value : list) {
-    if (out.size() % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) nb::raise_python_error();
-    out.push_back(cell_of(op, value));
-  }
-  return out;
+// A cell by its own type, whatever its neighbours are: the text "1.234" may be a thousand, the
+// number never is. Spans of time are seconds, as Arrow has them; dates print themselves.
+TypedCell cell_of(const char* op, nb::handle value) {
+  PyObject* o = value.ptr();
+  if (value.is_none()) return {};
+  if (PyUnicode_Check(o) || PyBool_Check(o)) return {utf8_of(op, value)};
+  if (PyFloat_Check(o)) return real_cell(op, value);
+  if (PyLong_CheckExact(o)) return {utf8_of(op, value), true};
+  if (nb::hasattr(value, "total_seconds")) return real_cell(op, value.attr("total_seconds")());
+  const bool whole = PyIndex_Check(o) != 0;
+  if (!whole && nb::hasattr(value, "as_integer_ratio")) return real_cell(op, value);
+  std::string text = utf8_of(op, value);
+  if (text == "<NA>") return {};  // of pandas
+  const bool digits = text.find_first_not_of("-0123456789") == std::string::npos;
+  return {std::move(text), whole && digits};
 }
 
-ColumnBatch::Values column_of(const char* op, nb::handle values) {
-  if (nb::isinstance<st::Tensor>(values)) return nb::cast<st::Tensor>(values);
-  if (nb::isinstance<st::IndexTensor>(values)) return nb::cast<st::IndexTensor>(values);
+void add_cells(const char* op, ColumnBatch& to, std::string name, const nb::list& cells) {
+  std::vector<double> floats;
+  for (nb::handle cell : cells) {
+    if (!cell.is_none() && !PyFloat_Check(cell.ptr())) break;
+    floats.push_back(cell.is_none() ? std::nan("") : PyFloat_AsDouble(cell.ptr()));
+  }
+  if (floats.size() == cells.size()) {
+    to.add(std::move(name), std::move(floats));
+    return;
+  }
+  Texts texts;
+  std::vector<bool> numbers;
+  for (nb::handle value : cells) {
+    if (texts.size() % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) nb::raise_python_error();
+    TypedCell cell = cell_of(op, value);
+    texts.push_back(std::move(cell.text));
+    numbers.push_back(cell.number);
+  }
+  to.add(std::move(name), std::move(texts), std::move(numbers));
+}
+
+nb::list cells_of(nb::handle values) {
+  if (PyDict_Check(values.ptr())) return nb::borrow<nb::dict>(values).values();
   // NumPy's and pandas' own numbers become Python's.
   const nb::object cells =
       nb::hasattr(values, "tolist") ? nb::object(values.attr("tolist")()) : nb::borrow(values);
-  nb::list list;
-  if (PyUnicode_Check(cells.ptr()) || !nb::hasattr(cells, "__iter__")) {
-    list.append(cells);
-  } else {
-    list = nb::list(cells);
-  }
-  return column_of_cells(op, list);
+  if (!PyUnicode_Check(cells.ptr()) && nb::hasattr(cells, "__iter__")) return nb::list(cells);
+  nb::list one;
+  one.append(cells);
+  return one;
 }
+
+// Columns whose rows have labels, as a Series and those of `frame.to_dict()` do, are joined by
+// label, in the order of the first of them.
+class RowLabels {
+ public:
+  nb::list aligned(const char* op, const std::string& name, nb::handle column) {
+    nb::list cells = cells_of(column);
+    if (!nb::hasattr(column, "keys")) return cells;
+    const nb::list labels(column.attr("keys")());
+    if (!first_.is_valid()) first_ = labels;
+    if (labels.equal(first_) || labels.size() != cells.size()) return cells;
+    const nb::dict unused;
+    for (std::size_t i = 0; i < labels.size(); ++i)
+      unused[nb::object(labels[i])] = nb::object(cells[i]);
+    nb::list out;
+    for (nb::handle label : first_) {
+      if (!unused.contains(label)) break;
+      out.append(unused.attr("pop")(label));
+    }
+    if (out.size() == cells.size() && out.size() == nb::len(first_)) return out;
+    st::warn(
+        st::text("[", op, "] column '", name,
+                 "' has other row labels than the columns before it, and is joined by position"));
+    return cells;
+  }
+
+ private:
+  nb::object first_;
+};
 
 ColumnBatch of_columns(const char* op, nb::handle names, nb::handle source) {
   ColumnBatch out;
-  for (nb::handle name : names) {
-    out.add(nb::cast<std::string>(nb::str(name)), column_of(op, nb::object(source[name])));
+  RowLabels labels;
+  for (nb::handle key : names) {
+    auto name = nb::cast<std::string>(nb::str(key));
+    const nb::object values = source[key];
+    if (nb::isinstance<st::Tensor>(values)) {
+      out.add(std::move(name), nb::cast<st::Tensor>(values));
+    } else if (nb::isinstance<st::IndexTensor>(values)) {
+      out.add(std::move(name), nb::cast<st::IndexTensor>(values));
+    } else {
+      const bool frame = !PyDict_Check(source.ptr());  // whose columns share their labels
+      const nb::list cells = frame ? cells_of(values) : labels.aligned(op, name, values);
+      add_cells(op, out, std::move(name), cells);
+    }
   }
   return out;
 }
@@ -124,12 +174,30 @@ ColumnBatch of_records(const char* op, nb::handle rows) {
   ColumnBatch out;
   for (std::size_t i = 0; i < names.size(); ++i) {
     fill(columns[i], count);
-    out.add(std::move(names[i]), column_of_cells(op, columns[i]));
+    add_cells(op, out, std::move(names[i]), columns[i]);
   }
   return out;
 }
 
 }  // namespace
+
+st::Tensor encode_table_rows(const char* op, const st::dataset::TableEncoding& encoding,
+                             nb::handle rows, const std::optional<std::string>& text_encoding,
+                             const std::optional<std::string>& decimal) {
+  const auto rules =
+      decimal ? encoding.with_decimal(decimal->size() == 1 ? decimal->front() : '\0') : encoding;
+  const bool is_path = PyUnicode_Check(rows.ptr()) || nb::hasattr(rows, "__fspath__");
+  if (text_encoding && !is_path) {
+    st::warn(st::text("[", op, "] encoding has no effect: the rows are not a text file"));
+  }
+  return with_rows(rows_of(op, rows), [&](const auto& from) {
+    if constexpr (std::is_same_v<std::decay_t<decltype(from)>, std::string>) {
+      return rules.encode(from, text_encoding);
+    } else {
+      return rules.encode(from);
+    }
+  });
+}
 
 PyRows rows_of(const char* op, nb::handle object) {
   if (PyUnicode_Check(object.ptr()) || nb::hasattr(object, "__fspath__")) return path_of(object);

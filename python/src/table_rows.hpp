@@ -13,6 +13,13 @@ using PyRows = std::variant<std::string, ArrowArrayStream, st::dataset::ColumnBa
 /// The rows of a path, a data frame, a dict of columns, or a list of dicts; TypeError for others.
 [[nodiscard]] PyRows rows_of(const char* op, nb::handle object);
 
+/// Such rows as a model's input. `text_encoding` and `decimal` say how they are written.
+[[nodiscard]] st::Tensor encode_table_rows(const char* op,
+                                           const st::dataset::TableEncoding& encoding,
+                                           nb::handle rows,
+                                           const std::optional<std::string>& text_encoding,
+                                           const std::optional<std::string>& decimal);
+
 /// Calls f(path), f(stream) or f(columns) without the interpreter's lock. The stream is released.
 template <class F>
 auto with_rows(PyRows rows, F&& f) {

@@ -179,6 +179,10 @@ void bind_confusion(nb::module_& m) {
       .def_prop_ro("names", &ConfusionMatrix::names, "Of the classes.")
       .def_prop_ro("rows", &ConfusionMatrix::rows, "How many rows were compared.")
       .def_prop_ro("counts", &ConfusionMatrix::counts, "counts[truth][said].")
+      .def_prop_ro("weighted", &ConfusionMatrix::weighted,
+                   "Whether accuracy, precision and recall count rows by their weights.")
+      .def_prop_ro("weighted_counts", &ConfusionMatrix::weighted_counts,
+                   "The sums of the rows' weights, laid out as counts.")
       .def_prop_ro("accuracy", &ConfusionMatrix::accuracy,
                    "The share of rows that were taken for what they are.")
       .def_prop_ro("precision", &ConfusionMatrix::precision,

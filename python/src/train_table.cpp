@@ -4,6 +4,7 @@
 #include <nanobind/stl/vector.h>
 
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/train/fit_table.hpp>
 #include <spiraltorch/train/learning_curve.hpp>
 #include <string>
@@ -35,13 +36,13 @@ others train. `rows` are anything that `dataset.from_table` takes, or its Table.
 
 - `target`: the column that is to be predicted, by name or number.
 - `holdout`: the share of the rows that only test.
-- `test_rows`: the numbers of these rows instead.
+- `test_rows`: the numbers of these rows instead. Passing an empty list holds out none.
 - `hidden`: sizes of the layers beside the linear part; None: it stands alone.
 - `dropout`: the share of their outputs that training drops at random.
 - `epochs`: passes over the rows; by default as many as make 2,000 steps, from 10 to 200.
 - `batch_size`: rows a step; by default it grows with the rows.
 - `lr`: the length of a step.
-- `penalty`: how strongly large weights are held down.
+- `penalty`: the L2 penalty, as scikit-learn's 1/C for classes and Ridge's alpha for numbers.
 - `balanced`: whether classes count equally, whatever their rows.
 - `seed`: of all random choices.
 - `progress`: True shows how far the training is.
@@ -72,13 +73,22 @@ bool is_plain_array(nb::handle object) {
 }
 
 Prediction predict(const TableModel& model,
-                   Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows"> rows) {
+                   Given<"spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows"> rows,
+                   const std::optional<std::string>& encoding,
+                   const std::optional<std::string>& decimal) {
   if (tensor_in(rows) != nullptr || is_plain_array(rows)) {
+    if (encoding || decimal) {
+      st::warn(st::text("[predict] ", encoding ? "encoding" : "decimal",
+                        " has no effect: the rows are encoded already"));
+    }
     const auto encoded = try_tensor_like(rows);
     const Unlock unlock;
     return model.predict(*encoded);
   }
-  return with_rows(rows_of("predict", rows), [&](const auto& from) { return model.predict(from); });
+  const st::Tensor encoded =
+      encode_table_rows("predict", model.encoding(), rows, encoding, decimal);
+  const Unlock unlock;
+  return model.predict(encoded);
 }
 
 void bind_model(nb::module_& m) {
@@ -102,9 +112,11 @@ void bind_model(nb::module_& m) {
             return TableModel::open(file);
           },
           "path"_a, "What save wrote.")
-      .def("predict", predict, "rows"_a,
+      .def("predict", predict, "rows"_a, nb::kw_only(), "encoding"_a = nb::none(),
+           "decimal"_a = nb::none(),
            "What the model says of rows, as a Prediction: of a path, a data frame, a dict of "
-           "columns or a list of dicts, with columns found by name; or of encoded rows.")
+           "columns or a list of dicts, with columns found by name; or of encoded rows. "
+           "`encoding` and `decimal` say how the rows are written, if not as in training.")
       .def_prop_ro("encoding", &TableModel::encoding, "How rows become inputs.")
       .def_prop_ro("classes", &TableModel::classes,
                    "Names of the classes; none where the target is a number.");
@@ -120,7 +132,15 @@ void bind_report(nb::module_& m) {
           "metrics", [](const TableReport& r) { return dict_of(r.metrics); },
           "Of the rows that were held out, by name.")
       .def_ro("baseline", &TableReport::baseline,
-              "The accuracy of always saying their commonest class.")
+              "The accuracy of always predicting their most frequent class, by weight if any.")
+      .def_ro("weight", &TableReport::weight,
+              "The column whose weights count in metrics, baseline and confusion, or None.")
+      .def_ro("positive_class", &TableReport::positive_class,
+              "Of two classes, the one that f1 is about. Of more, f1 is the macro average.")
+      .def_ro("untested_classes", &TableReport::untested_classes,
+              "Classes without a test row of positive weight.")
+      .def_ro("untrained_classes", &TableReport::untrained_classes,
+              "Classes without a training row of positive weight.")
       .def_ro("confusion", &TableReport::confusion, "Their ConfusionMatrix, or None.")
       .def_ro("history", &TableReport::history, "Of the fit.")
       .def_ro("seconds", &TableReport::seconds, "Time taken.")
@@ -146,22 +166,41 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
   return nb::cast<const Table&>(kept);
 }
 
+// The default of `test_rows`. It prints as [], but only an empty list of the caller's means no
+// rows.
+nb::handle unset_test_rows() {
+  static const nb::handle kUnset = nb::list().release();
+  return kUnset;
+}
+
+using GivenTestRows = Given<"collections.abc.Sequence[int]">;
+
 // Python's keywords, one each. NOLINTNEXTLINE(readability-function-size)
 TableFit fit_table(Given<"Table | spiraltorch.typing.TableRows"> rows, GivenColumn target,
-                   GivenNumber holdout, const std::vector<std::int64_t>& test_rows,
-                   GivenSizes hidden, double dropout, std::optional<std::int64_t> epochs,
-                   std::optional<std::int64_t> batch_size, double lr, double penalty, bool balanced,
-                   GivenInteger seed, GivenFitProgress progress, const nb::kwargs& columns) {
-  const FitTableOptions options{.holdout = number("holdout", holdout),
-                                .test_rows = test_rows,
-                                .model = {sizes_of("fit_table", hidden), dropout},
-                                .epochs = epochs,
-                                .batch_size = batch_size,
-                                .lr = lr,
-                                .penalty = penalty,
-                                .balanced = balanced,
-                                .seed = word("fit_table", "seed", seed),
-                                .progress = fit_progress_of(progress)};
+                   GivenNumber holdout, GivenTestRows test_rows, GivenSizes hidden, double dropout,
+                   std::optional<std::int64_t> epochs, std::optional<std::int64_t> batch_size,
+                   double lr, double penalty, bool balanced, GivenInteger seed,
+                   GivenFitProgress progress, const nb::kwargs& columns) {
+  FitTableOptions options{.holdout = number("holdout", holdout),
+                          .model = {sizes_of("fit_table", hidden), dropout},
+                          .epochs = epochs,
+                          .batch_size = batch_size,
+                          .lr = lr,
+                          .penalty = penalty,
+                          .balanced = balanced,
+                          .seed = word("fit_table", "seed", seed),
+                          .progress = fit_progress_of(progress)};
+  if (!test_rows.is_none() && !test_rows.is(unset_test_rows())) {
+    if (!nb::try_cast(test_rows, options.test_rows)) {
+      throw nb::type_error("[fit_table] test_rows: expected a sequence of row numbers");
+    }
+    // Beside an empty list, a holdout that the caller chose still holds.
+    if (options.test_rows.empty() && options.holdout == FitTableOptions{}.holdout) {
+      options.holdout = 0.0;
+    } else if (options.test_rows.empty() && options.holdout > 0.0) {
+      st::warn("[fit_table] test_rows has no effect: it is empty, and holdout draws the test rows");
+    }
+  }
   nb::object kept;
   const Table& table = table_of(rows, target, columns, kept);
   const Unlock unlock;
@@ -181,16 +220,14 @@ std::optional<st::Tensor> encoded_rows(const st::nn::Module& module, nb::handle 
   // A frame of numbers is an array too, which other modules take.
   const bool frame = nb::hasattr(object, "columns") && module.metadata().contains("table");
   if (!frame && !has_columns(object)) return {};
-  const TableEncoding encoding = st::table_encoding_of(module);
-  return with_rows(rows_of("predict", object),
-                   [&](const auto& from) { return encoding.encode(from); });
+  return encode_table_rows("predict", st::table_encoding_of(module), object, {}, {});
 }
 
 void bind_train_table(nb::module_& m) {
   bind_model(m);
   bind_report(m);
   m.def("fit_table", fit_table, "rows"_a, "target"_a = nb::none(), nb::kw_only(), "holdout"_a = 0.2,
-        "test_rows"_a = std::vector<std::int64_t>(),
+        "test_rows"_a.none() = nb::borrow(unset_test_rows()),
         "hidden"_a.none().sig("(64,)") = nb::make_tuple(64), "dropout"_a = 0.5,
         "epochs"_a = nb::none(), "batch_size"_a = nb::none(), "lr"_a = 0.01, "penalty"_a = 1.0,
         "balanced"_a = false, "seed"_a = 0, "progress"_a = false, "columns: typing.Any"_a,

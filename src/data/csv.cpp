@@ -1,6 +1,7 @@
 #include "io/csv.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cmath>
 #include <utility>
 
@@ -32,7 +33,8 @@ struct Form {
   std::optional<std::size_t> weights{};
   data::Decimal decimal{};
   bool header = true;
-  std::vector<data::Rounding> rounded{};  // by column
+  std::vector<data::Rounding> rounded{};    // by column
+  mutable std::atomic<bool> warned{false};  // of skipped lines
 };
 
 class CsvPass final : public data::RecordPass {
@@ -40,7 +42,11 @@ class CsvPass final : public data::RecordPass {
   /// `first`: the table with its first record at hand.
   CsvPass(const io::StoredText& text, const data::BadRecords& bad, io::LineReader lines,
           const CsvTable& first, bool part, const Form& form)
-      : RecordPass(text, bad), first_(first), table_(std::move(lines), first, part), form_(form) {
+      : RecordPass(text, bad),
+        first_(first),
+        table_(std::move(lines), first, part),
+        form_(form),
+        part_(part) {
     if (form.header && !part) (void)table_.next();
   }
 
@@ -48,7 +54,13 @@ class CsvPass final : public data::RecordPass {
   std::uint64_t next_offset() const noexcept override { return table_.next_offset(); }
 
  private:
-  bool advance() override { return table_.next(); }
+  bool advance() override {
+    if (table_.next()) return true;
+    if (!part_ && table_.skipped().like_rows > 0 && !form_.warned.exchange(true)) {
+      data::warn_of_skipped_lines(kName, path(), table_.skipped());
+    }
+    return false;
+  }
 
   Sample read() override {
     if (table_.size() != form_.width) {
@@ -94,6 +106,7 @@ class CsvPass final : public data::RecordPass {
   const CsvTable& first_;  // the source's, which the loader's plan keeps
   CsvTable table_;
   const Form& form_;  // the source's too
+  bool part_;
   std::vector<float> values_;
 };
 

@@ -8,6 +8,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/data/table_encoding.hpp"
 
 namespace spiraltorch::data {
 namespace {
@@ -91,8 +92,11 @@ std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const
               ", expected a class, one whole number"));
   }
   Classes out = counter.take();
-  const bool once = std::find(out.sizes.begin(), out.sizes.end(), 1) != out.sizes.end();
-  if (!stratify && once) return {};
+  // Whole numbers of which many are unique are a regression's targets; a few are rare classes.
+  const auto unique = std::count(out.sizes.begin(), out.sizes.end(), 1);
+  const bool few = 2 * unique <= std::ssize(out.sizes) && 10 * unique <= std::ssize(out.of);
+  const bool known = plan->encoding != nullptr && !plan->encoding->classes().empty();
+  if (!stratify && !few && !known) return {};
   return out;
 }
 

@@ -8,6 +8,13 @@
 
 namespace spiraltorch::data {
 
+void warn_of_skipped_lines(const char* op, const std::string& path, const io::Skipped& skipped) {
+  if (skipped.like_rows == 0) return;
+  warn(text("[", op, "] ", path, ", line ", skipped.first_like_row,
+            ": a comment, a ruling or a line without values is left out",
+            skipped.like_rows > 1 ? text(", and ", skipped.like_rows - 1, " more") : ""));
+}
+
 void BadRecords::tell(const std::string& path, std::int64_t bad, std::int64_t all,
                       const std::string& first) const {
   if (told_.exchange(true)) return;

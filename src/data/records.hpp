@@ -10,6 +10,7 @@
 
 #include "io/lines.hpp"
 #include "io/stored_text.hpp"
+#include "io/table.hpp"
 #include "spiraltorch/data/sample.hpp"
 #include "spiraltorch/data/sources.hpp"
 
@@ -17,6 +18,9 @@ namespace spiraltorch::data {
 
 /// Most bytes of a record, as docs/data.md says.
 inline constexpr std::size_t kLongestRecord = std::size_t{1} << 26;
+
+/// Warns of the skipped lines of a CSV file that may have been meant as rows, if there are any.
+void warn_of_skipped_lines(const char* op, const std::string& path, const io::Skipped& skipped);
 
 /// Tells once of records that are left out, over all passes.
 class BadRecords {

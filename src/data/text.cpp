@@ -5,6 +5,7 @@
 #include "data/records.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/data/sources.hpp"
 
 namespace spiraltorch {
@@ -59,10 +60,14 @@ struct LineForm {
 
 class TextPass final : public data::RecordPass {
  public:
-  /// `index`: number of the first line.
+  /// `index`: number of the only line of a part; none for the whole text.
   TextPass(const io::StoredText& text, const data::BadRecords& bad, io::LineReader lines,
-           std::int64_t index, const LineForm& form)
-      : RecordPass(text, bad), lines_(std::move(lines)), index_(index - 1), form_(form) {}
+           std::optional<std::int64_t> index, const LineForm& form)
+      : RecordPass(text, bad),
+        lines_(std::move(lines)),
+        index_(index.value_or(0) - 1),
+        whole_(!index),
+        form_(form) {}
 
   std::uint64_t offset() const noexcept override { return lines_.offset(); }
   std::uint64_t next_offset() const noexcept override { return lines_.next_offset(); }
@@ -78,6 +83,10 @@ class TextPass final : public data::RecordPass {
       if (form_.targets) {
         lines_.refuse(text(lines_.place(), ", column 1: got an empty line, expected a text"));
       }
+    }
+    if (whole_ && form_.targets && index_ + 1 < std::ssize(*form_.targets)) {
+      (void)warn_once(text("[from_text] targets: got ", form_.targets->size(), " for the ",
+                           index_ + 1, " lines of ", lines_.path(), ": the others are left out"));
     }
     return false;
   }
@@ -98,7 +107,8 @@ class TextPass final : public data::RecordPass {
   }
 
   io::LineReader lines_;
-  std::int64_t index_;    // of the line at hand
+  std::int64_t index_;  // of the line at hand
+  bool whole_;
   const LineForm& form_;  // the source's, which the loader's plan keeps
 };
 
@@ -112,8 +122,8 @@ class TextFileSource final : public data::RecordSource {
  private:
   [[nodiscard]] std::unique_ptr<data::RecordPass> pass(
       std::unique_ptr<io::ByteSource> bytes, std::optional<std::int64_t> record) const override {
-    return std::make_unique<TextPass>(stored(), bad(), lines(std::move(bytes), line_end_),
-                                      record.value_or(0), form_);
+    return std::make_unique<TextPass>(stored(), bad(), lines(std::move(bytes), line_end_), record,
+                                      form_);
   }
 
   char line_end_;

@@ -33,6 +33,7 @@ CsvTable::CsvTable(LineReader lines, const TableOptions& options)
     : lines_(std::move(lines)),
       comment_(options.comment),
       of_numbers_(options.of_numbers),
+      of_samples_(options.of_samples),
       check_(options.check_text) {
   op_ = lines_.op();
   path_ = lines_.path();
@@ -45,6 +46,7 @@ CsvTable::CsvTable(LineReader lines, const TableOptions& options)
   layout_ = options.continues
                 ? layout_after(*options.continues, first, lines_.at_end(), end, comment_)
                 : layout_of(first, lines_.at_end(), end, comment_, given);
+  if (options.relayout) layout_ = options.relayout(first, end, layout_);
   if (!of_numbers_) return;
   if (layout_.width < 2) layout_ = layout_of(first, lines_.at_end(), end, "", given);
   if (given != ' ') return;
@@ -57,6 +59,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
       layout_(like.layout_),
       comment_(like.comment_),
       of_numbers_(like.of_numbers_),
+      of_samples_(like.of_samples_),
       check_(like.check_) {
   op_ = like.op_;
   path_ = like.path_;
@@ -85,18 +88,48 @@ void CsvTable::read_separator() {
 bool CsvTable::next() {
   while (lines_.next()) {
     const std::string_view line = lines_.line();
-    if (line.empty()) {
-      ++skipped_.blank;
-      continue;
+    if (!line.empty()) {
+      if (check_) lines_.check_text();
+      if (!comment_.empty() && line.starts_with(comment_) && is_comment(line)) continue;
+      if (is_ruling(line)) {
+        if (begun_ && layout_.delimiter != '|' && !layout_.runs && has_width(line)) {
+          count_like_row();
+        }
+        continue;
+      }
+      split(line);
+      if (!is_blank()) {
+        begun_ = true;
+        return true;
+      }
     }
-    if (check_) lines_.check_text();
-    if (!comment_.empty() && line.starts_with(comment_) && is_comment(line)) continue;
-    if (is_ruling(line)) continue;
-    split(line);
-    if (!is_blank()) return true;
+    if (is_empty_row(lines_.line())) {
+      cells_.assign(layout_.width, Cell{});
+      return true;
+    }
     ++skipped_.blank;
   }
   cells_.clear();
+  return false;
+}
+
+bool CsvTable::has_width(std::string_view line) const {
+  return count_cells(line, layout_.delimiter, layout_.runs) == layout_.width;
+}
+
+void CsvTable::count_like_row() noexcept {
+  if (skipped_.like_rows++ == 0) skipped_.first_like_row = lines_.number();
+}
+
+bool CsvTable::is_empty_row(std::string_view line) {
+  const bool has_cells = line.find('"') != kNone || (!layout_.runs && layout_.delimiter != '\0' &&
+                                                     line.find(layout_.delimiter) != kNone);
+  if (of_samples_ && has_cells) return true;
+  const bool single = of_samples_ && layout_.width == 1;
+  // Empty lines at the end of a file are more often an editor's than missing values.
+  if (single && lines_.ahead(kLayoutHead).find_first_not_of(" \t\r\n") != kNone) return true;
+  if (single && !lines_.at_end()) return true;
+  if (begun_ && (has_cells || single)) count_like_row();
   return false;
 }
 
@@ -104,11 +137,10 @@ bool CsvTable::next() {
 bool CsvTable::is_comment(std::string_view line) {
   const std::string_view rest = line.substr(comment_.size());
   const bool blank = rest.empty() || rest[0] == ' ' || rest[0] == '\t';
-  if (comment_ == "#" && (of_numbers_ || (!blank && layout_.width > 1)) &&
-      count_cells(line, layout_.delimiter, layout_.runs) == layout_.width) {
-    return false;
-  }
+  const bool any = of_numbers_ || (of_samples_ && !layout_.runs);
+  if (comment_ == "#" && (any || (!blank && layout_.width > 1)) && has_width(line)) return false;
   if (cells_.empty()) skipped_.heading = trimmed(rest);
+  if (begun_) count_like_row();
   ++skipped_.comments;
   return true;
 }

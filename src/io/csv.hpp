@@ -51,11 +51,17 @@ class CsvTable final : public Table {
   [[nodiscard]] std::size_t opening_quote(std::size_t begin);
   [[nodiscard]] std::size_t take_quoted(std::size_t quote);
   [[nodiscard]] bool is_blank() const noexcept;
+  /// Whether a line without a value is a record of missing ones.
+  [[nodiscard]] bool is_empty_row(std::string_view line);
+  [[nodiscard]] bool has_width(std::string_view line) const;
+  void count_like_row() noexcept;
 
   LineReader lines_;
   Layout layout_;
   std::string comment_;
   bool of_numbers_ = false;
+  bool of_samples_ = false;
+  bool begun_ = false;  // a record has been given
   bool check_;
   std::string text_;  // of a record with quotes
   std::vector<Part> parts_;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -48,6 +49,10 @@ struct Skipped {
   std::string heading{};      ///< the last comment before the first record, without its mark
   /// What else a format leaves out: "obsolete terms", 2.
   std::vector<std::pair<std::string, std::int64_t>> others{};
+  /// Lines of CSV that may have been meant as rows: comments below the first record, and rulings
+  /// and lines without a value that have the table's delimiters. With the number of the first.
+  std::int64_t like_rows = 0;
+  std::int64_t first_like_row = 0;
 };
 
 /// The records of a file from first to last, whatever its format.
@@ -139,6 +144,12 @@ struct TableOptions {
   /// A table of numbers: a line "# …" with as many cells as the others is a record in any case, and
   /// a given space stands for any blanks where single spaces cut the lines unevenly.
   bool of_numbers = false;
+  /// A table of samples, where a skipped row would shift the later ones. In CSV these are records
+  /// too: a line "# …" with as many cells as the others, a line of delimiters alone, and an empty
+  /// line between the values of a single column.
+  bool of_samples = false;
+  /// Of CSV: corrects the layout that was found in the first lines, by what the caller knows.
+  std::function<Layout(std::string_view head, char line_end, const Layout& found)> relayout{};
   /// Most bytes of a line, and of a record whose quotes span lines.
   std::size_t longest = std::size_t{1} << 20;
   /// Most bytes of a JSON object that spans lines or stands in a list.

@@ -15,7 +15,7 @@ target_sources(spiraltorch
 
 # From a table to a model and predictions.
 target_sources(spiraltorch
-  PRIVATE fit_table.cpp table_model.cpp table_report.cpp
+  PRIVATE fit_table.cpp random_stream.cpp table_loss.cpp table_model.cpp table_report.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/fit_table.hpp ${inc}/table_model.hpp)
 add_subdirectory(ranks)

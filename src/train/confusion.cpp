@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cmath>
+#include <map>
 #include <unordered_map>
 #include <utility>
 
@@ -11,6 +13,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/data/table_encoding.hpp"
 #include "train/class_rows.hpp"
 
 namespace spiraltorch {
@@ -47,6 +50,29 @@ std::vector<std::string> names_for(const Prediction& prediction) {
   return out;
 }
 
+// Without a common name, the prediction has its own names for the table's classes.
+bool knows_any(const std::vector<std::string>& names, const std::vector<std::string>& classes) {
+  return std::ranges::find_first_of(classes, names) != classes.end();
+}
+
+void check_row_weights(std::span<const float> weights, std::size_t rows) {
+  if (!weights.empty() && weights.size() != rows) {
+    fail(Errc::length_mismatch, kConfusion,
+         text("weights: got ", weights.size(), ", expected ", rows));
+  }
+  for (std::size_t i = 0; i < weights.size(); ++i) {
+    if (weights[i] >= 0 && std::isfinite(weights[i])) continue;
+    fail(Errc::invalid_value, kConfusion,
+         text("weights, row ", i, ": got ", weights[i], ", expected a finite number >= 0"));
+  }
+}
+
+std::string weight_text(double weight) {
+  constexpr double kLarge = 1000.0;
+  return weight >= kLarge ? number_text(weight, std::chars_format::fixed, 0)
+                          : number_text(weight, std::chars_format::general, 4);
+}
+
 ConfusionMatrix compared(const std::vector<std::int64_t>& truth,
                          const std::vector<std::int64_t>& said, std::vector<std::string> names) {
   if (said.size() != truth.size()) {
@@ -61,7 +87,14 @@ ConfusionMatrix compared(const std::vector<std::int64_t>& truth,
 
 ConfusionMatrix::ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said,
                                  std::vector<std::string> names)
-    : names_(std::move(names)), rows_(static_cast<std::int64_t>(truth.size())) {
+    : ConfusionMatrix(truth, said, std::move(names), {}) {}
+
+ConfusionMatrix::ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said,
+                                 std::vector<std::string> names, std::span<const float> weights)
+    : names_(std::move(names)),
+      rows_(static_cast<std::int64_t>(truth.size())),
+      weighted_(!weights.empty()) {
+  check_row_weights(weights, truth.size());
   const auto classes = static_cast<std::int64_t>(names_.size());
   if (truth.size() != said.size()) {
     fail(Errc::length_mismatch, kConfusion,
@@ -75,13 +108,16 @@ ConfusionMatrix::ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> sa
                              classes));
     }
   }
-  std::unordered_map<std::int64_t, std::int64_t> counts;
-  for (std::size_t i = 0; i < truth.size(); ++i) ++counts[truth[i] * classes + said[i]];
-  for (const auto& [cell, count] : counts)
-    cells_.push_back({cell / classes, cell % classes, count});
-  std::sort(cells_.begin(), cells_.end(), [](const Confusion& a, const Confusion& b) {
-    return std::pair(a.truth, a.said) < std::pair(b.truth, b.said);
-  });
+  std::map<std::int64_t, std::pair<std::int64_t, double>> cells;  // rows and their weight
+  for (std::size_t i = 0; i < truth.size(); ++i) {
+    auto& [rows, weight] = cells[truth[i] * classes + said[i]];
+    ++rows;
+    weight += weighted_ ? double{weights[i]} : 1.0;
+  }
+  for (const auto& [cell, sum] : cells) {
+    cells_.push_back({cell / classes, cell % classes, sum.first});
+    weights_.push_back(sum.second);
+  }
 }
 
 std::vector<std::vector<std::int64_t>> ConfusionMatrix::counts() const {
@@ -93,23 +129,37 @@ std::vector<std::vector<std::int64_t>> ConfusionMatrix::counts() const {
   return out;
 }
 
-double ConfusionMatrix::accuracy() const {
-  return rows_ == 0 ? 0.0 : static_cast<double>(right_in(cells_)) / static_cast<double>(rows_);
-}
-
-std::vector<std::int64_t> ConfusionMatrix::sums(bool of_truth) const {
-  std::vector<std::int64_t> out(names_.size());
-  for (const Confusion& c : cells_) {
-    out[static_cast<std::size_t>(of_truth ? c.truth : c.said)] += c.rows;
+std::vector<std::vector<double>> ConfusionMatrix::weighted_counts() const {
+  std::vector<std::vector<double>> out(names_.size(), std::vector<double>(names_.size()));
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    out[static_cast<std::size_t>(cells_[i].truth)][static_cast<std::size_t>(cells_[i].said)] =
+        weights_[i];
   }
   return out;
 }
 
-std::vector<double> ConfusionMatrix::shares_of(const std::vector<std::int64_t>& wholes) const {
+double ConfusionMatrix::accuracy() const {
+  double correct = 0.0, all = 0.0;
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    all += weights_[i];
+    if (cells_[i].truth == cells_[i].said) correct += weights_[i];
+  }
+  return all > 0 ? correct / all : 0.0;
+}
+
+std::vector<double> ConfusionMatrix::sums(bool of_truth) const {
   std::vector<double> out(names_.size());
-  for (const Confusion& c : cells_) {
-    const auto at = static_cast<std::size_t>(c.truth);
-    if (c.truth == c.said) out[at] = static_cast<double>(c.rows) / static_cast<double>(wholes[at]);
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    out[static_cast<std::size_t>(of_truth ? cells_[i].truth : cells_[i].said)] += weights_[i];
+  }
+  return out;
+}
+
+std::vector<double> ConfusionMatrix::shares_of(const std::vector<double>& wholes) const {
+  std::vector<double> out(names_.size());
+  for (std::size_t i = 0; i < cells_.size(); ++i) {
+    const auto at = static_cast<std::size_t>(cells_[i].truth);
+    if (cells_[i].truth == cells_[i].said && wholes[at] > 0) out[at] = weights_[i] / wholes[at];
   }
   return out;
 }
@@ -133,7 +183,7 @@ std::vector<Confusion> ConfusionMatrix::most_confused(std::int64_t count) const 
 }
 
 std::string ConfusionMatrix::table(bool numbered) const {
-  const auto all = counts();
+  const auto all = weighted_counts();
   const auto found = recall();
   const auto sure = precision();
   const auto truths = sums(true);
@@ -147,7 +197,7 @@ std::string ConfusionMatrix::table(bool numbered) const {
     const std::string name = cut_to_width(printable(names_[i]), numbered ? 12 : 24);
     cells[0].push_back(numbered ? number : name);
     cells.push_back(numbered ? std::vector{number, name} : std::vector{name});
-    for (const std::int64_t count : all[i]) cells.back().push_back(count_text(count));
+    for (const double weight : all[i]) cells.back().push_back(weight_text(weight));
     cells.back().push_back(truths[i] > 0 ? share_text(found[i]) : "-");
     cells.back().push_back(saids[i] > 0 ? share_text(sure[i]) : "-");
   }
@@ -170,8 +220,11 @@ std::string ConfusionMatrix::pairs() const {
 
 std::string ConfusionMatrix::text() const {
   const std::string end =
-      spiraltorch::text("accuracy ", share_text(accuracy()), " (", right_in(cells_), " of ", rows_,
-                        " rows, ", names_.size(), " classes)");
+      weighted_
+          ? spiraltorch::text("weighted accuracy ", share_text(accuracy()), " (by the weights of ",
+                              rows_, " rows, ", names_.size(), " classes)")
+          : spiraltorch::text("accuracy ", share_text(accuracy()), " (", right_in(cells_), " of ",
+                              rows_, " rows, ", names_.size(), " classes)");
   if (names_.size() <= kMostInTable) {
     for (const bool numbered : {false, true}) {
       const std::string lines = table(numbered);
@@ -192,15 +245,25 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const Tensor& tar
 ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader& targets) {
   const std::vector<std::int64_t> said = prediction.classes();
   std::vector<std::string> names = names_for(prediction);
+  // Another table may number its classes otherwise.
+  const auto& encoding = targets.encoding();
+  const bool by_name = !prediction.names().empty() && encoding != nullptr &&
+                       !encoding->classes().empty() && knows_any(names, encoding->classes());
+  const auto classes = std::ssize(by_name ? encoding->classes() : names);
   std::vector<std::int64_t> truth;
   DataIterator pass = targets.at_epoch(0);
   std::int64_t number = 0;
   while (const auto batch = pass.next()) {
     const auto part = train::classes_in(kConfusion, text("batch ", number++, ", targets, "),
-                                        batch->target, static_cast<std::int64_t>(names.size()));
+                                        batch->target, classes);
     truth.insert(truth.end(), part.begin(), part.end());
   }
-  return compared(truth, said, std::move(names));
+  if (!by_name) return compared(truth, said, std::move(names));
+  std::vector<std::string> labels;
+  labels.reserve(truth.size());
+  for (const std::int64_t c : truth)
+    labels.push_back(encoding->classes()[static_cast<std::size_t>(c)]);
+  return confusion_matrix(prediction, labels);
 }
 
 ConfusionMatrix confusion_matrix(const Prediction& prediction, List<std::string> targets) {

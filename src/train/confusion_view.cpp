@@ -36,8 +36,9 @@ Svg squares(const ConfusionMatrix& m) {
   const double left = kEdge + widest(names) + 8.0;
   // Names above stand on end.
   const double top = kEdge + 18.0 + widest(names) + 8.0;
-  const std::string heading = text("accuracy ", std::round(1000.0 * m.accuracy()) / 10.0,
-                                   " %  (rows: truth, columns: what was said)");
+  const std::string heading = text(
+      m.weighted() ? "weighted " : "", "accuracy ", std::round(1000.0 * m.accuracy()) / 10.0,
+      " %  (rows: truth, columns: what was said)", m.weighted() ? "; counts are unweighted" : "");
   Svg out(std::max(left + side, kEdge + Svg::width_of(heading)) + kEdge, top + side + kEdge);
   out.label({kEdge, kEdge}, heading, kGrey);
   for (std::size_t i = 0; i < names.size(); ++i) {
@@ -81,10 +82,11 @@ Svg bars_of_pairs(const ConfusionMatrix& m) {
   left += kEdge + 8.0;
   Svg out(left + kWidth + 60.0,
           2.0 * kEdge + 10.0 + kStep * static_cast<double>(std::max<std::size_t>(1, pairs.size())));
-  out.label({kEdge, kEdge},
-            text("most confused of ", m.names().size(), " classes; accuracy ",
-                 std::round(1000.0 * m.accuracy()) / 10.0, " %"),
-            kGrey);
+  out.label(
+      {kEdge, kEdge},
+      text("most confused of ", m.names().size(), " classes; ", m.weighted() ? "weighted " : "",
+           "accuracy ", std::round(1000.0 * m.accuracy()) / 10.0, " %"),
+      kGrey);
   for (std::size_t k = 0; k < pairs.size(); ++k) {
     const double y = kEdge + 12.0 + kStep * static_cast<double>(k);
     const double width =

@@ -9,14 +9,15 @@
 
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/nn/loss.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/train/metrics.hpp"
 #include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/trainer.hpp"
+#include "train/random_stream.hpp"
+#include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
@@ -27,44 +28,6 @@ using dataset::TableEncoding;
 using Loaders = std::pair<DataLoader, std::optional<DataLoader>>;
 
 constexpr const char* kFit = "fit_table";
-
-// The process-wide generator begins at a seed, and goes on afterwards as if nothing had been drawn.
-class Seeded {
- public:
-  explicit Seeded(std::uint64_t seed) : before_(rng_state()) { manual_seed(seed); }
-  Seeded(const Seeded&) = delete;
-  Seeded& operator=(const Seeded&) = delete;
-  ~Seeded() { set_rng_state(before_); }
-
- private:
-  PhiloxState before_;
-};
-
-// Squared errors in the target's deviations, so that rates and penalty mean the same in any unit.
-class ScaledError final : public nn::Loss {
- public:
-  explicit ScaledError(double deviation) : factor_(1.0 / deviation) {}
-  [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override {
-    return squares_.forward(prediction * factor_, target * factor_);
-  }
-  [[nodiscard]] nn::LossResult value_and_gradient(const Tensor& prediction,
-                                                  const Tensor& target) const override {
-    return back(squares_.value_and_gradient(prediction * factor_, target * factor_));
-  }
-  [[nodiscard]] nn::LossResult weighted(const Tensor& prediction, const Tensor& target,
-                                        const Tensor& weight) const override {
-    return back(squares_.weighted(prediction * factor_, target * factor_, weight));
-  }
-  [[nodiscard]] std::string repr() const override { return "ScaledError()"; }
-
- private:
-  [[nodiscard]] nn::LossResult back(nn::LossResult result) const {
-    result.gradient = result.gradient * factor_;
-    return result;
-  }
-  nn::MeanSquaredError squares_;
-  double factor_;
-};
 
 void check(const FitTableOptions& o) {
   const auto expect = [](bool good, const char* what, double got, const char* expected) {
@@ -78,6 +41,17 @@ void check(const FitTableOptions& o) {
   expect(o.lr > 0.0 && std::isfinite(o.lr), "lr", o.lr, "a finite number > 0");
   expect(o.penalty >= 0.0 && std::isfinite(o.penalty), "penalty", o.penalty,
          "a finite number >= 0");
+}
+
+void warn_of_unused(const FitTableOptions& o) {
+  const FitTableOptions usual;
+  if (!o.test_rows.empty() && o.holdout != usual.holdout) {
+    warn("[fit_table] holdout has no effect: test_rows names the test rows");
+  }
+  const double dropout = o.model.dropout;
+  if (o.model.hidden.empty() && dropout != usual.model.dropout && dropout != 0.0) {
+    warn("[fit_table] dropout has no effect: the model has no hidden layer");
+  }
 }
 
 Loaders parts_of(const Table& table, const FitTableOptions& o) {
@@ -118,15 +92,17 @@ std::int64_t epochs_for(std::int64_t steps_each) {
   return std::clamp<std::int64_t>(kSteps / steps_each, 10, 200);
 }
 
-// Weights shrink as much as in a regression whose penalty joins the sum of all rows' losses; those
-// of the layers beside the linear part more, for they can say more. Offsets are free.
-std::vector<optim::ParamGroup> groups_of(const nn::Module& model, const FitTableOptions& o,
+// The penalty joins the sum of all rows' losses. That of the linear part is scikit-learn's: Ridge
+// adds λ·Σw² to squared errors, and a logistic regression λ/2·Σw², where two classes have one
+// weight that is the difference of our two. Hidden layers have more, for they can fit more. Biases
+// have none.
+std::vector<optim::ParamGroup> groups_of(const TableModel& model, const FitTableOptions& o,
                                          std::int64_t rows) {
   constexpr double kDeeper = 5.0;
   const double decay = o.penalty / static_cast<double>(rows);
   std::vector<optim::ParamGroup> out(3);
   for (optim::ParamGroup& group : out) group.lr = o.lr;
-  out[0].weight_decay = decay;
+  out[0].weight_decay = model.classes().size() > 2 ? decay : 2.0 * decay;
   out[1].weight_decay = kDeeper * decay;
   for (const auto& [name, parameter] : model.named_parameters()) {
     const bool offset = name.ends_with("bias");
@@ -136,28 +112,18 @@ std::vector<optim::ParamGroup> groups_of(const nn::Module& model, const FitTable
   return out;
 }
 
-std::unique_ptr<nn::Loss> loss_of(const TableEncoding& encoding, const DataLoader& train,
-                                  bool balanced) {
-  if (encoding.classes().empty()) {
-    return std::make_unique<ScaledError>(encoding.target().deviation);
-  }
-  if (!balanced) return std::make_unique<nn::CrossEntropy>();
-  return std::make_unique<nn::CrossEntropy>(class_weights(train, std::ssize(encoding.classes())));
-}
-
 History teach(const std::shared_ptr<TableModel>& model, const Loaders& loaders,
-              const FitTableOptions& o) {
+              const nn::Loss& loss, const FitTableOptions& o) {
   const std::int64_t rows = *loaders.first.len();
   const std::int64_t ranks = distributed::current().world_size();  // which divide each batch
   const std::int64_t size = (o.batch_size.value_or(batch_size_for(rows)) - 1) / ranks + 1;
   const std::int64_t steps = ((rows + size - 1) / size + ranks - 1) / ranks;
   const std::int64_t epochs = o.epochs.value_or(epochs_for(steps));
-  const auto loss = loss_of(model->encoding(), loaders.first, o.balanced);
   ModuleTrainer trainer({.optimizer = optim::Adam(groups_of(*model, o, rows)),
                          .scheduler = optim::CosineLR(epochs * steps, 0.0, optim::Interval::step)});
   std::optional<EpochSource> watched;
   if (loaders.second) watched.emplace(loaders.second->batched(1024));
-  return trainer.fit(model, *loss, loaders.first.shuffle(o.seed).batched(size), epochs, watched,
+  return trainer.fit(model, loss, loaders.first.shuffle(o.seed).batched(size), epochs, watched,
                      {.progress = o.progress});
 }
 
@@ -173,24 +139,37 @@ void examine(const std::shared_ptr<TableModel>& model, const DataLoader& rows,
   for (const char* name : names) metrics.push_back(metric_named(name));
   std::vector<std::int64_t> truth;
   std::vector<std::int64_t> said;
+  std::vector<float> weights;
   each_output(model, rows.batched(1024), [&](const Tensor& output, const Batch& batch) {
     for (const auto& metric : metrics) metric->update(output, batch);
     report.tested += output.rows();
     if (classes.empty()) return;
     for (const float value : batch.target.data()) truth.push_back(static_cast<std::int64_t>(value));
     for (const std::int64_t best : Prediction(output, classes).classes()) said.push_back(best);
+    if (!batch.weight) return;
+    for (const float weight : batch.weight->data()) weights.push_back(weight);
   });
   for (const auto& metric : metrics) report.metrics.emplace_back(metric->name(), metric->value());
-  if (!classes.empty()) report.confusion.emplace(truth, said, classes);
+  if (!classes.empty()) report.confusion.emplace(truth, said, classes, weights);
 }
 
-// The largest class' share.
-double baseline_of(const ConfusionMatrix& confusion) {
-  std::int64_t most = 0;
-  for (const auto& row : confusion.counts()) {
-    most = std::max(most, std::reduce(row.begin(), row.end()));
+std::vector<std::string> without_weight(const std::vector<std::string>& classes,
+                                        const std::vector<double>& weights) {
+  std::vector<std::string> out;
+  for (std::size_t i = 0; i < classes.size(); ++i) {
+    if (weights[i] == 0.0) out.push_back(classes[i]);
   }
-  return static_cast<double>(most) / static_cast<double>(confusion.rows());
+  return out;
+}
+
+// What the metrics of the test rows are about, and what they are compared with.
+void describe_classes(const std::vector<std::string>& classes, const DataLoader& rows,
+                      TableReport& report) {
+  const std::vector<double> weights = train::weight_by_class(rows, classes.size());
+  report.baseline = *std::max_element(weights.begin(), weights.end()) /
+                    std::reduce(weights.begin(), weights.end());
+  report.untested_classes = without_weight(classes, weights);
+  if (classes.size() == 2) report.positive_class = classes[1];
 }
 
 }  // namespace
@@ -205,13 +184,20 @@ TableFit fit_table(const Table& table, const FitTableOptions& options) {
          text("balanced: got true for '", shown(encoding.target().name),
               "', which is a number, expected a target with classes"));
   }
-  const Seeded seeded(options.seed);
-  TableFit out{std::make_shared<TableModel>(encoding, options.model), {}};
+  const std::vector<std::string>& classes = encoding.classes();
+  const train::SeededTableModel seeded(encoding, options.model, options.seed);
+  warn_of_unused(options);
+  TableFit out{seeded.model(), {}};
+  out.report.weight = table.weight();
   out.report.table = table.repr();
   out.report.trained = *loaders.first.len();
-  out.report.history = teach(out.model, loaders, options);
+  const std::vector<double> weights = train::weight_by_class(loaders.first, classes.size());
+  out.report.untrained_classes = without_weight(classes, weights);
+  const train::TableLoss loss(encoding.target(), weights, out.report.trained, options.balanced);
+  out.report.history = teach(out.model, loaders, loss, options);
   if (loaders.second) examine(out.model, *loaders.second, out.report);
-  if (out.report.confusion) out.report.baseline = baseline_of(*out.report.confusion);
+  out.report.untested_classes = classes;
+  if (out.report.confusion) describe_classes(classes, *loaders.second, out.report);
   out.model->eval();
   out.report.seconds = watch.seconds();
   return out;

@@ -11,6 +11,7 @@
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/outputs.hpp"
@@ -18,6 +19,7 @@
 #include "spiraltorch/train/trainer.hpp"
 #include "train/class_metrics.hpp"
 #include "train/step.hpp"
+#include "train/trainer_state.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -63,6 +65,8 @@ Scores train::scores_of(const nn::Module& module) {
 Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
   require(module != nullptr, Errc::invalid_value, "predict", "module: got none, expected one");
   std::vector<std::string> names = class_names_of(*module);
+  const std::string advice = train::advice_on_encoding("predict", *module, batches);
+  if (!advice.empty()) warn(advice);
   std::vector<Tensor> outputs;
   const LongCall predicting("predict", train::known_batches(batches));
   train::each_output_on(train::device_of(*module), *module, batches,

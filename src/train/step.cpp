@@ -13,6 +13,7 @@
 #include "spiraltorch/optim/clip.hpp"
 #include "spiraltorch/tensor/recording.hpp"
 #include "train/ranks/replica.hpp"
+#include "train/table_loss.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch::train {
@@ -252,7 +253,9 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
                 .result = {.rows = input.rows(), .mass = mass_of(batch)}};
     out.batch = beside(out.output, input, batch);
     Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
-    out.divisor = divisor_of(loss_, out);
+    // A table's gradient is a mean over the rows, whatever they weigh.
+    const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;
+    out.divisor = by_rows ? static_cast<double>(input.rows()) : divisor_of(loss_, out);
     if (const auto other = out.divisor > 0 ? std::nullopt : as_mean_over_rows(loss_, out.batch))
       work.at = loss_at(out.output, *other);
     out.gradient = checked_gradient(work, out.result);

@@ -17,6 +17,8 @@
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/nn/state_file.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "train/random_stream.hpp"
+#include "train/trainer_state.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -45,21 +47,28 @@ std::int64_t embedding_width(std::size_t categories) {
       std::min(kMost, std::ceil(std::sqrt(static_cast<double>(categories + 1)))));
 }
 
-nn::ModulePtr hidden_layers(std::int64_t inputs, std::int64_t outputs,
-                            const TableModelOptions& options) {
-  if (options.hidden.empty()) return nullptr;
-  auto out = std::make_shared<nn::Sequential>();
-  std::int64_t width = inputs;
-  for (std::size_t i = 0; i < options.hidden.size(); ++i) {
-    const double he = std::sqrt(6.0);  // for ReLU
-    out->append(std::make_shared<nn::Linear>(width, options.hidden[i], text("hidden", i + 1),
-                                             nn::LinearOptions{.gain = he}));
-    out->append(std::make_shared<nn::Relu>());
-    if (options.dropout > 0.0) out->append(std::make_shared<nn::Dropout>(options.dropout));
-    width = options.hidden[i];
-  }
-  out->append(std::make_shared<nn::Linear>(width, outputs, "output",
-                                           nn::LinearOptions{.init = nn::Init::zeros}));
+// He's initialisation for ReLU.
+nn::ModulePtr hidden_layer(std::int64_t inputs, std::int64_t outputs, const std::string& name,
+                           train::RandomStream* random) {
+  const double gain = std::sqrt(6.0);
+  const nn::Init init = random == nullptr ? nn::Init::kaiming : nn::Init::zeros;
+  auto out = std::make_shared<nn::Linear>(inputs, outputs, name,
+                                          nn::LinearOptions{.init = init, .gain = gain});
+  if (random == nullptr) return out;
+  const std::vector<nn::Parameter> parameters = out->parameters();  // weight and bias
+  random->fill_uniform(parameters[0], gain / std::sqrt(static_cast<double>(inputs)));
+  random->fill_uniform(parameters[1], 1.0 / std::sqrt(static_cast<double>(inputs)));
+  return out;
+}
+
+nn::ModulePtr embedding_layer(std::int64_t count, std::int64_t width, train::RandomStream* random) {
+  const PhiloxState before = rng_state();
+  auto out = std::make_shared<nn::Embedding>(count, width);
+  if (random == nullptr) return out;
+  // The constructor always draws. Its numbers are given back unless another thread drew as well.
+  const auto blocks = static_cast<std::uint64_t>((count * width + 3) / 4);
+  if (rng_state().block == before.block + blocks) set_rng_state(before);
+  random->fill_normal(out->weight());
   return out;
 }
 
@@ -74,15 +83,18 @@ std::string sizes_text(const std::vector<std::int64_t>& sizes) {
 }  // namespace
 
 TableModel::TableModel(TableEncoding encoding, TableModelOptions options)
+    : TableModel(std::move(encoding), std::move(options), nullptr) {}
+
+TableModel::TableModel(TableEncoding encoding, TableModelOptions options,
+                       const std::shared_ptr<train::RandomStream>& random)
     : encoding_(std::move(encoding)), options_(std::move(options)) {
   check(options_);
-  const std::int64_t inputs = add_pieces();
+  const std::int64_t inputs = add_pieces(random.get());
   const std::int64_t outputs = encoding_.classes().empty() ? 1 : std::ssize(encoding_.classes());
   wide_ = std::make_shared<nn::Linear>(inputs, outputs, "linear",
                                        nn::LinearOptions{.init = nn::Init::zeros});
   register_module("wide", wide_);
-  deep_ = hidden_layers(inputs, outputs, options_);
-  if (deep_ != nullptr) register_module("deep", deep_);
+  if (!options_.hidden.empty()) add_hidden(inputs, outputs, random);
   if (encoding_.classes().empty()) {
     mean_ = number(encoding_.target().mean);
     deviation_ = number(encoding_.target().deviation);
@@ -94,8 +106,31 @@ TableModel::TableModel(TableEncoding encoding, TableModelOptions options)
   set_metadata(kModel, Json({{"hidden", options_.hidden}, {"dropout", options_.dropout}}).dump());
 }
 
+void TableModel::add_hidden(std::int64_t inputs, std::int64_t outputs,
+                            const std::shared_ptr<train::RandomStream>& random) {
+  const auto deep = std::make_shared<nn::Sequential>();
+  const auto seeded = std::make_shared<nn::Sequential>();
+  const auto append = [&](const nn::ModulePtr& layer) {
+    deep->append(layer);
+    seeded->append(layer);
+  };
+  for (std::size_t i = 0; i < options_.hidden.size(); ++i) {
+    append(hidden_layer(inputs, options_.hidden[i], text("hidden", i + 1), random.get()));
+    append(std::make_shared<nn::Relu>());
+    inputs = options_.hidden[i];
+    if (options_.dropout == 0.0) continue;
+    deep->append(std::make_shared<nn::Dropout>(options_.dropout));
+    if (random != nullptr) seeded->append(train::stream_dropout(options_.dropout, random));
+  }
+  append(std::make_shared<nn::Linear>(inputs, outputs, "output",
+                                      nn::LinearOptions{.init = nn::Init::zeros}));
+  deep_ = deep;
+  register_module("deep", deep_);
+  if (random != nullptr) seeded_ = seeded;
+}
+
 // Returns how many columns the layers get.
-std::int64_t TableModel::add_pieces() {
+std::int64_t TableModel::add_pieces(train::RandomStream* random) {
   std::int64_t inputs = 0;
   for (const EncodedColumn& column : encoding_.columns()) {
     const std::int64_t last = column.first + column.width;
@@ -109,8 +144,7 @@ std::int64_t TableModel::add_pieces() {
       continue;
     }
     const std::int64_t width = embedding_width(column.categories.size());
-    const auto embedding =
-        std::make_shared<nn::Embedding>(std::ssize(column.categories) + 1, width);
+    const auto embedding = embedding_layer(std::ssize(column.categories) + 1, width, random);
     register_module(text("column", column.first), embedding);
     pieces_.push_back({column.first, last, embedding});
     inputs += width;
@@ -134,7 +168,8 @@ Tensor TableModel::forward(const Tensor& input) {
     x = ops::cat(parts, Axis::cols);
   }
   Tensor out = wide_->forward(x);
-  if (deep_ != nullptr) out = out + deep_->forward(x);
+  if (deep_ != nullptr)
+    out = out + (seeded_ != nullptr && training() ? seeded_ : deep_)->forward(x);
   return mean_ ? out * *deviation_ + *mean_ : out;
 }
 
@@ -166,9 +201,8 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
     throw FormatError("open", text("file '", path, "', metadata '", kModel, "': got ", error.what(),
                                    ", expected hidden and dropout"));
   }
-  const PhiloxState generator = rng_state();  // the first weights are replaced at once
-  auto model = std::make_shared<TableModel>(TableEncoding::from_json(entry(kTable)), options);
-  set_rng_state(generator);
+  // The initial weights are replaced at once, and take no numbers of the process-wide generator.
+  auto model = train::SeededTableModel(TableEncoding::from_json(entry(kTable)), options, 0).model();
   model->load_state_dict(file.tensors);
   nn::set_metadata_of(*model, file.modules);  // also what others have said of it
   model->eval();
@@ -198,6 +232,19 @@ std::string TableModel::repr() const {
 void describe_table(nn::Module& module, const TableEncoding& encoding) {
   module.set_metadata(kTable, encoding.to_json());
   module.set_metadata(kClasses, encoding.classes().empty() ? "" : Json(encoding.classes()).dump());
+}
+
+std::string train::advice_on_encoding(std::string_view op, const nn::Module& module,
+                                      const EpochSource& source) {
+  const auto own = module.metadata().find(kTable);
+  if (own == module.metadata().end() || !source.loader()) return {};
+  const auto encoding = source.loader()->encoding();
+  if (encoding == nullptr || encoding->agrees_with(TableEncoding::from_json(own->second)))
+    return {};
+  return text("[", op,
+              "] loader: got one with other columns, scales or classes than the module was trained "
+              "with, so its results are not valid. Pass the rows themselves to predict, or take "
+              "both loaders from one holdout or parts");
 }
 
 TableEncoding table_encoding_of(const nn::Module& module) {

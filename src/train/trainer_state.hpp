@@ -129,6 +129,9 @@ void check_metrics(std::string_view op, const std::vector<std::shared_ptr<const 
 /// Of a table's loader, so that the module's file tells how new rows become inputs, and what its
 /// outputs mean.
 void describe(nn::Module& module, const EpochSource& source);
+/// A warning where a table's loader encodes rows otherwise than the module's training did, or "".
+[[nodiscard]] std::string advice_on_encoding(std::string_view op, const nn::Module& module,
+                                             const EpochSource& source);
 [[nodiscard]] History history_of(const FitProgress& fit);
 inline constexpr std::string_view kAmidEpoch =
     "trainer: got one amid an epoch, expected one between epochs: a callback may train with "

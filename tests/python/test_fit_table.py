@@ -99,7 +99,7 @@ def test_a_plain_module_that_a_table_trained_takes_its_rows(root, tmp_path):
 
 
 def test_numbers_are_told_in_their_own_unit():
-    """As scikit-learn's ridge regression, whose penalty is half of ours."""
+    """As scikit-learn's ridge regression."""
     np = pytest.importorskip("numpy", reason="NumPy is not installed")
     linear = pytest.importorskip("sklearn.linear_model", reason="scikit-learn is not installed")
     draw = np.random.default_rng(0)
@@ -109,7 +109,7 @@ def test_numbers_are_told_in_their_own_unit():
         {"a": x[:, 0], "b": x[:, 1], "pay": y}, "pay", holdout=0, hidden=None, epochs=200
     )
     scaled = (x - x.mean(0)) / x.std(0)
-    expected = linear.Ridge(alpha=0.5).fit(scaled, y).predict(scaled)
+    expected = linear.Ridge(alpha=1).fit(scaled, y).predict(scaled)
     said = fit.model.predict({"a": x[:, 0], "b": x[:, 1]}).values
     assert np.abs(np.array(said) - expected).max() < 0.01 * y.std()
 

@@ -72,7 +72,8 @@ def test_tables_as_they_are(write, text, target, inputs, targets):
 
 
 def test_the_summary_says_what_was_found_and_why(write):
-    table = from_table(write("x,town,id,y\n1,Bonn,7,a\n2,?,7,b\n,Kiel,7,\n3,Bonn,7,b\n"), "y")
+    with pytest.warns(RuntimeWarning, match="1 of 4 rows is left out"):
+        table = from_table(write("x,town,id,y\n1,Bonn,7,a\n2,?,7,b\n,Kiel,7,\n3,Bonn,7,b\n"), "y")
     assert [(c.name, c.kind, c.gaps) for c in table.columns] == [
         ("x", "number", 0),
         ("town", "category", 1),

@@ -189,6 +189,16 @@ def test_a_table_is_fitted_as_by_one_process(comm):
     np.testing.assert_allclose(weights(found), weights(expected), atol=1e-4)
 
 
+def test_weighted_rows_of_a_table_count_as_in_one_process(comm):
+    x = X.numpy()
+    table = {"x": x[:, 0], "y": x[:, :2].sum(1), "w": np.where(x[:, 1] > 0.5, 20.0, 1.0)}
+    options = {"weight": "w", "epochs": 3, "dropout": 0, "batch_size": 4 * comm.world_size}
+    found = st.fit_table(table, "y", **options).model
+    with dist.Scope():
+        expected = st.fit_table(table, "y", **options).model
+    np.testing.assert_allclose(weights(found), weights(expected), atol=1e-4)
+
+
 def test_one_rank_or_early_stopping_stops_all(comm):
     net, trainer = plain()
     stop = AfterBatch(lambda fit: setattr(fit, "stop", fit.batch == 2))

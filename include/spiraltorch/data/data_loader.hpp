@@ -83,7 +83,7 @@ class SPIRALTORCH_API DataLoader {
       double fraction, std::optional<std::uint64_t> seed = {}) const;
   /// The rest, and round(share·len) samples drawn by `seed` for validation: the same in every
   /// epoch, at least one on either side. `stratify` keeps the shares of the classes, which targets
-  /// of one column name; by default it does so where these are whole numbers, each at least twice.
+  /// of one column name; by default it does so where these are whole numbers, few of them unique.
   [[nodiscard]] std::pair<DataLoader, DataLoader> holdout(double share, std::uint64_t seed = 0,
                                                           std::optional<bool> stratify = {}) const;
   /// Positions rank, rank + world, …; even: of the first ⌊len/world⌋·world.

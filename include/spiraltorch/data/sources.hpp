@@ -102,8 +102,9 @@ struct TableOptions {
 /// Finite decimal numbers in chosen columns of a file, packed by gzip, zstd or xz or not; also
 /// amounts such as "$1,250.50" and "45%", which is 0.45. Quotes as in RFC 4180; a byte-order mark,
 /// rows without a value and lines that begin with # and have other cells than the table are
-/// skipped; `out_of_range` for a column that does not exist, `invalid_value` for a name that two
-/// have. A first line of numbers that `header` takes for names gives a warning.
+/// skipped, below the first line with a warning; `out_of_range` for a column that does not exist,
+/// `invalid_value` for a name that two have. A first line of numbers that `header` takes for names
+/// gives a warning.
 [[nodiscard]] SPIRALTORCH_API DataLoader from_csv(const std::string& path, const Columns& inputs,
                                                   const Columns& targets,
                                                   const TableOptions& options = {});

@@ -35,6 +35,9 @@ struct TableChoices {
   std::optional<bool> header{};
   std::optional<char> decimal{};
   std::optional<std::string> encoding{};
+  /// Whether "NA", "null", "?" and the like are missing values among classes, categories and texts.
+  /// Among numbers and dates they always are.
+  bool default_gaps = true;
 };
 
 /// What was found out about a column.
@@ -58,13 +61,15 @@ class SPIRALTORCH_API Table {
 
   /// Rows with a target.
   [[nodiscard]] std::int64_t rows() const noexcept;
-  /// Rows that were left out, as their target is a gap.
+  /// Rows that were left out, with a warning, because their target is missing.
   [[nodiscard]] std::int64_t left_out() const noexcept;
   /// All columns but the target.
   [[nodiscard]] const std::vector<TableColumn>& columns() const noexcept;
   [[nodiscard]] const std::string& target() const noexcept;
   /// Names of the classes; none where the target is a number.
   [[nodiscard]] const std::vector<std::string>& classes() const noexcept;
+  /// The name of the column with the rows' weights, if there is one.
+  [[nodiscard]] const std::optional<std::string>& weight() const noexcept;
 
   /// All rows, with an encoding learnt from all of them.
   [[nodiscard]] DataLoader loader() const;
@@ -86,7 +91,8 @@ class SPIRALTORCH_API Table {
 /// A table whose columns say themselves what they are: numbers (also "1,250.00", "$980", "45%"),
 /// categories, dates, texts, gaps. Delimiter, encoding, packing and format are found out as well:
 /// CSV, workbooks, JSON, sparse rows "1 3:0.5". Two readings that are as good are refused with
-/// both, and with the choice that decides.
+/// both, and with the choice that decides. Rows that are left out, and choices that have no effect,
+/// give a warning.
 ///
 /// @code
 ///   const Table table = from_table("penguins.csv", "species");

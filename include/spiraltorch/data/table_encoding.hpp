@@ -56,12 +56,15 @@ class SPIRALTORCH_API ColumnBatch {
 
   ColumnBatch() = default;
   /// One row of numbers and texts: {{"age", 31}, {"town", "Bonn"}}.
-  using Cell = std::variant<detail::Number, std::string>;
+  using Cell = std::variant<detail::Number, std::string, std::int64_t>;
   ColumnBatch(std::initializer_list<std::pair<std::string, Cell>> row);
 
   /// `invalid_value` for a name that is there, `shape_mismatch` for another number of rows or
   /// several columns of a tensor.
   ColumnBatch& add(std::string name, Values values);
+  /// A column of mixed cells. Those marked in `numbers` are numbers as programs print them, with a
+  /// decimal point whatever the other cells use. `shape_mismatch` unless each text has a mark.
+  ColumnBatch& add(std::string name, std::vector<std::string> texts, std::vector<bool> numbers);
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   /// Whether there is a column of this name.
@@ -70,10 +73,15 @@ class SPIRALTORCH_API ColumnBatch {
   [[nodiscard]] const Values& operator[](std::string_view name) const;
   /// The values of a column by its number, from 0.
   [[nodiscard]] const Values& at(std::size_t column) const { return values_.at(column); }
+  /// The marks of a column of mixed cells; empty for other columns.
+  [[nodiscard]] const std::vector<bool>& numbers(std::size_t column) const {
+    return numbers_.at(column);
+  }
 
  private:
   std::vector<std::string> names_;
   std::vector<Values> values_;
+  std::vector<std::vector<bool>> numbers_;
   std::int64_t rows_ = 0;
 };
 
@@ -98,7 +106,7 @@ struct EncodedTarget {
   std::string name{};
   /// Names of the classes, whose numbers are the targets; none: the target is a number.
   std::vector<std::string> classes{};
-  double mean = 0.0;       ///< of a number, in the rows that were learnt from
+  double mean = 0.0;       ///< of a number in the training rows, weighted if they have weights
   double deviation = 1.0;  ///< the same; 1 where all are equal
 };
 
@@ -126,11 +134,17 @@ class SPIRALTORCH_API TableEncoding {
   /// New rows as an input. Columns are found by name, in any order; further ones, the target among
   /// them, are ignored. `out_of_range` names a column that is missing, a FormatError the place of a
   /// cell that cannot be read. Values never seen before count as "other" ones, or as none.
+  /// Each row gives one row of the input, which does not depend on the other rows.
   [[nodiscard]] Tensor encode(const std::string& path,
                               const std::optional<std::string>& encoding = {}) const;
   [[nodiscard]] Tensor encode(const ColumnBatch& rows) const;
   /// The stream is taken, and released by an error too.
   [[nodiscard]] Tensor encode(ArrowArrayStream* rows) const;
+
+  /// A copy that reads all numbers of new rows with this decimal mark, '.' or ','.
+  [[nodiscard]] TableEncoding with_decimal(char mark) const;
+  /// Whether both have the same input columns, scales, categories and classes.
+  [[nodiscard]] bool agrees_with(const TableEncoding& other) const;
 
   [[nodiscard]] std::string to_json() const;
   /// FormatError for a text that `to_json` did not write.

@@ -27,11 +27,19 @@ class SPIRALTORCH_API ConfusionMatrix {
   /// Classes of the same rows, each in [0, names.size()).
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said,
                   std::vector<std::string> names);
+  /// The same where accuracy, precision and recall count each row by its weight, a finite number
+  /// >= 0. Without weights each row has 1.
+  ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said, std::vector<std::string> names,
+                  std::span<const float> weights);
 
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   /// [truth][said].
   [[nodiscard]] std::vector<std::vector<std::int64_t>> counts() const;
+  /// Whether the rows have weights.
+  [[nodiscard]] bool weighted() const noexcept { return weighted_; }
+  /// The sums of the rows' weights, [truth][said].
+  [[nodiscard]] std::vector<std::vector<double>> weighted_counts() const;
   /// The share of rows that were taken for what they are.
   [[nodiscard]] double accuracy() const;
   /// Of each class: the share of the rows taken for it that belong to it; 0 where there are none.
@@ -47,14 +55,16 @@ class SPIRALTORCH_API ConfusionMatrix {
   void view(const std::string& path) const;
 
  private:
-  [[nodiscard]] std::vector<std::int64_t> sums(bool of_truth) const;
-  [[nodiscard]] std::vector<double> shares_of(const std::vector<std::int64_t>& wholes) const;
+  [[nodiscard]] std::vector<double> sums(bool of_truth) const;
+  [[nodiscard]] std::vector<double> shares_of(const std::vector<double>& wholes) const;
   [[nodiscard]] std::string table(bool numbered) const;
   [[nodiscard]] std::string pairs() const;
 
   std::vector<std::string> names_;
   std::vector<Confusion> cells_;  // that are not 0, by truth, then by what was said
+  std::vector<double> weights_;   // of the cells
   std::int64_t rows_ = 0;
+  bool weighted_ = false;
 };
 
 /// Of a prediction and what is true: class numbers, or rows of probabilities. Classes without names
@@ -65,7 +75,8 @@ class SPIRALTORCH_API ConfusionMatrix {
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                const Tensor& targets);
-/// The same with the targets of a loader's epoch 0, which is what was predicted.
+/// The same with the targets of a loader's epoch 0, which is what was predicted. The classes of a
+/// table's loader are matched by name.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                const DataLoader& targets);
 /// The same with names of classes; `invalid_value` for one that the prediction does not know.

@@ -18,14 +18,14 @@ namespace spiraltorch {
 /// How `fit_table` trains and tests.
 struct FitTableOptions {
   double holdout = 0.2;  ///< share of the rows that only test; 0: none
-  /// Their numbers instead, among the rows that have a target.
+  /// Their numbers instead, among the rows that have a target; empty: `holdout` decides.
   std::vector<std::int64_t> test_rows{};
   TableModelOptions model{};  ///< its layers
   /// Passes over the rows; else as many as make 2,000 steps, from 10 to 200.
   std::optional<std::int64_t> epochs{};
   std::optional<std::int64_t> batch_size{};  ///< else it grows with the rows
   double lr = 0.01;                          ///< Adam's rate
-  /// λ of the penalty λ/2·Σw² beside the sum of the rows' losses, as 1/C of a logistic regression.
+  /// The L2 penalty: scikit-learn's 1/C of a logistic regression, and alpha of a ridge regression.
   double penalty = 1.0;
   bool balanced = false;   ///< whether classes count equally, whatever their rows
   std::uint64_t seed = 0;  ///< of the rows that are held out, their order, and first weights
@@ -40,11 +40,19 @@ struct SPIRALTORCH_API TableReport {
   /// Of the rows that were held out. Classes: "accuracy", "balanced_accuracy", "f1", "log_loss";
   /// numbers: "r2", "mean_absolute_error", "root_mean_squared_error".
   MetricValues metrics{};
-  /// The accuracy of always saying their commonest class.
+  /// The accuracy of always predicting their most frequent class, by weight if rows have weights.
   std::optional<double> baseline{};
   std::optional<ConfusionMatrix> confusion{};
   History history{};
   double seconds = 0.0;
+  /// The column whose weights count in `metrics`, `baseline` and `confusion`.
+  std::optional<std::string> weight{};
+  /// Of two classes, the one that "f1" is about. Of more, "f1" is the macro average.
+  std::optional<std::string> positive_class{};
+  /// Classes without a test row of positive weight: the metrics say nothing about their recall.
+  std::vector<std::string> untested_classes{};
+  /// Classes without a training row of positive weight.
+  std::vector<std::string> untrained_classes{};
 
   /// `out_of_range` for a name that it lacks.
   [[nodiscard]] double metric(const std::string& name) const;
@@ -61,7 +69,7 @@ struct SPIRALTORCH_API TableFit {
 
 /// From a table to a trained model and an honest figure: some rows are held out, the others teach
 /// what columns mean and train, and the report is of the former. Equal seeds give equal models,
-/// unless other threads draw random numbers meanwhile.
+/// whatever other threads do. An option that has no effect gives a warning.
 ///
 /// Errors: those of `from_table`; `invalid_value` for options.
 ///

@@ -16,6 +16,11 @@
 
 namespace spiraltorch {
 
+namespace train {
+class RandomStream;
+class SeededTableModel;
+}  // namespace train
+
 /// The layers of a `TableModel`.
 struct TableModelOptions {
   /// Sizes of the layers beside the linear part; none: it stands alone.
@@ -74,7 +79,13 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
     std::int64_t last;
     nn::ModulePtr embedding;
   };
-  [[nodiscard]] std::int64_t add_pieces();
+  friend class train::SeededTableModel;
+  // With a stream, initial weights and dropout come from it, not from the process-wide generator.
+  TableModel(dataset::TableEncoding encoding, TableModelOptions options,
+             const std::shared_ptr<train::RandomStream>& random);
+  [[nodiscard]] std::int64_t add_pieces(train::RandomStream* random);
+  void add_hidden(std::int64_t inputs, std::int64_t outputs,
+                  const std::shared_ptr<train::RandomStream>& random);
 
   dataset::TableEncoding encoding_;
   std::string described_;  // as metadata has it: other texts are other encodings
@@ -83,7 +94,8 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
   std::optional<Tensor> mean_;  // of a number; buffers
   std::optional<Tensor> deviation_;
   detail::Kept<nn::Module> wide_;
-  detail::Kept<nn::Module> deep_;  // null without hidden layers
+  detail::Kept<nn::Module> deep_;    // null without hidden layers
+  detail::Kept<nn::Module> seeded_;  // the layers of `deep_` with the stream's dropout, or null
 };
 
 /// Lets a module say what its inputs and classes are: its metadata "table" and "classes", which its

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/shown.hpp"
+#include "data/table/number_cell.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -51,7 +52,11 @@ class BatchTable final : public io::Table {
   [[nodiscard]] io::Place place() const noexcept override { return {row_, 0}; }
 
  private:
-  void read(const std::string& text, std::size_t column) { cells_[column].text = text; }
+  void read(const std::string& text, std::size_t column) {
+    const std::vector<bool>& numbers = batch_.numbers(column);
+    const bool number = !numbers.empty() && numbers[static_cast<std::size_t>(row_ - 1)];
+    cells_[column] = {text, number ? io::Cell::Kind::number : io::Cell::Kind::text};
+  }
   template <class Number>
   void read(Number number, std::size_t column) {
     const bool gap = !std::isfinite(static_cast<double>(number));
@@ -81,6 +86,13 @@ ColumnBatch::ColumnBatch(std::initializer_list<std::pair<std::string, Cell>> row
   for (const auto& [name, cell] : row) {
     if (const auto* text = std::get_if<std::string>(&cell)) {
       add(name, std::vector<std::string>{*text});
+    } else if (const auto* whole = std::get_if<std::int64_t>(&cell)) {
+      const auto number = static_cast<double>(*whole);
+      if (table::is_exact(number)) {
+        add(name, std::vector<double>{number});
+      } else {
+        add(name, {std::to_string(*whole)}, {true});
+      }
     } else {
       add(name, std::vector<double>{std::get<spiraltorch::detail::Number>(cell).value});
     }
@@ -110,8 +122,21 @@ ColumnBatch& ColumnBatch::add(std::string name, Values values) {
               "', expected ", names_.empty() ? text("one column") : text(rows_, " rows and one")));
   }
   values_.push_back(std::move(values));
+  numbers_.emplace_back();
   names_.push_back(std::move(name));
   rows_ = rows;
+  return *this;
+}
+
+ColumnBatch& ColumnBatch::add(std::string name, std::vector<std::string> texts,
+                              std::vector<bool> numbers) {
+  if (numbers.size() != texts.size()) {
+    fail(Errc::shape_mismatch, "add",
+         text("numbers: got ", numbers.size(), " marks for '", shown(name), "', expected ",
+              texts.size(), ", one for each text"));
+  }
+  add(std::move(name), std::move(texts));
+  numbers_.back() = std::move(numbers);
   return *this;
 }
 

@@ -23,11 +23,21 @@ using dataset::TableChoices;
 class Finder {
  public:
   Finder(const NamedRows& rows, const TableChoices& choices) : rows_(rows), choices_(choices) {
-    for (std::size_t i = 0; i < rows.names().size(); ++i)
-      looks_.emplace_back(rows, i, choices.gaps);
-    for (const Look& look : looks_) {
-      points_ = points_ || (look.numbers() && look.decimal().sure() == '.');
-      commas_ = commas_ || (look.numbers() && look.decimal().sure() == ',');
+    for (std::size_t i = 0; i < rows.names().size(); ++i) {
+      const auto kind = given(rows.names()[i]);
+      const Look& usual = looks_.emplace_back(rows, i, choices, false);
+      const bool measured = kind ? kind == ColumnKind::number || kind == ColumnKind::date
+                                 : usual.mostly_numbers() || usual.dates();
+      if (!choices.default_gaps && !measured) {
+        looks_.pop_back();
+        looks_.emplace_back(rows, i, choices, true);
+      }
+      const Look& look = looks_.back();
+      // Codes such as "1,2" or "3.10" say nothing about how amounts are written.
+      const bool amounts = look.mostly_numbers() && (measured || kind == ColumnKind::skip);
+      const char mark = amounts ? look.decimal().sure() : '\0';
+      points_ = points_ || mark == '.';
+      commas_ = commas_ || mark == ',';
       const auto order = look.dates() ? look.order().sure() : std::nullopt;
       days_ = days_ || order == DateOrder::day_first;
       months_ = months_ || order == DateOrder::month_first;
@@ -98,24 +108,22 @@ void Finder::settle(FoundColumn& column, ColumnKind kind) const {
   column.form.kind = kind;
   if (kind == ColumnKind::number) settle_number(column);
   if (kind == ColumnKind::date) settle_date(column);
+  if (kind == ColumnKind::number || kind == ColumnKind::date) return;
+  column.form.literal = !choices_.default_gaps;
   if (kind != ColumnKind::category) return;
-  column.form.numeric = looks_[column.place].numbers();
-  if (looks_[column.place].decimal().likely() == ',') column.form.decimal = ',';
+  const Look& look = looks_[column.place];
+  column.form.numeric = look.numbers();
+  column.form.integers = look.numbers() && look.integers();
+  if (decimal_of(column) == ',') column.form.decimal = ',';
 }
 
-// '.' or ',' by the cells, the other columns or the caller; an error where nothing decides.
+// '.' or ',' by the caller, the cells or the other columns; 0 where nothing decides.
 char Finder::decimal_of(const FoundColumn& column) const {
-  if (looks_[column.place].typed()) return '.';
   if (choices_.decimal) return *choices_.decimal;
   const DecimalEvidence& evidence = looks_[column.place].decimal();
+  if (evidence.silent() && points_ != commas_) return points_ ? '.' : ',';
   if (evidence.likely() != 0) return evidence.likely();
-  if (points_ != commas_) return points_ ? '.' : ',';
-  if (rows_.has_commas_between()) return '.';
-  const std::string_view text = evidence.doubtful();
-  rows_.refuse(spiraltorch::text("column '", shown(column.name), "': got '", shown(text),
-                                 "', which is ", read_number(text, '.').value_or(0.0), " or ",
-                                 read_number(text, ',').value_or(0.0),
-                                 ", expected decimal=\".\" or decimal=\",\" with it"));
+  return rows_.delimiter() == ',' ? '.' : '\0';
 }
 
 // "unknown" among numbers or dates is a gap; "3o" may be a slip of the keys. `is_value` tells
@@ -148,17 +156,34 @@ void Finder::take_words_for_gaps(FoundColumn& column, const char* what, F&& is_v
 }
 
 void Finder::settle_number(FoundColumn& column) const {
+  const Look& look = looks_[column.place];
   column.form.decimal = decimal_of(column);
-  take_words_for_gaps(column, "a number", [&column](std::string_view value) {
-    return read_number(value, column.form.decimal).has_value();
+  if (column.form.decimal == 0) {
+    const std::string_view cell = look.decimal().doubtful();
+    rows_.refuse(text("column '", shown(column.name), "': got '", shown(cell), "', which is ",
+                      read_number(cell, '.').value_or(0.0), " or ",
+                      read_number(cell, ',').value_or(0.0),
+                      ", expected decimal=\".\" or decimal=\",\" with it"));
+  }
+  take_words_for_gaps(column, "a number", [&](std::string_view value) {
+    return look.number(value, column.form.decimal).has_value();
   });
 }
 
 void Finder::settle_date(FoundColumn& column) const {
   const DateEvidence& evidence = looks_[column.place].order();
   const std::string_view doubtful = evidence.doubtful();
-  if (choices_.dates) {
-    column.form.order = *choices_.dates == "dmy" ? DateOrder::day_first : DateOrder::month_first;
+  if (choices_.dates == "dmy") {
+    column.form.order = DateOrder::day_first;
+  } else if (choices_.dates) {
+    // A column with "15.01.2023" begins with the day, whatever the others do.
+    const auto& values = looks_[column.place].values();
+    const bool dotted_days = std::any_of(values.begin(), values.end(), [](const auto& value) {
+      return !read_date(value.first, DateOrder::month_always) &&
+             read_date(value.first, DateOrder::month_first);
+    });
+    column.form.order = dotted_days ? DateOrder::month_first : DateOrder::month_always;
+    if (dotted_days) column.why += text(column.why.empty() ? "" : ", ", "day first with points");
   } else if (evidence.sure()) {
     column.form.order = *evidence.sure();
   } else if (days_ != months_) {
@@ -220,6 +245,7 @@ void Finder::find_out(FoundColumn& column) const {
   if (look.filled() == 0) {
     column.why =
         rows_.complete() ? "no value" : text("no value in the first ", rows_.seen(), " rows");
+    column.provisional = !rows_.complete();
     return;
   }
   const bool all_differ = different == look.filled() && different >= kFewest;
@@ -236,15 +262,16 @@ void Finder::find_out(FoundColumn& column) const {
     column.why = "another number in every row, and the name of an id";
     return;
   }
-  if (look.whole() && look.numbers() && names_ids(column.name)) {
+  const bool long_ids = look.inexact() && 2 * different <= look.filled();
+  if (look.whole() && look.numbers() && (names_ids(column.name) || long_ids)) {
     column.why = text(different, " different ids");
     return settle(column, ColumnKind::category);
   }
-  constexpr std::size_t kMostCodes = 6;    // of a category
   constexpr std::size_t kFewestEach = 20;  // rows
   if (look.whole() && look.numbers() && different > 2 && different <= kMostCodes &&
       look.filled() >= kFewestEach * different) {
     column.why = text(different, " different whole numbers");
+    column.provisional = !rows_.complete();
     return settle(column, ColumnKind::category);
   }
   column.why = "numbers";
@@ -273,7 +300,16 @@ bool Finder::asks_for_classes(const FoundColumn& column) const {
   constexpr std::size_t kFewestEach = 5;  // rows
   const Look& look = looks_[column.place];
   const std::size_t different = look.values().size();
-  if (!look.numbers()) return true;
+  if (!look.numbers()) {
+    if (different <= kMostClasses) return true;
+    if (look.mostly_numbers()) return false;  // its few words are gaps, as among inputs
+    if (2 * look.number_rows() <= look.filled() || 2 * different <= look.filled()) return true;
+    fail(Errc::invalid_value, rows_.op(),
+         text("target: got ", look.number_rows(), " numbers and ",
+              look.filled() - look.number_rows(), " texts in '", shown(column.name),
+              "', most of them unique, expected task=\"classes\" or task=\"number\" with them"));
+  }
+  if (look.inexact() && look.whole() && 2 * different <= look.filled()) return true;
   if (!look.whole() || different > kMostClasses) return false;
   if (different <= 2 || look.filled() >= kFewestEach * different) return true;
   if (different == look.filled()) return false;
@@ -289,14 +325,15 @@ FoundColumn Finder::target(std::size_t place) const {
     fail(Errc::empty_input, rows_.op(),
          text("target: got no value in column '", shown(out.name), "', expected some"));
   }
-  const auto kind = given(out.name);
+  const auto kind = choices_.kinds.find(out.name);
   bool classes = false;
   if (choices_.task) {
     classes = *choices_.task == "classes";
-  } else if (kind) {
-    classes = *kind != ColumnKind::number;
+  } else if (kind != choices_.kinds.end() && kind->second != ColumnKind::skip) {
+    classes = kind->second != ColumnKind::number;
   } else {
     classes = asks_for_classes(out);
+    out.provisional = classes && look.numbers() && !look.inexact();
   }
   settle(out, classes ? ColumnKind::category : ColumnKind::number);
   return out;
@@ -339,10 +376,6 @@ std::size_t target_place(const NamedRows& rows, const dataset::Column& target) {
 }
 
 }  // namespace
-
-bool CellForm::is_gap(std::string_view text) const {
-  return is_usual_gap(text, signs) || is_given_gap(text, gaps);
-}
 
 FoundTable find_columns(NamedRows& rows, const dataset::Column& target,
                         const TableChoices& choices) {

@@ -6,29 +6,18 @@
 #include <string_view>
 #include <vector>
 
-#include "data/table/date_cell.hpp"
+#include "data/table/cell_form.hpp"
 #include "data/table/rows.hpp"
 #include "spiraltorch/data/table.hpp"
 
 /// What the cells of a table's columns are, found out from its first rows.
 namespace spiraltorch::table {
 
-using dataset::ColumnKind;
-
 /// Different numbers of a target that can be classes without being asked for.
 inline constexpr std::size_t kMostClasses = 20;
 
-/// How the cells of a column are read, then and later.
-struct CellForm {
-  ColumnKind kind = ColumnKind::skip;
-  char decimal = '.';
-  DateOrder order = DateOrder::day_first;
-  bool numeric = false;             ///< names of categories are numbers: "1.0" is "1"
-  bool signs = false;               ///< "-" and "." are values, as "+" is
-  std::vector<std::string> gaps{};  ///< texts that stand for no value, besides the usual ones
-
-  [[nodiscard]] bool is_gap(std::string_view text) const;
-};
+/// Different whole numbers of an input that can be a category without being asked for.
+inline constexpr std::size_t kMostCodes = 6;
 
 struct FoundColumn {
   std::string name;
@@ -36,6 +25,7 @@ struct FoundColumn {
   CellForm form{};
   std::vector<std::string> examples{};
   std::string why{};
+  bool provisional = false;  ///< the kind rests on how few values the first rows have
 };
 
 struct FoundTable {

@@ -126,8 +126,10 @@ std::optional<Date> after_number(Cursor& text, const Digits& first, DateOrder or
   }
   if (first.count > 2 || (!is_year(third) && (third.count != 2 || mark == '-'))) return {};
   const int year = full_year(third);
-  if (mark == '.' || order == DateOrder::day_first) return Date{year, second.value, first.value};
-  return Date{year, first.value, second.value};
+  const bool month_first =
+      order == DateOrder::month_always || (order == DateOrder::month_first && mark != '.');
+  return month_first ? Date{year, first.value, second.value}
+                     : Date{year, second.value, first.value};
 }
 
 // "Jan 15, 2023", "January 2023".

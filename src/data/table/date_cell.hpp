@@ -9,8 +9,8 @@
 /// Dates and times as people write them in tables.
 namespace spiraltorch::table {
 
-/// What 03/04/2021 means.
-enum class DateOrder : std::uint8_t { day_first, month_first };
+/// What 03/04/2021 means. 03.04.2021 begins with the day unless the order is `month_always`.
+enum class DateOrder : std::uint8_t { day_first, month_first, month_always };
 
 inline constexpr double kDay = 86400.0;  // seconds
 

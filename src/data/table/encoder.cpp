@@ -7,6 +7,7 @@
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "data/table/encoding.hpp"
+#include "data/table/number_cell.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -34,9 +35,10 @@ float* put_cycle(double turns, bool gap, float* to) {
 /// Where texts stand among names, of which the first of equal ones counts.
 class Places {
  public:
+  explicit Places(bool by_value) : by_value_(by_value) {}
   void add(const std::string& name, std::int32_t place) {
     exact_.emplace(name, place);
-    const auto [same, is_new] = small_.emplace(small_letters(name), place);
+    const auto [same, is_new] = small_.emplace(loose(name), place);
     if (!is_new && same->second != place) same->second = -1;  // "a" and "A" are two names
   }
   [[nodiscard]] std::vector<std::int32_t> of(const std::vector<std::string>& texts) const {
@@ -49,31 +51,35 @@ class Places {
  private:
   [[nodiscard]] std::int32_t find(const std::string& text) const {
     if (const auto same = exact_.find(text); same != exact_.end()) return same->second;
-    const auto number = io::number_of(text);
-    if (number) {
-      const auto plain = exact_.find(to_text(*number));
-      if (plain != exact_.end()) return plain->second;
+    const auto number = by_value_ ? io::number_of(text) : std::nullopt;
+    const std::string plain = number ? to_text(*number) : plain_numeral(text);
+    if (const auto same = exact_.find(plain); same != exact_.end()) return same->second;
+    auto like = small_.find(loose(text));
+    if (like == small_.end() && (plain == "1" || plain == "0")) {
+      like = small_.find(plain == "1" ? "true" : "false");
     }
-    const bool truth = number == 1.0 || number == 0.0;
-    const auto like = small_.find(!truth ? small_letters(text) : number == 1.0 ? "true" : "false");
     return like == small_.end() ? -1 : like->second;
   }
+  [[nodiscard]] std::string loose(const std::string& name) const {
+    return small_letters(by_value_ ? name : plain_numeral(name));
+  }
 
+  bool by_value_;
   std::unordered_map<std::string, std::int32_t> exact_, small_;
 };
 
 }  // namespace
 
 std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                    const std::vector<std::string>& names) {
-  Places places;
+                                    const std::vector<std::string>& names, bool by_value) {
+  Places places(by_value);
   for (std::size_t i = 0; i < names.size(); ++i) places.add(names[i], static_cast<std::int32_t>(i));
   return places.of(texts);
 }
 
 std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                    const dataset::NamedPoints& points) {
-  Places places;
+                                    const dataset::NamedPoints& points, bool by_value) {
+  Places places(by_value);
   for (std::size_t i = 0; i < points.names.size(); ++i) {
     places.add(points.names[i], static_cast<std::int32_t>(i));
   }
@@ -114,9 +120,9 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
                                     [&](const Field& one) { return one.name == column.name; });
     Step step{&column, field->offset};
     if (column.form.kind == ColumnKind::category) {
-      step.places = places_of(field->names.texts(), column.categories);
+      step.places = places_of(field->names.texts(), column.categories, column.form.by_value);
     } else if (column.form.kind == ColumnKind::points) {
-      step.places = places_of(field->names.texts(), *column.points);
+      step.places = places_of(field->names.texts(), *column.points, column.form.by_value);
     }
     steps_.push_back(std::move(step));
   }
@@ -167,7 +173,10 @@ float* Encoder::encode_name(const Step& step, std::int32_t name, float* to) {
 void Encoder::warn_of_unknown(std::span<const Field> fields) const {
   for (const Step& step : steps_) {
     const LearntColumn& column = *step.column;
-    if (column.form.kind != ColumnKind::points) continue;
+    // Users expect a model to interpolate between numbers, which it cannot do for categories.
+    const bool counts =
+        column.form.numeric && (!column.others || column.categories.size() <= kMostCodes);
+    if (column.form.kind != ColumnKind::points && !counts) continue;
     const auto unknown = std::count(step.places.begin(), step.places.end(), -1);
     if (unknown == 0) continue;
     const auto field = std::find_if(fields.begin(), fields.end(),
@@ -176,8 +185,12 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
     const std::string& first = field->names.texts()[static_cast<std::size_t>(at)];
     warn(text("[encode] column '", shown(column.name), "': got '", shown(first), "'",
               unknown > 1 ? text(" and ", unknown - 1, " more") : "",
-              ", expected names of points: what has none counts as a gap",
-              point_meant(first, *column.points)));
+              counts ? text(", expected one of the categories ", shown_names(column.categories),
+                            ": the model knows nothing of other values. If they are amounts, "
+                            "train with kinds={\"",
+                            shown(column.name), "\": \"number\"}")
+                     : text(", expected names of points: what has none counts as a gap",
+                            point_meant(first, *column.points))));
   }
 }
 

@@ -37,12 +37,15 @@ struct LearntColumn {
 };
 
 /// The place of each text among the names; −1 where it is none. "true" is "True" as well, and 1;
-/// "9606.0", as frames with gaps have it, is "9606".
+/// "9606.0", as frames with gaps have it, is "9606", and "1,5" is "1.5". `by_value`: as in
+/// `CellForm`.
 [[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                                  const std::vector<std::string>& names);
+                                                  const std::vector<std::string>& names,
+                                                  bool by_value);
 /// The row of the point that each text names, by the same rules; −1 where it is none.
 [[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
-                                                  const dataset::NamedPoints& points);
+                                                  const dataset::NamedPoints& points,
+                                                  bool by_value);
 /// What a message about a text that names no point ends in: "; did you mean 'pug'?", or nothing.
 [[nodiscard]] std::string point_meant(const std::string& text, const dataset::NamedPoints& points);
 
@@ -54,7 +57,7 @@ class Encoder {
           std::span<const Field> fields);
   /// `to` has room for the encoding's width.
   void encode(const char* record, float* to) const;
-  /// Warns of texts in the fields that name no point.
+  /// Warns of texts in the fields that name no point, and of numbers that are no known category.
   void warn_of_unknown(std::span<const Field> fields) const;
 
  private:
@@ -76,8 +79,10 @@ class Encoder {
     const std::shared_ptr<const dataset::TableEncoding::State>& encoding,
     std::unique_ptr<io::Table> opened, const std::string& path);
 
-/// Mean and deviation of a field of numbers in some rows, or in all; 1 for equal ones.
+/// Mean and deviation of a field of numbers in some rows, or in all; 1 for equal ones. `weight`
+/// may be null.
 [[nodiscard]] std::pair<double, double> moments(const RecordStore& records, const Field& field,
+                                                const Field* weight,
                                                 const std::vector<std::int64_t>* rows);
 
 /// Learns an encoding of the fields from some rows, or from all. `fields`: inputs alone.
@@ -96,6 +101,9 @@ struct TableEncoding::State {
   bool positional = false;       ///< the table's columns have no names but their numbers
   std::size_t table_width = 0;   ///< columns of the table
   std::size_t target_place = 0;  ///< of them
+  char delimiter = 0;            ///< of the training file, if it had one
+  std::string text_encoding{};   ///< of that file, if it was given
+  bool first_version = false;    ///< it was stored in format version 1, whose rules it keeps
   std::vector<EncodedColumn> columns{};
   std::int64_t width = 0;
 

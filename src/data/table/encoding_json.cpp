@@ -13,7 +13,7 @@ namespace table {
 namespace {
 
 using dataset::NamedPoints;
-constexpr int kVersion = 1;
+constexpr int kVersion = 2;
 constexpr std::string_view kAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
@@ -102,12 +102,19 @@ void each_member(Column& column, F&& f) {
   f("categories", column.categories);
   f("others", column.others);
   f("indices", column.indices);
+  f("fixed decimal", column.form.fixed_decimal);
+  if (column.form.by_value) return;  // version 1
+  f("integers", column.form.integers);
+  f("literal", column.form.literal);
+  f("smallest", column.form.smallest);
+  f("largest", column.form.largest);
 }
 
 Json written(const LearntColumn& column) {
   Json out{{"kind", kind_name(column.form.kind)},
            {"decimal", std::string(1, column.form.decimal)},
-           {"month first", column.form.order == DateOrder::month_first}};
+           {"month first", column.form.order != DateOrder::day_first}};
+  if (column.form.order == DateOrder::month_always) out.set("month always", true);
   // What is not there says false, 0 or none.
   each_member(column, [&out](const char* name, const auto& value) {
     Json json(value);
@@ -119,17 +126,30 @@ Json written(const LearntColumn& column) {
   return out;
 }
 
-LearntColumn column_of(const Json& json) {
+// Version 1 has no range of a column's numbers. Nearly all lie within four deviations of the mean.
+void estimate_range(LearntColumn& column) {
+  constexpr double kDeviations = 4.0;
+  const auto at = [&column](double deviations) {
+    const double x = column.mean + deviations * column.deviation;
+    return column.spread > 0.0 ? column.centre + column.spread * std::sinh(x) : x;
+  };
+  column.form.set_range(at(-kDeviations), at(kDeviations));
+}
+
+LearntColumn column_of(const Json& json, bool first_version) {
   LearntColumn out;
+  out.form.by_value = first_version;
   const ColumnKind* kind = dataset::find_kind(json.at("kind").string());
   if (kind == nullptr || *kind == ColumnKind::skip) throw JsonError("an unknown kind of column");
   out.form.kind = *kind;
   out.form.decimal = json.at("decimal").string() == "," ? ',' : '.';
   if (json.at("month first").get<bool>()) out.form.order = DateOrder::month_first;
+  if (json.find("month always") != nullptr) out.form.order = DateOrder::month_always;
   each_member(out, [&json](const char* name, auto& value) {
     if (const Json* found = json.find(name)) found->get_to(value);
   });
   if (out.form.kind == ColumnKind::points) out.points = points_of(json.at("points"));
+  if (first_version) estimate_range(out);
   return out;
 }
 
@@ -141,23 +161,32 @@ std::string dataset::TableEncoding::to_json() const {
   for (const table::LearntColumn& column : state_->learnt)
     columns.push_back(table::written(column));
   const EncodedTarget& target = state_->target;
-  return Json{{"version", table::kVersion},
-              {"target", Json{{"name", target.name},
-                              {"classes", target.classes},
-                              {"mean", target.mean},
-                              {"deviation", target.deviation},
-                              {"place", state_->target_place}}},
-              {"positional", state_->positional},
-              {"width", state_->table_width},
-              {"columns", std::move(columns)}}
-      .dump();
+  Json out{{"version", state_->first_version ? 1 : table::kVersion},
+           {"target", Json{{"name", target.name},
+                           {"classes", target.classes},
+                           {"mean", target.mean},
+                           {"deviation", target.deviation},
+                           {"place", state_->target_place}}},
+           {"positional", state_->positional},
+           {"width", state_->table_width},
+           {"columns", std::move(columns)}};
+  // As a number: a single byte need not be UTF-8.
+  if (state_->delimiter != 0)
+    out.set("delimiter", int{static_cast<unsigned char>(state_->delimiter)});
+  if (!state_->text_encoding.empty()) out.set("encoding", state_->text_encoding);
+  return out.dump();
 }
 
 dataset::TableEncoding dataset::TableEncoding::from_json(std::string_view json) {
   try {
     const Json all = Json::parse(json);
-    if (all.at("version").get<int>() != table::kVersion) throw JsonError("another version");
+    const int version = all.at("version").get<int>();
+    if (version < 1 || version > table::kVersion) throw JsonError("another version");
     auto state = std::make_shared<State>();
+    state->first_version = version == 1;
+    if (const Json* code = all.find("delimiter"))
+      state->delimiter = static_cast<char>(code->get<int>());
+    if (const Json* name = all.find("encoding")) name->get_to(state->text_encoding);
     const Json& target = all.at("target");
     state->target = {target.at("name").string(),
                      target.at("classes").get<std::vector<std::string>>(),
@@ -165,7 +194,9 @@ dataset::TableEncoding dataset::TableEncoding::from_json(std::string_view json) 
     target.at("place").get_to(state->target_place);
     all.at("positional").get_to(state->positional);
     all.at("width").get_to(state->table_width);
-    for (const Json& column : all.at("columns")) state->learnt.push_back(table::column_of(column));
+    for (const Json& column : all.at("columns")) {
+      state->learnt.push_back(table::column_of(column, state->first_version));
+    }
     state->count();
     return TableEncoding(std::move(state));
   } catch (const JsonError& e) {

@@ -43,26 +43,26 @@ struct Chosen {
 struct Moments {
   double first = 0.0, sum = 0.0, squares = 0.0;
   double least = 0.0, most = 0.0;
+  double mass = 0.0;
   std::int64_t count = 0;
 
-  void add(double x) {
+  void add(double x, double weight = 1.0) {
     if (count++ == 0) first = least = most = x;
     const double apart = x - first;
-    sum += apart;
-    squares += apart * apart;
+    mass += weight;
+    sum += weight * apart;
+    squares += weight * apart * apart;
     least = std::min(least, x);
     most = std::max(most, x);
   }
   [[nodiscard]] double mean() const {
     if (count == 0) return 0.0;
-    return std::isfinite(sum) ? first + sum / static_cast<double>(count)
-                              : std::midpoint(least, most);
+    return std::isfinite(sum) ? first + sum / mass : std::midpoint(least, most);
   }
   /// Half the span where the squares are no doubles, beyond 1e±154.
   [[nodiscard]] double deviation() const {
     if (count == 0 || least == most) return 0.0;
-    const auto n = static_cast<double>(count);
-    const double variance = squares / n - sum / n * (sum / n);
+    const double variance = squares / mass - sum / mass * (sum / mass);
     return variance > 0.0 && std::isfinite(variance) ? std::sqrt(variance) : most / 2 - least / 2;
   }
 };
@@ -169,12 +169,16 @@ void learn_names(const Field& field, const Gathered& gathered, std::int64_t rows
 }  // namespace
 
 std::pair<double, double> moments(const RecordStore& records, const Field& field,
-                                  const std::vector<std::int64_t>* rows) {
-  Gathered out;
-  Chosen{records, rows}.each(
-      [&](std::int64_t, const char* record) { gather(field, record, false, out); });
-  const double deviation = out.moments.deviation();
-  return {out.moments.mean(), deviation > 0.0 ? deviation : 1.0};
+                                  const Field* weight, const std::vector<std::int64_t>* rows) {
+  Moments out;
+  Chosen{records, rows}.each([&](std::int64_t, const char* record) {
+    double value = 0.0, mass = 1.0;
+    std::memcpy(&value, record + field.offset, sizeof value);
+    if (weight != nullptr) std::memcpy(&mass, record + weight->offset, sizeof mass);
+    if (mass > 0.0) out.add(value, mass);
+  });
+  const double deviation = out.deviation();
+  return {out.mean(), deviation > 0.0 ? deviation : 1.0};
 }
 
 std::vector<LearntColumn> learn(const RecordStore& records, std::span<const Field> fields,
@@ -193,6 +197,8 @@ std::vector<LearntColumn> learn(const RecordStore& records, std::span<const Fiel
   std::vector<LearntColumn> out;
   for (std::size_t f = 0; f < fields.size(); ++f) {
     LearntColumn column{.name = fields[f].name, .form = fields[f].form};
+    if (column.form.kind == ColumnKind::number)
+      column.form.set_range(fields[f].least, fields[f].most);
     switch (column.form.kind) {
       case ColumnKind::number:
       case ColumnKind::date:

@@ -1,49 +1,43 @@
 #include "data/table/look.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <unordered_map>
 
-#include "base/small_letters.hpp"
+#include "data/table/cell_form.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::table {
 
 namespace {
 
-// What a sheet shows where a formula has no value.
-bool is_sheet_error(std::string_view text) {
-  constexpr std::array<std::string_view, 7> kErrors{"#N/A",  "#DIV/0!", "#VALUE!", "#REF!",
-                                                    "#NUM!", "#NAME?",  "#NULL!"};
-  return text == "#n/a" || std::find(kErrors.begin(), kErrors.end(), text) != kErrors.end();
+constexpr std::size_t kMostWords = 3;  // that are gaps among numbers or dates
+
+// Unicode's blocks of Thai, Lao, Tibetan, Myanmar, Khmer, kana and Chinese characters.
+bool is_unspaced_script(std::uint32_t code) {
+  return (code >= 0x0E00 && code <= 0x109F) || (code >= 0x1780 && code <= 0x17FF) ||
+         (code >= 0x3000 && code <= 0x9FFF) || (code >= 0x20000 && code <= 0x323AF);
 }
 
-constexpr std::size_t kMostWords = 3;  // that are gaps among numbers or dates
+bool has_several_words(std::string_view text) {
+  constexpr std::size_t kLongestWord = 4;  // characters of a name in a script without spaces
+  std::size_t unspaced = 0;
+  while (!text.empty()) {
+    const auto code = first_code_point(text);
+    if (!code) return false;
+    if (is_white_space(*code)) return true;
+    if (is_unspaced_script(*code) && ++unspaced > kLongestWord) return true;
+    text.remove_prefix(utf8_length(text[0]));
+  }
+  return false;
+}
 
 }  // namespace
 
-bool is_usual_gap(std::string_view text, bool signs) {
-  constexpr std::array<std::string_view, 11> kGaps{"?",  "na",   "n/a",  "nan", "nat", "null",
-                                                   "--", "<na>", "n.a.", "inf", "-inf"};
-  constexpr std::size_t kLongest = 4;
-  if (text.empty()) return true;
-  if (text == "-" || text == ".") return !signs;
-  if (text[0] == '#') return is_sheet_error(text);
-  if (text.size() > kLongest || (text[0] >= '0' && text[0] <= '9')) return false;
-  return std::find(kGaps.begin(), kGaps.end(), small_letters(text)) != kGaps.end();
-}
-
-bool is_given_gap(std::string_view text, std::span<const std::string> gaps) {
-  if (gaps.empty()) return false;
-  const auto number = io::number_of(text);
-  return std::any_of(gaps.begin(), gaps.end(), [&](const std::string& gap) {
-    return gap == text || (number && io::number_of(gap) == number);
-  });
-}
-
-Look::Look(const NamedRows& rows, std::size_t column, std::span<const std::string> gaps)
+Look::Look(const NamedRows& rows, std::size_t column, const dataset::TableChoices& choices,
+           bool literal)
     : rows_(rows), column_(column) {
   std::unordered_map<std::string_view, std::size_t> places;
   for (std::size_t r = rows.first_row(); r < rows.seen(); ++r) {
@@ -53,26 +47,30 @@ Look::Look(const NamedRows& rows, std::size_t column, std::span<const std::strin
     ++values_[place->second].second;
     typed_ = typed_ && (value.empty() || rows.seen_number(r, column));
   }
+  for (std::size_t r = rows.first_row(); r < rows.seen() && !typed_; ++r) {
+    if (rows.seen_number(r, column)) typed_values_.insert(rows.seen(r, column));
+  }
   check_interrupt();
   signs_ = places.contains("+");
   const auto gap = [&](const auto& value) {
-    return is_usual_gap(value.first, signs_) || is_given_gap(value.first, gaps);
+    return (literal ? value.first.empty() : is_usual_gap(value.first, signs_)) ||
+           is_given_gap(value.first, choices.gaps, true);
   };
   values_.erase(std::remove_if(values_.begin(), values_.end(), gap), values_.end());
-  for (const auto& [value, count] : values_) {
-    filled_ += count;
-    if (value.find(' ') != std::string_view::npos) spaced_ += count;
-  }
-  look_at_dates();
+  for (const auto& [value, count] : values_) filled_ += count;
+  look_at_dates(choices.dates == "mdy" ? DateOrder::month_always : DateOrder::month_first);
   look_at_numbers();
+  if (!numbers()) {
+    for (const auto& [value, count] : values_) spaced_ += has_several_words(value) ? count : 0;
+  }
   check_interrupt();
 }
 
-void Look::look_at_dates() {
+void Look::look_at_dates(DateOrder month_first) {
   std::size_t dated = 0;  // rows
   std::size_t words = 0;  // different ones
   for (const auto& [value, count] : values_) {
-    if (read_date(value, DateOrder::day_first) || read_date(value, DateOrder::month_first)) {
+    if (read_date(value, DateOrder::day_first) || read_date(value, month_first)) {
       dated += count;
     } else if (value.find_first_of("0123456789") != std::string_view::npos) {
       return;
@@ -85,16 +83,22 @@ void Look::look_at_dates() {
   for (const auto& [value, count] : values_) order_.add(value, count);
 }
 
+std::optional<double> Look::number(std::string_view value, char decimal) const {
+  return read_number(value, is_typed(value) ? '.' : decimal);
+}
+
 void Look::look_at_numbers() {
   for (const auto& [value, count] : values_) {
-    if (!typed_) decimal_.add(value, count);
+    if (!is_typed(value)) decimal_.add(value, count);
   }
   const char decimal = decimal_.likely() == ',' ? ',' : '.';
   for (const auto& [value, count] : values_) {
-    const auto number = read_number(value, decimal);
-    if (number) {
+    const auto read = number(value, decimal);
+    if (read) {
       numbers_ += count;
-      whole_ = whole_ && *number == std::floor(*number);
+      whole_ = whole_ && *read == std::floor(*read);
+      integers_ = integers_ && (is_typed(value) ? whole_ : plain_integer(value).has_value());
+      inexact_ = inexact_ || (!is_exact(*read) && plain_integer(value) == value);
     } else if (value.find_first_of("0123456789") == std::string_view::npos) {
       ++words_;
     } else {
@@ -115,6 +119,7 @@ bool Look::counts_rows() const {
   if (!numbers() || !whole_) return false;
   double first = 0.0, before = 0.0;
   for (std::size_t r = rows_.first_row(); r < rows_.seen(); ++r) {
+    if (rows_.is_blank(r)) continue;
     const auto value = io::number_of(rows_.seen(r, column_));
     if (!value) return false;
     if (r == rows_.first_row()) first = *value;

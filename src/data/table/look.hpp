@@ -1,28 +1,26 @@
 #pragma once
 
 #include <cstddef>
-#include <span>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "data/table/date_cell.hpp"
 #include "data/table/number_cell.hpp"
 #include "data/table/rows.hpp"
+#include "spiraltorch/data/table.hpp"
 
 namespace spiraltorch::table {
-
-/// Whether a text stands for no value: "", "?", "NA", "nan", "inf", "null", "#DIV/0!", "-", ".";
-/// the last two not where `signs` are values.
-[[nodiscard]] bool is_usual_gap(std::string_view text, bool signs);
-/// Whether it is one of the caller's: "-999" is "-999.0" too, as frames with gaps have it.
-[[nodiscard]] bool is_given_gap(std::string_view text, std::span<const std::string> gaps);
 
 /// What the first rows say about a column.
 class Look {
  public:
-  Look(const NamedRows& rows, std::size_t column, std::span<const std::string> gaps);
+  /// `literal`: the usual gaps are values.
+  Look(const NamedRows& rows, std::size_t column, const dataset::TableChoices& choices,
+       bool literal);
 
   /// Different values in the order of their first rows, and how many rows have each.
   [[nodiscard]] const std::vector<std::pair<std::string_view, std::size_t>>& values() const {
@@ -37,10 +35,16 @@ class Look {
   [[nodiscard]] bool numbers() const noexcept { return filled_ > 0 && numbers_ == filled_; }
   /// The same but for a few words, or few cells among many.
   [[nodiscard]] bool mostly_numbers() const noexcept;
+  /// Rows with a number.
+  [[nodiscard]] std::size_t number_rows() const noexcept { return numbers_; }
   [[nodiscard]] bool whole() const noexcept { return whole_; }
+  /// Whether all numbers are plain whole numbers, such as "7" and "7.0" but not "007".
+  [[nodiscard]] bool integers() const noexcept { return integers_; }
+  /// Whether some number has more digits than a double holds exactly.
+  [[nodiscard]] bool inexact() const noexcept { return inexact_; }
   [[nodiscard]] const DecimalEvidence& decimal() const noexcept { return decimal_; }
-  /// Whether all values are numbers by their format, which have a decimal point.
-  [[nodiscard]] bool typed() const noexcept { return typed_ && filled_ > 0; }
+  /// A value as a number. Those that are numbers by their format have a decimal point.
+  [[nodiscard]] std::optional<double> number(std::string_view value, char decimal) const;
   /// Whether whole numbers ascend, perhaps several times from the first one on, as those of rows do
   /// in parts of a frame that were joined.
   [[nodiscard]] bool counts_rows() const;
@@ -52,7 +56,10 @@ class Look {
 
  private:
   void look_at_numbers();
-  void look_at_dates();
+  void look_at_dates(DateOrder month_first);
+  [[nodiscard]] bool is_typed(std::string_view value) const {
+    return typed_ || typed_values_.contains(value);
+  }
 
   const NamedRows& rows_;
   std::size_t column_;
@@ -65,7 +72,10 @@ class Look {
   bool signs_ = false;
   bool whole_ = true;
   bool dates_ = false;
-  bool typed_ = true;
+  bool integers_ = true;
+  bool inexact_ = false;
+  bool typed_ = true;                                  // all values
+  std::unordered_set<std::string_view> typed_values_;  // where only some are
   DecimalEvidence decimal_;
   DateEvidence order_;
 };

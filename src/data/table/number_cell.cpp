@@ -8,6 +8,7 @@
 
 #include "base/small_letters.hpp"
 #include "io/number.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::table {
 namespace {
@@ -109,6 +110,43 @@ std::optional<double> read_number(std::string_view text, char decimal) {
   if (percent) value /= 100.0;
   return finite(negative != loss ? -value : value);
 }
+
+bool may_have_thousands(std::string_view text) noexcept {
+  const std::size_t mark = text.find_last_of(".,");
+  if (mark == std::string_view::npos) return false;
+  return std::min(text.find_first_not_of("0123456789", mark + 1), text.size()) == mark + 4;
+}
+
+std::optional<std::string_view> plain_integer(std::string_view text) noexcept {
+  if (text.ends_with(".0") || text.ends_with(",0")) text.remove_suffix(2);
+  const std::string_view digits = text.substr(text.starts_with('-') ? 1 : 0);
+  if (digits.empty() || !std::all_of(digits.begin(), digits.end(), is_digit)) return {};
+  if (digits.size() > 1 && digits[0] == '0') return {};
+  return text;
+}
+
+std::string plain_numeral(std::string_view text) {
+  if (const auto whole = plain_integer(text)) return std::string(*whole);
+  std::string out(text);
+  if (text.find_first_not_of("-0123456789,") == std::string_view::npos) {
+    std::replace(out.begin(), out.end(), ',', '.');
+  }
+  return out;
+}
+
+std::string name_of_number(std::string_view text) {
+  const std::size_t point = std::min(text.find('.'), text.size());
+  if (text.find_first_not_of('0', point + 1) == std::string_view::npos) {
+    const auto whole = plain_integer(text.substr(0, point));
+    if (whole) return std::string(*whole == "-0" ? "0" : *whole);
+  }
+  const auto value = io::number_of(text);
+  if (!value) return std::string(text);
+  const bool whole = *value == std::floor(*value) && is_exact(*value);
+  return whole ? to_text(static_cast<long long>(*value)) : to_text(*value);
+}
+
+bool is_exact(double number) noexcept { return std::abs(number) < 0x1p53; }
 
 std::optional<double> read_truth(std::string_view text) {
   constexpr std::size_t kLongest = 5;

@@ -25,6 +25,26 @@ void store(char* to, T value) {
   std::memcpy(to, &value, sizeof value);
 }
 
+// The stored mark decides. A cell that only the other mark can read is read with that one. So is
+// "1,143" where the file's delimiter goes with that mark and only that reading is near the
+// training rows' numbers.
+std::optional<double> new_number(Field& field, std::string_view text) {
+  const CellForm& form = field.form;
+  const auto own = read_number(text, form.decimal);
+  if (form.fixed_decimal || text.find_first_of(".,") == std::string_view::npos) return own;
+  const auto other =
+      !own || may_have_thousands(text) ? read_number(text, form.other_decimal()) : std::nullopt;
+  if (own && other) {
+    const bool changes = field.foreign && form.is_far(*own) && !form.is_far(*other);
+    std::string& first = changes ? field.notes.changed : field.notes.kept;
+    if (first.empty()) first = text;
+    return changes ? other : own;
+  }
+  const char mark = own ? form.decimal : form.other_decimal();
+  (mark == '.' ? field.notes.points : field.notes.commas) = true;
+  return own ? own : other;
+}
+
 /// What was held, then the rest.
 class Joined final : public io::ByteSource {
  public:
@@ -79,7 +99,7 @@ std::size_t Field::bytes() const noexcept {
 
 bool Field::varies() const noexcept {
   if (form.kind == ColumnKind::text) return true;
-  const bool by_name = form.kind == ColumnKind::category || form.kind == ColumnKind::points;
+  const bool by_name = form.has_names();
   const bool some = by_name ? !names.texts().empty() : least <= most;
   return (by_name ? names.texts().size() > 1 : least < most) || (some && gaps > 0);
 }
@@ -118,6 +138,7 @@ std::string_view Packer::next() {
     if (target_ >= 0) {
       const Field& target = fields_[static_cast<std::size_t>(target_)];
       if (target.form.is_gap(rows_[target.place])) {
+        if (first_gap_.empty()) first_gap_ = rows_[target.place];
         ++left_out_;
         continue;
       }
@@ -130,41 +151,56 @@ std::string_view Packer::next() {
   return piece_;
 }
 
+std::optional<double> Packer::number_of(Field& field, std::string_view text) const {
+  if (rows_.is_number(field.place)) return read_number(text, '.');
+  field.written = true;
+  const auto out = target_ < 0 ? new_number(field, text) : read_number(text, field.form.decimal);
+  return out ? out : read_truth(text);
+}
+
+double Packer::value_of(Field& field, std::string_view text) const {
+  std::optional<double> value;
+  if (field.form.kind == ColumnKind::number) {
+    value = number_of(field, text);
+  } else if (const auto moment = read_date(text, field.form.order)) {
+    value = moment->seconds;
+  }
+  if (!value) {
+    if (!field.lenient) refuse(field, text);
+    ++field.unread;
+    return std::numeric_limits<double>::quiet_NaN();
+  }
+  field.least = std::min(field.least, *value);
+  field.most = std::max(field.most, *value);
+  return *value;
+}
+
+std::int32_t Packer::name_of(Field& field, std::string_view text) const {
+  const bool typed = rows_.is_number(field.place);
+  if (!typed && !field.form.numeric) return field.names.number_of(text);
+  const std::string name = field.form.name_of(text, typed);
+  const auto spelt = typed ? field.spellings.find(name) : field.spellings.end();
+  return field.names.number_of(spelt == field.spellings.end() ? name : spelt->second);
+}
+
 void Packer::pack(Field& field, char* to) {
-  if (field.form.kind == ColumnKind::skip) return;
+  if (field.form.kind == ColumnKind::skip && !field.lenient) return;
   const std::string_view text = rows_[field.place];
   const bool gap = field.form.is_gap(text);
-  const char decimal = rows_.is_number(field.place) ? '.' : field.form.decimal;
   field.gaps += gap ? 1 : 0;
   switch (field.form.kind) {
     case ColumnKind::number:
-    case ColumnKind::date: {
-      std::optional<double> value = std::numeric_limits<double>::quiet_NaN();
-      if (!gap && field.form.kind == ColumnKind::number) {
-        value = read_number(text, decimal);
-        if (!value) value = read_truth(text);
-      } else if (!gap) {
-        const auto moment = read_date(text, field.form.order);
-        value = moment ? std::optional(moment->seconds) : std::nullopt;
-      }
-      if (!value) refuse(field, text);
-      if (!gap) {
-        field.least = std::min(field.least, *value);
-        field.most = std::max(field.most, *value);
-      }
-      return store(to, *value);
-    }
+    case ColumnKind::date:
+      return store(to, gap ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
     case ColumnKind::text:
       if (!gap) return texts_->encode(text, to);
       std::memset(to, 0, field.bytes());
       return;
-    default: {
-      const auto number = field.form.numeric && !gap ? read_number(text, decimal) : std::nullopt;
-      const std::int32_t name = gap      ? -1
-                                : number ? field.names.number_of(to_text(*number))
-                                         : field.names.number_of(text);
-      return store(to, name);
-    }
+    case ColumnKind::category:
+    case ColumnKind::points:
+      return store(to, gap ? std::int32_t{-1} : name_of(field, text));
+    case ColumnKind::skip:
+      field.unread += gap ? 0 : 1;
   }
 }
 

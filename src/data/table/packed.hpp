@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -33,6 +34,17 @@ class Names {
   std::string key_;
 };
 
+/// How the decimal marks of a column of new rows were read. It is for warnings, and has no say in
+/// any value.
+struct DecimalNotes {
+  bool points = false;  ///< some cell is a number with a decimal point alone
+  bool commas = false;
+  std::string kept{};     ///< the first cell with two readings that was read with the stored mark
+  std::string changed{};  ///< and with the other one
+
+  [[nodiscard]] bool needs(char mark) const noexcept { return mark == '.' ? points : commas; }
+};
+
 /// A column within the records. A number and a date is a double, NaN for a gap; a name the number
 /// of its text, −1 for a gap; a text the row of an `NgramEncoder`, scaled.
 struct Field {
@@ -44,6 +56,14 @@ struct Field {
   std::int64_t gaps = 0;
   double least = std::numeric_limits<double>::infinity();
   double most = -std::numeric_limits<double>::infinity();
+  bool written = false;     ///< some number was a text
+  bool lenient = false;     ///< a cell that cannot be read is counted in `unread`, not refused
+  std::int64_t unread = 0;  ///< of a lenient field that is skipped: all cells with a value
+  // Of new rows.
+  bool foreign = false;  ///< the file's delimiter goes with the other decimal mark
+  DecimalNotes notes{};
+  /// Categories by the name of their value, for cells that are stored as numbers: 7 is "007".
+  std::unordered_map<std::string, std::string> spellings{};
 
   [[nodiscard]] std::size_t bytes() const noexcept;
   /// Whether two rows differ, as far as single values tell.
@@ -62,9 +82,14 @@ class Packer final : public io::ByteSource {
   std::string_view next() override;
   [[nodiscard]] std::size_t record() const noexcept { return record_; }
   [[nodiscard]] std::int64_t left_out() const noexcept { return left_out_; }
+  /// The first target that was a gap and not empty, such as "NA".
+  [[nodiscard]] const std::string& first_gap() const noexcept { return first_gap_; }
 
  private:
   void pack(Field& field, char* to);
+  [[nodiscard]] std::optional<double> number_of(Field& field, std::string_view text) const;
+  [[nodiscard]] double value_of(Field& field, std::string_view text) const;
+  [[nodiscard]] std::int32_t name_of(Field& field, std::string_view text) const;
   [[noreturn]] void refuse(const Field& field, std::string_view text) const;
 
   class Texts;
@@ -73,6 +98,7 @@ class Packer final : public io::ByteSource {
   std::ptrdiff_t target_;
   std::size_t record_ = 0;
   std::int64_t left_out_ = 0;
+  std::string first_gap_;
   std::string piece_;
   std::unique_ptr<Texts> texts_;
 };

@@ -7,6 +7,7 @@
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "data/records.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -77,6 +78,24 @@ bool is_aligned(const io::Table& table) {
   return false;
 }
 
+bool is_blank_record(const io::Table& table) {
+  for (std::size_t i = 0; i < table.size(); ++i) {
+    if (!table.text(i).empty()) return false;
+  }
+  return true;
+}
+
+bool is_remark_record(const io::Table& table) {
+  const std::string_view record = table.record();
+  return record.starts_with("# ") || record.starts_with("#\t") ||
+         (record.starts_with('#') && table.size() == 1);
+}
+
+// "nan" and "inf" as programs print them.
+bool is_not_finite(std::string_view number) {
+  return number.find_first_of("0123456789") == std::string_view::npos;
+}
+
 }  // namespace
 
 NamedRows::NamedRows(const char* op, std::string path, std::unique_ptr<io::Table> table,
@@ -92,6 +111,7 @@ NamedRows::NamedRows(const char* op, std::string path, std::unique_ptr<io::Table
     }
     keep();
   }
+  if (!begun_) top_ = seen();
   if (sparse_) {
     names_.emplace_back("label");
     for (std::size_t i = 1; i < width_; ++i) names_.push_back(text(i));
@@ -130,14 +150,45 @@ std::string_view NamedRows::seen(std::size_t record, std::size_t column) const n
   return out.empty() && sparse_ ? "0" : out;
 }
 
+// The first record that is neither blank nor a remark tells how rows are written.
+void NamedRows::look_at_top() {
+  const bool csv = table_->format() == "CSV";
+  const std::string_view record = table_->record();
+  if (csv && (is_blank_record(*table_) || is_remark_record(*table_))) return;
+  begun_ = true;
+  named_ = sparse_ = csv && is_sparse(record);
+  aligned_ = is_aligned(*table_);
+  top_ = sparse_ || aligned_ ? 0 : seen();
+  if (top_ == seen()) return;
+  texts_.clear();
+  ends_ = begins_ = {0};
+  numbers_.clear();
+  lines_.clear();
+  width_ = 0;
+}
+
+// Goes to the table's next record. Sparse and aligned rows cannot be blank or begin with "#".
+bool NamedRows::advance() {
+  while (table_->next()) {
+    if (!begun_ && at_ == 0) look_at_top();
+    if (!sparse_ && !aligned_) return true;
+    if (!is_blank_record(*table_) && !table_->record().starts_with('#')) return true;
+  }
+  return false;
+}
+
 // Reads the next record of the table into `row_`.
 bool NamedRows::fetch() {
-  if (!table_->next()) return false;
-  line_ = table_->place().line;
-  if (seen() == 0 && table_->format() == "CSV" && is_sparse(table_->record())) {
-    named_ = sparse_ = true;
+  constexpr std::int64_t kSheetRows = std::int64_t{1} << 20;  // Excel's limit
+  if (!std::exchange(pending_, false) && !advance()) return false;
+  const std::int64_t line = table_->place().line;
+  // A sheet does not store its empty rows.
+  pending_ = line_ > 0 && line > line_ + 1 && line <= kSheetRows && table_->format() == "Excel";
+  line_ = pending_ ? line_ + 1 : line;
+  if (pending_) {
+    row_.clear();
+    return true;
   }
-  if (seen() == 0) aligned_ = is_aligned(*table_);
   if (sparse_ || aligned_) {
     sparse_ ? fetch_sparse(table_->record()) : fetch_aligned(table_->record());
     return true;
@@ -153,12 +204,14 @@ bool NamedRows::fetch() {
 
 NamedRows::Value NamedRows::value_of(std::size_t cell) const {
   if (table_->missing(cell)) return {};
-  return {io::trimmed(table_->text(cell)), (*table_)[cell].kind == io::Cell::Kind::number};
+  const bool number = (*table_)[cell].kind == io::Cell::Kind::number;
+  if (number && is_not_finite(table_->text(cell))) return {};
+  return {io::trimmed(table_->text(cell)), number};
 }
 
 void NamedRows::fetch_sparse(std::string_view record) {
   SparseRecord parts(record);
-  row_.assign(1, {parts.word()});
+  row_.assign(1, {parts.word(), true});
   std::size_t column = 0;
   std::string_view value;
   while (parts.next(column, value)) {
@@ -255,7 +308,8 @@ void NamedRows::take_names(std::size_t record) {
   }
 }
 
-void NamedRows::number_columns() {
+void NamedRows::number_columns(std::size_t first) {
+  first_ = first;
   names_.clear();
   for (std::size_t i = 0; i < width_; ++i) names_.push_back(text(i));
 }
@@ -279,16 +333,23 @@ bool NamedRows::next() {
 void NamedRows::check_width() {
   if (row_.size() == names_.size()) return;
   const bool text_table = table_->format() == "CSV";
-  const bool empty_end =
-      row_.size() > names_.size() &&
-      std::all_of(row_.begin() + static_cast<std::ptrdiff_t>(names_.size()), row_.end(),
-                  [](const Value& cell) { return cell.text.empty(); });
-  if (empty_end || (row_.size() < names_.size() && !text_table)) {
+  const bool longer = row_.size() > names_.size();
+  const bool empty_end = std::all_of(row_.begin() + (longer ? std::ssize(names_) : 0), row_.end(),
+                                     [](const Value& cell) { return cell.text.empty(); });
+  if (empty_end || (!longer && !text_table)) {
     row_.resize(names_.size());
     return;
   }
   throw FormatError(
       op_, text(place(line_), ": got ", row_.size(), " columns, expected ", names_.size()));
+}
+
+void NamedRows::warn_of_skipped() const {
+  if (!sparse_) data::warn_of_skipped_lines(op_, path_, table_->skipped());
+  for (const auto& [what, count] : table_->skipped().others) {
+    if (!what.ends_with("sheets")) continue;  // cells with an error are gaps
+    warn(text("[", op_, "] ", path_, ": one sheet is read; left out: ", what, " (", count, ")"));
+  }
 }
 
 std::string NamedRows::place(std::int64_t line) const {

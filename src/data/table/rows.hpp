@@ -58,6 +58,15 @@ class NamedRows {
     return column < cells(record) && numbers_[begins_[record] + column];
   }
   [[nodiscard]] std::size_t cells(std::size_t record) const noexcept;
+  [[nodiscard]] bool is_blank(std::size_t record) const noexcept {
+    return ends_[begins_[record]] == ends_[begins_[record + 1]];
+  }
+  /// Whether it begins as a comment does, and only such records and blank ones come before it.
+  [[nodiscard]] bool is_remark(std::size_t record) const noexcept {
+    return record < top_ && !is_blank(record);
+  }
+  /// The first record that is neither blank nor a remark; `seen()` if there is none.
+  [[nodiscard]] std::size_t top() const noexcept { return top_; }
 
   // --- names ----------------------------------------------------------------------------------
   /// Whether the format itself names the columns.
@@ -65,8 +74,8 @@ class NamedRows {
   [[nodiscard]] bool sparse() const noexcept { return sparse_; }
   /// Takes the names from a record; rows begin behind it.
   void take_names(std::size_t record);
-  /// The names are "0", "1", ….
-  void number_columns();
+  /// The names are "0", "1", …; rows begin at that record.
+  void number_columns(std::size_t first);
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   /// The first record that is a row.
   [[nodiscard]] std::size_t first_row() const noexcept { return first_; }
@@ -89,8 +98,12 @@ class NamedRows {
   /// The same of the table as a whole.
   [[noreturn]] void refuse(std::string_view message) const;
   [[nodiscard]] const char* op() const noexcept { return op_; }
-  /// Whether a comma stands between the cells: within one it is between thousands, as a rule.
-  [[nodiscard]] bool has_commas_between() const noexcept { return table_->delimiter() == ','; }
+  /// "penguins.csv, line 3" of a record among the first.
+  [[nodiscard]] std::string where_is(std::size_t record) const { return place(lines_[record]); }
+  [[nodiscard]] char delimiter() const noexcept { return table_->delimiter(); }
+  [[nodiscard]] std::string_view format() const noexcept { return table_->format(); }
+  /// After the last row: warns of lines and sheets that the reader left out.
+  void warn_of_skipped() const;
 
  private:
   struct Value {
@@ -98,7 +111,9 @@ class NamedRows {
     bool number = false;  // by the format
   };
   [[nodiscard]] Value value_of(std::size_t cell) const;
+  [[nodiscard]] bool advance();
   [[nodiscard]] bool fetch();
+  void look_at_top();
   void keep();
   void fetch_sparse(std::string_view record);
   void fetch_aligned(std::string_view record);
@@ -116,6 +131,9 @@ class NamedRows {
   bool sparse_ = false;
   bool aligned_ = false;  // blanks and tabs, however many, stand between cells
   bool complete_ = false;
+  bool begun_ = false;    // `top_` is known
+  bool pending_ = false;  // the table's record waits for the empty rows above it
+  std::size_t top_ = 0;
   std::size_t width_ = 0;  // most cells of a record
 
   // The first records: texts one after the other, the end of each cell and whether it is a number,

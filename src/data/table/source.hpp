@@ -22,6 +22,7 @@ struct dataset::Table::State {
   std::unique_ptr<const table::RecordStore> records;
   std::int64_t left_out = 0;
   std::size_t width = 0;                 // columns of the file
+  char delimiter = 0;                    // of the file, if it has one
   std::vector<std::string> classes{};    // in order
   std::vector<std::int32_t> class_of{};  // of the target's names
   std::vector<TableColumn> columns{};
@@ -36,6 +37,11 @@ using Rows = std::vector<std::int64_t>;
     std::shared_ptr<const dataset::Table::State> state,
     std::shared_ptr<const dataset::TableEncoding::State> encoding,
     std::shared_ptr<const Rows> rows);
+
+/// Warns of rows without a target. `first`: the first such cell that is not empty.
+void warn_of_left_out(const dataset::Table::State& state, const std::string& first);
+/// Warns of choices that had no effect on the table that was read from these rows.
+void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows& rows);
 
 /// What `from_table` does with any reader; `path` is for messages and may be empty.
 [[nodiscard]] dataset::Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,

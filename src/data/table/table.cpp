@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <numeric>
+#include <tuple>
 #include <utility>
 
 #include "base/long_call.hpp"
@@ -13,6 +14,7 @@
 #include "data/table/source.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch {
 
@@ -58,19 +60,22 @@ void sort_classes(Table::State& state) {
               " in every row of '", shown(state.target.name), "', expected two classes or more"));
   }
   // What the first rows say need not hold: who sorts by the target has its zeros there.
-  const bool chosen = state.choices.task || state.choices.kinds.contains(state.target.name);
-  if (state.target.form.numeric && !chosen && names.size() > kMostClasses) {
+  if (state.found.target.provisional && names.size() > kMostClasses) {
     fail(Errc::invalid_value, kName,
          text("target: got ", names.size(), " different numbers in '", shown(state.target.name),
               "', which begins with few, expected task=\"classes\" or task=\"number\" with them"));
   }
   std::vector<std::size_t> order(names.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
-  const bool numeric = state.target.form.numeric;
+  const CellForm& form = state.target.form;
+  std::vector<std::optional<double>> values(names.size());
+  for (std::size_t i = 0; form.numeric && i < names.size(); ++i) {
+    values[i] = read_number(names[i], form.decimal);
+    if (!values[i]) values[i] = read_number(names[i], form.other_decimal());
+  }
   std::sort(order.begin(), order.end(), [&](std::size_t a, std::size_t b) {
-    const auto x = numeric ? read_number(names[a], '.') : std::nullopt;
-    const auto y = numeric ? read_number(names[b], '.') : std::nullopt;
-    return x && y && *x != *y ? *x < *y : names[a] < names[b];
+    return std::tuple(!values[a], values[a].value_or(0.0), std::string_view(names[a])) <
+           std::tuple(!values[b], values[b].value_or(0.0), std::string_view(names[b]));
   });
   state.class_of.resize(names.size());
   for (const std::size_t name : order) {
@@ -93,7 +98,7 @@ void describe(Table::State& state) {
       const dataset::NamedPoints& points = state.choices.points.at(found.name);
       const std::vector<std::string>& known = points.names;
       const std::vector<std::string>& texts = field.names.texts();
-      const std::vector<std::int32_t> places = places_of(texts, points);
+      const std::vector<std::int32_t> places = places_of(texts, points, false);
       const auto unknown = std::count(places.begin(), places.end(), -1);
       const auto at = std::find(places.begin(), places.end(), -1) - places.begin();
       const std::string first = unknown > 0 ? texts[static_cast<std::size_t>(at)] : "";
@@ -116,17 +121,83 @@ Field field_of(const FoundColumn& found) {
   return {.name = found.name, .place = found.place, .form = found.form};
 }
 
+// A second reading of a column whose kind is provisional: a category as numbers, and an empty
+// column for whether it stays empty.
+Field trial_of(const FoundColumn& found) {
+  Field out = field_of(found);
+  out.lenient = true;
+  if (out.form.kind == ColumnKind::category) {
+    out.form = {.kind = ColumnKind::number, .decimal = found.form.decimal, .gaps = found.form.gaps};
+  }
+  return out;
+}
+
+// Corrects a provisional kind by all rows.
+void revise(FoundColumn& found, Field& field, Field trial) {
+  const std::size_t different = field.names.texts().size();
+  if (field.form.kind == ColumnKind::skip) {
+    if (trial.unread == 0) return;
+    warn(text("[from_table] column '", shown(found.name), "' is left out, because it has ",
+              found.why, ", but ", trial.unread, " later rows have one: name its kind in kinds"));
+  } else if (different <= kMostCodes) {
+    found.why = text(different, " different whole numbers");
+  } else if (trial.unread > 0) {
+    found.why = text(different, " different numbers and texts");
+    warn(text("[from_table] column '", shown(found.name),
+              "' is a category by its first rows, but has ", found.why,
+              ": name its kind in kinds"));
+  } else {
+    found.why = "numbers";
+    found.form = trial.form;
+    field = std::move(trial);
+  }
+}
+
+Field checked_weight(Field weight) {
+  if (weight.gaps == 0 && weight.least >= 0.0) return weight;
+  fail(Errc::invalid_value, kName,
+       text("weight: got ", weight.gaps > 0 ? text(weight.gaps, " gaps") : text(weight.least),
+            " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
+}
+
+// Reads all rows into records. Returns the first missing target that is not empty.
+std::string read_records(Table::State& state, NamedRows& rows) {
+  std::vector<FoundColumn>& inputs = state.found.inputs;
+  std::vector<Field> fields;
+  fields.reserve(inputs.size() + 2);
+  for (const FoundColumn& found : inputs) fields.push_back(field_of(found));
+  fields.push_back(field_of(state.found.target));
+  if (state.found.weight) fields.push_back(field_of(*state.found.weight));
+  std::size_t trial = fields.size();
+  for (const FoundColumn& found : inputs) {
+    if (found.provisional) fields.push_back(trial_of(found));
+  }
+  Packer packer(rows, fields, std::ssize(inputs));
+  state.records = std::make_unique<const RecordStore>(kName, packer);
+  state.left_out = packer.left_out();
+  if (state.found.weight) state.weight = checked_weight(std::move(fields[inputs.size() + 1]));
+  state.target = std::move(fields[inputs.size()]);
+  for (std::size_t i = 0; i < inputs.size(); ++i) {
+    if (inputs[i].provisional) revise(inputs[i], fields[i], std::move(fields[trial++]));
+    state.inputs.push_back(std::move(fields[i]));
+  }
+  return packer.first_gap();
+}
+
 std::shared_ptr<const TableEncoding::State> learn_encoding(const Table::State& state,
                                                            const Rows* rows) {
   auto out = std::make_shared<TableEncoding::State>();
   out->learnt = learn(*state.records, state.inputs, rows, state.choices);
   out->target = {.name = state.target.name, .classes = state.classes};
   if (state.classes.empty()) {
-    std::tie(out->target.mean, out->target.deviation) = moments(*state.records, state.target, rows);
+    std::tie(out->target.mean, out->target.deviation) =
+        moments(*state.records, state.target, state.weight ? &*state.weight : nullptr, rows);
   }
   out->positional = state.found.positional;
   out->table_width = state.width;
   out->target_place = state.target.place;
+  out->delimiter = state.delimiter;
+  out->text_encoding = state.choices.encoding.value_or("");
   out->count();
   if (out->width == 0) {
     fail(Errc::empty_input, kName,
@@ -152,7 +223,7 @@ std::pair<DataLoader, DataLoader> loaders_of(const std::shared_ptr<const Table::
 }
 
 io::TableOptions reading(const TableChoices& choices) {
-  return {.delimiter = choices.delimiter, .encoding = choices.encoding};
+  return {.delimiter = choices.delimiter, .encoding = choices.encoding, .of_samples = true};
 }
 
 }  // namespace
@@ -162,36 +233,22 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   const auto skipped = [&choices](const std::string& name) {
     return std::find(choices.skip.begin(), choices.skip.end(), name) != choices.skip.end();
   };
-  ask_for(*opened, [&](const std::string& name) { return !skipped(name); });
+  ask_for(*opened, [&](const std::string& name) {
+    return !skipped(name) || name == choices.weight || dataset::Column(name) == target;
+  });
   NamedRows rows(kName, path, std::move(opened), choices.most_columns);
   auto state = std::make_shared<Table::State>();
   state->choices = choices;
   state->path = path;
   state->found = find_columns(rows, target, choices);
   state->width = rows.names().size();
-  std::vector<Field> fields;
-  for (const FoundColumn& found : state->found.inputs) fields.push_back(field_of(found));
-  const auto inputs = std::ssize(fields);
-  fields.push_back(field_of(state->found.target));
-  if (state->found.weight) fields.push_back(field_of(*state->found.weight));
-  Packer packer(rows, fields, inputs);
-  state->records = std::make_unique<const RecordStore>(kName, packer);
-  state->left_out = packer.left_out();
-  if (state->found.weight) {
-    const Field& weight = fields.back();
-    if (weight.gaps > 0 || weight.least < 0.0) {
-      fail(Errc::invalid_value, kName,
-           text("weight: got ", weight.gaps > 0 ? text(weight.gaps, " gaps") : text(weight.least),
-                " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
-    }
-    state->weight = std::move(fields.back());
-    fields.pop_back();
-  }
-  state->target = std::move(fields.back());
-  fields.pop_back();
-  state->inputs = std::move(fields);
+  state->delimiter = rows.delimiter();
+  const std::string first_gap = read_records(*state, rows);
+  rows.warn_of_skipped();
+  warn_of_left_out(*state, first_gap);
   if (state->target.form.kind == ColumnKind::category) sort_classes(*state);
   describe(*state);
+  warn_of_unused_choices(*state, rows);
   return Table(std::move(state));
 }
 
@@ -206,6 +263,7 @@ std::int64_t Table::left_out() const noexcept { return state_->left_out; }
 const std::vector<TableColumn>& Table::columns() const noexcept { return state_->columns; }
 const std::string& Table::target() const noexcept { return state_->target.name; }
 const std::vector<std::string>& Table::classes() const noexcept { return state_->classes; }
+const std::optional<std::string>& Table::weight() const noexcept { return state_->choices.weight; }
 
 DataLoader Table::loader() const {
   return table::loader_of(state_, table::learn_encoding(*state_, nullptr), nullptr);
@@ -216,7 +274,7 @@ std::pair<DataLoader, DataLoader> Table::holdout(double share, std::uint64_t see
   if (!(share > 0.0 && share < 1.0)) {
     fail(Errc::invalid_value, "holdout", text("share: got ", share, ", expected one in (0, 1)"));
   }
-  if (!stratify && classes().empty()) stratify = false;
+  if (!stratify) stratify = !classes().empty();
   // What the rows become has no say in how they are chosen.
   auto plan = std::make_shared<DataLoader::Plan>();
   plan->source = table::source_of(state_, std::make_shared<TableEncoding::State>(), nullptr);

@@ -1,15 +1,21 @@
 #include <algorithm>
+#include <tuple>
+#include <unordered_map>
 #include <utility>
 
 #include "base/shown.hpp"
 #include "data/table/batch.hpp"
 #include "data/table/encoding.hpp"
+#include "data/table/layout.hpp"
 #include "data/table/number_cell.hpp"
 #include "data/table/titles.hpp"
+#include "io/bytes.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch {
 namespace table {
@@ -21,24 +27,42 @@ constexpr const char* kEncode = "encode";
 
 bool is_like(std::string_view a, std::string_view b) { return io::trimmed(a) == io::trimmed(b); }
 
-// Who writes new rows may have another decimal character than who wrote those learnt from.
-void find_decimals(const NamedRows& rows, std::vector<Field>& fields) {
-  constexpr std::size_t kFirst = 1000;  // rows that are looked at
-  std::vector<char> sure;
-  for (const Field& field : fields) {
-    DecimalEvidence evidence;
-    const bool numbers = field.form.kind == ColumnKind::number || field.form.numeric;
-    const std::size_t end = numbers ? std::min(rows.seen(), rows.first_row() + kFirst) : 0;
-    for (std::size_t r = rows.first_row(); r < end; ++r) {
-      if (!rows.seen_number(r, field.place)) evidence.add(rows.seen(r, field.place), 1);
-    }
-    sure.push_back(evidence.sure());
+// Commas between cells go with decimal points, and semicolons with decimal commas.
+bool is_foreign(const NamedRows& rows, const TableEncoding::State& encoding, char decimal) {
+  return rows.delimiter() != encoding.delimiter && rows.delimiter() == (decimal == '.' ? ';' : ',');
+}
+
+// A frame that was read from the training file has 7 for "007". Equal values name no category.
+std::unordered_map<std::string, std::string> spellings_of(const LearntColumn& column) {
+  std::unordered_map<std::string, std::string> out;
+  if (column.form.by_value) return out;
+  for (const std::string& category : column.categories) {
+    const auto number = read_number(category, column.form.decimal);
+    if (!number || !is_exact(*number)) continue;
+    const auto [place, is_new] = out.emplace(name_of_number(to_text(*number)), category);
+    if (!is_new) place->second = place->first;
   }
-  const bool points = std::find(sure.begin(), sure.end(), '.') != sure.end();
-  const bool commas = std::find(sure.begin(), sure.end(), ',') != sure.end();
-  for (std::size_t i = 0; i < fields.size(); ++i) {
-    if (sure[i] != 0) fields[i].form.decimal = sure[i];
-    if (sure[i] == 0 && points != commas) fields[i].form.decimal = points ? '.' : ',';
+  return out;
+}
+
+// Warns of cells with two readings where the other cells do not bear out the one that was taken.
+void warn_of_decimals(const std::vector<Field>& fields) {
+  const auto needed = [&fields](char mark) {
+    return std::any_of(fields.begin(), fields.end(),
+                       [mark](const Field& field) { return field.notes.needs(mark); });
+  };
+  for (const Field& field : fields) {
+    const char own = field.form.decimal, other = field.form.other_decimal();
+    const auto tell = [&field](const std::string& cell, char taken, char instead) {
+      warn(text("[encode] column '", shown(field.name), "': '", shown(cell), "' is read as ",
+                read_number(cell, taken).value_or(0.0), ", but may be ",
+                read_number(cell, instead).value_or(0.0),
+                ": pass decimal=\".\" or decimal=\",\" to decide"));
+    };
+    const DecimalNotes& notes = field.notes;
+    const bool doubted = notes.needs(other) || (needed(other) && !notes.needs(own));
+    if (!notes.kept.empty() && doubted) tell(notes.kept, own, other);
+    if (!notes.changed.empty() && !needed(other)) tell(notes.changed, other, own);
   }
 }
 
@@ -71,7 +95,10 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
   std::vector<Field> out;
   std::vector<std::string> wanted;
   for (const LearntColumn& column : encoding.learnt) {
-    out.push_back({.name = column.name, .form = column.form});
+    out.push_back({.name = column.name,
+                   .form = column.form,
+                   .foreign = is_foreign(rows, encoding, column.form.decimal),
+                   .spellings = spellings_of(column)});
     wanted.emplace_back(io::trimmed(column.name));
   }
   const bool by_place = encoding.positional && !rows.has_names();
@@ -95,7 +122,6 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
     }
   }
   if (!missing.empty()) refuse_columns(rows, missing, encoding);
-  find_decimals(rows, out);
   return out;
 }
 
@@ -144,6 +170,8 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
     fail(Errc::empty_input, kEncode, "rows: got none, expected at least one");
   }
   const Encoder encoder(encoding, fields);
+  rows.warn_of_skipped();
+  warn_of_decimals(fields);
   encoder.warn_of_unknown(fields);
   Tensor out = Tensor::empty(records.rows(), encoding->width);
   auto* to = static_cast<float*>(host_view(*out.buffer()));
@@ -205,8 +233,41 @@ std::vector<std::string> TableEncoding::names() const {
 
 Tensor TableEncoding::encode(const std::string& path,
                              const std::optional<std::string>& encoding) const {
-  return table::encode_rows(
-      state_, io::open_table(table::kEncode, path, io::TableOptions{.encoding = encoding}), path);
+  const auto read = [&](const std::optional<std::string>& name) {
+    io::TableOptions options{.encoding = name, .of_samples = true};
+    options.relayout = [this](std::string_view head, char line_end, const io::Layout& found) {
+      return table::layout_of_new_rows(*state_, head, line_end, found);
+    };
+    return table::encode_rows(state_, io::open_table(table::kEncode, path, options), path);
+  };
+  if (encoding || state_->text_encoding.empty() || !io::is_regular(path)) return read(encoding);
+  try {
+    return read({});
+  } catch (const FormatError&) {  // what is not UTF-8 has the training file's encoding
+    return read(state_->text_encoding);
+  }
+}
+
+TableEncoding TableEncoding::with_decimal(char mark) const {
+  require(mark == '.' || mark == ',', Errc::invalid_value, table::kEncode,
+          "decimal: got another character, expected '.' or ','");
+  auto out = std::make_shared<State>(*state_);
+  for (table::LearntColumn& column : out->learnt) {
+    if (column.form.kind != ColumnKind::number && !column.form.by_value) continue;
+    column.form.decimal = mark;
+    column.form.fixed_decimal = true;
+  }
+  return TableEncoding(std::move(out));
+}
+
+bool TableEncoding::agrees_with(const TableEncoding& other) const {
+  const auto facts = [](const table::LearntColumn& c) {
+    return std::tie(c.name, c.form.kind, c.median, c.centre, c.spread, c.mean, c.deviation, c.gaps,
+                    c.years, c.weeks, c.days, c.categories, c.others, c.indices);
+  };
+  const auto same = [&facts](const auto& a, const auto& b) { return facts(a) == facts(b); };
+  return classes() == other.classes() && width() == other.width() &&
+         std::ranges::equal(state_->learnt, other.state_->learnt, same);
 }
 
 Tensor TableEncoding::encode(const ColumnBatch& rows) const {

@@ -9,6 +9,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::table {
 namespace {
@@ -42,14 +43,16 @@ std::optional<bool> begins_with_names(const NamedRows& rows) {
   constexpr std::size_t kFewest = 3;  // numbers in a row that count
   std::size_t counted = 0;
   bool differs = false;
-  for (std::size_t i = 0; i < rows.cells(0); ++i) {
-    const std::string_view cell = rows.seen(0, i);
+  const std::size_t top = rows.top();
+  if (top == rows.seen()) return false;
+  for (std::size_t i = 0; i < rows.cells(top); ++i) {
+    const std::string_view cell = rows.seen(top, i);
     if (is_value(cell)) {
       if (cell != text(counted)) return false;
       ++counted;
       continue;
     }
-    for (std::size_t r = 1; r < std::min(kLooked, rows.seen()) && !differs; ++r) {
+    for (std::size_t r = top + 1; r < std::min(top + kLooked, rows.seen()) && !differs; ++r) {
       differs = is_value(rows.seen(r, i));
     }
   }
@@ -66,6 +69,52 @@ std::string record_of(const NamedRows& rows, std::size_t record) {
   return shown(out);
 }
 
+// The first record with all these names. Remarks come last: they may mention the columns.
+std::optional<std::size_t> record_with(const NamedRows& rows, std::span<const std::string> wanted) {
+  if (wanted.empty()) return {};
+  const auto has_all = [&](std::size_t record) {
+    return std::all_of(wanted.begin(), wanted.end(), [&](const std::string& name) {
+      return has_cell(rows, record, name) || is_name_of_place(name);
+    });
+  };
+  for (std::size_t r = rows.top(), looked = 0; r < rows.seen() && looked < kMostAbove; ++r) {
+    if (rows.is_blank(r)) continue;
+    if (has_all(r)) return r;
+    ++looked;
+  }
+  for (std::size_t r = rows.top(); r-- > 0;) {
+    if (rows.is_remark(r) && has_all(r)) return r;
+  }
+  return {};
+}
+
+// A title above the names has fewer cells than a row.
+void take_header(NamedRows& rows, std::size_t record) {
+  rows.take_names(record);
+  for (std::size_t r = rows.top(); r < record; ++r) {
+    bool full = rows.cells(r) > 1 && rows.cells(r) == rows.cells(record);
+    for (std::size_t i = 0; i < rows.cells(r); ++i) full = full && !rows.seen(r, i).empty();
+    if (!full) continue;
+    warn(text("[", rows.op(), "] ", rows.where_is(r), ": '", record_of(rows, r),
+              "' is left out, because it is above the names of the columns"));
+  }
+}
+
+// Without names, a leading remark is a row if it has a number or a date.
+void take_no_header(NamedRows& rows) {
+  std::size_t first = 0;
+  for (std::size_t r = 0; r < rows.top(); ++r) {
+    if (!rows.is_remark(r)) continue;
+    bool values = false;
+    for (std::size_t i = 1; i < rows.cells(r); ++i) values = values || is_value(rows.seen(r, i));
+    if (values) break;
+    warn(text("[", rows.op(), "] ", rows.where_is(r), ": '", record_of(rows, r),
+              "' is left out as a comment; quote its first cell if it is a row"));
+    first = r + 1;
+  }
+  rows.number_columns(first);
+}
+
 }  // namespace
 
 bool find_titles(NamedRows& rows, std::span<const std::string> wanted,
@@ -73,28 +122,24 @@ bool find_titles(NamedRows& rows, std::span<const std::string> wanted,
   if (rows.has_names()) return true;
   if (rows.seen() == 0) rows.refuse("got no row, expected some");
   if (!header.value_or(true)) {
-    rows.number_columns();
+    take_no_header(rows);
     return false;
   }
-  for (std::size_t r = 0; r < std::min(kMostAbove, rows.seen()) && !wanted.empty(); ++r) {
-    const auto there = [&](const std::string& name) {
-      return has_cell(rows, r, name) || is_name_of_place(name);
-    };
-    if (!std::all_of(wanted.begin(), wanted.end(), there)) continue;
-    rows.take_names(r);
+  if (const auto record = record_with(rows, wanted)) {
+    take_header(rows, *record);
     return true;
   }
   std::optional<bool> named = header;
   if (!named && !wanted.empty()) named = true;  // the message about the missing name shows them
   if (!named) named = begins_with_names(rows);
   if (!named) {
-    rows.refuse(text("got the first line '", record_of(rows, 0),
+    rows.refuse(text("got the first line '", record_of(rows, rows.top()),
                      "', which may be names or data, expected header=True or header=False"));
   }
   if (*named) {
-    rows.take_names(0);
+    rows.take_names(rows.top() < rows.seen() ? rows.top() : 0);
   } else {
-    rows.number_columns();
+    take_no_header(rows);
   }
   return *named;
 }

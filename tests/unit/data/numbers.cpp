@@ -148,9 +148,10 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
   CHECK(loader.known_num_batches() == 3);
   CHECK(inputs_of(loader.skip(1)) == Rows{{2}, {6}});
   CHECK(inputs_of(loader.shard(1, 2)) == Rows{{2}});
-  REQUIRE(told.size() == 1);
-  CHECK(told[0].find("gaps.csv: 5 of 8 rows are skipped") != std::string::npos);
-  CHECK(told[0].find("line 3, column 1: got '?'") != std::string::npos);
+  REQUIRE(told.size() == 2);
+  CHECK(told[0].find("gaps.csv, line 9: ") != std::string::npos);  // the one without values
+  CHECK(told[1].find("gaps.csv: 5 of 8 rows are skipped") != std::string::npos);
+  CHECK(told[1].find("line 3, column 1: got '?'") != std::string::npos);
 
   const auto lines =
       folder.write("gaps.jsonl",
@@ -158,7 +159,7 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
                    "{\"input\": null, \"target\": 0}\n{\"input\": 2, \"target\": 0}\n");
   CHECK(inputs_of(dataset::from_jsonl(lines, "input", "target", dataset::BadRows::skip)) ==
         Rows{{1}, {2}});
-  CHECK(told.size() == 2);
+  CHECK(told.size() == 3);
   check_error(Errc::io, [&] { (void)dataset::from_jsonl(lines).batched(9).iter().next(); });
 }
 

@@ -68,6 +68,31 @@ TEST_CASE("one row is written as names and values") {
   check_error(Errc::invalid_value, [] { (void)ColumnBatch{{"weight", 30}, {"weight", 30}}; });
 }
 
+TEST_CASE("numbers among texts have a point, and new rows can be given a decimal mark") {
+  ColumnBatch rows;
+  rows.add("x", Texts{"1.200", "85,5", "1.200"}, {false, false, true})
+      .add("y", Texts{"NA", "EU", "NA"});
+  const auto table = from_table(rows, std::string("y"), {.default_gaps = false});
+  CHECK(table.classes() == Texts{"EU", "NA"});
+  const TableEncoding encoding = *table.loader().encoding();
+  const Tensor input = encoding.encode(rows);
+  CHECK(input.at(0, 0) == encoding.encode({{"x", 1200}}).item());
+  CHECK(input.at(2, 0) == encoding.encode({{"x", 1.2}}).item());
+  CHECK(input.at(2, 0) == encoding.with_decimal('.').encode({{"x", "1.200"}}).item());
+  CHECK(encoding.agrees_with(encoding.with_decimal('.')));
+  CHECK_FALSE(encoding.agrees_with(*table.parts({0, 1}).first.encoding()));
+  check_error(Errc::invalid_value, [&] { (void)encoding.with_decimal(';'); });
+  check_error(Errc::shape_mismatch, [&] { rows.add("z", Texts{"1", "2", "3"}, {true}); });
+}
+
+TEST_CASE("a long id in one row keeps its digits") {
+  ColumnBatch rows;
+  rows.add("shop_id", Texts{"1234567890123456701", "1234567890123456702"})
+      .add("y", Texts{"a", "b"});
+  const TableEncoding encoding = *from_table(rows, std::string("y")).loader().encoding();
+  CHECK(encoding.encode({{"shop_id", 1234567890123456702}}).data() == std::vector<float>{0, 1});
+}
+
 TEST_CASE("names become the points of a hierarchy") {
   const dataset::NamedPoints points{{"dog", "pug", "boxer", "siamese"},
                                     Tensor(4, 2, {0, 0.125, 0.3, 0.1, 0.25, -0.5, -0.7, 0})};

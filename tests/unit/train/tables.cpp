@@ -46,7 +46,7 @@ Table table_of(const ColumnBatch& rows, const char* target,
 
 }  // namespace
 
-// At the least Σℓ + λ/2·Σw² the gradient is zero: Xᵀ(softmax(XW + b) − Y) + λW = 0.
+// At the least Σℓ + λ/2·Σ(w₁ − w₀)² the gradient is zero: Xᵀ(softmax(XW + b) − Y) + 2λW = 0.
 TEST_CASE("without hidden layers a table's model is a logistic regression") {
   const Table table = table_of(clouds(200), "kind");
   const TableFit fit =
@@ -62,7 +62,7 @@ TEST_CASE("without hidden layers a table's model is a logistic regression") {
   CHECK(fit.model->named_parameters().front().first == "wide.linear::weight");
   for (std::int64_t i = 0; i < weight.rows(); ++i) {
     for (std::int64_t j = 0; j < weight.cols(); ++j) {
-      CHECK(std::abs(pull.at(i, j) + 3.0 * weight.at(i, j)) < 0.3);  // of terms up to 200
+      CHECK(std::abs(pull.at(i, j) + 2.0 * 3.0 * weight.at(i, j)) < 0.3);  // of terms up to 200
     }
   }
 }
@@ -103,6 +103,35 @@ TEST_CASE("a report is of the rows that were held out, and its seed decides") {
   CHECK(last(fit_table(table, {.seed = 3})) == last(fit));
   CHECK(last(fit_table(table, {.seed = 4})) != last(fit));
   check_error(Errc::out_of_range, [&] { (void)fit.report.metric("r2"); });
+}
+
+TEST_CASE("a confusion matrix counts rows by their weights") {
+  const std::vector<std::int64_t> truth{0, 0, 1}, said{0, 1, 1};
+  const std::vector<float> weights{3, 1, 4};
+  const ConfusionMatrix matrix(truth, said, {"a", "b"}, weights);
+  CHECK(matrix.weighted());
+  CHECK(matrix.counts()[0] == std::vector<std::int64_t>{1, 1});
+  CHECK(matrix.weighted_counts()[0] == std::vector<double>{3, 1});
+  CHECK(matrix.accuracy() == 7.0 / 8);
+  CHECK(matrix.recall() == std::vector<double>{3.0 / 4, 1});
+  CHECK(matrix.precision() == std::vector<double>{1, 4.0 / 5});
+  const auto with = [&](const std::vector<float>& others) {
+    (void)ConfusionMatrix(truth, said, {"a", "b"}, others);
+  };
+  check_error(Errc::length_mismatch, [&] { with({1, 1}); });
+  check_error(Errc::invalid_value, [&] { with({1, -1, 1}); });
+}
+
+TEST_CASE("a fit starts from the weights that its seed gives a new model") {
+  const Table table = table_of(clouds(40), "kind", {.categories = "indices"});
+  const TableFit fit = fit_table(table, {.holdout = 0.0, .epochs = 1, .lr = 1e-30, .seed = 7});
+  manual_seed(7);
+  const auto expected = TableModel(fit.model->encoding()).state_dict();
+  const auto got = fit.model->state_dict();
+  REQUIRE(got.size() == expected.size());
+  for (std::size_t i = 0; i < got.size(); ++i) {
+    CHECK((got[i].second - expected[i].second).abs().max().item() < 1e-20);
+  }
 }
 
 TEST_CASE("numbers are told in their own unit") {

@@ -1,0 +1,71 @@
+#include "data/table/cell_form.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+
+#include "base/small_letters.hpp"
+#include "data/table/number_cell.hpp"
+#include "io/number.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::table {
+namespace {
+
+// What a sheet shows where a formula has no value.
+bool is_sheet_error(std::string_view text) {
+  constexpr std::array<std::string_view, 7> kErrors{"#N/A",  "#DIV/0!", "#VALUE!", "#REF!",
+                                                    "#NUM!", "#NAME?",  "#NULL!"};
+  return text == "#n/a" || std::find(kErrors.begin(), kErrors.end(), text) != kErrors.end();
+}
+
+}  // namespace
+
+bool is_usual_gap(std::string_view text, bool signs) {
+  constexpr std::array<std::string_view, 11> kGaps{"?",  "na",   "n/a",  "nan", "nat", "null",
+                                                   "--", "<na>", "n.a.", "inf", "-inf"};
+  constexpr std::size_t kLongest = 4;
+  if (text.empty()) return true;
+  if (text == "-" || text == ".") return !signs;
+  if (text[0] == '#') return is_sheet_error(text);
+  if (text.size() > kLongest || (text[0] >= '0' && text[0] <= '9')) return false;
+  return std::find(kGaps.begin(), kGaps.end(), small_letters(text)) != kGaps.end();
+}
+
+bool is_given_gap(std::string_view text, std::span<const std::string> gaps, bool by_value) {
+  if (gaps.empty()) return false;
+  const auto number = by_value ? io::number_of(text) : std::nullopt;
+  const auto whole = plain_integer(text);
+  return std::any_of(gaps.begin(), gaps.end(), [&](const std::string& gap) {
+    if (whole && plain_integer(gap)) return plain_integer(gap) == whole;  // by all digits
+    return gap == text || (number && io::number_of(gap) == number);
+  });
+}
+
+bool CellForm::is_gap(std::string_view text) const {
+  return (literal ? text.empty() : is_usual_gap(text, signs)) ||
+         is_given_gap(text, gaps, by_value || !has_names());
+}
+
+std::string CellForm::name_of(std::string_view text, bool typed) const {
+  if (by_value) {
+    auto number = numeric ? read_number(text, typed ? '.' : decimal) : std::nullopt;
+    if (numeric && !number && !fixed_decimal) number = read_number(text, other_decimal());
+    return number ? to_text(*number) : std::string(text);
+  }
+  if (typed) return name_of_number(text);
+  return std::string(integers ? plain_integer(text).value_or(text) : text);
+}
+
+void CellForm::set_range(double least, double most) noexcept {
+  if (!(least <= most)) return;
+  smallest = least > 0.0 ? least : std::max(-most, 0.0);
+  largest = std::max(std::abs(least), std::abs(most));
+}
+
+bool CellForm::is_far(double number) const noexcept {
+  constexpr double kHalfWay = 31.6;  // √1000
+  return std::abs(number) > kHalfWay * largest || kHalfWay * std::abs(number) < smallest;
+}
+
+}  // namespace spiraltorch::table

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "spiraltorch/base/philox.hpp"
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+#include "spiraltorch/train/table_model.hpp"
+
+namespace spiraltorch::train {
+
+/// The random numbers of one fit, which no other thread draws from. They are those that the layers
+/// of `nn` get from the process-wide generator after `manual_seed(seed)`.
+class RandomStream {
+ public:
+  explicit RandomStream(std::uint64_t seed) noexcept : state_{seed, 0} {}
+
+  /// Overwrites a parameter with uniform numbers in [-bound, bound), or standard normal ones.
+  void fill_uniform(Tensor parameter, double bound);
+  void fill_normal(Tensor parameter);
+  /// 0 with probability p, else 1/(1 - p). Each rank gets other masks.
+  [[nodiscard]] Tensor dropout_mask(const Tensor& like, double p, int rank);
+
+ private:
+  /// At least so many, in whole blocks.
+  [[nodiscard]] std::vector<std::uint32_t> words(std::int64_t count, std::uint64_t salt = 0);
+
+  PhiloxState state_;
+};
+
+/// `nn::Dropout` in training mode, with masks from a stream.
+[[nodiscard]] nn::ModulePtr stream_dropout(double p, std::shared_ptr<RandomStream> random);
+
+/// A new model that draws from a stream of its own while this object lives.
+class SeededTableModel {
+ public:
+  SeededTableModel(const dataset::TableEncoding& encoding, const TableModelOptions& options,
+                   std::uint64_t seed)
+      : model_(new TableModel(encoding, options, std::make_shared<RandomStream>(seed))) {}
+  SeededTableModel(const SeededTableModel&) = delete;
+  SeededTableModel& operator=(const SeededTableModel&) = delete;
+  ~SeededTableModel() { model_->seeded_.reset(); }
+
+  [[nodiscard]] const std::shared_ptr<TableModel>& model() const noexcept { return model_; }
+
+ private:
+  std::shared_ptr<TableModel> model_;
+};
+
+}  // namespace spiraltorch::train

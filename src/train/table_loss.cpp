@@ -1,0 +1,73 @@
+#include "train/table_loss.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <utility>
+
+#include "spiraltorch/base/error.hpp"
+
+namespace spiraltorch::train {
+
+std::vector<double> weight_by_class(const DataLoader& rows, std::size_t classes) {
+  std::vector<double> out(std::max<std::size_t>(classes, 1));
+  DataIterator pass = rows.batched(1024).at_epoch(0);
+  while (const auto batch = pass.next()) {
+    const std::vector<float> targets = batch->target.data();
+    const auto weights = batch->weight ? batch->weight->data() : std::vector(targets.size(), 1.0F);
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+      out[classes == 0 ? 0 : static_cast<std::size_t>(targets[i])] += double{weights[i]};
+    }
+  }
+  return out;
+}
+
+TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<double>& weights,
+                     std::int64_t rows, bool balanced)
+    : mean_weight_(std::reduce(weights.begin(), weights.end()) / static_cast<double>(rows)) {
+  require(mean_weight_ > 0, Errc::invalid_value, "fit_table",
+          "weights: got 0 for all training rows, expected some above 0");
+  if (target.classes.empty()) {
+    inner_ = std::make_unique<nn::MeanSquaredError>();
+    unit_ = 1.0 / target.deviation;
+    return;
+  }
+  if (balanced) {  // these leave the mean weight as it is
+    const auto present =
+        std::count_if(weights.begin(), weights.end(), [](auto w) { return w > 0; });
+    const double each = mean_weight_ * static_cast<double>(rows) / static_cast<double>(present);
+    for (const double weight : weights) class_weights_.push_back(weight > 0 ? each / weight : 1.0);
+  }
+  inner_ = std::make_unique<nn::CrossEntropy>(class_weights_);
+}
+
+Tensor TableLoss::forward(const Tensor& prediction, const Tensor& target) const {
+  return inner_->forward(scaled(prediction), scaled(target));
+}
+
+nn::LossResult TableLoss::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
+  return rescaled(inner_->value_and_gradient(scaled(prediction), scaled(target)), target, nullptr);
+}
+
+nn::LossResult TableLoss::weighted(const Tensor& prediction, const Tensor& target,
+                                   const Tensor& weight) const {
+  return rescaled(inner_->weighted(scaled(prediction), scaled(target), weight), target, &weight);
+}
+
+nn::LossResult TableLoss::rescaled(nn::LossResult result, const Tensor& target,
+                                   const Tensor* weight) const {
+  double factor = unit_;
+  if (weight != nullptr || !class_weights_.empty()) {
+    const std::vector<float> targets = target.data();
+    const auto weights = weight != nullptr ? weight->data() : std::vector(targets.size(), 1.0F);
+    double sum = 0.0;
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+      const bool plain = class_weights_.empty();
+      sum += weights[i] * (plain ? 1.0 : class_weights_[static_cast<std::size_t>(targets[i])]);
+    }
+    factor *= sum / (static_cast<double>(targets.size()) * mean_weight_);
+  }
+  if (factor != 1.0) result.gradient = result.gradient * factor;
+  return result;
+}
+
+}  // namespace spiraltorch::train

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "spiraltorch/data/data_loader.hpp"
+#include "spiraltorch/data/table_encoding.hpp"
+#include "spiraltorch/nn/loss.hpp"
+
+namespace spiraltorch::train {
+
+/// The sum of the rows' weights for each of so many classes; one sum for 0 classes. A row without a
+/// weight has 1.
+[[nodiscard]] std::vector<double> weight_by_class(const DataLoader& rows, std::size_t classes);
+
+/// The loss of `fit_table`: cross-entropy, or squared errors in units of the target's deviation, so
+/// that the learning rate means the same in any unit.
+///
+/// Its value is a batch's weighted mean. Its gradient is that of Σw·ℓ/(rows·w̄), where w̄ is the
+/// mean weight of all training rows: a batch's own sum of weights would cancel a rare heavy row's.
+class TableLoss final : public nn::Loss {
+ public:
+  /// `weights`: `weight_by_class` of the `rows` training rows. `balanced`: classes count equally.
+  TableLoss(const dataset::EncodedTarget& target, const std::vector<double>& weights,
+            std::int64_t rows, bool balanced);
+
+  [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
+  [[nodiscard]] nn::LossResult value_and_gradient(const Tensor& prediction,
+                                                  const Tensor& target) const override;
+  [[nodiscard]] nn::LossResult weighted(const Tensor& prediction, const Tensor& target,
+                                        const Tensor& weight) const override;
+  [[nodiscard]] std::string repr() const override { return "TableLoss(" + inner_->repr() + ")"; }
+
+ private:
+  [[nodiscard]] Tensor scaled(const Tensor& x) const { return unit_ == 1.0 ? x : x * unit_; }
+  /// `weight` may be null.
+  [[nodiscard]] nn::LossResult rescaled(nn::LossResult result, const Tensor& target,
+                                        const Tensor* weight) const;
+
+  std::unique_ptr<nn::Loss> inner_;
+  double unit_ = 1.0;  // the factor of predictions and targets
+  double mean_weight_;
+  std::vector<double> class_weights_;  // none unless balanced
+};
+
+}  // namespace spiraltorch::train

@@ -1,0 +1,212 @@
+"""What a table's cells are taken for, in training and in new rows."""
+
+import json
+
+import numpy as np
+import pandas as pd
+import pytest
+
+import spiraltorch as st
+from spiraltorch.dataset import from_table
+
+
+def scaled(values):
+    x = np.array(values, dtype=float)
+    return (x - x.mean()) / x.std()
+
+
+def inputs_of(table):
+    return np.array(next(iter(table.loader().batched(len(table))))[0].tolist())
+
+
+@pytest.fixture
+def write(tmp_path):
+    def write(text, encoding="utf-8"):
+        (tmp_path / "table.csv").write_text(text, encoding=encoding)
+        return tmp_path / "table.csv"
+
+    return write
+
+
+def test_points_are_thousands_beside_a_column_of_decimal_commas(write):
+    path = write("price;area;y\n1.200;85,5;a\n850;40,0;b\n3.000;99,1;a\n")
+    table = from_table(path, "y")
+    np.testing.assert_allclose(inputs_of(table)[:, 0], scaled([1200, 850, 3000]), atol=1e-6)
+    np.testing.assert_array_equal(table.loader().encoding.encode(path).tolist(), inputs_of(table))
+
+
+def test_a_number_with_two_readings_warns_where_other_cells_suggest_the_other(write):
+    encoding = from_table({"x": ["1.5", "4.5", "2"], "y": [*"aba"]}, "y").loader().encoding
+
+    def numbers(*values):
+        return encoding.encode({"x": list(values)}).tolist()
+
+    assert numbers("1,200") == numbers(1200)
+    with pytest.warns(RuntimeWarning, match="'1,200' is read as 1200, but may be 1.2"):
+        assert numbers("1,200", "2,5") == numbers(1200, 2.5)
+    assert encoding.encode({"x": ["1,200", "2,5"]}, decimal=",").tolist() == numbers(1.2, 2.5)
+    # Semicolons and the size of the training rows' numbers both suggest a decimal comma.
+    with pytest.warns(RuntimeWarning, match="'1,200' is read as 1.2, but may be 1200"):
+        assert encoding.encode(write("x;z\n1,200;a\n")).tolist() == numbers(1.2)
+    assert encoding.encode(write("x;z\n1,200;a\n"), decimal=".").tolist() == numbers(1200)
+    with pytest.raises(st.InvalidArgument, match="decimal"):
+        encoding.with_decimal(";")
+
+
+def test_a_number_stays_one_among_texts():
+    table = from_table({"x": ["1.200", "85,5", 1.143, "NA"], "y": [*"abab"]}, "y")
+    np.testing.assert_allclose(inputs_of(table)[:3, 0], scaled([1200, 85.5, 1.143]), atol=1e-6)
+    encoding = table.loader().encoding
+    assert encoding.encode({"x": [1.143, "?"]}).tolist()[0] == inputs_of(table)[2].tolist()
+
+
+def test_new_files_may_have_the_training_files_encoding_or_utf8(write):
+    text = "town,y\nKöln,a\nKiel,b\n"
+    table = from_table(write(text, "latin-1"), "y", encoding="latin-1")
+    model = st.fit_table(table, holdout=0, epochs=2).model
+    expected = model.predict({"town": ["Köln", "Kiel"]}).outputs.tolist()
+    for name in ("latin-1", "utf-8"):
+        assert model.predict(write(text, name)).outputs.tolist() == expected
+    assert model.predict(write(text, "cp850"), encoding="cp850").outputs.tolist() == expected
+
+
+def test_an_empty_line_in_a_single_column_is_a_missing_value(write):
+    encoding = from_table({"x": [1, 2, None], "y": [*"aba"]}, "y").loader().encoding
+    expected = encoding.encode({"x": [1, None, 2]}).tolist()
+    assert encoding.encode(write("x\n1\n\n2\n")).tolist() == expected
+    with pytest.warns(RuntimeWarning, match="line 5: .* is left out"):
+        assert encoding.encode(write("x\n1\n\n2\n\n")).tolist() == expected
+
+
+@pytest.mark.parametrize(
+    ("text", "target"),
+    [
+        ("name,x,y\n# 1 hit,1,a\nb,2,b\n# 2 hit,4,a\n", "y"),
+        ("# of: name, x, y\n,,\nname,x,y\n# 1 hit,1,a\nb,2,b\nc,4,a\n", "y"),
+        ("# of: name, x, y\n,,\nname,x,y\n# 1 hit,1,a\nb,2,b\nc,4,a\n", -1),
+        ("# of rooms,x,y\np,1,a\nq,2,b\nq,4,a\n", "y"),
+        ("# 1 hit,1,a\nb,2,b\n# 2 hit,4,a\n", -1),
+        ("# sparse\n\n1 1:1 2:1\n# a b\n0 1:2 2:2\n1 1:2 2:4\n", "label"),
+    ],
+)
+def test_rows_may_begin_as_comments_do(write, text, target):
+    table = from_table(write(text), target)
+    np.testing.assert_allclose(inputs_of(table)[:, -1], scaled([1, 2, 4]), atol=1e-6)
+    assert table.loader().encoding.encode(write(text)).tolist() == inputs_of(table).tolist()
+
+
+def test_rows_without_names_keep_the_training_files_delimiter(write):
+    table = from_table(write("1,5;a\n2,5;b\n4,5;a\n"), 1)
+    assert table.loader().encoding.encode(write("1,5\n2,5\n4,5\n")).tolist() == [
+        pytest.approx([x], abs=1e-6) for x in scaled([1.5, 2.5, 4.5])
+    ]
+
+
+def test_codes_are_found_in_frames_that_made_numbers_of_them(write):
+    path = write("code,y\n007,a\n1.10,b\n2.0,a\n")
+    table = from_table(path, "y", kinds={"code": "category"})
+    encoded = table.loader().encoding.encode(pd.read_csv(path))
+    assert encoded.tolist() == inputs_of(table).tolist()
+
+
+def test_ids_beyond_a_double_are_a_category_unasked():
+    ids = [str(1234567890123456700 + i % 30) for i in range(90)]
+    table = from_table({"shop": ids, "y": ids}, "y")
+    assert table.classes == sorted(set(ids))
+    assert sorted(table.loader().encoding.columns[0].categories) == table.classes
+    with pytest.warns(RuntimeWarning, match="3 of 90 rows"):
+        assert len(from_table({"x": range(90), "y": ids}, "y", gaps=[ids[1]]).classes) == 29
+
+
+def test_a_count_that_training_did_not_have_gives_a_warning():
+    rooms = [1 + i % 6 for i in range(120)]
+    encoding = from_table({"rooms": rooms, "y": [*"ab"] * 60}, "y").loader().encoding
+    assert encoding.encode({"rooms": [6, 1.0, None]}).rows == 3
+    with pytest.warns(RuntimeWarning, match="""'rooms': got '7'.*"rooms": "number"""):
+        encoding.encode({"rooms": [6, 7]})
+
+
+def test_kinds_are_checked_against_all_rows():
+    first = [i // 20000 for i in range(66000)]
+    level = first + [10 + i / 100 for i in range(100)]
+    columns = {
+        "level": level,
+        "grade": first + [4] * 100,
+        "mixed": first + [*"abcde"] * 20,
+        "late": [None] * 66000 + [*range(100)],
+        "y": [0, 1] * 33050,
+    }
+    with pytest.warns(RuntimeWarning) as caught:
+        table = from_table(columns, "y")
+    mixed, late = (str(warning.message) for warning in caught)
+    assert "'mixed' is a category by its first rows" in mixed
+    assert "'late' is left out" in late
+    assert [column.kind for column in table.columns] == ["number", "category", "category", "skip"]
+    assert table.columns[1].why == "5 different whole numbers"
+    last = next(iter(table.loader().skip(66099)))[0].tolist()[0]
+    assert last[0] == pytest.approx(scaled(level)[-1], rel=1e-5)
+
+
+def test_a_word_among_target_prices_is_a_missing_value():
+    prices = [f"{1000 + i / 4:.2f}" for i in range(100)]
+    with pytest.warns(RuntimeWarning, match="1 of 100 rows is left out.*'unknown'"):
+        table = from_table({"x": range(100), "y": ["unknown", *prices[1:]]}, "y")
+    assert (table.classes, len(table)) == ([], 99)
+    with pytest.raises(st.InvalidArgument, match="95 numbers and 5 texts.*task="):
+        from_table({"x": range(100), "y": [*"abcde", *prices[5:]]}, "y")
+    grades = from_table({"x": range(100), "y": [*"123456789", "none"] * 10}, "y")
+    assert grades.classes == [*"123456789", "none"]
+
+
+@pytest.mark.parametrize("option", [{"gaps": []}, {"default_gaps": False, "gaps": ["none"]}])
+def test_na_can_be_a_class_and_a_category(option):
+    regions = ["AS", "EU", "NA"] * 10
+    columns = {"x": ["NA", *range(29)], "from": [pd.NA, *regions[1:]], "y": regions}
+    with pytest.warns(RuntimeWarning, match="10 of 30 rows.*'NA' is a class, pass default_gaps"):
+        from_table(columns, "y")
+    table = from_table(columns, "y", **option)
+    assert (table.classes, table.left_out) == (["AS", "EU", "NA"], 0)
+    assert [(c.kind, c.gaps) for c in table.columns] == [("number", 1), ("category", 1)]
+    encoding = st.dataset.TableEncoding.from_json(table.loader().encoding.to_json())
+    row = encoding.encode({"x": 1, "from": "NA"}).tolist()[0]
+    assert row[encoding.names().index("from=NA")] == 1
+
+
+@pytest.mark.parametrize("letters", ["的一是在不了有和人这", "あいうえおかきくけこ", "กขคงจฉชซญด"])
+def test_sentences_without_spaces_are_texts(letters):
+    def kind(length):
+        cells = ["".join(letters[int(d)] for d in f"{i:0{length}}") for i in range(40)]
+        return from_table({"a": cells, "y": [0, 1] * 20}, "y").columns[0].kind
+
+    assert (kind(14), kind(3)) == ("text", "skip")
+
+
+@pytest.mark.parametrize(
+    ("last", "dates", "meant"),
+    [
+        ("05.06.2021", "mdy", "2021-03-04"),
+        ("12.25.2021", "mdy", "2021-03-04"),
+        ("25.12.2021", "mdy", "2021-04-03"),
+        ("05.06.2021", "dmy", "2021-04-03"),
+        ("05.06.2021", None, "2021-04-03"),
+    ],
+)
+def test_the_order_of_dates_holds_for_points_too(last, dates, meant):
+    rows = {"day": ["03.04.2021", "04.03.2021", last], "y": [*"aba"]}
+    stored = from_table(rows, "y", dates=dates).loader().encoding.to_json()
+    encoding = st.dataset.TableEncoding.from_json(stored)
+    written, expected = encoding.encode({"day": ["03.04.2021", meant]}).tolist()
+    assert encoding.columns[0].kind == "date"
+    assert written == expected
+
+
+@pytest.mark.parametrize("version", [1, 2])
+@pytest.mark.filterwarnings(r"ignore:\[encode\] column")
+def test_stored_models_predict_what_they_did(root, tmp_path, version):
+    folder = root / "tests" / "compat" / "tables"
+    model = st.TableModel.open(folder / f"version-{version}.model")
+    assert json.loads(model.encoding.to_json())["version"] == version
+    model.save(tmp_path / "again")
+    for name, values in json.loads((folder / f"version-{version}.json").read_text()).items():
+        for opened in (model, st.TableModel.open(tmp_path / "again")):
+            assert opened.predict(folder / name).values == pytest.approx(values, rel=1e-5)
