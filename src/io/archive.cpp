@@ -11,6 +11,7 @@
 #include "io/zip.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -19,6 +20,32 @@ constexpr std::size_t kArchiveHead = std::size_t{1} << 16;
 
 std::string_view last_part(std::string_view name) {
   return name.substr(std::min(name.find_last_of('/') + 1, name.size()));
+}
+
+// `doubtful`: a name that merely begins as a README's or a licence's does, such as "notices.txt".
+enum class Purpose : std::uint8_t { data, doubtful, no_data };
+
+Purpose purpose_of(const std::string& path) {
+  constexpr std::string_view kAbout[]{"readme",  "license",   "licence",  "copying",
+                                      "notice",  "changelog", "checksum", "md5sum",
+                                      "sha1sum", "sha256sum", "sha512sum"};
+  constexpr std::string_view kTexts[]{"", ".txt", ".md", ".rst", ".html", ".rtf"};
+  const std::string name = small_letters(last_part(path));
+  if (name.starts_with('.') || name.starts_with("~$") || path.starts_with("__MACOSX/") ||
+      name == "thumbs.db" || name == "desktop.ini") {
+    return Purpose::no_data;
+  }
+  const std::string_view ending =
+      std::string_view(name).substr(std::min(name.find_last_of('.'), name.size()));
+  if (std::find(std::begin(kTexts), std::end(kTexts), ending) == std::end(kTexts)) {
+    return Purpose::data;
+  }
+  for (const std::string_view word : kAbout) {
+    if (!name.starts_with(word)) continue;
+    const bool is_longer = name[word.size()] >= 'a' && name[word.size()] <= 'z';
+    return is_longer && !word.ends_with("sum") ? Purpose::doubtful : Purpose::no_data;
+  }
+  return Purpose::data;
 }
 
 // What is packed can become anything: more than tables do is refused before the disk is full.
@@ -159,26 +186,29 @@ bool is_table_name(std::string_view name) {
 }
 
 std::vector<std::size_t> data_files(const std::vector<std::string>& names) {
-  constexpr std::string_view kAbout[]{"readme",  "license",   "licence",  "copying",
-                                      "notice",  "changelog", "checksum", "md5sum",
-                                      "sha1sum", "sha256sum", "sha512sum"};
-  constexpr std::string_view kTexts[]{"", ".txt", ".md", ".rst", ".html", ".rtf"};
   std::vector<std::size_t> out, tables;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    const std::string name = small_letters(last_part(names[i]));
-    const std::string_view ending =
-        std::string_view(name).substr(std::min(name.find_last_of('.'), name.size()));
-    const bool about = std::any_of(std::begin(kAbout), std::end(kAbout),
-                                   [&](std::string_view word) { return name.starts_with(word); }) &&
-                       std::find(std::begin(kTexts), std::end(kTexts), ending) != std::end(kTexts);
-    const bool left_behind = name.starts_with('.') || name.starts_with("~$") ||
-                             names[i].starts_with("__MACOSX/") || name == "thumbs.db" ||
-                             name == "desktop.ini";
-    if (about || left_behind) continue;
+    if (purpose_of(names[i]) != Purpose::data) continue;
     out.push_back(i);
-    if (is_table_name(name)) tables.push_back(i);
+    if (is_table_name(names[i])) tables.push_back(i);
   }
   return tables.empty() ? out : tables;
+}
+
+void warn_of_unread(const char* op, const std::string& path, const std::vector<std::string>& names,
+                    const std::vector<std::size_t>& read) {
+  std::vector<bool> is_read(names.size());
+  for (const std::size_t i : read) is_read[i] = true;
+  std::vector<std::string> unread;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const std::string_view name = last_part(names[i]);
+    if (is_read[i] || name == "meta.xml" || name == "eml.xml") continue;  // Darwin Core's metadata
+    if (purpose_of(names[i]) != Purpose::no_data) unread.push_back(names[i]);
+  }
+  if (unread.empty()) return;
+  warn(text(op, ": ", path, path.empty() ? "" : ": ", unread.size(),
+            unread.size() == 1 ? " file is" : " files are", " not read: ", shown_names(unread),
+            " (part= or --part selects one file)"));
 }
 
 std::unique_ptr<Table> open_archive(Opening o) {
@@ -189,13 +219,16 @@ std::unique_ptr<Table> open_archive(Opening o) {
   }
   refuse_document(*archive);
   std::vector<std::size_t> files = data_files(archive->names());
-  if (files.size() == 1) return open_archived(*archive, files[0], o.options);
   if (files.empty()) {
     archive->bytes().refuse(archive->names().empty()
                                 ? "an empty archive"
                                 : "no file with data but " + shown_names(archive->names()),
                             "a table, or part= with a file's name (--part)");
   }
+  std::vector<std::string> members = archive->names();
+  members.insert(members.end(), archive->links().begin(), archive->links().end());
+  warn_of_unread(o.op, o.path, members, files);
+  if (files.size() == 1) return open_archived(*archive, files[0], o.options);
   return std::make_unique<ArchivedTables>(std::move(archive), std::move(files));
 }
 

@@ -43,6 +43,8 @@ class Archive {
   Archive& operator=(const Archive&) = delete;
 
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
+  /// Names of the links in a tar archive, which have no bytes of their own.
+  [[nodiscard]] const std::vector<std::string>& links() const noexcept { return links_; }
   /// A file's bytes, unpacked; FormatError where they are damaged, encrypted or packed by a method
   /// that is not known. They may outlive the archive.
   [[nodiscard]] virtual std::unique_ptr<ByteSource> open(std::size_t file) const = 0;
@@ -54,7 +56,7 @@ class Archive {
   explicit Archive(ArchiveBytes bytes) : bytes_(std::move(bytes)) {}
 
   ArchiveBytes bytes_;
-  std::vector<std::string> names_;
+  std::vector<std::string> names_, links_;
 };
 
 /// The table in a zip or tar archive: that of the file that `TableOptions::part` names, else of the
@@ -88,6 +90,9 @@ class ArchivedTables final : public Table {
 /// The places of the files that hold data, by their names: neither a README or a licence nor what
 /// systems leave behind; where some end as a table's name does, those alone.
 [[nodiscard]] std::vector<std::size_t> data_files(const std::vector<std::string>& names);
+/// Warns of those `names` of an archive or folder that may hold data and are not among `read`.
+void warn_of_unread(const char* op, const std::string& path, const std::vector<std::string>& names,
+                    const std::vector<std::size_t>& read);
 /// Whether a name ends as that of a table in a format that is read, packed or not.
 [[nodiscard]] bool is_table_name(std::string_view name);
 

@@ -1,8 +1,8 @@
 #include "io/arrow_values.hpp"
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
-#include <cmath>
 #include <cstring>
 #include <optional>
 #include <utility>
@@ -62,6 +62,35 @@ std::int64_t units_of(std::string_view format) {
   }
 }
 
+// The decimal digits of high · 2⁶⁴ + low.
+std::string digits_of(std::uint64_t high, std::uint64_t low) {
+  constexpr std::uint64_t kHalf = 0xFFFFFFFFU;
+  std::string last;
+  while (high != 0) {  // long division by ten, 32 bits at a time
+    const std::uint64_t upper = (high % 10) << 32U | low >> 32U;
+    const std::uint64_t lower = (upper % 10) << 32U | (low & kHalf);
+    high /= 10;
+    low = (upper / 10) << 32U | lower / 10;
+    last.insert(last.begin(), static_cast<char>('0' + lower % 10));
+  }
+  return std::to_string(low) + last;
+}
+
+// digits · 10^−scale; with an exponent only beyond the 38 digits of the type.
+std::string scaled(std::string digits, std::int64_t scale) {
+  constexpr std::int64_t kDigits = 38;
+  if (digits == "0") return digits;
+  for (; scale > 0 && digits.back() == '0'; --scale) digits.pop_back();
+  if (scale == 0) return digits;
+  if (scale > kDigits || (scale < 0 && std::ssize(digits) - scale > kDigits)) {
+    return text(digits, 'e', -scale);
+  }
+  if (scale < 0) return digits.append(static_cast<std::size_t>(-scale), '0');
+  const auto fraction = static_cast<std::size_t>(scale);
+  digits.insert(0, fraction + 1 - std::min(digits.size(), fraction + 1), '0');
+  return digits.insert(digits.size() - fraction, 1, '.');
+}
+
 template <class T>
 T load(const unsigned char* from, std::int64_t i) {
   T out;
@@ -97,7 +126,8 @@ void ArrowValues::refuse(std::string_view message) const {
 void ArrowValues::bind(const ArrowArray& array, std::int64_t needed) {
   const bool views = format_ == "vu";
   const std::int64_t expected = type_ == Type::nothing ? 0 : type_ == Type::text ? 3 : 2;
-  const bool buffers = views ? array.n_buffers >= expected : array.n_buffers == expected;
+  const bool unused = type_ == Type::nothing && array.n_buffers == 1;  // as Polars exports Null
+  const bool buffers = views ? array.n_buffers >= expected : array.n_buffers == expected || unused;
   if (!buffers || array.offset < 0 || array.length < needed ||
       (array.buffers == nullptr && expected > 0)) {
     refuse(spiraltorch::text("got an array of ", array.length, " elements, ", array.n_buffers,
@@ -146,7 +176,7 @@ std::string_view ArrowValues::text(std::int64_t i, std::int64_t row) {
       return {digits_.data(), digits.size() + 2};
     }
     case Type::decimal:
-      return written(decimal(at));
+      return decimal(at);
     case Type::span:
       return written(static_cast<double>(load<std::int64_t>(first_, at)) /
                      static_cast<double>(units_of(format_)));
@@ -161,7 +191,8 @@ std::string_view ArrowValues::text(std::int64_t i, std::int64_t row) {
   }
 }
 
-double ArrowValues::decimal(std::int64_t at) const {
+// Exact, without zeros at the end of the fraction.
+std::string_view ArrowValues::decimal(std::int64_t at) {
   auto low = load<std::uint64_t>(first_, 2 * at);
   auto high = load<std::uint64_t>(first_, 2 * at + 1);
   const bool negative = high >> 63U != 0;
@@ -169,8 +200,8 @@ double ArrowValues::decimal(std::int64_t at) const {
     low = ~low + 1;
     high = ~high + (low == 0 ? 1 : 0);
   }
-  const double all = std::ldexp(static_cast<double>(high), 64) + static_cast<double>(low);
-  return (negative ? -all : all) / std::pow(10.0, scale_);
+  const std::string out = (negative ? "-" : "") + scaled(digits_of(high, low), scale_);
+  return {digits_.data(), out.copy(digits_.data(), digits_.size())};
 }
 
 std::string_view ArrowValues::moment(std::int64_t value, std::int64_t row) {

@@ -54,13 +54,13 @@ class ArrowValues {
   /// A whole number below 2⁶³.
   [[nodiscard]] std::int64_t whole(std::int64_t i) const;
   /// Strings as they are, numbers as text, with ".0" behind whole ones of a floating-point type,
-  /// dates and times as "2023-01-15T08:30:00" and "08:30:00".
+  /// decimals with all their digits, dates and times as "2023-01-15T08:30:00" and "08:30:00".
   /// Holds until the next call. `row` is for messages.
   [[nodiscard]] std::string_view text(std::int64_t i, std::int64_t row);
 
  private:
   [[nodiscard]] std::string_view moment(std::int64_t value, std::int64_t row);
-  [[nodiscard]] double decimal(std::int64_t at) const;
+  [[nodiscard]] std::string_view decimal(std::int64_t at);
   [[nodiscard]] std::string_view ranged(std::int64_t at, std::int64_t row) const;
   [[nodiscard]] std::string_view viewed(std::int64_t at, std::int64_t row) const;
 
@@ -79,7 +79,7 @@ class ArrowValues {
   const unsigned char* text_ = nullptr;   // bytes of strings
   const void** buffers_ = nullptr;        // of string views
   std::int64_t buffer_count_ = 0;
-  std::array<char, 32> digits_{};
+  std::array<char, 64> digits_{};
 };
 
 /// "column 0 'parent'".

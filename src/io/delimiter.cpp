@@ -137,8 +137,11 @@ bool is_ruling(std::string_view line) noexcept {
   if (is_digit(line[first])) {  // "(3 rows)", "(1 row affected)", "3 rows in set (0.00 sec)"
     const std::size_t word = line.find_first_not_of("0123456789", first);
     if (word == kNone || !line.substr(word).starts_with(" row")) return false;
-    return (first > 0 && line[first - 1] == '(' && line.ends_with(')')) ||
-           line.find(" in set") != kNone;
+    std::string_view rest = line.substr(word + std::string_view(" row").size());
+    if (rest.starts_with("(s)")) rest.remove_prefix(3);
+    if (rest.starts_with('s')) rest.remove_prefix(1);
+    if (first > 0 && line[first - 1] == '(') return rest == ")" || rest == " affected)";
+    return rest == " in set" || (rest.starts_with(" in set") && rest.ends_with(" sec)"));
   }
   return line.find_first_not_of("+-=:|,;\t ") == kNone &&
          (line.find("---") != kNone || line.find("===") != kNone);

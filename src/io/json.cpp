@@ -1,5 +1,6 @@
 #include "io/json.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "spiraltorch/base/text.hpp"
@@ -19,6 +20,8 @@ bool JsonTable::next() {
   for (const std::size_t column : given_) cells_[column] = kAbsent;
   given_.clear();
   if (!values_.next()) return false;
+  unscanned_ = values_.value();
+  numbers_ = 0;
   try {
     read_json(values_.value(), *this);
   } catch (const JsonTextError& e) {
@@ -57,6 +60,23 @@ std::string& JsonTable::nested_text() {
   std::string& out = texts_[column_];
   if (out.back() != '[' && out.back() != '{' && out.back() != ':') out.push_back(',');
   return out;
+}
+
+// The number at hand as the file has it. Its double would merge 1.1 with 1.10, and long ids.
+std::string_view JsonTable::spelling() {
+  const std::string_view rest = unscanned_;
+  std::size_t begin = 0, end = 0;
+  for (bool quoted = false; numbers_ > 0 && end < rest.size();) {
+    const char c = rest[end++];
+    if (c == '"') quoted = !quoted;
+    if (quoted && c == '\\') ++end;
+    if (quoted || (c != '-' && (c < '0' || c > '9'))) continue;
+    begin = end - 1;
+    end = std::min(rest.find_first_not_of("0123456789+-.eE", end), rest.size());
+    --numbers_;
+  }
+  unscanned_ = rest.substr(std::min(end, rest.size()));
+  return rest.substr(begin, end - begin);
 }
 
 void JsonTable::begin(char bracket) {
@@ -98,7 +118,9 @@ void JsonTable::value(Json item) {
   if (brackets_.empty()) {
     refuse(item.is_null() ? "null" : spiraltorch::text("a ", item.type_name()), "an object");
   }
-  const std::string written = item.dump();
+  if (item.is_number()) ++numbers_;
+  const bool is_real = item.is_number() && !item.is_number_integer();
+  const std::string written = is_real ? std::string(spelling()) : item.dump();
   if (brackets_.size() > 1) {
     nested_text().append(written);
     return;

@@ -34,6 +34,7 @@ class JsonTable final : public Table, private JsonEvents {
   void use_column(std::size_t column);
   std::string& start_cell(Cell::Kind kind);
   std::string& nested_text();
+  [[nodiscard]] std::string_view spelling();
   [[nodiscard]] std::size_t column_of(const std::string& name);
 
   JsonValues values_;
@@ -42,6 +43,8 @@ class JsonTable final : public Table, private JsonEvents {
   std::vector<std::size_t> given_;                       // cells that the record has
   std::string brackets_;                                 // open ones
   std::size_t column_ = 0;                               // of the value at hand
+  std::string_view unscanned_;                           // of the record, for `spelling`
+  std::size_t numbers_ = 0;                              // read so far in `unscanned_`
   std::size_t longest_;
 };
 

@@ -50,6 +50,7 @@ void TarArchive::take_file(std::string_view header, const Entry& entry, std::str
   }
   const char type = header[156];
   const bool is_file = type == '0' || type == '\0' || type == '7' || type == 'S';
+  if (type == '1' || type == '2') links_.push_back(name);
   if (!is_file || name.empty() || name.back() == '/') return;
   names_.push_back(std::move(name));
   entries_.push_back(entry);

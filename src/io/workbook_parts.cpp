@@ -58,9 +58,9 @@ class RelationshipEvents final : public XmlEvents {
 class WorkbookEvents final : public XmlEvents {
  public:
   void begin(XmlName name, const XmlAttributes& attributes) override {
-    if (name.local == "workbookPr") {
+    if (name.local == "workbookPr") {  // Excel writes a second one, x15:workbookPr, without it
       const std::string_view value = attributes.value("date1904");
-      from_1904 = value == "1" || value == "true";
+      if (!value.empty()) from_1904 = value == "1" || value == "true";
     }
     if (name.local != "sheet") return;
     const std::string_view state = attributes.value("state");
@@ -104,19 +104,31 @@ class StringEvents final : public XmlEvents {
   bool spoken_ = false;
 };
 
-// Whether a format shows days or times: "yyyy\-mm\-dd" and "h:mm" do, "0.00" and "[Red]0" do not.
-bool shows_date(std::string_view code) {
+// "yyyy\-mm\-dd" and "h:mm" are dates, "[h]:mm" is a duration, "0.00" and "[Red]0" are plain.
+NumberStyle style_of_code(std::string_view code) {
+  bool has_time = false, is_elapsed = false;
   for (std::size_t i = 0; i < code.size() && code[i] != ';'; ++i) {
     const char c = code[i];
     if (c == '"' || c == '[') {
-      i = std::min(code.find(c == '"' ? '"' : ']', i + 1), code.size());
+      const std::size_t end = std::min(code.find(c == '"' ? '"' : ']', i + 1), code.size());
+      is_elapsed |= c == '[' && end > i + 1 && code.find_first_not_of("hmsHMS", i + 1) == end;
+      i = end;
     } else if (c == '\\' || c == '_' || c == '*') {
       ++i;
     } else if (std::string_view("dmyhsDMYHS").find(c) != std::string_view::npos) {
-      return true;
+      has_time = true;
     }
   }
-  return false;
+  if (!has_time) return NumberStyle::plain;
+  return is_elapsed ? NumberStyle::duration : NumberStyle::date;
+}
+
+// The numbers below 164 are Excel's own formats.
+NumberStyle built_in_style(int n) {
+  if (n == 46) return NumberStyle::duration;
+  const bool is_date =
+      (n >= 14 && n <= 22) || (n >= 27 && n <= 36) || (n >= 45 && n <= 47) || (n >= 50 && n <= 58);
+  return is_date ? NumberStyle::date : NumberStyle::plain;
 }
 
 class StyleEvents final : public XmlEvents {
@@ -126,9 +138,8 @@ class StyleEvents final : public XmlEvents {
     int number = 0;
     const std::string_view id = attributes.value("numFmtId");
     std::from_chars(id.data(), id.data() + id.size(), number);
-    if (name.local == "numFmt" && within_ == "numFmts" &&
-        shows_date(attributes.value("formatCode"))) {
-      own_.push_back(number);
+    if (name.local == "numFmt" && within_ == "numFmts") {
+      own_[number] = style_of_code(attributes.value("formatCode"));
     }
     if (name.local == "xf" && within_ == "cellXfs") numbers_.push_back(number);
   }
@@ -137,20 +148,19 @@ class StyleEvents final : public XmlEvents {
   }
   void text(std::string_view) override {}
 
-  // The numbers below 164 are Excel's own formats.
-  [[nodiscard]] std::vector<bool> dates() {
-    std::sort(own_.begin(), own_.end());
-    std::vector<bool> out;
+  [[nodiscard]] std::vector<NumberStyle> styles() const {
+    std::vector<NumberStyle> out;
     for (const int n : numbers_) {
-      out.push_back((n >= 14 && n <= 22) || (n >= 27 && n <= 36) || (n >= 45 && n <= 47) ||
-                    (n >= 50 && n <= 58) || std::binary_search(own_.begin(), own_.end(), n));
+      const auto own = own_.find(n);
+      const bool is_time = own != own_.end() && own->second != NumberStyle::plain;
+      out.push_back(is_time ? own->second : built_in_style(n));
     }
     return out;
   }
 
  private:
   std::string within_;
-  std::vector<int> own_;  // formats that the workbook defines, if they show dates
+  std::unordered_map<int, NumberStyle> own_;  // formats that the workbook defines
   std::vector<int> numbers_;
 };
 
@@ -260,7 +270,7 @@ WorkbookParts read_workbook(const Archive& archive, Errc code) {
     if (r.type == "styles") {
       StyleEvents styles;
       parts.read(r.target, styles);
-      out.shared.dates = styles.dates();
+      out.shared.styles = styles.styles();
     }
   }
   for (WorkbookEvents::Sheet& sheet : events.sheets) {

@@ -25,11 +25,14 @@ class SharedStrings {
   std::vector<std::size_t> ends_;
 };
 
+/// How a cell's style displays a number.
+enum class NumberStyle : std::uint8_t { plain, date, duration };
+
 /// What the sheets of a workbook share.
 struct SharedParts {
   SharedStrings strings{};
-  std::vector<bool> dates{};  ///< of each style whether it shows a number as a date
-  bool from_1904 = false;     ///< dates count from 1904, as they did on old Macs
+  std::vector<NumberStyle> styles{};
+  bool from_1904 = false;  ///< dates count from 1904, as they did on old Macs
 };
 
 struct SheetPart {

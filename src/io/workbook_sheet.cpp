@@ -170,9 +170,12 @@ void SheetTable::end_cell() {
     } else if (type_ == 'i' || type_ == 'd') {
       add(Cell::Kind::text, without_escapes(value_));
     } else {
-      const bool date = style_ < shared_->dates.size() && shared_->dates[style_];
-      const auto day = date ? date_text(value_, shared_->from_1904) : std::nullopt;
-      add(day ? Cell::Kind::text : Cell::Kind::number, day ? *day : shown_number(value_));
+      const auto& styles = shared_->styles;
+      const NumberStyle style = style_ < styles.size() ? styles[style_] : NumberStyle::plain;
+      std::optional<std::string> time;
+      if (style == NumberStyle::date) time = date_text(value_, shared_->from_1904);
+      if (style == NumberStyle::duration) time = duration_text(value_);
+      add(time ? Cell::Kind::text : Cell::Kind::number, time ? *time : shown_number(value_));
     }
   }
   ++column_;

@@ -12,8 +12,16 @@
 namespace spiraltorch::io {
 namespace {
 
+constexpr double kLastSheetDay = 2958466;  // the first of January 10000
+constexpr std::int64_t kSheetDay = 86400, kSheetHour = 3600, kSheetMinute = 60;
+
 std::string two_digits(std::int64_t number) {
   return {static_cast<char>('0' + number / 10), static_cast<char>('0' + number % 10)};
+}
+
+std::string clock_text(std::int64_t seconds) {
+  return text(seconds < 10 * kSheetHour ? "0" : "", seconds / kSheetHour, ':',
+              two_digits(seconds / kSheetMinute % 60), ':', two_digits(seconds % kSheetMinute));
 }
 
 }  // namespace
@@ -47,15 +55,13 @@ std::string shown_number(std::string_view stored) {
 }
 
 std::optional<std::string> date_text(std::string_view stored, bool from_1904) {
-  constexpr double kLastDay = 2958466;  // the first of January 10000
-  constexpr std::int64_t kDay = 86400, kHour = 3600, kMinute = 60;
   const auto value = number_of(stored);
-  if (!value || !(*value >= 0 && *value < kLastDay)) return {};
-  const auto seconds = static_cast<std::int64_t>(std::llround(*value * static_cast<double>(kDay)));
-  std::int64_t day = seconds / kDay;
-  const std::int64_t time = seconds % kDay;
-  const std::string clock = text(two_digits(time / kHour), ':', two_digits(time / kMinute % 60),
-                                 ':', two_digits(time % kMinute));
+  if (!value || !(*value >= 0 && *value < kLastSheetDay)) return {};
+  const auto seconds =
+      static_cast<std::int64_t>(std::llround(*value * static_cast<double>(kSheetDay)));
+  std::int64_t day = seconds / kSheetDay;
+  const std::int64_t time = seconds % kSheetDay;
+  const std::string clock = clock_text(time);
   if (day == 0) return clock;
   // Excel counts a 29th of February 1900, day 60, that there was not.
   if (!from_1904 && day < 60) ++day;
@@ -67,6 +73,14 @@ std::optional<std::string> date_text(std::string_view stored, bool from_1904) {
                                two_digits(static_cast<unsigned>(date.month())), '-',
                                two_digits(static_cast<unsigned>(date.day())));
   return time == 0 ? out : text(out, 'T', clock);
+}
+
+std::optional<std::string> duration_text(std::string_view stored) {
+  const auto value = number_of(stored);
+  if (!value || !(std::abs(*value) < kLastSheetDay)) return {};
+  const auto seconds =
+      static_cast<std::int64_t>(std::llround(*value * static_cast<double>(kSheetDay)));
+  return text(seconds < 0 ? "-" : "", clock_text(std::abs(seconds)));
 }
 
 }  // namespace spiraltorch::io

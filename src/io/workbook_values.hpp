@@ -25,4 +25,7 @@ struct SheetPlace {
 /// "10:30:00", "2020-01-31T10:30:00". Nothing where it means none.
 [[nodiscard]] std::optional<std::string> date_text(std::string_view stored, bool from_1904);
 
+/// A number of days as hours, minutes and seconds: "36:00:00" of "1.5". Nothing for other texts.
+[[nodiscard]] std::optional<std::string> duration_text(std::string_view stored);
+
 }  // namespace spiraltorch::io

@@ -35,6 +35,7 @@ class OboTable final : public GraphTable {
   [[nodiscard]] std::string_view line();
   void begin(std::string_view name);
   void take(std::string_view tag, std::string_view value);
+  void take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges);
   void take_relation(std::string_view value, std::vector<Edge>& edges);
   void take_synonym(std::string_view value);
   void finish();
@@ -57,16 +58,35 @@ class OboTable final : public GraphTable {
   std::unordered_map<std::string, std::string> relation_names_;
 };
 
-// Goes on behind the first word: an id. A modifier in braces or a comment may follow it.
+// Goes on behind the first word: an id. A modifier in braces or a comment may follow it, also
+// without a blank.
 std::string take_obo_word(std::string_view& value) {
+  constexpr std::string_view kEnds = " \t!{";
   std::string out;
-  while (!value.empty() && kOboBlanks.find(value[0]) == std::string_view::npos) {
+  while (!value.empty() && kEnds.find(value[0]) == std::string_view::npos) {
     if (value[0] == '\\' && value.size() > 1) value.remove_prefix(1);
     out.push_back(value[0]);
     value.remove_prefix(1);
   }
   value.remove_prefix(std::min(value.find_first_not_of(kOboBlanks), value.size()));
   return out;
+}
+
+// Whether what follows an edge's term restricts the edge to a part of the class (a general class
+// inclusion): {gci_relation="part_of", gci_filler="X:9"}.
+bool is_conditional(std::string_view rest) {
+  if (!rest.starts_with('{')) return false;
+  bool quoted = false;
+  for (std::size_t i = 1; i < rest.size() && (quoted || rest[i] != '}'); ++i) {
+    if (rest[i] == '\\') {
+      ++i;
+    } else if (rest[i] == '"') {
+      quoted = !quoted;
+    } else if (!quoted && rest.substr(i).starts_with("gci_filler")) {
+      return true;
+    }
+  }
+  return false;
 }
 
 // Without what may follow a value: {source="x"} and a comment. A chemical name can end with braces.
@@ -166,7 +186,7 @@ void OboTable::take(std::string_view tag, std::string_view value) {
   } else if (tag == "name") {
     name_ = obo_text(obo_value(value), false);
   } else if (tag == "is_a" || tag == "instance_of") {
-    edges_.push_back({{}, take_obo_word(value), std::string(tag), lines_.number()});
+    take_edge(std::string(tag), value, edges_);
   } else if (tag == "relationship") {
     take_relation(value, edges_);
   } else if (tag == "intersection_of") {
@@ -182,6 +202,12 @@ void OboTable::take(std::string_view tag, std::string_view value) {
   }
 }
 
+void OboTable::take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges) {
+  std::string parent = take_obo_word(value);
+  if (is_conditional(value)) return leave_out("conditional edges");
+  edges.push_back({{}, std::move(parent), std::move(relation), lines_.number()});
+}
+
 // "part_of X:1 ! leg", or of a definition also "X:1 ! leg".
 void OboTable::take_relation(std::string_view value, std::vector<Edge>& edges) {
   std::string relation = take_obo_word(value);
@@ -190,7 +216,7 @@ void OboTable::take_relation(std::string_view value, std::vector<Edge>& edges) {
   if (alone) {
     edges.push_back({{}, std::move(relation), "is_a", lines_.number()});
   } else {
-    edges.push_back({{}, take_obo_word(value), std::move(relation), lines_.number()});
+    take_edge(std::move(relation), value, edges);
   }
 }
 
