@@ -83,6 +83,9 @@ void bind_path(nb::class_<DifferentialResonance>& c) {
         "(r, c): each input's share of the change in the answer.");
   c.def("unexplained", &DifferentialResonance::unexplained,
         "The largest difference between a sum of contributions and the change that it explains.");
+  c.def("mixes_rows", &DifferentialResonance::mixes_rows,
+        "Whether a row of the answer depends on other rows of the input, as with attention, or is "
+        "random. contributions() and unexplained() then explain the sum of all rows' answers.");
   c.def("outputs", &DifferentialResonance::outputs,
         "The explained column of the model's answer, for each of its rows.");
   c.def("view", view, "path"_a, "shape"_a = nb::none(), "names"_a = nb::none(),

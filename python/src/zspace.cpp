@@ -2,6 +2,7 @@
 #include <nanobind/stl/pair.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/string_view.h>
+#include <nanobind/stl/tuple.h>
 #include <nanobind/stl/variant.h>
 #include <nanobind/stl/vector.h>
 
@@ -202,6 +203,8 @@ void bind_wave_encoder(nb::module_& m) {
 
 void bind_ngram_encoder(nb::module_& m) {
   using Encoder = st::NgramEncoder;
+  using Counts = std::vector<std::pair<std::uint64_t, std::int64_t>>;
+  using State = std::tuple<std::int64_t, double, std::int64_t, Counts>;
   nb::class_<Encoder, st::TextEncoder>(
       m, "NgramEncoder",
       "Text to a point of Z-space by its groups of 2 to 4 letters: texts that share words, or are "
@@ -224,7 +227,18 @@ void bind_ngram_encoder(nb::module_& m) {
             const Unlock unlock;
             return e.encode(bytes);
           },
-          "text"_a, "The text as a flat row of norm 1: (1, dim).");
+          "text"_a, "The text as a flat row of norm 1: (1, dim).")
+      .def("__getstate__",
+           [](const Encoder& e) {
+             const st::NgramFrequencies found = e.frequencies();
+             return State(*e.dim(), e.curvature(), found.texts,
+                          Counts(found.counts.begin(), found.counts.end()));
+           })
+      .def("__setstate__", [](Encoder& self, const State& state) {
+        const auto& [dim, curvature, texts, counts] = state;
+        new (&self) Encoder(
+            Encoder::from_frequencies(dim, curvature, {texts, {counts.begin(), counts.end()}}));
+      });
 }
 
 std::vector<st::BarycenterIntermediate> stages_of(nb::handle list) {

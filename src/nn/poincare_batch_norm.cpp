@@ -9,6 +9,7 @@
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -71,7 +72,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor mean = training() ? ball_.frechet_mean(input) : running_mean();
   const Tensor variance =
       training() ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
-  if (training()) follow(mean, variance);
+  if (training() && !is_tracing()) follow(mean, variance);
   const Tensor eps =
       Tensor::full(1, 1, options_.eps, {.requires_grad = false, .device = input.device()});
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));

@@ -313,6 +313,15 @@ class Integral {
       const double sum = std::accumulate(shares.begin(), shares.end(), 0.0);
       out.unexplained = std::max(out.unexplained, std::abs(sum - changes_[g]));
     }
+    const auto rows = static_cast<std::size_t>(first_.rows());
+    out.mixes_rows = groups_.size() != rows;
+    for (std::size_t row = 0; rows == ones_.size() && row < rows; ++row) {
+      const std::size_t cols = out.shares.size() / rows;
+      const auto shares = std::span(out.shares).subspan(row * cols, cols);
+      const double sum = std::accumulate(shares.begin(), shares.end(), 0.0);
+      const double change = answers_.back()[row] - answers_.front()[row];
+      out.row_gap = std::max(out.row_gap, std::abs(sum - change));
+    }
     return out;
   }
 

@@ -13,6 +13,10 @@ struct Contributions {
   std::vector<double> answers;  ///< (n,m), at each point
   std::vector<double> shares;   ///< (r,c), each input's
   double unexplained = 0.0;
+  bool mixes_rows = false;  ///< the shares explain the sum of all rows' answers
+  /// The largest difference between a row's shares and its own change; 0 if the answer has another
+  /// number of rows than the input.
+  double row_gap = 0.0;
 };
 
 /// Gradients integrated along the straight lines between neighbouring points, by Gauss and

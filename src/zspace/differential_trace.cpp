@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "zspace/checks.hpp"
@@ -24,7 +25,26 @@ Tensor checked_result(std::string_view label, const Tensor& x,
   return x.clone();
 }
 
+thread_local int running_traces = 0;
+
+struct Tracing {
+  Tracing() { ++running_traces; }
+  ~Tracing() { --running_traces; }
+  Tracing(const Tracing&) = delete;
+  Tracing& operator=(const Tracing&) = delete;
+};
+
+// Writes only to what has changed: a live graph may have read the others.
+void restore_buffers(std::vector<std::pair<Tensor, Tensor>>& saved) {
+  const NoInterrupt whole;
+  for (auto& [buffer, before] : saved) {
+    if (buffer.data() != before.data()) buffer.copy_(before);
+  }
+}
+
 }  // namespace
+
+bool is_tracing() noexcept { return running_traces > 0; }
 
 SpiralDifferentialTrace::SpiralDifferentialTrace(const Tensor& seed, TraceSettings settings)
     : seed_(zspace::constant(seed).clone()), settings_(std::move(settings)) {
@@ -213,6 +233,22 @@ Tensor SpiralDifferentialTrace::answer(const Tensor& x) const {
 
 DifferentialResonance SpiralDifferentialTrace::resonate() const {
   const NoGrad guard;
+  const Tracing tracing;
+  std::vector<std::pair<Tensor, Tensor>> saved;
+  for (const auto& of_module : buffers_) {
+    for (const auto& [name, buffer] : of_module()) saved.emplace_back(buffer, buffer.clone());
+  }
+  try {
+    DifferentialResonance out = evaluate();
+    restore_buffers(saved);
+    return out;
+  } catch (...) {
+    restore_buffers(saved);
+    throw;
+  }
+}
+
+DifferentialResonance SpiralDifferentialTrace::evaluate() const {
   const auto need = [this](bool present, std::string_view what) {
     if (present || has_path()) return;
     fail(Errc::empty_input, "resonate",

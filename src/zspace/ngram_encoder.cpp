@@ -77,8 +77,7 @@ void check_dim(std::string_view op, std::int64_t dim) {
 /// How much each group of letters counts.
 class NgramEncoder::Rarity {
  public:
-  explicit Rarity(std::span<const std::string> texts) : count_(texts.size()) {
-    const auto n = static_cast<double>(texts.size());
+  explicit Rarity(std::span<const std::string> texts) : count_(std::ssize(texts)) {
     std::vector<std::uint64_t> groups;
     for (std::size_t i = 0; i < texts.size(); ++i) {
       check_interrupt();
@@ -87,18 +86,31 @@ class NgramEncoder::Rarity {
                  [&](std::uint64_t hash, std::size_t) { groups.push_back(hash); });
       std::sort(groups.begin(), groups.end());
       groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
-      for (const std::uint64_t hash : groups) ++weights_[hash];
+      for (const std::uint64_t hash : groups) ++groups_[hash].texts;
     }
-    for (auto& [hash, weight] : weights_) weight = std::log((2.0 + n) / (1.0 + weight));
-    unseen_ = std::log(2.0 + n);
+    weigh();
   }
-  [[nodiscard]] std::size_t count() const noexcept { return count_; }
+  explicit Rarity(const NgramFrequencies& given) : count_(given.texts) {
+    for (const auto& [hash, texts] : given.counts) groups_[hash].texts = texts;
+    weigh();
+  }
+  [[nodiscard]] std::int64_t count() const noexcept { return count_; }
   [[nodiscard]] double operator()(std::uint64_t hash) const {
-    const auto found = weights_.find(hash);
-    return found == weights_.end() ? unseen_ : found->second;
+    const auto found = groups_.find(hash);
+    return found == groups_.end() ? unseen_ : found->second.weight;
+  }
+  [[nodiscard]] NgramFrequencies frequencies() const {
+    NgramFrequencies out{count_};
+    for (const auto& [hash, group] : groups_) out.counts[hash] = group.texts;
+    return out;
   }
 
  private:
+  struct Counted {
+    std::int64_t texts = 0;
+    double weight = 0.0;
+  };
+
   static std::vector<std::uint32_t> letters(std::span<const std::string> texts, std::size_t i) {
     try {
       return letters_of(kNgramEncoder, texts[i]);
@@ -107,15 +119,41 @@ class NgramEncoder::Rarity {
     }
   }
 
-  std::size_t count_;
-  std::unordered_map<std::uint64_t, double> weights_;
-  double unseen_;
+  void weigh() {
+    const auto n = static_cast<double>(count_);
+    for (auto& [hash, group] : groups_) {
+      group.weight = std::log((2.0 + n) / (1.0 + static_cast<double>(group.texts)));
+    }
+    unseen_ = std::log(2.0 + n);
+  }
+
+  std::int64_t count_;
+  std::unordered_map<std::uint64_t, Counted> groups_;
+  double unseen_ = 0.0;
 };
 
 NgramEncoder::NgramEncoder(std::int64_t dim, double curvature, List<std::string> texts)
     : TextEncoder(kNgramEncoder, curvature), dim_(dim) {
   check_dim(kNgramEncoder, dim);
   if (!texts.empty()) rarity_ = std::make_shared<const Rarity>(texts);
+}
+
+NgramEncoder NgramEncoder::from_frequencies(std::int64_t dim, double curvature,
+                                            const NgramFrequencies& frequencies) {
+  NgramEncoder out(dim, curvature);
+  require(frequencies.texts >= 0, Errc::invalid_value, kNgramEncoder,
+          "texts: got a negative number, expected 0 or more");
+  for (const auto& [hash, texts] : frequencies.counts) {
+    if (texts >= 1 && texts <= frequencies.texts) continue;
+    fail(Errc::invalid_value, kNgramEncoder,
+         text("counts: got ", texts, ", expected 1 to ", frequencies.texts));
+  }
+  if (frequencies.texts > 0) out.rarity_ = std::make_shared<const Rarity>(frequencies);
+  return out;
+}
+
+NgramFrequencies NgramEncoder::frequencies() const {
+  return rarity_ ? rarity_->frequencies() : NgramFrequencies{};
 }
 
 // A row of the length: sums in double, rounded once.

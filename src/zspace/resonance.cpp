@@ -57,6 +57,11 @@ double DifferentialResonance::unexplained() const {
   return unexplained_;
 }
 
+bool DifferentialResonance::mixes_rows() const {
+  if (find("contributions") == nullptr) (void)value("contributions");
+  return mixes_rows_;
+}
+
 std::vector<std::int64_t> DifferentialResonance::outputs() const {
   if (find("contributions") == nullptr) (void)value("contributions");
   return outputs_;

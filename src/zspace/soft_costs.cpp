@@ -118,9 +118,12 @@ SoftSum best_soft_sum() {
   return soft_sum_anywhere;
 }
 
-double median_of_nearest(const std::vector<double>& costs, std::size_t n, std::size_t stride) {
+double median_of_nearest(const std::vector<double>& costs, const std::vector<double>& mass,
+                         std::size_t stride) {
+  const std::size_t n = mass.size();
   std::vector<double> nearest;
   for (std::size_t i = 0; i < n; ++i) {
+    if (!(mass[i] > 0)) continue;
     double least = 0.0;
     for (std::size_t j = 0; j < n; ++j) {
       const double d = costs[i * stride + j];
@@ -128,7 +131,7 @@ double median_of_nearest(const std::vector<double>& costs, std::size_t n, std::s
     }
     nearest.push_back(least);
   }
-  const auto middle = nearest.begin() + static_cast<std::ptrdiff_t>(n / 2);
+  const auto middle = nearest.begin() + std::ssize(nearest) / 2;
   std::nth_element(nearest.begin(), middle, nearest.end());
   return *middle;
 }
@@ -154,7 +157,8 @@ SoftCosts::SoftCosts(Shape grid) : across_(axis(grid.cols)), down_(axis(grid.row
   }
 }
 
-SoftCosts::SoftCosts(const Tensor& positions) : across_(axis(positions.rows())) {
+SoftCosts::SoftCosts(const Tensor& positions, const Numbers& mass)
+    : across_(axis(positions.rows())) {
   const auto data = positions.data();
   const auto n = static_cast<std::size_t>(positions.rows());
   const auto dims = static_cast<std::size_t>(positions.cols());
@@ -168,10 +172,10 @@ SoftCosts::SoftCosts(const Tensor& positions) : across_(axis(positions.rows())) 
         sum += d * d;
       }
       across_.costs[i * stride + j] = across_.costs[j * stride + i] = sum;
-      farthest_ = std::max(farthest_, sum);
+      if (mass[i] > 0 && mass[j] > 0) farthest_ = std::max(farthest_, sum);
     }
   }
-  nearest_ = median_of_nearest(across_.costs, n, stride);
+  nearest_ = median_of_nearest(across_.costs, mass, stride);
 }
 
 SoftCosts::Numbers SoftCosts::padded(const Numbers& in, const Axis& along) {

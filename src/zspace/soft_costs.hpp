@@ -15,7 +15,8 @@ class SoftCosts {
   using Numbers = std::vector<double>;
 
   explicit SoftCosts(Shape grid);
-  explicit SoftCosts(const Tensor& positions);
+  /// `farthest` and `nearest` are measured from the cells where `mass` is positive.
+  SoftCosts(const Tensor& positions, const Numbers& mass);
 
   /// out[z] = ln Σ_x exp(in[x] − scale · |x − z|²)
   void sum(const Numbers& in, double scale, Numbers& out) const;
@@ -26,6 +27,7 @@ class SoftCosts {
   [[nodiscard]] Moments moments(const Numbers& in, double scale) const;
   /// For each z the mean of |x − z|².
   [[nodiscard]] Numbers ways(const Numbers& in, double scale) const;
+  [[nodiscard]] bool is_grid() const { return down_.stride != 0; }
   [[nodiscard]] double farthest() const { return farthest_; }  ///< squared
   [[nodiscard]] double nearest() const { return nearest_; }    ///< median, squared; 0 if all agree
 

@@ -2,6 +2,8 @@
 #include <cmath>
 #include <functional>
 
+#include "base/number_text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
 #include "zspace/checks.hpp"
@@ -12,6 +14,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr int kSteps = 32;
+constexpr double kPromisedGap = 0.001;  // between a row's contributions and its change
 
 // Where points lie: those of the steps and the ends of the path's parts, from 0 to 1.
 std::vector<double> positions_of(std::vector<double> radii, std::size_t parts) {
@@ -123,6 +126,14 @@ void SpiralDifferentialTrace::add_path(DifferentialResonance& out) const {
   put("contributions", matrix(found.shares, seed_.rows(), seed_.device()));
   out.outputs_ = outputs.columns();
   out.unexplained_ = found.unexplained;
+  out.mixes_rows_ = found.mixes_rows;
+  if (!found.mixes_rows || found.row_gap <= found.unexplained + kPromisedGap) return;
+  warn(
+      text("resonate: the model mixes rows or is random, so the contributions explain the sum of "
+           "all rows' outputs: those of a single row miss its change by up to ",
+           number_text(found.row_gap, std::chars_format::general, 3),
+           ". To explain one row, let the model return that row alone; with dropout or batch "
+           "normalisation, call eval() first"));
 }
 
 }  // namespace spiraltorch

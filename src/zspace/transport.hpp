@@ -69,6 +69,7 @@ class EntropicBarycenter {
   [[nodiscard]] double own_way(const Numbers& density, double epsilon) const;
   [[nodiscard]] Pair between(const Numbers& a, const Numbers& b) const;
   const Pair& pair(std::size_t u, std::size_t v);
+  void narrow_blur();
 
   const TransportProblem& problem_;
   bool grid_;

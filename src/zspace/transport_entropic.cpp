@@ -50,6 +50,14 @@ double width_of(const TransportPlan& plan, const Numbers& factors, bool direct) 
 
 double sum_of(const Numbers& x) { return std::accumulate(x.begin(), x.end(), 0.0); }
 
+Numbers pooled_mass(const std::vector<Numbers>& shares) {
+  Numbers out(shares[0].size(), 0.0);
+  for (const Numbers& share : shares) {
+    for (std::size_t i = 0; i < out.size(); ++i) out[i] += share[i];
+  }
+  return out;
+}
+
 }  // namespace
 
 EntropicBarycenter::EntropicBarycenter(const TransportProblem& problem)
@@ -57,7 +65,8 @@ EntropicBarycenter::EntropicBarycenter(const TransportProblem& problem)
       grid_(!problem.positions),
       frame_(grid_ ? Shape{problem.shape.rows + 2 * kMargin, problem.shape.cols + 2 * kMargin}
                    : Shape{1, problem.shape.size()}),
-      costs_(grid_ ? SoftCosts(frame_) : SoftCosts(*problem.positions)),
+      costs_(grid_ ? SoftCosts(frame_)
+                   : SoftCosts(*problem.positions, pooled_mass(problem.shares))),
       blur_(kGridBlur) {
   if (grid_) {
     blur_ = std::max(kGridBlur, costs_.farthest() / 16'000.0);
@@ -75,6 +84,24 @@ EntropicBarycenter::EntropicBarycenter(const TransportProblem& problem)
       weights_.push_back(0.0);
     }
     weights_[which_.back()] += problem.weights[u];
+  }
+  if (!grid_) narrow_blur();
+}
+
+// The blur adds about ε to an energy. Where the extent of the cells is much larger than the
+// distance that the mass moves, as with outliers or clusters, ε follows that distance.
+void EntropicBarycenter::narrow_blur() {
+  constexpr int kMostRounds = 6;
+  constexpr double kOfDistance = 0.007;  // keeps energies within 2 % of a linear program's
+  for (int round = 0; round < kMostRounds && shares_.size() > 1; ++round) {
+    double distance = 0.0;
+    for (std::size_t u = 1; u < shares_.size(); ++u) {
+      distance = std::max(distance, pair(0, u).distance);
+    }
+    const double wanted = std::max(costs_.nearest() / 20.0, kOfDistance * distance);
+    if (!(wanted > 0.0 && 1.5 * wanted < blur_)) return;
+    blur_ = wanted;
+    pairs_.clear();
   }
 }
 

@@ -10,6 +10,9 @@ namespace {
 constexpr double kNarrower = 0.35;       // of ε, from one scale to the next
 constexpr double kEnoughBetween = 3e-3;  // unmatched mass at which the next scale begins
 constexpr std::size_t kMostBetween = 30;
+// Cells with positions get a far smaller ε than grids, at which potentials hardly move: the wider
+// scales must be solved more closely.
+constexpr std::size_t kCloserWithPositions = 10;
 
 }  // namespace
 
@@ -129,6 +132,7 @@ void TransportPlan::refresh() {
 void TransportPlan::solve(double first, double last, double enough) {
   const auto cells = static_cast<double>(masses_[0].size());
   const auto most = static_cast<std::size_t>(std::clamp(4e5 / cells, 60.0, 500.0));
+  const std::size_t closer = costs_.is_grid() ? 1 : kCloserWithPositions;
   const auto rescale = [this](double factor) {
     for (Numbers& potential : potentials_) {
       for (double& v : potential) v *= factor;
@@ -138,7 +142,7 @@ void TransportPlan::solve(double first, double last, double enough) {
   epsilon_ = std::max(first, last);
   rescale(1.0 / epsilon_);
   while (epsilon_ > last) {
-    settle(kEnoughBetween, kMostBetween);
+    settle(kEnoughBetween / static_cast<double>(closer), std::min(most, kMostBetween * closer));
     const double next = std::max(last, kNarrower * epsilon_);
     const double factor = epsilon_ / next;
     epsilon_ = next;

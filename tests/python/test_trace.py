@@ -250,7 +250,8 @@ def test_rows_that_are_mixed_on_a_part_of_the_way():
         bent = x.sub(st.Tensor(2, 1, [0.8, 1.6])).relu()
         return bent.sum(0).add(st.Tensor.zeros(2, 1))
 
-    why = trace(st.Tensor(2, 1, [1, 2])).via(model).resonate()
+    with pytest.warns(RuntimeWarning, match="mixes rows"):
+        why = trace(st.Tensor(2, 1, [1, 2])).via(model).resonate()
     assert why.unexplained() < 1e-3
     assert np.asarray(why.contributions())[:, 0] == pytest.approx([0.4, 0.8], abs=1e-3)
 
@@ -334,3 +335,43 @@ def test_the_example_says_why_a_digit_is_a_3(root, tmp_path):
     assert mean <= worst <= 0.001
     assert whole > 0.9 and fewer < 0.4 and others > 0.8
     assert "Why is this a 3?" in (tmp_path / "why.svg").read_text(encoding="utf-8")
+
+
+def test_a_model_that_mixes_rows_is_explained_as_a_sum():
+    def attention(x):
+        return ((x @ x.T).softmax() @ x).sum(1)
+
+    x = st.Tensor.randn(4, 3, seed=0)
+    with pytest.warns(RuntimeWarning, match="explain the sum of all rows") as warned:
+        why = trace(x).via(attention).resonate()
+    gaps = np.asarray(why.contributions().sum(1) - (attention(x) - attention(x * 0)))
+    assert why.mixes_rows() and abs(gaps.sum()) < 1e-3
+    assert f"up to {np.abs(gaps).max():.3g}" in str(warned[0].message)
+    assert not trace(x).via(lambda x: x.tanh().sum(1)).resonate().mixes_rows()
+
+
+class Counting(nn.Module):
+    def __init__(self, fails_at=None):
+        super().__init__()
+        self.register_buffer("calls", st.Tensor(1, 1))
+        self.fails_at = fails_at
+
+    def forward(self, x):
+        self.calls.copy_(self.calls + 1)
+        if self.calls.item() == self.fails_at:
+            raise KeyError(self.fails_at)
+        return x
+
+
+@pytest.mark.filterwarnings("ignore:resonate. the model mixes rows")
+def test_a_trace_leaves_buffers_as_they_were():
+    x, reference = st.Tensor.rand(4, 2, seed=1) * 0.3 + 0.2, st.Tensor.rand(4, 2, seed=2) * 0.1
+    norm, counting, failing = nn.PoincareBatchNorm(2), Counting(), Counting(fails_at=3)
+    for model in (nn.Sequential([norm, counting]), lambda x: norm(x).tanh()):
+        trace(x).compared_with(reference).via(model).resonate()
+    with pytest.raises(KeyError):
+        trace(x).via(failing).resonate()
+    assert [buffer.data() for _, buffer in norm.named_buffers()] == [[0, 0], [1]]
+    assert counting.calls.item() == failing.calls.item() == 0
+    norm(x)
+    assert dict(norm.named_buffers())["running_variance"].item() < 1

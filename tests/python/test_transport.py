@@ -10,7 +10,7 @@ import spiraltorch as st
 from spiraltorch import Tensor
 
 
-def way(a, b, places):
+def way(a, b, places, cost=None):
     """Σ mass · squared distance of the best plan, by linear programming."""
     from scipy.optimize import linprog
     from scipy.spatial.distance import cdist
@@ -21,7 +21,7 @@ def way(a, b, places):
         sums[i, i * n : (i + 1) * n] = 1
         sums[n + i, i::n] = 1
     marginals = np.concatenate([a, b])
-    cost = cdist(places, places) ** 2
+    cost = cdist(places, places) ** 2 if cost is None else cost
     return linprog(cost.ravel(), A_eq=sums[:-1], b_eq=marginals[:-1], method="highs").fun
 
 
@@ -179,3 +179,28 @@ def test_pictures_of_the_stages(tmp_path):
     bary = session.barycenter([red, blue], [0, 1], mode="transport")
     bary.view(tmp_path / "bars.svg", colors=Tensor(2, 3, [1, 0, 0, 0, 0, 1]))
     assert "<title>cell 1: 100 %</title>" in (tmp_path / "bars.svg").read_text("utf-8")
+
+
+@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize("far_mass", [0, 1e-6, 0.2])
+def test_a_far_cell_does_not_blur_the_others(far_mass, seed):
+    random = np.random.default_rng(seed)
+    places = np.vstack([random.random((39, 2)), [30, 30]]).astype("f4")
+    a, b = (np.append(x / x.sum() * (1 - far_mass), far_mass) for x in random.random((2, 39)) ** 4)
+    ends = [Tensor.from_array(x.astype("f4")) for x in (a, b)]
+    session = st.SpiralSession(device="cpu")
+    road = session.barycenter(ends, [0, 1], mode="transport", positions=places)
+    assert road.intermediates()[0].kl_energy == pytest.approx(way(a, b, places), rel=0.02)
+    middle = session.barycenter(ends, mode="transport", positions=places)
+    density = np.asarray(middle.density)[0].astype("f8")
+    exact = sum(way(density / density.sum(), end, places) for end in (a, b))
+    assert middle.kl_energy == pytest.approx(least_energy(a, b, places), rel=0.02)
+    assert middle.kl_energy == pytest.approx(exact, rel=0.05)
+
+
+def least_energy(a, b, places):
+    """Of a barycenter on these cells: each pair of cells meets at the cell that is best for it."""
+    from scipy.spatial.distance import cdist
+
+    squares = cdist(places, places) ** 2
+    return way(a, b, places, (squares[:, None] + squares[None]).min(2))

@@ -31,6 +31,10 @@ struct TraceSettings {
   std::optional<OpenTopos> topos{};
 };
 
+/// Whether this thread is evaluating a model for `SpiralDifferentialTrace::resonate`. Its inputs
+/// are then points of a path, not data, so layers leave their running statistics alone.
+[[nodiscard]] SPIRALTORCH_API bool is_tracing() noexcept;
+
 /// A model asked along a path: why does it answer this for the seed?
 ///
 /// The path runs straight from a reference, what is typical, to the seed, and on along the geodesic
@@ -66,8 +70,8 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
       F model, std::optional<std::int64_t> output = {}) {
     return via_function(std::move(model), output);
   }
-  /// Appends a module, anything with a `forward`. Its parameters' gradients and its mode stay as
-  /// they are: with dropout, call `eval()` first.
+  /// Appends a module, anything with a `forward`. Its parameters' gradients, its buffers and its
+  /// mode stay as they are: with dropout, call `eval()` first.
   template <class M>
   requires requires(M& module, const Tensor& x) {
     { module.forward(x) } -> std::convertible_to<Tensor>;
@@ -75,7 +79,11 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   SpiralDifferentialTrace& via(const std::shared_ptr<M>& module,
                                std::optional<std::int64_t> output = {}) {
     if (module == nullptr) return via_function({}, output);
-    return via_function([module](const Tensor& x) -> Tensor { return module->forward(x); }, output);
+    via_function([module](const Tensor& x) -> Tensor { return module->forward(x); }, output);
+    if constexpr (requires { Buffers(module->named_buffers()); }) {
+      buffers_.emplace_back([module] { return module->named_buffers(); });
+    }
+    return *this;
   }
   /// Where the path starts: of the seed's shape, or one row for all, e.g. the mean of the rows that
   /// a model was trained with.
@@ -117,7 +125,9 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
     Tensor direction;
   };
   using Function = std::function<Tensor(const Tensor&)>;
+  using Buffers = std::vector<std::pair<std::string, Tensor>>;
   struct Path;
+  [[nodiscard]] DifferentialResonance evaluate() const;
   SpiralDifferentialTrace& via_function(Function model, std::optional<std::int64_t> output);
   [[nodiscard]] Tensor checked_copy(std::string_view op, std::string_view what,
                                     const Tensor& tensor) const;
@@ -135,6 +145,7 @@ class SPIRALTORCH_API SpiralDifferentialTrace {
   TraceSettings settings_;
   std::vector<Deformation> deformations_;
   std::vector<std::variant<Tensor, Function>> model_;  // neighbouring kernels as their product
+  std::vector<std::function<Buffers()>> buffers_;      // of the modules
   std::optional<std::int64_t> output_;
   std::optional<Tensor> source_;
   std::optional<Tensor> reference_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -13,6 +14,12 @@
 #include "spiraltorch/zspace/text_encoder.hpp"
 
 namespace spiraltorch {
+
+/// The document frequencies that an NgramEncoder weights its n-grams by.
+struct NgramFrequencies {
+  std::int64_t texts = 0;                          ///< 0: n-grams are not weighted by rarity
+  std::map<std::uint64_t, std::int64_t> counts{};  ///< by an n-gram's hash, the texts that have it
+};
 
 /// Text to a point of Z-space by its groups of 2 to 4 letters: texts that share words, or are
 /// spelt alike, lie close together.
@@ -31,6 +38,12 @@ class SPIRALTORCH_API NgramEncoder final : public TextEncoder {
   /// With `texts`, a group found in d of those n adds ±ln((n + 2)/(d + 1)) instead: rare ones tell
   /// more of what a text is about (Spärck Jones 1972), and less of how it was mistyped.
   explicit NgramEncoder(std::int64_t dim, double curvature = -1.0, List<std::string> texts = {});
+  /// An encoder equal to the one that `frequencies` came from. `invalid_value` for a count outside
+  /// 1 to `texts`.
+  [[nodiscard]] static NgramEncoder from_frequencies(std::int64_t dim, double curvature,
+                                                     const NgramFrequencies& frequencies);
+  /// What it counted in its texts.
+  [[nodiscard]] NgramFrequencies frequencies() const;
 
   [[nodiscard]] std::optional<std::int64_t> dim() const noexcept override { return dim_; }
   /// The text as a flat row of norm 1: (1, dim).

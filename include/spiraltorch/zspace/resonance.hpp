@@ -71,6 +71,9 @@ class SPIRALTORCH_API DifferentialResonance {
   /// .001, unless the answer has jumps, is random (dropout in training mode) or too large for
   /// float32 to resolve that.
   [[nodiscard]] double unexplained() const;
+  /// Whether a row of the answer depends on other rows of the input, as with attention, or is
+  /// random. `contributions` and `unexplained` then explain the sum of all rows' answers.
+  [[nodiscard]] bool mixes_rows() const;
   /// The explained column of the model's answer, for each of its rows.
   [[nodiscard]] std::vector<std::int64_t> outputs() const;
 
@@ -93,6 +96,7 @@ class SPIRALTORCH_API DifferentialResonance {
   std::vector<std::pair<std::string, Tensor>> values_;
   std::vector<std::int64_t> outputs_;
   double unexplained_ = 0.0;
+  bool mixes_rows_ = false;
 };
 
 }  // namespace spiraltorch

@@ -181,3 +181,16 @@ TEST_CASE("a tape absorbs any encoder's text") {
   CHECK(tape.gradient() == e.encode_z_space("spiral", 8).data());
   check_error(Errc::curvature_mismatch, [&] { tape.absorb_text(NgramEncoder(8, -2.0), "a"); });
 }
+
+TEST_CASE("an encoder is restored from its document frequencies") {
+  const NgramEncoder encoder(32, -1.0, {"a", "a", "b"});
+  NgramFrequencies found = encoder.frequencies();
+  CHECK(found.texts == 3);
+  std::map<std::int64_t, int> ngrams;  // by count; a letter has " a", "a " and " a "
+  for (const auto& [hash, texts] : found.counts) ++ngrams[texts];
+  CHECK((ngrams == std::map<std::int64_t, int>{{1, 3}, {2, 3}}));
+  CHECK(NgramEncoder::from_frequencies(32, -1.0, found).encode("a b").data() ==
+        encoder.encode("a b").data());
+  found.texts = 1;
+  check_error(Errc::invalid_value, [&] { (void)NgramEncoder::from_frequencies(32, -1.0, found); });
+}

@@ -143,6 +143,7 @@ TEST_CASE("models that mix rows are explained in all") {
                        .resonate();
     const Tensor answers = r.path_answers();
     CHECK(answers.cols() == (keeps_rows ? 3 : 1));
+    CHECK(r.mixes_rows());
     const double change =
         answers.row(answers.rows() - 1).sum().item() - answers.row(0).sum().item();
     CHECK(r.contributions().sum().item() == doctest::Approx(change).epsilon(0.001));
