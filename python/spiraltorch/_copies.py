@@ -98,6 +98,16 @@ def _reduce_by_attributes(self: Any) -> tuple[Any, ...]:
     return _make, (name, [value() if callable(value) else value for value in values], {})
 
 
+def _make_blank(name: str) -> Any:
+    """An object of the core that its state completes."""
+    kind = getattr(_core, name)
+    return kind.__new__(kind)
+
+
+def _reduce_by_state(self: Any) -> tuple[Any, ...]:
+    return _make_blank, (type(self).__name__,), self.__getstate__()
+
+
 def _reduce_layer(self: Module) -> tuple[Any, ...]:
     name = type(self).__name__
     made: tuple[Any, ...]
@@ -190,8 +200,9 @@ def _reduce_scheduler(self: Any) -> tuple[Any, ...]:
     return _make_scheduler, (type(self).__name__, *_arguments(self), state)
 
 
-def _make_table_model(content: bytes) -> TableModel:
-    """A model from the bytes of its file."""
+def _make_table_model(content: bytes, parts: list[Any] | None = None) -> TableModel:
+    """A model from the bytes of its file. `parts` has each module's mode and own parameters, which
+    a copied optimiser shares; pickles of earlier releases lack it."""
     import os
     import tempfile
 
@@ -199,7 +210,19 @@ def _make_table_model(content: bytes) -> TableModel:
         path = os.path.join(folder, "model")
         with open(path, "wb") as file:
             file.write(content)
-        return _core.TableModel.open(path)
+        model: Any = _core.TableModel.open(path)
+    if parts is not None:
+        for module, (training, parameters) in zip(model.modules(), parts, strict=True):
+            module.train(training)
+            for name, parameter in parameters.items():
+                module.share_parameter(name, parameter)
+        model._move_buffers(model.parameters()[0])
+    return model  # type: ignore[no-any-return]
+
+
+def _layer_parameters(module: Module) -> dict[str, Parameter]:
+    own = [] if module.children() else module.named_parameters()
+    return {name: _one_handle(parameter) for name, parameter in own}
 
 
 def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
@@ -210,7 +233,9 @@ def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
         path = os.path.join(folder, "model")
         self.save(path)
         with open(path, "rb") as file:
-            return _make_table_model, (file.read(),)
+            content = file.read()
+    parts = [(module.training, _layer_parameters(module)) for module in self.modules()]
+    return _make_table_model, (content, parts)
 
 
 def _make_mask(ones: _core.Tensor) -> _core.Mask:
@@ -251,6 +276,7 @@ def install() -> None:
     core.Scheduler.__reduce__ = _reduce_scheduler
     core.Loss.__reduce__ = _reduce_by_text
     core.TableModel.__reduce__ = _reduce_table_model
+    core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
     core.Mask.__reduce__ = _reduce_mask
     core.DataLoader.__copy__ = core.DataLoader.__deepcopy__ = _copy_loader
     for name, thing in list(vars(core).items()):

@@ -184,27 +184,19 @@ nb::object with_signs(nb::handle object) {
   return object.attr("resolve_conj")().attr("resolve_neg")();
 }
 
-// A tensor of PyTorch's forward mode, which has a tangent and need not require a gradient.
-bool is_dual(nb::handle object) {
-  const nb::object mode =
-      nb::borrow(PyDict_GetItemString(PyImport_GetModuleDict(), "torch.autograd.forward_ad"));
-  if (!mode.is_valid() || mode.is_none()) return false;
-  // The mode is off at level −1. What follows would cost half as much as taking the array.
-  if (nb::int_(-1).equal(nb::getattr(mode, "_current_level", nb::none()))) return false;
-  if (!nb::isinstance(object, nb::module_::import_("torch").attr("Tensor"))) return false;
-  const nb::object parts = mode.attr("unpack_dual")(object);
-  return !nb::object(parts.attr("tangent")).is_none();
+[[noreturn]] void fail_tracked(const char* op, nb::handle object, const char* how) {
+  st::fail(st::Errc::graph, op,
+           st::text("array: got a ", class_name(object), ' ', how,
+                    ", expected a constant (detach() it)"));
 }
 
 // Another library's tensor that its own graph follows: neither graph would know of the other.
 void check_untracked(const char* op, nb::handle object) {
   if (!nb::hasattr(object, "requires_grad")) return;
-  const bool tracked = nb::object(object.attr("requires_grad")).is(nb::handle(Py_True));
-  if (!tracked && !is_dual(object)) return;
-  st::fail(st::Errc::graph, op,
-           st::text("array: got a ", class_name(object),
-                    tracked ? " that requires a gradient" : " with a tangent of forward mode",
-                    ", expected a constant (detach() it)"));
+  if (nb::object(object.attr("requires_grad")).is(nb::handle(Py_True))) {
+    fail_tracked(op, object, "that requires a gradient");
+  }
+  refuse_dual(op, object);
 }
 
 // An array whose elements are read; nothing for lists and other objects.
@@ -266,6 +258,22 @@ st::Tensor from_sequence(nb::handle object) {
 }
 
 }  // namespace
+
+bool is_dual(nb::handle object) {
+  if (PyFloat_CheckExact(object.ptr()) != 0 || PyLong_CheckExact(object.ptr()) != 0) return false;
+  const nb::object mode =
+      nb::borrow(PyDict_GetItemString(PyImport_GetModuleDict(), "torch.autograd.forward_ad"));
+  if (!mode.is_valid() || mode.is_none()) return false;
+  // The mode is off at level −1. What follows would cost half as much as taking the array.
+  if (nb::int_(-1).equal(nb::getattr(mode, "_current_level", nb::none()))) return false;
+  if (!nb::isinstance(object, nb::module_::import_("torch").attr("Tensor"))) return false;
+  const nb::object parts = mode.attr("unpack_dual")(object);
+  return !nb::object(parts.attr("tangent")).is_none();
+}
+
+void refuse_dual(const char* op, nb::handle object) {
+  if (is_dual(object)) fail_tracked(op, object, "with a tangent of forward mode");
+}
 
 nb::object written_out(nb::handle object, CopyPolicy copy) {
   const nb::object filled = with_gaps(object);

@@ -149,6 +149,7 @@ ComplexTensor from_array(Given<"complex | spiraltorch.typing.ComplexNumbers"> gi
                          Given<"bool"> copy) {
   using Array = nb::ndarray<Complex, nb::c_contig, nb::device::cpu>;
   const CopyPolicy policy = copy_policy(copy);
+  refuse_dual("from_array", given);
   nb::object object = written_out(given, policy);
   if (!object.is_valid()) object = nb::borrow(given);
   Array shared;

@@ -43,6 +43,7 @@ double number(const char* op, nb::handle object) {
       PyComplex_Check(object.ptr())) {
     fail_dtype(op, class_name(object));
   }
+  refuse_dual(op, object);
   if (!warn_of_constant(object)) nb::raise_python_error();
   const double value = PyFloat_AsDouble(object.ptr());
   if (value == -1.0 && PyErr_Occurred() != nullptr) {
@@ -102,6 +103,7 @@ namespace {
 // Before Python 3.13 the functions below ask for __float__ alone, and lose the imaginary part of
 // NumPy's complex64.
 std::complex<float> one_complex(const char* op, nb::handle given) {
+  refuse_dual(op, given);
   const bool converts = !PyComplex_Check(given.ptr()) && !PyFloat_Check(given.ptr()) &&
                         nb::hasattr(given, "__complex__");
   const nb::object item = converts ? given.attr("__complex__")() : nb::borrow(given);
@@ -123,6 +125,7 @@ std::vector<std::complex<float>> complex_numbers(const char* op, nb::handle obje
   if (!is_sequence(object) && !nb::hasattr(object, "__iter__")) {
     fail_type(op, object, "a sequence or buffer of complex numbers");
   }
+  refuse_dual(op, object);
   // Buffers and arrays give their elements through a memory view's or their own list.
   nb::object list = written_out(object);
   if (!list.is_valid()) list = unframed(object);
@@ -131,6 +134,7 @@ std::vector<std::complex<float>> complex_numbers(const char* op, nb::handle obje
   std::vector<nb::object> pending;
   for (nb::handle item : list) pending.push_back(nb::borrow(item));
   for (const nb::object& item : pending) {
+    refuse_dual(op, item);
     if (PySequence_Check(item.ptr()) != 0 && !PyUnicode_Check(item.ptr())) {
       if (nb::len(item) > 0 && PyComplex_Check(nb::object(item[0]).ptr())) {  // a row
         for (nb::handle element : item) out.push_back(one_complex(op, element));

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "array_values.hpp"
 #include "arrays.hpp"
 #include "objects.hpp"
 
@@ -37,6 +38,12 @@ std::optional<st::Tensor> tracked_number(nb::handle object) {
 
 bool warn_of_constant(nb::handle number) {
   if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return true;
+  if (is_dual(number)) {
+    return PyErr_WarnEx(PyExc_RuntimeWarning,
+                        "a tensor with a tangent of forward mode is used as a plain number here: "
+                        "the tangent is lost (detach() it if that is meant)",
+                        1) == 0;
+  }
   if (!is_tracked_number(number)) {
     const st::Tensor* tensor = tensor_in(number);
     if (tensor == nullptr || !st::is_recorded({tensor})) return true;

@@ -13,6 +13,7 @@
 #include <spiraltorch/tensor/tensor.hpp>
 #include <utility>
 
+#include "array_values.hpp"
 #include "arrays.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
@@ -221,7 +222,8 @@ void bind_facts(nb::class_<Tensor>& c) {
 }
 
 // A tracked (1, 1) tensor, or an element of a tracked one.
-std::optional<Tensor> tracked_factor(nb::handle object) {
+std::optional<Tensor> tracked_factor(const char* op, nb::handle object) {
+  refuse_dual(op, object);
   if (const auto element = tracked_number(object)) return element;
   const Tensor* tensor = tensor_in(object);
   if (tensor != nullptr && tensor->size() == 1 && st::is_recorded({tensor})) return *tensor;
@@ -259,7 +261,7 @@ void bind_functions(nb::class_<Tensor>& c) {
   c.def(
       "scale",
       [](const Tensor& t, GivenFactor value) {
-        if (const auto factor = tracked_factor(value)) return t * *factor;
+        if (const auto factor = tracked_factor("scale", value)) return t * *factor;
         const double factor = nb::cast<double>(value);
         const Unlock unlock;
         return t.scale(factor);
@@ -396,7 +398,7 @@ void bind_operators(nb::class_<Tensor>& c) {
   compare("__ge__", st::ops::greater_equal, "__le__");
   c.def(
       "__pow__", [](const Tensor& t, GivenFactor exponent) -> Result<"Tensor"> {
-        if (const auto tracked = tracked_factor(exponent))
+        if (const auto tracked = tracked_factor("pow", exponent))
           return nb::cast(st::ops::pow(t, *tracked));
         double power = 0.0;
         if (!nb::try_cast(exponent, power)) return nb::borrow(nb::handle(Py_NotImplemented));

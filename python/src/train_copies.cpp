@@ -9,6 +9,7 @@
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/nn/module.hpp>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -74,4 +75,10 @@ void bind_train_copies() {
   bind_state(stopping, &EarlyStopping::patience, &EarlyStopping::min_delta,
              &EarlyStopping::restore_best, &EarlyStopping::monitor);
   class_of<History>().def("__getstate__", history_state).def("__setstate__", set_history_state);
+  class_of<st::nn::Module>().def(
+      "_move_buffers",
+      [](st::nn::Module& module, const st::Tensor& beside) {
+        module.move_buffers(beside.device());
+      },
+      nb::arg("beside"), "Moves the buffers to a tensor's device.");
 }

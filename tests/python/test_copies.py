@@ -346,3 +346,29 @@ def stored():
         "loss": nn.Huber(0.5),
         "index": search.Index(points, ["a", "b", "c"]),
     }
+
+
+@pytest.mark.parametrize("twin", [copy.deepcopy, lambda thing: pickle.loads(pickle.dumps(thing))])
+def test_a_copied_optimiser_trains_the_copied_table_model(twin):
+    rows = {"x": [i / 7 for i in range(400)], "c": [f"c{i % 80}" for i in range(400)]}
+    first = st.fit_table({**rows, "y": rows["x"]}, "y", epochs=1, hidden=[4]).model
+    pairs = [(first, optim.SGD(first.parameters(), lr=1e-4))]
+    pairs.append(twin(pairs[0]))
+    x = first.encoding.encode(rows)
+    before = first(x).tolist()
+    for model, optimizer in reversed(pairs):
+        assert first(x).tolist() == before
+        model(x).mean().backward()
+        optimizer.step()
+    assert pairs[1][0](x).tolist() == first(x).tolist() != before
+    first.train()
+    assert all(module.training for module in twin(first).modules())
+
+
+@pytest.mark.parametrize("texts", [None, ["green tea", "black tea", "coffee"]])
+def test_a_projector_with_an_ngram_encoder_is_copied(texts):
+    encoder = st.NgramEncoder(16, -0.5, texts)
+    model = nn.Sequential([nn.Linear(2, 2), nn.ZSpaceProjector(st.OpenTopos(-0.5), encoder)])
+    for twin in (copy.deepcopy(model), pickle.loads(pickle.dumps(model))):
+        assert repr(twin[1].text_encoder()) == repr(encoder)
+        assert twin[1].encode_text("iced tea").data() == encoder.encode_z_space("iced tea").data()

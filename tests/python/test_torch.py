@@ -474,3 +474,68 @@ def test_the_default_type_of_pytorch_does_not_matter():
         assert ball.gyromidpoint(x).item() == pytest.approx(0, abs=1e-6)
     finally:
         torch.set_default_dtype(torch.float32)
+
+
+@pytest.mark.filterwarnings("ignore:.*torch.jit", "ignore::torch.jit.TracerWarning")
+@pytest.mark.parametrize("records", [False, True])
+def test_a_traced_module_has_gradients_and_follows_its_curvature(records):
+    class Net(torch.nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.ball, self.linear = PoincareBall(learnable=True), torch.nn.Linear(3, 2)
+
+        def forward(self, x):
+            return self.ball.expmap0(self.linear(x))
+
+    net, x = Net(), points()
+    with torch.set_grad_enabled(records):
+        traced = torch.jit.trace(net, x)
+    with torch.no_grad():
+        net.ball.log_curvature += 1
+    v = net.linear(x)
+    length = v.norm(dim=1, keepdim=True) * (net.ball.log_curvature / 2).exp()
+    exact, found = v * length.tanh() / length, traced(x)
+    assert torch.allclose(found, exact, atol=1e-6)
+    own, right = (torch.autograd.grad(y.sum(), list(net.parameters())) for y in (found, exact))
+    assert all(torch.allclose(a, b, atol=1e-4) for a, b in zip(own, right, strict=True))
+
+
+def test_the_state_of_a_table_model_has_every_layer():
+    rows = {"x": [i / 7 for i in range(50)], "y": [i * i / 100 for i in range(50)]}
+    model, other = (st.fit_table(rows, "y", epochs=n, hidden=[4]).model for n in (3, 1))
+    state = hyperbolic.state_to_torch(model)
+    assert len(state) == len(model.state_dict())
+
+    def linear(name, x):
+        return torch.nn.functional.linear(x, state[f"{name}.weight"], state[f"{name}.bias"])
+
+    x = torch.tensor([[0.5], [-1.0]])
+    y = linear("wide", x) + linear("deep.3", linear("deep.0", x).relu())
+    hyperbolic.state_from_torch(other, state)
+    for one in (model, other):
+        found = torch.from_dlpack(one(st.Tensor(x)).detach())
+        assert torch.allclose(found, y * state["deviation"] + state["mean"], atol=1e-5)
+
+
+@pytest.mark.filterwarnings("ignore:.*torch.jit")
+def test_a_tangent_is_not_lost_in_a_number_a_list_or_a_complex_tensor():
+    forward, ones = torch.autograd.forward_ad, st.Tensor.ones(1, 2)
+    with forward.dual_level():
+        number = forward.make_dual(torch.tensor(2.0), torch.tensor(1.0))
+        z = forward.make_dual(*torch.ones(2, 1, 2, dtype=torch.complex64))
+        for call in (
+            lambda: ones.scale(number),
+            lambda: ones * number,
+            lambda: ones**number,
+            lambda: st.Tensor([[number, number]]),
+            lambda: st.Tensor(1, 2, [1.0, number]),
+            lambda: st.ComplexTensor.from_array(z),
+            lambda: st.ComplexTensor.from_array([z[0]]),
+            lambda: st.ComplexTensor(1, 2, z),
+            lambda: st.ComplexTensor(1, 2, [1j, z[0, 0]]),
+        ):
+            with pytest.raises(st.InvalidArgument, match="with a tangent of forward mode"):
+                call()
+        with pytest.warns(RuntimeWarning, match="the tangent is lost"):
+            st.PoincareBall(-number)
+        assert ones.scale(torch.tensor(2.0)).data() == [2, 2]

@@ -13,7 +13,10 @@ from .. import _bridge
 from .._core import DeviceError, DTypeError, InvalidArgument, Tensor, Unsupported
 
 if TYPE_CHECKING:
+    from collections.abc import Callable
+
     Space = _bridge.Space
+    SpaceAt = Callable[[torch.Tensor | None], Space]
 
 
 def checked(name: str, x: Any) -> torch.Tensor:
@@ -80,11 +83,17 @@ class _Gradients(torch.autograd.Function):
 class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(
-        ctx: Any, space: Space, name: str, curvature: torch.Tensor | None, *operands: torch.Tensor
+        ctx: Any,
+        space_at: SpaceAt,
+        name: str,
+        curvature: torch.Tensor | None,
+        *operands: torch.Tensor,
     ) -> torch.Tensor:
+        space = space_at(curvature)  # here, since a traced function calls nothing else again
         ctx.call = space, name, curvature  # not saved: `space` has its value, should it change
         ctx.save_for_backward(*operands)
-        return _evaluate(space, name, operands)
+        result = _evaluate(space, name, operands)
+        return result.clone() if torch.jit.is_tracing() else result
 
     @staticmethod
     def backward(ctx: Any, arriving: torch.Tensor) -> Any:
@@ -116,7 +125,7 @@ def _evaluate(space: Space, name: str, operands: tuple[torch.Tensor, ...]) -> to
 
 
 def apply(
-    space: Space, name: str, curvature: torch.Tensor | None, operands: tuple[torch.Tensor, ...]
+    space_at: SpaceAt, name: str, curvature: torch.Tensor | None, operands: tuple[torch.Tensor, ...]
 ) -> torch.Tensor:
     """An operation on matrices, which PyTorch is told of where it records anything."""
     _refuse_tangents(name, "operand", *operands)
@@ -125,8 +134,8 @@ def apply(
         _refuse_tangents(name, "curvature", curvature)
         tracked = tracked or curvature.requires_grad
     if not (tracked and torch.is_grad_enabled()) and not torch.jit.is_tracing():
-        return _evaluate(space, name, operands)
-    result: torch.Tensor = _Apply.apply(space, name, curvature, *operands)
+        return _evaluate(space_at(curvature), name, operands)
+    result: torch.Tensor = _Apply.apply(space_at, name, curvature, *operands)
     return result
 
 

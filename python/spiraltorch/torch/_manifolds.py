@@ -53,20 +53,17 @@ class Manifold(torch.nn.Module):
             return -self.log_curvature.exp()
         return self._value if self.given_curvature is None else self.given_curvature
 
-    def _now(self) -> tuple[Any, torch.Tensor | None]:
-        """The core's manifold, and the curvature if it is a tensor."""
-        curvature = self.curvature
-        if not isinstance(curvature, torch.Tensor):
-            return self._space, None
-        value = curvature.item()
-        if value != self._value:
+    def _space_at(self, curvature: torch.Tensor | None) -> Any:
+        """The core's manifold, for the present value of a curvature that is a tensor."""
+        if curvature is not None and (value := curvature.item()) != self._value:
             self._space, self._value = self._make_space(value), value
-        return self._space, curvature
+        return self._space
 
     def _run(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         """An operation on matrices."""
-        space, curvature = self._now()
-        return apply(space, name, curvature, operands)
+        curvature = self.curvature
+        tensor = curvature if isinstance(curvature, torch.Tensor) else None
+        return apply(self._space_at, name, tensor, operands)
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         """An operation that gives a row for each row."""

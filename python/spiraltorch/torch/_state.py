@@ -39,18 +39,34 @@ class _Place(NamedTuple):
         return _core.Tensor.from_array((tensor.mT if self.is_turned else tensor).clone())
 
 
+def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
+    """Of a native layer, whose names are "layer::weight"."""
+    for name, parameter in layer.named_parameters():
+        short = name.rpartition("::")[2]
+        is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm)
+        yield _Place(
+            prefix + short, parameter, is_matrix and isinstance(layer, _TURNED), not is_matrix
+        )
+
+
+def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
+    """Of a native model, those with parameters: their names begin with the child's."""
+    names = {_parameter_identity(value): name for name, value in model.named_parameters()}
+    for child in model.children():
+        if parameters := child.parameters():
+            yield names[_parameter_identity(parameters[0])].partition(".")[0], child
+
+
 def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
     is_native = type(module).__module__ == _core.__name__
     if isinstance(module, nn.Sequential | nn.ModuleList):
         for number, part in enumerate(module):
             yield from _places(part, f"{prefix}{number}.")
-    elif is_native:  # a layer, whose names are "layer::weight"
-        for name, parameter in module.named_parameters():
-            short = name.rpartition("::")[2]
-            is_matrix = short == "weight" and not isinstance(module, nn.LayerNorm)
-            yield _Place(
-                prefix + short, parameter, is_matrix and isinstance(module, _TURNED), not is_matrix
-            )
+    elif is_native and module.children():
+        for name, child in _named_children(module):
+            yield from _places(child, f"{prefix}{name}.")
+    elif is_native:
+        yield from _layer_places(module, prefix)
     else:
         for name, value in vars(module).items():
             if isinstance(value, nn.Module):
