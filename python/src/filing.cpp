@@ -5,80 +5,25 @@
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
-#include <cmath>
 #include <spiraltorch/base/error.hpp>
-#include <spiraltorch/base/text.hpp>
 #include <spiraltorch/filing/classifier.hpp>
 
 #include "arrays.hpp"
+#include "filing_inputs.hpp"
 
 using namespace nb::literals;
 using st::PathClassifier;
 
 namespace {
 
-using GivenRow = Given<"str | collections.abc.Sequence[str | None]">;
+using GivenRow =
+    Given<"str | collections.abc.Sequence[str | None] | collections.abc.Mapping[str, typing.Any]">;
 using GivenRows = Given<
     "collections.abc.Iterable[str | int | None | collections.abc.Sequence[str | int | None]]">;
 using GivenNames = Given<"str | collections.abc.Sequence[str]">;
-using Features = std::optional<st::Tensor>;
+using GivenFeatures = Given<"spiraltorch.typing.TensorLike">;
 using MaybeText = std::optional<std::string>;
 using Class = nb::class_<PathClassifier>;
-
-[[noreturn]] void refuse_type(const char* op, const char* what, nb::handle got,
-                              const char* wanted) {
-  st::fail(st::Errc::dtype, op,
-           st::text(what, ": got ", nb::inst_name(got).c_str(), ", expected ", wanted));
-}
-
-// What has items in an order, and is no text.
-bool is_listing(nb::handle object) {
-  return !nb::isinstance<nb::str>(object) && !nb::isinstance<nb::bytes>(object) &&
-         !nb::isinstance<nb::dict>(object) && PyAnySet_Check(object.ptr()) == 0 &&
-         nb::hasattr(object, "__iter__");
-}
-
-// What frames have for a missing value is the empty text. Codes may be whole numbers, which a
-// column with gaps has as floats.
-std::string cell_of(const char* op, const char* what, nb::handle cell) {
-  if (nb::isinstance<nb::str>(cell)) {
-    const auto bytes =
-        nb::steal<nb::bytes>(PyUnicode_AsEncodedString(cell.ptr(), "utf-8", "surrogatepass"));
-    if (!bytes.is_valid()) nb::raise_python_error();
-    return {bytes.c_str(), bytes.size()};
-  }
-  const double value = PyFloat_Check(cell.ptr()) != 0 ? PyFloat_AsDouble(cell.ptr()) : 0.5;
-  if (cell.is_none() || std::isnan(value)) return {};
-  if (std::fmod(value, 1.0) == 0.0 || (PyIndex_Check(cell.ptr()) != 0 && !is_listing(cell))) {
-    return nb::str(nb::handle(nb::int_(cell))).c_str();
-  }
-  if (std::string_view(nb::inst_name(cell).c_str()).ends_with("NAType")) return {};
-  refuse_type(op, what, cell, "a string, a whole number or None");
-}
-
-std::vector<std::string> cells_of(const char* op, const char* what, nb::handle row) {
-  if (!is_listing(row)) return {cell_of(op, what, row)};
-  std::vector<std::string> out;
-  for (nb::handle cell : row) out.push_back(cell_of(op, what, cell));
-  return out;
-}
-
-st::TextRows text_rows(const char* op, const char* what, nb::handle given) {
-  nb::object rows = nb::borrow(given);
-  if (nb::hasattr(given, "itertuples")) {  // a frame's own items are its columns
-    rows = given.attr("itertuples")("index"_a = false, "name"_a = nb::none());
-  } else if (nb::hasattr(given, "iter_rows")) {
-    rows = given.attr("iter_rows")();
-  }
-  if (!is_listing(rows)) refuse_type(op, what, given, "a list with an item for each text");
-  st::TextRows out;
-  for (nb::handle row : rows) {
-    if (PyErr_CheckSignals() != 0) nb::raise_python_error();
-    out.add_row();
-    for (const std::string& cell : cells_of(op, what, row)) out.add_cell(cell);
-  }
-  return out;
-}
 
 std::vector<std::string> column_names(const char* op, const char* what, nb::handle names) {
   return names.is_none() ? std::vector<std::string>() : cells_of(op, what, names);
@@ -159,6 +104,14 @@ void bind_making(Class& c) {
         return Result<"list[tuple[str, ...]]">(out);
       },
       "The paths of all classes.");
+  c.def_prop_ro(
+      "column_names",
+      [](const PathClassifier& self) {
+        const st::PathColumnNames names = self.column_names();
+        return Result<"dict[str, list[str]]">(nb::dict().type()(
+            "text"_a = names.text, "label"_a = names.label, "features"_a = names.features));
+      },
+      "The columns of `text`, `label` and `features` that it was trained on, if they had names.");
   c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether it has learnt.");
   c.def_prop_ro("temperature", &PathClassifier::temperature,
                 "What scores are divided by, so that confidences fit the held-out texts.");
@@ -170,20 +123,26 @@ void bind_learning(Class& c) {
   c.def(
       "fit",
       [](PathClassifier& self, GivenRows texts, GivenRows labels, GivenNumbers weights,
-         const Features& features, const std::optional<st::Hierarchy>& hierarchy, bool update,
+         GivenFeatures features, const std::optional<st::Hierarchy>& hierarchy, bool update,
          GivenPath checkpoint, double checkpoint_seconds, std::int64_t suspects) {
-        const auto rows = text_rows("fit", "texts", texts),
-                   paths = text_rows("fit", "labels", labels);
-        const st::PathFitOptions options{
-            optional_numbers("fit", weights), features,           hierarchy, update,
-            path_or_none(checkpoint),         checkpoint_seconds, suspects};
+        Inputs in("fit", update ? self : PathClassifier());
+        const auto rows = in.texts.rows(texts), paths = in.labels.rows(labels);
+        st::PathFitOptions options{optional_numbers("fit", weights),
+                                   in.features.numbers(features),
+                                   hierarchy,
+                                   update,
+                                   path_or_none(checkpoint),
+                                   checkpoint_seconds,
+                                   suspects};
+        options.column_names = {in.texts.names(), in.labels.names(), in.features.names()};
         return trained(self, [&](PathClassifier& copy) { return copy.fit(rows, paths, options); });
       },
       "texts"_a, "labels"_a, nb::kw_only(), "weights"_a = nb::none(), "features"_a = nb::none(),
       "hierarchy"_a = nb::none(), "update"_a = false, "checkpoint"_a = nb::none(),
       "checkpoint_seconds"_a = usual.checkpoint_seconds, "suspects"_a = usual.suspects,
       "Learns, and reports on texts that it held out. What fails changes nothing.\n\n"
-      "- `texts`: strings, or rows with one for each column; a data frame too.\n"
+      "- `texts`: strings, or rows with one for each column; a data frame too, whose columns "
+      "are later matched by name.\n"
       "- `labels`: the names of each path's levels, or one string with separators.\n"
       "- `weights`, `features`: a number, and a row of numbers, for each text.\n"
       "- `hierarchy`: labels name its nodes; a leaf without texts is learnt from its name.\n"
@@ -221,32 +180,40 @@ void bind_learning(Class& c) {
 void bind_questions(Class& c) {
   c.def(
       "predict",
-      [](const PathClassifier& self, GivenRow text, double sure, const Features& features) {
-        const st::TextRow row = cells_of("predict", "text", text);
+      [](const PathClassifier& self, GivenRow text, double sure, GivenFeatures numbers) {
+        Inputs in("predict", self);
+        const st::TextRow row = in.texts.row(text);
+        const auto features = in.features.numbers(numbers);
         return asked(self, [&](auto& copy) { return copy.predict(row, {sure, features}); });
       },
       "text"_a, nb::kw_only(), "sure"_a = 0.0, "features"_a = nb::none(),
       "The path of the likeliest class. It stops before the first level that is less `sure`.");
   c.def(
       "predict_many",
-      [](const PathClassifier& self, GivenRows texts, double sure, const Features& features) {
-        const auto rows = text_rows("predict_many", "texts", texts);
+      [](const PathClassifier& self, GivenRows texts, double sure, GivenFeatures numbers) {
+        Inputs in("predict_many", self);
+        const auto rows = in.texts.rows(texts);
+        const auto features = in.features.numbers(numbers);
         return asked(self, [&](auto& copy) { return copy.predict_many(rows, {sure, features}); });
       },
       "texts"_a, nb::kw_only(), "sure"_a = 0.0, "features"_a = nb::none(),
       "`predict` for many texts, on all threads.");
   c.def(
       "top",
-      [](const PathClassifier& self, GivenRow text, std::int64_t k, const Features& features) {
-        const st::TextRow row = cells_of("top", "text", text);
+      [](const PathClassifier& self, GivenRow text, std::int64_t k, GivenFeatures numbers) {
+        Inputs in("top", self);
+        const st::TextRow row = in.texts.row(text);
+        const auto features = in.features.numbers(numbers);
         return asked(self, [&](auto& copy) { return copy.top(row, k, features); });
       },
       "text"_a, "k"_a = 5, nb::kw_only(), "features"_a = nb::none(),
       "The k likeliest classes, the best first.");
   c.def(
       "why",
-      [](const PathClassifier& self, GivenRow text, const Features& features) {
-        const st::TextRow row = cells_of("why", "text", text);
+      [](const PathClassifier& self, GivenRow text, GivenFeatures numbers) {
+        Inputs in("why", self);
+        const st::TextRow row = in.texts.row(text);
+        const auto features = in.features.numbers(numbers);
         return asked(self, [&](auto& copy) { return copy.why(row, features); });
       },
       "text"_a, nb::kw_only(), "features"_a = nb::none(),
@@ -254,10 +221,11 @@ void bind_questions(Class& c) {
       "confidence without it.");
   c.def(
       "evaluate",
-      [](const PathClassifier& self, GivenRows texts, GivenRows labels, const Features& features,
+      [](const PathClassifier& self, GivenRows texts, GivenRows labels, GivenFeatures numbers,
          std::int64_t suspects) {
-        const auto rows = text_rows("evaluate", "texts", texts);
-        const auto paths = text_rows("evaluate", "labels", labels);
+        Inputs in("evaluate", self);
+        const auto rows = in.texts.rows(texts), paths = in.labels.rows(labels);
+        const auto features = in.features.numbers(numbers);
         return asked(self,
                      [&](auto& copy) { return copy.evaluate(rows, paths, features, suspects); });
       },
@@ -299,12 +267,15 @@ void bind_storing(Class& c) {
       "path"_a, "Writes safetensors, with vectors in half precision.");
   c.def_static(
       "load",
-      [](GivenPath path) {
+      [](GivenPath path, bool mmap) {
         const std::string file = path_of(path);
         const Unlock unlock;
-        return PathClassifier::load(file);
+        return PathClassifier::load(file, mmap);
       },
-      "path"_a, "Maps what `save` wrote: processes share the vectors.");
+      "path"_a, nb::kw_only(), "mmap"_a = false,
+      "Reads what `save` wrote. With `mmap` the file is memory-mapped, so that processes share the "
+      "vectors. It may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can "
+      "crash the process.");
   c.def("__getstate__", [](const PathClassifier& self) {
     const auto bytes = asked(self, [](auto& copy) { return copy.to_bytes(); });
     return nb::bytes(bytes.data(), bytes.size());

@@ -89,6 +89,17 @@ void bind_path_report(nb::module_& m) {
   c.def_ro("tested", &PathReport::tested, "Texts that the figures are of.");
   c.def_ro("skipped", &PathReport::skipped, "Rows without a label, or of weight 0.");
   c.def_ro("classes", &PathReport::classes, "How many the classifier has.");
+  c.def_ro("untested_classes", &PathReport::untested_classes, "Classes without a tested text.");
+  c.def_ro("single_text_classes", &PathReport::single_text_classes,
+           "Classes with one distinct text in this training, which is never held out.");
+  c.def_ro("single_text_share", &PathReport::single_text_share,
+           "Fraction of the training's texts in those classes.");
+  c.def_ro("from_names", &PathReport::from_names,
+           "Leaves trained on their names; not counted in `learnt`.");
+  c.def_ro("unknown_labels", &PathReport::unknown_labels,
+           "Tested texts whose label is no class; they count as errors.");
+  c.def_ro("weighted_training", &PathReport::weighted_training,
+           "Whether texts had unequal weights; the metrics are unweighted.");
   c.def_ro("accuracy", &PathReport::accuracy, "Share of the texts whose whole path is right.");
   c.def_ro("distance", &PathReport::distance, "Edges between answer and label, on average.");
   c.def_ro("calibration_error", &PathReport::calibration_error,

@@ -1,8 +1,8 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/filing)
 target_sources(spiraltorch
-  PRIVATE checkpoint.cpp classifier.cpp corpus.cpp dense.cpp encoder.cpp judge.cpp label_file.cpp labels.cpp
-          model_file.cpp report.cpp scorer.cpp step.cpp table_reader.cpp texts.cpp training.cpp vocabulary.cpp
-          words.cpp
+  PRIVATE checkpoint.cpp classifier.cpp columns.cpp corpus.cpp dense.cpp encoder.cpp judge.cpp label_file.cpp
+          labels.cpp model_file.cpp report.cpp scorer.cpp step.cpp table_reader.cpp texts.cpp training.cpp
+          vocabulary.cpp words.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/classifier.hpp ${inc}/options.hpp ${inc}/report.hpp ${inc}/texts.hpp)
 spiraltorch_kernels(filing kernels.cpp)

@@ -3,6 +3,7 @@
 #include "base/long_call.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
+#include "filing/columns.hpp"
 #include "filing/scorer.hpp"
 #include "filing/training.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -56,6 +57,27 @@ std::function<bool(Example&)> examples_of(const char* op, const TextRows& texts,
     ++row;
     return true;
   };
+}
+
+void check_names(const char* op, const TextRows& texts, const PathFitOptions& fit) {
+  const PathColumnNames& names = fit.column_names;
+  std::vector<std::string_view> cells;
+  if (texts.size() > 0) texts.cells(0, cells);
+  const auto check_size = [&](const char* what, std::size_t got, std::size_t columns) {
+    if (got == 0 || got == columns || texts.size() == 0) return;
+    fail(Errc::length_mismatch, op,
+         text("column_names.", what, ": got ", got, ", expected ", columns,
+              ", one for each column"));
+  };
+  check_size("text", names.text.size(), cells.size());
+  check_size("features", names.features.size(),
+             fit.features ? static_cast<std::size_t>(fit.features->cols()) : 0);
+  for (const auto* list : {&names.text, &names.label, &names.features}) {
+    for (const std::string& name : *list) {
+      if (!find_invalid_utf8(name)) continue;
+      fail(Errc::invalid_value, op, text("column name: got '", shown(name), "', expected UTF-8"));
+    }
+  }
 }
 
 Item item_of(const char* op, const Model& model, const TextRow& row,
@@ -154,8 +176,10 @@ const filing::Model& PathClassifier::model(const char* op) const {
 PathReport PathClassifier::fit(const TextRows& texts, const TextRows& labels,
                                const PathFitOptions& options) {
   constexpr const char* kOp = "fit";
+  filing::check_names(kOp, texts, options);
   auto trained = filing::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
                                 filing::examples_of(kOp, texts, labels, options)});
+  filing::store_names(options.column_names, *trained.model);
   model_ = trained.model;
   return std::move(trained.report);
 }
@@ -228,6 +252,11 @@ std::vector<std::vector<std::string>> PathClassifier::classes() const {
     if (model_->tree.is_class[node] != 0) out.push_back(model_->tree.path(node));
   }
   return out;
+}
+
+PathColumnNames PathClassifier::column_names() const {
+  if (!is_fitted()) return {};
+  return {model_->text_columns, model_->label_columns, model_->feature_columns};
 }
 
 double PathClassifier::temperature() const { return is_fitted() ? model_->temperature : 1.0; }

@@ -97,8 +97,10 @@ class Corpus::Packer final : public io::ByteSource {
     corpus_.checksum_ = checksum_of(std::as_bytes(std::span(record_)), corpus_.checksum_);
     ++corpus_.size_;
     corpus_.weight_ += facts.weight;
-    Lot& highest = corpus_.highest_lots_[facts.label];
-    highest = std::max(highest, facts.lot);
+    ClassTexts& own = corpus_.classes_[facts.label];
+    own.lowest = std::min(own.lowest, facts.lot);
+    own.highest = std::max(own.highest, facts.lot);
+    ++(facts.row < 0 ? corpus_.names_ : own.texts);
   }
 
   Corpus& corpus_;
@@ -118,7 +120,7 @@ Corpus::Corpus(const char* op, const Next& next, std::size_t in_memory) {
 void Corpus::hold_out(double share, std::vector<Lot> spared) {
   share_ = share;
   spared_lots_ = std::move(spared);
-  for (const auto& highest : highest_lots_) spared_lots_.push_back(highest.second);
+  for (const auto& [label, own] : classes_) spared_lots_.push_back(own.highest);
   std::sort(spared_lots_.begin(), spared_lots_.end());
   held_ = 0;
   each(Part::held, [this](std::span<const Record> records) { held_ += records.size(); });

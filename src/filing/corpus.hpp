@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <span>
@@ -32,6 +33,12 @@ struct Record {
   void unpack(Item& item) const;
 };
 
+/// The items of one class. Those with the highest lot are never held out.
+struct ClassTexts {
+  Lot lowest = std::numeric_limits<Lot>::max(), highest = 0;
+  std::size_t texts = 0;  ///< without a name in place of a text
+};
+
 class Corpus {
  public:
   /// Gives the next item with row, weight and label; false at the end.
@@ -54,7 +61,9 @@ class Corpus {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::size_t held() const { return held_; }
-  [[nodiscard]] std::size_t classes() const { return highest_lots_.size(); }
+  [[nodiscard]] const std::unordered_map<Node, ClassTexts>& classes() const { return classes_; }
+  /// Items that are a class's name.
+  [[nodiscard]] std::size_t names() const { return names_; }
   [[nodiscard]] double mean_weight() const { return weight_ / static_cast<double>(size_); }
   [[nodiscard]] std::uint64_t checksum() const { return checksum_; }
 
@@ -66,9 +75,9 @@ class Corpus {
   std::string memory_;
   std::unique_ptr<io::File> file_;
   std::vector<std::uint64_t> runs_{0};  // where each begins, and the last one ends
-  std::unordered_map<Node, Lot> highest_lots_;
+  std::unordered_map<Node, ClassTexts> classes_;
   std::vector<Lot> spared_lots_;  // sorted
-  std::size_t size_ = 0, held_ = 0;
+  std::size_t size_ = 0, held_ = 0, names_ = 0;
   double weight_ = 0.0, share_ = 0.0;
   std::uint64_t checksum_ = 0;
 };

@@ -175,7 +175,7 @@ void fit_temperature(const Corpus& corpus, Model& model) {
 
 void calibrate(const Corpus& corpus, Model& model) {
   if (corpus.held() < std::max(kLeastToCalibrate, model.calibrated_by / 2)) return;
-  if (model.calibrated_by > 0 && 2 * corpus.classes() < model.tree.classes()) return;
+  if (model.calibrated_by > 0 && 2 * corpus.classes().size() < model.tree.classes()) return;
   const std::int64_t passes = model.head.flat ? 2 * (kHalvings + 1) : kHalvings;
   const LongCall call("calibrate", passes * static_cast<std::int64_t>(corpus.held()));
   model.calibrated_by = corpus.held();
@@ -205,14 +205,26 @@ PathReport judge(const Model& model, const LabelTree& tree, const Corpus& corpus
     if (worst.size() > suspects) worst.erase(std::prev(worst.end()));
   };
   Tally tally(tree);
+  std::vector<std::uint8_t> is_untested = model.tree.is_class;
+  std::int64_t unknown = 0;
   each_verdict(model, corpus, Corpus::Part::held, [&](const Record& record, const Verdict& v) {
-    tally.add(record.facts.label, v.guess);
+    const Node label = record.facts.label;
+    tally.add(label, v.guess);
+    if (label < model.tree.size() && model.tree.is_class[label] != 0) {
+      is_untested[label] = 0;
+    } else {
+      ++unknown;
+    }
     examine(record, v);
   });
   if (suspects > 0) each_verdict(model, corpus, Corpus::Part::learnt, examine);
-  PathReport out{.learnt = static_cast<std::int64_t>(corpus.size() - corpus.held()),
-                 .tested = static_cast<std::int64_t>(corpus.held()),
-                 .classes = static_cast<std::int64_t>(model.tree.classes())};
+  PathReport out{
+      .learnt = static_cast<std::int64_t>(corpus.size() - corpus.held() - corpus.names()),
+      .tested = static_cast<std::int64_t>(corpus.held()),
+      .classes = static_cast<std::int64_t>(model.tree.classes()),
+      .untested_classes = std::count(is_untested.begin(), is_untested.end(), 1),
+      .from_names = static_cast<std::int64_t>(corpus.names()),
+      .unknown_labels = unknown};
   tally.report(out);
   for (auto& one : worst) out.suspects.push_back(std::move(one.second));
   return out;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
@@ -35,10 +36,19 @@ class Labeller {
     check_range(kLabelFile, "sure", options.sure, 0.0, 1.0);
     check_count(kLabelFile, "top", options.top, 0, 100);
     check_count(kLabelFile, "why", options.why, 0, 100);
+    if (options.why > 0 && model.vocabulary.columns() == 0) {
+      warn("label_file: why has no effect: the classifier reads no text");
+    }
+    if (!options.columns.label.empty() || options.columns.weight) {
+      warn("label_file: the columns of label and weight have no effect in prediction");
+    }
   }
 
   std::int64_t run(const std::string& path, const std::function<void(std::string_view)>& put) {
-    TableReader reader(kLabelFile, path, options_.columns, &model_);
+    PathColumns columns = options_.columns;
+    columns.label.clear();
+    columns.weight.reset();
+    TableReader reader(kLabelFile, path, std::move(columns), &model_);
     rows_ = 0;
     bool has_more = read_chunk(reader);
     width_ = reader.names().size();
@@ -58,11 +68,12 @@ class Labeller {
     Example example;
     for (std::size_t bytes = 0; records_.size() < kChunkRows && bytes < kChunkBytes;) {
       if (!reader.next(example)) return false;
+      const bool is_empty = reader.is_empty_row();
       check_item(kLabelFile, example.item, rows_++, model_.vocabulary.columns(),
-                 model_.vocabulary.features());
+                 is_empty ? 0 : model_.vocabulary.features());
       const io::Table& record = reader.record();
       records_.add_row();
-      for (std::size_t i = 0; i < record.size(); ++i) {
+      for (std::size_t i = 0; !is_empty && i < record.size(); ++i) {
         records_.add_cell(record.missing(i) ? "" : record.text(i));
         bytes += record.text(i).size() + sizeof bytes;
       }

@@ -72,7 +72,7 @@ struct Model {
   double held_share = 0.0;         ///< no update holds out more
   std::vector<Lot> learnt_lots{};  ///< within that share: an update does not hold these out
   std::int64_t texts = 0;          ///< learnt so far
-  std::vector<std::string> text_columns{}, feature_columns{};
+  std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
 
   /// Makes `panels` of `outputs`.
   void lay_panels() {

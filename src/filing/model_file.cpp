@@ -50,6 +50,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   if (model == nullptr) return out;
   Json facts = Json::object();
   each_fact(*model, [&](const char* name, const auto& value) { facts.set(name, Json(value)); });
+  if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
   out["model"] = facts.dump();
   return out;
 }
@@ -107,6 +108,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   try {
     const Json facts = Json::parse(stored.note("model"));
     each_fact(m, [&](const char* name, auto& value) { facts.at(name).get_to(value); });
+    m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
   } catch (const JsonError& e) {
     stored.need(false, e.what());
   }
@@ -182,8 +184,12 @@ std::vector<std::byte> PathClassifier::to_bytes() const {
                           filing::metadata_of(options_, model_.get()));
 }
 
-PathClassifier PathClassifier::load(const std::string& path) {
-  const filing::StoredArrays stored{"load", path, filing::kAModel, map_safetensors("load", path)};
+PathClassifier PathClassifier::load(const std::string& path) { return load(path, false); }
+
+PathClassifier PathClassifier::load(const std::string& path, bool mmap) {
+  const filing::StoredArrays stored{
+      "load", path, filing::kAModel,
+      mmap ? map_safetensors("load", path) : read_safetensors("load", path)};
   PathClassifier out = filing::with_stored_options(stored);
   out.model_ = filing::read_model(stored, out.options_);
   return out;

@@ -35,19 +35,44 @@ std::string section(const Lines& lines, std::size_t left) {
   return lines.size() > 1 ? '\n' + in_columns(lines, left) : std::string();
 }
 
+std::string counted(std::int64_t count, const char* one, const char* several) {
+  return text(count, ' ', count == 1 ? one : several);
+}
+
+// What the metrics do not cover.
+std::string scope_of(const PathReport& r) {
+  std::string out;
+  if (r.untested_classes > 0) {
+    out += text(counted(r.untested_classes, "class", "classes"), " not tested\n");
+  }
+  if (r.single_text_classes > 0) {
+    out += text(counted(r.single_text_classes, "class", "classes"),
+                " with a single text, never held out: accuracy does not cover their ",
+                decimals(100.0 * r.single_text_share, 1), " % of the texts\n");
+  }
+  if (r.unknown_labels > 0) {
+    out += text(counted(r.unknown_labels, "text", "texts"),
+                " with a label that is no class, counted as wrong\n");
+  }
+  if (r.weighted_training) out += "training was weighted; these metrics count each text once\n";
+  return out;
+}
+
 std::string summary_of(const PathReport& r) {
+  const bool is_training = r.learnt + r.from_names > 0;
   std::string out = text(r.classes, " classes, ");
-  out += r.learnt > 0 ? text(r.learnt, " texts learnt, ", r.tested, " held out")
-                      : text(r.tested, " texts tested");
+  out += is_training ? text(r.learnt, " texts learnt, ", r.tested, " held out")
+                     : text(r.tested, " texts tested");
+  if (r.from_names > 0) out += text(", ", r.from_names, " classes trained on their names alone");
   if (r.skipped > 0) out += text(", ", r.skipped, " without label or weight");
-  if (r.learnt > 0 && static_cast<std::size_t>(r.tested) < kLeastToCalibrate) {
+  if (is_training && static_cast<std::size_t>(r.tested) < kLeastToCalibrate) {
     out += ": too few held out to calibrate confidences";
   }
   if (r.tested == 0) return out + '\n';
   out += text("\naccuracy ", decimals(r.accuracy), ", distance ", decimals(r.distance, 2),
               " edges, calibration error ", decimals(r.calibration_error), "\naccuracy by level");
   for (const double level : r.levels) out += ' ' + decimals(level);
-  return out + '\n';
+  return out + '\n' + scope_of(r);
 }
 
 Json number_or_null(std::optional<double> value) { return value ? Json(*value) : Json(); }
@@ -150,6 +175,12 @@ std::string PathReport::json() const {
                  {"tested", tested},
                  {"skipped", skipped},
                  {"classes", classes},
+                 {"untested_classes", untested_classes},
+                 {"single_text_classes", single_text_classes},
+                 {"single_text_share", single_text_share},
+                 {"from_names", from_names},
+                 {"unknown_labels", unknown_labels},
+                 {"weighted_training", weighted_training},
                  {"accuracy", number_or_null(accuracy)},
                  {"distance", number_or_null(distance)},
                  {"calibration_error", number_or_null(calibration_error)},

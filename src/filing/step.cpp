@@ -24,6 +24,13 @@ std::size_t batch_size_for(std::size_t texts) {
 
 }  // namespace
 
+bool has_soft_targets(const Head& head) {
+  return head.flat && std::any_of(head.below.begin(), head.below.end(), [&](Head::Range range) {
+           return range.size > 1 && range.size <= kMostRelatives &&
+                  range.size < head.choices.size();
+         });
+}
+
 Stepper::Stepper(const Model& model, const PathClassifierOptions& options, const Corpus& corpus,
                  Layers& layers)
     : model_(model),

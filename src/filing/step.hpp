@@ -11,6 +11,9 @@
 
 namespace spiraltorch::filing {
 
+/// Whether `soft` gives any class a part of another's target.
+[[nodiscard]] bool has_soft_targets(const Head& head);
+
 /// Trains on batches. First the threads share the texts, and only read the layers. Then they share
 /// the rows, and each row takes its steps in the batch's order: any number gives the same bits.
 class Stepper {

@@ -6,10 +6,13 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "filing/columns.hpp"
+#include "io/archive.hpp"
 #include "io/bytes.hpp"
 #include "io/encoding.hpp"
 #include "io/number.hpp"
 #include "io/unpack.hpp"
+#include "io/workbook.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -21,30 +24,13 @@ namespace spiraltorch::filing {
 namespace {
 
 constexpr int kMostTitleRows = 20;
+constexpr std::int64_t kMostSheetRows = std::int64_t{1} << 20;  // of Excel
 
-bool has_all(const std::vector<std::string>& names, const std::vector<std::string>& wanted) {
-  return std::all_of(wanted.begin(), wanted.end(), [&](const std::string& name) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  });
-}
-
-void follow(const std::vector<std::string>& learnt, std::vector<std::string>& given) {
-  if (given.empty() || (given.size() == learnt.size() && has_all(given, learnt))) given = learnt;
-}
-
-std::vector<std::string> written_out(const std::vector<std::string>& patterns,
-                                     const std::vector<std::string>& names) {
-  std::vector<std::string> out;
-  for (const std::string_view pattern : patterns) {
-    const std::size_t before = out.size();
-    for (const std::string& name : names) {
-      if (pattern.ends_with('*') && name.starts_with(pattern.substr(0, pattern.size() - 1))) {
-        out.push_back(name);
-      }
-    }
-    if (out.size() == before) out.emplace_back(pattern);
+bool has_no_value(const io::Table& record) {
+  for (std::size_t i = 0; i < record.size(); ++i) {
+    if (!record.missing(i) && !record.text(i).empty()) return false;
   }
-  return out;
+  return true;
 }
 
 // How a file's text begins, also if it is compressed or in another encoding.
@@ -56,6 +42,20 @@ std::string first_text(const char* op, io::Lookahead& file, const PathColumns& c
     return std::string(plain.ahead(1024));
   } catch (const FormatError&) {
     return {};  // no text, or the table will tell what is wrong
+  }
+}
+
+// Whether it is an archive or a workbook, compressed or not.
+bool has_parts(const char* op, io::Lookahead& file) {
+  auto beginning = std::make_unique<io::TextBytes>(file.ahead(4 * io::kPiece));
+  try {
+    io::Lookahead plain(io::unpacked(op, "", std::move(beginning)));
+    const std::string_view head = plain.ahead(1024);
+    return std::any_of(io::formats().begin(), io::formats().end(), [head](const io::Format& f) {
+      return (f.open == io::open_archive || f.open == io::open_workbook) && f.begins(head);
+    });
+  } catch (const FormatError&) {
+    return true;  // the table will say what is wrong
   }
 }
 
@@ -75,6 +75,9 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
                            .longest = std::size_t{1} << 26,
                            .check_text = false};  // it would refuse NUL
   auto bytes = std::make_unique<io::Lookahead>(io::open_file(op, path));
+  if (columns.part && !has_parts(op, *bytes)) {
+    warn(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
+  }
   if (!options.delimiter && is_one_column(first_text(op, *bytes, columns), columns.text))
     options.delimiter = '\t';
   return io::open_table(op, path, std::move(bytes), options);
@@ -88,8 +91,9 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
       columns_(std::move(columns)),
       call_("read", io::size_to_read(path), LongCall::Counts::bytes) {
   if (model != nullptr) {
-    follow(model->text_columns, columns_.text);
-    follow(model->feature_columns, columns_.features);
+    match_inputs(model->text_columns, columns_.text);
+    match_levels(model->label_columns, columns_.label);
+    if (columns_.features.empty()) columns_.features = model->feature_columns;
   }
   require(!columns_.text.empty() || !columns_.features.empty(), Errc::invalid_value, op,
           "text: got no columns, expected the names of those to file by");
@@ -99,9 +103,71 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
     read_header();
     is_ahead_ = false;
   }
-  columns_.features = written_out(columns_.features, names());
-  if (model != nullptr) follow(model->feature_columns, columns_.features);
+  if (model == nullptr) patterns_ = columns_.features;
+  columns_.features = expanded_features(columns_, names(), model);
   find_columns(!is_ahead_);
+  count_lines();
+  warn_of_columns();
+}
+
+void TableReader::warn_of_columns() const {
+  if (columns_.delimiter && table_->format() != "CSV") {
+    warn(text(op_, ": delimiter has no effect on ", table_->format(), " files"));
+  }
+  if (columns_.encoding && table_->format() == "Excel") {
+    warn(text(op_, ": encoding has no effect on Excel files"));
+  }
+  for (const ColumnList* list : {&columns_.text, &columns_.label, &columns_.features}) {
+    for (const std::string& name : *list) {
+      if (std::count(names().begin(), names().end(), name) > 1) {
+        warn(text(op_, ": several columns are named '", shown(name), "'; the first one is read"));
+      }
+      if (list != &columns_.label && has_all(columns_.label, {name})) {
+        warn(text(op_, ": '", shown(name),
+                  "' is both an input and a label, so the reported accuracy is too high"));
+      }
+    }
+  }
+}
+
+// Accounts for the lines between the previous record and this one.
+void TableReader::count_lines() {
+  const bool is_sheet = table_->format() == "Excel";
+  if (!is_sheet && table_->format() != "CSV") return;
+  const std::int64_t line = table_->place().line, blank = table_->skipped().blank;
+  const std::int64_t between = line - last_line_ - 1;
+  const std::int64_t empty =
+      is_sheet ? std::clamp<std::int64_t>(between, 0, kMostSheetRows) : blank - blank_lines_;
+  if (records_ > 1 && !is_sheet) rulings_ += std::max<std::int64_t>(between - empty, 0);
+  if (records_ > 0 && is_predicting()) {
+    (is_sheet || names().size() == 1 ? empty_rows_ : dropped_rows_) += empty;
+  }
+  const std::string_view record = table_->record();
+  last_line_ = line + std::count(record.begin(), record.end(), '\n');
+  blank_lines_ = blank;
+  ++records_;
+}
+
+void TableReader::warn_of_omissions() const {
+  const auto left_out = [this](std::string_view what, std::int64_t count) {
+    if (count > 0) warn(text(op_, ": left out ", what, ": ", count));
+  };
+  left_out("blank rows", dropped_rows_);
+  left_out("lines that look like a table's border or row count, such as '---'", rulings_);
+  for (const auto& [what, count] : table_->skipped().others) {
+    if (!what.ends_with("sheets")) {
+      left_out(what, count);
+    } else if (!columns_.part) {
+      left_out(what + " (part= or --part selects one)", count);
+    }
+  }
+  PathColumns given = columns_;
+  given.features = patterns_;
+  for (const std::string& name : expanded_features(given, names(), nullptr)) {
+    if (has_all(columns_.features, {name})) continue;
+    warn(text(op_, ": '", shown(name), "' is not among the features: the first record lacks it"));
+    return;
+  }
 }
 
 // The first record that names the columns: titles may stand above it. If none does, the very first.
@@ -171,9 +237,30 @@ void TableReader::add_features(std::size_t place, std::vector<float>& out) const
 }
 
 bool TableReader::next(Example& out) {
-  const bool has_one = std::exchange(is_ahead_, false) || table_->next();
-  if (!has_one || names().size() != known_names_) find_columns(!has_one);
-  if (!has_one) return false;
+  if (!is_ahead_) {
+    is_ahead_ = table_->next();
+    if (is_ahead_) count_lines();
+  }
+  if (!is_ahead_ || names().size() != known_names_) find_columns(!is_ahead_);
+  if (!is_ahead_) {
+    warn_of_omissions();
+    return false;
+  }
+  is_empty_row_ = empty_rows_ > 0 || (is_predicting() && has_no_value(*table_));
+  if (empty_rows_ > 0) {
+    --empty_rows_;
+  } else {
+    is_ahead_ = false;
+  }
+  if (is_empty_row_) {
+    out.item = {std::vector<std::string_view>(texts_.size())};
+  } else {
+    read_record(out);
+  }
+  return true;
+}
+
+void TableReader::read_record(Example& out) const {
   for (std::size_t i = 0; i < table_->size(); ++i) {
     if (find_invalid_utf8(table_->text(i))) {
       table_->refuse(text("'", shown(table_->text(i)), "'"),
@@ -197,7 +284,6 @@ bool TableReader::next(Example& out) {
   out.item.features.clear();
   for (const std::size_t place : features_) add_features(place, out.item.features);
   for (const std::size_t place : weights_) out.weight = number(table_->text(place), place);
-  return true;
 }
 
 }  // namespace spiraltorch::filing
@@ -211,12 +297,16 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
           "label: got no columns, expected one with paths, or one for each level");
   require(!options.weights && !options.features, Errc::invalid_value, kOp,
           "weights, features: got numbers, expected the names of the table's columns");
+  const PathColumnNames& ignored = options.column_names;
+  if (!ignored.text.empty() || !ignored.label.empty() || !ignored.features.empty()) {
+    warn("fit_file: column_names has no effect: the table's columns have their own");
+  }
   const filing::Model* before = options.update ? &model(kOp) : nullptr;
   filing::TableReader reader(kOp, path, columns, before);
   auto trained = filing::train(
       {kOp, options_, options, before, [&](filing::Example& out) { return reader.next(out); }});
-  trained.model->text_columns = reader.columns().text;
-  trained.model->feature_columns = reader.columns().features;
+  const PathColumns& read = reader.columns();
+  filing::store_names({read.text, read.label, read.features}, *trained.model);
   model_ = trained.model;
   return std::move(trained.report);
 }

@@ -16,6 +16,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::filing {
 namespace {
@@ -43,11 +44,16 @@ class Intake {
     });
     require(out.size() > 0, Errc::empty_input, task_.op,
             "texts: got none with a label and a weight above 0, expected some");
+    if (unlabelled_ > 0) {
+      warn(text(task_.op, ": left out rows without a label: ", unlabelled_, " (the first is row ",
+                first_unlabelled_, ", counted from 0)"));
+    }
     return out;
   }
 
   std::size_t columns = 1, features = 0;
   std::int64_t skipped = 0;
+  bool is_weighted = false;
 
  private:
   bool next_row(Item& item, Facts& facts) {
@@ -66,7 +72,11 @@ class Intake {
       }
       facts = {
           .row = row, .weight = example_.weight, .label = labels_.node_of(example_.label, row)};
-      if (facts.label == kTop) continue;
+      if (facts.label == kTop) {
+        if (unlabelled_++ == 0) first_unlabelled_ = row;
+        continue;
+      }
+      is_weighted = is_weighted || (mean_weight_ > 0.0 && facts.weight != mean_weight_);
       mean_weight_ += (facts.weight - mean_weight_) / static_cast<double>(rows_ - skipped);
       return true;
     }
@@ -89,7 +99,7 @@ class Intake {
   Example example_;
   std::vector<std::pair<Node, std::string>> leaves_;
   std::size_t leaf_ = 0;
-  std::int64_t rows_ = 0;
+  std::int64_t rows_ = 0, unlabelled_ = 0, first_unlabelled_ = 0;
   double mean_weight_ = 0.0;
   bool has_rows_ = true;
 };
@@ -150,8 +160,11 @@ Layers first_layers(const Task& task, const Model& model) {
     widen(from.rows.subspan(row * dim, dim), &to.rows[place * dim]);
     to.squares[place] = from.squares[row];
   };
-  for (std::size_t row = 0; row < before.vocabulary.learnt(); ++row) {
-    keep(before.inputs, row, out.inputs, row);
+  const std::size_t features = before.vocabulary.features();
+  for (std::size_t row = 0; row < features; ++row) keep(before.inputs, row, out.inputs, row);
+  for (std::size_t i = 0; i < before.vocabulary.ngrams; ++i) {
+    const std::uint32_t now = model.vocabulary.index.find(before.vocabulary.index.keys()[i]);
+    if (now != KeyIndex::kAbsent) keep(before.inputs, features + i, out.inputs, features + now);
   }
   for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
     keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
@@ -200,6 +213,38 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   return layers;
 }
 
+// Of options that differ from their defaults. An update has no options of its own.
+void warn_of_idle_options(const Task& task, const Model& model) {
+  const auto idle = [&](bool is_idle, const char* option, const char* when) {
+    if (is_idle) warn(text(task.op, ": ", option, " has no effect ", when));
+  };
+  idle(!task.fit.checkpoint && task.fit.checkpoint_seconds != PathFitOptions().checkpoint_seconds,
+       "checkpoint_seconds", "without a checkpoint");
+  if (task.before != nullptr) return;
+  const PathClassifierOptions &given = task.options, usual;
+  const std::size_t columns = model.vocabulary.columns();
+  idle(given.soft != usual.soft && !has_soft_targets(model.head), "soft",
+       model.head.flat ? "on these labels: no parent has a small group of classes"
+                       : "with the tree head");
+  idle(columns == 1 && !given.column_weights.empty(), "column_weights", "on a single text column");
+  idle(model.vocabulary.features() == 0 && given.feature_weight != usual.feature_weight,
+       "feature_weight", "without features");
+  idle(columns == 0 && given.dropout != usual.dropout, "dropout", "without text columns");
+  idle(columns == 0 && given.ngrams != usual.ngrams, "ngrams", "without text columns");
+}
+
+void count_single_texts(const Corpus& corpus, PathReport& report) {
+  std::size_t texts = 0;
+  for (const auto& [label, own] : corpus.classes()) {
+    if (own.texts == 0 || own.lowest != own.highest) continue;
+    ++report.single_text_classes;
+    texts += own.texts;
+  }
+  if (texts == 0) return;
+  report.single_text_share =
+      static_cast<double>(texts) / static_cast<double>(corpus.size() - corpus.names());
+}
+
 }  // namespace
 
 Trained train(const Task& task) {
@@ -218,7 +263,8 @@ Trained train(const Task& task) {
     model.vocabulary = first_vocabulary(task, intake, corpus);
   }
   model.head = {model.tree, model.head.flat};
-  add_ngrams(corpus, static_cast<std::size_t>(options.ngrams), model);
+  warn_of_idle_options(task, model);
+  add_ngrams(task.op, corpus, static_cast<std::size_t>(options.ngrams), model);
 
   const std::string settings = options_text(options);
   Checkpoint checkpoint(
@@ -229,6 +275,8 @@ Trained train(const Task& task) {
   calibrate(corpus, model);
   PathReport report = judge(model, model.tree, corpus, static_cast<std::size_t>(task.fit.suspects));
   report.skipped = intake.skipped;
+  report.weighted_training = intake.is_weighted;
+  count_single_texts(corpus, report);
   checkpoint.remove();
   return {made, std::move(report)};
 }

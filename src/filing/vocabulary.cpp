@@ -8,6 +8,8 @@
 #include "base/long_call.hpp"
 #include "filing/encoder.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::filing {
 namespace {
@@ -44,6 +46,9 @@ class KeyCounts {
 
   [[nodiscard]] std::size_t size() const { return counts_.size(); }
   [[nodiscard]] bool has(Key key) const { return index_.find(key) != KeyIndex::kAbsent; }
+  [[nodiscard]] std::uint32_t texts(Key key) const {
+    return has(key) ? counts_[index_.find(key)].texts : 0;
+  }
 
   // Counts and keys, the most frequent first.
   [[nodiscard]] std::vector<std::pair<std::uint32_t, Key>> frequent(std::uint32_t least) const {
@@ -73,14 +78,15 @@ void each_learnt(const Corpus& corpus, F&& f) {
     for (const Record& record : records) {
       check_interrupt();
       record.unpack(item);
-      f(item);
+      f(item, record.facts);
       call.advance();
     }
   });
 }
 
 // Also lists the words that come a second time, behind those that have sums already.
-KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocabulary) {
+KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocabulary,
+                       KeyIndex& of_names) {
   KeyCounts counts(room);
   Words words;
   Keys keys;
@@ -88,7 +94,7 @@ KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocab
   for (const Key key : std::span(vocabulary.index.keys()).subspan(vocabulary.ngrams)) {
     listed.add(key);
   }
-  each_learnt(corpus, [&](const Item& item) {
+  each_learnt(corpus, [&](const Item& item, const Facts& facts) {
     keys.clear();
     for (std::size_t column = 0; column < item.cells.size(); ++column) {
       std::string& list = vocabulary.words[column];
@@ -106,8 +112,64 @@ KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocab
       }
     }
     counts.add_text(keys);
+    if (facts.row >= 0) return;
+    for (const Key key : keys) of_names.add(key);
   });
   return counts;
+}
+
+// The n-grams that compete for a place in the vocabulary, those of the model first.
+class Candidates {
+ public:
+  explicit Candidates(const Model& model) : texts_(static_cast<double>(model.texts)) {
+    const Vocabulary& v = model.vocabulary;
+    for (std::size_t i = 0; i < v.ngrams; ++i) add_weighted(v.index.keys()[i], v.weights[i]);
+  }
+
+  [[nodiscard]] std::size_t size() const { return all_.size(); }
+  [[nodiscard]] bool has(Key key) const { return index_.find(key) != KeyIndex::kAbsent; }
+
+  // A known n-gram keeps its weight.
+  void add(Key key, std::uint32_t texts, bool is_preferred) {
+    const auto weight = static_cast<float>(1.0 + std::log((texts_ + 1.0) / (texts + 1.0)));
+    float& rarity = add_weighted(key, weight).rarity;
+    rarity = is_preferred ? 0.0F : std::min(rarity, weight);
+  }
+
+  // The rarest comes last: unknown n-grams get its weight.
+  void move_into(Vocabulary& v, std::size_t most) {
+    if (size() > most) {
+      std::ranges::stable_sort(all_, {}, &Ngram::rarity);
+      all_.resize(most);
+      std::ranges::stable_sort(all_, {}, &Ngram::weight);
+      index_ = {};
+      for (const Ngram& ngram : all_) index_.add(ngram.key);
+    }
+    v.index = std::move(index_);
+    v.weights.clear();
+    for (const Ngram& ngram : all_) v.weights.push_back(ngram.weight);
+    v.ngrams = size();
+  }
+
+ private:
+  struct Ngram {
+    Key key;
+    float weight, rarity;
+  };
+  Ngram& add_weighted(Key key, float weight) {
+    const std::uint32_t number = index_.add(key);
+    if (number == size()) all_.push_back({key, weight, weight});
+    return all_[number];
+  }
+
+  double texts_;
+  KeyIndex index_;
+  std::vector<Ngram> all_;
+};
+
+std::int64_t count_absent(const Vocabulary& v, std::span<const Key> keys) {
+  return std::count_if(keys.begin(), keys.end(),
+                       [&](Key key) { return v.index.find(key) == KeyIndex::kAbsent; });
 }
 
 Numbers word_sums(const Numbers& rows, std::size_t dim, Vocabulary& vocabulary) {
@@ -149,7 +211,7 @@ void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vo
   if (features == 0) return;
   std::vector<double> means(features), squares(features);
   double count = 0.0;
-  each_learnt(corpus, [&](const Item& item) {
+  each_learnt(corpus, [&](const Item& item, const Facts&) {
     if (!item.features.empty()) ++count;
     for (std::size_t i = 0; i < item.features.size(); ++i) {
       const double step = item.features[i] - means[i];
@@ -164,21 +226,34 @@ void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vo
   }
 }
 
-void add_ngrams(const Corpus& corpus, std::size_t most, Model& model) {
+void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& model) {
   Vocabulary& v = model.vocabulary;
-  const KeyCounts counts = count_ngrams(corpus, std::max(kLeastCounted, 2 * most), v);
-  KeyIndex index;
-  for (const Key key : std::span(v.index.keys()).first(v.ngrams)) index.add(key);
-  v.weights.resize(v.ngrams);
+  KeyIndex of_names;
+  const KeyCounts counts = count_ngrams(corpus, std::max(kLeastCounted, 2 * most), v, of_names);
+  const Keys old(v.index.keys().begin(),
+                 v.index.keys().begin() + static_cast<std::ptrdiff_t>(v.ngrams));
+  Candidates candidates(model);
   const bool keeps_single = counts.size() <= kFewNgrams;
   for (const auto& [texts, key] : counts.frequent(keeps_single ? 1 : 2)) {
-    if (index.size() >= most) break;
-    if (index.add(key) < v.weights.size()) continue;
-    const double rarity = (static_cast<double>(model.texts) + 1.0) / (texts + 1.0);
-    v.weights.push_back(static_cast<float>(1.0 + std::log(rarity)));
+    if (candidates.size() <= old.size() + most || candidates.has(key)) {
+      candidates.add(key, texts, false);
+    }
   }
-  v.ngrams = index.size();
-  v.index = std::move(index);
+  for (std::size_t i = 0; i < of_names.size(); ++i) {
+    const Key key = of_names.keys()[i];
+    candidates.add(key, std::max(counts.texts(key), 1U), i < most / 2);
+  }
+  const bool is_full = candidates.size() > most;
+  candidates.move_into(v, most);
+  if (is_full && !old.empty()) {
+    warn(text(op, ": the vocabulary is full (ngrams=", most, "): ", count_absent(v, old),
+              " rare n-grams were replaced by more frequent new ones, and rarer new ones are not "
+              "learnt; to keep all, train a new classifier with a larger ngrams"));
+  }
+  if (const std::int64_t lost = count_absent(v, of_names.keys()); lost > 0) {
+    warn(text(op, ": ngrams=", most, " has no room for ", lost,
+              " n-grams of the names of leaves without texts; raise it"));
+  }
 }
 
 void store_layers(Layers layers, Model& model) {

@@ -42,6 +42,7 @@ FOREIGN = (
     "|^setting an array element with a sequence|^only integers, slices"
     "|^operands could not be broadcast together|is out of bounds for axis"
     "|^too many indices for|^No module named 'jax'"
+    "|^matmul: Input operand"
     "|^attempt to get arg(max|min) of an empty|^zero-size array to reduction"  # NumPy's
 )
 # docs/training.md: batches that were finished before an exception stay finished.

@@ -104,6 +104,8 @@ class SPIRALTORCH_API PathClassifier {
   [[nodiscard]] PathClassifierOptions options() const { return options_; }
   /// The paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
+  /// The columns that it was trained on, if they had names.
+  [[nodiscard]] PathColumnNames column_names() const;
   /// What scores are divided by, so that confidences fit the held-out texts.
   [[nodiscard]] double temperature() const;
   /// What printing shows.
@@ -111,8 +113,11 @@ class SPIRALTORCH_API PathClassifier {
 
   /// Writes safetensors, with vectors in half precision. What is loaded gives the same bits.
   void save(const std::string& path) const;
-  /// Maps what `save` wrote: processes share the vectors.
+  /// Reads what `save` wrote.
   [[nodiscard]] static PathClassifier load(const std::string& path);
+  /// With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be
+  /// replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process.
+  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap);
   /// The file's bytes; of one that has not learnt, its options.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;
   /// What `to_bytes` gave.

@@ -29,6 +29,11 @@ struct PathClassifierOptions {
   std::uint64_t seed = 0;
 };
 
+/// The names of the columns that a classifier was trained on, in its order. Empty: it had none.
+struct PathColumnNames {
+  std::vector<std::string> text{}, label{}, features{};
+};
+
 /// What a training takes besides texts and labels.
 struct PathFitOptions {
   std::optional<std::vector<double>> weights{};  ///< one for each text
@@ -41,6 +46,8 @@ struct PathFitOptions {
   std::optional<std::string> checkpoint{};
   double checkpoint_seconds = 30.0;  ///< between two checkpoints
   std::int64_t suspects = 20;        ///< most labels that the report lists as looking wrong
+  /// For `fit`: stored with the classifier, so that tables are later read by name.
+  PathColumnNames column_names{};
 };
 
 /// What a question takes besides texts.
@@ -53,7 +60,8 @@ struct PathQuestion {
 struct PathColumns {
   std::vector<std::string> text{};
   std::vector<std::string> label{};  ///< one for each level, or one with whole paths
-  /// Columns of numbers or of lists "[0.1, 0.2]"; "e*" stands for all that begin with "e".
+  /// Columns of numbers or of lists "[0.1, 0.2]"; "e*" stands for all that begin with "e",
+  /// except those of text, label and weight.
   std::vector<std::string> features{};
   std::optional<std::string> weight{};
   std::optional<char> delimiter{};        ///< of CSV; by default the first lines tell

@@ -51,6 +51,14 @@ struct SPIRALTORCH_API PathReport {
   std::vector<Suspect> suspects{};      ///< of learnt texts too; the likeliest first
   std::vector<Node> nodes{};            ///< each before those below it
 
+  std::int64_t untested_classes = 0;  ///< of `classes`, those without a tested text
+  /// Classes with one distinct text in this training, which is never held out.
+  std::int64_t single_text_classes = 0;
+  double single_text_share = 0.0;   ///< fraction of the training's texts in those classes
+  std::int64_t from_names = 0;      ///< leaves trained on their names; not counted in `learnt`
+  std::int64_t unknown_labels = 0;  ///< tested texts whose label is no class; they count as errors
+  bool weighted_training = false;   ///< texts had unequal weights; the metrics are unweighted
+
   /// For people.
   [[nodiscard]] std::string text() const;
   /// All members, for programs.

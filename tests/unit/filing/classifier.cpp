@@ -125,6 +125,23 @@ TEST_CASE("a damaged file is refused, or gives confidences") {
   }
 }
 
+TEST_CASE("the names of the columns are stored, and a file is read or mapped") {
+  const TemporaryFolder folder;
+  PathClassifier model;
+  const TextRows texts{{"saw", "acme"}, {"tea", "leaf"}};
+  check_error(Errc::length_mismatch, [&] {
+    model.fit(texts, {"x", "y"}, {.column_names = {.text = {"name"}}});
+  });
+  model.fit(texts, {"x", "y"}, {.column_names = {.text = {"name", "brand"}, .label = {"path"}}});
+  model.save(folder.file("model"));
+  for (const bool mmap : {false, true}) {
+    const PathClassifier read = PathClassifier::load(folder.file("model"), mmap);
+    CHECK(read.column_names().text == Names{"name", "brand"});
+    CHECK(read.column_names().label == Names{"path"});
+    CHECK(read.predict({"tea", "leaf"}).path == Names{"y"});
+  }
+}
+
 TEST_CASE("what does not fit is refused") {
   PathClassifier model;
   check_error(Errc::invalid_value, [] { (void)PathClassifier({.dim = 50}); });

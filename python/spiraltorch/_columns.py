@@ -1,0 +1,135 @@
+"""Matches the columns of data frames and named rows to those a classifier was trained on."""
+
+from __future__ import annotations
+
+import warnings
+from collections.abc import Iterable
+from typing import Any
+
+from ._core import DTypeError, InvalidArgument
+
+
+def _is_frame(given: Any) -> bool:
+    """Of pandas, Polars or Arrow."""
+    return any(hasattr(type(given), name) for name in ("itertuples", "iter_rows", "itercolumns"))
+
+
+def _names(labels: Iterable[Any]) -> tuple[str, ...]:
+    """As in scikit-learn, columns have names only if all are strings; they must also differ."""
+    names = tuple(labels)
+    if all(isinstance(name, str) for name in names) and len(set(names)) == len(names):
+        return names
+    return ()
+
+
+def _row_names(row: Any) -> tuple[str, ...]:
+    """Of a named tuple, a mapping, a pandas Series or a record of NumPy."""
+    if hasattr(row, "_fields"):
+        return _names(row._fields)
+    if hasattr(row, "keys"):
+        return _names(row.keys())
+    is_scalar = getattr(row, "shape", None) == () and hasattr(row, "dtype")
+    return _names(getattr(row.dtype, "names", None) or ()) if is_scalar else ()
+
+
+class ColumnMatcher:
+    """Reads the texts, labels or features of one call, with named columns in the trained order.
+
+    Without trained names, the first row with names defines the order.
+    """
+
+    def __init__(self, op: str, what: str, trained: list[str]) -> None:
+        self._op, self._what = op, what
+        self._trained = trained
+        self._orders: dict[tuple[str, ...], list[str]] = {}
+        self.names: list[str] = []
+
+    def rows(self, given: Any) -> Any:
+        """A frame as an iterator of tuples; anything else as it is."""
+        if not _is_frame(given):
+            return given
+        frame = self._frame(given)
+        if hasattr(type(frame), "itertuples"):
+            return frame.itertuples(index=False, name=None)
+        if hasattr(type(frame), "iter_rows"):
+            return frame.iter_rows()
+        return zip(*(column.to_pylist() for column in frame.itercolumns()), strict=True)
+
+    def row(self, given: Any) -> Any:
+        """The values of a named row or of a frame of one row; anything else as it is."""
+        if _is_frame(given):
+            if len(given) != 1:
+                raise InvalidArgument(
+                    f"[{self._op}] {self._what}: got a data frame of {len(given)} rows, expected "
+                    "one row (predict_many takes several)"
+                )
+            return next(iter(self.rows(given)))
+        names = _row_names(given)
+        if not names:
+            return given
+        if hasattr(given, "_fields"):
+            return [given[names.index(name)] for name in self._order(names)]
+        return [given[name] for name in self._order(names)]
+
+    def numbers(self, given: Any) -> Any:
+        """A frame, a named row or a list of named rows as a matrix; anything else as it is."""
+        if _is_frame(given):
+            return self._frame(given)
+        if type(given) in (list, tuple):
+            return [self.row(row) for row in given] if given and _row_names(given[0]) else given
+        row = self.row(given)
+        if row is not given and any(hasattr(value, "__len__") for value in row):
+            raise DTypeError(
+                f"[{self._op}] {self._what}: got a mapping of sequences, expected a number for "
+                "each name, or a data frame"
+            )
+        return row
+
+    def _frame(self, frame: Any) -> Any:
+        is_arrow = hasattr(type(frame), "itercolumns")
+        names = _names(frame.column_names if is_arrow else frame.columns)
+        order = self._order(names) if names else []
+        if tuple(order) == names:
+            return frame
+        return frame.select(order) if is_arrow else frame[order]
+
+    def _order(self, names: tuple[str, ...]) -> list[str]:
+        if names not in self._orders:
+            match = self._levels if self._what == "labels" else self._inputs
+            self._orders[names] = match(names) if self._trained else list(names)
+            self.names = self.names or self._orders[names]
+            self._trained = self._trained or self.names
+        return self._orders[names]
+
+    def _levels(self, names: tuple[str, ...]) -> list[str]:
+        """Labels may have more or fewer levels than in training."""
+        known = (name for name in self._trained if name in names)
+        return [next(known) if name in self._trained else name for name in names]
+
+    def _inputs(self, names: tuple[str, ...]) -> list[str]:
+        given, trained = set(names), set(self._trained)
+        missing = [name for name in self._trained if name not in given]
+        if not missing:
+            return self._trained
+        others = [name for name in names if name not in trained]
+        if len(others) == len(missing):
+            stand_ins = dict(zip(missing, others, strict=True))
+            order = [stand_ins.get(name, name) for name in self._trained]
+        elif self._what == "features" and len(others) > len(missing):
+            order = list(names)  # in a file, one column may hold a list of features
+        else:
+            raise InvalidArgument(
+                f"[{self._op}] {self._what}: got columns without {_shown(missing)}, expected those "
+                f"of the training: {_shown(self._trained)}"
+            )
+        warnings.warn(
+            f"{self._op}: {self._what} lack the trained columns {_shown(missing)}; "
+            f"{_shown(others)} are read in their place, by position",
+            RuntimeWarning,
+            stacklevel=4,
+        )
+        return order
+
+
+def _shown(names: list[str], most: int = 8) -> str:
+    return ", ".join(map(repr, names[:most])) + (" …" if len(names) > most else "")

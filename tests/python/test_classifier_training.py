@@ -1,0 +1,86 @@
+"""What PathClassifier selects as features, keeps in its vocabulary, and holds after loading."""
+
+import random
+import shutil
+
+import pytest
+
+import spiraltorch as st
+from spiraltorch.filing import PathClassifier
+
+
+def words(count, seed=0):
+    draw = random.Random(seed)
+    return ["".join(draw.choices("abcdefghijklmnopqrstuvwxyz", k=8)) for _ in range(count)]
+
+
+def test_a_pattern_of_features_skips_text_label_and_weight(tmp_path):
+    draw, path = random.Random(0), tmp_path / "t.csv"
+    lines = [f"{i},{draw.random()},{draw.randrange(3)},{1 + i % 2}" for i in range(600)]
+    path.write_text("\n".join(["entry,e0,expense,emphasis", *lines]))
+    classifier = PathClassifier(epochs=5)
+    report = classifier.fit_file(path, "entry", "expense", features="e*", weight="emphasis")
+    assert classifier.column_names["features"] == ["e0"]
+    assert report.accuracy < 0.55  # three random classes
+    assert classifier.label_file(path, tmp_path / "out.csv", features="e*") == 600
+    with pytest.warns(RuntimeWarning, match="'expense' is both an input and a label"):
+        classifier.fit_file(path, "entry", "expense", features="expense")
+
+
+def test_a_loaded_classifier_does_not_depend_on_its_file(tmp_path):
+    large, small = PathClassifier(epochs=2), PathClassifier()
+    texts = [f"tool{i % 10} {word}" for i, word in enumerate(words(500))]
+    large.fit(texts, [i % 10 for i in range(500)])
+    small.fit(["a", "b"], ["x", "y"])
+    large.save(tmp_path / "live")
+    small.save(tmp_path / "next")
+    expected = large.predict_many(texts).confidences
+    assert (
+        PathClassifier.load(tmp_path / "live", mmap=True).predict_many(texts).confidences
+        == expected
+    )
+    live = PathClassifier.load(tmp_path / "live")
+    shutil.copyfile(tmp_path / "next", tmp_path / "live")
+    assert live.predict_many(texts).confidences == expected
+
+
+@pytest.mark.parametrize("head", ["flat", "tree"])
+def test_an_update_of_a_full_vocabulary_replaces_rare_ngrams(head):
+    texts = [f"tool{i % 10} {word}" for i, word in enumerate(words(500))]
+    labels = [f"class{i % 10}" for i in range(500)]
+    classifier = PathClassifier(ngrams=3000, head=head, epochs=10)
+    classifier.fit(texts, labels)
+    with pytest.warns(RuntimeWarning, match=r"vocabulary is full \(ngrams=3000\)"):
+        classifier.fit(
+            ["чай", "кофе"] * 20 + texts[:50], ["tea", "coffee"] * 20 + labels[:50], update=True
+        )
+    assert "ngrams=3000," in repr(classifier)
+    assert classifier.predict_many(["чай", "кофе"]).paths == [("tea",), ("coffee",)]
+    assert classifier.evaluate(texts, labels).accuracy > 0.95
+
+
+@pytest.mark.parametrize(("rows", "ngrams"), [(4000, 1000000), (400, 300)])
+def test_a_leaf_without_texts_keeps_the_ngrams_of_its_name(rows, ngrams):
+    leaves, noise = ["緑茶", "чай", "καφές"], iter(words(3 * rows))
+    tree = st.Hierarchy.from_edges([(name, "all") for name in [*"abcdefghij", *leaves]])
+    texts = [f"kind{i % 10} {next(noise)} {next(noise)} {next(noise)}" for i in range(rows)]
+    classifier = PathClassifier(ngrams=ngrams)
+    classifier.fit(texts, list("abcdefghij") * (rows // 10), hierarchy=tree)
+    assert [path[-1] for path in classifier.predict_many(leaves).paths] == leaves
+
+
+def test_names_that_do_not_fit_into_the_vocabulary_are_reported():
+    tree = st.Hierarchy.from_edges([(name, "all") for name in ["a", *words(20)]])
+    with pytest.warns(RuntimeWarning, match="ngrams=50 has no room for"):
+        PathClassifier(ngrams=50).fit(["text"], ["a"], hierarchy=tree)
+
+
+def test_a_frame_of_several_rows_is_not_one_text():
+    frame = pytest.importorskip("pandas").DataFrame({"name": ["saw", "tea"]})
+    classifier = PathClassifier()
+    classifier.fit(frame, ["tool", "food"])
+    assert classifier.predict(frame[1:]).path == ("food",)
+    with pytest.raises(st.InvalidArgument, match="got a data frame of 2 rows, expected one row"):
+        classifier.predict(frame)
+    with pytest.raises(TypeError, match="features: got a mapping of sequences"):
+        classifier.fit(frame, ["tool", "food"], features={"a": [1, 2], "b": [3, 4]})
