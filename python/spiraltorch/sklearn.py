@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import copy
 import os
+import warnings
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
@@ -29,6 +30,7 @@ if TYPE_CHECKING:
 
 _UNKNOWN = ("error", "origin", "parent")
 _LARGEST_SEED = 2**31 - 1
+_DIM, _SEED = 10, 0
 
 
 def _hierarchy_of(given: GivenHierarchy) -> _core.Hierarchy:
@@ -61,8 +63,29 @@ def _is_missing(value: Any) -> bool:
 def _name(value: Any) -> str:
     """A category as hierarchies call their nodes. Columns with gaps hold the number 3 as 3.0."""
     if isinstance(value, float | np.floating) and value.is_integer():
+        if np.spacing(np.abs(value)) > 1:
+            raise ValueError(
+                f"[HierarchyEncoder] category: got the float {value}, too large to be exact, "
+                "expected a string or an integer (in pandas, use dtype=str or 'Int64')"
+            )
         return str(int(value))
     return str(value)
+
+
+def _as_given(given: Any, validated: Any) -> Any:
+    """Each value with its own type. One dtype for all would round long ids beside a column of
+    floats, and make a category's name depend on the other rows."""
+    if isinstance(given, list | tuple):
+        return np.array(given, dtype=object)
+    if hasattr(type(given), "iloc"):
+        columns = [given.iloc[:, i].tolist() for i in range(validated.shape[1])]
+    elif hasattr(type(given), "get_columns"):
+        columns = [column.to_list() for column in given.get_columns()]
+    elif hasattr(type(given), "itercolumns"):
+        columns = [column.to_pylist() for column in given.itercolumns()]
+    else:
+        return validated
+    return np.array(columns, dtype=object).T
 
 
 class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,unused-ignore]
@@ -91,7 +114,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     Attributes
     ----------
     embedding_ : HierarchyEmbedding
-        The embedding in use.
+        The embedding in use, a copy: later changes to `embedding` do not reach it.
     n_features_in_ : int
         The number of columns that `fit` saw.
     feature_names_in_ : ndarray of shape (n_features_in_,)
@@ -103,9 +126,9 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         hierarchy: GivenHierarchy | None = None,
         *,
         embedding: _core.HierarchyEmbedding | str | os.PathLike[str] | None = None,
-        dim: int = 10,
+        dim: int = _DIM,
         handle_unknown: str = "error",
-        random_state: Any = 0,
+        random_state: Any = _SEED,
     ) -> None:
         self.hierarchy = hierarchy
         self.embedding = embedding
@@ -159,14 +182,32 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         rows = validate_data(self, given, dtype=None, ensure_all_finite=False, reset=reset)
         if self.handle_unknown == "error" and rows.dtype.kind == "f":
             assert_all_finite(rows)  # what is missing among objects is found as a category
-        return rows
+        return _as_given(given, rows)
+
+    def _warn_of_idle_parameters(self, given: _core.HierarchyEmbedding | None) -> None:
+        idle = []
+        if given is not None:
+            if self.dim not in (_DIM, given.options["dim"]):
+                idle.append("dim has no effect with an embedding, which has its own")
+            if self.random_state not in (_SEED, None, given.options["seed"]):
+                idle.append("random_state has no effect with an embedding, which has its own seed")
+            if given.is_fitted and self.hierarchy is not None and self.handle_unknown != "parent":
+                idle.append(
+                    "hierarchy has no effect with a trained embedding, unless "
+                    "handle_unknown='parent'"
+                )
+        if self.handle_unknown == "parent" and self.hierarchy is None:
+            idle.append("handle_unknown='parent' has no effect without a hierarchy: it is 'origin'")
+        for message in idle:
+            warnings.warn(f"HierarchyEncoder: {message}", RuntimeWarning, stacklevel=4)
 
     def _embedded(self, rows: Any, tree: _core.Hierarchy | None) -> _core.HierarchyEmbedding:
         given = self.embedding
         if isinstance(given, str | bytes | os.PathLike):
             given = _core.HierarchyEmbedding.load(given)
+        self._warn_of_idle_parameters(given)
         if given is not None and given.is_fitted:
-            return given
+            return copy.copy(given)  # the caller's may be trained again or extended
         if given is None:
             seed = int(check_random_state(self.random_state).randint(_LARGEST_SEED))
             given = _core.HierarchyEmbedding(dim=self.dim, seed=seed)
