@@ -14,7 +14,9 @@ from conftest import ROOT
 pytestmark = [
     pytest.mark.tier("ranks"),
     pytest.mark.skipif(
-        os.environ.get("SPIRALTORCH_LONG_TESTS") != "1" or os.geteuid() != 0 or not shutil.which("ip"),
+        os.environ.get("SPIRALTORCH_LONG_TESTS") != "1"
+        or os.geteuid() != 0
+        or not shutil.which("ip"),
         reason="a long test, which needs root and iproute2",
     ),
 ]

@@ -150,7 +150,10 @@ def test_data_that_are_left_out_or_repeated_are_told_of(comm, folder):
         (st.dataset.from_csv(path, [0, 1, 2, 3], [4]), "data that differ"),
         (iter([(X + comm.rank, CLASSES)]), "data that differ"),
         (from_arrow(X + comm.rank), "data that differ"),
-        (st.dataset.from_tensors(X[: 20 + comm.rank], CLASSES[: 20 + comm.rank]).batched(50), "data that differ"),
+        (
+            st.dataset.from_tensors(X[: 20 + comm.rank], CLASSES[: 20 + comm.rank]).batched(50),
+            "data that differ",
+        ),
         ([(X, CLASSES)] * (1 + comm.rank), "data that differ"),
         (DATA.shard(0, 20), "the same shard"),
     ]:

@@ -52,7 +52,8 @@ TEST_CASE("ball: gradients of row-wise operations") {
                                           65, cols, kappa, 1e-2, 1e-2));
       }
     }
-    const bool long_rows = long_tests() && (c.op == OpId::ball_geodesic || c.op == OpId::ball_gyration);
+    const bool long_rows =
+        long_tests() && (c.op == OpId::ball_geodesic || c.op == OpId::ball_gyration);
     for (const std::int64_t rows :
          long_rows ? std::vector<std::int64_t>{1, 3} : std::vector<std::int64_t>{}) {
       worst = std::max(worst, compare(c, operands(c, rows, 600, 1.0, kInnerNorms, kShortNorms),

@@ -95,7 +95,8 @@ TEST_CASE("scatter_add_rows: sums") {
   if (!adapter_here()) return;
   double worst = 0;
   for (const std::int64_t cols : by_effort<std::int64_t>({3, 4}, {1, 3, 4, 64})) {
-    for (const std::int64_t count : by_effort<std::int64_t>({1, 17, 2049}, {1, 2, 15, 17, 2048, 2049, 5000, 100000})) {
+    for (const std::int64_t count :
+         by_effort<std::int64_t>({1, 17, 2049}, {1, 2, 15, 17, 2048, 2049, 5000, 100000})) {
       if (count * cols > 500000) continue;
       const In source = normal(count, cols, 3);
       for (const std::int64_t table : {1, 7, 1000}) {  // 1: all the same target
@@ -107,8 +108,8 @@ TEST_CASE("scatter_add_rows: sums") {
   }
   const std::int64_t many = long_tests() ? 100000 : 5000;
   const Numbers one_of_many(static_cast<std::size_t>(many), 3);
-  worst = std::max(worst, check_scatter(normal(5, 64, 6), normal(many, 64, 7, 1, 100),
-                                        one_of_many, ElementType::i32));
+  worst = std::max(worst, check_scatter(normal(5, 64, 6), normal(many, 64, 7, 1, 100), one_of_many,
+                                        ElementType::i32));
   Numbers falling(70001);
   for (std::size_t i = 0; i < falling.size(); ++i) {
     falling[i] = static_cast<std::int64_t>(falling.size() - 1 - i);

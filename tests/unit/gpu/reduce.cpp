@@ -13,8 +13,9 @@ constexpr float kInf = std::numeric_limits<float>::infinity();
 constexpr float kNan = std::numeric_limits<float>::quiet_NaN();
 constexpr double kTiny = 1.2e-38;  // a device may flush subnormal results
 
-const std::vector<Shape> kShapes = by_effort<Shape>({{1, 1}, {5, 3}, {257, 129}, {2, 65537}}, {{1, 1},    {1, 7},     {5, 3},     {3, 1000},
-                                 {1000, 3}, {257, 129}, {4, 65537}, {70000, 2}});
+const std::vector<Shape> kShapes = by_effort<Shape>(
+    {{1, 1}, {5, 3}, {257, 129}, {2, 65537}},
+    {{1, 1}, {1, 7}, {5, 3}, {3, 1000}, {1000, 3}, {257, 129}, {4, 65537}, {70000, 2}});
 
 Shape reduced(Shape shape, std::int64_t axis) {
   if (axis < 0) return {1, 1};

@@ -11,9 +11,18 @@ namespace {
 constexpr float kInf = std::numeric_limits<float>::infinity();
 constexpr float kNan = std::numeric_limits<float>::quiet_NaN();
 
-const std::vector<Shape> kShapes = by_effort<Shape>({{5, 3}, {3, 1000}, {3, 1002}, {2, 16384}, {300, 2}}, {{1, 1},     {1, 7},     {5, 3},    {3, 1000},
-                                 {1000, 3},  {257, 129}, {5, 4096}, {2, 5001},
-                                 {2, 16384}, {4, 65537}, {70000, 2}});
+const std::vector<Shape> kShapes =
+    by_effort<Shape>({{5, 3}, {3, 1000}, {3, 1002}, {2, 16384}, {300, 2}}, {{1, 1},
+                                                                            {1, 7},
+                                                                            {5, 3},
+                                                                            {3, 1000},
+                                                                            {1000, 3},
+                                                                            {257, 129},
+                                                                            {5, 4096},
+                                                                            {2, 5001},
+                                                                            {2, 16384},
+                                                                            {4, 65537},
+                                                                            {70000, 2}});
 
 // Results to `relative` of their own size and `absolute`, the same bits again.
 Words check(OpId op, const std::vector<In>& in, double relative, double absolute) {
@@ -50,7 +59,8 @@ TEST_CASE("softmax: shapes") {
 TEST_CASE("softmax: subgroups of other sizes than measured") {
   if (!adapter_here()) return;
   each_subgroup_size([] {
-    for (const Shape shape : by_effort<Shape>({{3, 1000}}, {{40, 60}, {3, 1000}, {2, 8192}, {2, 16384}})) {
+    for (const Shape shape :
+         by_effort<Shape>({{3, 1000}}, {{40, 60}, {3, 1000}, {2, 8192}, {2, 16384}})) {
       check_all(normal(shape.rows, shape.cols, 1, 4.0F), normal(shape.rows, shape.cols, 2));
     }
   });

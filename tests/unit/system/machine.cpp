@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "effort.hpp"
 #include "folder.hpp"
 #include "system/mapped_file.hpp"
 #include "system/process.hpp"
