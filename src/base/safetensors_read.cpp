@@ -22,9 +22,15 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::uint64_t kMaxHeader = 100'000'000;
 constexpr std::size_t kPrefix = 8;
 constexpr std::string_view kMetadata = "__metadata__";
+
+// Files with a checksum are read whatever the length of their header: earlier versions put lists of
+// names of any length there.
+bool is_too_long(std::uint64_t header, std::span<const std::byte> file) {
+  const std::string_view start(reinterpret_cast<const char*>(file.data()), file.size());
+  return header > kMaxHeader && !start.substr(kPrefix).starts_with(kSealed);
+}
 
 class Parser {
  public:
@@ -43,6 +49,7 @@ class Parser {
     }
     check_layout(file.entries);
     check_sum(file);
+    take_long_metadata(file);
     return file;
   }
 
@@ -58,7 +65,9 @@ class Parser {
     if (bytes_.size() < kPrefix) malformed(text(bytes_.size(), " bytes, shorter than 8 bytes"));
     std::uint64_t length = 0;
     std::memcpy(&length, bytes_.data(), kPrefix);
-    if (length > kMaxHeader) malformed(text("a header length ", length, " that exceeds the limit"));
+    if (is_too_long(length, bytes_)) {
+      malformed(text("a header length ", length, " that exceeds the limit"));
+    }
     if (length > bytes_.size() - kPrefix) {
       malformed(text("a header length ", length, " that exceeds the file"));
     }
@@ -189,6 +198,21 @@ class Parser {
                   shown(written), ", which they had when they were saved (the file is damaged)"));
   }
 
+  void take_long_metadata(SafetensorsFile& file) const {
+    const auto is_metadata = [](const SafetensorsEntry& e) {
+      return e.dtype == "U8" && e.name.starts_with(kLongMetadata);
+    };
+    for (const SafetensorsEntry& e : file.entries) {
+      if (!is_metadata(e)) continue;
+      const std::string_view value(reinterpret_cast<const char*>(e.bytes.data()), e.bytes.size());
+      if (find_invalid_utf8(value)) malformed(e.name, "invalid UTF-8");
+      if (!file.metadata.emplace(e.name.substr(kLongMetadata.size()), value).second) {
+        malformed(e.name, "a metadata value that the header has too");
+      }
+    }
+    std::erase_if(file.entries, is_metadata);
+  }
+
   std::string_view op_;
   const std::string& path_;
   std::span<const std::byte> bytes_;
@@ -221,8 +245,9 @@ std::vector<std::byte> one_file(std::string_view op, std::istream& in) {
   std::uint64_t header = 0;
   if (bytes.size() < kPrefix) return bytes;
   std::memcpy(&header, bytes.data(), kPrefix);
-  if (header > kMaxHeader) return bytes;
-  take(in, bytes, header);
+  take(in, bytes, std::min<std::uint64_t>(header, kSealed.size()));
+  if (is_too_long(header, bytes)) return bytes;
+  take(in, bytes, header - (bytes.size() - kPrefix));
   std::uint64_t end = 0;
   try {
     const auto* text = reinterpret_cast<const char*>(bytes.data() + kPrefix);

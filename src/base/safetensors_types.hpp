@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -30,6 +31,12 @@ namespace spiraltorch {
 /// How a header with a checksum begins. No other program puts a space there alone: where one wrote
 /// the file, with our metadata but contents of its own, the checksum says nothing.
 inline constexpr std::string_view kSealed = R"({"__metadata__":{"spiraltorch.checksum": ")";
+
+/// The longest header that the format allows.
+inline constexpr std::uint64_t kMaxHeader = 100'000'000;
+
+/// A metadata value that the header has no room for is a U8 tensor, named by this and its key.
+inline constexpr std::string_view kLongMetadata = "spiraltorch.metadata.";
 
 /// The checksum of a file that begins with `start` and goes on with these entries.
 [[nodiscard]] std::string safetensors_checksum(std::span<const std::byte> start,

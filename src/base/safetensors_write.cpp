@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <map>
 
 #include "base/checksum.hpp"
 #include "base/json.hpp"
@@ -17,6 +18,8 @@ static_assert(std::endian::native == std::endian::little);
 constexpr std::string_view kNoChecksum = "0000000000000000";
 constexpr std::size_t kChecksumAt = sizeof(std::uint64_t) + kSealed.size();
 
+using ShortMetadata = std::map<std::string_view, std::string_view>;  // those of the header
+
 void append_entry(std::string& out, const SafetensorsEntry& entry, std::uint64_t begin) {
   append_json(out, entry.name);
   out += ":{\"dtype\":";
@@ -31,7 +34,7 @@ void append_entry(std::string& out, const SafetensorsEntry& entry, std::uint64_t
 
 // The bytes before the tensors: the header's length and the header, without a checksum yet.
 std::string unsealed_start(const std::vector<SafetensorsEntry>& entries,
-                           const SafetensorsMetadata& metadata) {
+                           const ShortMetadata& metadata) {
   std::string out(sizeof(std::uint64_t), '\0');
   out += '{';
   if (metadata.contains(kSafetensorsChecksum)) {
@@ -61,9 +64,7 @@ std::string unsealed_start(const std::vector<SafetensorsEntry>& entries,
   return out;
 }
 
-// Puts the entries into their order and gives what comes before them, with its checksum.
-std::string start_of(std::string_view op, std::vector<SafetensorsEntry>& entries,
-                     const SafetensorsMetadata& metadata) {
+void sort_entries(std::string_view op, std::vector<SafetensorsEntry>& entries) {
   std::sort(entries.begin(), entries.end(),
             [](const auto& a, const auto& b) { return a.name < b.name; });
   const auto twice = std::adjacent_find(entries.begin(), entries.end(),
@@ -75,10 +76,39 @@ std::string start_of(std::string_view op, std::vector<SafetensorsEntry>& entries
   std::stable_sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) {
     return bits_of_type(a.dtype).value_or(0) > bits_of_type(b.dtype).value_or(0);
   });
-  std::string start = unsealed_start(entries, metadata);
+}
+
+// Makes a tensor of the longest metadata value; false if none is long enough to gain by that.
+bool move_longest(ShortMetadata& metadata, std::vector<SafetensorsEntry>& entries) {
+  constexpr std::size_t kShortest = 1024;
+  const auto longest =
+      std::ranges::max_element(metadata, {}, [](const auto& one) { return one.second.size(); });
+  if (longest == metadata.end() || longest->second.size() < kShortest) return false;
+  const auto bytes = std::as_bytes(std::span(longest->second));
+  entries.push_back({text(kLongMetadata, longest->first), "U8", {std::ssize(bytes)}, bytes});
+  metadata.erase(longest);
+  return true;
+}
+
+// Puts the entries into their order and gives what comes before them, with its checksum. Entries
+// that it adds point into `metadata`.
+std::string start_of(std::string_view op, std::vector<SafetensorsEntry>& entries,
+                     const SafetensorsMetadata& metadata) {
+  ShortMetadata in_header(metadata.begin(), metadata.end());
+  std::string start;
+  std::size_t length = 0;
+  do {
+    sort_entries(op, entries);
+    start = unsealed_start(entries, in_header);
+    length = start.size() - sizeof(std::uint64_t);
+  } while (length > kMaxHeader && move_longest(in_header, entries));
   if (metadata.contains(kSafetensorsChecksum)) {
     start.replace(kChecksumAt, kNoChecksum.size(),
                   safetensors_checksum(std::as_bytes(std::span(start)), entries));
+  } else if (length > kMaxHeader) {
+    fail(Errc::invalid_value, op,
+         text("header: got ", length, " bytes for ", entries.size(), " tensors, expected at most ",
+              kMaxHeader, " (save them in several files)"));
   }
   return start;
 }
