@@ -54,6 +54,16 @@ std::string_view whole_part(std::string_view text) noexcept {
 }
 
 bool is_number(std::string_view text) noexcept {
+  if (const std::size_t e = text.find_first_of("eE"); e != std::string_view::npos) {
+    const std::string_view exponent = text.substr(e + 1);
+    if (exponent.size() < 2 || (exponent[0] != '-' && exponent[0] != '+') ||
+        !std::all_of(exponent.begin() + 1, exponent.end(), is_digit) || exponent.size() > 4) {
+      return false;
+    }
+    text = text.substr(0, e);
+    if (std::min(text.find_first_of(".,"), text.size()) != (text.starts_with('-') ? 2U : 1U))
+      return false;
+  }
   const std::string_view digits = text.substr(0, text.find_last_of(".,"));
   return !text.empty() && is_digit(text.back()) &&
          (is_whole(text) || (is_whole(digits) && is_whole(text.substr(digits.size() + 1)) &&

@@ -17,7 +17,8 @@ namespace spiraltorch::read {
 [[nodiscard]] constexpr bool is_digit(char c) noexcept { return c >= '0' && c <= '9'; }
 /// Whether a text is a whole number: digits, perhaps behind a minus sign.
 [[nodiscard]] bool is_whole(std::string_view text) noexcept;
-/// Whether a text is a decimal number.
+/// Whether a text is a decimal number, perhaps with an exponent as programs write it: "1e-04".
+/// Without a sign there it may be a code: "1E5".
 [[nodiscard]] bool is_number(std::string_view text) noexcept;
 
 /// Nodes' names out of a table's cells. A name holds as the cell's text does, or until the next one

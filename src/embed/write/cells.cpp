@@ -49,6 +49,17 @@ std::string without_formula(std::string_view text) {
   return runs ? std::string("'").append(text) : std::string(text);
 }
 
+std::string without_inner_formulas(std::string_view text) {
+  std::size_t end = text.find(';');
+  std::string out(text.substr(0, end));
+  while (end != std::string_view::npos) {
+    text.remove_prefix(end + 1);
+    end = text.find(';');
+    (out += ';') += without_formula(text.substr(0, end));
+  }
+  return out;
+}
+
 std::optional<std::string> fault_of_table(const Hierarchy& h, std::string_view table, bool labels) {
   try {
     const Hierarchy back = Hierarchy::read_text(table);

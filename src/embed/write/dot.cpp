@@ -36,6 +36,12 @@ std::string dot_label_of(std::string_view text) {
   return out;
 }
 
+// DOT's numerals have no exponent: such a number is a quoted string.
+std::string dot_number_of(double number) {
+  const std::string digits = to_text(number);
+  return digits.find('e') == std::string::npos ? digits : text('"', digits, '"');
+}
+
 }  // namespace
 
 // Graphviz draws an edge's first node above its second: parents come first.
@@ -55,7 +61,7 @@ std::string dot_text(const Hierarchy& h) {
     check_interrupt();
     put_dot_text(out, h.nodes()[static_cast<std::size_t>(e.parent)]);
     put_dot_text(out += " -> ", h.nodes()[static_cast<std::size_t>(e.child)]);
-    if (e.weight != 1.0) out += " [weight=" + to_text(e.weight) + ']';
+    if (e.weight != 1.0) out += " [weight=" + dot_number_of(e.weight) + ']';
     out += ";\n";
   }
   return out + "}\n";

@@ -38,7 +38,7 @@ void check_cells(const Hierarchy& h) {
 
 std::string table_text(const Hierarchy& h, char delimiter, bool guard = false) {
   const auto put = [guard](std::string& out, const std::string& text) {
-    put_cell(out, guard ? without_formula(text) : text);
+    put_cell(out, guard ? without_formula(without_inner_formulas(text)) : text);
   };
   const auto name = [&h](std::int32_t node) -> const std::string& {
     return h.nodes()[static_cast<std::size_t>(node)];

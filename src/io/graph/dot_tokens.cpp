@@ -106,6 +106,14 @@ void DotTokens::read_number() {
     text_ += static_cast<char>(bytes_.take());
     if (text_.size() > longest_) return refuse("a number without end", "a shorter one");
   }
+  // DOT has no exponents, but programs write weights such as 1e-04.
+  if (digit && bytes_.peek() == 'e' && (bytes_.peek(1) == '-' || bytes_.peek(1) == '+') &&
+      is_dot_digit(bytes_.peek(2))) {
+    text_ += static_cast<char>(bytes_.take());
+    do {
+      text_ += static_cast<char>(bytes_.take());
+    } while (is_dot_digit(bytes_.peek()) && text_.size() < longest_);
+  }
   if (digit && !is_dot_letter(bytes_.peek()) && bytes_.peek() != '.') return;
   if (bytes_.peek() != Characters::kEnd) text_ += static_cast<char>(bytes_.peek());
   refuse(spiraltorch::text("'", shown(text_), "'"), "quotes around names that are no numbers");
