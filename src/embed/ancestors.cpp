@@ -1,7 +1,9 @@
 #include "embed/ancestors.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
+#include <span>
 #include <utility>
 
 #include "base/large_lists.hpp"
@@ -117,15 +119,92 @@ AncestorLists forest_ancestors(std::string_view op, const SingleParents& forest,
   return out;
 }
 
+Ids ranks_in(const Ids& order) {
+  Ids out(order.size());
+  for (std::size_t i = 0; i < order.size(); ++i) out[at(order[i])] = static_cast<std::int32_t>(i);
+  return out;
+}
+
+// At least the closure's pairs: ancestors that several parents share count once for each.
+std::int64_t most_pairs(const NodeRows& parents, const Ids& order) {
+  Ids counts(order.size(), 0);
+  std::int64_t sum = 0;
+  for (std::size_t i = 0; i < order.size(); ++i) {
+    std::int64_t count = 0;
+    for (const std::int32_t parent : parents.row(order[i])) count += counts[at(parent)] + 1;
+    count = std::min(count, static_cast<std::int64_t>(i));
+    counts[at(order[i])] = static_cast<std::int32_t>(count);
+    sum += count;
+  }
+  return sum;
+}
+
+// Counts the ancestors of nodes in topological order without storing them. A search goes up the
+// transitive reduction, which it finds on the way.
+class AncestorCounter {
+ public:
+  AncestorCounter(NodeRows parents, const Ids& order)
+      : parents_(std::move(parents)),
+        rank_(ranks_in(order)),
+        needed_(order.size(), 0),
+        counts_(order.size(), 0),
+        mark_(order.size(), -1) {}
+
+  std::int32_t count(std::int32_t node) {
+    check_interrupt();
+    const std::span row(parents_.ids.data() + parents_.begin(node), parents_.row(node).size());
+    std::int32_t& count = counts_[at(node)];
+    std::int32_t& needed = needed_[at(node)];
+    if (row.size() == 1) {
+      needed = 1;
+      return count = counts_[at(row[0])] + 1;
+    }
+    std::ranges::sort(row, std::greater(), [&](std::int32_t p) { return rank_[at(p)]; });
+    for (const std::int32_t parent : row) {
+      if (mark_[at(parent)] == node) continue;
+      row[at(needed++)] = parent;
+      count += mark_upwards(parent, node);
+    }
+    return count;
+  }
+
+ private:
+  // How many of a node and its ancestors lacked the mark.
+  std::int32_t mark_upwards(std::int32_t from, std::int32_t mark) {
+    std::int32_t count = 0;
+    mark_[at(from)] = mark;
+    for (waiting_.push_back(from); !waiting_.empty(); ++count) {
+      const std::int32_t node = waiting_.back();
+      waiting_.pop_back();
+      for (const std::int32_t parent : parents_.row(node).first(at(needed_[at(node)]))) {
+        if (std::exchange(mark_[at(parent)], mark) != mark) waiting_.push_back(parent);
+      }
+    }
+    return count;
+  }
+
+  NodeRows parents_;  // a counted node's row begins with the `needed_` ones
+  Ids rank_, needed_, counts_, mark_, waiting_;
+};
+
+void check_pairs(std::string_view op, const NodeRows& parents, const Ids& order,
+                 std::int64_t most) {
+  if (most_pairs(parents, order) <= most) return;
+  AncestorCounter counter(parents, order);
+  std::int64_t pairs = 0;
+  for (std::size_t i = 0; i < order.size(); ++i) {
+    pairs += counter.count(order[i]);
+    if (pairs <= most) continue;
+    fail_pairs(op, text(pairs, " for the first ", i + 1, " of ", order.size(), " nodes"), most);
+  }
+}
+
 // Rows of a graph whose nodes may have many parents, written one after the other in topological
 // order. A parent that is an ancestor of a nearer one adds nothing, so nearest come first.
 class Union {
  public:
   Union(const NodeRows& parents, const Ids& order)
-      : parents_(parents), rank_(order.size()), rows_(order.size()), mark_(order.size(), -1) {
-    for (std::size_t i = 0; i < order.size(); ++i)
-      rank_[at(order[i])] = static_cast<std::int32_t>(i);
-  }
+      : parents_(parents), rank_(ranks_in(order)), rows_(order.size()), mark_(order.size(), -1) {}
 
   void add(std::int32_t node) {
     check_interrupt();
@@ -146,8 +225,6 @@ class Union {
     rows_[at(node)] = {static_cast<std::int64_t>(begin),
                        std::ssize(ids_) - static_cast<std::int64_t>(begin)};
   }
-
-  [[nodiscard]] std::int64_t pairs() const noexcept { return std::ssize(ids_); }
 
   // The same rows in the order of nodes.
   [[nodiscard]] AncestorLists lists() const {
@@ -243,14 +320,12 @@ AncestorLists ancestors_of(std::string_view op, const Hierarchy& hierarchy, std:
   if (const auto forest = single_parents(hierarchy)) return forest_ancestors(op, *forest, most);
   const NodeRows parents = rows_of_parents(hierarchy);
   const Ids order = topological_order(op, hierarchy, parents);
+  check_pairs(op, parents, order, most);
   LongCall closing("closure", std::ssize(order));
   Union rows(parents, order);
-  for (std::size_t i = 0; i < order.size(); ++i) {
-    rows.add(order[i]);
+  for (const std::int32_t node : order) {
+    rows.add(node);
     closing.advance();
-    if (rows.pairs() <= most) continue;
-    fail_pairs(op, text(rows.pairs(), " for the first ", i + 1, " of ", order.size(), " nodes"),
-               most);
   }
   return rows.lists();
 }

@@ -102,6 +102,18 @@ std::string merged(const std::vector<std::string>& names, const Ids& leaders) {
               count > kShown ? " and others" : "");
 }
 
+// The edges between merged nodes, which `ids` has by former node. Of edges that become parallel the
+// first stays, with its weight: they were not given twice.
+void add_merged_edges(const Hierarchy& h, const Ids& ids, HierarchyBuilder& to) {
+  EdgeTable seen;
+  for (const Edge& e : h.edges()) {
+    const std::int32_t child = ids[at(e.child)], parent = ids[at(e.parent)];
+    if (child == parent || seen.find(to.edges(), child, parent) >= 0) continue;
+    to.distinct_edge(child, parent, e.weight);
+    seen.add_last(to.edges());
+  }
+}
+
 // `read` is the report of its reading, which stays.
 Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
   const NodeRows parents = rows_of_parents(h);
@@ -116,14 +128,12 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
   }
   for (std::int32_t i = 0; std::cmp_less(i, leaders.size()); ++i) {  // what the others were called
     if (leaders[at(i)] == i) continue;
-    const std::int32_t leader = ids[at(leaders[at(i)])];
+    const std::int32_t leader = ids[at(i)] = ids[at(leaders[at(i)])];
     builder.names().add_alias(leader, h.nodes()[at(i)]);
     if (h.label(i) != h.nodes()[at(i)]) builder.names().add_alias(leader, h.label(i));
   }
-  for (const Edge& e : h.edges()) {
-    const std::int32_t child = leaders[at(e.child)], parent = leaders[at(e.parent)];
-    if (child != parent) builder.edge(ids[at(child)], ids[at(parent)], e.weight);
-  }
+  for (const auto& [name, node] : h.parts().aliases) builder.names().add_alias(ids[at(node)], name);
+  add_merged_edges(h, ids, builder);
   if (builder.edges().empty()) builder.root(0);  // what is left of cycles alone
   read.warnings.push_back(merged(h.nodes(), leaders));
   builder.report() = std::move(read);  // the counts of what is left are put in by `finish`
@@ -222,9 +232,7 @@ Hierarchy joined_by(const Hierarchy& hierarchy, const std::vector<std::int64_t>&
   for (const std::int64_t row : rows) {
     ids.push_back(builder.node(names[static_cast<std::size_t>(row)]));
   }
-  for (const Edge& e : hierarchy.edges()) {
-    builder.edge(ids[at(e.child)], ids[at(e.parent)], e.weight);
-  }
+  add_merged_edges(hierarchy, ids, builder);
   return builder.finish();
 }
 
