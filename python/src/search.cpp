@@ -5,12 +5,15 @@
 
 #include <cstddef>
 #include <span>
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
 #include <spiraltorch/embed/embedding.hpp>
 #include <spiraltorch/search/index.hpp>
 #include <vector>
 
 #include "arrays.hpp"
 #include "hierarchy_edges.hpp"
+#include "masks.hpp"
 #include "point_rows.hpp"
 
 using namespace nb::literals;
@@ -36,28 +39,35 @@ struct nanobind::detail::type_caster<RowName> {
   }
 };
 
-/// Rows as people have them, and as `nearest` gives them: −1 there is no row.
+/// Rows by number, as `nearest` and faiss give them too, or by a mask.
 struct SomeRows {
   std::vector<std::int64_t> all{};
+  std::optional<st::Mask> mask{};
 };
 
 template <>
 struct nanobind::detail::type_caster<SomeRows> {
-  NB_TYPE_CASTER(SomeRows, const_name("collections.abc.Sequence[int] | IndexTensor"))
+  NB_TYPE_CASTER(
+      SomeRows,
+      const_name(
+          "collections.abc.Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray"))
   bool from_python(handle source, std::uint8_t flags, cleanup_list* cleanup) noexcept {
-    if (isinstance<st::IndexTensor>(source)) {
-      try {
+    try {
+      if (isinstance<st::IndexTensor>(source)) {
         value.all = cast<const st::IndexTensor&>(source).data();
-      } catch (...) {
-        return false;
+        return true;
       }
-      std::erase(value.all, std::int64_t{-1});
+      value.mask = try_mask(PyTuple_Check(source.ptr()) != 0 ? list(source) : borrow(source));
+      if (value.mask) return true;
+      const object flat = hasattr(source, "ravel") && axes_of(source) == 2 ? source.attr("ravel")()
+                                                                           : borrow(source);
+      make_caster<std::vector<std::int64_t>> listed;
+      if (!listed.from_python(flat, flags, cleanup)) return false;
+      value.all = std::move(listed.value);
       return true;
+    } catch (...) {
+      return false;
     }
-    make_caster<std::vector<std::int64_t>> listed;
-    if (!listed.from_python(source, flags, cleanup)) return false;
-    value.all = std::move(listed.value);
-    return true;
   }
 };
 
@@ -70,9 +80,18 @@ bool is_name(nb::handle object) {
   return nb::isinstance<nb::str>(object) || RowName::is_one(object);
 }
 
-Among among_of(bool ancestors, Rows rows) {
+Among among_of(const Index& index, bool ancestors, Rows rows) {
   Among out{.ancestors = ancestors};
-  if (rows) out.rows = std::move(rows->all);
+  if (!rows) return out;
+  out.rows = std::move(rows->all);
+  if (!rows->mask) return out;
+  const st::Mask& mask = *rows->mask;
+  if (mask.size() != index.size() || (mask.rows() != 1 && mask.cols() != 1)) {
+    st::fail(st::Errc::shape_mismatch, "Index",
+             st::text("rows: got a mask of shape ", st::to_text(mask.shape()),
+                      ", expected one truth value for each of the ", index.size(), " points"));
+  }
+  out.rows = mask.positions().data();
   return out;
 }
 
@@ -83,14 +102,14 @@ Index::Found nearest_to(const Index& index, const Name& asked, std::int64_t k, b
                         Rows rows) {
   const std::string name = node_name("nearest", asked);
   const Unlock unlock;
-  return index.nearest(name, k, among_of(ancestors, std::move(rows)));
+  return index.nearest(name, k, among_of(index, ancestors, std::move(rows)));
 }
 
 using GivenQuestions = Given<"spiraltorch.typing.Points | collections.abc.Sequence[str]">;
 
 Pair nearest(const Index& index, GivenQuestions asked, std::int64_t k, bool ancestors, Rows rows) {
   constexpr const char* kOp = "nearest";
-  const Among among = among_of(ancestors, std::move(rows));
+  const Among among = among_of(index, ancestors, std::move(rows));
   const bool is_list = PyList_Check(asked.ptr()) != 0 || PyTuple_Check(asked.ptr()) != 0;
   if (is_list && nb::len(asked) > 0 && PyUnicode_Check(nb::object(asked[0]).ptr()) != 0) {
     std::vector<std::string> names;
@@ -107,7 +126,7 @@ Pair nearest(const Index& index, GivenQuestions asked, std::int64_t k, bool ance
 
 Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Points"> asked,
                     double radius, bool ancestors, Rows rows) {
-  const Among among = among_of(ancestors, std::move(rows));
+  const Among among = among_of(index, ancestors, std::move(rows));
   if (is_name(asked)) {
     const std::string name = node_name("within", asked);
     const Unlock unlock;
@@ -182,7 +201,7 @@ void bind_search(nb::module_& m) {
   c.def("nearest", nearest_to<nb::str>, "name"_a, "k"_a = 10, "ancestors"_a = false,
         "rows"_a = nb::none(),
         "The k nearest other points with their distances. `ancestors`: only points nearer the "
-        "origin; `rows`: only these.");
+        "origin; `rows`: only these, as numbers (-1 is ignored) or as a Boolean mask.");
   c.def("nearest", nearest_to<RowName>, "row"_a, "k"_a = 10, "ancestors"_a = false,
         "rows"_a = nb::none(), "The same for a point that is called by its row.");
   c.def(

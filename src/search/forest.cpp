@@ -123,6 +123,7 @@ std::shared_ptr<const Tree> tree_of(std::vector<double> points, std::int64_t dim
 }
 
 RowSet row_set(std::string_view op, std::vector<std::int64_t> rows, std::int64_t count) {
+  std::erase(rows, std::int64_t{-1});
   std::sort(rows.begin(), rows.end());
   rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
   if (!rows.empty() && (rows.front() < 0 || rows.back() >= count)) {

@@ -48,7 +48,7 @@ void search_forest(const Forest& forest, const Query& query, std::vector<Hit>& o
 [[nodiscard]] std::shared_ptr<const Tree> tree_of(std::vector<double> points, std::int64_t dim,
                                                   bool flat);
 
-/// Of rows in any order; `out_of_range`.
+/// Of rows in any order; −1 is no row. `out_of_range`.
 [[nodiscard]] RowSet row_set(std::string_view op, std::vector<std::int64_t> rows,
                              std::int64_t count);
 

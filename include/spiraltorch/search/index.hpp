@@ -39,7 +39,7 @@ struct IndexOptions {
 struct Among {
   /// Only points nearer the origin than the query, as more general nodes are.
   bool ancestors = false;
-  /// Only these rows.
+  /// Only these rows. −1, which faiss and `Neighbours` use for a missing result, is ignored.
   std::optional<std::vector<std::int64_t>> rows{};
 };
 
