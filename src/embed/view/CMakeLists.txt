@@ -1,5 +1,5 @@
 target_sources(spiraltorch
-  PRIVATE cells.cpp data.cpp layout.cpp view.cpp
+  PRIVATE cells.cpp data.cpp key_column.cpp layout.cpp view.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${PROJECT_SOURCE_DIR}/include/spiraltorch/embed/view.hpp)
 

@@ -6,7 +6,6 @@
 #include <cmath>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <unordered_set>
 #include <utility>
@@ -23,6 +22,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 // What a table says of a hierarchy's nodes besides their parents.
 namespace spiraltorch::detail {
@@ -60,75 +60,6 @@ std::size_t place_of(const std::string& column, const char* use,
   fail(Errc::out_of_range, "view",
        text(use, ": got column '", shown(column), "', expected one of ", shown_names(titles),
             did_you_mean(column, titles)));
-}
-
-// The node of a record's cell. "Japan/Other" where several are called "Other": so hierarchies name
-// them.
-template <class Cell>
-std::int64_t node_told(const Cell& cell, std::size_t column, const FindNode& find) {
-  std::string name(cell(column));
-  std::int64_t node = name.empty() ? -1 : find(name);
-  while (node < 0 && !name.empty() && column > 0) {
-    const std::string_view above = cell(--column);
-    if (above.empty()) continue;
-    name = text(above, '/', name);
-    node = find(name);
-  }
-  return node;
-}
-
-std::int64_t node_told(const read::Sample& sample, std::size_t row, std::size_t column,
-                       const FindNode& find) {
-  return node_told([&](std::size_t c) { return sample.value(row, c); }, column, find);
-}
-
-// Rows may hold a child and its parent, and there may be as many parents. What such a row says, it
-// says of the child.
-std::size_t child_beside(const read::Sample& sample, std::size_t first, std::size_t column,
-                         const Hierarchy& hierarchy) {
-  std::set<std::pair<std::int64_t, std::int64_t>> edges;
-  for (const Edge& e : hierarchy.edges()) edges.emplace(e.child, e.parent);
-  const FindNode find = [&](std::string_view name) -> std::int64_t {
-    return hierarchy.contains(name) ? hierarchy.index(name) : -1;
-  };
-  const auto holds_children = [&](std::size_t other) {  // in nine records of ten
-    check_interrupt();
-    std::size_t parents = 0, children = 0;
-    for (std::size_t row = first; row < sample.rows(); ++row) {
-      const std::int64_t parent = node_told(sample, row, column, find);
-      if (parent < 0) continue;
-      ++parents;
-      children += edges.contains({node_told(sample, row, other, find), parent}) ? 1 : 0;
-    }
-    return children > 0 && 10 * children >= 9 * parents;
-  };
-  for (std::size_t moves = 0, other = 0; moves < sample.columns(); ++moves, other = 0) {
-    while (other < sample.columns() && !holds_children(other)) ++other;
-    if (other == sample.columns()) break;
-    column = other;  // whose children may stand in a third
-  }
-  return column;
-}
-
-// The column that names most nodes.
-std::size_t names_of_nodes(const read::Sample& sample, std::size_t first, const FindNode& find,
-                           const Hierarchy* hierarchy) {
-  std::size_t best = 0, most = 0, columns = 0;
-  for (std::size_t column = 0; column < sample.columns(); ++column) {
-    check_interrupt();
-    std::unordered_set<std::int64_t> nodes;
-    for (std::size_t row = first; row < sample.rows(); ++row) {
-      const std::int64_t node = node_told(sample, row, column, find);
-      if (node >= 0) nodes.insert(node);
-    }
-    columns += nodes.empty() ? 0 : 1;
-    if (nodes.size() <= most) continue;
-    most = nodes.size();
-    best = column;
-  }
-  require(most > 0, Errc::invalid_value, "view",
-          "table: got no column with names of nodes, expected one");
-  return columns > 1 && hierarchy != nullptr ? child_beside(sample, first, best, *hierarchy) : best;
 }
 
 // As people write numbers: "1,250.50", "1.250,50 €".
@@ -176,8 +107,8 @@ Json sizes_of(const ShownColumn& column, const std::string& title, data::Decimal
 
 }  // namespace
 
-Json view_cells(const ViewOptions& options, std::size_t nodes, const FindNode& find,
-                const Hierarchy* hierarchy) {
+Json view_cells(const ViewOptions& options, const std::vector<std::string>& names,
+                const FindNode& find, const Hierarchy* hierarchy) {
   const ViewColumns& asked = options.columns;
   const std::array<std::pair<const char*, const std::optional<std::string>*>, 5> uses{
       {{"link", &asked.link},
@@ -188,6 +119,9 @@ Json view_cells(const ViewOptions& options, std::size_t nodes, const FindNode& f
   Json out = Json::object();
   if (std::none_of(uses.begin(), uses.end(),
                    [](const auto& use) { return use.second->has_value(); })) {
+    if (!options.table.empty() || options.rows != nullptr) {
+      warn("[view] table is ignored without a column to show: link, image, text, colour or size");
+    }
     return out;
   }
   const auto table = open_rows(options);
@@ -197,13 +131,14 @@ Json view_cells(const ViewOptions& options, std::size_t nodes, const FindNode& f
   for (const auto& [use, column] : uses) {
     if (!*column) continue;
     columns.push_back({use, place_of(**column, use, titled.titles, sample.columns()),
-                       std::vector<std::string>(nodes)});
+                       std::vector<std::string>(names.size())});
   }
-  const std::size_t names = names_of_nodes(sample, titled.skip, find, hierarchy);
-  std::vector<bool> known(nodes);  // of several records of a node the first counts
+  const CellNodes nodes(names, find);
+  const std::size_t key = key_column(sample, titled, nodes, hierarchy);
+  std::vector<bool> known(names.size());  // of several records of a node the first counts
   const auto take = [&](const io::Table& record) {
     const std::int64_t node =
-        node_told([&](std::size_t c) { return io::trimmed(record.text(c)); }, names, find);
+        nodes.node([&](std::size_t c) { return io::trimmed(record.text(c)); }, key);
     if (node < 0 || known[static_cast<std::size_t>(node)]) return;
     known[static_cast<std::size_t>(node)] = true;
     for (ShownColumn& column : columns) {

@@ -1,5 +1,6 @@
 #include "embed/view/data.hpp"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <cstdint>
@@ -101,22 +102,55 @@ void put_edges(Json& data, const Hierarchy& hierarchy, const std::vector<std::ui
   data.set("edges", further.finish());
 }
 
-// Directions as parts of one in 24 bits, and distances: as exact as float32, and a quarter shorter.
-void put_space(Json& data, const std::vector<double>& tangents, std::size_t dim) {
-  constexpr double kOne = 0x7FFFFF;
-  Base64 space;
-  std::vector<double> far;
+std::vector<double> lengths_of(const std::vector<double>& tangents, std::size_t dim) {
+  std::vector<double> out;
   for (std::size_t i = 0; i < tangents.size(); i += dim) {
     const std::span row(tangents.data() + i, dim);
-    far.push_back(std::sqrt(std::inner_product(row.begin(), row.end(), row.begin(), 0.0)));
-    for (const double v : row) {
-      const double part = far.back() > 0.0 ? v / far.back() : 0.0;
-      space.put(static_cast<std::uint32_t>(static_cast<std::int32_t>(std::lround(part * kOne))),
-                24);
-    }
+    out.push_back(std::sqrt(std::inner_product(row.begin(), row.end(), row.begin(), 0.0)));
   }
-  data.set("space", space.finish());
-  data.set("far", floats_of(far));
+  return out;
+}
+
+// Directions as parts of one in 24 bits: as exact as float32, and a quarter shorter.
+std::string directions_of(const std::vector<double>& tangents, const std::vector<double>& lengths,
+                          std::size_t dim) {
+  constexpr double kOne = 0x7FFFFF;
+  Base64 out;
+  for (std::size_t i = 0; i < tangents.size(); ++i) {
+    const double part = lengths[i / dim] > 0.0 ? tangents[i] / lengths[i / dim] : 0.0;
+    out.put(static_cast<std::uint32_t>(static_cast<std::int32_t>(std::lround(part * kOne))), 24);
+  }
+  return out.finish();
+}
+
+std::string doubles_of(const std::vector<double>& numbers) {
+  Base64 out;
+  for (const double x : numbers) {
+    const auto bits = std::bit_cast<std::uint64_t>(x);
+    out.put(static_cast<std::uint32_t>(bits));
+    out.put(static_cast<std::uint32_t>(bits >> 32));
+  }
+  return out.finish();
+}
+
+// What the page computes distances from. At the distance r from the centre a rounded direction
+// moves a point by about 1e-7 sinh r: beyond 0.01 the page gets the embedding's own coordinates
+// instead.
+void put_space(Json& data, const std::vector<double>& points, const EmbeddingOptions& options,
+               std::optional<std::size_t> centre) {
+  constexpr double kFarthestRounded = 12.5;
+  const auto dim = static_cast<std::size_t>(options.dim);
+  const std::vector<double> tangents = tangents_at(points, dim, dim > 2 ? centre : std::nullopt);
+  const std::vector<double> far = lengths_of(tangents, dim);
+  if (dim > 2) data.set("far", floats_of(far));
+  const double error = std::sinh(std::ranges::max(far)) / std::sqrt(-options.curvature);
+  if (error <= std::sinh(kFarthestRounded)) {
+    if (dim > 2) data.set("space", directions_of(tangents, far, dim));
+  } else if (options.dtype == "float64") {
+    data.set("float64", doubles_of(points));
+  } else {
+    data.set("float32", floats_of(points));
+  }
 }
 
 std::vector<std::uint32_t> rows_of(const HierarchyEmbedding& embedding,
@@ -160,9 +194,9 @@ std::string note_of(std::int64_t dim, std::string_view centre, bool laid_out) {
               " are true; angles are the projection's.");
 }
 
-void put_cells(Json& data, const ViewOptions& options, std::size_t nodes, const FindNode& find,
-               const Hierarchy* hierarchy) {
-  Json cells = view_cells(options, nodes, find, hierarchy);
+void put_cells(Json& data, const ViewOptions& options, const std::vector<std::string>& names,
+               const FindNode& find, const Hierarchy* hierarchy) {
+  Json cells = view_cells(options, names, find, hierarchy);
   if (!cells.empty()) data.set("cells", std::move(cells));
 }
 
@@ -187,7 +221,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
             {"from", from},
             {"names", labels_of(embedding, hierarchy)}};
   if (hierarchy != nullptr) put_edges(data, *hierarchy, rows, embedding.names().size());
-  if (dim > 2) put_space(data, tangents_at(points, width, centre), width);
+  put_space(data, points, embedding.options(), centre);
   if (!laid_out) {
     const ViewLayout layout = view_layout(points, width, centre);
     data.set("home", layout.home);
@@ -196,7 +230,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
   const auto row_of = [&](std::string_view name) -> std::int64_t {
     return embedding.contains(name) ? embedding.index(name) : -1;
   };
-  put_cells(data, options, embedding.names().size(), row_of, hierarchy);
+  put_cells(data, options, embedding.names(), row_of, hierarchy);
   return data;
 }
 
@@ -216,7 +250,7 @@ Json view_data(const Hierarchy& hierarchy, const ViewOptions& options) {
   const auto row_of = [&](std::string_view name) -> std::int64_t {
     return hierarchy.contains(name) ? hierarchy.index(name) : -1;
   };
-  put_cells(data, options, names.size(), row_of, &hierarchy);
+  put_cells(data, options, hierarchy.nodes(), row_of, &hierarchy);
   return data;
 }
 

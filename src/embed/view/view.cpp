@@ -12,6 +12,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "system/file.hpp"
 
 // The page's parts stand in src/embed/view/page; here they are filled.
@@ -122,6 +123,9 @@ Page page_of(const Hierarchy& hierarchy, const ViewOptions& options,
   require(hierarchy.size() > 0, Errc::empty_input, "view", "hierarchy: got no node, expected some");
   require(options.beside == nullptr, Errc::unsupported, "view",
           "beside: got an embedding beside a hierarchy without one, expected two embeddings");
+  if (options.hierarchy != nullptr && options.hierarchy != &hierarchy) {
+    warn("[view] hierarchy is ignored in the view of a hierarchy: it is for an embedding");
+  }
   return page_of(detail::view_data(hierarchy, options),
                  options.title.value_or(default_title.value_or(text(hierarchy.size(), " nodes"))),
                  options);

@@ -6,11 +6,9 @@ function decode(text, type) {
   const bytes = new Uint8Array(raw.length);
   for (let i = 0; i < raw.length; ++i) bytes[i] = raw.charCodeAt(i);
   const words = new DataView(bytes.buffer);
-  const out = new type(raw.length / 4);
-  const real = type === Float32Array;
-  for (let i = 0; i < out.length; ++i) {
-    out[i] = real ? words.getFloat32(4 * i, true) : words.getInt32(4 * i, true);
-  }
+  const size = type.BYTES_PER_ELEMENT, out = new type(raw.length / size);
+  const read = type === Int32Array ? words.getInt32 : size === 4 ? words.getFloat32 : words.getFloat64;
+  for (let i = 0; i < out.length; ++i) out[i] = read.call(words, size * i, true);
   return out;
 }
 

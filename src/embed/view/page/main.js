@@ -170,7 +170,7 @@
     nodes: graph.count,
     edges: graph.child.length,
     position,
-    distance: (one, other) => (graph.space ? graph.metric.between(indexOf(one), indexOf(other))
+    distance: (one, other) => (graph.far ? graph.metric.between(indexOf(one), indexOf(other))
       : disk.distance(position(one).disk, position(other).disk) * graph.unit),
     select: (name) => fly(indexOf(name)),
     reset: () => controls.reset(),
