@@ -45,14 +45,16 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   c.def(
       "extend",
       [](HierarchyEmbedding& e, const st::Hierarchy& hierarchy,
-         const std::optional<std::string>& refine, std::optional<std::int64_t> epochs) {
+         const std::optional<std::string>& refine, std::optional<std::int64_t> epochs, bool add) {
         const Unlock unlock;
-        return e.extend(hierarchy, {refine.value_or("none"), epochs});
+        return e.extend(hierarchy, {refine.value_or("none"), epochs, add});
       },
-      "hierarchy"_a, "refine"_a = nb::none(), "epochs"_a = nb::none(),
+      "hierarchy"_a, "refine"_a = nb::none(), "epochs"_a = nb::none(), nb::kw_only(),
+      "add"_a = false,
       "Follows a hierarchy that has changed: new nodes get points, all others keep theirs. "
       "refine='near' may also move the new nodes' relatives, 'all' every node, where ranks get "
-      "better: `epochs` passes over these, 3 by default.");
+      "better: `epochs` passes over these, 3 by default. With add=True the hierarchy holds new "
+      "edges only, and no node is removed.");
   c.def(
       "add",
       [](HierarchyEmbedding& e, const NodeArgument& name, GivenNodes parents, GivenNodes children) {

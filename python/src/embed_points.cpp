@@ -81,8 +81,19 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
             {std::move(manifold), curvature});
       },
       "path"_a, "names"_a = nb::none(), "manifold"_a = "poincare", "curvature"_a = -1.0,
-      "The same from word2vec's text format or from safetensors.");
+      "The same from word2vec's text format, CSV, rows of numbers or safetensors.");
   c.def_static("from_gensim", from_gensim, "model"_a, "The same of a gensim PoincareModel.");
+  c.def(
+      "export_table",
+      [](const HierarchyEmbedding& e, GivenPath path, const std::optional<std::string>& format,
+         bool guard_formulas) {
+        const std::string file = path_of(path);
+        const Unlock unlock;
+        st::export_table(e, file, format, guard_formulas);
+      },
+      "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
+      "A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... "
+      "format: 'csv' or 'tsv'; by default the extension selects it.");
   c.def(
       "export_vectors",
       [](const HierarchyEmbedding& e, GivenPath path, const std::string& engine) {

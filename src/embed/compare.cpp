@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <utility>
 
 #include "embed/ancestors.hpp"
@@ -117,6 +118,7 @@ class Epochs {
   bool operator()(EmbeddingProgress p, std::size_t training) {
     if (!progress_) return true;
     const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began_;
+    p.epochs = std::min(p.epochs, std::numeric_limits<std::int64_t>::max() / trainings_);
     p.epoch += static_cast<std::int64_t>(training) * p.epochs;
     p.epochs *= trainings_;
     p.seconds_left =

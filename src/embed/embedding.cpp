@@ -1,7 +1,11 @@
 #include "spiraltorch/embed/embedding.hpp"
 
+#include <array>
+#include <bit>
+#include <span>
 #include <utility>
 
+#include "base/checksum.hpp"
 #include "base/long_call.hpp"
 #include "embed/distances/training.hpp"
 #include "embed/places.hpp"
@@ -9,6 +13,7 @@
 #include "embed/state.hpp"
 #include "embed/tiles/training.hpp"
 #include "embed/training_turn.hpp"
+#include "embed/unused_options.hpp"
 #include "runtime/peers.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -43,6 +48,18 @@ std::unique_ptr<const EpochTraining> training_for(std::string_view op, const Hie
   return std::make_unique<const LinkTraining>(op, hierarchy, options);
 }
 
+// A sum, so that the order of the edges plays no part. Only the goal "distances" reads weights.
+std::string checksum_of_edges(const Hierarchy& hierarchy, const EmbeddingOptions& options) {
+  const bool weighted = options.goal == "distances";
+  std::uint64_t sum = 0;
+  for (const Edge& e : hierarchy.edges()) {
+    const std::array ends{e.child, e.parent};
+    sum += checksum_of(std::as_bytes(std::span(ends)),
+                       weighted ? std::bit_cast<std::uint64_t>(e.weight) : 0);
+  }
+  return hex_digits(sum);
+}
+
 // Pools on the CPU divide themselves among peers.
 double epoch_on(distributed::Group* group, const EpochTraining& training, EmbeddingTable& table,
                 std::int64_t number) {
@@ -58,6 +75,10 @@ HierarchyEmbedding EmbeddingState::embedding(const EmbeddingOptions& options,
   HierarchyEmbedding out(options);
   out.current_.set(std::make_shared<const EmbeddingState>(std::move(state)));
   return out;
+}
+
+std::string EmbeddingState::edges_checksum(const EmbeddingOptions& options) const {
+  return hierarchy ? checksum_of_edges(*hierarchy, options) : stored_checksum;
 }
 
 void HierarchyEmbedding::Current::set(State next) {
@@ -104,9 +125,10 @@ HierarchyEmbedding::State HierarchyEmbedding::finite(std::string_view op) const 
 
 // A loaded table may hold what a training would have refused.
 void HierarchyEmbedding::check_finite(std::string_view op, const EmbeddingState& state) const {
-  if (state.tree->is_there()) return;  // made of finite points
+  if (state.cache->is_finite || state.tree->is_there()) return;  // a tree has finite points
   const Tensor& unit = state.table.narrow;
   const std::int64_t bad = ops::first_non_finite(unit);
+  state.cache->is_finite = bad < 0;
   if (bad < 0) return;
   fail(Errc::non_finite, op,
        text("coordinates of '", state.nodes->names[static_cast<std::size_t>(bad / options_.dim)],
@@ -121,6 +143,7 @@ std::string HierarchyEmbedding::repr() const {
 
 bool HierarchyEmbedding::fit(const Hierarchy& hierarchy, const ProgressCallback& progress) {
   const TrainingTurn turn(current_.in_training, "fit");
+  warn_of_unused_options("fit", options_);
   return train("fit", hierarchy, nullptr, progress);
 }
 
@@ -131,6 +154,12 @@ bool HierarchyEmbedding::resume(const Hierarchy& hierarchy, const ProgressCallba
     fail(Errc::invalid_value, "resume",
          text("hierarchy: got ", hierarchy.len(), " nodes that differ from the embedding's ",
               now->nodes->names.size(), ", expected the hierarchy that was trained on"));
+  }
+  const std::string trained_on = now->edges_checksum(options_);
+  if (!trained_on.empty() && trained_on != checksum_of_edges(hierarchy, options_)) {
+    fail(Errc::invalid_value, "resume",
+         "hierarchy: got the embedding's nodes with other edges, expected the hierarchy that was "
+         "trained on (`extend` follows a changed one, `fit` starts again)");
   }
   return train("resume", hierarchy, std::move(now), progress);
 }
@@ -163,6 +192,7 @@ bool HierarchyEmbedding::run_epochs(std::string_view op, const Hierarchy& hierar
   const ScopedThreadCount threads(options_.threads);
   std::unique_ptr<const EpochTraining> training;
   on_all([&] { training = training_for(op, hierarchy, options_, group.get()); });
+  if (!state) warn_of_unused_device(op, options_, training->device());
   const auto trained_on = std::make_shared<const Hierarchy>(hierarchy);
   const auto replace = [&](EmbeddingState next) {
     next.hierarchy = trained_on;
@@ -211,8 +241,10 @@ double HierarchyEmbedding::radius() const {
 }
 
 EmbeddingPlaces HierarchyEmbedding::places(const State& state, bool on_host) const {
-  const auto& [narrow, wide] = state->table;
-  return {on_host ? narrow.to({}) : narrow, wide, radius(), is_euclidean()};
+  const EmbeddingTable& table = state->table;
+  if (!on_host) return {table.narrow, table.wide, radius(), is_euclidean()};
+  return state->cache->places(
+      [&] { return EmbeddingPlaces(table.narrow.to({}), table.wide, radius(), is_euclidean()); });
 }
 
 void HierarchyEmbedding::check_hyperbolic(std::string_view op) const {

@@ -25,6 +25,7 @@ namespace {
 
 constexpr const char* kFormat = "spiraltorch.embedding/2";
 constexpr const char* kBatchFormat = "spiraltorch.embedding/1";  // of 0.1, which trained in batches
+constexpr const char* kEdgesChecksum = "edges_checksum";
 
 [[noreturn]] void malformed(const std::string& path, std::string_view what) {
   fail(Errc::io, "load",
@@ -175,6 +176,9 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
                   {"epochs_done", text(state->epochs_done)},
                   {kSafetensorsChecksum, ""}};
   state->nodes->put_labels(out.metadata);
+  if (std::string edges = state->edges_checksum(options_); !edges.empty()) {
+    out.metadata[kEdgesChecksum] = std::move(edges);
+  }
   return out;
 }
 
@@ -273,6 +277,7 @@ HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const s
         {Tensor(rows, cols, std::span<const float>(values), kOnHost), std::move(wide)},
         epochs});
     state->hierarchy = unpacked_hierarchy(file, state->nodes->names);
+    if (metadata.contains(kEdgesChecksum)) state->stored_checksum = metadata.at(kEdgesChecksum);
     if (auto tree = search::tree_in(file, path).tree)
       state->tree->put(std::move(tree), state->table);
     out.current_.set(std::move(state));

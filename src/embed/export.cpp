@@ -2,14 +2,17 @@
 #include <unordered_set>
 
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
 #include "embed/state.hpp"
 #include "embed/write/cells.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/embed/embedding.hpp"
+#include "spiraltorch/embed/vectors.hpp"
 
 // Embeddings as text, for other programs.
 namespace spiraltorch {
@@ -81,19 +84,67 @@ void write_lines(const char* op, const std::string& path, const Numbers& numbers
   });
 }
 
+// A name as a cell. Quotes also keep what readers would take for a coordinate or for no cell.
+std::string cell_of_name(const std::string& name, bool guard_formulas) {
+  check_interrupt();
+  std::string cell = guard_formulas ? write::without_formula(name) : name;
+  const bool is_whole = cell.find_first_not_of("-0123456789") == std::string::npos;
+  const char* signs = guard_formulas ? ",\"\n\r;\t" : ",\"\n\r";
+  if (!cell.empty() && cell.find_first_of(signs) == std::string::npos &&
+      (is_whole || !io::number_of(cell))) {
+    return cell;
+  }
+  std::string quoted;
+  write::put_quoted(quoted, cell);
+  return quoted;
+}
+
+// Readers make a line feed of a carriage return in quotes, and those of TSV end a cell at any tab.
+void check_table_cells(const std::vector<std::string>& cells, char delimiter) {
+  for (const std::string& cell : cells) {
+    if (cell.find_first_of(delimiter == '\t' ? "\r\t" : "\r") == std::string::npos) continue;
+    fail(Errc::invalid_value, "export_table",
+         text("name: got '", shown(cell), "', expected one without carriage returns",
+              delimiter == '\t' ? " and tabs" : ""));
+  }
+}
+
+char delimiter_for_table(const std::string& path, const std::optional<std::string>& format) {
+  const std::string name = small_letters(path);
+  if (!format) return name.ends_with(".tsv") || name.ends_with(".tab") ? '\t' : ',';
+  if (format == "csv" || format == "tsv") return format == "csv" ? ',' : '\t';
+  fail(Errc::invalid_value, "export_table",
+       text("format: got '", shown(*format), "', expected 'csv' or 'tsv'"));
+}
+
 }  // namespace
+
+void export_table(const HierarchyEmbedding& embedding, const std::string& path,
+                  const std::optional<std::string>& format, bool guard_formulas) {
+  constexpr const char* kOp = "export_table";
+  const char delimiter = delimiter_for_table(path, format);
+  const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
+  const EmbeddedNodes& nodes = *EmbeddingState::of(now, kOp)->nodes;
+  for (const auto* texts : {&nodes.names, &nodes.labels}) check_table_cells(*texts, delimiter);
+  const Numbers numbers(now);
+  std::string header = nodes.labels.empty() ? "id" : text("id", delimiter, "label");
+  for (std::size_t j = 0; j < numbers.cols(); ++j) header += text(delimiter, 'x', j);
+  const Lines lines{header + '\n', nodes.names.size(), delimiter};
+  write_lines(kOp, path, numbers, lines, [&](std::size_t i) {
+    std::string cells = cell_of_name(nodes.names[i], guard_formulas);
+    if (nodes.labels.empty()) return cells;
+    const std::string& label = nodes.labels[i];
+    cells += delimiter;
+    return cells + cell_of_name(guard_formulas ? write::without_inner_formulas(label) : label,
+                                guard_formulas);
+  });
+}
 
 void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas) const {
   const HierarchyEmbedding now(*this);
   const std::vector<std::string>& names = now.fitted("export_csv")->nodes->names;
-  write_lines("export_csv", path, Numbers(now), {"", names.size(), ','}, [&](std::size_t i) {
-    check_interrupt();
-    std::string name = guard_formulas ? write::without_formula(names[i]) : names[i];
-    if (name.find_first_of(",\"\n\r") == std::string::npos) return name;
-    std::string quoted;
-    write::put_quoted(quoted, name);
-    return quoted;
-  });
+  write_lines("export_csv", path, Numbers(now), {"", names.size(), ','},
+              [&](std::size_t i) { return cell_of_name(names[i], guard_formulas); });
 }
 
 void HierarchyEmbedding::export_word2vec(const std::string& path,

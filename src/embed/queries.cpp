@@ -5,6 +5,7 @@
 #include "embed/places.hpp"
 #include "embed/searched.hpp"
 #include "embed/state.hpp"
+#include "search/space.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -109,6 +110,7 @@ std::vector<double> HierarchyEmbedding::placed(std::string_view op, const Tensor
     fail(Errc::invalid_value, op,
          text("point: got ", point.repr(), ", expected one inside the ball of radius ", radius()));
   }
+  if (lorentz) (void)space().placed(op, point);  // refuses a point off the hyperboloid
   return out;
 }
 

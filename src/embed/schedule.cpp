@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <limits>
 
 #include "embed/goal.hpp"
 #include "spiraltorch/base/device.hpp"
@@ -77,6 +78,14 @@ void check_numbers(const EmbeddingOptions& o) {
     fail(Errc::invalid_value, kName,
          text("threads: got ", *o.threads, ", expected 1 to ", kMostThreads));
   }
+}
+
+void check_total(std::int64_t epochs, std::int64_t burn_in) {
+  if (epochs <= std::numeric_limits<std::int64_t>::max() - burn_in) return;
+  fail(Errc::invalid_value, kName,
+       text("epochs: got ", epochs, " after ", burn_in,
+            " of burn-in, expected a sum below 2^63 (the learning rate is scheduled over all "
+            "epochs, so give the number that is to run)"));
 }
 
 bool on_cpu(const EmbeddingOptions& o) { return o.device == "cpu"; }
@@ -253,6 +262,7 @@ Schedule::Schedule(const EmbeddingOptions& o, std::int64_t nodes) : mode(mode_of
     if (plane) usual_lr = std::min(0.2, 3 * usual_lr);  // rows hardly get past each other
     tail = 0.7;
   }
+  check_total(epochs, burn_in);
   if (tiles) {  // `reach` begins and ends the training gently, so the rate is high and constant
     epochs = o.epochs.value_or(o.dim < 5 ? 300 : 100);
     burn_in_factor = o.burn_in_factor.value_or(1.0);

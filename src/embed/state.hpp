@@ -12,6 +12,7 @@
 #include "embed/guess/kept_guesses.hpp"
 #include "embed/kept_tree.hpp"
 #include "embed/name_table.hpp"
+#include "embed/table_cache.hpp"
 #include "embed/training.hpp"
 #include "spiraltorch/embed/hierarchy.hpp"
 
@@ -55,7 +56,11 @@ struct EmbeddingState {
   std::shared_ptr<KeptTree> tree = std::make_shared<KeptTree>();  ///< of the table
   std::shared_ptr<const Hierarchy> hierarchy{};  ///< trained on; none of a loaded one
   std::shared_ptr<KeptGuesses> guesses = std::make_shared<KeptGuesses>();  ///< of the table
+  std::shared_ptr<TableCache> cache = std::make_shared<TableCache>();
+  std::string stored_checksum{};  ///< of the edges, as the file had it
 
+  /// A checksum of the edges that it was trained on, whatever their order; empty if unknown.
+  [[nodiscard]] std::string edges_checksum(const EmbeddingOptions& options) const;
   /// An embedding's present one, whose points are finite.
   [[nodiscard]] static std::shared_ptr<const EmbeddingState> of(const HierarchyEmbedding& embedding,
                                                                 std::string_view op) {

@@ -90,7 +90,7 @@ struct EmbeddingRelation {
 };
 
 /// How a hierarchy is embedded. What is left out follows from the number of nodes and the
-/// objective; docs/embedding.md has the rules.
+/// objective; docs/embedding.md has the rules. `fit` warns of options that the others leave unused.
 struct EmbeddingOptions {
   std::int64_t dim = 10;  ///< the number of dimensions
   /// "poincare": the ball. "lorentz": the same training, with `vectors` on the hyperboloid.
@@ -228,6 +228,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// process.
   bool fit(const Hierarchy& hierarchy, const ProgressCallback& progress = {});
   /// Goes on where a stopped or loaded training is; the same result, bit for bit, as one run.
+  /// `invalid_value` for a hierarchy with other nodes or edges.
   bool resume(const Hierarchy& hierarchy, const ProgressCallback& progress = {});
   /// The same with a function that only looks on.
   template <EmbeddingObserver F>
@@ -274,8 +275,9 @@ class SPIRALTORCH_API HierarchyEmbedding {
   [[nodiscard]] static HierarchyEmbedding from_points(std::vector<std::string> names,
                                                       const search::PointRows& points,
                                                       const PointSpace& space = {});
-  /// The same from a file: word2vec's text format, or safetensors with one matrix, or one called
-  /// "vectors". Names are the file's, where none are given, else the rows' numbers.
+  /// The same from a file: word2vec's text format, CSV, rows of numbers, or safetensors with one
+  /// matrix, or one called "vectors". Names are the file's, where none are given, else the rows'
+  /// numbers.
   [[nodiscard]] static HierarchyEmbedding read_points(const std::string& path,
                                                       std::vector<std::string> names = {},
                                                       const PointSpace& space = {});
@@ -315,7 +317,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
                                                                     std::int64_t k = 10) const;
   /// The k nodes nearest to a point that need not be a node's, given as a row of `vectors`: where a
   /// newcomer belongs that lies between others, say. `shape_mismatch` for another width,
-  /// `invalid_value` for a point outside the ball.
+  /// `invalid_value` for a point outside the ball or off the hyperboloid.
   ///
   /// @code
   ///   const Tensor both = Tensor::cat_rows({e.vector("dog"), e.vector("wolf")});

@@ -19,11 +19,13 @@ struct EmbeddingRefine {
 };
 // NOLINTEND(readability-identifier-naming)
 
-/// Which old points `HierarchyEmbedding::extend` may move.
+/// What `HierarchyEmbedding::extend` is given, and which old points it may move.
 struct ExtendOptions {
   /// "none"; "near": the new nodes' parents, children and siblings; "all": every node.
   std::string refine = "none";
   std::optional<std::int64_t> epochs{};  ///< passes over these nodes, 3 by default
+  /// The hierarchy holds new edges only: they are added to the former ones, and no node is removed.
+  bool add = false;
 };
 
 /// What `HierarchyEmbedding::extend` changed, by name, in the order of the nodes.

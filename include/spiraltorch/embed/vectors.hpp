@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "spiraltorch/base/api.hpp"
@@ -39,5 +40,13 @@ struct SPIRALTORCH_API VectorGuide {
 /// `invalid_value` for another engine; `unsupported` for a Euclidean embedding; `io`.
 SPIRALTORCH_API VectorGuide export_vectors(const HierarchyEmbedding& embedding,
                                            const std::string& path, const std::string& engine);
+
+/// Writes a table with a header: `id`, `label` if the nodes have labels, and the coordinates `x0`,
+/// `x1`, … as `export_csv` has them. `format` is "csv" or "tsv"; by default "tsv" for a path that
+/// ends in .tsv or .tab, else "csv". `HierarchyEmbedding::read_points` reads it. `invalid_value`
+/// for another format; `io`.
+SPIRALTORCH_API void export_table(const HierarchyEmbedding& embedding, const std::string& path,
+                                  const std::optional<std::string>& format = {},
+                                  bool guard_formulas = false);
 
 }  // namespace spiraltorch

@@ -2,6 +2,7 @@
 #include <array>
 #include <cstring>
 #include <numeric>
+#include <optional>
 #include <utility>
 
 #include "base/long_call.hpp"
@@ -10,6 +11,7 @@
 #include "embed/grow/growing.hpp"
 #include "embed/grow/precision.hpp"
 #include "embed/hierarchy_builder.hpp"
+#include "embed/read/unicode_form.hpp"
 #include "embed/schedule.hpp"
 #include "embed/training_turn.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -25,7 +27,6 @@ namespace {
 using grow::at;
 using Ids = std::vector<std::int64_t>;
 
-constexpr std::int64_t kPassesOverNew = 2;
 constexpr std::int64_t kPassesOverOthers = 3;
 
 void check_refinement(const ExtendOptions& options) {
@@ -61,15 +62,33 @@ NodeRows links_of(std::string_view op, const Hierarchy& hierarchy, bool closure)
   return closure ? ancestors_of(op, hierarchy) : TrainingLinks(op, hierarchy, false).links;
 }
 
-// By node of the hierarchy its row, or −1.
-Ids former_rows(const EmbeddedNodes& nodes, const Hierarchy& hierarchy) {
-  Ids out;
-  out.reserve(hierarchy.nodes().size());
-  for (const std::string& name : hierarchy.nodes()) {
-    check_interrupt();
-    out.push_back(nodes.table->find(name));
+// The whole hierarchy, of new edges alone.
+Hierarchy with_new_edges(const EmbeddingState& former, const Hierarchy& more,
+                         const ExtendOptions& options) {
+  if (!former.hierarchy && options.refine != "none") {
+    fail(
+        Errc::invalid_value, "extend",
+        text("refine: got '", options.refine, "' with new edges alone for an embedding that lacks ",
+             "its hierarchy, expected 'none' (or extend it by the former hierarchy first: ",
+             "--before)"));
   }
-  return out;
+  return grow::with_edges("extend", former, more);
+}
+
+void check_new_name(std::string_view op, const EmbeddedNodes& nodes, const std::string& name) {
+  require(!name.empty(), Errc::invalid_value, op, "name: got an empty one, expected a name");
+  (void)HierarchyBuilder(op).node(name);  // refuses what is no text
+  const bool is_known = nodes.table->find(name) >= 0;
+  const bool is_ascii = std::ranges::all_of(name, [](char c) { return (c & 0x80) == 0; });
+  if (!is_known && is_ascii) return;
+  const std::string whole = read::composed(name);
+  const auto is_same = [&](const std::string& other) {
+    return other == whole || (read::may_compose(other) && read::composed(other) == whole);
+  };
+  if (!is_known && std::ranges::none_of(nodes.names, is_same)) return;
+  fail(Errc::invalid_value, op,
+       text("name: got '", shown(name), "', which a node has",
+            is_known ? "" : " in another Unicode form", ", expected a new one"));
 }
 
 // Nodes whose ancestors (or parents) are others now, of those that both hierarchies have.
@@ -118,12 +137,12 @@ std::vector<std::int32_t> families(const Hierarchy& hierarchy,
   return out;
 }
 
-// Whether any of them moved.
-bool improve(grow::Rows& rows, const std::vector<std::int32_t>& nodes) {
+// Returns those that moved.
+std::vector<std::int32_t> improve(grow::Rows& rows, const std::vector<std::int32_t>& nodes) {
   LongCall call("refine", std::ssize(nodes));
-  bool moved = false;
+  std::vector<std::int32_t> moved;
   for (const std::int32_t node : nodes) {
-    moved = rows.improve(node) || moved;
+    if (rows.improve(node)) moved.push_back(node);
     call.advance();
   }
   return moved;
@@ -135,7 +154,7 @@ EmbeddingTable refined(grow::Rows& rows, const std::vector<std::int32_t>& nodes,
                        std::int64_t passes, const grow::Precision& precision) {
   EmbeddingTable best = rows.table();
   double most = precision.of(best);
-  for (std::int64_t pass = 0; pass < passes && improve(rows, nodes); ++pass) {
+  for (std::int64_t pass = 0; pass < passes && !improve(rows, nodes).empty(); ++pass) {
     EmbeddingTable next = rows.table();
     const double now = precision.of(next);
     if (now < most) break;
@@ -301,9 +320,12 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   const ScopedThreadCount threads(options_.threads);
   const State former = finite(kOp);
   require(hierarchy.size() > 0, Errc::empty_input, kOp, "hierarchy: got no node, expected some");
-  const Ids before = former_rows(*former->nodes, hierarchy);
+  std::optional<Hierarchy> joined;
+  if (options.add) joined = with_new_edges(*former, hierarchy, options);
+  const Hierarchy& whole = joined ? *joined : hierarchy;
+  const Ids before = grow::former_rows(*former->nodes, whole);
   const bool closure = wants_ancestors(kOp, options_);
-  const NodeRows links = links_of(kOp, hierarchy, closure);
+  const NodeRows links = links_of(kOp, whole, closure);
   Ids kept = before;
   if (former->hierarchy) {
     for (const std::int32_t node : resettled(*former->hierarchy, links, before, closure)) {
@@ -311,7 +333,7 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
     }
   }
   std::vector<std::int32_t> anew;
-  const std::vector<std::int32_t> order = training_order(kOp, hierarchy, closure);
+  const std::vector<std::int32_t> order = training_order(kOp, whole, closure);
   for (const std::int32_t node : order) {
     if (kept[at(node)] < 0) anew.push_back(node);
   }
@@ -321,19 +343,21 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
     rows.place(node);
     call.advance();
   }
-  // Now that their descendants are there.
-  for (int pass = 0; pass < kPassesOverNew && improve(rows, anew); ++pass) continue;
-  EmbeddingState next{std::make_shared<const EmbeddedNodes>(hierarchy), {}, former->epochs_done};
+  // Now that their descendants are there. The same search hardly helps a node that it did not move.
+  const std::vector<std::int32_t> moved = improve(rows, anew);
+  if (!moved.empty()) (void)improve(rows, moved);
+  EmbeddingState next{std::make_shared<const EmbeddedNodes>(whole), {}, former->epochs_done};
   if (options.refine == "none") {
     next.table = rows.table();
   } else {
-    const auto nodes = options.refine == "all" ? order : families(hierarchy, order, anew);
-    if (puts_parents_first(options_)) rows.heed(rows_of_parents(hierarchy));
+    const auto nodes = options.refine == "all" ? order : families(whole, order, anew);
+    if (puts_parents_first(options_)) rows.heed(rows_of_parents(whole));
     next.table = refined(rows, nodes, options.epochs.value_or(kPassesOverOthers),
-                         grow::Precision(hierarchy, links, options_, nodes));
+                         grow::Precision(whole, links, options_, nodes));
   }
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
-  next.hierarchy = std::make_shared<const Hierarchy>(hierarchy);
+  // New edges alone are not its hierarchy.
+  if (!options.add || former->hierarchy) next.hierarchy = std::make_shared<const Hierarchy>(whole);
   EmbeddingGrowth out = growth_of(*former, next, before);
   if (out.moved.empty()) keep_tree(*former, before, next);
   current_.set(std::make_shared<const EmbeddingState>(std::move(next)));
@@ -346,12 +370,7 @@ std::int64_t HierarchyEmbedding::add(const std::string& name, List<std::string> 
   const TrainingTurn turn(current_.in_training, kOp);
   const NoGrad guard;
   const State former = finite(kOp);
-  require(!name.empty(), Errc::invalid_value, kOp, "name: got an empty one, expected a name");
-  if (former->nodes->table->find(name) >= 0) {
-    fail(Errc::invalid_value, kOp,
-         text("name: got '", shown(name), "', which a node has, expected a new one"));
-  }
-  (void)HierarchyBuilder(kOp).node(name);  // refuses what is no text
+  check_new_name(kOp, *former->nodes, name);
   const Newcomer newcomer(kOp, *former, name, parents, children, wants_ancestors(kOp, options_));
   EmbeddingState next{with_name(*former->nodes, name, newcomer.hierarchy.get()),
                       newcomer.table(*former, options_), former->epochs_done};

@@ -3,10 +3,12 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
 #include "embed/ancestors.hpp"
+#include "embed/grow/range_index.hpp"
 
 namespace spiraltorch::grow {
 
@@ -29,8 +31,16 @@ class Ground {
   /// No order of two points comes up to this one.
   static constexpr double kNowhere = 1e150;
 
+  /// Copies of some nodes' points, laid out for vector code.
+  struct Tiles {
+    std::vector<double> coordinates{}, inverses{};
+  };
+
   /// Nobody has a point yet. `links`: each node's ancestors, sorted, or its parents.
   Ground(const NodeRows& links, std::int64_t dim, bool flat);
+  ~Ground() = default;
+  Ground(const Ground&) = delete;  // its index points to it
+  Ground& operator=(const Ground&) = delete;
 
   [[nodiscard]] std::int64_t size() const noexcept { return nodes_; }
   [[nodiscard]] std::int64_t dim() const noexcept { return dim_; }
@@ -50,10 +60,19 @@ class Ground {
 
   [[nodiscard]] Point point(std::int64_t node) const;
   [[nodiscard]] Point pointed(std::vector<double> x) const;
-  /// Of each node from a point; beyond every other for those without one.
-  void orders(const Point& from, std::vector<double>& out) const;
+  /// The nodes whose order from a point is below `limit`, or below `reaches` times their reach, in
+  /// ascending order. `orders` is by node, and is set for these.
+  void near(const Point& from, double limit, double reaches, std::vector<std::int32_t>& nodes,
+            std::vector<double>& orders) const;
+  /// From now on `near` looks at few nodes of the ball instead of all. It finds the same.
+  void build_index();
+  /// As `near` has it, to the last bit.
+  [[nodiscard]] double order_from(const Point& from, std::int64_t node) const;
   [[nodiscard]] double order(std::int64_t a, std::int64_t b) const;
   [[nodiscard]] double order(const Point& a, std::int64_t b) const;
+  void gather(std::span<const std::int32_t> nodes, Tiles& into) const;
+  /// `order(from, node)` of each gathered node, and some more numbers behind them.
+  void orders(const Point& from, const Tiles& tiles, std::vector<double>& out) const;
   [[nodiscard]] std::span<const double> row(std::int64_t node) const noexcept {
     return {rows_.data() + node * dim_, at(dim_)};
   }
@@ -71,8 +90,8 @@ class Ground {
   void bound(double norm) noexcept { farthest_ = norm; }
 
  private:
-  static constexpr std::int64_t kTile = 16;  // a loop of fixed length becomes vector code
   void set(std::int64_t node, std::span<const double> x, double inverse);
+  void scan(const Point& from, std::vector<double>& out) const;
 
   const NodeRows* links_;
   std::int64_t nodes_, dim_;
@@ -83,6 +102,7 @@ class Ground {
   std::vector<double> inverse_;  // of gaps; huge without a point
   std::vector<double> reaches_;
   std::vector<char> there_;
+  std::optional<RangeIndex> index_{};
 };
 
 }  // namespace spiraltorch::grow

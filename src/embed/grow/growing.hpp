@@ -36,6 +36,7 @@ class Rows {
  private:
   void put(std::int64_t node, std::vector<double> x);
   void measure_sizes();
+  void count_search();
 
   DeviceId device_;
   std::int64_t dim_;
@@ -47,16 +48,26 @@ class Rows {
   NodeRows below_;      // each node's descendants, or children
   NodeRows parents_{};  // if they are heeded
   double farthest_;
+  std::int64_t searches_ = 0;
   std::array<double, 32> norm_by_size_{};
 };
 
 /// The rows of `links` turned round, sorted.
 [[nodiscard]] NodeRows turned(const NodeRows& links);
 
+/// By node of the hierarchy the row that has its name, in any Unicode form, or −1.
+[[nodiscard]] std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes,
+                                                    const Hierarchy& hierarchy);
+
 /// A hierarchy with one more node, the last. Edges from its children to its parents lead over it.
 /// Nobody is given twice.
 [[nodiscard]] Hierarchy with_node(std::string_view op, const Hierarchy& hierarchy,
                                   std::string_view name, std::span<const std::int64_t> parents,
                                   std::span<const std::int64_t> children);
+
+/// An embedding's nodes, with the edges of its hierarchy if it has one, and behind them the nodes
+/// and edges of `more`.
+[[nodiscard]] Hierarchy with_edges(std::string_view op, const EmbeddingState& state,
+                                   const Hierarchy& more);
 
 }  // namespace spiraltorch::grow

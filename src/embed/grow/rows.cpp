@@ -126,9 +126,16 @@ void Rows::measure_sizes() {
   }
 }
 
+// An index takes about as long to build as the scans for a few nodes.
+void Rows::count_search() {
+  constexpr std::int64_t kIndexPays = 8;
+  if (++searches_ == kIndexPays) ground_.build_index();
+}
+
 // One whose descendants are still to come stays as near to the origin as others with so many, for
 // these to have room.
 void Rows::place(std::int64_t node) {
+  count_search();
   const auto below = below_.row(static_cast<std::int32_t>(node));
   const bool more_come =
       std::ranges::any_of(below, [&](std::int32_t d) { return !ground_.has(d); });
@@ -147,6 +154,7 @@ void Rows::heed(NodeRows parents) {
 }
 
 bool Rows::improve(std::int64_t node) {
+  count_search();
   const std::vector<double> from = ground_.point(node).x;
   ground_.take(node);
   const auto below = below_.row(static_cast<std::int32_t>(node));

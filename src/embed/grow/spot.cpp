@@ -48,19 +48,26 @@ std::vector<double> Spot::random_direction(std::uint64_t stream, int number) con
   return out;
 }
 
+// The search widens until it has enough nodes besides the heir and its ancestors.
 Spot::Heir Spot::heir(std::int64_t node) {
-  constexpr double kNone = std::numeric_limits<double>::infinity();
-  Heir out{node, 1.0, std::vector<double>(std::min(kHeirStrangers, all_.size()))};
-  ground_.orders(ground_.point(node), orders_);
-  orders_[at(node)] = kNone;
+  constexpr double kWider = 16.0, kWidest = 1e30;  // orders end at 4e24
+  const Point x = ground_.point(node);
+  const auto above = ground_.above(node);
+  double limit = std::max(1.0, ground_.reach(node));
+  do {
+    ground_.near(x, limit < kWidest ? limit : Ground::kNowhere, 0.0, found_, orders_);
+  } while (found_.size() <= kHeirStrangers + above.size() &&
+           std::exchange(limit, limit * kWider) < kWidest);
+  Heir out{node, 1.0, {}};
   if (is_child(node)) out.rivals = rivals(node);
-  for (const std::int32_t a : ground_.above(node)) {
-    if (ground_.has(a)) out.ancestors += 1.0;
-    orders_[at(a)] = kNone;
+  for (const std::int32_t a : above) out.ancestors += ground_.has(a) ? 1.0 : 0.0;
+  for (const std::int32_t v : found_) {
+    if (v != node && !std::ranges::binary_search(above, v)) out.strangers.push_back(orders_[at(v)]);
   }
-  std::partial_sort_copy(orders_.begin(), orders_.end(), out.strangers.begin(),
-                         out.strangers.end());
-  std::erase_if(out.strangers, [](double order) { return order >= Ground::kNowhere; });
+  const std::size_t nearest = std::min(kHeirStrangers, out.strangers.size());
+  std::ranges::partial_sort(out.strangers,
+                            out.strangers.begin() + static_cast<std::ptrdiff_t>(nearest));
+  out.strangers.resize(nearest);
   return out;
 }
 
@@ -68,13 +75,11 @@ void Spot::begin(std::int64_t node, std::span<const std::int32_t> below) {
   check_interrupt();
   node_ = node;
   parent_ = -1;
+  role_.resize(at(ground_.size()), kStranger);
+  for (const std::int32_t a : above_) role_[at(a)] = kStranger;
+  for (const std::int32_t d : std::exchange(below_, below)) role_[at(d)] = kStranger;
   above_.clear();
   heirs_.clear();
-  role_.assign(at(ground_.size()), kStranger);
-  all_.clear();
-  for (std::int32_t v = 0; v < ground_.size(); ++v) {
-    if (ground_.has(v)) all_.push_back(v);
-  }
   for (const std::int32_t a : ground_.above(node)) {
     if (!ground_.has(a)) continue;
     role_[at(a)] = kAbove;
@@ -129,7 +134,7 @@ std::vector<Point> Spot::starts() {
   std::vector<std::pair<double, std::size_t>> losses;
   for (int i = 0; i < kStarts; ++i) {
     points.push_back(start(i));
-    losses.emplace_back(slope(points.back()).loss, points.size() - 1);
+    losses.emplace_back(slope(points.back(), 0.0).loss, points.size() - 1);
   }
   std::sort(losses.begin(), losses.end());
   std::vector<Point> out;
@@ -139,13 +144,13 @@ std::vector<Point> Spot::starts() {
 
 // Steps grow while they help.
 Point Spot::descended(Point x, double step) {
-  Slope here = slope(x);
+  Slope here = slope(x, std::numeric_limits<double>::infinity());
   for (int i = 0; i < kSteps && step > kLeastStep; ++i) {
     std::vector<double> along = here.gradient;
     make_unit(along);
     for (double& v : along) v = -v;
     Point next = ground_.walked(x, along, step);
-    Slope there = slope(next);
+    Slope there = slope(next, here.loss);
     const bool better = there.loss < here.loss;
     step *= better ? 1.4 : 0.4;
     if (!better) continue;

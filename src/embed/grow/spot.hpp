@@ -49,9 +49,14 @@ class Spot {
     double inward = 0.0;  // times x: what all pairs have of it
     std::vector<double> gradient;
   };
-  // e^distance of a node, and the slope of that distance with its order.
+  // What a node's distance counts for in the gradient.
+  struct Force {
+    std::int64_t node;
+    double order, size;
+  };
+  // A node's order and e^distance; of a stranger also its part in the crowd before the ancestors.
   struct Reading {
-    double order, stretch, steepness;
+    double order, stretch, part = 0.0;
   };
 
   // spot.cpp
@@ -66,12 +71,13 @@ class Spot {
   void polish(Point& x, double& cost);
 
   // spot_slope.cpp
+  [[nodiscard]] double look_at_ancestors(const Point& x);
   void look_around(const Point& x);
-  [[nodiscard]] Slope slope(const Point& x);
+  // Without a gradient unless the loss is below `bound`.
+  [[nodiscard]] Slope slope(const Point& x, double bound);
   void add_own(const Point& x, Slope& out);
   [[nodiscard]] Reading read(const Point& x, std::int64_t node) const;
-  void push(const Point& x, std::int64_t node, const Reading& reading, double force,
-            Slope& out) const;
+  void push(const Point& x, const Force& force, Slope& out) const;
 
   // spot_cost.cpp
   [[nodiscard]] double cost(const Point& x);
@@ -96,14 +102,18 @@ class Spot {
   std::vector<std::int32_t> above_;
   std::vector<char> role_;  // by node
   std::vector<Heir> heirs_;
-  double heirs_share_ = 1.0;               // descendants for each of these
-  std::vector<std::int32_t> all_;          // nodes
+  double heirs_share_ = 1.0;  // descendants for each of these
+  std::span<const std::int32_t> below_;
+  std::vector<std::int32_t> found_;        // by the last `Ground::near`
   std::vector<std::int32_t> strangers_;    // that are near
   std::vector<std::int32_t> other_nodes_;  // of others_
   std::vector<std::int32_t> nearby_;       // strangers and ancestors
   std::vector<Other> others_;
   std::vector<double> orders_;  // of the last point looked at
   std::vector<Reading> readings_;
+  std::vector<Force> forces_;
+  Ground::Tiles stranger_tiles_;
+  std::vector<double> stranger_orders_;
 };
 
 /// What a node is to the one that is placed.

@@ -54,17 +54,21 @@ double Spot::cost_to_heirs() const {
 }
 
 double Spot::cost(const Point& x) {
-  ground_.orders(x, orders_);
-  const double ancestors = own_cost(all_) + cost_to_others(all_) + cost_to_heirs();
+  ground_.near(x, look_at_ancestors(x), 1.0, found_, orders_);
+  for (const Heir& heir : heirs_) orders_[at(heir.node)] = ground_.order_from(x, heir.node);
+  const double ancestors = own_cost(found_) + cost_to_others(found_) + cost_to_heirs();
   if (parents_ == nullptr) return ancestors;
-  return ancestors + parents_cost(all_) + parents_cost_to_others(all_) + parents_cost_to_children();
+  return ancestors + parents_cost(found_) + parents_cost_to_others(found_) +
+         parents_cost_to_children();
 }
 
 // The same, as far as it comes from those that the last look around found.
 double Spot::cost_nearby(const Point& x) {
   const auto look_at = [&](std::int64_t node) { orders_[at(node)] = ground_.order(x, node); };
   std::ranges::for_each(above_, look_at);
-  std::ranges::for_each(strangers_, look_at);
+  ground_.orders(x, stranger_tiles_, stranger_orders_);
+  for (std::size_t i = 0; i < strangers_.size(); ++i)
+    orders_[at(strangers_[i])] = stranger_orders_[i];
   std::ranges::for_each(other_nodes_, look_at);
   for (const Heir& heir : heirs_) look_at(heir.node);
   const double ancestors = own_cost(strangers_) + cost_to_others(other_nodes_) + cost_to_heirs();

@@ -19,11 +19,11 @@ bool Spot::is_child(std::int64_t node) const {
   return parents_ != nullptr && is_in(parents_->row(static_cast<std::int32_t>(node)), node_);
 }
 
-// `orders_` are the child's.
+// `found_` and `orders_` are the child's.
 std::vector<double> Spot::rivals(std::int64_t child) {
   const auto parents = parents_->row(static_cast<std::int32_t>(child));
   std::vector<double> out;
-  for (const std::int32_t v : all_) {
+  for (const std::int32_t v : found_) {
     if (v != child && !is_in(parents, v)) out.push_back(orders_[at(v)]);
   }
   const auto last = out.begin() + static_cast<std::ptrdiff_t>(std::min(kRivals, out.size()));

@@ -40,34 +40,35 @@ double stretch_of(double order, bool flat) {
 }
 
 Spot::Reading Spot::read(const Point& x, std::int64_t node) const {
-  constexpr double kLeast = 1e-12;  // upon another point the distance has no slope
   const double order = ground_.order(x, node);
-  const double steepness =
-      ground_.is_flat() ? 1.0 / (1.0 + order) : 1.0 / std::sqrt(order * (order + 1.0) + kLeast);
-  return {order, stretch_of(order, ground_.is_flat()), steepness};
+  return {order, stretch_of(order, ground_.is_flat())};
 }
 
-// Adds the gradient of a node's distance times `force`.
-void Spot::push(const Point& x, std::int64_t node, const Reading& reading, double force,
-                Slope& out) const {
-  const double by = 2.0 * force * reading.steepness / x.gap;
-  const double apart = by * ground_.inverse_gap(node);
-  const auto there = ground_.row(node);
+// Adds the gradient of a node's distance times the force.
+void Spot::push(const Point& x, const Force& force, Slope& out) const {
+  constexpr double kLeast = 1e-12;  // upon another point the distance has no slope
+  const double order = force.order;
+  const double steepness =
+      ground_.is_flat() ? 1.0 / (1.0 + order) : 1.0 / std::sqrt(order * (order + 1.0) + kLeast);
+  const double by = 2.0 * force.size * steepness / x.gap;
+  const double apart = by * ground_.inverse_gap(force.node);
+  const auto there = ground_.row(force.node);
   for (std::size_t j = 0; j < there.size(); ++j) out.gradient[j] += apart * (x.x[j] - there[j]);
-  if (!ground_.is_flat()) out.inward += by * reading.order;
+  if (!ground_.is_flat()) out.inward += by * order;
 }
 
 // The node's ancestors against all strangers.
 void Spot::add_own(const Point& x, Slope& out) {
   if (above_.empty() || strangers_.empty()) return;
-  readings_.clear();
+  ground_.orders(x, stranger_tiles_, stranger_orders_);
+  readings_.resize(strangers_.size());
   double nearest = std::numeric_limits<double>::infinity();
-  for (const std::int32_t stranger : strangers_) {
-    readings_.push_back(read(x, stranger));
-    nearest = std::min(nearest, readings_.back().stretch);
+  for (std::size_t i = 0; i < readings_.size(); ++i) {
+    readings_[i] = {stranger_orders_[i], stretch_of(stranger_orders_[i], ground_.is_flat())};
+    nearest = std::min(nearest, readings_[i].stretch);
   }
   double crowd = 0.0;
-  for (const Reading& r : readings_) crowd += eighth_power(nearest / r.stretch);
+  for (Reading& r : readings_) crowd += r.part = eighth_power(nearest / r.stretch);
   const double share = 1.0 / static_cast<double>(above_.size());
   double pushed = 0.0;
   for (const std::int32_t ancestor : above_) {
@@ -76,23 +77,25 @@ void Spot::add_own(const Point& x, Slope& out) {
     const double force = 8.0 * share * ratio / (1.0 + ratio);
     out.loss += share * std::log1p(ratio);
     pushed += force;
-    push(x, ancestor, r, force, out);
+    forces_.push_back({ancestor, r.order, force});
   }
   for (std::size_t i = 0; i < readings_.size(); ++i) {
-    const double part = eighth_power(nearest / readings_[i].stretch) / crowd;
-    if (part > kNothing) push(x, strangers_[i], readings_[i], -pushed * part, out);
+    if (readings_[i].part <= kNothing) continue;  // the crowd is at least 1
+    const double part = readings_[i].part / crowd;
+    if (part > kNothing) forces_.push_back({strangers_[i], readings_[i].order, -pushed * part});
   }
 }
 
-Spot::Slope Spot::slope(const Point& x) {
-  Slope out{0.0, 0.0, std::vector<double>(x.x.size(), 0.0)};
+Spot::Slope Spot::slope(const Point& x, double bound) {
+  Slope out;
+  forces_.clear();
   add_own(x, out);
   for (const Other& other : others_) {
     const Reading r = read(x, other.node);
     const double ratio = eighth_power(other.stretch / r.stretch);
     if (ratio < kNothing) continue;
     out.loss += other.weight * std::log1p(ratio);
-    push(x, other.node, r, -8.0 * other.weight * ratio / (1.0 + ratio), out);
+    forces_.push_back({other.node, r.order, -8.0 * other.weight * ratio / (1.0 + ratio)});
   }
   for (const Heir& heir : heirs_) {
     if (heir.strangers.empty()) continue;
@@ -100,21 +103,33 @@ Spot::Slope Spot::slope(const Point& x) {
     const double ratio =
         eighth_power(r.stretch / stretch_of(heir.strangers.front(), ground_.is_flat()));
     out.loss += kHeirsWeight * std::log1p(ratio);
-    push(x, heir.node, r, 8.0 * kHeirsWeight * ratio / (1.0 + ratio), out);
+    forces_.push_back({heir.node, r.order, 8.0 * kHeirsWeight * ratio / (1.0 + ratio)});
   }
+  if (out.loss >= bound) return out;
+  out.gradient.assign(x.x.size(), 0.0);
+  for (const Force& force : forces_) push(x, force, out);
   for (std::size_t j = 0; j < x.x.size(); ++j) out.gradient[j] += out.inward * x.x[j];
   return out;
 }
 
+// Sets the ancestors' orders, and returns the largest.
+double Spot::look_at_ancestors(const Point& x) {
+  orders_.resize(std::max(orders_.size(), at(ground_.size())));
+  double farthest = 0.0;
+  for (const std::int32_t a : above_) {
+    orders_[at(a)] = ground_.order_from(x, a);
+    farthest = std::max(farthest, orders_[at(a)]);
+  }
+  return farthest;
+}
+
 // Whom a descent from here has to heed.
 void Spot::look_around(const Point& x) {
-  ground_.orders(x, orders_);
-  double farthest = 0.0;
-  for (const std::int32_t a : above_) farthest = std::max(farthest, orders_[at(a)]);
-  const double near = std::max(kNear * farthest, kNearAnyway);
+  const double near = std::max(kNear * look_at_ancestors(x), kNearAnyway);
+  ground_.near(x, near, kNear, found_, orders_);
   strangers_.clear();
   others_.clear();
-  for (const std::int32_t v : all_) {
+  for (const std::int32_t v : found_) {
     const double order = orders_[at(v)];
     if (role_[at(v)] != kAbove && order < near) strangers_.push_back(v);
     if (role_[at(v)] != kStranger || order >= kNear * ground_.reach(v)) continue;
@@ -125,6 +140,7 @@ void Spot::look_around(const Point& x) {
   }
   const std::size_t most = thorough_ ? kMostNearThorough : kMostNear;
   keep_least(strangers_, most, [&](std::int32_t v) { return std::pair(orders_[at(v)], v); });
+  ground_.gather(strangers_, stranger_tiles_);
   keep_least(others_, most, [&](const Other& other) {
     return std::pair(orders_[at(other.node)] / ground_.reach(other.node), other.node);
   });

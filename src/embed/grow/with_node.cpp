@@ -1,9 +1,42 @@
 #include <algorithm>
+#include <map>
+#include <set>
+#include <unordered_map>
+#include <utility>
 
 #include "embed/grow/growing.hpp"
 #include "embed/hierarchy_builder.hpp"
+#include "embed/read/unicode_form.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch::grow {
+
+std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes, const Hierarchy& hierarchy) {
+  std::vector<std::int64_t> out;
+  out.reserve(hierarchy.nodes().size());
+  std::vector<bool> is_taken(nodes.names.size(), false);
+  for (const std::string& name : hierarchy.nodes()) {
+    check_interrupt();
+    out.push_back(nodes.table->find(name));
+    if (out.back() >= 0) is_taken[at(out.back())] = true;
+  }
+  std::unordered_map<std::string, std::int64_t> decomposed;  // rows by their composed names
+  for (std::size_t row = 0; row < is_taken.size(); ++row) {
+    if (is_taken[row] || !read::may_compose(nodes.names[row])) continue;
+    decomposed.emplace(read::composed(nodes.names[row]), row);
+  }
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    const std::string& name = hierarchy.nodes()[i];
+    if (out[i] >= 0 || (decomposed.empty() && !read::may_compose(name))) continue;
+    const std::string whole = read::composed(name);
+    const auto found = decomposed.find(whole);
+    const std::int64_t row = found == decomposed.end() ? nodes.table->find(whole) : found->second;
+    if (row < 0 || is_taken[at(row)]) continue;
+    is_taken[at(row)] = true;
+    out[i] = row;
+  }
+  return out;
+}
 
 Hierarchy with_node(std::string_view op, const Hierarchy& hierarchy, std::string_view name,
                     std::span<const std::int64_t> parents, std::span<const std::int64_t> children) {
@@ -18,6 +51,39 @@ Hierarchy with_node(std::string_view op, const Hierarchy& hierarchy, std::string
   builder.root(node);
   for (const std::int64_t p : parents) builder.distinct_edge(node, static_cast<std::int32_t>(p));
   for (const std::int64_t c : children) builder.distinct_edge(static_cast<std::int32_t>(c), node);
+  return builder.finish();
+}
+
+Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hierarchy& more) {
+  const EmbeddedNodes& nodes = *state.nodes;
+  HierarchyParts known{.nodes = nodes.names, .labels = nodes.labels};
+  for (const auto& [name, row] : std::map(nodes.others.begin(), nodes.others.end())) {
+    known.aliases.emplace_back(name, static_cast<std::int32_t>(row));
+  }
+  HierarchyBuilder builder(op);
+  builder.begin_with(state.hierarchy ? *state.hierarchy : Hierarchy::from_parts(std::move(known)),
+                     [](const Edge&) { return true; });
+  builder.root(0);
+  const std::vector<std::int64_t> rows = former_rows(nodes, more);
+  const NodeRows parents = rows_of_parents(more);
+  std::vector<std::int32_t> ids;
+  for (std::int32_t i = 0; i < more.size(); ++i) {
+    const std::string& name = more.nodes()[at(i)];
+    // A parent may be given by its label, as in `add`.
+    const std::int64_t row =
+        rows[at(i)] < 0 && parents.size(i) == 0 ? nodes.find(name) : rows[at(i)];
+    ids.push_back(row < 0 ? builder.node(name) : static_cast<std::int32_t>(row));
+    if (more.label(i) != name) builder.names().set_label(ids.back(), more.label(i));
+  }
+  for (const auto& [name, node] : more.parts().aliases)
+    builder.names().add_alias(ids[at(node)], name);
+  std::set<std::pair<std::int32_t, std::int32_t>> absent;
+  for (const Edge& e : more.edges()) absent.emplace(ids[at(e.child)], ids[at(e.parent)]);
+  for (const Edge& e : builder.edges()) absent.erase({e.child, e.parent});
+  for (const Edge& e : more.edges()) {
+    const std::int32_t child = ids[at(e.child)], parent = ids[at(e.parent)];
+    if (absent.erase({child, parent}) > 0) builder.distinct_edge(child, parent, e.weight);
+  }
   return builder.finish();
 }
 

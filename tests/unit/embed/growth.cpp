@@ -348,3 +348,16 @@ TEST_CASE("an interrupted extension leaves the embedding as it was") {
   CHECK(e.size() == 40);
   CHECK(points_of(e) == before);
 }
+
+TEST_CASE("new edges alone give the same points as the whole hierarchy") {
+  Edges edges{{"dog", "mammal"}, {"cat", "mammal"}, {"mammal", "animal"}};
+  HierarchyEmbedding by_whole({.dim = 3, .epochs = 5, .burn_in = 0});
+  by_whole.fit(Hierarchy::from_edges(edges));
+  HierarchyEmbedding by_new(by_whole);
+  edges.push_back({"pug", "dog"});
+  (void)by_whole.extend(Hierarchy::from_edges(edges));
+  const auto growth = by_new.extend(Hierarchy::from_edges({edges.back()}), {.add = true});
+  CHECK(growth.added == std::vector<std::string>{"pug"});
+  CHECK(growth.removed.empty());
+  CHECK(points_of(by_new) == points_of(by_whole));
+}

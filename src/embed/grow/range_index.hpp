@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+namespace spiraltorch::grow {
+
+class Ground;
+struct Point;
+
+/// k-d trees over a ground's points of the ball, which follow them as they come and move.
+///
+/// The order of v from x is below t where |x−v|² < gap(x)·t·gap(v). So a box that knows the largest
+/// gap(v) and reach(v)·gap(v) of its points rules out both kinds that `Ground::near` looks for.
+/// Points with gaps of one magnitude share a tree: one general node would spoil a box of leaves.
+class RangeIndex {
+ public:
+  explicit RangeIndex(const Ground& ground);
+
+  /// After a node got a point, or another one.
+  void put(std::int32_t node);
+  /// After a node's reach changed. Bounds only grow.
+  void widen(std::int32_t node);
+  /// Appends at least the nodes of `Ground::near`, and perhaps some without a point.
+  void candidates(const Point& x, double limit, double reaches,
+                  std::vector<std::int32_t>& out) const;
+
+ private:
+  struct Box {
+    double gap = 0.0, range = 0.0;  // the largest gap, and reach times gap
+    std::int32_t parent = -1;
+    std::int32_t low = -1;  // the first of two children; a leaf has none
+    std::size_t axis = 0;
+    double cut = 0.0;
+    std::vector<std::int32_t> nodes{};  // of a leaf
+  };
+
+  [[nodiscard]] std::int32_t root_for(std::int32_t node) const;
+  std::int32_t add_box(std::int32_t parent);
+  void enclose(std::int32_t box, std::int32_t node);
+  void fill(std::int32_t box, std::span<std::int32_t> nodes);
+
+  const Ground& ground_;
+  std::size_t dim_;
+  std::vector<Box> boxes_;          // the roots come first
+  std::vector<double> bounds_;      // by box: the least of each coordinate, then the greatest
+  std::vector<std::int32_t> leaf_;  // by node; -1: none
+};
+
+}  // namespace spiraltorch::grow

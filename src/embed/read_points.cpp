@@ -1,0 +1,307 @@
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <cmath>
+#include <memory>
+#include <optional>
+#include <span>
+#include <unordered_set>
+#include <utility>
+
+#include "base/json.hpp"
+#include "base/shown.hpp"
+#include "base/small_letters.hpp"
+#include "embed/state.hpp"
+#include "io/csv.hpp"
+#include "io/encoding.hpp"
+#include "io/lines.hpp"
+#include "io/number.hpp"
+#include "io/table.hpp"
+#include "search/space.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/embed/embedding.hpp"
+#include "spiraltorch/tensor/exchange.hpp"
+
+// Files of points: safetensors, word2vec's text format, CSV, rows of numbers.
+namespace spiraltorch {
+namespace {
+
+constexpr const char* kRead = "read_points";
+constexpr std::size_t kLongest = std::size_t{1} << 24;  // bytes of a line
+
+struct NamedRows {
+  std::vector<std::string> names;
+  search::PointRows points{{}, 0};
+  std::vector<std::string> labels{};
+  bool may_lack_names = false;  // nothing says whether the first column holds names or coordinates
+};
+
+std::optional<NumberType> type_of(const SafetensorsEntry& entry) {
+  if (entry.dtype == "F32") return NumberType::float32;
+  if (entry.dtype == "F64") return NumberType::float64;
+  if (entry.dtype == "F16") return NumberType::float16;
+  if (entry.dtype == "BF16") return NumberType::bfloat16;
+  return {};
+}
+
+std::vector<double> numbers_of(const SafetensorsEntry& entry) {
+  const std::int64_t rows = entry.shape[0], cols = entry.shape[1];
+  std::vector<double> out(static_cast<std::size_t>(rows * cols));
+  copy_array({entry.bytes.data(), *type_of(entry), rows, cols}, std::span(out));
+  return out;
+}
+
+// The tensor of a file that has rows of numbers; of several, the one called as points mostly are.
+NamedRows of_tensors(const SafetensorsFile& file, const std::string& path) {
+  std::vector<const SafetensorsEntry*> tables;
+  std::vector<std::string> called;
+  for (const SafetensorsEntry& entry : file.entries) {
+    if (entry.shape.size() != 2 || !type_of(entry) || entry.bytes.empty()) continue;
+    tables.push_back(&entry);
+    called.push_back(entry.name);
+  }
+  const auto is_usual = [](const SafetensorsEntry* e) {
+    constexpr std::array<std::string_view, 4> kUsual{"vectors", "embeddings", "weight", "points"};
+    return std::ranges::find(kUsual, e->name) != kUsual.end();
+  };
+  const auto found =
+      tables.size() == 1 ? tables.begin() : std::find_if(tables.begin(), tables.end(), is_usual);
+  if (found == tables.end()) {
+    fail(Errc::io, kRead,
+         text("file '", path, "': got ", tables.empty() ? "no matrix" : "the matrices ",
+              shown_names(called), ", expected one alone, or one called 'vectors'"));
+  }
+  NamedRows out{{}, {numbers_of(**found), (*found)->shape[0]}};
+  if (const auto names = file.metadata.find("names"); names != file.metadata.end()) {
+    try {
+      out.names = Json::parse(names->second).get<std::vector<std::string>>();
+    } catch (const JsonError&) {  // another program's, which are no list
+      out.names.clear();
+    }
+  }
+  return out;
+}
+
+// A line's name, and the numbers at its end: at most so many.
+std::pair<std::string_view, std::vector<double>> parted(std::string_view line, std::size_t most) {
+  std::vector<double> numbers;
+  while (numbers.size() < most) {
+    const std::size_t blank = line.find_last_of(" \t");
+    if (blank == std::string_view::npos) break;
+    const auto number = io::number_of(line.substr(blank + 1));
+    if (!number) break;
+    numbers.push_back(*number);
+    line = io::trimmed(line.substr(0, blank));
+  }
+  std::reverse(numbers.begin(), numbers.end());
+  return {line, std::move(numbers)};
+}
+
+// Of a first line that says how many points follow, and of how many numbers.
+struct Counts {
+  std::int64_t points = 0;
+  std::size_t width = 0;
+};
+std::optional<Counts> counts_in(std::string_view line) {
+  Counts out;
+  const char* end = line.data() + line.size();
+  const auto first = std::from_chars(line.data(), end, out.points);
+  const std::string_view rest = io::trimmed({first.ptr, end});
+  const auto second = std::from_chars(rest.data(), end, out.width);
+  const bool are_two = first.ec == std::errc() && first.ptr != rest.data() &&
+                       second.ec == std::errc() && second.ptr == end;
+  if (!are_two || out.points < 0 || out.width == 0) return {};
+  return out;
+}
+
+// A name, then its numbers. Behind a first line that counts them, names may end with numbers.
+NamedRows of_lines(const std::string& path) {
+  io::LineReader lines(kRead, path, io::open_bytes(kRead, path), {.longest = kLongest});
+  NamedRows out;
+  std::optional<Counts> said;
+  std::size_t width = 0;
+  while (lines.next()) {
+    check_interrupt();
+    const std::string_view line = io::trimmed(lines.line());
+    if (line.empty()) continue;
+    if (find_invalid_utf8(line)) {
+      lines.refuse(text(lines.place(), ": got text that is not UTF-8, expected UTF-8"));
+    }
+    lines.check_text();
+    if (width == 0 && (said = counts_in(line))) {
+      width = said->width;
+      continue;
+    }
+    const auto [name, numbers] = parted(line, said ? width : line.size());
+    if (width == 0) width = numbers.size();
+    if (numbers.size() != width || width == 0) {
+      lines.refuse(text(lines.place(), ": got ", numbers.size(), " numbers behind '", shown(name),
+                        "', expected ", width == 0 ? "some" : text(width)));
+    }
+    out.names.emplace_back(name);
+    out.points.values.insert(out.points.values.end(), numbers.begin(), numbers.end());
+  }
+  out.points.rows = std::ssize(out.names);
+  if (said && said->points != out.points.rows) {
+    fail(Errc::io, kRead,
+         text("file '", path, "': got ", out.points.rows, " points, expected ", said->points,
+              " as its first line says"));
+  }
+  out.may_lack_names = !said;
+  return out;
+}
+
+// Takes a record of a table: its name, a label if `first` is 2, and its coordinates.
+void take_record(const io::Table& table, std::size_t first, std::size_t cells, NamedRows& into) {
+  if (table.size() != cells || cells <= first) {
+    table.refuse(text(table.size(), " cells"),
+                 cells <= first ? "a name and coordinates" : text(cells));
+  }
+  into.names.emplace_back(table.text(0));
+  if (first == 2) into.labels.emplace_back(table.text(table.text(1).empty() ? 0 : 1));
+  for (std::size_t i = first; i < cells; ++i) {
+    const auto number = io::number_of(table.text(i));
+    if (!number) table.refuse(text("'", shown(table.text(i)), "' in column ", i), "a number");
+    into.points.values.push_back(*number);
+  }
+  into.may_lack_names = into.may_lack_names && !table.quoted(0);
+}
+
+// What `export_csv` and `export_table` write. pandas heads the names with an empty cell.
+NamedRows of_table(const std::string& path, char delimiter) {
+  io::TableOptions options;
+  options.delimiter = delimiter;
+  options.comment = "";
+  options.longest = kLongest;
+  // Not `open_table`, which would take a first name such as "<a>" for the mark of another format.
+  io::CsvTable table({kRead,
+                      path,
+                      io::decoded(kRead, path, io::open_bytes(kRead, path), {}),
+                      {.longest = kLongest}},
+                     options);
+  NamedRows out;
+  if (!table.next()) return out;
+  const std::size_t cells = table.size();
+  const bool is_index = table.text(0).empty() && !table.quoted(0);
+  const bool has_header = is_index || !io::number_of(table.text(cells - 1));
+  const std::size_t first = has_header && table.text(1) == "label" ? 2 : 1;
+  out.may_lack_names = !is_index && table.text(0) != "id" && table.text(0) != "name";
+  if (!has_header) take_record(table, first, cells, out);
+  while (table.next()) {
+    check_interrupt();
+    take_record(table, first, cells, out);
+  }
+  out.points.rows = std::ssize(out.names);
+  return out;
+}
+
+// The delimiter of a table that begins so; 0 for lines whose numbers follow blanks.
+char delimiter_of(std::string_view head, const std::string& path) {
+  const std::string_view line = io::trimmed(head.substr(0, head.find_first_of("\r\n")));
+  if (line.starts_with("id\tx0") || line.starts_with("id\tlabel\t")) return '\t';
+  if (line.starts_with('"') && small_letters(path).ends_with(".csv")) return ',';
+  const auto [rest, numbers] = parted(line, 1);
+  const bool follows_blank = !numbers.empty() && (rest == "," || !rest.ends_with(','));
+  return follows_blank || line.find_first_of(",\"") == std::string_view::npos ? '\0' : ',';
+}
+
+// Whether points with the first column as a coordinate lie in a hyperbolic space.
+bool lie_in(const search::PointRows& points, const PointSpace& space) {
+  if (space.manifold == "euclidean") return false;
+  const std::int64_t dim = points.cols() - (space.manifold == "lorentz" ? 1 : 0);
+  const search::Space model{dim < points.cols() ? search::Model::hyperboloid : search::Model::ball,
+                            space.curvature, 1.0 / std::sqrt(-space.curvature), dim};
+  try {
+    (void)model.placed(kRead, points);
+  } catch (const InvalidArgument&) {
+    return false;
+  }
+  return true;
+}
+
+// A first column of numbers holds names if they are distinct whole numbers, or may be codes such as
+// "1.2". Else it is the first coordinate, as in what numpy.savetxt writes.
+void settle_first_column(NamedRows& read, bool has_names, const PointSpace& space) {
+  const auto all_made_of = [&](const char* characters) {
+    return std::ranges::all_of(read.names, [&](const std::string& name) {
+      return name.find_first_not_of(characters) == std::string::npos;
+    });
+  };
+  const auto width = read.points.cols();
+  search::PointRows wider{{}, read.points.rows};
+  auto row = read.points.values.begin();
+  for (const std::string& name : read.names) {
+    const auto number = io::number_of(name);
+    if (!number || !std::isfinite(*number)) return;
+    wider.values.push_back(*number);
+    wider.values.insert(wider.values.end(), row, row + width);
+    row += width;
+  }
+  const std::unordered_set<std::string_view> distinct(read.names.begin(), read.names.end());
+  const bool are_distinct = distinct.size() == read.names.size();
+  const bool are_whole = all_made_of("-0123456789");
+  if (are_whole && are_distinct) return;
+  if (!has_names && (are_whole || all_made_of(".0123456789")) && !lie_in(wider, space)) {
+    if (!are_distinct) return;  // which is refused
+    warn(text('[', kRead, "] the first column, which begins with '", shown(read.names[0]),
+              "', is read as names; give `names` if it holds coordinates"));
+    return;
+  }
+  read.points = std::move(wider);
+  read.names.clear();
+}
+
+std::string head_of(const std::string& path) {
+  return std::string(io::open_bytes(kRead, path)->next());
+}
+
+// safetensors begin with the length of a header that begins with a brace.
+bool holds_tensors(std::string_view head) {
+  return head.size() > 8 && head[8] == '{' && head[7] == 0;
+}
+
+HierarchyEmbedding with_labels(const HierarchyEmbedding& points, std::vector<std::string> labels) {
+  EmbeddingState state = *EmbeddingState::of(points, kRead);
+  state.nodes = std::make_shared<const EmbeddedNodes>(
+      Hierarchy::from_parts({.nodes = state.nodes->names, .labels = std::move(labels)}));
+  return EmbeddingState::embedding(points.options(), std::move(state));
+}
+
+}  // namespace
+
+HierarchyEmbedding HierarchyEmbedding::read_points(const std::string& path,
+                                                   std::vector<std::string> names,
+                                                   const PointSpace& space) {
+  NamedRows read;
+  const std::string head = head_of(path);
+  if (holds_tensors(head)) {
+    const SafetensorsFile file = read_safetensors(kRead, path);
+    const auto format = file.metadata.find("format");
+    if (format != file.metadata.end() && format->second.starts_with("spiraltorch.embedding/")) {
+      HierarchyEmbedding own = HierarchyEmbedding::read(file, path);  // which knows its space
+      if (names.empty()) return own;
+      return from_points(std::move(names), {own.coordinates(), own.size()},
+                         {own.options().manifold, own.options().curvature});
+    }
+    read = of_tensors(file, path);
+  } else {
+    const char delimiter = delimiter_of(head, path);
+    read = delimiter == 0 ? of_lines(path) : of_table(path, delimiter);
+    if (read.may_lack_names && read.points.rows > 0) {
+      settle_first_column(read, !names.empty(), space);
+    }
+  }
+  if (!names.empty()) read.names = std::move(names);
+  if (read.names.empty()) {
+    for (std::int64_t row = 0; row < read.points.rows; ++row) read.names.push_back(text(row));
+  }
+  HierarchyEmbedding out = from_points(std::move(read.names), read.points, space);
+  return read.labels.empty() ? out : with_labels(out, std::move(read.labels));
+}
+
+}  // namespace spiraltorch

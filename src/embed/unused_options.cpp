@@ -1,0 +1,82 @@
+#include "embed/unused_options.hpp"
+
+#include <initializer_list>
+#include <string>
+#include <utility>
+
+#include "embed/goal.hpp"
+#include "embed/schedule.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+
+namespace spiraltorch {
+namespace {
+
+// One warning for those of the options that are set.
+void warn_if_set(std::string_view op, std::string_view reason,
+                 std::initializer_list<std::pair<const char*, bool>> options) {
+  std::string names;
+  int count = 0;
+  for (const auto& [name, is_set] : options) {
+    if (is_set) names += text(count++ == 0 ? "" : ", ", name);
+  }
+  if (count > 0) warn(text('[', op, "] ", names, count == 1 ? " is" : " are", " ignored ", reason));
+}
+
+void warn_for_distances(std::string_view op, const EmbeddingOptions& o) {
+  const EmbeddingOptions usual;
+  warn_if_set(op, "with the goal 'distances'",
+              {{"objective", o.objective != usual.objective},
+               {"loss_power", o.loss_power.has_value()},
+               {"local_negatives", o.local_negatives.has_value()},
+               {"local_from", o.local_from.has_value()},
+               {"batch", o.batch.has_value()},
+               {"negatives", o.negatives.has_value()},
+               {"burn_in", o.burn_in.value_or(0) > 0},
+               {"burn_in_factor", o.burn_in_factor.has_value()},
+               {"sampling_power", o.sampling_power != usual.sampling_power},
+               {"init", o.init != usual.init},
+               {"init_radius", o.init_radius.has_value()},
+               {"init_scale", o.init_scale != usual.init_scale},
+               {"grouped", o.grouped != usual.grouped},
+               {"closure", o.closure != usual.closure},
+               {"mode", o.mode != usual.mode}});
+}
+
+}  // namespace
+
+void warn_of_unused_options(std::string_view op, const EmbeddingOptions& o) {
+  if (o.goal == "distances") return warn_for_distances(op, o);
+  const Schedule schedule(with_goal(o), 1);  // nothing below depends on the number of nodes
+  if (schedule.mode != TrainingMode::batch) {
+    warn_if_set(op, text("in the mode '", word_of(schedule.mode), "': it is for the mode 'batch'"),
+                {{"batch", o.batch.has_value()}});
+  }
+  if (o.init == "tree") {
+    warn_if_set(op, "with init 'tree': it is for init 'uniform'",
+                {{"init_scale", o.init_scale != EmbeddingOptions().init_scale}});
+  } else {
+    warn_if_set(op, "with init 'uniform': it is for init 'tree'",
+                {{"init_radius", o.init_radius.has_value()}});
+  }
+  if (schedule.burn_in == 0) {
+    warn_if_set(op, "with burn_in 0",
+                {{"burn_in_factor", o.burn_in_factor.has_value()},
+                 {"sampling_power", o.sampling_power > 0}});
+  }
+  if (schedule.local_negatives == 0) {
+    warn_if_set(op, "without local negatives", {{"local_from", o.local_from.has_value()}});
+  } else if (schedule.local_from == 1.0) {
+    warn_if_set(op, "with local_from 1", {{"local_negatives", o.local_negatives.has_value()}});
+  }
+}
+
+void warn_of_unused_device(std::string_view op, const EmbeddingOptions& o, DeviceId used) {
+  if (o.goal != "distances" || !used.is_cpu() || o.device == "auto") return;
+  warn_if_set(op,
+              text("with the goal 'distances', which cannot train on '", o.device,
+                   "' here: the CPU is used"),
+              {{"device", !o.device.starts_with("cpu")}});
+}
+
+}  // namespace spiraltorch

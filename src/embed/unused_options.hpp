@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string_view>
+
+#include "spiraltorch/base/device.hpp"
+#include "spiraltorch/embed/embedding.hpp"
+
+namespace spiraltorch {
+
+/// Warns of options that are set, and that a training with the other options does not use.
+void warn_of_unused_options(std::string_view op, const EmbeddingOptions& options);
+
+/// Warns if the options name a GPU and the training runs on the CPU.
+void warn_of_unused_device(std::string_view op, const EmbeddingOptions& options, DeviceId used);
+
+}  // namespace spiraltorch
