@@ -49,12 +49,15 @@ CLI::App& add_question(Parser& parser, const std::string& name, const std::strin
     return ask(*asked, typed_reading(**self), answer);
   });
   *self = &c;
-  option(c, "embedding", "", "what embed wrote", asked->embedding, word)->required();
+  parser.files()
+      .input(option(c, "embedding", "", "what embed wrote", asked->embedding, word))
+      ->required();
   option(c, "name", "NODE", "a node, as the hierarchy names it", asked->name, word)->required();
-  option(c, "--edges", "PATH", "the hierarchy, whose own answer is put beside the guess",
-         asked->edges, word);
+  parser.files().input(option(c, "--edges", "PATH",
+                              "the hierarchy, whose own answer is put beside the guess",
+                              asked->edges, word));
   c.add_flag("--json", asked->json, "results as JSON on standard output");
-  add_reading(c, asked->reading);
+  add_reading(parser, c, asked->reading);
   return c;
 }
 

@@ -1,7 +1,5 @@
-#include <filesystem>
 #include <memory>
 #include <optional>
-#include <system_error>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
@@ -12,7 +10,6 @@
 #include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/file.hpp"
 
 // `spiraltorch convert`: a hierarchy in another form.
 namespace spiraltorch::command {
@@ -33,11 +30,6 @@ int convert(const ConvertArguments& a) {
   if (piped && a.json) throw Usage("--json: not with -, where the hierarchy goes");
   if (piped && !a.to) throw Usage(text("--to: got none for -, expected one of ", kForms));
   Hierarchy::check_form(a.out, a.to, a.guard_formulas);  // before the work, not after it
-  std::error_code unknown;
-  if (!piped && std::filesystem::is_regular_file(system::path_of(a.out), unknown) &&
-      std::filesystem::equivalent(system::path_of(a.in), system::path_of(a.out), unknown)) {
-    throw Failure(text("out: got '", a.out, "', which is read, expected another file"));
-  }
   const Hierarchy hierarchy = read_hierarchy(a.in, a.reading);
   if (piped) {
     print(hierarchy.write_text(*a.to, a.guard_formulas));
@@ -69,15 +61,18 @@ void add_convert(Parser& parser) {
       {"convert taxonomy.obo taxonomy.csv", "convert staff.csv staff.json --columns name,manager",
        "convert tree.nwk - --to dot | dot -Tsvg > tree.svg"},
       [a] { return convert(*a); });
-  option(c, "in", "", "the hierarchy; - is standard input", a->in, word)->required();
-  option(c, "out", "", "the file; its name's suffix tells the form. - is standard output", a->out,
-         word)
+  FileArguments& files = parser.files();
+  files.input(option(c, "in", "", "the hierarchy; - is standard input", a->in, word))->required();
+  files
+      .output(option(c, "out", "",
+                     "the file; its name's suffix tells the form. - is standard output", a->out,
+                     word))
       ->required();
   option(c, "--to", kForms, "the form, for another name", a->to, word);
   c.add_flag("--guard-formulas", a->guard_formulas,
              "csv and tsv: ' before names that spreadsheets would run, such as =1+1");
   c.add_flag("--json", a->json, "results as JSON on standard output");
-  add_reading(c, a->reading);
+  add_reading(parser, c, a->reading);
 }
 
 }  // namespace spiraltorch::command

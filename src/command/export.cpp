@@ -1,27 +1,76 @@
+#include <algorithm>
 #include <memory>
+#include <optional>
+#include <utility>
 
+#include "base/shown.hpp"
 #include "command/commands.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
 #include "command/results.hpp"
 #include "command/values.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/vectors.hpp"
 
-// `spiraltorch export`: an embedding's points for a vector database.
+// `spiraltorch export`: an embedding's points for other programs.
 namespace spiraltorch::command {
 namespace {
 
 struct ExportArguments {
   std::string embedding, out;
-  std::string engine = "numpy";
+  std::optional<std::string> format{}, space{};
+  bool guard_formulas = false;
   bool json = false;
+  const CLI::App* command = nullptr;
 };
 
+constexpr const char* kExportFormats = "{csv,tsv,word2vec,faiss,qdrant,milvus,pgvector,numpy}";
+
+std::string export_format(const ExportArguments& a) {
+  if (a.format) {
+    const std::vector<std::string> known = listed_values(*a.command->get_option("--for"));
+    if (std::ranges::find(known, *a.format) != known.end()) return *a.format;
+    throw Failure(text("--for: got '", *a.format, "', expected one of ", kExportFormats));
+  }
+  constexpr std::pair<const char*, const char*> kByExtension[]{
+      {".npy", "numpy"},         {".csv", "csv"},     {".tsv .tab", "tsv"},
+      {".txt .vec", "word2vec"}, {".json", "milvus"}, {".jsonl", "qdrant"}};
+  std::string all;
+  for (const auto& [extensions, format] : kByExtension) {
+    if (has_extension(a.out, extensions)) return format;
+    all += text(all.empty() ? "" : " ", extensions);
+  }
+  check_extension("out", a.out, all);
+  return "numpy";
+}
+
+void export_text(const ExportArguments& a, const HierarchyEmbedding& embedding,
+                 const std::string& format) {
+  if (format == "word2vec") {
+    embedding.export_word2vec(a.out, a.space);
+  } else {
+    export_table(embedding, a.out, format, a.guard_formulas);
+  }
+  if (a.json) {
+    print_json({{"out", absolute(a.out)}, {"format", format}, {"vectors", embedding.size()}});
+  } else {
+    print(text(embedding.size(), " vectors as ", format, ": ", printable(a.out), '\n'));
+  }
+}
+
 int export_points(const ExportArguments& a) {
+  const std::string format = export_format(a);
+  const bool is_table = format == "csv" || format == "tsv";
+  if (!is_table) warn_if_given(*a.command, "--guard-formulas", text("for ", format));
+  if (format != "word2vec") warn_if_given(*a.command, "--space", text("for ", format));
   const HierarchyEmbedding embedding = load(a.embedding);
   const Patience until_written;
-  const VectorGuide guide = export_vectors(embedding, a.out, a.engine);
+  if (is_table || format == "word2vec") {
+    export_text(a, embedding, format);
+    return kDone;
+  }
+  const VectorGuide guide = export_vectors(embedding, a.out, format);
   if (a.json) {
     Json report = Json::parse(guide.json());
     report.set("out", absolute(a.out));
@@ -36,15 +85,22 @@ int export_points(const ExportArguments& a) {
 
 void add_export(Parser& parser) {
   const auto a = std::make_shared<ExportArguments>();
-  CLI::App& c = parser.add("export", "an embedding's points for a vector database",
-                           {"export mammals.safetensors mammals.npy --for faiss",
+  CLI::App& c = parser.add("export", "an embedding's points as a table, or for a vector database",
+                           {"export mammals.safetensors mammals.csv",
+                            "export mammals.safetensors mammals.npy --for faiss",
                             "export mammals.safetensors mammals.csv --for pgvector"},
                            [a] { return export_points(*a); });
-  option(c, "embedding", "", "what embed wrote", a->embedding, word)->required();
-  option(c, "out", "", "the file", a->out, word)->required();
-  option(c, "--for", "{faiss,qdrant,milvus,pgvector,numpy}", "the database (numpy)", a->engine,
-         word);
-  c.add_flag("--json", a->json, "how to ask for the points, as JSON on standard output");
+  a->command = &c;
+  FileArguments& files = parser.files();
+  files.input(option(c, "embedding", "", "what embed wrote", a->embedding, word))->required();
+  files.output(option(c, "out", "", "the file; its extension selects the format", a->out, word))
+      ->required();
+  option(c, "--for", kExportFormats, "the format or the database, whatever the extension",
+         a->format, word);
+  c.add_flag("--guard-formulas", a->guard_formulas,
+             "csv and tsv: ' before names that spreadsheets would run, such as =1+1");
+  option(c, "--space", "TEXT", "word2vec: what replaces white space in names", a->space, word);
+  c.add_flag("--json", a->json, "results as JSON on standard output");
 }
 
 }  // namespace spiraltorch::command

@@ -11,6 +11,7 @@
 #include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 // `spiraltorch extend`: an embedding follows its hierarchy.
 namespace spiraltorch::command {
@@ -20,6 +21,8 @@ struct ExtendArguments {
   std::string embedding, edges, before, out;
   std::string refine = EmbeddingRefine::none;
   std::optional<std::int64_t> epochs{};
+  bool add = false;
+  bool allow_removal = false;
   bool json = false;
   Reading reading{};
 };
@@ -33,7 +36,20 @@ void remind(HierarchyEmbedding& embedding, const ExtendArguments& a) {
                      other.removed.size(), " missing ones, expected that of the embedding"));
 }
 
+// The wrong file, or one with the new rows alone, would replace what was trained.
+void check_removal(const ExtendArguments& a, std::int64_t removed, std::int64_t before) {
+  if (a.allow_removal || 2 * removed <= before) return;
+  const bool in_place = a.out.empty() || is_same_file(a.out, a.embedding);
+  if (!in_place && removed < before) return;
+  throw Failure(text("'", a.edges, "': got ", removed == before ? "none" : text(before - removed),
+                     " of the embedding's ", before,
+                     " nodes, expected its whole hierarchy as it is now (--add takes new rows "
+                     "alone, --allow-removal removes the other nodes)"));
+}
+
 int extend(const ExtendArguments& a) {
+  if (a.add && a.allow_removal)
+    warn("--allow-removal is ignored with --add, which removes no node");
   if (a.edges == "-" && a.before == "-") {
     throw Usage("--before: standard input is read already");
   }
@@ -43,13 +59,10 @@ int extend(const ExtendArguments& a) {
   if (!a.before.empty()) remind(embedding, a);
   const Hierarchy hierarchy = read_hierarchy(a.edges, a.reading);
   const std::int64_t before = embedding.size();
-  const EmbeddingGrowth growth = embedding.extend(hierarchy, {a.refine, a.epochs});
+  const EmbeddingGrowth growth = embedding.extend(hierarchy, {a.refine, a.epochs, a.add});
   check_interrupt();
-  if (std::ssize(growth.removed) == before) {  // the wrong file would replace all that was trained
-    throw Failure(text("'", a.edges, "': got none of the embedding's ", before,
-                       " nodes, expected its hierarchy as it is now"));
-  }
-  embedding.save(out);
+  check_removal(a, std::ssize(growth.removed), before);
+  embedding.save(out, has_index(a.embedding));
   note(text(growth.added.size(), growth.added.size() == 1 ? " node added, " : " nodes added, ",
             growth.removed.size(), " removed, ", growth.moved.size(), " moved, now ",
             embedding.size(), ": ", printable(out), '\n'));
@@ -71,18 +84,27 @@ void add_extend(Parser& parser) {
   const auto a = std::make_shared<ExtendArguments>();
   CLI::App& c = parser.add("extend", "give new nodes of a hierarchy points, and leave the others",
                            {"extend tree.safetensors tree.csv",
+                            "extend tree.safetensors new_rows.csv --add --before old.csv",
                             "extend tree.safetensors new.csv --before old.csv --refine near"},
                            [a] { return extend(*a); });
-  option(c, "embedding", "", "what embed wrote", a->embedding, word)->required();
-  option(c, "edges", "", "the whole hierarchy as it is now; - is standard input", a->edges, word)
+  FileArguments& files = parser.files();
+  files.updated(option(c, "embedding", "", "what embed wrote", a->embedding, word))->required();
+  files
+      .input(option(c, "edges", "", "the whole hierarchy as it is now; - is standard input",
+                    a->edges, word))
       ->required();
-  option(c, "--out", "PATH", "where to write the embedding (its own file)", a->out, word);
-  option(c, "--before", "PATH", "the hierarchy as it was: nodes with other ancestors now move",
-         a->before, word);
+  files.output(
+      option(c, "--out", "PATH", "where to write the embedding (its own file)", a->out, word),
+      kSafetensors);
+  files.input(option(c, "--before", "PATH",
+                     "the hierarchy as it was: nodes with other ancestors now move", a->before,
+                     word));
+  c.add_flag("--add", a->add, "edges holds new rows only: no node is removed");
+  c.add_flag("--allow-removal", a->allow_removal, "go ahead even if most nodes are removed");
   option(c, "--refine", "none|near|all", "which old points may move, too (none)", a->refine, word);
   option(c, "--epochs", "N", "passes of --refine (3)", a->epochs, whole);
   c.add_flag("--json", a->json, "results as JSON on standard output");
-  add_reading(c, a->reading);
+  add_reading(parser, c, a->reading);
 }
 
 }  // namespace spiraltorch::command

@@ -7,6 +7,8 @@
 
 #include "command/interrupt.hpp"
 #include "command/outcome.hpp"
+#include "search/tree_file.hpp"
+#include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
 
@@ -44,12 +46,21 @@ HierarchyEmbedding load(const std::string& path) {
   return out;
 }
 
+bool has_index(const std::string& path) {
+  return is_file(path) && search::tree_in(map_safetensors("load", path), path).tree != nullptr;
+}
+
 void check_out(const std::string& path) {
   const std::filesystem::path parent = system::path_of(path).parent_path();
   const std::string folder = parent.empty() ? "." : system::text_of(parent);
   if (is_folder(path) || !is_folder(folder) || !system::is_writable(folder)) {
     throw Failure(text("--out: got '", path, "', expected a file in a folder that can be written"));
   }
+}
+
+bool is_same_file(const std::string& a, const std::string& b) {
+  std::error_code unknown;
+  return is_file(a) && std::filesystem::equivalent(system::path_of(a), system::path_of(b), unknown);
 }
 
 std::string absolute(const std::string& path) {

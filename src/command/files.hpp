@@ -10,9 +10,13 @@ namespace spiraltorch::command {
 /// Whether the file's first bytes are those of safetensors.
 [[nodiscard]] bool is_embedding(const std::string& path);
 [[nodiscard]] HierarchyEmbedding load(const std::string& path);
+/// Whether it was saved with its search index, which an update keeps.
+[[nodiscard]] bool has_index(const std::string& path);
 
 /// Refuses a path that cannot be written: before the work, not after it.
 void check_out(const std::string& path);
+/// Whether two paths lead to one regular file, by links and other spellings too.
+[[nodiscard]] bool is_same_file(const std::string& a, const std::string& b);
 /// The whole path, without links followed.
 [[nodiscard]] std::string absolute(const std::string& path);
 /// A word as a shell takes it.

@@ -1,7 +1,5 @@
-#include <filesystem>
 #include <memory>
 #include <optional>
-#include <system_error>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
@@ -13,6 +11,7 @@
 #include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/filing/classifier.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "system/file.hpp"
@@ -44,11 +43,9 @@ struct LabelArguments : FilingArguments {
   PathLabelOptions options{};
 };
 
-void check_apart(const std::string& written, const std::string& other) {
-  std::error_code unknown;
-  if (absolute(written) == absolute(other) ||
-      std::filesystem::equivalent(system::path_of(written), system::path_of(other), unknown)) {
-    throw Failure(text("got '", written, "' for two files, expected a name for each"));
+void warn_of_unused_part(const FilingArguments& a) {
+  if (a.columns.part && has_extension(a.table, ".csv .tsv .tab .txt .json .jsonl .ndjson")) {
+    warn(text("--part is ignored for '", a.table, "': it is for workbooks and archives"));
   }
 }
 
@@ -58,18 +55,15 @@ void check_learning(const LearnArguments& a) {
       throw Usage(given->get_name() + ": not with --update, whose classifier has its options");
     }
   }
-  std::vector<std::string> written = a.reports, taken{a.table};
-  if (a.fit.checkpoint) written.push_back(*a.fit.checkpoint);
-  for (const std::string& path : written) {
-    if (a.update) check_apart(path, *a.update);
-  }
-  written.push_back(a.out);
-  if (a.hierarchy) taken.push_back(*a.hierarchy);
-  for (const std::string& path : written) {
-    check_out(path);
-    for (const std::string& other : taken) check_apart(path, other);
-    taken.push_back(path);
-  }
+  for (const std::string& path : a.reports) check_out(path);
+  if (a.fit.checkpoint) check_out(*a.fit.checkpoint);
+  check_out(a.out);
+  warn_of_unused_part(a);
+  if (a.columns.text.size() == 1)
+    warn_if_given(*a.command, "--column-weights", "with one column of text");
+  if (!a.fit.checkpoint) warn_if_given(*a.command, "--checkpoint-seconds", "without --checkpoint");
+  if (a.columns.features.empty())
+    warn_if_given(*a.command, "--feature-weight", "without --features");
 }
 
 int learn_table(LearnArguments& a) {
@@ -98,6 +92,7 @@ int learn_table(LearnArguments& a) {
 int label_table(LabelArguments& a) {
   const bool piped = a.out.empty() || a.out == "-";
   if (piped && a.json) throw Usage("--json: only with --out, since the table is the output");
+  warn_of_unused_part(a);
   const ScopedThreadCount count(a.threads);
   const PathClassifier classifier = PathClassifier::load(a.model);
   a.options.columns = a.columns;
@@ -110,7 +105,6 @@ int label_table(LabelArguments& a) {
     return kDone;
   }
   check_out(a.out);
-  check_apart(a.out, a.model);
   const std::int64_t rows = [&] {
     const Patience until_written;
     const ProgressScope scope(shown_calls());
@@ -124,9 +118,10 @@ int label_table(LabelArguments& a) {
   return kDone;
 }
 
-void add_table_of_texts(CLI::App& c, FilingArguments& a) {
-  option(c, "table", "", "CSV, JSON or a workbook, with a header; - is standard input", a.table,
-         word)
+void add_table_of_texts(FileArguments& files, CLI::App& c, FilingArguments& a) {
+  files
+      .input(option(c, "table", "", "CSV, JSON or a workbook, with a header; - is standard input",
+                    a.table, word))
       ->required();
   option(c, "--text", "COLUMNS", "the columns with texts: name,brand", a.columns.text, words);
   option(c, "--features", "COLUMNS", "columns of numbers or lists of them; e* is all that begin so",
@@ -178,16 +173,23 @@ void add_learn(Parser& parser) {
   option(c, "--label", "COLUMNS", "a column for each level, or one with paths", a->columns.label,
          words)
       ->required();
-  option(c, "--out", "FILE", "where the classifier goes", a->out, word)->required();
-  add_table_of_texts(c, *a);
+  FileArguments& files = parser.files();
+  files.output(option(c, "--out", "FILE", "where the classifier goes", a->out, word), kSafetensors)
+      ->required();
+  add_table_of_texts(files, c, *a);
   option(c, "--weight", "COLUMN", "the column with each row's weight", a->columns.weight, word);
-  option(c, "--hierarchy", "FILE", "the tree whose nodes the labels name", a->hierarchy, word);
-  option(c, "--update", "FILE", "a classifier to go on from", a->update, word);
-  option(c, "--report", "FILE", "the report as .txt, .json or .svg; commas between several",
-         a->reports, words);
+  files.input(
+      option(c, "--hierarchy", "FILE", "the tree whose nodes the labels name", a->hierarchy, word));
+  files.updated(option(c, "--update", "FILE", "a classifier to go on from", a->update, word));
+  files.side_output(
+      option(c, "--report", "FILE", "the report as .txt, .json or .svg; commas between several",
+             a->reports, words),
+      ".txt .md .json .svg", true);
   option(c, "--suspects", "N", "most labels listed as looking wrong (20)", a->fit.suspects, whole);
-  option(c, "--checkpoint", "FILE", "keeps the training; the same command resumes there",
-         a->fit.checkpoint, word);
+  files.side_output(
+      option(c, "--checkpoint", "FILE", "keeps the training; the same command resumes there",
+             a->fit.checkpoint, word),
+      kSafetensors);
   option(c, "--checkpoint-seconds", "X", "between two of them (30)", a->fit.checkpoint_seconds,
          real);
   add_new_model(c, a->options);
@@ -199,14 +201,17 @@ void add_label(Parser& parser) {
                            {"label m.safetensors new.csv --sure 0.9 --out labelled.csv",
                             "label m.safetensors new.csv --text title --top 3 --why 2"},
                            [a] { return label_table(*a); });
-  option(c, "model", "", "what learn wrote; it knows its columns", a->model, word)->required();
-  option(c, "--out", "FILE", "a .csv or .tsv; standard output by default", a->out, word);
+  FileArguments& files = parser.files();
+  files.input(option(c, "model", "", "what learn wrote; it knows its columns", a->model, word))
+      ->required();
+  files.output(
+      option(c, "--out", "FILE", "a .csv or .tsv; standard output by default", a->out, word));
   option(c, "--sure", "X", "paths stop before a level that is less sure", a->options.sure, real);
   option(c, "--top", "N", "adds the best classes to choose from", a->options.top, whole);
   option(c, "--why", "N", "adds the words that decided", a->options.why, whole);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "' before cells that spreadsheets would run, such as =1+1");
-  add_table_of_texts(c, *a);
+  add_table_of_texts(files, c, *a);
 }
 
 }  // namespace

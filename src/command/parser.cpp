@@ -9,6 +9,7 @@
 #include "command/values.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::command {
 namespace {
@@ -135,6 +136,10 @@ std::vector<std::string> names_of(const CLI::Option& option) {
 
 bool is_flag(const CLI::Option& option) { return option.get_items_expected_max() == 0; }
 
+void warn_if_given(const CLI::App& command, const std::string& name, std::string_view reason) {
+  if (command.count(name) > 0) warn(text(name, " is ignored ", reason));
+}
+
 std::vector<std::string> listed_values(const CLI::Option& option) {
   std::string value = option.get_type_name();
   const bool all = value.starts_with('{') && value.ends_with('}');
@@ -211,7 +216,9 @@ int Parser::run(const std::vector<std::string>& arguments) {
   } catch (const CLI::Error& e) {
     throw Usage(e.what());
   }
-  return runs_.at(program_.get_subcommands().front())();
+  const CLI::App* command = program_.get_subcommands().front();
+  files_.check(*command);
+  return runs_.at(command)();
 }
 
 }  // namespace spiraltorch::command

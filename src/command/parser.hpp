@@ -4,8 +4,10 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "command/file_arguments.hpp"
 #include "command/outcome.hpp"
 
 /// What the program understands. CLI11 keeps commands and options, and checks them; here are what
@@ -28,6 +30,8 @@ class Parser {
   /// Reads the arguments and runs the command. Usage where they are wrong.
   int run(const std::vector<std::string>& arguments);
 
+  /// Every argument that names a file is entered here.
+  [[nodiscard]] FileArguments& files() { return files_; }
   [[nodiscard]] const CLI::App& program() const { return program_; }
   /// The command that was named, for a pointer to its help.
   [[nodiscard]] const std::string& command() const { return command_; }
@@ -35,6 +39,7 @@ class Parser {
  private:
   CLI::App program_;
   std::map<const CLI::App*, std::function<int()>> runs_;
+  FileArguments files_;
   std::string command_;
 };
 
@@ -60,6 +65,8 @@ CLI::Option* option(CLI::App& command, const std::string& name, const std::strin
 [[nodiscard]] std::vector<std::string> listed_values(const CLI::Option& option);
 /// Names with their dashes: "-k", "--closure", "--no-closure".
 [[nodiscard]] std::vector<std::string> names_of(const CLI::Option& option);
+/// Warns if the option is given, though it has no effect; `reason` is "without --checkpoint".
+void warn_if_given(const CLI::App& command, const std::string& name, std::string_view reason);
 /// Whether it takes no value.
 [[nodiscard]] bool is_flag(const CLI::Option& option);
 /// The command of this name, or null.

@@ -10,6 +10,7 @@
 #include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::command {
 namespace {
@@ -26,9 +27,9 @@ CyclePolicy cycles(const std::string& text) {
 
 }  // namespace
 
-void add_reading(CLI::App& command, Reading& into) {
+void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   const auto add = [&](const char* name, const char* value, const char* help, auto& to, auto read) {
-    option(command, name, value, help, to, read)->group(kReading);
+    return option(command, name, value, help, to, read)->group(kReading);
   };
   add("--columns", "CHILD,PARENT[,WEIGHT]",
       "columns by name, or by number from 0; found by the header otherwise", into.options.columns,
@@ -44,14 +45,15 @@ void add_reading(CLI::App& command, Reading& into) {
       into.options.encoding, word);
   command.add_flag("--reverse", into.options.reverse, "the file says parent, child")
       ->group(kReading);
-  command.add_flag("--lengths", into.options.lengths, "Newick's branch lengths are weights")
+  command.add_flag("--lengths", into.lengths, "Newick's branch lengths are weights")
       ->group(kReading);
   add("--relation", "NAME[,NAME]", "relations to read, such as part_of; is_a by default",
       into.options.relations, words);
   add("--format", "NAME", "such as outline, newick or csv; found by the content otherwise",
       into.options.format, word);
-  add("--with", "FILE[,FILE]", "further files of the same hierarchy, such as one with names",
-      into.more, words);
+  parser.files().inputs(add("--with", "FILE[,FILE]",
+                            "further files of the same hierarchy, such as one with names",
+                            into.more, words));
   add("--part", "NAME", "sheet of a workbook, or file of an archive", into.options.part, word);
   add("--cycles", "{raise,collapse,drop}",
       "refuse a cycle (raise), make it one node, or drop the edge that closes it", into.cycles,
@@ -82,9 +84,14 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
   }
   std::vector<std::string> paths{path};
   paths.insert(paths.end(), reading.more.begin(), reading.more.end());
-  Hierarchy out = paths.size() == 1 ? Hierarchy::read(path, reading.options)
-                                    : Hierarchy::read(paths, reading.options);
+  ReadOptions options = reading.options;
+  options.lengths |= reading.lengths;
+  Hierarchy out =
+      paths.size() == 1 ? Hierarchy::read(path, options) : Hierarchy::read(paths, options);
   check_interrupt();
+  if (reading.lengths && out.report().read_as.find("Newick") == std::string::npos) {
+    warn(text("--lengths is ignored for '", path, "': it is for trees in Newick's format"));
+  }
   return reading.cycles == CyclePolicy::raise ? out : out.without_cycles(reading.cycles);
 }
 

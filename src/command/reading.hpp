@@ -13,12 +13,13 @@ namespace spiraltorch::command {
 /// How a hierarchy is read, as the options of a command say.
 struct Reading {
   ReadOptions options{};
+  bool lengths = false;  ///< --lengths; a command that needs them sets those of `options`
   CyclePolicy cycles = CyclePolicy::raise;
   std::vector<std::string> more{};  ///< further files of the same hierarchy
 };
 
 /// Adds the options of `Reading` to a command that reads a hierarchy.
-void add_reading(CLI::App& command, Reading& into);
+void add_reading(Parser& parser, CLI::App& command, Reading& into);
 /// Those that were given, as they are typed: " --columns id,parent_id --reverse".
 [[nodiscard]] std::string typed_reading(const CLI::App& command);
 

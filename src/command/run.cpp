@@ -2,6 +2,8 @@
 
 #include <mutex>
 #include <new>
+#include <set>
+#include <string>
 
 #include "command/commands.hpp"
 #include "command/completion.hpp"
@@ -13,14 +15,15 @@
 namespace spiraltorch::command {
 namespace {
 
-// Warnings of the library as lines like the others, until the last command ends.
+// Warnings of the library as lines like the others, until the last command ends. Each is printed
+// once, though a command may train several times.
 class Warnings {
  public:
   Warnings() {
     const std::lock_guard lock(mutex);
     if (running++ > 0) return;
-    former =
-        set_warning_handler([](std::string_view message) { complain(text("warning: ", message)); });
+    printed().clear();
+    former = set_warning_handler(print_once);
   }
   ~Warnings() {
     const std::lock_guard lock(mutex);
@@ -30,6 +33,18 @@ class Warnings {
   Warnings& operator=(const Warnings&) = delete;
 
  private:
+  static std::set<std::string>& printed() {
+    static auto* const kAll = new std::set<std::string>;  // outlives other static objects
+    return *kAll;
+  }
+  static void print_once(std::string_view message) {
+    {
+      const std::lock_guard lock(mutex);
+      if (!printed().emplace(message).second) return;
+    }
+    complain(text("warning: ", message));
+  }
+
   static inline std::mutex mutex;
   static inline int running = 0;
   static inline WarningHandler former = nullptr;

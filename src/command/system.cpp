@@ -24,12 +24,14 @@ struct WordnetArguments {
 };
 
 int wordnet(const WordnetArguments& a) {
+  constexpr std::string_view kOtherFormats = ".csv .json .dot .gv .graphml .nwk .newick .tree .tre";
+  check_extension("--out", a.out, text(".tsv .tab .txt ", kOtherFormats));
   check_out(a.out);
   Hierarchy hierarchy = Hierarchy::wordnet_nouns(a.database);
   if (!a.subtree.empty()) hierarchy = hierarchy.subtree(a.subtree);
   {
     const Patience until_written;
-    hierarchy.write_tsv(a.out);
+    has_extension(a.out, kOtherFormats) ? hierarchy.write(a.out) : hierarchy.write_tsv(a.out);
   }
   const std::size_t edges = hierarchy.edges().size();
   if (a.json) {
@@ -130,8 +132,12 @@ void add_system(Parser& parser) {
       parser.add("wordnet", "extract WordNet's nouns or a subtree as an edge list",
                  {"wordnet --subtree mammal.n.01 --out mammals.tsv"}, [w] { return wordnet(*w); });
   option(wordnet_command, "--subtree", "NODE", "for example mammal.n.01", w->subtree, word);
-  option(wordnet_command, "--database", "PATH", "data.noun, or its folder", w->database, word);
-  option(wordnet_command, "--out", "PATH", "where to write the edges (TSV)", w->out, word)
+  FileArguments& files = parser.files();
+  files.input(
+      option(wordnet_command, "--database", "PATH", "data.noun, or its folder", w->database, word));
+  files
+      .output(option(wordnet_command, "--out", "PATH",
+                     "where to write the edges: TSV, or what the extension says", w->out, word))
       ->required();
   wordnet_command.add_flag("--json", w->json, kJson);
 

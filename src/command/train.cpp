@@ -104,6 +104,12 @@ class Checkpoint {
 HierarchyEmbedding fresh(EmbedArguments& a) {
   if (a.out.empty()) throw Usage("--out is required");
   if (a.dim) a.options.dim = *a.dim;
+  // The library cannot tell this objective from its default.
+  const std::string& goal = a.options.goal;
+  if (a.options.objective == "papers" &&
+      (goal == "parent" || goal == "links" || goal == "distances")) {
+    warn_if_given(*a.command, "--objective", text("with --goal ", goal));
+  }
   if (!a.dim && a.options.goal == "distances") {
     throw Usage("--dim auto: not with --goal distances, since it compares ranks of ancestors");
   }
@@ -149,10 +155,11 @@ Json results(const EmbedArguments& a, const Hierarchy& hierarchy,
 Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
                         HierarchyEmbedding& embedding) {
   const Patience until_saved;
+  const bool index = !a.resume.empty() && has_index(a.resume);
   const Training out =
       train(embedding, hierarchy, !a.resume.empty(), Checkpoint(embedding, a.out, a.every));
   const NoInterrupt again;
-  embedding.save(a.out);
+  embedding.save(a.out, index);
   return out;
 }
 
@@ -262,18 +269,24 @@ void add_training(Parser& parser) {
                   "embed tree.csv --resume tree.safetensors"},
                  [a] { return embed(*a); });
   a->command = &c;
-  option(c, "edges", "", "the hierarchy: a table of child and parent; - is standard input",
-         a->edges, word)
+  FileArguments& files = parser.files();
+  files
+      .input(option(c, "edges", "",
+                    "the hierarchy: a table of child and parent; - is standard input", a->edges,
+                    word))
       ->required();
-  option(c, "--out", "PATH", "where to write the embedding (safetensors)", a->out, word);
-  option(c, "--resume", "PATH", "go on with this unfinished embedding, exactly", a->resume, word);
+  files.output(
+      option(c, "--out", "PATH", "where to write the embedding (safetensors)", a->out, word),
+      kSafetensors);
+  files.updated(option(c, "--resume", "PATH", "go on with this unfinished embedding, exactly",
+                       a->resume, word));
   option(c, "--checkpoint-every", "N", "save --out each N epochs (20) or seconds (30s)", a->every,
          interval);
   c.add_flag("--eval", a->evaluate, "print how well the coordinates tell the hierarchy");
   c.add_flag("--report", a->report,
              "print where the coordinates are weak, and whether other settings would help");
   c.add_flag("--json", a->json, "results as JSON on standard output");
-  add_reading(c, a->reading);
+  add_reading(parser, c, a->reading);
   add_model(c, *a);
 }
 

@@ -109,11 +109,15 @@ void add_use(Parser& parser) {
                  {"eval tree.safetensors tree.csv --per-depth",
                   "eval tree.safetensors train.tsv --links test.tsv"},
                  [e] { return eval(*e); });
-  option(eval_command, "embedding", "", "what embed wrote", e->embedding, word)->required();
-  option(eval_command, "edges", "", "the hierarchy it was trained on; - is standard input",
-         e->edges, word)
+  FileArguments& files = parser.files();
+  files.input(option(eval_command, "embedding", "", "what embed wrote", e->embedding, word))
       ->required();
-  option(eval_command, "--links", "PATH", "rank these held-out edges instead", e->links, word);
+  files
+      .input(option(eval_command, "edges", "",
+                    "the hierarchy it was trained on; - is standard input", e->edges, word))
+      ->required();
+  files.input(
+      option(eval_command, "--links", "PATH", "rank these held-out edges instead", e->links, word));
   eval_command.add_flag("--distances", e->distances,
                         "how well distances follow the lengths of paths instead");
   eval_command.add_flag("--only-parents", e->only_parents,
@@ -121,13 +125,14 @@ void add_use(Parser& parser) {
   option(eval_command, "--sample", "N", "a quick look at N nodes", e->sample, whole);
   eval_command.add_flag("--per-depth", e->per_depth, "the figures of each depth, too");
   eval_command.add_flag("--json", e->json, "results as JSON on standard output");
-  add_reading(eval_command, e->reading);
+  add_reading(parser, eval_command, e->reading);
 
   const auto n = std::make_shared<NearestArguments>();
   CLI::App& nearest_command =
       parser.add("nearest", "the nodes nearest to one",
                  {"nearest mammals.safetensors dog.n.01 -k 5"}, [n] { return nearest(*n); });
-  option(nearest_command, "embedding", "", "what embed wrote", n->embedding, word)->required();
+  files.input(option(nearest_command, "embedding", "", "what embed wrote", n->embedding, word))
+      ->required();
   option(nearest_command, "name", "NODE", "a node, as the hierarchy names it", n->name, word)
       ->required();
   option(nearest_command, "-k", "N", "how many neighbours (10)", n->k, whole);

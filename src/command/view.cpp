@@ -70,7 +70,7 @@ void find_table(ViewArguments& a, bool drawn) {
   }
 }
 
-int view(ViewArguments& a) {
+int view(ViewArguments& a, const FileArguments& files) {
   const bool drawn = a.edges.empty() && !is_embedding(a.embedding);
   const std::string typed = typed_reading(*a.command);
   if (!drawn && a.edges.empty() && !typed.empty()) {
@@ -80,7 +80,10 @@ int view(ViewArguments& a) {
     throw Usage("--beside: got it for a hierarchy, expected two embeddings");
   }
   find_table(a, drawn);
-  if (a.out.empty()) check_page(a.out = page_of(a.embedding));
+  if (a.out.empty()) {
+    check_page(a.out = page_of(a.embedding));
+    files.check(*a.command, a.out);
+  }
   check_out(a.out);
   std::optional<Hierarchy> hierarchy;
   if (drawn || !a.edges.empty()) {
@@ -118,24 +121,28 @@ int view(ViewArguments& a) {
 
 void add_view(Parser& parser) {
   const auto a = std::make_shared<ViewArguments>();
+  FileArguments& files = parser.files();
   CLI::App& c = parser.add(
       "view", "a picture of a hierarchy or an embedding, as one HTML file",
       {"view tree.csv", "view staff.csv --columns name,manager --out staff.html --title Staff",
        "view staff.csv --colour team --size salary --link page",
        "view tree.safetensors --edges tree.csv --out tree.html"},
-      [a] { return view(*a); });
+      [a, &files] { return view(*a, files); });
   a->command = &c;
-  option(c, "embedding", "", "what embed wrote, or a hierarchy; - is a hierarchy on standard input",
-         a->embedding, word)
+  files
+      .input(option(c, "embedding", "",
+                    "what embed wrote, or a hierarchy; - is a hierarchy on standard input",
+                    a->embedding, word))
       ->required();
-  option(c, "--out", "PATH", "where to write the page (the file's name with .html, here)", a->out,
-         word);
-  option(c, "--edges", "PATH", "the embedding's hierarchy: draws edges, sizes and branches",
-         a->edges, word);
+  files.output(option(c, "--out", "PATH",
+                      "where to write the page (the file's name with .html, here)", a->out, word),
+               ".html .htm");
+  files.input(option(c, "--edges", "PATH",
+                     "the embedding's hierarchy: draws edges, sizes and branches", a->edges, word));
   option(c, "--title", "TEXT", "heading of the page (its file's name)", a->shown.title, word);
   c.add_flag("--json", a->json, "results as JSON on standard output");
   const auto show = [&c](const char* name, const char* value, const char* help, auto& into) {
-    option(c, name, value, help, into, word)->group(kShown);
+    return option(c, name, value, help, into, word)->group(kShown);
   };
   ViewColumns& columns = a->shown.columns;
   show("--colour,--color", "COLUMN", "kinds, numbers or colours such as #2b6fdb", columns.colour);
@@ -143,9 +150,10 @@ void add_view(Parser& parser) {
   show("--text", "COLUMN", "what a node's card says", columns.text);
   show("--link", "COLUMN", "addresses, in the card", columns.link);
   show("--image", "COLUMN", "addresses of pictures, which the page loads then", columns.image);
-  show("--table", "PATH", "the file with these columns (the hierarchy's own)", a->shown.table);
-  show("--beside", "PATH", "a second embedding, shown at the right", a->beside);
-  add_reading(c, a->reading);
+  files.input(
+      show("--table", "PATH", "the file with these columns (the hierarchy's own)", a->shown.table));
+  files.input(show("--beside", "PATH", "a second embedding, shown at the right", a->beside));
+  add_reading(parser, c, a->reading);
 }
 
 }  // namespace spiraltorch::command

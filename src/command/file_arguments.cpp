@@ -1,0 +1,117 @@
+#include "command/file_arguments.hpp"
+
+#include <filesystem>
+#include <system_error>
+
+#include "base/small_letters.hpp"
+#include "command/files.hpp"
+#include "command/outcome.hpp"
+#include "command/values.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "system/file.hpp"
+
+namespace spiraltorch::command {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Other programs go by these. A name without one of them promises no format.
+constexpr std::string_view kKnownExtensions =
+    ".csv .tsv .tab .txt .json .jsonl .ndjson .xml .yaml .yml .md .html .htm .svg .png .jpg .jpeg "
+    ".pdf .npy .npz .safetensors .parquet .arrow .feather .xls .xlsx .ods .dot .gv .graphml .gexf "
+    ".nwk .newick .obo .owl .ttl .gz .zst .xz .bz2 .zip .tar";
+
+// Where a file is or would be made: a link may lead to one that is not there yet.
+fs::path destination_of(fs::path path) {
+  constexpr int kMostLinks = 40;  // Linux follows as many
+  std::error_code unknown;
+  for (int i = 0; i < kMostLinks && fs::is_symlink(path, unknown); ++i) {
+    path = path.parent_path() / fs::read_symlink(path, unknown);
+  }
+  const fs::path whole = fs::weakly_canonical(fs::absolute(path, unknown), unknown);
+  return whole.empty() ? path : whole;
+}
+
+bool is_same_output(const std::string& one, const std::string& other) {
+  const fs::path a = system::path_of(one), b = system::path_of(other);
+  return !system::is_device(one) &&
+         (is_same_file(one, other) || destination_of(a) == destination_of(b));
+}
+
+// Pages and embeddings may lie in a folder of tables: they are not read with it.
+bool may_be_table(const std::string& path) {
+  return !extension_of(path).empty() && !has_extension(path, ".html .htm") && !is_embedding(path);
+}
+
+// Whether reading `input` reads that file. Of a folder the `part` is read, else its tables.
+bool reads_file(const std::string& input, const CLI::Option* part, const std::string& file) {
+  const fs::path path = system::path_of(input == "-" ? "/dev/stdin" : input);
+  const auto is_it = [&](const fs::path& p) { return is_same_file(file, system::text_of(p)); };
+  std::error_code error;
+  if (!fs::is_directory(path, error)) return is_it(path);
+  if (part != nullptr && part->count() > 0) {
+    return is_it(path / system::path_of(part->results().back()));
+  }
+  for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
+    if (is_it(at->path()) && may_be_table(system::text_of(at->path()))) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string extension_of(const std::string& path) {
+  return small_letters(system::text_of(system::path_of(path).extension()));
+}
+
+bool has_extension(const std::string& path, std::string_view extensions) {
+  const std::string extension = extension_of(path);
+  return !extension.empty() && text(extensions, ' ').find(extension + ' ') != std::string::npos;
+}
+
+void check_extension(std::string_view argument, const std::string& path,
+                     std::string_view extensions) {
+  if (has_extension(path, extensions) || !has_extension(path, kKnownExtensions)) return;
+  throw Failure(text(argument, ": got '", path, "', but ", extension_of(path),
+                     " is not a format that is written here, expected a name that ends in ",
+                     extensions.find(' ') == std::string_view::npos ? "" : "one of ", extensions));
+}
+
+std::vector<FileArguments::Given> FileArguments::given(const CLI::App& command) const {
+  std::vector<Given> out;
+  for (const CLI::Option* option : command.get_options()) {
+    const auto role = roles_.find(option);
+    if (role == roles_.end() || option->count() == 0) continue;
+    const std::string& value = option->results().back();
+    for (std::string& path : role->second.several ? words(value) : std::vector{value}) {
+      if (!path.empty()) out.push_back({option->get_name(), std::move(path), role->second});
+    }
+  }
+  return out;
+}
+
+void FileArguments::check(const CLI::App& command, const std::string& default_output) const {
+  std::vector<Given> all = given(command);
+  if (!default_output.empty()) all.push_back({"--out", default_output, {Use::output}});
+  const CLI::Option* part = command.get_option_no_throw("--part");
+  for (const Given& out : all) {
+    if (out.role.use < Use::output) continue;
+    bool is_update = false;
+    for (const Given& other : all) {
+      const bool is_input = other.role.use < Use::output;
+      const bool clash = is_input ? reads_file(other.path, part, out.path)
+                                  : &other != &out && is_same_output(out.path, other.path);
+      if (!clash) continue;
+      is_update = out.role.use == Use::output && other.role.use == Use::updated;
+      if (is_update) continue;
+      throw Failure(text("got '", out.path, "' for two files, the output '", out.argument,
+                         "' and the ", is_input ? "input '" : "output '", other.argument,
+                         "', expected another file for each"));
+    }
+    if (!is_update && !out.role.extensions.empty()) {
+      check_extension(out.argument, out.path, out.role.extensions);
+    }
+  }
+}
+
+}  // namespace spiraltorch::command
