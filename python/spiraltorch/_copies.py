@@ -117,7 +117,7 @@ def _own_buffers(module: Module) -> dict[str, _core.Tensor]:
 
 
 def _module_state(self: Module) -> dict[str, Any]:
-    native = type(self).__module__ == _core.__name__
+    native = type(self).__module__ == _core.__name__ and type(self) is not _core.Module
     holds = isinstance(self, _core.Sequential | _core.ModuleList)
     own = self.named_parameters() if native and not holds else []
     state: dict[str, Any] = {
@@ -129,7 +129,7 @@ def _module_state(self: Module) -> dict[str, Any]:
     if not native:
         state["attributes"] = {
             name: _one_handle(value) if isinstance(value, _core.Parameter) else value
-            for name, value in vars(self).items()
+            for name, value in getattr(self, "__dict__", {}).items()
             if name not in state["buffers"]
         }
     return state
