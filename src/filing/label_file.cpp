@@ -86,7 +86,8 @@ class Labeller {
 
   void add(std::string& line, std::string_view cell) const {
     std::string guarded;
-    if (options_.guard_formulas) cell = guarded = write::without_formula(cell);
+    if (options_.guard_formulas)
+      cell = guarded = write::without_formula(write::without_inner_formulas(cell));
     const auto needs_quotes = [](char c) {
       return c == ',' || c == ';' || c == '"' || static_cast<unsigned char>(c) < ' ';
     };

@@ -283,7 +283,7 @@ def test_the_default_token_is_a_secret_of_the_user(cards, tmp_path, run_id):
     [(1, "2", 0, 2), (2, "1(x2)", 1, 1), (4, "1(x3),2", 2, 1), (4, "1(x3),2", 3, 2)],
 )
 def test_ranks_of_slurm_divide_the_cores_of_their_node(cards, nodes, tasks, node, local):
-    program = "import spiraltorch as st; st.dist.init(); print('threads', st.num_threads())"
+    program = "import spiraltorch as st; st.dist.init(); print(f'threads {st.num_threads()} ')"
     cores = int(subprocess.check_output([sys.executable, "-c", program]).split()[1])
     step = {"NUM_TASKS": 2, "NUM_NODES": nodes, "TASKS_PER_NODE": tasks}
     settings = {f"SLURM_STEP_{name}": str(value) for name, value in step.items()}

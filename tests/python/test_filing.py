@@ -360,3 +360,14 @@ def test_a_stored_model_answers_as_it_did(root: Path, head: str) -> None:
         answer = stored.predict(case["text"], features=case["features"])
         assert list(answer.path) == case["path"]
         assert answer.confidences == pytest.approx(case["confidences"], abs=1e-4)
+
+
+def test_guarded_output_has_no_formula_behind_a_semicolon(tmp_path):
+    classifier = PathClassifier()
+    classifier.fit(["saw", "tea"], ["tool", "food"])
+    (tmp_path / "in.csv").write_text('id,name\n1,"saw;=1+1;"\n', encoding="utf-8")
+    classifier.label_file(
+        tmp_path / "in.csv", tmp_path / "out.csv", text="name", guard_formulas=True
+    )
+    cells = (tmp_path / "out.csv").read_text(encoding="utf-8").split(";")
+    assert "'=1+1" in cells

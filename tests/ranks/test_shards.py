@@ -284,3 +284,8 @@ def test_a_folder_holds_the_shards_of_one_save(comm, folder, shards):
     embedding.save(out)
     names, listed = files()
     assert names == listed | {"mine.safetensors"}
+
+
+def test_an_option_without_effect_warns(shards):
+    with pytest.warns(RuntimeWarning, match="batch"):
+        dist.ShardedEmbedding(shards, batch=7, **OPTIONS).fit(lambda p: False)

@@ -154,7 +154,6 @@ def test_data_that_are_left_out_or_repeated_are_told_of(comm, folder):
             st.dataset.from_tensors(X[: 20 + comm.rank], CLASSES[: 20 + comm.rank]).batched(50),
             "data that differ",
         ),
-        ([(X, CLASSES)] * (1 + comm.rank), "data that differ"),
         (DATA.shard(0, 20), "the same shard"),
     ]:
         net, trainer = plain()

@@ -14,6 +14,7 @@
 #include "embed/tiles/shared_engine.hpp"
 #include "embed/tiles/training.hpp"
 #include "embed/training_turn.hpp"
+#include "embed/unused_options.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "system/process.hpp"
@@ -218,6 +219,7 @@ ShardedEmbedding::ShardedEmbedding(const ShardedHierarchy& hierarchy, EmbeddingO
 
 bool ShardedEmbedding::fit(const ProgressCallback& progress) {
   const TrainingTurn turn(state_->in_training, "fit");
+  warn_of_unused_options("fit", state_->options);
   bool is_done = false;
   state_->group().together("fit", embedding_facts(*state_), [&] {
     ShardTraining training(*state_, "fit");
