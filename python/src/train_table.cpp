@@ -36,7 +36,7 @@ others train. `rows` are anything that `dataset.from_table` takes, or its Table.
 
 - `target`: the column that is to be predicted, by name or number.
 - `holdout`: the share of the rows that only test.
-- `test_rows`: the numbers of these rows instead. Passing an empty list holds out none.
+- `test_rows`: the numbers of these rows instead. An empty list leaves them to `holdout`, and warns.
 - `hidden`: sizes of the layers beside the linear part; None: it stands alone.
 - `dropout`: the share of their outputs that training drops at random.
 - `epochs`: passes over the rows; by default as many as make 2,000 steps, from 10 to 200.
@@ -166,8 +166,7 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
   return nb::cast<const Table&>(kept);
 }
 
-// The default of `test_rows`. It prints as [], but only an empty list of the caller's means no
-// rows.
+// The default of `test_rows`. It prints as [], but only an empty list of the caller's warns.
 nb::handle unset_test_rows() {
   static const nb::handle kUnset = nb::list().release();
   return kUnset;
@@ -194,11 +193,9 @@ TableFit fit_table(Given<"Table | spiraltorch.typing.TableRows"> rows, GivenColu
     if (!nb::try_cast(test_rows, options.test_rows)) {
       throw nb::type_error("[fit_table] test_rows: expected a sequence of row numbers");
     }
-    // Beside an empty list, a holdout that the caller chose still holds.
-    if (options.test_rows.empty() && options.holdout == FitTableOptions{}.holdout) {
-      options.holdout = 0.0;
-    } else if (options.test_rows.empty() && options.holdout > 0.0) {
-      st::warn("[fit_table] test_rows has no effect: it is empty, and holdout draws the test rows");
+    if (options.test_rows.empty() && options.holdout > 0.0) {
+      st::warn(st::text("[fit_table] test_rows has no effect: it is empty, so holdout=",
+                        options.holdout, " draws the test rows. holdout=0 holds out no rows"));
     }
   }
   nb::object kept;
