@@ -85,6 +85,9 @@ void bind_making(Class& c) {
       "- `feature_weight`: of all features together, beside the texts' 1.\n"
       "- `separator`: between the levels of a label that is one string.\n"
       "- `seed`: of the random numbers.");
+}
+
+void bind_properties(Class& c) {
   c.def_prop_ro(
       "options",
       [](const PathClassifier& self) {
@@ -296,8 +299,8 @@ void bind_filing(nb::module_& m) {
   Class c(m, "PathClassifier",
           "Files texts under a taxonomy: learns from labelled texts, and answers with a path and a "
           "confidence for each level.");
-  for (const auto bind :
-       {bind_making, bind_learning, bind_questions, bind_label_file, bind_storing}) {
+  for (const auto bind : {bind_making, bind_properties, bind_learning, bind_questions,
+                          bind_label_file, bind_storing}) {
     bind(c);
   }
 }

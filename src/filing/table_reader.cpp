@@ -33,6 +33,14 @@ bool has_no_value(const io::Table& record) {
   return true;
 }
 
+// Empty rows above the header are no rows of the table.
+bool next_with_value(io::Table& table) {
+  while (table.next()) {
+    if (!has_no_value(table)) return true;
+  }
+  return false;
+}
+
 // How a file's text begins, also if it is compressed or in another encoding.
 std::string first_text(const char* op, io::Lookahead& file, const PathColumns& columns) {
   auto beginning = std::make_unique<io::TextBytes>(file.ahead(4 * io::kPiece));
@@ -72,6 +80,7 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
                            .delimiter = columns.delimiter,
                            .encoding = columns.encoding,
                            .comment = "",  // "#2 pencils"
+                           .of_samples = columns.label.empty(),
                            .longest = std::size_t{1} << 26,
                            .check_text = false};  // it would refuse NUL
   auto bytes = std::make_unique<io::Lookahead>(io::open_file(op, path));
@@ -98,8 +107,9 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
   require(!columns_.text.empty() || !columns_.features.empty(), Errc::invalid_value, op,
           "text: got no columns, expected the names of those to file by");
   table_ = opened(op, path, columns_);
-  is_ahead_ = table_->next();
-  if (is_ahead_ && table_->names().empty()) {
+  const bool has_header = table_->format() != "JSON" && table_->names().empty();
+  is_ahead_ = has_header ? next_with_value(*table_) : table_->next();
+  if (is_ahead_ && has_header && table_->names().empty()) {
     read_header();
     is_ahead_ = false;
   }
@@ -181,7 +191,7 @@ void TableReader::read_header() {
       warn(text(op_, ": the header is in line ", table_->place().line,
                 ", and what stands above it is left out"));
     }
-    if (is_header || !table_->next()) return;
+    if (is_header || !next_with_value(*table_)) return;
   }
 }
 

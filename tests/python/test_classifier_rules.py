@@ -115,7 +115,25 @@ def test_an_empty_text_keeps_its_row(tmp_path, suffix):
     with heard() as warned:
         path = written(tmp_path, suffix, {"name": names, "note": names})
         rows = labelled(classifier, path, text="name")
-    assert len(rows) == 4 or warned == ["label_file: left out blank rows: 2"]
+    assert [(row["path"],) for row in rows] == classifier.predict_many(names).paths
+    assert not warned
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "texts"),
+    [
+        ("a.csv", "\n\nname\nsaw\n\ntea\n\n", ["saw", "", "tea"]),
+        ("a.csv", ",\nname,note\n,\nsaw,a\n,\n", ["", "saw", ""]),
+        ("a.jsonl", '{}\n{"name": "saw"}\n{"name": "tea"}\n', ["", "saw", "tea"]),
+    ],
+)
+def test_empty_rows_at_the_ends_of_a_file(tmp_path, name, content, texts):
+    classifier = PathClassifier()
+    classifier.fit(["saw", "tea"], ["tool", "food"])
+    (tmp_path / name).write_text(content)
+    with heard() as warned:
+        rows = labelled(classifier, tmp_path / name, text="name")
+    assert ([row["name"] for row in rows], warned) == (texts, [])
 
 
 def one_row(rows):
