@@ -30,16 +30,16 @@ Purpose purpose_of(const std::string& path) {
                                       "notice",  "changelog", "checksum", "md5sum",
                                       "sha1sum", "sha256sum", "sha512sum"};
   constexpr std::string_view kTexts[]{"", ".txt", ".md", ".rst", ".html", ".rtf"};
+  constexpr std::string_view kChecksums[]{".md5", ".sha1", ".sha256", ".sha512", ".crc"};
   const std::string name = small_letters(last_part(path));
   if (name.starts_with('.') || name.starts_with("~$") || path.starts_with("__MACOSX/") ||
-      name == "thumbs.db" || name == "desktop.ini") {
+      name == "thumbs.db" || name == "desktop.ini" || name == "_success") {
     return Purpose::no_data;
   }
   const std::string_view ending =
       std::string_view(name).substr(std::min(name.find_last_of('.'), name.size()));
-  if (std::find(std::begin(kTexts), std::end(kTexts), ending) == std::end(kTexts)) {
-    return Purpose::data;
-  }
+  if (std::ranges::find(kChecksums, ending) != std::end(kChecksums)) return Purpose::no_data;
+  if (std::ranges::find(kTexts, ending) == std::end(kTexts)) return Purpose::data;
   for (const std::string_view word : kAbout) {
     if (!name.starts_with(word)) continue;
     const bool is_longer = name[word.size()] >= 'a' && name[word.size()] <= 'z';
@@ -195,8 +195,8 @@ std::vector<std::size_t> data_files(const std::vector<std::string>& names) {
   return tables.empty() ? out : tables;
 }
 
-void warn_of_unread(const char* op, const std::string& path, const std::vector<std::string>& names,
-                    const std::vector<std::size_t>& read) {
+std::vector<std::string> unread_files(const std::vector<std::string>& names,
+                                      const std::vector<std::size_t>& read) {
   std::vector<bool> is_read(names.size());
   for (const std::size_t i : read) is_read[i] = true;
   std::vector<std::string> unread;
@@ -205,6 +205,12 @@ void warn_of_unread(const char* op, const std::string& path, const std::vector<s
     if (is_read[i] || name == "meta.xml" || name == "eml.xml") continue;  // Darwin Core's metadata
     if (purpose_of(names[i]) != Purpose::no_data) unread.push_back(names[i]);
   }
+  return unread;
+}
+
+void warn_of_unread(const char* op, const std::string& path, const std::vector<std::string>& names,
+                    const std::vector<std::size_t>& read) {
+  const std::vector<std::string> unread = unread_files(names, read);
   if (unread.empty()) return;
   warn(text(op, ": ", path, path.empty() ? "" : ": ", unread.size(),
             unread.size() == 1 ? " file is" : " files are", " not read: ", shown_names(unread),

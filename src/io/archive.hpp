@@ -90,7 +90,11 @@ class ArchivedTables final : public Table {
 /// The places of the files that hold data, by their names: neither a README or a licence nor what
 /// systems leave behind; where some end as a table's name does, those alone.
 [[nodiscard]] std::vector<std::size_t> data_files(const std::vector<std::string>& names);
-/// Warns of those `names` of an archive or folder that may hold data and are not among `read`.
+/// Those `names` of an archive or folder that may hold data and are not among `read`: no README,
+/// licence, checksum or system file.
+[[nodiscard]] std::vector<std::string> unread_files(const std::vector<std::string>& names,
+                                                    const std::vector<std::size_t>& read);
+/// Warns of the `unread_files`, if there are any.
 void warn_of_unread(const char* op, const std::string& path, const std::vector<std::string>& names,
                     const std::vector<std::size_t>& read);
 /// Whether a name ends as that of a table in a format that is read, packed or not.

@@ -3,6 +3,7 @@
 import datetime
 import gzip
 import io
+import shutil
 import tarfile
 import zipfile
 
@@ -329,6 +330,22 @@ def test_taxonomy_of_ncbi(tmp_path):
     assert edges(h) == [("2", "1"), ("7", "2")]
     assert labelled(h) == [("Azorhizobium caulinodans", "Bacteria"), ("Bacteria", "root")]
     assert h.index("eubacteria") == h.index('"Bacteria" Cavalier-Smith 1987') == h.index("2")
+
+
+@pytest.mark.parametrize("packed", [False, True])
+@pytest.mark.parametrize("unread", [None, "part-00001", "licenses.txt", "more/b.dat"])
+def test_unread_files_are_named_in_one_warning(tmp_path, recwarn, packed, unread):
+    path = tmp_path / "tree"
+    for name in ("a.csv", "README.md", "LICENSE", "a.csv.md5", "_SUCCESS", ".hidden", unread):
+        if name:
+            (path / name).parent.mkdir(exist_ok=True)
+            (path / name).write_text("dog,mammal\nmammal,animal\n")
+    if packed:
+        path = shutil.make_archive(path, "zip", path)
+    assert edges(Hierarchy.read(path)) == sorted(CHAIN)
+    assert len(recwarn) == bool(unread)
+    if unread:
+        assert f"1 file is not read: '{unread.split('/')[0]}" in str(recwarn[0].message)
 
 
 def test_a_folder_without_tables_says_what_to_do(tmp_path):

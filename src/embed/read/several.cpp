@@ -201,27 +201,35 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
     rest.part.reset();
     return Hierarchy::read(file, rest);
   }
-  std::vector<std::string> names, found;
+  std::vector<std::string> names, subfolders, found;
   std::error_code error;
   for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
        at.increment(error)) {
     std::error_code unknown;
-    if (at->is_regular_file(unknown)) names.push_back(system::text_of(at->path().filename()));
+    const std::string name = system::text_of(at->path().filename());
+    if (at->is_regular_file(unknown)) names.push_back(name);
+    const bool is_hidden = name.starts_with('.') || name.starts_with('_');
+    if (!is_hidden && at->is_directory(unknown)) subfolders.push_back(name + "/*");
   }
   if (error) {
     fail(Errc::io, kReadSeveral,
          text("folder: got '", path, "' (", error.message(), "), expected one to read"));
   }
   std::sort(names.begin(), names.end());
-  for (const std::size_t i : io::data_files(names)) {
-    if (io::is_table_name(names[i]))
-      found.push_back(system::text_of(folder / system::path_of(names[i])));
+  std::vector<std::size_t> tables = io::data_files(names);
+  std::erase_if(tables, [&names](std::size_t i) { return !io::is_table_name(names[i]); });
+  found.reserve(tables.size());
+  for (const std::size_t i : tables) {
+    found.push_back(system::text_of(folder / system::path_of(names[i])));
   }
   if (found.empty()) {
     refuse_tables(path, "a folder without tables",
                   text("a file, or, for the tree of the folders themselves, what `find ", path,
                        " > paths.txt` writes"));
   }
+  std::sort(subfolders.begin(), subfolders.end());
+  names.insert(names.end(), subfolders.begin(), subfolders.end());
+  io::warn_of_unread(kReadSeveral, path, names, tables);
   return read_files(found, options);
 }
 

@@ -14,15 +14,6 @@
 namespace spiraltorch::distributed {
 namespace {
 
-// "a.csv.md5" beside "a.csv".
-bool is_checksum_file(const std::string& name, const std::set<std::string>& neighbours) {
-  constexpr std::string_view kSuffixes[]{".md5", ".sha1", ".sha256", ".sha512", ".crc"};
-  return std::ranges::any_of(kSuffixes, [&](std::string_view suffix) {
-    return name.ends_with(suffix) &&
-           neighbours.contains(name.substr(0, name.size() - suffix.size()));
-  });
-}
-
 // Lists the files that may hold edges. It follows links to folders, and enters each folder once.
 class FolderWalk {
  public:
@@ -63,7 +54,7 @@ class FolderWalk {
       if (has_save && (name == kShardList || is_saved_shard(name))) continue;
       if (std::filesystem::is_directory(root_ / system::path_of(path), ignored)) {
         enter(path + '/');
-      } else if (!is_checksum_file(name, entries)) {
+      } else {
         names_.push_back(path);
       }
     }
@@ -77,12 +68,8 @@ class FolderWalk {
 void add_folder(const std::string& path, std::vector<std::string>& out) {
   const FolderWalk walk(path);
   const std::vector<std::size_t> tables = io::data_files(walk.names());
-  std::vector<std::string> skipped;
-  for (std::size_t i = 0; i < walk.names().size(); ++i) {
-    const std::string& name = walk.names()[i];
-    std::ranges::binary_search(tables, i) ? out.push_back(walk.path_of(name))
-                                          : skipped.push_back(name);
-  }
+  for (const std::size_t i : tables) out.push_back(walk.path_of(walk.names()[i]));
+  const std::vector<std::string> skipped = io::unread_files(walk.names(), tables);
   if (skipped.empty()) return;
   warn(text("[read] folder '", path, "': skipped ", skipped.size(),
             skipped.size() == 1 ? " file" : " files", " not named like a table of edges: ",
