@@ -238,6 +238,13 @@ def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
     return _make_table_model, (content, parts)
 
 
+def _copy_table_model(self: TableModel) -> TableModel:
+    """With weights of its own, unlike the shallow copies of other modules."""
+    import copy
+
+    return copy.deepcopy(self)
+
+
 def _make_mask(ones: _core.Tensor) -> _core.Mask:
     return ones > 0
 
@@ -276,6 +283,7 @@ def install() -> None:
     core.Scheduler.__reduce__ = _reduce_scheduler
     core.Loss.__reduce__ = _reduce_by_text
     core.TableModel.__reduce__ = _reduce_table_model
+    core.TableModel.__copy__ = _copy_table_model
     core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
     core.Mask.__reduce__ = _reduce_mask
     core.DataLoader.__copy__ = core.DataLoader.__deepcopy__ = _copy_loader

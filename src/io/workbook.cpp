@@ -9,6 +9,7 @@
 #include "io/unpack.hpp"
 #include "io/workbook_parts.hpp"
 #include "io/workbook_sheet.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -65,6 +66,16 @@ std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
   return told ? std::move(lines) : nullptr;
 }
 
+// A damaged sheet that is not read does no harm.
+template <class Open>
+bool is_empty_sheet(const Open& open) {
+  try {
+    return !open()->next();
+  } catch (const FormatError&) {
+    return false;
+  }
+}
+
 }  // namespace
 
 // The archive's directory tells whether it is a workbook; the first bytes only let it be guessed.
@@ -109,10 +120,13 @@ std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,
   code.code = options.code;
   auto table = std::make_unique<SheetTable>(*archive, sheets[chosen].file, shared, options,
                                             read_merged(*archive, sheets[chosen].file, code));
-  const auto hidden = std::count_if(sheets.begin(), sheets.end(),
-                                    [](const SheetPart& sheet) { return sheet.hidden; });
-  table->leave_out("other sheets", std::ssize(sheets) - 1 - (options.part ? 0 : hidden));
-  if (!options.part) table->leave_out("hidden sheets", hidden);
+  std::int64_t others = 0, hidden = 0;
+  for (std::size_t i = 0; i < sheets.size(); ++i) {
+    if (i == chosen || is_empty_sheet([&] { return open(i); })) continue;
+    ++(sheets[i].hidden && !options.part ? hidden : others);
+  }
+  table->leave_out("other sheets", others);
+  table->leave_out("hidden sheets", hidden);
   return table;
 }
 

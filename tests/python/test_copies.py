@@ -365,6 +365,15 @@ def test_a_copied_optimiser_trains_the_copied_table_model(twin):
     assert all(module.training for module in twin(first).modules())
 
 
+def test_a_shallow_copy_of_a_table_model_has_weights_of_its_own():
+    rows = {"x": [i / 7 for i in range(20)]}
+    model = st.fit_table({**rows, "y": rows["x"]}, "y", epochs=1).model
+    best, before = copy.copy(model), model.predict(rows).values
+    model(model.encoding.encode(rows)).mean().backward()
+    optim.SGD(model.parameters(), lr=0.1).step()
+    assert best.predict(rows).values == before != model.predict(rows).values
+
+
 @pytest.mark.parametrize("texts", [None, ["green tea", "black tea", "coffee"]])
 def test_a_projector_with_an_ngram_encoder_is_copied(texts):
     encoder = st.NgramEncoder(16, -0.5, texts)

@@ -1,5 +1,6 @@
 """What a table's cells are taken for, in training and in new rows."""
 
+import datetime
 import json
 
 import numpy as np
@@ -210,3 +211,52 @@ def test_stored_models_predict_what_they_did(root, tmp_path, version):
     for name, values in json.loads((folder / f"version-{version}.json").read_text()).items():
         for opened in (model, st.TableModel.open(tmp_path / "again")):
             assert opened.predict(folder / name).values == pytest.approx(values, rel=1e-5)
+
+
+@pytest.mark.parametrize("style", ["%.1f", "%.2f", "%.3f", "%f", "%.18e"])
+def test_whole_numbers_printed_as_floats_are_named_as_integers(write, style):
+    rows = "".join(f"{style % (i % 3 * 6)},{style % (i % 2 * 11 - 1)}\n" for i in range(60))
+    encoding = from_table(write("k,y\n" + rows), "y").loader().encoding
+    assert encoding.classes == ["-1", "10"]
+    assert sorted(encoding.names()) == ["k=0", "k=12", "k=6"]
+    new = encoding.encode({"k": [12, "12", "12.00", style % 12]}).tolist()
+    assert new == [[name == "k=12" for name in encoding.names()]] * 4
+
+
+def test_codes_that_differ_in_their_last_zeros_stay_apart():
+    codes = ["250.0", "250.00", "401.0"]
+    assert from_table({"x": range(30), "y": codes * 10}, "y").classes == codes
+
+
+def test_repeated_times_in_nanoseconds_are_numbers():
+    times = [(1_700_000_000 + 86_400 * (i // 4)) * 10**9 for i in range(200)]
+    table = from_table({"t": times, "y": [*"ab"] * 100}, "y")
+    np.testing.assert_allclose(inputs_of(table)[:, 0], scaled(times), atol=1e-5)
+
+
+@pytest.fixture
+def hours_in_a_sheet(tmp_path):
+    def write(hours):
+        book = pytest.importorskip("openpyxl").Workbook()
+        book.active.append(["d", "y"])
+        for i, value in enumerate(hours):
+            book.active.append([datetime.timedelta(hours=value), "ab"[i % 2]])
+        book.create_sheet("empty")  # which needs no warning
+        book.save(tmp_path / "hours.xlsx")
+        return tmp_path / "hours.xlsx"
+
+    return write
+
+
+def test_elapsed_times_in_a_sheet_are_measurements(hours_in_a_sheet):
+    hours = range(-5, 295, 5)
+    table = from_table(hours_in_a_sheet(hours), "y")
+    np.testing.assert_allclose(inputs_of(table)[:, 0], scaled(hours), atol=1e-5)
+
+
+def test_an_encoding_of_version_1_reads_elapsed_times_as_dates_of_1900(hours_in_a_sheet):
+    dates = {"d": ["1900-01-01T12:00:00", "1900-01-20T03:00:00", "1900-03-01T06:00:00"]}
+    stored = json.loads(from_table(dates | {"y": [*"aba"]}, "y").loader().encoding.to_json())
+    encoding = st.dataset.TableEncoding.from_json(json.dumps(stored | {"version": 1}))
+    sheet = hours_in_a_sheet([36, 20 * 24 + 3, 61 * 24 + 6])  # serial 61 is 1 March
+    assert encoding.encode(sheet).tolist() == encoding.encode(dates).tolist()

@@ -54,7 +54,8 @@ std::string CellForm::name_of(std::string_view text, bool typed) const {
     return number ? to_text(*number) : std::string(text);
   }
   if (typed) return name_of_number(text);
-  return std::string(integers ? plain_integer(text).value_or(text) : text);
+  const auto whole = integers ? printed_integer(text, decimal) : std::nullopt;
+  return whole ? *whole : std::string(text);
 }
 
 void CellForm::set_range(double least, double most) noexcept {

@@ -29,7 +29,7 @@ struct CellForm {
   bool fixed_decimal = false;  ///< new rows cannot have the other mark
   DateOrder order = DateOrder::day_first;
   bool numeric = false;   ///< the names of the categories are numbers
-  bool integers = false;  ///< they are plain whole numbers, so "1.0" is "1"
+  bool integers = false;  ///< they are plain whole numbers, so "1.00" is "1"
   bool by_value = false;  ///< names that are equal as doubles are one, as in format version 1
   bool signs = false;     ///< "-" and "." are values, as "+" is
   bool literal = false;   ///< "NA" and the other usual gaps are values

@@ -200,7 +200,29 @@ std::optional<double> time_of(Cursor& text, const Digits& hour) {
   return kHour * hours + kMinute * minute.value + seconds;
 }
 
+// "36:00:00" and "-0:30:00", as sheets show them.
+std::optional<double> elapsed_time(std::string_view written) {
+  constexpr std::size_t kMostDigits = 8;
+  Cursor text(written);
+  const double sign = text.take('-') ? -1.0 : 1.0;
+  const Digits hours = text.digits();
+  if (hours.count == 0 || hours.count > kMostDigits) return {};
+  double seconds = hours.value;
+  for (int part = 0; part < 2; ++part) {
+    const Digits next = text.take(':') ? text.digits() : Digits{};
+    if (next.count != 2 || next.value > 59) return {};
+    seconds = kMinute * seconds + next.value;
+  }
+  return text.done() ? std::optional(sign * seconds) : std::nullopt;
+}
+
 }  // namespace
+
+double as_sheet_date(double elapsed) noexcept {
+  constexpr double kDayZero = -25568 * kDay;  // 31 December 1899
+  if (elapsed < kDay) return elapsed;
+  return kDayZero + elapsed - (elapsed < 60 * kDay ? 0.0 : kDay);  // sheets have 29 February 1900
+}
 
 std::optional<Moment> read_date(std::string_view written, DateOrder order) {
   constexpr std::size_t kLongest = 48;
@@ -208,6 +230,7 @@ std::optional<Moment> read_date(std::string_view written, DateOrder order) {
   // A frame with gaps has "20230115.0".
   if (written.size() == 10 && written.ends_with(".0")) written.remove_suffix(2);
   if (written.size() < 4 || written.size() > kLongest) return {};
+  if (const auto elapsed = elapsed_time(written)) return Moment{*elapsed, false, true};
   Cursor text(written);
   std::optional<Date> date;
   if (text.at_hand() >= '0' && text.at_hand() <= '9') {

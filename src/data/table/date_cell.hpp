@@ -22,9 +22,13 @@ struct Moment {
 };
 
 /// "2023-01-15", "20230115", "15.01.2023", "1/15/2023", "15 Jan 2023", "Jan 15, 2023", "2023-01",
-/// each also with a time ("2023-01-15T08:30:00Z", "1/15/2023 8:30 PM"), and a time alone. Nothing
-/// for other text, and for dates that no calendar has.
+/// each also with a time ("2023-01-15T08:30:00Z", "1/15/2023 8:30 PM"), a time alone, and an
+/// elapsed time ("36:00:00"). Nothing for other text, and for dates that no calendar has.
 [[nodiscard]] std::optional<Moment> read_date(std::string_view text, DateOrder order);
+
+/// The date with the same serial number in a sheet. Models of format version 1 were trained on it
+/// for elapsed times of a day or more.
+[[nodiscard]] double as_sheet_date(double elapsed) noexcept;
 
 /// What the cells of a column say about the order of day and month.
 class DateEvidence {

@@ -21,6 +21,12 @@ bool is_unspaced_script(std::uint32_t code) {
          (code >= 0x3000 && code <= 0x9FFF) || (code >= 0x20000 && code <= 0x323AF);
 }
 
+// Zeros at the end do not count: a time in nanoseconds is a measurement, and has them as a rule.
+bool is_long_integer(std::string_view text) {
+  constexpr std::size_t kDoubleDigits = 15;
+  return plain_integer(text) == text && text.find_last_not_of('0') >= kDoubleDigits;
+}
+
 bool has_several_words(std::string_view text) {
   constexpr std::size_t kLongestWord = 4;  // characters of a name in a script without spaces
   std::size_t unspaced = 0;
@@ -92,13 +98,19 @@ void Look::look_at_numbers() {
     if (!is_typed(value)) decimal_.add(value, count);
   }
   const char decimal = decimal_.likely() == ',' ? ',' : '.';
+  // A program prints a number in one way: "250.0" beside "250.00" are codes.
+  std::unordered_set<std::string> with_fraction;
+  const auto is_integer = [&](std::string_view value) {
+    const auto name = printed_integer(value, decimal);
+    return name && (name->size() == value.size() || with_fraction.insert(*name).second);
+  };
   for (const auto& [value, count] : values_) {
     const auto read = number(value, decimal);
     if (read) {
       numbers_ += count;
       whole_ = whole_ && *read == std::floor(*read);
-      integers_ = integers_ && (is_typed(value) ? whole_ : plain_integer(value).has_value());
-      inexact_ = inexact_ || (!is_exact(*read) && plain_integer(value) == value);
+      integers_ = integers_ && (is_typed(value) ? whole_ : is_integer(value));
+      inexact_ = inexact_ || (!is_exact(*read) && is_long_integer(value));
     } else if (value.find_first_of("0123456789") == std::string_view::npos) {
       ++words_;
     } else {

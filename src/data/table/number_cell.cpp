@@ -125,6 +125,21 @@ std::optional<std::string_view> plain_integer(std::string_view text) noexcept {
   return text;
 }
 
+std::optional<std::string> printed_integer(std::string_view text, char decimal) {
+  if (const auto whole = plain_integer(text)) return std::string(*whole);
+  const std::size_t mark = text.find(decimal);
+  if (mark == std::string_view::npos || mark + 1 == text.size()) return {};
+  if (!plain_integer(text.substr(0, mark))) return {};
+  const bool zeros = text.find_first_not_of('0', mark + 1) == std::string_view::npos;
+  if (zeros) return name_of_number(text.substr(0, mark));
+  const std::size_t sign = text.find_last_of("+-");
+  const bool has_exponent = sign != std::string_view::npos && sign > mark &&
+                            (text[sign - 1] == 'e' || text[sign - 1] == 'E');
+  const auto value = has_exponent ? read_number(text, decimal) : std::nullopt;
+  if (!value || *value != std::floor(*value) || !is_exact(*value)) return {};
+  return to_text(static_cast<long long>(*value));
+}
+
 std::string plain_numeral(std::string_view text) {
   if (const auto whole = plain_integer(text)) return std::string(*whole);
   std::string out(text);

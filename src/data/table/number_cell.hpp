@@ -20,6 +20,9 @@ namespace spiraltorch::table {
 /// other text, such as "007", "+7" and "7.5".
 [[nodiscard]] std::optional<std::string_view> plain_integer(std::string_view text) noexcept;
 
+/// The same, and "7" of a whole number that was printed as a float: "7.00", "7.000000e+00".
+[[nodiscard]] std::optional<std::string> printed_integer(std::string_view text, char decimal);
+
 /// A numeral with a point for a comma and without a fraction ".0"; other text as it is. "007",
 /// "1.10" and long ids keep all their digits.
 [[nodiscard]] std::string plain_numeral(std::string_view text);

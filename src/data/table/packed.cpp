@@ -163,7 +163,8 @@ double Packer::value_of(Field& field, std::string_view text) const {
   if (field.form.kind == ColumnKind::number) {
     value = number_of(field, text);
   } else if (const auto moment = read_date(text, field.form.order)) {
-    value = moment->seconds;
+    const bool as_date = field.form.by_value && !moment->day && rows_.format() == "Excel";
+    value = as_date ? as_sheet_date(moment->seconds) : moment->seconds;
   }
   if (!value) {
     if (!field.lenient) refuse(field, text);

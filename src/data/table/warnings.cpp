@@ -96,7 +96,7 @@ void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows&
     return f.form.literal && f.form.kind != ColumnKind::skip;
   };
   if (!choices.default_gaps && !any(literal)) {
-    unused("default_gaps", "all columns are numbers or dates");
+    unused("default_gaps", "all columns are numbers or dates (in Python, gaps=[] implies it)");
   }
 }
 
