@@ -1167,6 +1167,10 @@ class NgramEncoder(TextEncoder):
     def encode(self, text: str) -> Tensor:
         """The text as a flat row of norm 1: (1, dim)."""
 
+    def __getstate__(self) -> tuple[int, float, int, list[tuple[int, int]]]: ...
+
+    def __setstate__(self, arg: tuple[int, float, int, Sequence[tuple[int, int]]], /) -> None: ...
+
 class BarycenterIntermediate:
     """
     A stage between the weighted mean (interpolation 0) and the barycenter (1).
@@ -1350,6 +1354,11 @@ class DifferentialResonance:
     def unexplained(self) -> float:
         """
         The largest difference between a sum of contributions and the change that it explains.
+        """
+
+    def mixes_rows(self) -> bool:
+        """
+        Whether a row of the answer depends on other rows of the input, as with attention, or is random. contributions() and unexplained() then explain the sum of all rows' answers.
         """
 
     def outputs(self) -> list[int]:
@@ -2684,7 +2693,7 @@ class DataLoader:
 
     def holdout(self, share: float, seed: int = 0, stratify: bool | None = None) -> tuple[DataLoader, DataLoader]:
         """
-        The rest, and round(share·len) samples drawn by the seed for validation, the same in every epoch. stratify keeps the shares of the classes; by default it does so where targets are whole numbers, each at least twice.
+        The rest, and round(share·len) samples drawn by the seed for validation, the same in every epoch. stratify keeps the shares of the classes; by default it does so where targets are whole numbers, few of them unique.
         """
 
     def shard(self, rank: int, world: int, even: bool = False) -> DataLoader:
@@ -2822,7 +2831,7 @@ class EncodedTarget:
 
     @property
     def mean(self) -> float:
-        """Of a number, in the rows that were learnt from."""
+        """Of a number in the training rows, weighted if they have weights."""
 
     @property
     def deviation(self) -> float:
@@ -2850,9 +2859,19 @@ class TableEncoding:
     def classes(self) -> list[str]:
         """Names of the classes."""
 
-    def encode(self, rows: spiraltorch.typing.TableRows, *, encoding: str | None = None) -> Tensor:
+    def encode(self, rows: spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Tensor:
         """
-        New rows as an input: a path, a data frame, a dict of columns or a list of dicts, in any order of columns, the target left out or not.
+        New rows as an input: a path, a data frame, a dict of columns or a list of dicts, in any order of columns, the target left out or not. `encoding` and `decimal` say how the rows are written, if not as in training.
+        """
+
+    def with_decimal(self, mark: str) -> TableEncoding:
+        """
+        A copy that reads all numbers of new rows with this decimal mark, '.' or ','.
+        """
+
+    def agrees_with(self, other: TableEncoding) -> bool:
+        """
+        Whether both have the same input columns, scales, categories and classes.
         """
 
     def to_json(self) -> str:
@@ -2900,7 +2919,9 @@ class Table:
 
     @property
     def left_out(self) -> int:
-        """Rows that were left out, as their target is a gap."""
+        """
+        Rows that were left out, with a warning, because their target is missing.
+        """
 
     @property
     def columns(self) -> list[TableColumn]:
@@ -2908,6 +2929,10 @@ class Table:
 
     @property
     def target(self) -> str: ...
+
+    @property
+    def weight(self) -> str | None:
+        """The name of the column with the rows' weights, or None."""
 
     @property
     def classes(self) -> list[str]:
@@ -2928,7 +2953,7 @@ class Table:
 
     def __repr__(self) -> str: ...
 
-def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None) -> Table:
+def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: Mapping[str, str] | None = None, skip: str | Iterable[str] | None = None, weight: str | None = None, task: str | None = None, categories: str = 'indicators', points: Mapping[str, HierarchyEmbedding | tuple[Sequence[str], Tensor]] | None = None, gaps: str | Iterable[str] | None = None, dates: str | None = None, most_columns: int = 4096, delimiter: str | None = None, header: bool | None = None, decimal: str | None = None, encoding: str | None = None, default_gaps: bool | None = None) -> Table:
     """
     A table whose columns say themselves what they are: numbers, categories, dates, texts, gaps.
     Rows are a path, a data frame, a dict of columns or a list of dicts.
@@ -2942,6 +2967,8 @@ def from_table(rows: spiraltorch.typing.TableRows, target: str | int, *, kinds: 
     - `categories`: 'indicators', or 'indices' for an `Embedding`.
     - `points`: by name, columns whose values are nodes of a hierarchy, with its embedding.
     - `gaps`: further texts that stand for no value.
+    - `default_gaps`: whether 'NA', 'null', '?' and the like are missing values among classes,
+      categories and texts too. By default they are, unless `gaps` is an empty list.
     - `dates`: 'dmy' or 'mdy': how 03/04/2021 is meant.
     - `most_columns`: the most columns that sparse rows may have.
     - `delimiter`, `header`, `decimal`, `encoding`: how a file is read; by default found out.
@@ -3480,6 +3507,14 @@ class ConfusionMatrix:
         """counts[truth][said]."""
 
     @property
+    def weighted(self) -> bool:
+        """Whether accuracy, precision and recall count rows by their weights."""
+
+    @property
+    def weighted_counts(self) -> list[list[float]]:
+        """The sums of the rows' weights, laid out as counts."""
+
+    @property
     def accuracy(self) -> float:
         """The share of rows that were taken for what they are."""
 
@@ -3546,9 +3581,9 @@ class TableModel(Module):
     def open(path: spiraltorch.typing.AnyPath) -> TableModel:
         """What save wrote."""
 
-    def predict(self, rows: spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows) -> Prediction:
+    def predict(self, rows: spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Prediction:
         """
-        What the model says of rows, as a Prediction: of a path, a data frame, a dict of columns or a list of dicts, with columns found by name; or of encoded rows.
+        What the model says of rows, as a Prediction: of a path, a data frame, a dict of columns or a list of dicts, with columns found by name; or of encoded rows. `encoding` and `decimal` say how the rows are written, if not as in training.
         """
 
     @property
@@ -3582,7 +3617,29 @@ class TableReport:
 
     @property
     def baseline(self) -> float | None:
-        """The accuracy of always saying their commonest class."""
+        """
+        The accuracy of always predicting their most frequent class, by weight if any.
+        """
+
+    @property
+    def weight(self) -> str | None:
+        """
+        The column whose weights count in metrics, baseline and confusion, or None.
+        """
+
+    @property
+    def positive_class(self) -> str | None:
+        """
+        Of two classes, the one that f1 is about. Of more, f1 is the macro average.
+        """
+
+    @property
+    def untested_classes(self) -> list[str]:
+        """Classes without a test row of positive weight."""
+
+    @property
+    def untrained_classes(self) -> list[str]:
+        """Classes without a training row of positive weight."""
 
     @property
     def confusion(self) -> ConfusionMatrix | None:
@@ -3611,20 +3668,20 @@ class TableFit:
 
     def __repr__(self) -> str: ...
 
-def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | None = None, *, holdout: float = 0.2, test_rows: Sequence[int] = [], hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5, epochs: int | None = None, batch_size: int | None = None, lr: float = 0.01, penalty: float = 1.0, balanced: bool = False, seed: int = 0, progress: bool | Callable[[ProgressEvent], Any] = False, **columns: Any) -> TableFit:
+def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | None = None, *, holdout: float = 0.2, test_rows: Sequence[int] | None = [], hidden: int | spiraltorch.typing.ListLike[int] | None = (64,), dropout: float = 0.5, epochs: int | None = None, batch_size: int | None = None, lr: float = 0.01, penalty: float = 1.0, balanced: bool = False, seed: int = 0, progress: bool | Callable[[ProgressEvent], Any] = False, **columns: Any) -> TableFit:
     """
     From a table to a trained model and an honest figure, as a TableFit: some rows are held out, the
     others train. `rows` are anything that `dataset.from_table` takes, or its Table.
 
     - `target`: the column that is to be predicted, by name or number.
     - `holdout`: the share of the rows that only test.
-    - `test_rows`: the numbers of these rows instead.
+    - `test_rows`: the numbers of these rows instead. Passing an empty list holds out none.
     - `hidden`: sizes of the layers beside the linear part; None: it stands alone.
     - `dropout`: the share of their outputs that training drops at random.
     - `epochs`: passes over the rows; by default as many as make 2,000 steps, from 10 to 200.
     - `batch_size`: rows a step; by default it grows with the rows.
     - `lr`: the length of a step.
-    - `penalty`: how strongly large weights are held down.
+    - `penalty`: the L2 penalty, as scikit-learn's 1/C for classes and Ridge's alpha for numbers.
     - `balanced`: whether classes count equally, whatever their rows.
     - `seed`: of all random choices.
     - `progress`: True shows how far the training is.
@@ -4224,9 +4281,9 @@ class HierarchyEmbedding:
         word2vec's text format; `space` stands for white space in names, an error without it.
         """
 
-    def extend(self, hierarchy: Hierarchy, refine: str | None = None, epochs: int | None = None) -> EmbeddingGrowth:
+    def extend(self, hierarchy: Hierarchy, refine: str | None = None, epochs: int | None = None, *, add: bool = False) -> EmbeddingGrowth:
         """
-        Follows a hierarchy that has changed: new nodes get points, all others keep theirs. refine='near' may also move the new nodes' relatives, 'all' every node, where ranks get better: `epochs` passes over these, 3 by default.
+        Follows a hierarchy that has changed: new nodes get points, all others keep theirs. refine='near' may also move the new nodes' relatives, 'all' every node, where ranks get better: `epochs` passes over these, 3 by default. With add=True the hierarchy holds new edges only, and no node is removed.
         """
 
     def add(self, name: str | int, parents: Iterable[str | int] | str | int = (), children: Iterable[str | int] | str | int = ()) -> int:
@@ -4241,11 +4298,18 @@ class HierarchyEmbedding:
 
     @staticmethod
     def read_points(path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> HierarchyEmbedding:
-        """The same from word2vec's text format or from safetensors."""
+        """
+        The same from word2vec's text format, CSV, rows of numbers or safetensors.
+        """
 
     @staticmethod
     def from_gensim(model: Any) -> HierarchyEmbedding:
         """The same of a gensim PoincareModel."""
+
+    def export_table(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
+        """
+        A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... format: 'csv' or 'tsv'; by default the extension selects it.
+        """
 
     def export_vectors(self, path: spiraltorch.typing.AnyPath, for_: str = 'numpy') -> VectorGuide:
         """
@@ -4609,22 +4673,22 @@ class Index:
         """
 
     @overload
-    def nearest(self, name: str, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | None = None) -> list[tuple[str, float]]:
+    def nearest(self, name: str, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
         """
-        The k nearest other points with their distances. `ancestors`: only points nearer the origin; `rows`: only these.
+        The k nearest other points with their distances. `ancestors`: only points nearer the origin; `rows`: only these, as numbers (-1 is ignored) or as a Boolean mask.
         """
 
     @overload
-    def nearest(self, row: int, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | None = None) -> list[tuple[str, float]]:
+    def nearest(self, row: int, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
         """The same for a point that is called by its row."""
 
     @overload
-    def nearest(self, points: spiraltorch.typing.Points | Sequence[str], k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | None = None) -> tuple[IndexTensor, Tensor]:
+    def nearest(self, points: spiraltorch.typing.Points | Sequence[str], k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> tuple[IndexTensor, Tensor]:
         """
         (rows, distances), each (queries, k), of the k nearest of each point, nearest first; or of each of several names, without these.
         """
 
-    def within(self, point: str | int | spiraltorch.typing.Points, radius: float, ancestors: bool = False, rows: Sequence[int] | IndexTensor | None = None) -> list[tuple[str, float]]:
+    def within(self, point: str | int | spiraltorch.typing.Points, radius: float, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
         """
         All points up to this distance from a name or a point: pairs of name and distance.
         """
@@ -5197,6 +5261,32 @@ class PathReport:
         """How many the classifier has."""
 
     @property
+    def untested_classes(self) -> int:
+        """Classes without a tested text."""
+
+    @property
+    def single_text_classes(self) -> int:
+        """
+        Classes with one distinct text in this training, which is never held out.
+        """
+
+    @property
+    def single_text_share(self) -> float:
+        """Fraction of the training's texts in those classes."""
+
+    @property
+    def from_names(self) -> int:
+        """Leaves trained on their names; not counted in `learnt`."""
+
+    @property
+    def unknown_labels(self) -> int:
+        """Tested texts whose label is no class; they count as errors."""
+
+    @property
+    def weighted_training(self) -> bool:
+        """Whether texts had unequal weights; the metrics are unweighted."""
+
+    @property
     def accuracy(self) -> float | None:
         """Share of the texts whose whole path is right."""
 
@@ -5280,6 +5370,12 @@ class PathClassifier:
         """The paths of all classes."""
 
     @property
+    def column_names(self) -> dict[str, list[str]]:
+        """
+        The columns of `text`, `label` and `features` that it was trained on, if they had names.
+        """
+
+    @property
     def is_fitted(self) -> bool:
         """Whether it has learnt."""
 
@@ -5295,7 +5391,7 @@ class PathClassifier:
         """
         Learns, and reports on texts that it held out. What fails changes nothing.
 
-        - `texts`: strings, or rows with one for each column; a data frame too.
+        - `texts`: strings, or rows with one for each column; a data frame too, whose columns are later matched by name.
         - `labels`: the names of each path's levels, or one string with separators.
         - `weights`, `features`: a number, and a row of numbers, for each text.
         - `hierarchy`: labels name its nodes; a leaf without texts is learnt from its name.
@@ -5309,7 +5405,7 @@ class PathClassifier:
         `fit` from a table with a header, which may be larger than memory. `text`, `label`, `features` and `weight` name its columns.
         """
 
-    def predict(self, text: str | Sequence[str | None], *, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswer:
+    def predict(self, text: str | Sequence[str | None] | Mapping[str, Any], *, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswer:
         """
         The path of the likeliest class. It stops before the first level that is less `sure`.
         """
@@ -5317,10 +5413,10 @@ class PathClassifier:
     def predict_many(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswers:
         """`predict` for many texts, on all threads."""
 
-    def top(self, text: str | Sequence[str | None], k: int = 5, *, features: spiraltorch.typing.TensorLike | None = None) -> list[PathAnswer]:
+    def top(self, text: str | Sequence[str | None] | Mapping[str, Any], k: int = 5, *, features: spiraltorch.typing.TensorLike | None = None) -> list[PathAnswer]:
         """The k likeliest classes, the best first."""
 
-    def why(self, text: str | Sequence[str | None], *, features: spiraltorch.typing.TensorLike | None = None) -> list[tuple[str, float]]:
+    def why(self, text: str | Sequence[str | None] | Mapping[str, Any], *, features: spiraltorch.typing.TensorLike | None = None) -> list[tuple[str, float]]:
         """
         The words that decided, the strongest first: each with what the likeliest class loses in confidence without it.
         """
@@ -5337,8 +5433,10 @@ class PathClassifier:
         """Writes safetensors, with vectors in half precision."""
 
     @staticmethod
-    def load(path: spiraltorch.typing.AnyPath) -> PathClassifier:
-        """Maps what `save` wrote: processes share the vectors."""
+    def load(path: spiraltorch.typing.AnyPath, *, mmap: bool = False) -> PathClassifier:
+        """
+        Reads what `save` wrote. With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process.
+        """
 
     def __getstate__(self) -> bytes: ...
 
