@@ -20,6 +20,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "system/machine.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -133,10 +134,20 @@ class Pool {
   }
 
  private:
+  // The C library aborts if a thread finds no memory for its thread-local data. So stacks must not
+  // take the last addresses, and workers begin once the reserve is free again.
   void grow(int threads) {
+    if (threads_ >= threads) return;
+    constexpr std::size_t kReserve = std::size_t{40} << 20;  // never touched
+    const std::lock_guard starting(start_mutex_);
+    const std::unique_ptr<void, void (*)(void*)> reserve(system::allocate(64, kReserve),
+                                                         system::release);
     try {
-      for (; threads_ < threads; ++threads_) {
-        workers_.emplace_back([this, number = threads_] { work(number); });
+      for (; reserve && threads_ < threads; ++threads_) {
+        workers_.emplace_back([this, number = threads_] {
+          { const std::lock_guard started(start_mutex_); }
+          work(number);
+        });
       }
     } catch (const std::exception&) {
       // The system allows no more: tasks are claimed one by one, so fewer workers do them too.
@@ -244,6 +255,7 @@ class Pool {
   std::atomic<bool> interruptible_{false};
   std::atomic<const detail::TaskRef*> task_{nullptr};
   std::atomic<bool> stop_{false};
+  std::mutex start_mutex_;
   std::mutex error_mutex_;
   std::exception_ptr error_;
 };
