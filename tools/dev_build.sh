@@ -52,7 +52,11 @@ update_package() {
 current_package() { prepare && build python_package && update_package; }
 
 cpp_tests() { ctest --output-on-failure --no-tests=error -j "$(nproc)" "$@"; }
-python_tests() { SPIRALTORCH_TEST_WGPU=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup "$@"; }
+python_tests() {
+  build tests/fakes/all >/dev/null
+  SPIRALTORCH_TEST_FAKES=$PWD/build/dev/tests/fakes SPIRALTORCH_TEST_WGPU=1 \
+    "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup "$@"
+}
 
 # What formats, lints and type-checks, and reads the headers for the reference.
 ensure_linters() {

@@ -131,9 +131,8 @@ check_fuzz() {
 check_gpu() {
   say "Every operation on emulated NVIDIA and AMD GPUs, and every kernel through their compilers"
   prepare
-  build tests/unit/gpu/all tests/unit/rtc/all
+  build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
   cpp_tier gpu
-  python_tier gpu
   tools/check_cards.sh
 }
 
@@ -155,11 +154,11 @@ check_ranks() {
 }
 
 check_lengths() {
-  say "The slow tests, and those whose inputs are reduced at full size"
+  say "The tests whose inputs ./test.sh reduces, at full size"
   prepare
   build tests/unit/all
   SPIRALTORCH_LONG_TESTS=1 cpp_tests --test-dir build/dev -R '^unit_(system|cpu|embed|train)'
-  python_tier lengths
+  current_package
   # shellcheck disable=SC2046 # these are several words
   SPIRALTORCH_LONG_TESTS=1 python_tests --tier test $(grep -l SPIRALTORCH_LONG_TESTS tests/python/test_*.py)
 }

@@ -67,8 +67,24 @@ def installed_wheel():
     return pathlib.Path(urllib.parse.unquote(path)) if path.endswith(".whl") else None
 
 
+BUILT_FAKES = {  # by the folder of their sources and their definitions
+    "card": "cuda",
+    "card -DFAKE_HIP": "hip",
+    "card -DFAKE_HIP -DFAKE_HIP_NO_COUNT": "hip_no_count",
+    "wgpu": "wgpu",
+    "wgpu -DFAKE_WGPU_OLD": "wgpu_old",
+    "wgpu -DFAKE_WGPU_NO_EVENTS": "wgpu_no_events",
+}
+
+
 def build_shared(out, *arguments):
-    """Compiles a stand-in for a vendor's library; skips without a compiler."""
+    """Compiles a stand-in for a vendor's library; skips without a compiler. test.sh has built
+    them all, and names their folder."""
+    if built := os.environ.get("SPIRALTORCH_TEST_FAKES"):
+        definitions = [word for word in arguments if word.startswith("-D")]
+        name = BUILT_FAKES[" ".join([pathlib.Path(arguments[-1]).parent.name, *definitions])]
+        shutil.copy(pathlib.Path(built, f"libfake_{name}.so"), out)
+        return
     compiler = shutil.which("c++")
     if compiler is None:
         pytest.skip("no C++ compiler")

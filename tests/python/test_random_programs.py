@@ -68,6 +68,8 @@ def run(root, *arguments):
 @pytest.mark.parametrize("name, count", [("calls", 150), ("tensors", 300), ("fits", 100)])
 def test_no_random_program_finds_a_fault(root, name, count):
     file = root / "tests" / "random" / f"{name}.py"
+    if os.environ.get("SPIRALTORCH_LONG_TESTS") != "1":
+        count //= 3
     done = run(root, str(file), "--seconds", "500", "--count", str(count))
     assert done.returncode == 0, done.stdout + done.stderr
 

@@ -332,6 +332,8 @@ def test_a_resume_survives_batches_that_do_not_fit(tmp_path):
     net, trainer = small()
     trainer.resume(tmp_path / "run", net)
     with pytest.raises(ValueError, match="expected the 2"):
+        trainer.train_epoch(net, MSE, few(2).take(2))
+    with pytest.raises(ValueError, match="got 12, expected one that divides the 4 samples"):
         trainer.train_epoch(net, MSE, few(12))
     trainer.train_epoch(net, MSE, few(2))
     assert trainer.step == 6
