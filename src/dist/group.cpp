@@ -223,7 +223,7 @@ void Group::transfer(const std::vector<Words>& buffers, std::size_t sent,
     throw;
   }
   if (!is_done) {
-    if (!has_failed()) is_abandoned_ = true;
+    if (!has_failed()) has_timed_out_ = true;
     const int late = control_->laggard();
     give_up(text("rank ", late < 0 ? rank() : late, ": got no ", late < 0 ? "end of" : "part in",
                  ' ', op_, " within ", member_.timeout,

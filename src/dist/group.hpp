@@ -48,8 +48,10 @@ class Group {
   /// Also in a forked child.
   [[nodiscard]] bool is_closed() const noexcept;
   [[nodiscard]] bool has_failed() const;
-  /// Whether this rank has called `abort`, or has waited for another one until the timeout.
+  /// Whether this rank has called `abort`.
   [[nodiscard]] bool is_abandoned() const noexcept { return is_abandoned_; }
+  /// Whether this rank has waited for another one until the timeout.
+  [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
   /// Throws that failure.
   void check_sound();
   [[nodiscard]] Control& control() const noexcept { return *control_; }
@@ -109,7 +111,7 @@ class Group {
   OneThread door_;
   std::string op_ = "init";
   std::string error_of_all_;  // the message of the last error that all ranks have thrown
-  std::atomic<bool> is_closed_{false}, is_abandoned_{false};
+  std::atomic<bool> is_closed_{false}, is_abandoned_{false}, has_timed_out_{false};
   std::atomic<std::int64_t> bytes_sent_{0};
 };
 

@@ -138,10 +138,10 @@ void Meeting::host(const system::Socket& door, const std::string& token) {
   for (Line& line : lines) line.say({{"id", std::vector<std::uint8_t>(id.begin(), id.end())}});
 }
 
-void Meeting::join(const std::function<std::optional<Invitation>()>& invitation) {
+void Meeting::join(const std::function<std::optional<Invitation>()>& invitation,
+                   std::string reason) {
   constexpr double kBetweenAttempts = 0.1;
   Line& line = lines.emplace_back();
-  std::string reason = "it has left no address";
   for (const double end = seconds_now() + timeout; seconds_now() < end;) {
     if (const auto to = invitation()) line = knock(*this, *to, reason);
     if (wait_for(kBetweenAttempts, [&] { return line.is_open(); })) break;

@@ -36,7 +36,9 @@ struct Meeting {
   /// Rank 0 waits for all others.
   void host(const system::Socket& door, const std::string& token);
   /// Another rank tries until rank 0 answers. It asks for the invitation before each attempt.
-  void join(const std::function<std::optional<Invitation>()>& invitation);
+  /// `reason` is what the error says if there never is one.
+  void join(const std::function<std::optional<Invitation>()>& invitation,
+            std::string reason = "it has left no address");
 };
 
 }  // namespace spiraltorch::distributed

@@ -56,7 +56,8 @@ void end_process() {
     return g->is_abandoned() || g->control().is_over();
   };
   const SharedGroup& world = groups().world;
-  if (!world || !world->is_abandoned())
+  // A rank that one group has waited for in vain may never end.
+  if ((!world || !world->is_abandoned()) && std::ranges::none_of(all, &Group::has_timed_out))
     (void)wait_for(HUGE_VAL, [&] { return std::ranges::all_of(all, has_ended); });
   (void)wait_for(kAfterFailure, are_over);
   try {
@@ -161,8 +162,14 @@ void meet_by_file(const std::string& path, Invitation own, Meeting& meeting) {
 // Cards need no plug-in for MPI where the environment names another way.
 void meet(const Membership& member, const Launched& launch, bool needs_mpi, Meeting& meeting) {
   if (auto given = needs_mpi ? std::nullopt : given_invitation()) {
-    if (const std::string path = token_file(*given); !path.empty())
-      return meet_by_file(path, {given->hosts, given->port, random_token()}, meeting);
+    if (const std::string path = token_file(*given); !path.empty()) {
+      if (member.seat.rank == 0)
+        return meet_by_file(path, {given->hosts, given->port, random_token()}, meeting);
+      return meeting.join([&] { return invitation_in(path); },
+                          text("it has left no token in '", path,
+                               "'; ranks with different cache folders or containers need "
+                               "SPIRALTORCH_TOKEN"));
+    }
     if (member.seat.rank > 0) return meeting.join([&] { return given; });
     return meeting.host(open_door(*given), given->token);
   }

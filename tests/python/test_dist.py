@@ -169,6 +169,21 @@ def test_ranks_that_catch_a_failure_finish_their_work(tmp_path, case, result):
     assert [path.read_text() for path in tmp_path.glob("result")] == [result], done.stdout
 
 
+def test_a_timeout_in_a_split_group_ends_the_job():
+    program = """import sys, time, spiraltorch as st
+part = st.dist.init("mpi", timeout=5).split(0)
+if part.rank == 1:
+    time.sleep(120)
+    print("woke up", flush=True)
+try:
+    part.barrier()
+except st.DeviceError as error:
+    sys.exit(str(error))
+"""
+    said = run("openmpi", 2, [sys.executable, "-c", program]).stdout
+    assert "got no part in barrier" in said and "woke up" not in said, said
+
+
 @pytest.mark.parametrize(
     "fails",
     [
@@ -276,6 +291,14 @@ def test_the_default_token_is_a_secret_of_the_user(cards, tmp_path, run_id):
             assert json.loads(other_job.recv(99)) == {"known": False}
         assert start(1).wait() == 0 and first.wait() == 0
     assert not files[0].exists()
+
+
+def test_a_rank_that_finds_no_token_names_the_remedy(cards, tmp_path):
+    own = {"MASTER_PORT": str(RANKS["free_port"]()), "RANK": "1", "XDG_CACHE_HOME": str(tmp_path)}
+    program = [sys.executable, "-c", SUM.format(0.3)]
+    env = os.environ | cards | ONE_HOST | own
+    done = subprocess.run(program, env=env, capture_output=True, text=True, check=False)
+    assert str(tmp_path) in done.stderr and "need SPIRALTORCH_TOKEN" in done.stderr
 
 
 @pytest.mark.parametrize(
