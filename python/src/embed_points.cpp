@@ -2,6 +2,8 @@
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/embed/vectors.hpp>
 
 #include "arrays.hpp"
@@ -14,6 +16,17 @@ using st::HierarchyEmbedding;
 
 // Points from elsewhere, and points for vector databases.
 namespace {
+
+// "numpy" is what callers get who name no engine.
+void warn_of_text_extension(std::string path) {
+  for (char& c : path) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  for (const char* extension : {".csv", ".tsv", ".txt", ".json", ".jsonl"}) {
+    if (!path.ends_with(extension)) continue;
+    st::warn(st::text("[export_vectors] a file named *", extension,
+                      " gets NumPy's binary format; name another engine, or call export_table "
+                      "for CSV"));
+  }
+}
 
 // gensim's: a PoincareModel, or its `kv`.
 HierarchyEmbedding from_gensim(Given<"typing.Any"> model) {
@@ -98,6 +111,7 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "export_vectors",
       [](const HierarchyEmbedding& e, GivenPath path, const std::string& engine) {
         const std::string file = path_of(path);
+        if (engine == "numpy") warn_of_text_extension(file);
         const Unlock unlock;
         return st::export_vectors(e, file, engine);
       },

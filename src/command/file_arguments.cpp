@@ -19,7 +19,7 @@ namespace fs = std::filesystem;
 constexpr std::string_view kKnownExtensions =
     ".csv .tsv .tab .txt .json .jsonl .ndjson .xml .yaml .yml .md .html .htm .svg .png .jpg .jpeg "
     ".pdf .npy .npz .safetensors .parquet .arrow .feather .xls .xlsx .ods .dot .gv .graphml .gexf "
-    ".nwk .newick .obo .owl .ttl .gz .zst .xz .bz2 .zip .tar";
+    ".nwk .newick .obo .owl .ttl .noun .gz .zst .xz .bz2 .zip .tar";
 
 // Where a file is or would be made: a link may lead to one that is not there yet.
 fs::path destination_of(fs::path path) {

@@ -34,8 +34,8 @@ class Warnings {
 
  private:
   static std::set<std::string>& printed() {
-    static auto* const kAll = new std::set<std::string>;  // outlives other static objects
-    return *kAll;
+    static auto* const all = new std::set<std::string>;  // outlives other static objects
+    return *all;
   }
   static void print_once(std::string_view message) {
     {

@@ -12,6 +12,7 @@
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/probe.hpp"
+#include "system/file.hpp"
 
 // Commands about data and machine: `wordnet`, `devices` and `tune`.
 namespace spiraltorch::command {
@@ -23,10 +24,18 @@ struct WordnetArguments {
   bool json = false;
 };
 
+// It is read with data.noun, though no argument names it.
+std::string index_beside(const std::string& data) {
+  return system::text_of(system::path_of(data).parent_path() / "index.noun");
+}
+
 int wordnet(const WordnetArguments& a) {
   constexpr std::string_view kOtherFormats = ".csv .json .dot .gv .graphml .nwk .newick .tree .tre";
   check_extension("--out", a.out, text(".tsv .tab .txt ", kOtherFormats));
   check_out(a.out);
+  if (a.database && is_same_file(a.out, index_beside(*a.database))) {
+    throw Failure(text("--out: got '", a.out, "', the database's index, expected another file"));
+  }
   Hierarchy hierarchy = Hierarchy::wordnet_nouns(a.database);
   if (!a.subtree.empty()) hierarchy = hierarchy.subtree(a.subtree);
   {

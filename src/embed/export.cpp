@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string_view>
 #include <unordered_set>
 
@@ -11,6 +12,7 @@
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/embed/vectors.hpp"
 
@@ -84,14 +86,15 @@ void write_lines(const char* op, const std::string& path, const Numbers& numbers
   });
 }
 
-// A name as a cell. Quotes also keep what readers would take for a coordinate or for no cell.
+// A name as a cell. Quotes also keep what readers would take for a coordinate, for a byte-order
+// mark or for no cell.
 std::string cell_of_name(const std::string& name, bool guard_formulas) {
   check_interrupt();
   std::string cell = guard_formulas ? write::without_formula(name) : name;
   const bool is_whole = cell.find_first_not_of("-0123456789") == std::string::npos;
   const char* signs = guard_formulas ? ",\"\n\r;\t" : ",\"\n\r";
-  if (!cell.empty() && cell.find_first_of(signs) == std::string::npos &&
-      (is_whole || !io::number_of(cell))) {
+  if (!cell.empty() && !cell.starts_with("\xEF\xBB\xBF") &&
+      cell.find_first_of(signs) == std::string::npos && (is_whole || !io::number_of(cell))) {
     return cell;
   }
   std::string quoted;
@@ -143,6 +146,11 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
 void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas) const {
   const HierarchyEmbedding now(*this);
   const std::vector<std::string>& names = now.fitted("export_csv")->nodes->names;
+  const auto has_crlf = [](const std::string& n) { return n.find("\r\n") != std::string::npos; };
+  if (const auto found = std::ranges::find_if(names, has_crlf); found != names.end()) {
+    warn(text("[export_csv] name '", shown(*found), "': read_points drops a carriage return ",
+              "before a line feed; save keeps names as they are"));
+  }
   write_lines("export_csv", path, Numbers(now), {"", names.size(), ','},
               [&](std::size_t i) { return cell_of_name(names[i], guard_formulas); });
 }

@@ -6,14 +6,12 @@
 #include "base/json.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
-#include "base/small_letters.hpp"
 #include "embed/write/cells.hpp"
 #include "search/space.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/vectors.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/search/index.hpp"
@@ -249,17 +247,6 @@ void write_npy(const std::string& path, const std::vector<float>& all, std::int6
   write_file(kOp, path, parts);
 }
 
-// "numpy" is what Python's callers get who name no engine.
-void warn_of_text_extension(const std::string& path) {
-  const std::string name = small_letters(path);
-  for (const char* extension : {".csv", ".tsv", ".txt", ".json", ".jsonl"}) {
-    if (!name.ends_with(extension)) continue;
-    warn(text('[', kOp, "] '", shown(path),
-              "' gets NumPy's binary format; name another engine, or ",
-              "call export_table for CSV"));
-  }
-}
-
 }  // namespace
 
 Tensor VectorGuide::queries(const search::PointRows& points) const {
@@ -315,7 +302,6 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
          text("engine: got '", shown(engine),
               "', expected 'faiss', 'qdrant', 'milvus', 'pgvector' or 'numpy'"));
   }
-  if (engine == "numpy") warn_of_text_extension(path);
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddingOptions& options = now.options();
   const Unit unit{now.unit_coordinates(), options.dim};

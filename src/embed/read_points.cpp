@@ -172,6 +172,17 @@ void take_record(const io::Table& table, std::size_t first, std::size_t cells, N
   into.may_lack_names = into.may_lack_names && !table.quoted(0);
 }
 
+// pandas numbers the columns of an array from 0. A point may have these coordinates as well.
+void warn_of_numbered_header(const io::Table& table) {
+  const std::size_t first = table.text(0) == "0" ? 0 : 1;
+  if (table.size() < first + 2) return;
+  for (std::size_t i = first; i < table.size(); ++i) {
+    if (table.text(i) != std::to_string(i - first)) return;
+  }
+  warn(text('[', kRead, "] the first line, whose cells count from 0, is read as a point; if it is ",
+            "a header, leave it out or give the columns names"));
+}
+
 // What `export_csv` and `export_table` write. pandas heads the names with an empty cell.
 NamedRows of_table(const std::string& path, char delimiter) {
   io::TableOptions options;
@@ -191,7 +202,10 @@ NamedRows of_table(const std::string& path, char delimiter) {
   const bool has_header = is_index || !io::number_of(table.text(cells - 1));
   const std::size_t first = has_header && table.text(1) == "label" ? 2 : 1;
   out.may_lack_names = !is_index && table.text(0) != "id" && table.text(0) != "name";
-  if (!has_header) take_record(table, first, cells, out);
+  if (!has_header) {
+    warn_of_numbered_header(table);
+    take_record(table, first, cells, out);
+  }
   while (table.next()) {
     check_interrupt();
     take_record(table, first, cells, out);

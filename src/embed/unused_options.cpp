@@ -25,6 +25,8 @@ void warn_if_set(std::string_view op, std::string_view reason,
 
 void warn_for_distances(std::string_view op, const EmbeddingOptions& o) {
   const EmbeddingOptions usual;
+  EmbeddingOptions automatic = o;  // files store the mode that "auto" stood for
+  automatic.mode = usual.mode;
   warn_if_set(op, "with the goal 'distances'",
               {{"objective", o.objective != usual.objective},
                {"loss_power", o.loss_power.has_value()},
@@ -40,7 +42,7 @@ void warn_for_distances(std::string_view op, const EmbeddingOptions& o) {
                {"init_scale", o.init_scale != usual.init_scale},
                {"grouped", o.grouped != usual.grouped},
                {"closure", o.closure != usual.closure},
-               {"mode", o.mode != usual.mode}});
+               {"mode", mode_of(o) != mode_of(automatic)}});
 }
 
 }  // namespace

@@ -240,6 +240,15 @@ def test_export_writes_ids_and_labels_as_a_table():
     assert Path("e.txt").read_text().startswith("40 3\n")
     with pytest.warns(RuntimeWarning, match="NumPy's binary format"):
         e.export_vectors("e.csv")
+    assert run("export", "e.safetensors", "e.csv", "--for", "numpy").err == ""
+
+
+def test_wordnet_keeps_the_index_that_it_reads():
+    os.symlink("index.noun", "link.tsv")
+    before = contents()
+    for out in ("index.noun", "link.tsv"):
+        assert run("wordnet", "--database", "data.noun", "--out", out).code == 1
+    assert contents() == before
 
 
 def test_wordnet_writes_the_format_of_the_extension():

@@ -293,3 +293,42 @@ def test_many_new_nodes_find_their_ancestors():
     whole = Hierarchy.from_parents(parents)
     assert not e.extend(whole).moved
     assert e.evaluate(whole).map > before - 0.03  # a tenth of misplaced nodes would cost 0.08
+
+
+def test_new_edges_find_nodes_that_share_a_label(tmp_path):
+    def read(text):
+        (tmp_path / "paths.txt").write_text(text)
+        return Hierarchy.read("paths.txt")
+
+    paths = "Food > Drinks > Other\nFood > Snacks > Other\n"
+    e = fitted(read(paths))
+    with pytest.raises(st.OutOfRange, match="a label that several nodes have"):
+        e.extend(Hierarchy.from_edges([("Mate", "Other")]), add=True)
+    more = "Food > Drinks > Other > Mate\nFood > Drinks > Tea\n"
+    assert e.extend(read(more), add=True).added == ["Mate", "Tea"]
+    whole = read(paths + more)
+    assert e.names == whole.nodes and sorted(e.hierarchy.edges) == sorted(whole.edges)
+
+
+def test_a_loaded_embedding_of_distances_trains_again_without_a_warning():
+    e = HierarchyEmbedding(dim=3, epochs=2, goal="distances")
+    e.fit(BINARY_TREE)
+    e.save("e")
+    again = HierarchyEmbedding.load("e")
+    again.fit(BINARY_TREE)
+    assert np.array_equal(again.numpy(), e.numpy())
+
+
+@pytest.mark.parametrize("header", ["node,0,1", "0,1,2"])
+def test_a_first_line_that_may_be_a_header_of_pandas_warns(header, tmp_path):
+    (tmp_path / "p.csv").write_text(f"{header}\n7,0.5,0.25\n")
+    with pytest.warns(RuntimeWarning, match="is read as a point"):
+        assert len(HierarchyEmbedding.read_points("p.csv", manifold="euclidean")) == 2
+
+
+def test_exported_names_read_back_or_warn():
+    names, points = ["\ufeffa", "b\rc"], [[0.5, 0.0], [0.0, 0.5]]
+    HierarchyEmbedding.from_points(names, points).export_csv("p.csv")
+    assert HierarchyEmbedding.read_points("p.csv").names == names
+    with pytest.warns(RuntimeWarning, match="carriage return"):
+        HierarchyEmbedding.from_points(["a", "b\r\nc"], points).export_csv("p.csv")

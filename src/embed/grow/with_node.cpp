@@ -2,14 +2,39 @@
 #include <map>
 #include <set>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 
 #include "embed/grow/growing.hpp"
 #include "embed/hierarchy_builder.hpp"
 #include "embed/read/unicode_form.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::grow {
+namespace {
+
+// The rows of the nodes of new edges, or −1. A root may be given by its label, as a parent in
+// `add`. Paths name a node "Drinks/Other" only if another "Other" is in the same file.
+std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hierarchy& more) {
+  std::vector<std::int64_t> rows = former_rows(nodes, more);
+  const NodeRows parents = rows_of_parents(more);
+  const std::unordered_set<std::string_view> labels(nodes.labels.begin(), nodes.labels.end());
+  for (std::int32_t i = 0; i < more.size(); ++i) {
+    check_interrupt();
+    const std::string& name = more.nodes()[at(i)];
+    std::int64_t& row = rows[at(i)];
+    if (row >= 0) continue;
+    if (parents.size(i) == 0) {  // `index` refuses a label that several nodes have
+      row = labels.contains(name) ? nodes.index(name) : nodes.find(name);
+    } else if (parents.size(i) == 1 && labels.contains(name)) {
+      row = nodes.table->find(text(more.label(parents.row(i)[0]), '/', name));
+    }
+  }
+  return rows;
+}
+
+}  // namespace
 
 std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes, const Hierarchy& hierarchy) {
   std::vector<std::int64_t> out;
@@ -64,14 +89,11 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
   builder.begin_with(state.hierarchy ? *state.hierarchy : Hierarchy::from_parts(std::move(known)),
                      [](const Edge&) { return true; });
   builder.root(0);
-  const std::vector<std::int64_t> rows = former_rows(nodes, more);
-  const NodeRows parents = rows_of_parents(more);
+  const std::vector<std::int64_t> rows = rows_of_new_edges(nodes, more);
   std::vector<std::int32_t> ids;
   for (std::int32_t i = 0; i < more.size(); ++i) {
     const std::string& name = more.nodes()[at(i)];
-    // A parent may be given by its label, as in `add`.
-    const std::int64_t row =
-        rows[at(i)] < 0 && parents.size(i) == 0 ? nodes.find(name) : rows[at(i)];
+    const std::int64_t row = rows[at(i)];
     ids.push_back(row < 0 ? builder.node(name) : static_cast<std::int32_t>(row));
     if (more.label(i) != name) builder.names().set_label(ids.back(), more.label(i));
   }
