@@ -3,9 +3,9 @@
 # shellcheck source=tools/setup.sh
 . tools/setup.sh
 
-# doctest, WordNet's database, a software Vulkan adapter, an MPI, and the browser that the view is tested in.
+# doctest, WordNet's database, a software Vulkan adapter, an MPI, and a browser and Node.js for the view.
 test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 git pkg-config chromium chromium-driver
-  libopenmpi-dev openmpi-bin"
+  nodejs libopenmpi-dev openmpi-bin"
 test_requirements="numpy==2.4.6 pyarrow==26.0.1 pytest==9.2.0 pytest-xdist==3.9.0 nanobind==3.1.0
   scikit-build-core==1.1.2 safetensors==0.8.0 scikit-learn==1.9.1 wgpu==0.32.0 networkx==3.6.1 pandas==3.1.2
   polars==2.2.0 biopython==1.88 rdflib==7.6.0 openpyxl==3.1.5 pydot==4.0.1"
@@ -49,7 +49,7 @@ update_package() {
 }
 
 # The installed package, as the sources are now.
-current_package() { prepare && build python_package && update_package; }
+current_package() { prepare; build python_package; update_package; }
 
 cpp_tests() { ctest --output-on-failure --no-tests=error -j "$(nproc)" "$@"; }
 python_tests() {

@@ -3,7 +3,7 @@
 #
 # tools/long_checks.sh [--list] PART...           these parts; without any, all, which takes hours
 # tools/long_checks.sh [--list] --changed [BASE]  those that the changes since BASE touch, uncommitted ones too.
-#                                                 BASE is the branch's upstream by default, else HEAD
+#                                                 BASE is the branch's upstream by default, else main
 # --list prints the parts and runs none. Each part installs and builds what it needs, and reuses its last build.
 # One that fails does not stop the others. Each adds a line to build/long_checks.log.
 set -euo pipefail
@@ -32,7 +32,7 @@ mutations  ^tools/check_tests'
 
 # The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
 cpp_tier() { cpp_tests --test-dir build/dev -L "^long-$1\$"; }
-python_tier() { current_package && python_tests --tier "$1" tests/python; }
+python_tier() { current_package; python_tests --tier "$1" tests/python; }
 
 check_lint() {
   say "clang-tidy on all new files"
@@ -178,7 +178,7 @@ check_mutations() {
 }
 
 changed_parts() {
-  base=${1:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || echo HEAD)}
+  base=${1:-$(git rev-parse -q --verify '@{upstream}' 2>/dev/null || git rev-parse -q --verify main || echo HEAD)}
   paths=$(git diff --name-only --no-renames --merge-base "$base" -- && git ls-files --others --exclude-standard) || return
   while read -r part pattern; do
     if grep -qE "$pattern" <<<"$paths"; then echo "$part"; fi

@@ -82,7 +82,7 @@ def clone(tmp_path, monkeypatch):
         done = subprocess.run(["git", *who, *arguments], check=True, capture_output=True, text=True)
         return done.stdout.strip()
 
-    git("init", "-q")
+    git("init", "-q", "-b", "main")
     return git
 
 
@@ -235,6 +235,8 @@ def test_long_checks_are_picked_by_what_changed(root, clone):
     write("python/spiraltorch/torch/untracked.py")
     assert picked("--changed") == {"bridges"}
     assert picked("--changed", "HEAD~") > {"bridges", "ranks"}
+    clone("switch", "-qc", "topic"), clone("add", "."), clone("commit", "-qm", "third")
+    assert picked("--changed") == {"bridges"}
     for arguments in ["--changed", "no-such-commit"], ["no-such-part"]:
         with pytest.raises(subprocess.CalledProcessError):
             picked(*arguments)
