@@ -13,6 +13,7 @@ import numpy
 from numpy.typing import NDArray
 from typing_extensions import Self
 
+from spiraltorch._copies import _copy_table_model as __copy__
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
 import spiraltorch.torch
@@ -3675,7 +3676,7 @@ def fit_table(rows: Table | spiraltorch.typing.TableRows, target: str | int | No
 
     - `target`: the column that is to be predicted, by name or number.
     - `holdout`: the share of the rows that only test.
-    - `test_rows`: the numbers of these rows instead. Passing an empty list holds out none.
+    - `test_rows`: the numbers of these rows instead. An empty list leaves them to `holdout`, and warns.
     - `hidden`: sizes of the layers beside the linear part; None: it stands alone.
     - `dropout`: the share of their outputs that training drops at random.
     - `epochs`: passes over the rows; by default as many as make 2,000 steps, from 10 to 200.
