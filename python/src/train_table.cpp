@@ -168,8 +168,8 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
 
 // The default of `test_rows`. It prints as [], but only an empty list of the caller's warns.
 nb::handle unset_test_rows() {
-  static const nb::handle kUnset = nb::list().release();
-  return kUnset;
+  static const nb::handle unset = nb::list().release();
+  return unset;
 }
 
 using GivenTestRows = Given<"collections.abc.Sequence[int]">;
