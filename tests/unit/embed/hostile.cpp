@@ -138,8 +138,9 @@ TEST_CASE("JSON lines that are none") {
       "{\"child\":true,\"parent\":\"b\"}");
   bad(Errc::invalid_value, "the number 1.5, which is not whole",
       "{\"child\":1.5,\"parent\":\"b\"}");
-  bad(Errc::invalid_value, "too large to be exact",
-      "{\"child\":100000000000000000000,\"parent\":\"b\"}");
+  bad(Errc::invalid_value, "too large to be exact", "{\"child\":1e20,\"parent\":\"b\"}");
+  CHECK(jsonl("{\"child\":100000000000000000001,\"parent\":\"b\"}\n").nodes().front() ==
+        "100000000000000000001");
   bad(Errc::invalid_value, "a number beyond double", "{\"child\":1e999,\"parent\":\"b\"}");
   bad(Errc::invalid_value, "line 2, column 'child': got no name",
       "{\"child\":\"\",\"parent\":\"b\"}");
