@@ -413,3 +413,10 @@ def test_what_two_ranks_stored_after_four_of_six_batches_goes_on(root, name, lea
     with pytest.raises(st.InvalidArgument, match=f"got 1, expected the {least} that"):
         trainer.train_epoch(net, loss, data.take(1))
     assert (trainer.train_epoch(net, loss, data).samples, trainer.step) == (6, 4)
+
+
+def test_a_stored_epoch_of_two_batches_of_two_resumes_with_batches_of_four(root):
+    net, trainer, loss = st.nn.Linear(1, 1), st.ModuleTrainer(), st.nn.MeanSquaredError()
+    data = st.dataset.from_tensors(st.Tensor.ones(12, 1), st.Tensor.ones(12, 1))
+    trainer.resume(root / "tests/compat/ranks/amid-an-epoch-batch-size.safetensors", net)
+    assert (trainer.train_epoch(net, loss, data.batched(4)).samples, trainer.step) == (12, 4)
