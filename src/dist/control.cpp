@@ -23,7 +23,9 @@ Control::Control(int rank, std::vector<Line> lines) : rank_(rank) {
   if (!peers_.empty()) thread_ = std::thread([this] { run(); });
 }
 
-Control::~Control() {
+Control::~Control() { stop(); }
+
+void Control::stop() {
   is_over_ = true;
   if (thread_.joinable()) thread_.join();
 }

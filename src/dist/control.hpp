@@ -33,6 +33,8 @@ class Control {
   [[nodiscard]] int laggard() const;
   /// This rank begins no further transfer.
   void leave();
+  /// Ends the thread: the other ranks hear no more of this one.
+  void stop();
   /// Whether every rank has left or is lost.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
 

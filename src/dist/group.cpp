@@ -74,6 +74,7 @@ void Group::close() {
 
 void Group::end() {
   const auto alone = door_.enter("close", "communicator");
+  if (control_->is_over()) control_->stop();
   // MPI takes an abort for a failure of the job.
   if (transport_ && (has_failed() || !memory().is_cpu())) transport_->abort();
 }

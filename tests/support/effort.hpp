@@ -19,6 +19,17 @@ constexpr bool running_under_sanitizers() {
 #endif
 }
 
+/// The threads for a training by hogwild, whose data races are its method.
+constexpr int racing_threads([[maybe_unused]] int wanted) {
+#if defined(__SANITIZE_THREAD__)
+  return 1;
+#elif defined(__has_feature)
+  return __has_feature(thread_sanitizer) ? 1 : wanted;
+#else
+  return wanted;
+#endif
+}
+
 /// Whether SPIRALTORCH_LONG_TESTS=1 asks for the full numbers.
 inline bool long_tests() {
   const char* value = std::getenv("SPIRALTORCH_LONG_TESTS");

@@ -10,9 +10,11 @@ foreach(mpi IN ITEMS openmpi mpich)
       set_tests_properties(unit_dist.mpich PROPERTIES LABELS long-ranks)
     endif()
     string(TOUPPER ${mpi} name)
-    # MPI keeps memory to its end.
+    # MPI keeps memory to its end, and Open MPI takes its own locks in two orders. UCX's hooks for
+    # memory crash beside those of the thread sanitizer.
     set_tests_properties(unit_dist.${mpi} PROPERTIES PROCESSORS 2 ENVIRONMENT
-      "SPIRALTORCH_LIB_SPIRALTORCH_${name}=$<TARGET_FILE:spiraltorch_${mpi}>;ASAN_OPTIONS=detect_leaks=0")
+      "SPIRALTORCH_LIB_SPIRALTORCH_${name}=$<TARGET_FILE:spiraltorch_${mpi}>;ASAN_OPTIONS=detect_leaks=0;\
+TSAN_OPTIONS=detect_deadlocks=0;UCX_MEM_EVENTS=no")
   endif()
 endforeach()
 

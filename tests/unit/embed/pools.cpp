@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "backend/cpu/embed_pools.hpp"
+#include "effort.hpp"
 #include "embed/schedule.hpp"
 #include "pool_epoch.hpp"
 #include "small_fits.hpp"
@@ -149,6 +150,7 @@ TEST_CASE("pools: hogwild with one thread and one pool is the pools mode") {
 TEST_CASE("pools: hierarchies smaller than the negatives, one node, pools of one node") {
   for (const bool grouped : {true, false}) {
     for (const bool racing : {false, true}) {
+      const ScopedThreadCount threads(racing ? racing_threads(thread_count()) : thread_count());
       for (const std::int64_t pools : {1, 2, 7, 1000}) {
         for (const std::int64_t local : {0, 3, 500}) {
           const Epoch e{.negatives = 200,

@@ -4,6 +4,7 @@
 #include <map>
 
 #include "check_error.hpp"
+#include "effort.hpp"
 #include "small_fits.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "temporary.hpp"
@@ -300,7 +301,7 @@ TEST_CASE("hogwild learns with one thread and with several") {
   EmbeddingOptions o = quick();
   o.epochs = 80;
   o.mode = "hogwild";
-  for (const int threads : {1, 3}) {
+  for (const int threads : {1, racing_threads(3)}) {
     o.threads = threads;
     const HierarchyEmbedding e = fitted(h, o);
     CHECK(all_finite(e));
