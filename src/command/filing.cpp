@@ -180,7 +180,8 @@ void add_learn(Parser& parser) {
   option(c, "--weight", "COLUMN", "the column with each row's weight", a->columns.weight, word);
   files.input(
       option(c, "--hierarchy", "FILE", "the tree whose nodes the labels name", a->hierarchy, word));
-  files.updated(option(c, "--update", "FILE", "a classifier to go on from", a->update, word));
+  files.updated(
+      option(c, "--update", "FILE", "a classifier to continue training", a->update, word));
   files.side_output(
       option(c, "--report", "FILE", "the report as .txt, .json or .svg; commas between several",
              a->reports, words),

@@ -278,8 +278,8 @@ void add_training(Parser& parser) {
   files.output(
       option(c, "--out", "PATH", "where to write the embedding (safetensors)", a->out, word),
       kSafetensors);
-  files.updated(option(c, "--resume", "PATH", "go on with this unfinished embedding, exactly",
-                       a->resume, word));
+  files.updated(
+      option(c, "--resume", "PATH", "resume this unfinished embedding, exactly", a->resume, word));
   option(c, "--checkpoint-every", "N", "save --out each N epochs (20) or seconds (30s)", a->every,
          interval);
   c.add_flag("--eval", a->evaluate, "print how well the coordinates tell the hierarchy");

@@ -332,25 +332,25 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
       kept[at(node)] = -1;
     }
   }
-  std::vector<std::int32_t> anew;
+  std::vector<std::int32_t> new_nodes;
   const std::vector<std::int32_t> order = training_order(kOp, whole, closure);
   for (const std::int32_t node : order) {
-    if (kept[at(node)] < 0) anew.push_back(node);
+    if (kept[at(node)] < 0) new_nodes.push_back(node);
   }
-  LongCall call(kOp, std::ssize(anew));
+  LongCall call(kOp, std::ssize(new_nodes));
   grow::Rows rows(former->table, kept, links, options_);
-  for (const std::int32_t node : anew) {
+  for (const std::int32_t node : new_nodes) {
     rows.place(node);
     call.advance();
   }
   // Now that their descendants are there. The same search hardly helps a node that it did not move.
-  const std::vector<std::int32_t> moved = improve(rows, anew);
+  const std::vector<std::int32_t> moved = improve(rows, new_nodes);
   if (!moved.empty()) (void)improve(rows, moved);
   EmbeddingState next{std::make_shared<const EmbeddedNodes>(whole), {}, former->epochs_done};
   if (options.refine == "none") {
     next.table = rows.table();
   } else {
-    const auto nodes = options.refine == "all" ? order : families(whole, order, anew);
+    const auto nodes = options.refine == "all" ? order : families(whole, order, new_nodes);
     if (puts_parents_first(options_)) rows.heed(rows_of_parents(whole));
     next.table = refined(rows, nodes, options.epochs.value_or(kPassesOverOthers),
                          grow::Precision(whole, links, options_, nodes));

@@ -58,7 +58,7 @@ class OboTable final : public GraphTable {
   std::unordered_map<std::string, std::string> relation_names_;
 };
 
-// Goes on behind the first word: an id. A modifier in braces or a comment may follow it, also
+// Continues after the first word: an id. A modifier in braces or a comment may follow it, also
 // without a blank.
 std::string take_obo_word(std::string_view& value) {
   constexpr std::string_view kEnds = " \t!{";
