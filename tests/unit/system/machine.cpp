@@ -66,7 +66,11 @@ TEST_CASE("A mapped file is read, and copied in pieces") {
 }
 
 // Linux copies 2 GiB less a page at once.
-TEST_CASE("More than 2 GiB are copied out of a mapped file" * doctest::skip(!long_tests())) {
+TEST_CASE("More than 2 GiB are copied out of a mapped file") {
+  if (!long_tests()) {
+    MESSAGE("skipped: it needs 2 GiB, and runs with SPIRALTORCH_LONG_TESTS=1");
+    return;
+  }
   constexpr std::size_t kPart = std::size_t{3} << 20, kParts = 700;
   const Folder folder;
   const int file = system::create(folder.file("data"), false);
