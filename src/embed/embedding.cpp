@@ -243,7 +243,7 @@ double HierarchyEmbedding::radius() const {
 EmbeddingPlaces HierarchyEmbedding::places(const State& state, bool on_host) const {
   const EmbeddingTable& table = state->table;
   if (!on_host) return {table.narrow, table.wide, radius(), is_euclidean()};
-  return state->cache->places(
+  return state->cache->places.get(
       [&] { return EmbeddingPlaces(table.narrow.to({}), table.wide, radius(), is_euclidean()); });
 }
 

@@ -5,6 +5,8 @@
 #include <memory>
 #include <vector>
 
+#include "embed/lazy.hpp"
+
 namespace spiraltorch {
 
 /// What was found of the nodes of a table that no longer changes. Threads share it without a lock:
@@ -25,22 +27,14 @@ class KeptGuesses {
     std::unique_ptr<Place[]> places = std::make_unique<Place[]>(radii.size());
   };
 
-  KeptGuesses() = default;
-  ~KeptGuesses() { delete nodes_.load(); }
-  KeptGuesses(const KeptGuesses&) = delete;
-  KeptGuesses& operator=(const KeptGuesses&) = delete;
-
   /// Those there are, else those that `make` gives.
   template <class Make>
   [[nodiscard]] const Nodes& get(const Make& make) {
-    const Nodes* kept = nodes_.load(std::memory_order_acquire);
-    return kept == nullptr ? keep(make()) : *kept;
+    return nodes_.get(make);
   }
 
  private:
-  const Nodes& keep(Nodes nodes);
-
-  std::atomic<const Nodes*> nodes_{nullptr};
+  Lazy<Nodes> nodes_;
 };
 
 }  // namespace spiraltorch

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+
+namespace spiraltorch {
+
+/// A value that its first use computes. Threads share it without a lock: those that race must
+/// compute the same, and all of them get the first result.
+template <class T>
+class Lazy {
+ public:
+  Lazy() = default;
+  ~Lazy() { delete value_.load(); }
+  Lazy(const Lazy&) = delete;
+  Lazy& operator=(const Lazy&) = delete;
+
+  /// The cached value, else the one that `make` gives.
+  template <class Make>
+  [[nodiscard]] const T& get(const Make& make) {
+    const T* first = value_.load(std::memory_order_acquire);
+    if (first != nullptr) return *first;
+    auto mine = std::make_unique<const T>(make());
+    return value_.compare_exchange_strong(first, mine.get()) ? *mine.release() : *first;
+  }
+
+ private:
+  std::atomic<const T*> value_{nullptr};
+};
+
+}  // namespace spiraltorch
