@@ -3,6 +3,6 @@ target_sources(spiraltorch
   PRIVATE ancestors.cpp closure.cpp cycles.cpp hierarchy.cpp hierarchy_builder.cpp name_table.cpp node_names.cpp
           packed_hierarchy.cpp parts.cpp report.cpp split.cpp wordnet.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/../hierarchy.hpp ${inc}/hierarchy.hpp)
+         FILES ${inc}/../hierarchy.hpp ${inc}/hierarchy.hpp ${inc}/read_options.hpp)
 add_subdirectory(read)
 add_subdirectory(write)

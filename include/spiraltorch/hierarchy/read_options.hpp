@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace spiraltorch {
+
+/// How `Hierarchy::read` reads a file; what is absent is found by looking at it.
+/// docs/input-formats.md has the rules.
+struct ReadOptions {
+  /// Child, parent and perhaps weight, by number (from 0) or name; or, where the third holds no
+  /// numbers or there are more, one column a level from the root down.
+  std::vector<std::variant<std::int64_t, std::string>> columns{};
+  std::optional<bool> header{};           ///< whether the first record names the columns
+  std::optional<char> delimiter{};        ///< between the cells of a text
+  std::optional<std::string> encoding{};  ///< "utf-16", "windows-1252", …; by default UTF-8
+  bool reverse = false;                   ///< the first column is the parent
+  /// The relations whose edges are read, such as "part_of"; by default the first of "is a", "part
+  /// of" and "depends on" that is there.
+  std::vector<std::string> relations{};
+  /// "csv", "json", "outline", "newick", …; by default the content tells, then the name.
+  std::optional<std::string> format{};
+  /// The sheet of a workbook or the file of an archive; by default the first one with a table.
+  std::optional<std::string> part{};
+  /// Newick's branch lengths are the weights of edges. By default they are left out. A branch that
+  /// says none has weight 1, and one of length 0 or below 1e-307, which adds nothing to a path.
+  bool lengths = false;
+};
+
+/// How `Hierarchy::from_csv` reads a file whose columns are given.
+struct CsvOptions {
+  std::optional<char> delimiter{};    ///< found from the first lines by default
+  std::optional<bool> header{};       ///< by default: whether the first line has words like "child"
+  std::pair<int, int> columns{0, 1};  ///< child and parent
+  std::optional<int> weight{};        ///< column of weights
+  std::string comment = "#";          ///< lines that start with it are skipped; empty: none
+};
+
+}  // namespace spiraltorch
