@@ -1,12 +1,11 @@
 """Twenty public tables, one call each from a CSV file to accuracy: bench_tables.py [NAME …]
 
 Needs scikit-learn, pandas, statsmodels, pydataset and vega_datasets, whose packages hold the data.
-Each table is written as a CSV file. A quarter of its rows tests, drawn by scikit-learn with the
-classes' shares kept; the others train `fit_table` with its defaults, and beside it scikit-learn's
-logistic regression on scaled numbers, indicators and filled gaps, without the rows' numbers (id),
-which `fit_table` leaves out by itself. "commonest" is the accuracy of always saying that class.
-Where few rows test, one of them moves the accuracy by more than .02: tables below 5,000 rows are
-split --splits times, and the means compared.
+Each table is written as a CSV file. A stratified quarter of its rows is the test set. The others
+train `fit_table` with its defaults, and scikit-learn's logistic regression and histogram gradient
+boosting on scaled numbers, indicators and imputed values. Row ids are excluded, as `fit_table`
+excludes them. "majority" is the accuracy of always predicting the most frequent class. Tables
+below 5,000 rows are split --splits times, and the means are compared.
 """
 
 # mypy: disable-error-code="import-untyped,import-not-found"
@@ -28,6 +27,7 @@ import sklearn.datasets
 import statsmodels.api
 import vega_datasets
 from sklearn.compose import ColumnTransformer
+from sklearn.ensemble import HistGradientBoostingClassifier
 from sklearn.impute import SimpleImputer
 from sklearn.linear_model import LogisticRegression
 from sklearn.model_selection import train_test_split
@@ -96,13 +96,14 @@ def reference(inputs: pd.DataFrame) -> tuple[pd.DataFrame, Pipeline]:
     inputs[texts] = inputs[texts].astype(object).where(inputs[texts].notna(), "").astype(str)
     scaled = make_pipeline(SimpleImputer(strategy="median", add_indicator=True), StandardScaler())
     columns = ColumnTransformer(
-        [("numbers", scaled, numbers), ("texts", OneHotEncoder(handle_unknown="ignore"), texts)]
+        [("numbers", scaled, numbers), ("texts", OneHotEncoder(handle_unknown="ignore"), texts)],
+        sparse_threshold=0,
     )
     return inputs, make_pipeline(columns, LogisticRegression(max_iter=2000))
 
 
 def compare(path: Path, table: pd.DataFrame, target: str, splits: int) -> Any:
-    """Means of (our accuracy, the reference's, the commonest class', our seconds, its seconds)."""
+    """Mean accuracies (ours, logistic, boosting, majority) and seconds (ours, logistic)."""
     table.to_csv(path, index=False)
     table = table[table[target].notna()].reset_index(drop=True)  # as fit_table does
     classes = table[target].astype(str)
@@ -118,7 +119,10 @@ def compare(path: Path, table: pd.DataFrame, target: str, splits: int) -> Any:
         model.fit(inputs.iloc[train], classes[train])
         theirs = model.score(inputs.iloc[test], classes[test])
         seconds = (between - start, time.perf_counter() - between)
-        found.append([ours.metrics["accuracy"], theirs, ours.baseline or 0.0, *seconds])
+        boosting = make_pipeline(model[0], HistGradientBoostingClassifier(random_state=seed))
+        boosting.fit(inputs.iloc[train], classes[train])
+        boosted = boosting.score(inputs.iloc[test], classes[test])
+        found.append([ours.metrics["accuracy"], theirs, boosted, ours.baseline or 0.0, *seconds])
     return np.mean(np.array(found), axis=0)
 
 
@@ -131,27 +135,27 @@ def main() -> None:
     warnings.filterwarnings("ignore", ".*left out, because the target")
     print(f"Python {platform.python_version()}, scikit-learn {sklearn.__version__},", end=" ")
     print(f"spiraltorch {st.__version__}, {platform.machine()}\n")
-    columns = ["table", "rows", "columns", "classes", "commonest", "logistic", "fit_table"]
+    columns = ["table", "rows", "columns", "classes", "majority", "logistic", "boosting", "fit_table"]
     print("| " + " | ".join([*columns, "s, logistic", "s, fit_table"]) + " |")
-    print("|---|" + "--:|" * 8)
+    print("|---|" + "--:|" * 9)
     near = total = 0
     with tempfile.TemporaryDirectory() as folder:
         for name, (table, target) in tables().items():
             if options.names and name not in options.names:
                 continue
             path = Path(folder) / f"{name}.csv"
-            ours, theirs, commonest, our_time, time_taken = compare(
+            ours, theirs, boosted, majority, our_time, time_taken = compare(
                 path, table, target, options.splits
             )
             total += 1
             near += ours >= theirs - 0.02
             print(
                 f"| {name} | {len(table)} | {table.shape[1] - 1} | {table[target].nunique()} "
-                f"| {commonest:.3f} | {theirs:.3f} | {ours:.3f} | {time_taken:.1f} "
-                f"| {our_time:.1f} |",
+                f"| {majority:.3f} | {theirs:.3f} | {boosted:.3f} | {ours:.3f} "
+                f"| {time_taken:.1f} | {our_time:.1f} |",
                 flush=True,
             )
-    print(f"\n{near} of {total} tables: at most .02 below the logistic regression, or above it")
+    print(f"\n{near} of {total} tables: at most 0.02 below the logistic regression, or above it")
 
 
 if __name__ == "__main__":

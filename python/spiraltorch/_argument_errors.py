@@ -73,6 +73,8 @@ def _problem(spec: ast.arguments, positional: list[str], keywords: Parameters) -
     if wrong or len(doubtful) == 1:
         name = (wrong or doubtful)[0]
         return _type_problem(name, types[name], bound[name])
+    if not bound:
+        return "cannot be called on this object"
     listed = ", ".join(f"{name}: {_short(given)}" for name, given in bound.items())
     return f"got a value that is out of range or has the wrong type, among ({listed})"
 

@@ -30,7 +30,7 @@ _REASONS = {
     "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
     "Hypergrad": "a tape belongs to a parameter: attach a new one to the copy",
-    "ModuleTrainer": "trainer.checkpoint(path) stores a training, and resume(path) goes on",
+    "ModuleTrainer": "trainer.checkpoint(path) saves a training run, and resume(path) continues it",
     "PathAnswers": "store list(predictions), or its paths and confidences",
     "PathReport": "keep its text, report.json()",
     "ShardedEmbedding": "embedding.save(folder) stores it, and gather() gives one to pickle",

@@ -38,7 +38,7 @@ def _refuse(name: str, what: str) -> NoReturn:
 
 
 def reduce(name: str, x: Tensor, axis: Any, **options: Any) -> Any:
-    """numpy.sum(x) and its like of a tracked tensor: the method's answer, with its gradient."""
+    """numpy.sum(x) and its like of a tracked tensor: the method's result, with its gradient."""
     options.pop("keepdims", None)  # a Tensor keeps both axes anyway
     given = {option: value for option, value in options.items() if value is not None}
     divisor = {"ddof": given.pop("ddof")} if "ddof" in given else {}

@@ -32,9 +32,9 @@ ArrayView view_of(const char* op, const Any& array) {
     st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
   }
   if (array.device_type() != nb::device::cpu::value) {
-    st::fail(
-        st::Errc::device, op,
-        st::text("array: got one on device type ", array.device_type(), ", expected host memory"));
+    st::fail(st::Errc::device, op,
+             st::text("the array is on DLPack device type ", array.device_type(),
+                      ": copy it to the CPU first"));
   }
   const nb::dlpack::dtype dtype = array.dtype();
   const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);

@@ -164,8 +164,7 @@ ComplexTensor from_array(Given<"complex | spiraltorch.typing.ComplexNumbers"> gi
   }
   PyErr_Clear();
   st::require(policy != CopyPolicy::never, st::Errc::no_copy, "from_array",
-              "copy=False: got another type, layout or read-only memory, expected aligned, "
-              "C-contiguous, writable complex64 in host memory");
+              "copy=False needs an aligned, C-contiguous, writable complex64 array in host memory");
   nb::object list = unframed(object);
   if (nb::hasattr(list, "tolist")) list = list.attr("tolist")();
   if (PySequence_Check(list.ptr()) == 0)

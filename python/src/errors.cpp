@@ -156,7 +156,7 @@ void bind_errors(nb::module_& m) {
     } catch (const spiraltorch::Error& e) {
       raise(e, kind_of(e.code()));
     } catch (const std::bad_alloc&) {
-      raise({Errc::out_of_memory, "memory: got no more from the system, expected less to hold"},
+      raise({Errc::out_of_memory, "out of memory: use smaller inputs or batches"},
             Kind::out_of_memory);
     } catch (const std::length_error&) {
       raise({Errc::out_of_memory, "the requested size exceeds all memory"}, Kind::out_of_memory);

@@ -135,9 +135,9 @@ void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient 
           return array.attr(name)(nb::arg("axis") = axis, nb::arg("out") = out, **options);
         } catch (const nb::python_error& error) {
           if (!error.type().is(nb::handle(PyExc_ValueError))) throw;  // AxisError stays NumPy's
-          st::fail(st::Errc::invalid_value, name,
-                   st::text("got what NumPy refuses (", nb::str(error.value()).c_str(),
-                            "), expected arguments that fit the array"));
+          st::fail(
+              st::Errc::invalid_value, name,
+              st::text("the arguments do not fit the array: ", nb::str(error.value()).c_str()));
         }
       },
       nb::arg("axis") = nb::none(), nb::kw_only(), nb::arg("out").none(),

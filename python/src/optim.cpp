@@ -136,7 +136,7 @@ void set_option(ParamGroup& group, const std::string& key, nb::handle value) {
 
 ParamGroup group_of(Rule rule, ParamGroup group, const nb::dict& options) {
   if (!options.contains("params")) {
-    st::fail(st::Errc::invalid_value, "optim", "group: got no \"params\", expected parameters");
+    st::fail(st::Errc::invalid_value, "optim", "a parameter group needs the key \"params\"");
   }
   for (const auto& [name, value] : options) {
     const auto key = as<std::string>(name, "key");
@@ -224,7 +224,7 @@ template <class T>
 T entry(const nb::dict& state, const char* key) {
   if (!state.contains(key)) {
     st::fail(st::Errc::invalid_value, "load_state_dict",
-             st::text("state: got none of '", key, "', expected step, learning_rates, slots"));
+             st::text("the state lacks the key '", key, "': pass what state_dict() returned"));
   }
   return as<T>(state[key], key);
 }

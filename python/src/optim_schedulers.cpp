@@ -78,11 +78,11 @@ template <class T>
 T entry(const nb::dict& state, const char* key) {
   if (!state.contains(key)) {
     st::fail(st::Errc::invalid_value, "load_state_dict",
-             st::text("state: got none of '", key, "', expected what state_dict() gives"));
+             st::text("the state lacks the key '", key, "': pass what state_dict() returned"));
   }
   T out{};
   if (!nb::try_cast(state[key], out)) {
-    throw nb::type_error(st::text("[load_state_dict] ", key, ": got another type").c_str());
+    throw nb::type_error(st::text("[load_state_dict] ", key, " has the wrong type").c_str());
   }
   return out;
 }

@@ -33,8 +33,8 @@ PointRows of_sequence(const char* op, nb::handle object) {
     const std::vector<double> row = numbers(op, item);
     if (!all.empty() && row.size() != width) {
       st::fail(st::Errc::length_mismatch, op,
-               st::text("points: got one of ", row.size(), " numbers behind one of ", width,
-                        ", expected equally many"));
+               st::text("all points need the same dimension, but one has ", width,
+                        " coordinates and another ", row.size()));
     }
     width = row.size();
     all.insert(all.end(), row.begin(), row.end());

@@ -190,8 +190,7 @@ std::optional<char> character(const char* op, const char* what,
                               const std::optional<std::string>& given) {
   if (!given) return {};
   if (given->size() == 1) return (*given)[0];
-  st::fail(st::Errc::invalid_value, op,
-           st::text(what, ": got another length, expected one ASCII character"));
+  st::fail(st::Errc::invalid_value, op, st::text(what, " must be one ASCII character"));
 }
 
 std::int64_t integer(const char* op, const char* what, nb::handle object) {

@@ -82,7 +82,7 @@ nb::object to_dlpack(const Tensor& t, nb::kwargs options) {
   const CopyPolicy copy = copy_policy(option("copy"));
   const nb::object device = option("dl_device");
   if (!device.is_none() && !device.equal(nb::make_tuple(kHostDevice, 0))) {
-    throw nb::buffer_error("[__dlpack__] dl_device: got another device, expected host memory");
+    throw nb::buffer_error("[__dlpack__] dl_device must be the CPU");
   }
   const nb::object version = option("max_version");
   if (!version.is_none() && nb::cast<std::pair<int, int>>(version).first >= 1) {

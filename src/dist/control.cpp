@@ -72,10 +72,9 @@ void Control::listen(Peer& peer, double seconds) {
   }
   if (peer.line.is_open() && peer.silence < kSilence) return;
   if (!std::exchange(peer.has_left, true)) {
-    note(text(
-        "rank ", peer.rank, ": got ",
-        peer.line.is_open() ? text("no sign of life for ", kSilence, " s") : "a closed connection",
-        ", expected a living process"));
+    note(text("rank ", peer.rank,
+              peer.line.is_open() ? text(" has not responded for ", kSilence, " s")
+                                  : " closed its connection"));
   }
   peer.line.close();
   has_news_ = true;
@@ -117,8 +116,7 @@ std::string Control::failure() {
   const std::scoped_lock lock(mutex_);
   if (first_gone_.begun < begun_) {
     note(text("rank ", first_gone_.rank,
-              ": got one that has ended or closed its communicator, expected the same calls on "
-              "every rank"));
+              " has exited or closed its communicator: every rank must make the same calls"));
   }
   return failure_;
 }

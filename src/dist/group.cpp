@@ -100,8 +100,8 @@ bool Group::is_thrown_by_all() const {
 void Group::together(std::string_view op, std::string_view facts,
                      const std::function<void()>& work) {
   require(process_ == system::process_id(), Errc::device, op,
-          "communicator: got that of a parent process, expected none in a forked child");
-  require(!is_closed_, Errc::device, op, "communicator: got a closed one, expected an open one");
+          "a forked process cannot use its parent's communicator");
+  require(!is_closed_, Errc::device, op, "the communicator is closed");
   const auto alone = door_.enter(op, "communicator");
   const std::string outer = std::exchange(op_, std::string(op));
   try {
@@ -226,9 +226,8 @@ void Group::transfer(const std::vector<Words>& buffers, std::size_t sent,
   if (!is_done) {
     if (!has_failed()) has_timed_out_ = true;
     const int late = control_->laggard();
-    give_up(text("rank ", late < 0 ? rank() : late, ": got no ", late < 0 ? "end of" : "part in",
-                 ' ', op_, " within ", member_.timeout,
-                 " s, expected it in time (timeout of init)"));
+    give_up(text("rank ", late < 0 ? rank() : late, " did not ", late < 0 ? "finish " : "join ",
+                 op_, " within ", member_.timeout, " s (the timeout of init)"));
     check_sound();
   }
   bytes_sent_ += static_cast<std::int64_t>(sent);

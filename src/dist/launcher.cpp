@@ -129,8 +129,8 @@ std::optional<Endpoint> given_endpoint() {
     out.port += out.port < kLastPort ? 1 : -1;
   if (!out.token.empty()) return out;
   require(is_loopback(out.hosts.front()), Errc::invalid_value, "init",
-          "SPIRALTORCH_TOKEN: got none, expected the same secret text on all ranks, as rank 0 "
-          "listens to other hosts");
+          "SPIRALTORCH_TOKEN is not set: give all ranks the same secret, as rank 0 listens to "
+          "other hosts");
   out.token = text_in("TORCHELASTIC_RUN_ID");
   return out;
 }

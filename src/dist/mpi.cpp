@@ -45,9 +45,9 @@ const MpiCalls* open_plugin(const std::string& flavor) {
   const Library plugin = open_library("libspiraltorch_" + flavor);
   if (const auto entry = plugin.function<const MpiCalls* (*)()>(kMpiEntry)) return entry();
   fail(Errc::device, "init",
-       text("plug-in for ", flavor, ": got ", plugin ? "that of another release" : "none", " (",
+       text("the plug-in for ", flavor, plugin ? " is of another release" : " is missing", " (",
             plugin ? plugin.path : plugin.error,
-            "), expected one. Install MPI's headers and build the library again, or compile "
+            "). Install MPI's headers and build the library again, or compile "
             "mpi/plugin.cpp alone as docs/distributed.md shows"));
 }
 
@@ -123,7 +123,7 @@ Seat start_mpi(const std::string& flavor, double timeout) {
   if (!wait_for(timeout, [&] { return job.has_started || job.has_finished(); })) {
     mpi_was_aborted = true;
     fail(Errc::device, "init",
-         text("MPI: got no start within ", timeout, " s, expected every rank to call init"));
+         text("MPI did not start within ", timeout, " s: every rank must call init"));
   }
   return job.seat;
 }

@@ -45,7 +45,7 @@ class NcclLibrary {
   void call(const char* function, Arguments... arguments) const {
     const auto found = library_.function<int (*)(Arguments...)>(function);
     if (found == nullptr) {
-      fail(Errc::device, name(), text(library_.path, ": got no ", function, ", expected one"));
+      fail(Errc::device, name(), text(library_.path, " lacks the function ", function));
     }
     check(function, found(arguments...));
   }

@@ -39,7 +39,7 @@ void admit(Rendezvous& group, Line& client, const Json& hello, const std::string
     why = text("rank ", rank, ": got ", shown(job), ", expected ", job_of(group), " as on rank 0");
   } else if (rank < 1 || rank >= group.seat.ranks ||
              group.lines[static_cast<std::size_t>(rank)].is_open()) {
-    why = text("rank ", rank, ": got a second one, expected each rank once");
+    why = text("rank ", rank, " connected twice: every process needs its own rank");
   } else {
     group.lines[static_cast<std::size_t>(rank)] = std::move(client);
     return;
@@ -134,8 +134,8 @@ void Rendezvous::host(const system::Socket& listener, const std::string& token) 
     return first_missing() == seat.ranks;
   });
   if (!are_all_here) {
-    cancel(*this, text("rank ", first_missing(), ": got no call within ", timeout,
-                       " s, expected all ", seat.ranks, " ranks"));
+    cancel(*this, text("rank ", first_missing(), " did not connect within ", timeout, " s: all ",
+                       seat.ranks, " ranks must call init"));
   }
   for (Line& line : lines) line.say({{"id", std::vector<std::uint8_t>(id.begin(), id.end())}});
 }
@@ -149,8 +149,7 @@ void Rendezvous::join(const std::function<std::optional<Endpoint>()>& endpoint,
     if (wait_for(kBetweenAttempts, [&] { return line.is_open(); })) break;
   }
   if (!line.is_open()) {
-    fail(Errc::device, "init",
-         text("rank 0: got no reply within ", timeout, " s (", reason, "), expected one"));
+    fail(Errc::device, "init", text("rank 0 did not reply within ", timeout, " s (", reason, ")"));
   }
   try {
     const Json answer = await_reply(line, timeout + 1).value_or(Json());
@@ -158,7 +157,7 @@ void Rendezvous::join(const std::function<std::optional<Endpoint>()>& endpoint,
     const auto bytes = answer.at("id").get<std::vector<std::uint8_t>>();
     id.assign(bytes.begin(), bytes.end());
   } catch (const JsonError&) {
-    fail(Errc::device, "init", "rank 0: got no word after its first, expected the group's start");
+    fail(Errc::device, "init", "rank 0 stopped replying before the group started");
   }
 }
 

@@ -234,7 +234,7 @@ RankResult select_among(Packets all, const Shard& s, bool sorted, DeviceId devic
 RankResult over_shards(const char* op, Select select, const std::optional<Tensor>& local,
                        std::int64_t k, const SelectionOptions& o) {
   if (o.shard == "rows") {
-    require(local.has_value(), Errc::empty_input, op, "local: got none, expected this rank's rows");
+    require(local.has_value(), Errc::empty_input, op, "local is required: pass this rank's rows");
     return select(*local, k, {.sorted = o.sorted, .nan = o.nan});
   }
   if (o.shard != "cols") {

@@ -244,7 +244,8 @@ SharedGroup world_of(const InitOptions& options) {
       !why.empty()) {
     if (is_single) return started(member, {}, {});
     fail(Errc::device, "init",
-         text("lib", backend, ": got none (", why, "), expected it, or the back end 'mpi'"));
+         text("lib", backend, " is not available (", why,
+              "): install it, or use the back end 'mpi'"));
   }
   Rendezvous rendezvous = make_rendezvous(member, backend);
   if (!is_single) connect_ranks(member, launch, backend == "mpi", rendezvous);
@@ -265,7 +266,7 @@ Communicator init(const InitOptions& options) {
   check_options(options);
   const auto alone = groups().starting.enter("init", "process");
   require(!is_initialized(), Errc::invalid_value, "init",
-          "got a second call, expected one: current() gives the communicator, and close() ends it");
+          "already initialised: current() returns the communicator, and close() ends it");
   const SharedGroup world = world_of(options);
   const std::scoped_lock lock(groups().mutex);
   groups().world = world;

@@ -44,8 +44,7 @@ Groups sorted(const std::vector<std::int64_t>& group) {
   for (std::size_t k = 1; k < out.first.size(); ++k) {
     if (out.first[k] == 0) {
       fail(Errc::invalid_value, kGroupMeans,
-           text("groups: got none of number ", k - 1,
-                ", expected groups that are numbered consecutively from 0"));
+           text("group ", k - 1, " is empty: number the groups consecutively from 0"));
     }
     out.first[k] += out.first[k - 1];
   }

@@ -128,7 +128,7 @@ void Module::check_child(std::string_view op, const ModulePtr& module) const {
 
 void Module::put(std::string_view op, std::string_view name,
                  std::variant<Parameter, ModulePtr> part) {
-  require(!name.empty(), Errc::invalid_value, op, "name: got an empty one, expected a name");
+  require(!name.empty(), Errc::invalid_value, op, "the name is empty");
   std::erase_if(buffers_, [&](const auto& buffer) { return buffer.first == name; });
   const auto same = [&](const Entry& entry) { return entry.name == name; };
   const auto found = std::find_if(entries_.begin(), entries_.end(), same);
@@ -173,7 +173,7 @@ void Module::register_module(std::string_view name, const ModulePtr& module) {
 
 Tensor Module::register_buffer(std::string_view name, const Tensor& buffer) {
   constexpr std::string_view kName = "register_buffer";
-  require(!name.empty(), Errc::invalid_value, kName, "name: got an empty one, expected a name");
+  require(!name.empty(), Errc::invalid_value, kName, "the name is empty");
   const auto same = [&](const auto& entry) { return entry.name == name; };
   if (std::any_of(entries_.begin(), entries_.end(), same)) {
     fail(Errc::invalid_value, kName,
@@ -240,8 +240,7 @@ void Module::move_buffers(DeviceId device) {
 }
 
 void Module::set_metadata(std::string_view key, std::string value) {
-  require(!key.empty(), Errc::invalid_value, "set_metadata",
-          "key: got an empty one, expected a name");
+  require(!key.empty(), Errc::invalid_value, "set_metadata", "the key is empty");
   if (value.empty()) {
     metadata_.erase(std::string(key));
   } else {

@@ -45,9 +45,8 @@ PoincareBatchNorm::PoincareBatchNorm(std::int64_t dim, double curvature, std::st
 Tensor PoincareBatchNorm::buffer(std::string_view name) const {
   const StateDict buffers = named_buffers();
   const auto found = std::ranges::find(buffers, name, &StateDict::value_type::first);
-  require(
-      found != buffers.end(), Errc::out_of_range, kBatchNorm,
-      "buffers: got none of the running values, expected both: register_buffer brings them back");
+  require(found != buffers.end(), Errc::out_of_range, kBatchNorm,
+          "the buffers of the running statistics were removed: restore them with register_buffer");
   return found->second;
 }
 

@@ -56,8 +56,7 @@ Tensor ZSpaceProjector::project_spiral(const SoT3DPlan& plan, std::optional<doub
 }
 
 Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
-  require(!biome.is_empty(), Errc::empty_input, "reimport_biome",
-          "biome: got an empty one, expected at least one shoot");
+  require(!biome.is_empty(), Errc::empty_input, "reimport_biome", "the biome is empty");
   check_curvature_of("reimport_biome", "biome", biome.topos().curvature(), curvature());
   if (!biome.points()) return project(biome.canopy());
   return topos_.rewrite("reimport_biome", biome.canopy(CanopyMode::gyro));

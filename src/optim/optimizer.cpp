@@ -67,7 +67,7 @@ Optimizer::Optimizer(std::string name, Rule rule, std::vector<ParamGroup> groups
     for (const nn::Parameter& p : group.params) {
       if (seen.insert(p.impl().get()).second) continue;
       fail(Errc::invalid_value, name_,
-           text("parameter ", seen.size(), ": got one given before, expected each once"));
+           text("parameter ", seen.size(), " was given twice: list each parameter once"));
     }
   }
   require(!seen.empty(), Errc::empty_input, name_, "parameters must not be empty");

@@ -255,7 +255,7 @@ void Optimizer::load_state(const OptimizerState& state) {
       const std::string what = text("slot '", name, "' of parameter ", i);
       if (!knows(rule_, name)) {
         fail(Errc::invalid_value, kName,
-             text(what, ": got one that ", name_, " does not have, expected ",
+             text(what, " does not belong to ", name_, ", expected ",
                   rule_ == Rule::sgd ? "momentum" : "first, second or second_max"));
       }
       check_same_shape(kName, what, value.shape(), slot_shape(parameters[i], name));

@@ -270,7 +270,7 @@ RankPlan replace(const RankPlan& plan, const DeviceCaps& caps, const PlanOverrid
   const RankProblem& q = plan->problem;
   if (plan->fingerprint != fingerprint(caps)) {
     fail(Errc::invalid_value, "replace",
-         text("capabilities: got those of ", fingerprint(caps), ", expected the plan's, ",
+         text("the device is ", fingerprint(caps), ", but the plan was made for ",
               plan->fingerprint));
   }
   RankPlanFields p = start(q, caps, plan->requested_device);

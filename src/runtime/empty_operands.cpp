@@ -42,7 +42,7 @@ bool is_sum(OpId op) {
     if (x.size() == 0) shape = {x.rows, x.cols};
   }
   fail(Errc::invalid_shape, op_info(op).name,
-       text("operand: got none, in shape ", to_text(shape), ", expected at least one element"));
+       text("the operand of shape ", to_text(shape), " is empty: it needs at least one element"));
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ DeviceScope SpiralSession::enter() const {
 }
 
 void SpiralSession::check_open(std::string_view op) const {
-  require(!closed_, Errc::invalid_value, op, "session: got a closed one, expected an open one");
+  require(!closed_, Errc::invalid_value, op, "the session is closed");
 }
 
 SharedPlan SpiralSession::plan(RankKind kind, std::int64_t rows, std::int64_t cols,

@@ -130,7 +130,7 @@ void copy_checked(const ArrayView& array, std::span<To> to) {
   const std::int64_t count = array.rows * array.cols;
   if (!std::cmp_equal(to.size(), count)) {
     fail(Errc::length_mismatch, "copy_array",
-         text("position: got one for ", to.size(), " numbers, expected ", count));
+         text("the destination holds ", to.size(), " numbers, expected ", count));
   }
   if (count > 0) copy_numbers(array, to.data());
 }
@@ -203,8 +203,7 @@ Tensor adopt_array(const ArrayView& array, std::shared_ptr<void> owner, CopyPoli
     return Tensor::adopt(data, array.rows, array.cols, std::move(owner));
   }
   require(copy != CopyPolicy::never, Errc::no_copy, "adopt_array",
-          "array: got another type, layout or read-only memory, expected aligned, contiguous, "
-          "writable float32");
+          "sharing memory needs an aligned, contiguous, writable float32 array");
   return from_array(array, kOnHost);
 }
 

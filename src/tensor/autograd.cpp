@@ -490,8 +490,8 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
   check_unwritten("backward", *this);
   if (!gradient && size() != 1) {
     fail(Errc::shape_mismatch, "backward",
-         text("gradient: got none for shape ", to_text(shape()),
-              ", expected a gradient of that shape, or a (1, 1) tensor"));
+         text("the tensor has shape ", to_text(shape()),
+              ": pass a gradient of that shape, or reduce it to (1, 1) first"));
   }
   if (gradient) {
     check_same_shape("backward", "gradient", gradient->shape(), shape());

@@ -18,8 +18,8 @@ ArrayView view_of(const DLTensor& t, bool writable) {
   constexpr const char* kOp = "from_dlpack";
   if (t.device.device_type != kDLCPU) {
     fail(Errc::device, kOp,
-         text("array: got one on device type ", static_cast<int>(t.device.device_type),
-              ", expected host memory"));
+         text("the array is on DLPack device type ", static_cast<int>(t.device.device_type),
+              ": copy it to the CPU first"));
   }
   if (t.ndim < 0 || t.ndim > 2) {
     fail(Errc::invalid_shape, kOp, text("axes: got ", t.ndim, ", expected at most 2"));
@@ -68,8 +68,7 @@ Managed* exported(const Tensor& x, bool read_only) {
   void* data = host_view(*x.buffer());
   if (data == nullptr) {
     fail(Errc::device, "to_dlpack",
-         text("tensor: got one on ", to_text(x.device()),
-              ", expected one in the host's memory (to({}) brings it there)"));
+         text("the tensor is on ", to_text(x.device()), ": move it to the CPU with to({})"));
   }
   auto out = std::make_unique<Export<Managed>>(Export<Managed>{.tensor = x});
   if (!read_only) out->writer.emplace(x);

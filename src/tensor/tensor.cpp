@@ -235,8 +235,8 @@ std::span<const float> Tensor::span() const& {
   const void* view = host_view(*buffer());
   if (view == nullptr) {
     fail(Errc::device, "span",
-         text("tensor: got one on ", to_text(device()),
-              ", expected one in the host's memory (data() copies, to({}) brings it there)"));
+         text("the tensor is on ", to_text(device()),
+              ": copy its values with data(), or move it to the CPU with to({})"));
   }
   return {static_cast<const float*>(view), static_cast<std::size_t>(size())};
 }

@@ -66,8 +66,8 @@ std::string advice_on_parameters(std::string_view op, const nn::Module& module,
     }
   }
   if (!left.empty()) {
-    return text("[", op, "] optimizer: got one without ", listed(left),
-                ", which stay untrained. Make it from the module's parameters() after the last "
+    return text("[", op, "] the optimizer lacks ", listed(left),
+                ", which stay untrained. Create it from the module's parameters() after the last "
                 "layer was added, or freeze them with requires_grad");
   }
   if (trained == 0 && !named.empty() && own == known.size()) {
@@ -82,8 +82,8 @@ void refuse_optimizer(std::string_view op, const nn::NamedParameters& parameters
     if (parameter.requires_grad()) names.push_back(name);
   }
   fail(Errc::invalid_value, op,
-       text("optimizer: got one without the module's ", listed(names),
-            ", expected the parameters of this module. Was the module created again? Then create "
+       text("the optimizer lacks the module's ", listed(names),
+            ". Was the module created again? Then create "
             "the optimizer and the trainer again too, from its parameters()"));
 }
 
@@ -138,8 +138,8 @@ std::string ClassCounts::advice(const ClassCounts& training, const ClassCounts& 
     }
   }
   if (missing.empty()) return {};
-  return text("[fit] validation: got no row of class ", listed(missing),
-              ", which training has: its loss does not measure them. Are the rows sorted? "
+  return text("[fit] the validation set has no row of class ", listed(missing),
+              ", which the training set has: its loss does not measure them. Are the rows sorted? "
               "holdout(0.2) draws them at random and keeps the class proportions");
 }
 

@@ -60,8 +60,7 @@ class Reader {
   [[nodiscard]] Tensor take(const std::string& name, Shape shape) {
     const auto tensor = try_take(name);
     if (!tensor) {
-      fail(Errc::invalid_value, "resume",
-           text("file '", path_, "': got no '", name, "', expected it"));
+      fail(Errc::invalid_value, "resume", text("file '", path_, "' lacks the entry '", name, "'"));
     }
     check_same_shape("resume", name, tensor->shape(), shape);
     if (ops::first_non_finite(*tensor) >= 0) {
@@ -302,7 +301,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   nn::StateFile file = nn::read_state_file("resume", path, kKind);
   const auto trainer = file.metadata.find("trainer");
   if (trainer == file.metadata.end()) {
-    throw FormatError("resume", text("file '", path, "': got no metadata 'trainer', expected it"));
+    throw FormatError("resume", text("file '", path, "' lacks the metadata 'trainer'"));
   }
   CheckpointFacts facts = train::facts_of(path, trainer->second);
   train::RankState own =

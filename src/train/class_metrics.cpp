@@ -332,7 +332,7 @@ void ClassMetric::merge(const Metric& other) {
   if (same->classes_ == 0) return;
   if (classes_ != 0 && same->cols_ != cols_) {
     fail(Errc::shape_mismatch, "merge",
-         text("metric: got one of ", same->cols_, " columns, expected ", cols_));
+         text("the other metric has ", same->cols_, " columns, expected ", cols_));
   }
   classes_ = same->classes_;
   cols_ = same->cols_;

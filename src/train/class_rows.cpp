@@ -68,7 +68,7 @@ std::vector<std::int64_t> classes_in(std::string_view op, std::string_view where
                                      const Tensor& targets, std::int64_t classes) {
   const auto numbers = targets.host();
   const std::int64_t cols = targets.cols();
-  require(cols > 0, Errc::empty_input, op, text(where, "got no column, expected one"));
+  require(cols > 0, Errc::empty_input, op, text(where, "needs at least one column"));
   if (cols > 1 && classes > 0 && cols != classes) {
     fail(Errc::shape_mismatch, op,
          text(where, "got ", to_text(targets.shape()),

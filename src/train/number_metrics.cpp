@@ -97,7 +97,7 @@ class NumberMetric final : public Metric {
     if (same->columns_.empty()) return;
     if (!columns_.empty() && columns_.size() != same->columns_.size()) {
       fail(Errc::shape_mismatch, "merge",
-           text("metric: got one of ", same->columns_.size(), " columns, expected ",
+           text("the other metric has ", same->columns_.size(), " columns, expected ",
                 columns_.size()));
     }
     columns_.resize(same->columns_.size());

@@ -60,8 +60,9 @@ std::int64_t Prediction::count_classes(std::string_view op) const {
   if (!names_.empty()) return static_cast<std::int64_t>(names_.size());
   if (outputs_.cols() > 1) return outputs_.cols();
   fail(Errc::unsupported, op,
-       text("outputs: got one column, which is a number a row (values), expected one for each ",
-            "class, or names of two classes (", kNamesRemedy, ")"));
+       text("the model has one output column, which is a regression (see values); classification "
+            "needs ",
+            "a column for each class, or the names of two classes (", kNamesRemedy, ")"));
 }
 
 std::string Prediction::label_of(std::int64_t number) const {
@@ -91,7 +92,7 @@ std::vector<std::int64_t> Prediction::classes() const {
 std::vector<std::string> Prediction::labels() const {
   if (names_.empty()) {
     fail(Errc::unsupported, "labels",
-         text("classes: got no names, expected some (", kNamesRemedy, "; classes are numbers)"));
+         text("the classes have no names (", kNamesRemedy, "; classes are numbers)"));
   }
   std::vector<std::string> out;
   out.reserve(static_cast<std::size_t>(rows()));

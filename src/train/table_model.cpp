@@ -189,8 +189,8 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
       const auto found = own->second.find(key);
       if (found != own->second.end()) return found->second;
     }
-    throw FormatError("open", text("file '", path, "': got one without '", key,
-                                   "', expected what a TableModel saved"));
+    throw FormatError(
+        "open", text("file '", path, "' lacks '", key, "': it was not saved by a TableModel"));
   };
   TableModelOptions options;
   try {

@@ -252,7 +252,7 @@ DifferentialResonance SpiralDifferentialTrace::evaluate() const {
   const auto need = [this](bool present, std::string_view what) {
     if (present || has_path()) return;
     fail(Errc::empty_input, "resonate",
-         text(what, ": got none, expected one or more, or a reference (compared_with)"));
+         text(what, " is missing: give at least one, or a reference (compared_with)"));
   };
   need(!deformations_.empty(), "deformation");
   need(!model_.empty(), "kernel");

@@ -67,7 +67,7 @@ std::int64_t checked_dim(std::string_view op, std::optional<std::int64_t> dim, s
 }
 
 std::vector<std::uint32_t> decode_text(std::string_view op, std::string_view text) {
-  require(!text.empty(), Errc::empty_input, op, "text: got an empty one, expected code points");
+  require(!text.empty(), Errc::empty_input, op, "the text is empty");
   return decode_utf8(op, text);
 }
 
@@ -194,8 +194,7 @@ Tensor LanguageWaveEncoder::encode_stream(const std::function<std::optional<std:
   CodeReader reader(next);
   std::vector<std::uint32_t> codes;
   reader.fill(codes, width + 1);  // one beyond the frame: whether another follows
-  require(!codes.empty(), Errc::empty_input, "encode_stream",
-          "text: got an empty one, expected code points");
+  require(!codes.empty(), Errc::empty_input, "encode_stream", "the text is empty");
   const Frames frames(width);
   std::vector<float> out;
   std::int64_t rows = 0;

@@ -30,7 +30,7 @@ using zspace::kPrime;
 
 // Small letters, one space for white space, and one at either end.
 std::vector<std::uint32_t> letters_of(std::string_view op, std::string_view text) {
-  require(!text.empty(), Errc::empty_input, op, "text: got an empty one, expected code points");
+  require(!text.empty(), Errc::empty_input, op, "the text is empty");
   const std::vector<std::uint32_t> codes = decode_utf8(op, text);
   std::vector<std::uint32_t> out{' '};
   out.reserve(codes.size() + 2);

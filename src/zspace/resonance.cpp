@@ -17,7 +17,7 @@ std::string_view lacking(std::string_view name, bool has_path) {
   if (name == "homotopy_flow" || name == "commutator") return kNoDeformation;
   if (name == "functor_value") return kNoModel;
   if (name == "functor_linearisation") {
-    return "derivative: got no deformation or no model, expected both (deform, via)";
+    return "the derivative needs a deformation and a model (deform, via)";
   }
   if (name == "recursive_objective") {
     return "the trace has no barycenter: call with_barycenter";

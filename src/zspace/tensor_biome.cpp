@@ -55,12 +55,12 @@ void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, 
 }
 
 Tensor TensorBiome::stack() const {
-  require(!is_empty(), Errc::empty_input, "stack", "biome: got an empty one, expected shoots");
+  require(!is_empty(), Errc::empty_input, "stack", "the biome is empty");
   return Tensor::cat_rows(shoots_);
 }
 
 Tensor TensorBiome::canopy(CanopyMode mode) const {
-  require(!is_empty(), Errc::empty_input, "canopy", "biome: got an empty one, expected shoots");
+  require(!is_empty(), Errc::empty_input, "canopy", "the biome is empty");
   if (mode == CanopyMode::gyro) return gyro_canopy();
   // Relative to the heaviest, so that their sum cannot overflow.
   const double heaviest = *std::max_element(weights_.begin(), weights_.end());

@@ -285,7 +285,7 @@ def test_a_table_model(tmp_path, root, twin):
 def test_what_stays_in_its_process_says_why():
     for thing, words in (
         (iter(st.dataset.from_tensors(X, X)), "DataIterator: an epoch that is under way can't"),
-        (st.ModuleTrainer(), r"ModuleTrainer: trainer.checkpoint\(path\) stores a training"),
+        (st.ModuleTrainer(), r"ModuleTrainer: trainer.checkpoint\(path\) saves a training run"),
         (st.SpiralSession(device="cpu"), "SpiralSession: a session holds a device of this process"),
         (st.topk(st.Tensor(1, 3), 1), "RankResult: what it holds belongs to this process"),
     ):

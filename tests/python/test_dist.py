@@ -114,7 +114,7 @@ def test_every_rank_passes_its_tests(mpi, count):
 def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, case, victim):
     for error in fail(launcher, count, case, victim):
         assert re.match(
-            rf"\[(fit|checkpoint)\] rank {victim}: got a closed connection", error["text"]
+            rf"\[(fit|checkpoint)\] rank {victim} closed its connection", error["text"]
         )
     assert time.time() < float((tmp_path / "moment").read_text()) + 10
     if case == "training":
@@ -132,9 +132,9 @@ def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
 @pytest.mark.parametrize(
     ("launcher", "case", "message"),
     [
-        ("plain", "silence", "[all_reduce] rank 2: got no part in all_reduce within 6 s"),
-        ("plain", "standstill", "rank 2: got no sign of life for 5 s"),
-        ("openmpi", "end", "[all_reduce] rank 2: got one that has ended"),
+        ("plain", "silence", "[all_reduce] rank 2 did not join all_reduce within 6 s"),
+        ("plain", "standstill", "rank 2 has not responded for 5 s"),
+        ("openmpi", "end", "[all_reduce] rank 2 has exited"),
         (
             "openmpi",
             "shape",
@@ -181,7 +181,7 @@ except st.DeviceError as error:
     sys.exit(str(error))
 """
     said = run("openmpi", 2, [sys.executable, "-c", program]).stdout
-    assert "got no part in barrier" in said and "woke up" not in said, said
+    assert "did not join barrier" in said and "woke up" not in said, said
 
 
 @pytest.mark.parametrize(
@@ -320,12 +320,12 @@ def test_ranks_of_slurm_divide_the_cores_of_their_node(cards, nodes, tasks, node
 @pytest.mark.parametrize(
     ("settings", "message"),
     [
-        ({"WORLD_SIZE": "2"}, "rank 1: got no call within 0.3 s"),
+        ({"WORLD_SIZE": "2"}, "rank 1 did not connect within 0.3 s"),
         ({"WORLD_SIZE": "2", "MASTER_ADDR": ""}, "expected mpirun, or MASTER_ADDR"),
-        ({"WORLD_SIZE": "2", "MASTER_ADDR": "host.invalid"}, "SPIRALTORCH_TOKEN: got none"),
+        ({"WORLD_SIZE": "2", "MASTER_ADDR": "host.invalid"}, "SPIRALTORCH_TOKEN is not set"),
         ({"WORLD_SIZE": "2", "FAKE_CARD_NCCL": "21300"}, "older than 2.27"),
         ({"WORLD_SIZE": "2", "FAKE_CARD_FAIL": "ncclGetUniqueId:2"}, "unhandled system error (2)"),
-        ({"WORLD_SIZE": "2", "SPIRALTORCH_LIB_NCCL": "/nonexistent"}, "libnccl: got none"),
+        ({"WORLD_SIZE": "2", "SPIRALTORCH_LIB_NCCL": "/nonexistent"}, "libnccl is not available"),
         (
             {"WORLD_SIZE": "2", "SPIRALTORCH_DEVICE": "cpu"},
             "expected mpirun for the back end 'mpi'",
@@ -347,7 +347,7 @@ def test_the_plug_in_is_built_from_what_the_package_holds(tmp_path, mpi):
         "SPIRALTORCH_DEVICE": "cpu",
     }
     program = [sys.executable, "-c", SUM.format(60)]
-    assert f"plug-in for {mpi}: got none" in run(mpi, 2, program, settings).stdout
+    assert f"plug-in for {mpi} is missing" in run(mpi, 2, program, settings).stdout
     source = pathlib.Path(st.__file__).parent / "mpi" / "plugin.cpp"
     subprocess.run(
         [f"mpicxx.{mpi}", "-std=c++17", "-shared", "-fPIC", source, "-o", tmp_path / "own.so"],

@@ -92,6 +92,6 @@ def test_every_remaining_rank_raises(network, tmp_path, mpi, cut):
         finally:
             job.kill()
     for path in paths:
-        assert f"] rank {cut}: got no sign of life" in json.loads(path.read_text())[0]["text"]
+        assert f"] rank {cut} has not responded" in json.loads(path.read_text())[0]["text"]
     net, trainer = runpy.run_path(FAILING)["learner"]()
     trainer.resume(tmp_path / "checkpoint", net)

@@ -340,10 +340,10 @@ def test_no_points():
 
 def test_what_else_is_refused():
     ball, x = PoincareBall(-1.0), points()
-    with pytest.raises(ValueError, match=r"operand: got one with the layout torch.sparse_coo"):
+    with pytest.raises(ValueError, match=r"the layout torch.sparse_coo is not supported"):
         ball.dist(x.to_sparse(), x)
     for transformed in (torch.func.vmap(ball.expmap0), torch.func.grad(lambda v: ball.norm(v, v))):
-        with pytest.raises(st.Unsupported, match=r"got one inside a transformation of torch.func"):
+        with pytest.raises(st.Unsupported, match=r"torch.func transformations are not supported"):
             transformed(x)
     with pytest.raises(ValueError, match=r"\[PoincareBall\] curvature: got a tensor of shape \(2,"):
         PoincareBall(torch.tensor([-1.0, -2.0]))
@@ -371,7 +371,7 @@ def test_a_refused_step_keeps_all_gradients():
         optimizer.step()
     assert torch.equal(x.grad, torch.ones_like(x)) and torch.equal(x, before)
     flat.grad, x.grad = torch.ones(2), torch.ones_like(x).to_sparse()
-    with pytest.raises(ValueError, match=r"\[step\] operand: got one with the layout torch.spar"):
+    with pytest.raises(ValueError, match=r"\[step\] the layout torch.spar"):
         optimizer.step()
     assert x.grad is not None and torch.equal(flat, torch.ones(2))
 
@@ -379,7 +379,7 @@ def test_a_refused_step_keeps_all_gradients():
 def test_parameters_of_geoopt_are_not_taken_for_flat_ones():
     geoopt = pytest.importorskip("geoopt", reason="geoopt is not installed")
     theirs = geoopt.ManifoldParameter(points(), manifold=geoopt.PoincareBall())
-    with pytest.raises(TypeError, match=r"\[RiemannianSGD\] parameter: got one of another library"):
+    with pytest.raises(TypeError, match=r"\[RiemannianSGD\] a parameter .* another library"):
         hyperbolic.RiemannianSGD([theirs], lr=0.1)
     hyperbolic.RiemannianSGD([geoopt.ManifoldParameter(points())], lr=0.1)
 

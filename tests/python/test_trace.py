@@ -173,7 +173,7 @@ def test_errors_of_models():
 
 def test_errors_of_matrices():
     x, matrix = st.Tensor(1, 2, [1, 2]), st.Tensor(2, 3, [1, 2, 3, 4, 5, 6])
-    with pytest.raises(st.InvalidArgument, match="deformation: got none.*compared_with"):
+    with pytest.raises(st.InvalidArgument, match="deformation is missing.*compared_with"):
         trace(x).via(matrix).resonate()
     with pytest.raises(TypeError, match=r"source: got 1, expected a Tensor; .*output=1"):
         trace(x).via(matrix, 1)

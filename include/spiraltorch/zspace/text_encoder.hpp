@@ -38,8 +38,8 @@ class SPIRALTORCH_API TextEncoder {
                                                 std::optional<std::int64_t> dim = {}) const;
   /// The same as the rows of one tensor, (n, dim). Where the widths depend on the texts, the widest
   /// point's, and zeros beyond the others.
-  [[nodiscard]] Tensor encode_rows(List<std::string> texts,
-                                   std::optional<std::int64_t> dim = {}) const;
+  [[nodiscard]] virtual Tensor encode_rows(List<std::string> texts,
+                                           std::optional<std::int64_t> dim = {}) const;
   /// Draws how close each two of up to 100 texts lie, as squares from white (nothing in common) to
   /// blue (the same direction from the origin), into an SVG file.
   void view(const std::string& path, List<std::string> texts) const;

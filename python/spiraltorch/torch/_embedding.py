@@ -26,7 +26,7 @@ class HyperbolicEmbedding(torch.nn.Embedding):
 
     names: list[str]
     manifold: Manifold | None
-    """None for an embedding in flat space."""
+    """None for an embedding in Euclidean space."""
 
     def rows(self, names: Iterable[str]) -> torch.Tensor:
         """The rows of some names, as this layer takes them."""

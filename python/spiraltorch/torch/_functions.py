@@ -25,13 +25,11 @@ def checked(name: str, x: Any) -> torch.Tensor:
         raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
     if torch._C._functorch.peek_interpreter_stack() is not None:
         raise Unsupported(
-            f"[{name}] operand: got one inside a transformation of torch.func, expected a plain "
-            "tensor: call this with whole batches, and use backward() for gradients"
+            f"[{name}] torch.func transformations are not supported: call this with whole batches, and use backward() for gradients"
         )
     if x.layout is not torch.strided:
         raise InvalidArgument(
-            f"[{name}] operand: got one with the layout {x.layout}, expected a dense tensor "
-            "(x.to_dense())"
+            f"[{name}] the layout {x.layout} is not supported: pass a dense tensor (x.to_dense())"
         )
     if x.dtype is not torch.float32:
         raise DTypeError(
@@ -39,7 +37,7 @@ def checked(name: str, x: Any) -> torch.Tensor:
             "evaluated in double and rounded once"
         )
     if x.device.type != "cpu":
-        raise DeviceError(f"[{name}] operand: got one on {x.device}, expected the CPU (x.cpu())")
+        raise DeviceError(f"[{name}] the tensor is on {x.device}: move it to the CPU (x.cpu())")
     return x
 
 

@@ -13,7 +13,7 @@ from ._parameters import ManifoldParameter
 
 
 class _Riemannian(torch.optim.Optimizer):
-    """Parameters of flat space take the step that the class behind this one has for them."""
+    """Euclidean parameters take the step of the base optimiser."""
 
     def step(self, closure: Any = None) -> Any:
         loss = None
@@ -49,8 +49,7 @@ class _Riemannian(torch.optim.Optimizer):
             if getattr(manifold, "name", "") != "Euclidean":
                 self.param_groups.pop()
                 raise TypeError(
-                    f"[{type(self).__name__}] parameter: got one of another library on {manifold}, "
-                    "expected a spiraltorch.torch.ManifoldParameter"
+                    f"[{type(self).__name__}] a parameter on {manifold} belongs to another library: use a spiraltorch.torch.ManifoldParameter"
                 )
 
     def _move(self, group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> None:

@@ -73,8 +73,8 @@ void Distribution::write_checkpoint(nn::StateFile& file, bool together,
   if (!together || ranks->is_closed() || ranks->has_failed()) {
     if (ranks->ranks() > 1 && !residuals.empty()) {
       warn(
-          "[checkpoint] got no part of the other ranks: the gradients that their compression has "
-          "held back are left out");
+          "[checkpoint] the other ranks' parts are missing: the residuals of their gradient "
+          "compression are not saved");
     }
     ranks = distributed::Communicator().group();
   }

@@ -185,7 +185,7 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
   group.alike([&] {
     if (home.type != card.type || home == card) return;
     fail(Errc::device, "distribute",
-         text("module: got one on ", to_text(home), ", expected it on the communicator's device ",
+         text("the module is on ", to_text(home), ": move it to the communicator's device ",
               to_text(card)));
   });
   take_first(all);
