@@ -1,0 +1,136 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/list.hpp"
+#include "spiraltorch/hierarchy/hierarchy.hpp"
+#include "spiraltorch/semantic/sentence_encoder.hpp"
+
+namespace spiraltorch {
+
+/// Names of nodes with their scores, best first.
+using RankedNodes = std::vector<std::pair<std::string, double>>;
+/// Pairs of a node and its counterpart in another hierarchy.
+using NodePairs = std::vector<std::pair<std::string, std::string>>;
+
+/// A node whose name fits better elsewhere.
+struct SuspectNode {
+  std::string node, parent;
+  std::string better_parent;  ///< empty for the top level
+  double score;               ///< higher is more suspect; it has no fixed scale
+};
+
+/// Two nodes that may mean the same.
+struct DuplicateNodes {
+  std::string first, second;
+  double score;  ///< the similarity of their names and locations, at most 1
+};
+
+/// The result of `SemanticIndex::audit`; both lists are sorted by score.
+struct HierarchyAudit {
+  std::vector<SuspectNode> suspects;
+  std::vector<DuplicateNodes> duplicates;
+};
+
+/// The result of `SemanticIndex::match`.
+struct SPIRALTORCH_API HierarchyMapping {
+  Hierarchy source, target;
+  std::vector<RankedNodes> matches;  ///< for each of the source's `nodes`
+  std::vector<bool> confirmed;       ///< whether its match was given
+
+  /// Writes one row per pair. `format` is "csv", "tsv" or "sssom"; by default it follows from the
+  /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
+  void write(const std::string& path, const std::optional<std::string>& format = {},
+             bool guard_formulas = false) const;
+  [[nodiscard]] std::string write_text(const std::string& format,
+                                       bool guard_formulas = false) const;
+  /// The format that `write` would use; `invalid_value` if there is none.
+  [[nodiscard]] static std::string format_of(const std::string& path,
+                                             const std::optional<std::string>& format = {});
+  /// The pairs of a table with the columns "source" and "target", or of an SSSOM file.
+  [[nodiscard]] static NodePairs read_pairs(const std::string& path, const Hierarchy& source,
+                                            const Hierarchy& target);
+};
+
+/// The accuracy of rankings on held-out data.
+struct RankingScores {
+  std::int64_t queries = 0;
+  double top1 = 0, top5 = 0;
+  double mrr = 0;  ///< mean reciprocal rank, within the first ten
+};
+
+/// Of leaves that were moved on purpose, the fraction among the 2% most suspect nodes.
+struct AuditScores {
+  std::int64_t moved = 0;
+  double far_recall = 0;                ///< moved to any parent
+  std::optional<double> near_recall{};  ///< moved to a sibling of the parent, if there are any
+};
+
+/// Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms and
+/// definitions. Immutable, thread-safe and deterministic; copies share their memory, which is
+/// linear in the nodes. In a DAG the structure is taken from each node's first parent.
+///
+/// @code
+///   const SemanticIndex index(Hierarchy::read("taxonomy.csv"), SentenceEncoder());
+///   RankedNodes parents = index.suggest_parents({"Gaming laptops"})[0];
+/// @endcode
+class SPIRALTORCH_API SemanticIndex {
+ public:
+  /// Without an encoder, texts are compared by their character n-grams alone. `invalid_value` for
+  /// a cycle, and for names without any letter.
+  explicit SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder = {});
+
+  /// For each text, up to k nodes by similarity, which is at most 1. `invalid_value` for a blank
+  /// text and for k < 1, here and below.
+  [[nodiscard]] std::vector<RankedNodes> search(List<std::string> texts, std::int64_t k = 10) const;
+  /// For each new name, up to k (at most 64) parents. The scores of all candidates sum to 1. The
+  /// empty name stands for the top level of a hierarchy with several roots.
+  [[nodiscard]] std::vector<RankedNodes> suggest_parents(List<std::string> names,
+                                                         std::int64_t k = 5) const;
+  /// Up to k suspect nodes, and up to k likely duplicates.
+  [[nodiscard]] HierarchyAudit audit(std::int64_t k = 20) const;
+  /// For each node, up to k counterparts in another index of the same encoder. A node without an
+  /// equal maps to a broader one. `confirmed` pairs are taken as given, and guide their relatives.
+  [[nodiscard]] HierarchyMapping match(const SemanticIndex& other, std::int64_t k = 1,
+                                       const NodePairs& confirmed = {}) const;
+
+  // Estimates of accuracy on this hierarchy; `invalid_value` where nothing can be held out.
+
+  /// Searches the names alone for up to 1,000 synonyms and definitions.
+  [[nodiscard]] RankingScores evaluate_search(std::uint64_t seed = 0) const;
+  /// Suggests parents for a fifth of the leaves, at most 1,000, each hidden in turn.
+  [[nodiscard]] RankingScores evaluate_suggestions(std::uint64_t seed = 0) const;
+  /// Moves as many leaves as 1% of the nodes.
+  [[nodiscard]] AuditScores evaluate_audit(std::uint64_t seed = 0) const;
+  /// Two-fold cross-validation of the confirmed pairs.
+  [[nodiscard]] RankingScores evaluate_match(const SemanticIndex& other, const NodePairs& confirmed,
+                                             std::uint64_t seed = 0) const;
+
+  [[nodiscard]] const Hierarchy& hierarchy() const noexcept;
+  [[nodiscard]] const std::optional<SentenceEncoder>& encoder() const noexcept;
+  [[nodiscard]] std::string repr() const;
+
+  /// Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.
+  void save(const std::string& path) const;
+  /// Opens the recorded encoder unless one is given; `invalid_value` if that is another model.
+  [[nodiscard]] static SemanticIndex load(const std::string& path,
+                                          std::optional<SentenceEncoder> encoder = {});
+  /// Whether a file is one that `save` wrote.
+  [[nodiscard]] static bool is_saved(const std::string& path);
+
+  /// A parent ranker trained on the leaves of these indexes, as JSON: for tools/train_ranker.py.
+  [[nodiscard]] static std::string train_ranker(List<SemanticIndex> indexes);
+
+ private:
+  struct State;
+  explicit SemanticIndex(std::shared_ptr<const State> state) : state_(std::move(state)) {}
+  std::shared_ptr<const State> state_;
+};
+
+}  // namespace spiraltorch

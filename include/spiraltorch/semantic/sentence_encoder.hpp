@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/device.hpp"
+#include "spiraltorch/zspace/text_encoder.hpp"
+
+namespace spiraltorch {
+
+inline constexpr const char* kDefaultSentenceEncoder = "sentence-transformers/all-MiniLM-L6-v2";
+
+/// Settings of `SentenceEncoder`.
+struct SentenceEncoderOptions {
+  DeviceId device = default_device();  ///< where the model runs
+  /// A commit, tag or branch. By default "main", and a fixed commit for the default model.
+  std::optional<std::string> revision{};
+  double curvature = -1.0;  ///< of `encode_z_space`
+};
+
+/// A pretrained sentence-transformers model (Reimers & Gurevych 2019): BERT or DistilBERT with a
+/// WordPiece vocabulary and mean or first-token pooling. Copies share the weights.
+///
+/// @code
+///   const SentenceEncoder encoder;
+///   Tensor vectors = encoder.encode({"laptop", "notebook computer"});   // (2, 384)
+/// @endcode
+class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
+ public:
+  /// Opens a folder, or the model of that name in Hugging Face's cache. `FileNotFound` says how to
+  /// download a missing one; `unsupported` for another architecture or tokenizer; `FormatError`.
+  explicit SentenceEncoder(const std::string& name_or_folder = kDefaultSentenceEncoder,
+                           const SentenceEncoderOptions& options = {});
+
+  /// One row per text, on the host; of length 1 if the model normalises. Texts are truncated to
+  /// `max_length` tokens. `empty_input`; `invalid_value` for text that is not UTF-8.
+  [[nodiscard]] Tensor encode(List<std::string> texts) const;
+  /// The ids of a text's tokens, including the first and last special token.
+  [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
+
+  /// The exponential map at the origin of the unit vector, which is first cut or padded to `dim`.
+  [[nodiscard]] Tensor encode_z_space(std::string_view text,
+                                      std::optional<std::int64_t> dim = {}) const override;
+  [[nodiscard]] Tensor encode_rows(List<std::string> texts,
+                                   std::optional<std::int64_t> dim = {}) const override;
+
+  [[nodiscard]] std::optional<std::int64_t> dim() const noexcept override;
+  [[nodiscard]] std::int64_t max_length() const noexcept;
+  [[nodiscard]] DeviceId device() const noexcept;
+  /// The model's name, or the absolute path of its folder.
+  [[nodiscard]] const std::string& name() const noexcept;
+  /// The commit of a named model; empty for a folder.
+  [[nodiscard]] const std::string& revision() const noexcept;
+  /// A checksum of weights, vocabulary and settings, by which files recognise their encoder.
+  [[nodiscard]] const std::string& fingerprint() const noexcept;
+  [[nodiscard]] std::shared_ptr<const TextEncoder> clone() const override;
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  struct Model;
+  std::shared_ptr<const Model> model_;
+};
+
+/// Downloads the files of a model that match the patterns, and returns their folder.
+using ModelDownloader = std::string (*)(const std::string& name, const std::string& revision,
+                                        const std::vector<std::string>& patterns);
+/// What fetches a named model that is not in the cache. The library has no network code; the Python
+/// package sets one that uses `huggingface_hub`.
+SPIRALTORCH_API void set_model_downloader(ModelDownloader downloader) noexcept;
+
+}  // namespace spiraltorch

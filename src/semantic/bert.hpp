@@ -1,0 +1,42 @@
+#pragma once
+
+// A BERT or DistilBERT checkpoint on the library's transformer layers, for inference.
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <vector>
+
+#include "semantic/model_folder.hpp"
+#include "spiraltorch/nn/transformer.hpp"
+
+namespace spiraltorch::semantic {
+
+struct BertConfig {
+  /// `unsupported` for another architecture.
+  explicit BertConfig(const ModelFolder& folder);
+
+  bool is_distilled;
+  std::int64_t dim, heads, layers, feedforward, positions, vocabulary;
+  double eps;
+  bool first_token = false;  ///< pools by the first token, not by the mean
+  bool normalize = false;
+};
+
+class Bert {
+ public:
+  Bert(const ModelFolder& folder, const BertConfig& config, DeviceId device);
+
+  /// One pooled row for each sequence of token ids, on the device. Thread-safe.
+  [[nodiscard]] Tensor pooled(std::span<const std::vector<std::int64_t>> sequences) const;
+  [[nodiscard]] std::uint64_t checksum() const noexcept { return checksum_; }
+  [[nodiscard]] DeviceId device() const noexcept { return words_.device(); }
+
+ private:
+  BertConfig config_;
+  Tensor words_, positions_, norm_weight_, norm_bias_;
+  std::vector<std::unique_ptr<nn::TransformerBlock>> blocks_;
+  std::uint64_t checksum_ = 0;
+};
+
+}  // namespace spiraltorch::semantic

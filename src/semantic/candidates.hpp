@@ -1,0 +1,52 @@
+#pragma once
+
+// The candidate parents of a name, and the features by which the ranker orders them.
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "semantic/tree_space.hpp"
+
+namespace spiraltorch::semantic {
+
+inline constexpr std::int64_t kCandidates = 64;
+inline constexpr std::int64_t kFeatures = 39;
+
+/// The candidates of a block of queries.
+struct Shortlists {
+  struct Query {
+    std::vector<std::int32_t> candidates;  ///< positions, by a rough score; at most kCandidates
+    /// Of a hidden node: whether its parent was added in place of the last candidate.
+    bool parent_added = false;
+    std::int32_t twin = 0;  ///< of a hidden node: the most similar node off its path, or 0
+    float twin_similarity = 0;
+  };
+  std::vector<Query> queries;
+  Tensor features;  ///< (queries, kCandidates · kFeatures); zeros where candidates are lacking
+};
+
+class CandidateFinder {
+ public:
+  explicit CandidateFinder(TreeSpace space);
+  [[nodiscard]] const TreeSpace& space() const noexcept { return space_; }
+
+  /// Calls take(first query, shortlists) for each block of queries. If `hidden` is not empty, query
+  /// i is the name of the node at hidden[i], whose subtree is left out.
+  void each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
+                  const std::function<void(std::int64_t, const Shortlists&)>& take) const;
+  /// The cosine between a node and the sum of its parent and siblings.
+  [[nodiscard]] float family_similarity(std::int32_t v) const;
+
+ private:
+  class Query;
+  [[nodiscard]] Shortlists shortlists(const TextVectors& queries,
+                                      std::span<const std::int32_t> hidden) const;
+  TreeSpace space_;
+  Tensor inverse_, to_route_;  // ridge regression from a node's vector to its parent's route
+  Tensor families_;            // the sum of each node's children
+  float mean_depth_ = 0;
+};
+
+}  // namespace spiraltorch::semantic

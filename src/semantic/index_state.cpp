@@ -1,0 +1,196 @@
+#include "semantic/index_state.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <set>
+
+#include "io/table_head.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/word_stream.hpp"
+#include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+
+namespace spiraltorch {
+namespace {
+
+using semantic::RankedPositions;
+using semantic::Rows;
+using semantic::TextVectors;
+
+constexpr std::size_t kMostExamples = 4000;  // leaves that refine the ranker
+constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similarity of two texts
+constexpr float kSearchPath = 0.2F;          // share of the path, which tells namesakes apart
+constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-probability
+
+// Some models give unrelated texts a cosine of 0.7 or more. Subtracting a part of their common
+// direction brings that to 0.2, the scale that rankers and thresholds are made for.
+std::vector<float> common_direction(const SentenceEncoder& encoder) {
+  Tensor unrelated =
+      encoder.encode({"garden tools", "quantum physics", "chocolate cake", "mortgage rates",
+                      "violin", "kidney disease", "football", "ancient Rome", "software testing",
+                      "winter coats", "volcano", "criminal law"});
+  semantic::normalize_rows(unrelated);
+  std::vector<float> mean = unrelated.mean(Axis::rows).data();
+  const auto n = static_cast<float>(unrelated.rows());
+  const float cosine = std::min((n * semantic::dot(mean, mean) - 1) / (n - 1), 0.99F);
+  const float part = cosine > 0.4F ? 1 - std::sqrt(0.25F * (1 - cosine) / cosine) : 0;
+  for (float& x : mean) x *= part;
+  return mean;
+}
+
+}  // namespace
+
+SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> model,
+                            semantic::NodeTexts all, Tensor stored)
+    : hierarchy(std::move(given)), encoder(std::move(model)), texts(std::move(all)) {
+  (void)hierarchy.depth();  // refuses a cycle
+  if (encoder) common = common_direction(*encoder);
+  for (const std::string& one : texts.texts) weights.count(one);
+  vectors = TextVectors(texts.texts, stored.defined() ? stored : encode(texts.texts), weights);
+}
+
+Tensor SemanticIndex::State::encode(List<std::string> given) const {
+  if (!encoder) return {};
+  Tensor out = encoder->encode(given);
+  const Rows rows(out);
+  for (std::int64_t i = 0; i < out.rows(); ++i) {
+    semantic::normalize(rows[i]);
+    semantic::add_scaled(rows[i], common, -1);
+    semantic::normalize(rows[i]);
+  }
+  return out;
+}
+
+TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::string> given,
+                                          std::int64_t k) const {
+  if (k < 1) fail(Errc::invalid_value, op, text("k: got ", k, ", expected >= 1"));
+  for (std::size_t i = 0; i < given.size(); ++i) {
+    semantic::check_text(op, given[i], i);
+    if (io::stripped(given[i]).empty())
+      fail(Errc::invalid_value, op, text("text ", i, " is blank"));
+    given[i] = semantic::readable_name(given[i]);
+  }
+  return given.empty() ? TextVectors() : TextVectors(given, encode(given), weights);
+}
+
+const semantic::CandidateFinder& SemanticIndex::State::finder() const {
+  return candidate_finder.get([this] {
+    return semantic::CandidateFinder(
+        {semantic::Tree(semantic::first_parents(hierarchy)), texts, vectors});
+  });
+}
+
+std::string SemanticIndex::State::name_of(std::int32_t id) const {
+  return id < 0 ? std::string() : hierarchy.nodes()[at(id)];
+}
+
+std::vector<RankedPositions> SemanticIndex::State::search(const TextVectors& queries,
+                                                          std::int64_t rows, std::size_t k) const {
+  const auto& index = text_index.get([this] { return semantic::SparseIndex(vectors.sparse); });
+  const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
+  const float ngrams = encoder ? kSearchNgrams : 1;
+  std::vector<RankedPositions> out(at(queries.size()));
+  const std::int64_t block = semantic::block_rows(vectors.size());
+  for (std::int64_t first = 0; first < queries.size(); first += block) {
+    check_interrupt();
+    const std::int64_t count = std::min(block, queries.size() - first);
+    const Tensor products =
+        encoder ? ops::matmul(queries.dense.slice({first, first + count}, {}).scale(1 - ngrams),
+                              vectors.dense, false, true)
+                : Tensor::zeros(count, vectors.size(), kOnHost);
+    parallel_for(count, 4, [&](std::int64_t begin, std::int64_t end) {
+      std::vector<float> scores(parents.size());
+      for (std::int64_t i = begin; i < end; ++i) {
+        const std::span<float> s = Rows(products)[i];
+        index.add_products(queries.sparse[at(first + i)], ngrams, s);
+        for (std::size_t row = parents.size(); row < at(rows); ++row) {
+          s[at(texts.nodes[row])] = std::max(s[at(texts.nodes[row])], s[row]);
+        }
+        for (std::size_t id = 0; id < parents.size(); ++id) {
+          const float above = parents[id] < 0 ? 0 : std::max(s[at(parents[id])], 0.0F);
+          scores[id] = std::min(s[id] + kSearchPath * s[id] * above * (1 - s[id]), 1.0F);
+        }
+        for (const std::int32_t id : semantic::best_positions(scores, k)) {
+          if (scores[at(id)] > 0) out[at(first + i)].emplace_back(id, scores[at(id)]);
+        }
+      }
+    });
+  }
+  return out;
+}
+
+std::vector<std::int32_t> SemanticIndex::State::leaves(std::uint64_t seed) const {
+  const semantic::Tree& tree = finder().space().tree;
+  std::vector<std::int32_t> out;
+  for (std::int32_t v = 1; v < tree.size(); ++v) {
+    if (tree[v].children == 0 && tree[v].depth > 1) out.push_back(v);
+  }
+  WordStream random(seed, 0, PhiloxDomain::split);
+  shuffle_in_place(out.data(), out.size(), random);
+  return out;
+}
+
+semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> leaves) const {
+  semantic::RankerExamples examples;
+  examples.add(finder(), vectors, leaves.first(std::min(leaves.size(), kMostExamples)));
+  return semantic::Ranker::pretrained(encoder.has_value()).refined(examples);
+}
+
+std::vector<RankedPositions> SemanticIndex::State::rank_parents(
+    const semantic::Ranker& by, const TextVectors& queries,
+    std::span<const std::int32_t> hidden) const {
+  std::vector<RankedPositions> out;
+  finder().each_block(queries, hidden, [&](std::int64_t, const semantic::Shortlists& block) {
+    const Tensor logs = by.log_probabilities(block);
+    for (std::int64_t i = 0; i < logs.rows(); ++i) {
+      const auto& query = block.queries[at(i)];
+      const auto row = Rows(logs)[i].first(query.candidates.size() - (query.parent_added ? 1 : 0));
+      RankedPositions& ranked = out.emplace_back();
+      for (const std::int32_t c : semantic::best_positions(row, row.size())) {
+        ranked.emplace_back(query.candidates[at(c)], std::exp(row[at(c)]));
+      }
+    }
+  });
+  return out;
+}
+
+// The ranker is not refined here: it would learn the hierarchy's mistakes.
+std::vector<semantic::Audited> SemanticIndex::State::audit(
+    const semantic::CandidateFinder& in) const {
+  const semantic::Tree& tree = in.space().tree;
+  const auto shipped = semantic::Ranker::pretrained(encoder.has_value());
+  std::vector<std::int32_t> nodes;
+  for (std::int32_t v = 1; v < tree.size(); ++v) {
+    if (tree[v].depth > 1) nodes.push_back(v);
+  }
+  std::vector<semantic::Audited> out;
+  if (nodes.empty()) return out;
+  const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
+  std::set<std::pair<std::int32_t, std::int32_t>> further;  // edges outside the spanning tree
+  for (const Edge& e : hierarchy.edges()) {
+    if (e.parent != parents[at(e.child)]) further.emplace(e.child, e.parent);
+  }
+  in.each_block(
+      semantic::names_at(tree, vectors, nodes), nodes,
+      [&](std::int64_t first, const semantic::Shortlists& block) {
+        const Tensor logs = shipped.log_probabilities(block);
+        for (std::int64_t i = 0; i < logs.rows(); ++i) {
+          const std::int32_t v = nodes[at(first + i)];
+          const auto& query = block.queries[at(i)];
+          std::pair<float, std::int32_t> present{-HUGE_VALF, 0}, other = present;
+          for (std::size_t c = 0; c < query.candidates.size(); ++c) {
+            const std::int32_t u = query.candidates[c];
+            auto& best =
+                u == tree[v].parent || further.contains({tree[v].id, tree[u].id}) ? present : other;
+            best = std::max(best, {Rows(logs)[i][c], u});
+          }
+          out.push_back({v, other.second, -present.first - kFamilyWeight * in.family_similarity(v),
+                         present.first >= other.first, query.twin, query.twin_similarity});
+        }
+      });
+  std::ranges::stable_sort(out, std::greater{}, &semantic::Audited::suspicion);
+  return out;
+}
+
+}  // namespace spiraltorch

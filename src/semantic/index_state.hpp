@@ -1,0 +1,80 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+
+#include "semantic/matching.hpp"
+#include "semantic/ranker.hpp"
+#include "spiraltorch/semantic/semantic_index.hpp"
+
+namespace spiraltorch {
+namespace semantic {
+
+/// A value that is computed on first use. The work runs outside the lock, so that it can be
+/// interrupted; threads that arrive together each do it.
+template <class T>
+class Lazy {
+ public:
+  template <class Make>
+  const T& get(Make&& make) const {
+    if (const std::lock_guard lock(mutex_); value_) return *value_;
+    auto made = std::make_unique<const T>(make());
+    const std::lock_guard lock(mutex_);
+    if (!value_) value_ = std::move(made);
+    return *value_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  mutable std::unique_ptr<const T> value_;
+};
+
+/// A node that the audit looked at, by positions.
+struct Audited {
+  std::int32_t node, better_parent;
+  float suspicion;
+  bool fits;  ///< one of its parents is ranked first
+  std::int32_t twin;
+  float twin_similarity;
+};
+
+}  // namespace semantic
+
+struct SemanticIndex::State {
+  /// `stored` are the encoded texts of a file; undefined: they are encoded now.
+  State(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder, semantic::NodeTexts texts,
+        Tensor stored);
+
+  /// Unit vectors of the encoder; undefined without one.
+  [[nodiscard]] Tensor encode(List<std::string> given) const;
+  /// Checks a user's texts and k.
+  [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given,
+                                              std::int64_t k) const;
+  /// Ids of nodes, by the first `rows` of `vectors`.
+  [[nodiscard]] std::vector<semantic::RankedPositions> search(const semantic::TextVectors& queries,
+                                                              std::int64_t rows,
+                                                              std::size_t k) const;
+  /// Positions of the leaves that can be hidden, shuffled.
+  [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
+  [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves) const;
+  [[nodiscard]] std::vector<semantic::RankedPositions> rank_parents(
+      const semantic::Ranker& by, const semantic::TextVectors& queries,
+      std::span<const std::int32_t> hidden) const;
+  /// All nodes below the roots, most suspect first.
+  [[nodiscard]] std::vector<semantic::Audited> audit(const semantic::CandidateFinder& in) const;
+  [[nodiscard]] const semantic::CandidateFinder& finder() const;
+  [[nodiscard]] std::string name_of(std::int32_t id) const;
+
+  Hierarchy hierarchy;
+  std::optional<SentenceEncoder> encoder;
+  semantic::NodeTexts texts;
+  std::vector<float> common;  ///< what is subtracted from all of the encoder's vectors
+  semantic::NgramWeights weights;
+  semantic::TextVectors vectors;  ///< of `texts`
+  semantic::Lazy<semantic::SparseIndex> text_index;
+  semantic::Lazy<semantic::CandidateFinder> candidate_finder;
+  semantic::Lazy<semantic::Ranker> ranker;  ///< refined on this hierarchy
+};
+
+}  // namespace spiraltorch

@@ -1,0 +1,129 @@
+#include "semantic/model_folder.hpp"
+
+#include <atomic>
+#include <filesystem>
+#include <system_error>
+
+#include "base/shown.hpp"
+#include "io/bytes.hpp"
+#include "io/table_head.hpp"
+#include "spiraltorch/base/file_not_found.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/semantic/sentence_encoder.hpp"
+#include "system/environment.hpp"
+#include "system/file.hpp"
+
+namespace spiraltorch {
+namespace {
+std::atomic<ModelDownloader> model_downloader{nullptr};
+}
+
+void set_model_downloader(ModelDownloader downloader) noexcept { model_downloader = downloader; }
+
+namespace semantic {
+namespace {
+
+constexpr const char* kDefaultRevision = "1110a243fdf4706b3f48f1d95db1a4f5529b4d41";
+constexpr const char* kWeightsFile = "model.safetensors";
+
+std::string hub_cache() {
+  using system::variable;
+  if (const auto cache = variable("HF_HUB_CACHE")) return *cache;
+  if (const auto home = variable("HF_HOME")) return *home + "/hub";
+  const std::string home = variable("HOME").value_or(variable("USERPROFILE").value_or(""));
+  return variable("XDG_CACHE_HOME").value_or(home + "/.cache") + "/huggingface/hub";
+}
+
+// "owner/model", as opposed to a path.
+bool is_model_name(std::string_view name) {
+  const auto is_allowed = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_' || c == '.' ||
+           c == '/';
+  };
+  return std::ranges::count(name, '/') == 1 && std::ranges::all_of(name, is_allowed) &&
+         name.front() != '/' && name.front() != '.' && name.back() != '/';
+}
+
+std::string whole_file(const std::string& path) {
+  const auto source = io::open_file(kEncoderOp, path);
+  std::string out;
+  for (auto piece = source->next(); !piece.empty(); piece = source->next()) out += piece;
+  return out;
+}
+
+}  // namespace
+
+ModelFolder::ModelFolder(const std::string& name_or_folder,
+                         const std::optional<std::string>& revision) {
+  std::error_code error;
+  const std::filesystem::path given = system::path_of(name_or_folder);
+  if (std::filesystem::is_directory(given, error)) {
+    require(!revision, Errc::invalid_value, kEncoderOp, "a folder has no revision: leave it out");
+    name_ = path_ = system::text_of(std::filesystem::absolute(given).lexically_normal());
+    if (!has("config.json")) (void)read("config.json");  // throws
+    return;
+  }
+  name_ = name_or_folder;
+  if (name_.find('/') == std::string::npos) name_.insert(0, "sentence-transformers/");
+  if (!is_model_name(name_)) {
+    throw FileNotFound(Errc::io, text("[", kEncoderOp, "] '", shown(name_or_folder),
+                                      "' is neither a folder nor a model name such as '",
+                                      kDefaultSentenceEncoder, "'"));
+  }
+  revision_ = revision.value_or(name_ == kDefaultSentenceEncoder ? kDefaultRevision : "main");
+  const std::size_t slash = name_.find('/');
+  const std::string repository =
+      text(hub_cache(), "/models--", name_.substr(0, slash), "--", name_.substr(slash + 1));
+  const std::string ref = repository + "/refs/" + revision_;
+  const std::string commit =
+      io::is_regular(ref) ? std::string(io::stripped(whole_file(ref))) : revision_;
+  path_ = repository + "/snapshots/" + commit;
+  const ModelDownloader download = model_downloader;
+  // Other programs cache only the files they need. The pooling is in modules.json.
+  const bool is_cached = has(kWeightsFile) && has("config.json");
+  if (download != nullptr && !(is_cached && has("modules.json"))) {
+    path_ = download(name_, revision_, {"*.json", "vocab.txt"});
+  } else if (!is_cached) {
+    throw FileNotFound(Errc::io,
+                       text("[", kEncoderOp, "] the model '", name_, "' is not in ", hub_cache(),
+                            ". Download it with `hf download ", name_, " --revision ", revision_,
+                            " --include '*.json' --include vocab.txt --include ", kWeightsFile,
+                            "`, or pass its folder"));
+  }
+  revision_ = system::text_of(system::path_of(path_).filename());
+}
+
+bool ModelFolder::has(const std::string& file) const { return io::is_regular(path_ + '/' + file); }
+
+std::string ModelFolder::read(const std::string& file) const {
+  return whole_file(path_ + '/' + file);
+}
+
+Json ModelFolder::json(const std::string& file) const {
+  try {
+    return has(file) ? Json::parse(read(file)) : Json::object();
+  } catch (const JsonError& error) {
+    throw FormatError(kEncoderOp, text("'", path_, '/', file, "' has ", error.what()));
+  }
+}
+
+SafetensorsFile ModelFolder::weights() const {
+  const ModelDownloader download = model_downloader;
+  if (download != nullptr && !revision_.empty() && !has(kWeightsFile)) {
+    (void)download(name_, revision_, {kWeightsFile});
+  }
+  require_supported(has(kWeightsFile), "weights", "no model.safetensors", "that file");
+  return map_safetensors(kEncoderOp, path_ + '/' + kWeightsFile);
+}
+
+void ModelFolder::require_supported(bool is_supported, std::string_view setting,
+                                    std::string_view value, std::string_view supported) const {
+  if (is_supported) return;
+  fail(Errc::unsupported, kEncoderOp,
+       text("the ", setting, " of '", name_, "' (", shown(value), ") cannot be used: only ",
+            supported, " is supported. Choose a model such as ", kDefaultSentenceEncoder));
+}
+
+}  // namespace semantic
+}  // namespace spiraltorch

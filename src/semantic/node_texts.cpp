@@ -1,0 +1,73 @@
+#include "semantic/node_texts.hpp"
+
+#include <algorithm>
+
+#include "base/index.hpp"
+#include "io/table_head.hpp"
+#include "spiraltorch/base/error.hpp"
+
+namespace spiraltorch::semantic {
+namespace {
+
+bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
+bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
+bool is_digit(char c) { return c >= '0' && c <= '9'; }
+
+bool has_letter(std::string_view text) {
+  return std::ranges::any_of(text,
+                             [](char c) { return is_lower(c) || is_upper(c) || (c & 0x80) != 0; });
+}
+
+// "GO:0008150" and the like, which are listed among synonyms as former ids.
+bool is_identifier(std::string_view text) {
+  return !has_letter(text) || (text.find(' ') == text.npos && text.find(':') != text.npos);
+}
+
+std::string_view after_last(std::string_view text, std::string_view separators) {
+  const std::string_view last = io::stripped(text.substr(text.find_last_of(separators) + 1));
+  return last.empty() ? text : last;
+}
+
+}  // namespace
+
+std::string readable_name(std::string_view name) {
+  if (name.find(" > ") != name.npos && has_letter(after_last(name, ">")))
+    name = after_last(name, ">");
+  if (name.find(' ') != name.npos) return std::string(name);
+  if (name.find(':') != name.npos && has_letter(after_last(name, "#/:"))) {
+    name = after_last(name, "#/:");
+  }
+  const std::size_t size = name.size();
+  if (size > 5 && name[size - 5] == '.' && is_lower(name[size - 4]) && name[size - 3] == '.' &&
+      is_digit(name[size - 2]) && is_digit(name[size - 1])) {
+    name.remove_suffix(5);  // WordNet's sense
+  }
+  std::string out;
+  for (std::size_t i = 0; i < name.size(); ++i) {
+    if (i > 1 && is_upper(name[i]) && is_lower(name[i - 1])) out += ' ';  // but not in "iPhone"
+    out += name[i] == '_' ? ' ' : name[i];
+  }
+  return out;
+}
+
+NodeTexts node_texts(const Hierarchy& hierarchy) {
+  NodeTexts out;
+  const auto add = [&out](std::int32_t node, std::string text) {
+    out.texts.push_back(std::move(text));
+    out.nodes.push_back(node);
+  };
+  for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
+    add(node, readable_name(hierarchy.label(node)));
+  }
+  require(std::ranges::any_of(out.texts, has_letter), Errc::invalid_value, "SemanticIndex",
+          "the nodes have no names in words: read the hierarchy with a column of labels");
+  const HierarchyParts parts = hierarchy.parts();
+  for (const auto& [alias, node] : parts.aliases) {
+    if (is_identifier(alias)) continue;
+    if (std::string text = readable_name(alias); text != out.texts[at(node)])
+      add(node, std::move(text));
+  }
+  return out;
+}
+
+}  // namespace spiraltorch::semantic

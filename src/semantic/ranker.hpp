@@ -1,0 +1,49 @@
+#pragma once
+
+// Scores candidate parents: a linear function plus one hidden layer, under a softmax.
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "semantic/candidates.hpp"
+
+namespace spiraltorch::semantic {
+
+/// Hidden leaves whose parent is among their candidates.
+struct RankerExamples {
+  /// The leaves are positions; `names` has a row for each id.
+  void add(const CandidateFinder& finder, const TextVectors& names,
+           std::span<const std::int32_t> leaves);
+
+  std::vector<float> features;               ///< kCandidates · kFeatures each
+  std::vector<std::int32_t> sizes, parents;  ///< how many candidates, and which is the parent
+};
+
+class Ranker {
+ public:
+  /// One of the two that are shipped.
+  [[nodiscard]] static Ranker pretrained(bool with_encoder);
+  [[nodiscard]] static Ranker trained(const RankerExamples& examples);
+  /// A copy after a few more steps.
+  [[nodiscard]] Ranker refined(const RankerExamples& examples) const;
+
+  /// (queries, kCandidates) log-probabilities.
+  [[nodiscard]] Tensor log_probabilities(const Shortlists& shortlists) const;
+  [[nodiscard]] std::string json() const;
+
+ private:
+  [[nodiscard]] Tensor scores(const Tensor& features, std::span<const std::int32_t> sizes) const;
+  void train(const RankerExamples& examples, std::int64_t steps, double rate, double decay);
+
+  Tensor mean_, scale_;            // standardise the features
+  std::array<Tensor, 4> weights_;  // hidden weights, hidden bias, output weights, linear weights
+};
+
+/// The rows of `names` (one for each id) of the nodes at these positions.
+[[nodiscard]] TextVectors names_at(const Tree& tree, const TextVectors& names,
+                                   std::span<const std::int32_t> positions);
+
+}  // namespace spiraltorch::semantic

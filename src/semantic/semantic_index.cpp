@@ -1,0 +1,134 @@
+#include <algorithm>
+#include <set>
+
+#include "base/shown.hpp"
+#include "semantic/index_state.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr float kDuplicateNames = 0.85F;  // the least similarity of the names of duplicates
+
+}  // namespace
+
+SemanticIndex::SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder) {
+  semantic::NodeTexts texts = semantic::node_texts(hierarchy);
+  state_ = std::make_shared<const State>(std::move(hierarchy), std::move(encoder), std::move(texts),
+                                         Tensor());
+}
+
+const Hierarchy& SemanticIndex::hierarchy() const noexcept { return state_->hierarchy; }
+const std::optional<SentenceEncoder>& SemanticIndex::encoder() const noexcept {
+  return state_->encoder;
+}
+
+std::string SemanticIndex::repr() const {
+  return text("SemanticIndex(", hierarchy().size(), " nodes, ",
+              encoder() ? text("encoder='", encoder()->name(), "')")
+                        : "n-grams only: a SentenceEncoder would also relate different words)");
+}
+
+std::vector<RankedNodes> SemanticIndex::search(List<std::string> texts, std::int64_t k) const {
+  const State& s = *state_;
+  const semantic::TextVectors queries = s.queries("search", {texts.begin(), texts.end()}, k);
+  std::vector<RankedNodes> out;
+  for (const auto& found : s.search(queries, s.vectors.size(), at(k))) {
+    RankedNodes& nodes = out.emplace_back();
+    for (const auto& [id, score] : found) nodes.emplace_back(s.name_of(id), score);
+  }
+  return out;
+}
+
+std::vector<RankedNodes> SemanticIndex::suggest_parents(List<std::string> names,
+                                                        std::int64_t k) const {
+  const State& s = *state_;
+  const semantic::TextVectors queries =
+      s.queries("suggest_parents", {names.begin(), names.end()}, k);
+  const semantic::Ranker& ranker = s.ranker.get([&s] { return s.refined_on(s.leaves(0)); });
+  const semantic::Tree& tree = s.finder().space().tree;
+  std::vector<RankedNodes> out;
+  for (auto& found : s.rank_parents(ranker, queries, {})) {
+    found.resize(std::min(found.size(), at(k)));
+    RankedNodes& nodes = out.emplace_back();
+    for (const auto& [v, score] : found) nodes.emplace_back(s.name_of(tree[v].id), score);
+  }
+  return out;
+}
+
+HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
+  const State& s = *state_;
+  (void)s.queries("audit", {}, k);
+  const semantic::Tree& tree = s.finder().space().tree;
+  const semantic::Rows routes(s.finder().space().routes);
+  const auto name = [&](std::int32_t v) { return s.name_of(tree[v].id); };
+  HierarchyAudit out;
+  std::set<std::pair<std::int32_t, std::int32_t>> listed;
+  for (const semantic::Audited& a : s.audit(s.finder())) {
+    if (!a.fits && std::ssize(out.suspects) < k) {
+      out.suspects.push_back(
+          {name(a.node), name(tree[a.node].parent), name(a.better_parent), a.suspicion});
+    }
+    const auto [first, second] = std::minmax(a.node, a.twin);
+    if (a.twin_similarity < kDuplicateNames || !listed.emplace(first, second).second) continue;
+    // Namesakes in distant branches are often intended.
+    const float location = semantic::dot(routes[tree[first].parent], routes[tree[second].parent]);
+    out.duplicates.push_back(
+        {name(first), name(second), std::min(0.75 * a.twin_similarity + 0.25 * location, 1.0)});
+  }
+  std::ranges::stable_sort(out.duplicates, std::greater{}, &DuplicateNodes::score);
+  out.duplicates.resize(std::min(out.duplicates.size(), at(k)));
+  return out;
+}
+
+HierarchyMapping SemanticIndex::match(const SemanticIndex& other, std::int64_t k,
+                                      const NodePairs& confirmed) const {
+  (void)state_->queries("match", {}, k);
+  const auto model = [](const SemanticIndex& x) {
+    return x.encoder() ? x.encoder()->fingerprint() : "";
+  };
+  require(model(*this) == model(other), Errc::invalid_value, "match",
+          "the two indexes have different encoders: build both with the same one");
+  semantic::NgramWeights weights;  // of both hierarchies
+  for (const State* s : {state_.get(), other.state_.get()}) {
+    for (const std::string& one : s->texts.texts) weights.count(one);
+  }
+  const auto space_of = [&weights](const State& s) {
+    return semantic::TreeSpace(semantic::Tree(semantic::first_parents(s.hierarchy)), s.texts,
+                               {s.texts.texts, s.encoder ? s.vectors.dense : Tensor(), weights});
+  };
+  const semantic::TreeSpace source = space_of(*state_), target = space_of(*other.state_);
+  std::vector<std::int32_t> given(at(source.tree.size()));
+  for (const auto& [from, to] : confirmed) {
+    const std::int32_t y = target.tree.position[at(other.hierarchy().index(to))];
+    const std::int32_t former =
+        std::exchange(given[at(source.tree.position[at(hierarchy().index(from))])], y);
+    if (former == 0 || former == y) continue;
+    fail(Errc::invalid_value, "match",
+         text("'", shown(from), "' has two confirmed counterparts: keep one of them"));
+  }
+  const auto ranked = semantic::match_trees(source, target, given);
+  HierarchyMapping out{hierarchy(), other.hierarchy(), {}, {}};
+  for (const std::int32_t v : source.tree.position) {
+    RankedNodes& nodes = out.matches.emplace_back();
+    for (const auto& [y, score] :
+         std::span(ranked[at(v)]).first(std::min(at(k), ranked[at(v)].size()))) {
+      nodes.emplace_back(other.state_->name_of(target.tree[y].id), score);
+    }
+    out.confirmed.push_back(given[at(v)] > 0);
+  }
+  return out;
+}
+
+std::string SemanticIndex::train_ranker(List<SemanticIndex> indexes) {
+  semantic::RankerExamples examples;
+  for (const SemanticIndex& index : indexes) {
+    examples.add(index.state_->finder(), index.state_->vectors, index.state_->leaves(0));
+  }
+  require(!examples.sizes.empty(), Errc::empty_input, "train_ranker",
+          "there are no leaves to train on");
+  return semantic::Ranker::trained(examples).json();
+}
+
+}  // namespace spiraltorch

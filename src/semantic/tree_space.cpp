@@ -1,0 +1,90 @@
+#include "semantic/tree_space.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace spiraltorch::semantic {
+namespace {
+
+// The weight of all synonyms and definitions of a node together, beside that of its name.
+constexpr float kFurtherWeight = 1.0F;
+
+SparseVector combined(const TextVectors& vectors, std::int32_t name,
+                      const std::vector<std::int32_t>& further) {
+  std::map<std::uint32_t, float> sum(vectors.sparse[at(name)].begin(),
+                                     vectors.sparse[at(name)].end());
+  for (const std::int32_t row : further) {
+    for (const auto& [hash, weight] : vectors.sparse[at(row)]) {
+      sum[hash] += kFurtherWeight * weight / static_cast<float>(further.size());
+    }
+  }
+  SparseVector out(sum.begin(), sum.end());
+  const float length = std::sqrt(overlap(out, out).product);
+  for (auto& ngram : out) ngram.second /= length;
+  return out;
+}
+
+TextVectors node_vectors(const Tree& tree, const NodeTexts& texts, const TextVectors& vectors) {
+  std::vector<std::int32_t> names;
+  for (const Tree::Node& node : tree.nodes) names.push_back(std::max(node.id, 0));
+  TextVectors out = vectors.select(names);
+  const Rows from(vectors.dense), to(out.dense);
+  std::ranges::fill(to[0], 0.0F);
+  out.sparse[0] = {};
+  out.words[0] = {};
+  std::vector<std::vector<std::int32_t>> further(at(tree.size()));
+  for (std::int32_t row = tree.size() - 1; row < vectors.size(); ++row) {
+    further[at(tree.position[at(texts.nodes[at(row)])])].push_back(row);
+  }
+  for (std::int32_t v = 1; v < tree.size(); ++v) {
+    const std::vector<std::int32_t>& rows = further[at(v)];
+    if (rows.empty()) continue;
+    for (const std::int32_t row : rows) {
+      add_scaled(to[v], from[row], kFurtherWeight / static_cast<float>(rows.size()));
+    }
+    normalize(to[v]);
+    out.sparse[at(v)] = combined(vectors, tree[v].id, rows);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::int32_t> first_parents(const Hierarchy& hierarchy) {
+  std::vector<std::int32_t> parents(at(hierarchy.size()), -1);
+  for (const Edge& edge : hierarchy.edges()) {
+    if (parents[at(edge.child)] < 0) parents[at(edge.child)] = edge.parent;
+  }
+  return parents;
+}
+
+Tree::Tree(const std::vector<std::int32_t>& parents) : position(parents.size()) {
+  std::vector<std::vector<std::int32_t>> children(parents.size() + 1);  // of id + 1
+  for (auto id = static_cast<std::int32_t>(parents.size()); id-- > 0;) {
+    children[at(parents[at(id)] + 1)].push_back(id);
+  }
+  for (std::vector<Node> pending(1); !pending.empty();) {
+    Node node = pending.back();
+    pending.pop_back();
+    const auto here = static_cast<std::int32_t>(nodes.size());
+    if (node.id >= 0) position[at(node.id)] = here;
+    for (const std::int32_t child : children[at(node.id + 1)]) {
+      pending.push_back({.id = child, .parent = here, .depth = node.depth + 1});
+      ++node.children;
+    }
+    nodes.push_back(node);
+  }
+  for (std::size_t v = nodes.size(); --v > 0;) nodes[at(nodes[v].parent)].size += nodes[v].size;
+}
+
+TreeSpace::TreeSpace(Tree given, const NodeTexts& texts, const TextVectors& vectors)
+    : tree(std::move(given)),
+      nodes(node_vectors(tree, texts, vectors)),
+      index(nodes.sparse),
+      routes(nodes.dense.clone()) {
+  const Rows rows(routes);
+  for (std::int32_t v = 1; v < tree.size(); ++v) add_scaled(rows[v], rows[tree[v].parent]);
+  normalize_rows(routes);
+}
+
+}  // namespace spiraltorch::semantic

@@ -1,0 +1,53 @@
+#pragma once
+
+// A hierarchy's spanning tree with the vectors of its nodes.
+
+#include <cstdint>
+#include <vector>
+
+#include "base/index.hpp"
+#include "semantic/node_texts.hpp"
+#include "semantic/vectors.hpp"
+
+namespace spiraltorch::semantic {
+
+/// The first parent of each node, or -1.
+[[nodiscard]] std::vector<std::int32_t> first_parents(const Hierarchy& hierarchy);
+
+/// Nodes in depth-first order below a nameless root at position 0, so that a subtree is a range.
+struct Tree {
+  struct Node {
+    std::int32_t id = -1;     ///< in the hierarchy
+    std::int32_t parent = 0;  ///< the root is its own
+    std::int32_t size = 1;    ///< of the subtree
+    std::int32_t children = 0;
+    std::int32_t depth = 0;
+  };
+  explicit Tree(const std::vector<std::int32_t>& parents);
+
+  [[nodiscard]] const Node& operator[](std::int64_t position) const { return nodes[at(position)]; }
+  [[nodiscard]] std::int32_t size() const { return nodes[0].size; }
+  [[nodiscard]] bool in_subtree(std::int32_t top, std::int32_t v) const {
+    return v >= top && v < top + (*this)[top].size;
+  }
+  template <class F>
+  void each_child(std::int32_t v, F&& visit) const {
+    for (std::int32_t c = v + 1; c < v + (*this)[v].size; c += (*this)[c].size) visit(c);
+  }
+
+  std::vector<Node> nodes;
+  std::vector<std::int32_t> position;  ///< of each id
+};
+
+/// Rows follow the tree's positions; those of the root are zero.
+struct TreeSpace {
+  /// `vectors` are those of `texts`.
+  TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors);
+
+  Tree tree;
+  TextVectors nodes;  ///< the name, combined with synonyms and definitions
+  SparseIndex index;  ///< of `nodes`
+  Tensor routes;      ///< the unit sum of the vectors on the path to each node
+};
+
+}  // namespace spiraltorch::semantic
