@@ -4,4 +4,5 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/hierarchy/diff.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"

@@ -44,6 +44,7 @@
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/geometry/wrapped_normal.hpp"
+#include "spiraltorch/hierarchy/diff.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/embedding.hpp"

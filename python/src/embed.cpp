@@ -18,7 +18,7 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "embed_view.hpp"
-#include "hierarchy_edges.hpp"
+#include "hierarchy_queries.hpp"
 #include "progress_end.hpp"
 
 using namespace nb::literals;
@@ -57,10 +57,11 @@ st::ProgressCallback progress_of(nb::handle progress) {
 
 namespace {
 
-bool fit(HierarchyEmbedding& e, const Hierarchy& h, GivenEmbeddingProgress progress) {
+bool fit(HierarchyEmbedding& e, GivenHierarchy given, GivenEmbeddingProgress progress) {
+  const auto h = hierarchy_in(given);
   const auto callback = progress_of(progress);
   const Unlock unlock;
-  return e.fit(h, callback);
+  return e.fit(*h, callback);
 }
 
 bool resume(HierarchyEmbedding& e, const Hierarchy* h, GivenEmbeddingProgress progress) {
@@ -160,7 +161,7 @@ std::vector<std::string> labels_of(const HierarchyEmbedding& e) {
 void bind_use(nb::class_<HierarchyEmbedding>& c) {
   c.def("fit", fit, "hierarchy"_a, "progress"_a = nb::none(),
         "Trains from the start, or constructs (see `method`); progress(p) returning False stops. "
-        "Returns whether it finished.");
+        "Takes whatever `Hierarchy.read` does. Returns whether it finished.");
   c.def("resume", resume, "hierarchy"_a = nb::none(), "progress"_a = nb::none(),
         "Resumes a stopped or loaded training, by default on the embedding's own hierarchy.");
   c.def("without_hierarchy", &HierarchyEmbedding::without_hierarchy, Unlocked(),
@@ -179,10 +180,11 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
       "name"_a, "The label beside a node's name, else the name.");
   c.def(
       "__getitem__",
-      [](const HierarchyEmbedding& e, const NodeArgument& name) {
-        return e.vector(name.text("vector"));
+      [](const HierarchyEmbedding& e, GivenNodeList name) {
+        return is_one_node(name) ? e.vector(node_name("vector", name))
+                                 : e.transform(names_in("vector", name));
       },
-      "name"_a, "The row of `vectors` of a name.");
+      "name"_a, "The row of `vectors` of a name, or the rows of a list of names.");
   c.def(
       "__contains__",
       [](const HierarchyEmbedding& e, nb::handle name) {

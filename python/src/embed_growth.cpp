@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "embed.hpp"
-#include "hierarchy_edges.hpp"
+#include "hierarchy_queries.hpp"
 #include "signatures.hpp"
 
 using namespace nb::literals;
@@ -14,18 +14,6 @@ using st::HierarchyEmbedding;
 
 // Embeddings that follow a hierarchy as it changes.
 namespace {
-
-using GivenNodes = Given<"collections.abc.Iterable[str | int] | str | int">;
-
-// Several names, or one alone.
-std::vector<std::string> names_in(const char* op, nb::handle nodes) {
-  if (nb::isinstance<nb::str>(nodes) || !nb::hasattr(nodes, "__iter__")) {
-    return {node_name(op, nodes)};
-  }
-  std::vector<std::string> out;
-  for (nb::handle node : nodes) out.push_back(node_name(op, node));
-  return out;
-}
 
 void bind_results(nb::module_& m) {
   using Growth = st::EmbeddingGrowth;
@@ -44,10 +32,11 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   bind_results(m);
   c.def(
       "extend",
-      [](HierarchyEmbedding& e, const st::Hierarchy& hierarchy,
-         const std::optional<std::string>& refine, std::optional<std::int64_t> epochs, bool add) {
+      [](HierarchyEmbedding& e, GivenHierarchy given, const std::optional<std::string>& refine,
+         std::optional<std::int64_t> epochs, bool add) {
+        const auto hierarchy = hierarchy_in(given);
         const Unlock unlock;
-        return e.extend(hierarchy, {refine.value_or("none"), epochs, add});
+        return e.extend(*hierarchy, {refine.value_or("none"), epochs, add});
       },
       "hierarchy"_a, "refine"_a = nb::none(), "epochs"_a = nb::none(), nb::kw_only(),
       "add"_a = false,
@@ -57,7 +46,8 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "edges only, and no node is removed.");
   c.def(
       "add",
-      [](HierarchyEmbedding& e, const NodeArgument& name, GivenNodes parents, GivenNodes children) {
+      [](HierarchyEmbedding& e, const NodeArgument& name, GivenNodeList parents,
+         GivenNodeList children) {
         const std::string node = name.text("add");
         const auto above = names_in("add", parents), below = names_in("add", children);
         const Unlock unlock;
@@ -67,7 +57,7 @@ void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "Adds one node and returns its row; all others keep their points.");
   c.def(
       "place",
-      [](const HierarchyEmbedding& e, GivenNodes parents, GivenNodes children) {
+      [](const HierarchyEmbedding& e, GivenNodeList parents, GivenNodeList children) {
         const auto above = names_in("place", parents), below = names_in("place", children);
         const Unlock unlock;
         return e.place(above, below);

@@ -9,19 +9,12 @@
 
 #include "arrays.hpp"
 #include "embed.hpp"
-#include "hierarchy_edges.hpp"
+#include "hierarchy_queries.hpp"
 
 using namespace nb::literals;
 using st::HierarchyEmbedding;
 
 namespace {
-
-// What `answer` gives, computed without the interpreter's lock.
-template <class Answer>
-auto unlocked(const Answer& answer) {
-  const Unlock unlock;
-  return answer();
-}
 
 void bind_evaluation(nb::class_<HierarchyEmbedding>& c) {
   using Sample = std::optional<std::int64_t>;
@@ -76,11 +69,21 @@ void bind_neighbours(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "The k nodes nearest to a point that need not be a node's, given as a row of vectors.");
   c.def(
       "nearest",
-      [](const HierarchyEmbedding& e, const NodeArgument& name, std::int64_t k) {
-        return unlocked([&, node = name.text("nearest")] { return e.nearest(node, k); });
+      [](const HierarchyEmbedding& e, const NodeArgument& name, std::int64_t k,
+         bool labels) -> ScoredNames {
+        const HierarchyEmbedding now(e);
+        nb::list out;
+        for (const auto& [other, distance] :
+             unlocked([&, node = name.text("nearest")] { return now.nearest(node, k); })) {
+          out.append(nb::make_tuple(
+              labelled_name(other, labels ? now.label(now.index(other)) : other), distance));
+        }
+        return out;
       },
-      "name"_a, "k"_a = 10,
-      "The k nearest other nodes with their distances; all of them where there are fewer.");
+      "name"_a, "k"_a = 10, nb::kw_only(), "labels"_a = false,
+      "The k nearest other nodes with their distances; all of them where there are fewer. These "
+      "are mostly "
+      "ancestors: `most_similar` finds siblings. With labels=True, ids print with their labels.");
   c.def(
       "nearest_many",
       [](const HierarchyEmbedding& e, const std::vector<NodeArgument>& names, std::int64_t k) {
@@ -95,10 +98,12 @@ void bind_neighbours(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
 void bind_pairs(nb::class_<HierarchyEmbedding>& c) {
   c.def(
       "distance",
-      [](const HierarchyEmbedding& e, const NodeArgument& a, const NodeArgument& b) {
-        return e.distance(a.text("distance"), b.text("distance"));
+      [](const HierarchyEmbedding& e, GivenNodeList a, GivenNodeList b) -> AnyResult {
+        const auto x = names_in("distance", a), y = names_in("distance", b);
+        if (is_one_node(a) && is_one_node(b)) return nb::cast(e.distance(x[0], y[0]));
+        return array_like(a, b, unlocked([&] { return e.distance(x, y); }));
       },
-      "a"_a, "b"_a, "Distance of two nodes.");
+      "a"_a, "b"_a, "The distance of two nodes, or of arrays of them, pair by pair.");
   c.def(
       "ancestors_guess",
       [](const HierarchyEmbedding& e, const NodeArgument& name, std::int64_t k) {
@@ -120,7 +125,25 @@ void bind_pairs(nb::class_<HierarchyEmbedding>& c) {
       "is above child.");
 }
 
+AnyResult to_pandas(const HierarchyEmbedding& e) {
+  const HierarchyEmbedding now(e);
+  const nb::object self = nb::cast(now), pandas = nb::module_::import_("pandas");
+  const nb::object ids = pandas.attr("Index")(now.names(), "name"_a = "id"),
+                   labels = self.attr("labels");
+  nb::object frame = pandas.attr("DataFrame")(self.attr("numpy")(), ids).attr("add_prefix")("x");
+  if (!labels.equal(self.attr("names"))) frame.attr("insert")(0, "label", labels);
+  return frame;
+}
+
 void bind_exports(nb::class_<HierarchyEmbedding>& c) {
+  c.def(
+      "transform",
+      [](const HierarchyEmbedding& e, GivenNodeList names) {
+        return unlocked([&, nodes = names_in("transform", names)] { return e.transform(nodes); });
+      },
+      "names"_a, "The rows of `vectors` of these nodes.");
+  c.def("to_pandas", to_pandas,
+        "A data frame indexed by id, with the columns label (if there are labels), x0, x1, ...");
   c.def("to_poincare", &HierarchyEmbedding::to_poincare, Unlocked(),
         "(nodes, dim) points of the ball, a copy.");
   c.def("to_lorentz", &HierarchyEmbedding::to_lorentz, Unlocked(),

@@ -1,15 +1,20 @@
 #include "embed_view.hpp"
 
+#include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
+#include <nanobind/stl/pair.h>
 #include <nanobind/stl/string.h>
+#include <nanobind/stl/variant.h>
 
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/escape_xml.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/view/view.hpp>
 
+#include "aliases.hpp"
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "hierarchy_queries.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -18,6 +23,8 @@ using st::HierarchyEmbedding;
 namespace {
 
 using Text = std::optional<std::string>;
+using Marks = std::optional<
+    std::map<std::string, std::variant<std::string, std::pair<std::string, std::string>>>>;
 using GivenNodes = Given<"spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream">;
 
 // A view's options as Python has them; a data frame is a table too.
@@ -25,22 +32,33 @@ struct Shown {
   st::ViewOptions options{};
   std::optional<ArrowArrayStream> rows{};
 
-  Shown(const Hierarchy* hierarchy, Text title, GivenNodes table, Text link, Text image, Text text,
-        Text colour, Text size, const HierarchyEmbedding* beside)
+  Shown(Text title, GivenNodes table, Text link, Text image, Text text, const Text& colour,
+        Text size, const Text& color, const Marks& marks)
       : options{.title = std::move(title),
-                .hierarchy = hierarchy,
-                .columns = {.link = std::move(link),
-                            .image = std::move(image),
-                            .text = std::move(text),
-                            .colour = std::move(colour),
-                            .size = std::move(size)},
-                .beside = beside} {
+                .columns = {
+                    .link = std::move(link),
+                    .image = std::move(image),
+                    .text = std::move(text),
+                    .colour = color ? either_keyword("color", color, "colour", colour.value_or(""))
+                                    : colour,
+                    .size = std::move(size)}} {
+    for (const auto& [node, mark] : marks.value_or(Marks::value_type())) {
+      const auto [category, note] =
+          mark.index() == 0 ? std::pair(std::get<0>(mark), std::string()) : std::get<1>(mark);
+      options.marks.push_back({node, category, note});
+    }
     if (nb::hasattr(table, "__arrow_c_stream__")) {
       rows = export_arrow_stream("view", table);
       options.rows = &*rows;
     } else if (!table.is_none()) {
       options.table = path_of(table);
     }
+  }
+  template <class... Rest>
+  Shown(const Hierarchy* hierarchy, Text title, const HierarchyEmbedding* beside, Rest... rest)
+      : Shown(std::move(title), std::move(rest)...) {
+    options.hierarchy = hierarchy;
+    options.beside = beside;
   }
   ~Shown() {
     if (rows && rows->release != nullptr) rows->release(&*rows);  // an error came first
@@ -49,25 +67,27 @@ struct Shown {
   Shown& operator=(const Shown&) = delete;
 };
 
-template <class Of>
-void view(const Of& shown, GivenPath path, const Hierarchy* hierarchy, Text title, GivenNodes table,
-          Text link, Text image, Text text, Text colour, Text size,
-          const HierarchyEmbedding* beside) {
-  const std::string file = path_of(path);
-  const Shown how(hierarchy, std::move(title), table, std::move(link), std::move(image),
-                  std::move(text), std::move(colour), std::move(size), beside);
-  const Unlock unlock;
-  st::write_view(shown, file, how.options);
-}
-
-template <class Of>
-std::string view_html(const Of& shown, const Hierarchy* hierarchy, Text title, GivenNodes table,
-                      Text link, Text image, Text text, Text colour, Text size,
-                      const HierarchyEmbedding* beside) {
-  const Shown how(hierarchy, std::move(title), table, std::move(link), std::move(image),
-                  std::move(text), std::move(colour), std::move(size), beside);
-  const Unlock unlock;
-  return st::view_html(shown, how.options);
+// `First` are the types of the arguments before the table, and `first` their names.
+template <class Of, class... First, class... Names>
+void bind_views(nb::class_<Of>& c, const char* doc, const Names&... first) {
+  const auto view = [](const Of& shown, GivenPath path, First... before, GivenNodes table,
+                       Text link, Text image, Text text, Text colour, Text size, Text color,
+                       Marks marks) {
+    const Shown how(before..., table, link, image, text, colour, size, color, marks);
+    unlocked([&, file = path_of(path)] { st::write_view(shown, file, how.options); });
+  };
+  const auto html = [](const Of& shown, First... before, GivenNodes table, Text link, Text image,
+                       Text text, Text colour, Text size, Text color, Marks marks) {
+    const Shown how(before..., table, link, image, text, colour, size, color, marks);
+    return unlocked([&] { return st::view_html(shown, how.options); });
+  };
+  const auto define = [&](const char* name, auto function, const char* about, auto... path) {
+    c.def(name, function, path..., first..., "table"_a = nb::none(), "link"_a = nb::none(),
+          "image"_a = nb::none(), "text"_a = nb::none(), "colour"_a = nb::none(),
+          "size"_a = nb::none(), "color"_a = nb::none(), "marks"_a = nb::none(), about);
+  };
+  define("view", view, doc, "path"_a);
+  define("view_html", html, "The page of `view` as a text.");
 }
 
 // The page in a frame of its own: what it holds can't reach the notebook around it.
@@ -109,18 +129,13 @@ nb::object cell_of_hierarchy(const Hierarchy& h) {
 }  // namespace
 
 void bind_embed_view(nb::class_<HierarchyEmbedding>& c) {
-  c.def("view", view<HierarchyEmbedding>, "path"_a, "hierarchy"_a = nb::none(),
-        "title"_a = nb::none(), nb::kw_only(), "table"_a = nb::none(), "link"_a = nb::none(),
-        "image"_a = nb::none(), "text"_a = nb::none(), "colour"_a = nb::none(),
-        "size"_a = nb::none(), "beside"_a = nb::none(),
-        "Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default "
-        "the embedding's own, gives edges. "
-        "table: a file or a data frame with a row for each node, whose columns link, image, text, "
-        "colour and size are shown. beside: a second embedding.");
-  c.def("view_html", view_html<HierarchyEmbedding>, "hierarchy"_a = nb::none(),
-        "title"_a = nb::none(), nb::kw_only(), "table"_a = nb::none(), "link"_a = nb::none(),
-        "image"_a = nb::none(), "text"_a = nb::none(), "colour"_a = nb::none(),
-        "size"_a = nb::none(), "beside"_a = nb::none(), "The page of `view` as a text.");
+  bind_views<HierarchyEmbedding, const Hierarchy*, Text, const HierarchyEmbedding*>(
+      c,
+      "Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default "
+      "the embedding's own, gives edges. table: a file or a data frame with a row for each node, "
+      "whose columns link, image, text, colour (or color) and size are shown. marks: nodes to "
+      "highlight, each with a category or (category, text). beside: a second embedding.",
+      "hierarchy"_a = nb::none(), "title"_a = nb::none(), nb::kw_only(), "beside"_a = nb::none());
   c.def("_repr_html_", cell_of, "What a notebook shows: the disk, in a frame of its own.");
   c.def_prop_ro(
       "hierarchy",
@@ -133,29 +148,11 @@ void bind_embed_view(nb::class_<HierarchyEmbedding>& c) {
 }
 
 void bind_hierarchy_view(nb::module_&) {
-  nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>())
-      .def(
-          "view",
-          [](const Hierarchy& h, GivenPath path, Text title, GivenNodes table, Text link,
-             Text image, Text text, Text colour, Text size) {
-            view(h, path, nullptr, std::move(title), table, std::move(link), std::move(image),
-                 std::move(text), std::move(colour), std::move(size), nullptr);
-          },
-          "path"_a, "title"_a = nb::none(), nb::kw_only(), "table"_a = nb::none(),
-          "link"_a = nb::none(), "image"_a = nb::none(), "text"_a = nb::none(),
-          "colour"_a = nb::none(), "size"_a = nb::none(),
-          "Writes the hierarchy as a disk, one HTML file, without an embedding; see "
-          "HierarchyEmbedding.view.")
-      .def(
-          "view_html",
-          [](const Hierarchy& h, Text title, GivenNodes table, Text link, Text image, Text text,
-             Text colour, Text size) {
-            return view_html(h, nullptr, std::move(title), table, std::move(link), std::move(image),
-                             std::move(text), std::move(colour), std::move(size), nullptr);
-          },
-          "title"_a = nb::none(), nb::kw_only(), "table"_a = nb::none(), "link"_a = nb::none(),
-          "image"_a = nb::none(), "text"_a = nb::none(), "colour"_a = nb::none(),
-          "size"_a = nb::none(), "The page of `view` as a text.")
-      .def("_repr_html_", cell_of_hierarchy,
-           "What a notebook shows: the disk, in a frame of its own.");
+  auto c = nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>());
+  bind_views<Hierarchy, Text>(c,
+                              "Writes the hierarchy as a disk, one HTML file, without an "
+                              "embedding; see HierarchyEmbedding.view.",
+                              "title"_a = nb::none(), nb::kw_only());
+  c.def("_repr_html_", cell_of_hierarchy,
+        "What a notebook shows: the disk, in a frame of its own.");
 }

@@ -1,6 +1,7 @@
 #include "bind.hpp"
 #include "dist.hpp"
 #include "filing.hpp"
+#include "hierarchy_queries.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
@@ -36,6 +37,7 @@ NB_MODULE(_core, m) {
   bind_dist_cost(m);
   bind_dist_shards(m);
   bind_filing(m);
+  bind_hierarchy_queries(m);
   bind_hierarchy_view(m);
   bind_command(m);
 }

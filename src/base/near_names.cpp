@@ -170,6 +170,14 @@ std::vector<std::string> near_names(std::string_view name, std::span<const std::
   return nearest_of(name, names, most);
 }
 
+std::vector<int> name_unlikeness(std::string_view name, std::span<const std::string> names) {
+  const Comparison comparison(name);
+  std::vector<int> out;
+  out.reserve(names.size());
+  for (const std::string& other : names) out.push_back(comparison.unlikeness(other).value_or(-1));
+  return out;
+}
+
 std::string did_you_mean(std::string_view name, std::span<const std::string> names) {
   static std::atomic<std::int64_t> resting_until{0};
   if (name.size() > kLongestShown + kMostSlips) return {};  // what is near is too long to show

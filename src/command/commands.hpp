@@ -7,8 +7,10 @@ namespace spiraltorch::command {
 
 void add_training(Parser& parser);    // embed
 void add_extend(Parser& parser);      // extend
-void add_use(Parser& parser);         // eval, nearest
-void add_relatives(Parser& parser);   // parents, ancestors, children, descendants, common
+void add_use(Parser& parser);         // eval
+void add_relatives(Parser& parser);   // parents, similar and the other queries
+void add_diff(Parser& parser);        // diff
+void add_info(Parser& parser);        // info
 void add_export(Parser& parser);      // export
 void add_view(Parser& parser);        // view
 void add_convert(Parser& parser);     // convert
@@ -18,8 +20,9 @@ void add_completion(Parser& parser);  // completion
 
 /// All of them.
 inline void add_commands(Parser& parser) {
-  for (const auto add : {add_training, add_extend, add_use, add_relatives, add_export, add_view,
-                         add_convert, add_filing, add_system, add_completion}) {
+  for (const auto add :
+       {add_training, add_extend, add_use, add_relatives, add_diff, add_info, add_export, add_view,
+        add_convert, add_filing, add_system, add_completion}) {
     add(parser);
   }
 }

@@ -1,7 +1,6 @@
 #include "command/files.hpp"
 
 #include <algorithm>
-#include <array>
 #include <filesystem>
 #include <fstream>
 
@@ -28,12 +27,35 @@ bool is_folder(const std::string& path) {
 
 }  // namespace
 
+std::string first_bytes(const std::string& path) {
+  if (!is_file(path)) return {};
+  std::string start(2048, '\0');
+  std::ifstream file(system::path_of(path), std::ios::binary);
+  start.resize(static_cast<std::size_t>(file.read(start.data(), std::ssize(start)).gcount()));
+  return start;
+}
+
 // A length of 8 bytes, little-endian, and then JSON: a text has no three zeros there.
 bool is_embedding(const std::string& path) {
-  std::array<char, 9> start{};
-  if (!is_file(path)) return false;
-  std::ifstream(system::path_of(path), std::ios::binary).read(start.data(), start.size());
-  return start[8] == '{' && start[7] == 0 && start[6] == 0 && start[5] == 0;
+  const std::string start = first_bytes(path);
+  return start.size() > 8 && start[8] == '{' && start[7] == 0 && start[6] == 0 && start[5] == 0;
+}
+
+std::string default_out(const std::string& input, std::string_view extension,
+                        std::string_view mark) {
+  std::filesystem::path name = system::path_of(input).filename();
+  const std::string packed = system::text_of(name.extension());
+  if (packed == ".gz" || packed == ".zst" || packed == ".xz") name = name.stem();
+  name = name.stem();
+  std::string out =
+      text(input == "-" || name.empty() ? "hierarchy" : system::text_of(name), extension);
+  std::error_code unknown;
+  const auto type = std::filesystem::status(system::path_of(out), unknown).type();
+  if (type == std::filesystem::file_type::not_found ||
+      first_bytes(out).find(mark) != std::string::npos) {
+    return out;
+  }
+  throw Failure(text("'", out, "' exists and was not written by this command: give --out"));
 }
 
 HierarchyEmbedding load(const std::string& path) {

@@ -7,6 +7,12 @@
 /// Embeddings that commands read, and paths that they write to.
 namespace spiraltorch::command {
 
+/// The start of a regular file; empty for anything else.
+[[nodiscard]] std::string first_bytes(const std::string& path);
+/// "tree.html" for the input "data/tree.csv.gz", in this folder. A name that nobody chose may only
+/// replace a file with `mark` among its first bytes: a Failure otherwise.
+[[nodiscard]] std::string default_out(const std::string& input, std::string_view extension,
+                                      std::string_view mark);
 /// Whether the file's first bytes are those of safetensors.
 [[nodiscard]] bool is_embedding(const std::string& path);
 [[nodiscard]] HierarchyEmbedding load(const std::string& path);

@@ -50,8 +50,9 @@ std::string_view former_name_of(std::string_view name) {
 std::size_t round_of(const CLI::Option& option, std::string_view name) {
   constexpr std::array<std::string_view, 4> kThird{"--distances", "--goal", "--lengths",
                                                    "--only-parents"};
-  constexpr std::array<std::string_view, 6> kFourth{"--compare",      "--hierarchy", "--method",
-                                                    "--no-hierarchy", "--quiet",     "--threshold"};
+  constexpr std::array<std::string_view, 8> kFourth{"--infer",     "--pairs",    "--compare",
+                                                    "--hierarchy", "--method",   "--no-hierarchy",
+                                                    "--quiet",     "--threshold"};
   const bool is_released = name == "--hierarchy" && !is_flag(option);  // the classifier's
   if (std::ranges::count(kFourth, name) > 0 && !is_released) return 3;
   if (std::ranges::count(kThird, name) > 0) return 2;

@@ -130,7 +130,7 @@ bool asks_for_training(const CLI::App& command) {
 
 HierarchyEmbedding fresh(EmbedArguments& a) {
   if (a.edges.empty()) throw Usage("edges is required");
-  if (a.out.empty()) throw Usage("--out is required");
+  if (a.out.empty()) a.out = default_out(a.edges, kSafetensors, "\"spiraltorch.embedding/");
   a.saved.hierarchy = a.hierarchy.value_or(true);
   if (a.dim) a.options.dim = *a.dim;
   if (a.command->count("--method") == 0 && asks_for_training(*a.command)) {
@@ -271,8 +271,9 @@ void report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy, Jso
   if (into != nullptr) into->set("report", Json::parse(found.json()));
 }
 
-int embed(EmbedArguments& a) {
+int embed(EmbedArguments& a, const FileArguments& files) {
   HierarchyEmbedding embedding = a.resume.empty() ? fresh(a) : stopped(a);
+  if (a.resume.empty() && a.command->count("--out") == 0) files.check(*a.command, a.out);
   check_out(a.out);
   const auto [hierarchy, training] = read_and_train(a, embedding);
   if (training.finished) check_interrupt();
@@ -323,15 +324,18 @@ void add_training(Parser& parser) {
                  {"embed tree.csv -o tree.safetensors --eval",
                   "embed staff.csv --columns name,manager --dim auto -o staff.safetensors",
                   "embed --resume tree.safetensors"},
-                 [a] { return embed(*a); });
+                 [a, &parser] { return embed(*a, parser.files()); });
   a->command = &c;
   FileArguments& files = parser.files();
   files.input(option(
       c, "edges", "",
       "the hierarchy: a table of child and parent; - is standard input; optional with --resume",
       a->edges, word));
-  files.output(option(c, "--out", "PATH", "the output file (safetensors)", a->out, word),
-               kSafetensors);
+  files.output(
+      option(c, "--out", "PATH",
+             "the output file (by default the input's name with .safetensors, in this folder)",
+             a->out, word),
+      kSafetensors);
   files.updated(option(c, "--resume", "PATH", "resume the training of this unfinished embedding",
                        a->resume, word));
   option(c, "--checkpoint-every", "N", "save a checkpoint every N epochs (20) or seconds (30s)",

@@ -1,7 +1,6 @@
 #include <memory>
 #include <optional>
 
-#include "base/shown.hpp"
 #include "command/commands.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
@@ -11,7 +10,7 @@
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Commands that ask an embedding: `eval` and `nearest`.
+// `spiraltorch eval`: the scores of an embedding.
 namespace spiraltorch::command {
 namespace {
 
@@ -80,33 +79,6 @@ int eval(const EvalArguments& a) {
   return kDone;
 }
 
-struct NearestArguments {
-  std::string embedding, name;
-  std::int64_t k = 10;
-  bool json = false;
-};
-
-int nearest(const NearestArguments& a) {
-  const HierarchyEmbedding embedding = load(a.embedding);
-  std::string lines;
-  Json all = Json::array();
-  for (const auto& [name, distance] : embedding.nearest(a.name, a.k)) {
-    const std::string& label = embedding.label(embedding.index(name));
-    if (a.json) {
-      all.push_back({{"name", name}, {"distance", distance}, {"label", label}});
-      continue;
-    }
-    const std::string called = label == name ? name : text(label, " (", name, ")");
-    lines += text(right(fixed(distance, 4), 8), "  ", printable(called), '\n');
-  }
-  if (a.json) {
-    print_json(all);
-  } else {
-    print(lines);
-  }
-  return kDone;
-}
-
 }  // namespace
 
 void add_use(Parser& parser) {
@@ -131,16 +103,6 @@ void add_use(Parser& parser) {
   eval_command.add_flag("--per-depth", e->per_depth, "also print the scores for each depth");
   eval_command.add_flag("--json", e->json, "print the results as JSON");
   add_reading(parser, eval_command, e->reading);
-
-  const auto n = std::make_shared<NearestArguments>();
-  CLI::App& nearest_command =
-      parser.add("nearest", "list the nearest neighbours of a node",
-                 {"nearest mammals.safetensors dog.n.01 -k 5"}, [n] { return nearest(*n); });
-  files.input(option(nearest_command, "embedding", "", "an embedding file", n->embedding, word))
-      ->required();
-  option(nearest_command, "name", "NODE", "a node's name or label", n->name, word)->required();
-  option(nearest_command, "-k", "N", "the number of neighbours (10)", n->k, whole);
-  nearest_command.add_flag("--json", n->json, "print the results as JSON");
 }
 
 }  // namespace spiraltorch::command

@@ -1,7 +1,5 @@
 #include "spiraltorch/view/view.hpp"
 
-#include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
 
@@ -15,7 +13,6 @@
 #include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/file.hpp"
 #include "view/data.hpp"
 
 // `spiraltorch view`: a picture of an embedding, or of a hierarchy that has none yet.
@@ -30,30 +27,6 @@ struct ViewArguments {
   Reading reading{};
   const CLI::App* command = nullptr;
 };
-
-// "tree.html" of "data/tree.csv.gz", here: a table's folder may be anybody's.
-std::string page_of(const std::string& path) {
-  std::filesystem::path name = system::path_of(path).filename();
-  const std::string packed = system::text_of(name.extension());
-  if (packed == ".gz" || packed == ".zst" || packed == ".xz") name = name.stem();
-  name = name.stem();
-  return path == "-" || name.empty() ? "hierarchy.html" : system::text_of(name) + ".html";
-}
-
-// A name that nobody chose may overwrite our own pages only.
-void check_page(const std::string& path) {
-  std::error_code unknown;
-  if (std::filesystem::status(system::path_of(path), unknown).type() ==
-      std::filesystem::file_type::not_found) {
-    return;
-  }
-  std::string begin(2048, '\0');
-  std::ifstream(system::path_of(path), std::ios::binary)
-      .read(begin.data(), static_cast<std::streamsize>(begin.size()));
-  if (begin.find("content=\"SpiralTorch\"") != std::string::npos) return;
-  throw Failure(text("got '", path,
-                     "', which exists and is not a page that spiraltorch wrote, expected --out"));
-}
 
 // Columns are those of the hierarchy's own table, unless another is named.
 void find_table(ViewArguments& a, bool drawn) {
@@ -81,7 +54,7 @@ int view(ViewArguments& a, const FileArguments& files) {
   }
   find_table(a, drawn);
   if (a.out.empty()) {
-    check_page(a.out = page_of(a.embedding));
+    a.out = default_out(a.embedding, ".html", "content=\"SpiralTorch\"");
     files.check(*a.command, a.out);
   }
   check_out(a.out);

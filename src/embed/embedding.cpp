@@ -19,6 +19,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -279,7 +280,18 @@ Tensor HierarchyEmbedding::vectors() const {
 
 Tensor HierarchyEmbedding::vector(std::string_view name) const {
   const State now = fitted("vector");
-  return vectors_of(now->table.narrow.row(now->nodes->index(name)));
+  return vectors_of(now->table.narrow.row(now->index(name)));
+}
+
+Tensor HierarchyEmbedding::transform(List<std::string> names) const {
+  const State now = fitted("transform");
+  require(!names.empty(), Errc::empty_input, "transform", "give at least one node");
+  const Tensor& table = now->table.narrow;
+  std::vector<std::int64_t> rows;
+  for (const std::string& name : names) rows.push_back(now->index(name));
+  return vectors_of(ops::index_select(
+      table,
+      IndexTensor::from_values(std::ssize(rows), 1, rows, ElementType::i32, table.device())));
 }
 
 std::shared_ptr<const Hierarchy> HierarchyEmbedding::hierarchy() const noexcept {
@@ -301,11 +313,13 @@ const std::string& HierarchyEmbedding::label(std::int64_t row) const {
 }
 
 std::int64_t HierarchyEmbedding::index(std::string_view name) const {
-  return current_.nodes()->index(name);
+  const State now = current_.get();
+  return now ? now->index(name) : no_nodes()->index(name);
 }
 
 bool HierarchyEmbedding::contains(std::string_view name) const {
-  return current_.nodes()->find(name) >= 0;
+  const State now = current_.get();
+  return now && now->find(name) >= 0;
 }
 
 std::string to_text(const EmbeddingProgress& p) {

@@ -55,7 +55,7 @@ EmbeddedNodes::EmbeddedNodes(const Hierarchy& hierarchy)
     }
   }
   for (const auto& [name, row] : parts.aliases) {
-    if (table->find(name) < 0) others.emplace(name, row);
+    if (table->find(name) < 0 && hierarchy.contains(name)) others.emplace(name, row);
   }
 }
 
@@ -80,6 +80,17 @@ std::int64_t EmbeddedNodes::index(std::string_view name) const {
        text("name: got '", shown(name), several ? "', a label that several nodes have" : "'",
             ", expected one of the ", names.size(), " nodes",
             several ? nodes_called(name) : did_you_mean(name, names)));
+}
+
+std::int64_t EmbeddingState::find(std::string_view name) const {
+  const std::int64_t row = nodes->find(name);
+  return row < 0 && hierarchy && hierarchy->contains(name) ? index(name) : row;
+}
+
+std::int64_t EmbeddingState::index(std::string_view name) const {
+  if (const std::int64_t row = nodes->find(name); row >= 0) return row;
+  if (!hierarchy) return nodes->index(name);
+  return nodes->index(hierarchy->nodes()[static_cast<std::size_t>(hierarchy->index(name))]);
 }
 
 const std::string& EmbeddedNodes::label(std::int64_t row) const {

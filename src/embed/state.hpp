@@ -72,6 +72,9 @@ struct EmbeddingState {
   /// geometry, for which parents are predicted by another rule.
   bool by_tiles = false;
 
+  /// The row of a node as `Hierarchy::index` names it; `find` gives -1 where `index` throws.
+  [[nodiscard]] std::int64_t find(std::string_view name) const;
+  [[nodiscard]] std::int64_t index(std::string_view name) const;
   /// A checksum of the edges that it was trained on, whatever their order; empty if unknown.
   [[nodiscard]] std::string edges_checksum(const EmbeddingOptions& options) const;
   /// An embedding's present one, whose points are finite.

@@ -7,12 +7,16 @@
 namespace spiraltorch {
 namespace {
 
+constexpr const char* kPassIt =
+    "the embedding contains no hierarchy: pass the one that it was fitted to as the first argument";
+constexpr const char* kQueryIt =
+    "the embedding contains no hierarchy: call this method on the one that it was fitted to";
+
 std::shared_ptr<const Hierarchy> stored_hierarchy(std::string_view op,
-                                                  const HierarchyEmbedding& embedding) {
+                                                  const HierarchyEmbedding& embedding,
+                                                  const char* if_missing = kPassIt) {
   auto hierarchy = EmbeddingState::of(embedding, op)->hierarchy;
-  require(hierarchy != nullptr, Errc::invalid_value, op,
-          "the embedding contains no hierarchy: pass the one that it was fitted to as the first "
-          "argument");
+  require(hierarchy != nullptr, Errc::invalid_value, op, if_missing);
   return hierarchy;
 }
 
@@ -47,6 +51,16 @@ DistanceEvaluation HierarchyEmbedding::evaluate_distances(std::optional<std::int
                                                           std::uint64_t seed) const {
   const HierarchyEmbedding now(*this);
   return now.evaluate_distances(*stored_hierarchy("evaluate_distances", now), sample, seed);
+}
+
+double HierarchyEmbedding::similarity(std::string_view a, std::string_view b,
+                                      std::string_view method) const {
+  return stored_hierarchy("similarity", *this, kQueryIt)->similarity(a, b, method);
+}
+
+std::vector<std::pair<std::string, double>> HierarchyEmbedding::most_similar(
+    std::string_view node, std::int64_t k, const SimilarOptions& options) const {
+  return stored_hierarchy("most_similar", *this, kQueryIt)->most_similar(node, k, options);
 }
 
 EmbeddingReport embedding_report(const HierarchyEmbedding& embedding, const ReportOptions& options,

@@ -115,9 +115,7 @@ void add_merged_edges(const Hierarchy& h, const Ids& ids, HierarchyBuilder& to) 
 
 // `read` is the reader's report, which is preserved.
 Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
-  const NodeRows parents = rows_of_parents(h);
-  const StrongComponents components(parents, h.nodes().size());
-  const Ids& representatives = components.representatives();
+  const Ids representatives = strong_components(rows_of_parents(h));
   HierarchyBuilder builder("without_cycles");
   Ids ids(representatives.size(), -1);
   for (std::int32_t i = 0; std::cmp_less(i, representatives.size()); ++i) {
@@ -214,6 +212,10 @@ class BackEdgeSearch {
 
 }  // namespace
 
+std::vector<std::int32_t> strong_components(const NodeRows& parents) {
+  return StrongComponents(parents, parents.offsets.size() - 1).representatives();
+}
+
 bool shares_rows(const std::vector<std::int64_t>& rows) {
   return std::unordered_set<std::int64_t>(rows.begin(), rows.end()).size() < rows.size();
 }
@@ -236,8 +238,9 @@ Hierarchy Hierarchy::without_cycles(CyclePolicy cycles) const {
   if (cycles == CyclePolicy::collapse) return collapse(*this, report_);
   if (cycles == CyclePolicy::raise) (void)topological_order("without_cycles", *this, parents);
   const BackEdgeSearch search(*this);
-  Hierarchy out = *this;
-  out.edges_.clear();
+  Hierarchy out;
+  out.names_ = names_;
+  out.report_ = report_;
   std::string first;
   std::int64_t dropped = 0;
   for (std::size_t i = 0; i < edges_.size(); ++i) {

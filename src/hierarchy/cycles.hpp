@@ -4,12 +4,15 @@
 #include <string>
 #include <vector>
 
-#include "spiraltorch/hierarchy/hierarchy.hpp"
+#include "hierarchy/ancestors.hpp"
 
 /// Merges the nodes of a hierarchy that share a row of an embedding, as collapsed cycles do. The
 /// source also implements `Hierarchy::without_cycles`, which merges strongly connected components
 /// or drops back edges.
 namespace spiraltorch {
+
+/// For each node the lowest id of the nodes that share a cycle with it, or its own.
+[[nodiscard]] std::vector<std::int32_t> strong_components(const NodeRows& parents);
 
 /// Whether two of a hierarchy's nodes have the same row of an embedding.
 [[nodiscard]] bool shares_rows(const std::vector<std::int64_t>& rows);

@@ -2,16 +2,16 @@
 
 #include <algorithm>
 
-#include "base/shown.hpp"
-#include "hierarchy/ancestors.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {
+
+Hierarchy::Hierarchy() : cache_(std::make_shared<HierarchyCache>()) {}
 
 const std::vector<std::string>& Hierarchy::nodes() const& noexcept {
   static const std::vector<std::string> kNone;  // what a moved-from hierarchy has
@@ -53,20 +53,6 @@ std::string Hierarchy::repr() const {
   return text("Hierarchy(nodes=", len(), ", edges=", edges_.size(), ")");
 }
 
-std::int32_t Hierarchy::index(std::string_view name) const {
-  const std::int32_t found = names_ ? names_->find_any(name) : NodeNames::kUnknown;
-  if (found >= 0) return found;
-  const bool several = found == NodeNames::kSeveral;
-  fail(Errc::out_of_range, "index",
-       text("name: got '", shown(name), several ? "', a label that several nodes have" : "'",
-            ", expected one of the ", len(), " nodes",
-            several ? std::string() : did_you_mean(name, nodes())));
-}
-
-bool Hierarchy::contains(std::string_view name) const {
-  return names_ && names_->find_any(name) >= 0;
-}
-
 const std::string& Hierarchy::label(std::int32_t node) const {
   if (node < 0 || node >= len()) {
     fail(Errc::out_of_range, "label",
@@ -97,20 +83,9 @@ std::vector<std::string> Hierarchy::roots() const { return names_without(*this, 
 std::vector<std::string> Hierarchy::leaves() const { return names_without(*this, &Edge::parent); }
 
 Hierarchy Hierarchy::subtree(std::string_view root) const {
-  const auto at = [](std::int32_t i) { return static_cast<std::size_t>(i); };
-  const NodeRows children = rows_of_children(*this);
+  const NodeGraph& graph = graph_of(*this);
   std::vector<bool> inside(nodes().size(), false);
-  std::vector<std::int32_t> pending{index(root)};
-  inside[at(pending[0])] = true;
-  while (!pending.empty()) {
-    const std::int32_t node = pending.back();
-    pending.pop_back();
-    for (const std::int32_t child : children.row(node)) {
-      if (inside[at(child)]) continue;
-      inside[at(child)] = true;
-      pending.push_back(child);
-    }
-  }
+  for (const std::int32_t node : graph.reach(graph.children, index(root))) inside[at(node)] = true;
   HierarchyBuilder builder("subtree");
   builder.trust_names();
   std::vector<std::int32_t> ids(nodes().size(), -1);

@@ -41,6 +41,28 @@ std::int32_t NameTable::find(std::string_view name) const noexcept {
   return slots_.empty() ? -1 : slots_[probe(name, hash_of(name))].id;
 }
 
+std::vector<std::int32_t> NameTable::find_all(std::span<const std::string_view> names) const {
+  constexpr std::size_t kBatch = 32;
+  std::vector<std::int32_t> out(names.size(), -1);
+  const std::size_t mask = slots_.size() - 1;
+  for (std::size_t first = 0; first < names.size() && !slots_.empty(); first += kBatch) {
+    check_interrupt();
+    const std::size_t count = std::min(kBatch, names.size() - first);
+    std::uint32_t hashes[kBatch];
+    for (std::size_t i = 0; i < count; ++i) {
+      hashes[i] = hash_of(names[first + i]);
+      __builtin_prefetch(&slots_[hashes[i] & mask]);
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+      __builtin_prefetch(names_.data() + std::max(0, slots_[hashes[i] & mask].id));
+    }
+    for (std::size_t i = 0; i < count; ++i) {
+      out[first + i] = slots_[probe(names[first + i], hashes[i])].id;
+    }
+  }
+  return out;
+}
+
 void NameTable::expect(std::string_view name) const noexcept {
   if (!slots_.empty()) __builtin_prefetch(&slots_[hash_of(name) & (slots_.size() - 1)]);
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,8 @@ class NameTable {
   void reserve(std::size_t count);
   /// Id of a name, or -1.
   [[nodiscard]] std::int32_t find(std::string_view name) const noexcept;
+  /// `find` for many names, whose memory accesses overlap.
+  [[nodiscard]] std::vector<std::int32_t> find_all(std::span<const std::string_view> names) const;
   /// Fetches what `find` will look at first from memory, while other work is done.
   void expect(std::string_view name) const noexcept;
   /// Id of a name that `find` did not find.

@@ -20,6 +20,7 @@ void NodeNames::set_label(std::int32_t node, std::string_view label) {
   if (place >= labels_.size()) labels_.resize(place + 1, -1);
   const std::int32_t id = intern_alias(node, label);
   if (labels_[place] < 0) labels_[place] = id;
+  if (labels_[place] != id) synonyms_.emplace_back(id, node);
 }
 
 const std::string& NodeNames::label(std::int32_t node) const {

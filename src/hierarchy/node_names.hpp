@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "hierarchy/name_table.hpp"
@@ -18,7 +19,9 @@ class NodeNames : public NameTable {
   /// Gives a node a label. A second one is another name of the node.
   void set_label(std::int32_t node, std::string_view label);
   /// Another name of a node.
-  void add_alias(std::int32_t node, std::string_view name) { (void)intern_alias(node, name); }
+  void add_alias(std::int32_t node, std::string_view name) {
+    synonyms_.emplace_back(intern_alias(node, name), node);
+  }
 
   /// The label of a node, else its name.
   [[nodiscard]] const std::string& label(std::int32_t node) const;
@@ -35,12 +38,15 @@ class NodeNames : public NameTable {
   [[nodiscard]] std::int32_t meant(std::int32_t other) const noexcept {
     return meant_[static_cast<std::size_t>(other)];
   }
+  /// The other names that are not labels, as their positions in `others` and their nodes.
+  [[nodiscard]] const auto& synonyms() const noexcept { return synonyms_; }
 
  private:
   std::int32_t intern_alias(std::int32_t node, std::string_view name);
 
   NameTable others_;
   std::vector<std::int32_t> meant_;
+  std::vector<std::pair<std::int32_t, std::int32_t>> synonyms_;
   std::vector<std::int32_t> labels_;  // of each node its place in others_, or -1; none at all
 };
 

@@ -1,4 +1,5 @@
 #include <limits>
+#include <set>
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
@@ -16,11 +17,9 @@ HierarchyParts Hierarchy::parts() const {
   if (names_->has_labels()) {
     for (std::int32_t i = 0; std::cmp_less(i, len()); ++i) out.labels.push_back(names_->label(i));
   }
-  const NameTable& others = names_->others();
-  for (std::int32_t i = 0; std::cmp_less(i, others.size()); ++i) {
-    const std::string& name = others.names()[at(i)];
-    const std::int32_t node = names_->meant(i);
-    if (node >= 0 && names_->label(node) != name) out.aliases.emplace_back(name, node);
+  for (const auto& [other, node] : std::set(names_->synonyms().begin(), names_->synonyms().end())) {
+    const std::string& name = names_->others()[other];
+    if (names_->label(node) != name) out.aliases.emplace_back(name, node);
   }
   return out;
 }

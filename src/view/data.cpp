@@ -16,6 +16,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "view/layout.hpp"
 #include "view/node_attributes.hpp"
@@ -165,10 +166,29 @@ std::string note_of(std::int64_t dim, std::string_view centre, bool laid_out) {
               " are true; angles are the projection's.");
 }
 
+// What the page shows of nodes besides their labels. `shown` is an embedding or a hierarchy.
+template <class Shown>
 void put_cells(Json& data, const ViewOptions& options, const std::vector<std::string>& names,
-               const FindNode& find, const Hierarchy* hierarchy) {
+               const Shown& shown, const Hierarchy* hierarchy) {
+  const FindNode find = [&](std::string_view name) -> std::int64_t {
+    return shown.contains(name) ? shown.index(name) : -1;
+  };
   Json cells = view_cells(options, names, find, hierarchy);
+  if (!options.marks.empty()) {
+    if (options.columns.colour) warn("[view] colour is ignored with marks, which colour the nodes");
+    std::vector<std::string> categories(names.size());
+    auto texts = cells.value("text", categories);
+    for (const auto& [node, category, note] : options.marks) {
+      const auto row = static_cast<std::size_t>(shown.index(node));
+      if (categories[row].empty()) categories[row] = category;
+      texts[row] += text(texts[row].empty() ? "" : "\n", category, note.empty() ? "" : ": ", note);
+    }
+    cells.set("colour", categories);
+    cells.set("text", texts);
+    data.set("marked", true);
+  }
   if (!cells.empty()) data.set("cells", std::move(cells));
+  if (!(data["names"] == Json(names))) data.set("ids", names);
 }
 
 }  // namespace
@@ -210,10 +230,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
     data.set("home", layout.home);
     data.set("points", floats_of(layout.tangents));
   }
-  const auto row_of = [&](std::string_view name) -> std::int64_t {
-    return embedding.contains(name) ? embedding.index(name) : -1;
-  };
-  put_cells(data, options, embedding.names(), row_of, hierarchy);
+  put_cells(data, options, embedding.names(), embedding, hierarchy);
   return data;
 }
 
@@ -230,10 +247,7 @@ Json view_data(const Hierarchy& hierarchy, const ViewOptions& options) {
   }
   Json data{{"note", ""}, {"names", names}};
   put_edges(data, hierarchy, rows, names.size());
-  const auto row_of = [&](std::string_view name) -> std::int64_t {
-    return hierarchy.contains(name) ? hierarchy.index(name) : -1;
-  };
-  put_cells(data, options, hierarchy.nodes(), row_of, &hierarchy);
+  put_cells(data, options, hierarchy.nodes(), hierarchy, &hierarchy);
   return data;
 }
 

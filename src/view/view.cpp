@@ -7,11 +7,14 @@
 #include <utility>
 #include <vector>
 
+#include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/hierarchy/diff.hpp"
 #include "system/file.hpp"
 #include "view/data.hpp"
 #include "view/page.hpp"
@@ -139,6 +142,29 @@ void write_view(const HierarchyEmbedding& embedding, const std::string& path,
 
 void write_view(const Hierarchy& hierarchy, const std::string& path, const ViewOptions& options) {
   write(page_of(hierarchy, options, title_of(path)), path);
+}
+
+void write_view(const HierarchyDiff& diff, const std::string& path, ViewOptions options) {
+  const Hierarchy& older = diff.older;
+  HierarchyBuilder builder("view");
+  builder.begin_with(diff.newer, [](const Edge&) { return true; });
+  builder.root(0);
+  std::vector<std::int32_t> ids = diff.new_indices;
+  for (const NodeChange& change : diff.changes) {
+    std::int32_t node = change.new_index;
+    if (node < 0) {
+      std::string name = older.nodes()[at(change.old_index)];
+      while (builder.names().find(name) >= 0) name += " (removed)";
+      node = ids[at(change.old_index)] = builder.node(name);
+      builder.names().set_label(node, short_label(older, change.old_index));
+    }
+    options.marks.push_back({builder.names()[node], change.kind, diff.detail(change)});
+  }
+  for (const auto& [child, parent, weight] : older.edges()) {
+    if (diff.new_indices[at(child)] < 0) builder.distinct_edge(ids[at(child)], ids[at(parent)]);
+  }
+  options.title = options.title.value_or(diff.summary());
+  write_view(builder.finish(), path, options);
 }
 
 std::string view_html(const HierarchyEmbedding& embedding, const ViewOptions& options) {

@@ -18,6 +18,11 @@ namespace spiraltorch {
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> near_names(
     std::string_view name, std::span<const std::string> names, std::size_t most = 3);
 
+/// The rank that `near_names` gives each of `names`: 0 for the same name, 1 for one that begins
+/// with it, more for slips, and -1 for an unlikely one.
+[[nodiscard]] SPIRALTORCH_API std::vector<int> name_unlikeness(std::string_view name,
+                                                               std::span<const std::string> names);
+
 /// What a message about an unknown name ends in: "; did you mean 'dog.n.01'?", or nothing. After a
 /// search of many names there is none for twenty times as long: programs that try thousands of
 /// unknown names do not wait.

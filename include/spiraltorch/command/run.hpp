@@ -18,4 +18,7 @@ namespace spiraltorch {
 [[nodiscard]] SPIRALTORCH_API int run_command(const std::vector<std::string>& arguments,
                                               bool own_process = false);
 
+/// Describes any file that SpiralTorch reads or writes: the JSON object of `spiraltorch info`.
+[[nodiscard]] SPIRALTORCH_API std::string file_info(const std::string& path);
+
 }  // namespace spiraltorch

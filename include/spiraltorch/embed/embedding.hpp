@@ -265,11 +265,11 @@ class SPIRALTORCH_API HierarchyEmbedding {
   }
 
   /// Follows a hierarchy that has changed since. New nodes get points by their links, in
-  /// milliseconds each; all others keep theirs bit for bit, unless `refine` says otherwise. Names
-  /// decide which node is which. Nodes that the hierarchy lacks are removed. A node that got or
-  /// lost an ancestor which both hierarchies have is placed anew; an embedding without `hierarchy`
-  /// takes this one for the former. Rows follow the hierarchy's nodes. `resume`'s epochs stay
-  /// as they are. Errors leave all as it was.
+  /// milliseconds each; all others keep theirs bit for bit, unless `refine` says otherwise. Nodes
+  /// are matched by id, or by path and then label. Nodes that the hierarchy lacks are removed. A
+  /// node that got or lost an ancestor which both hierarchies have is placed anew; an embedding
+  /// without `hierarchy` takes this one for the former. Rows follow the hierarchy's nodes.
+  /// `resume`'s epochs stay as they are. Errors leave all as it was.
   ///
   /// @code
   ///   embedding.extend(Hierarchy::read("animals.csv"));
@@ -323,6 +323,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
   [[nodiscard]] Tensor vectors() const;
   /// The row of `vectors` that a name has; `out_of_range`.
   [[nodiscard]] Tensor vector(std::string_view name) const;
+  /// The rows of several names; `empty_input` without any.
+  [[nodiscard]] Tensor transform(List<std::string> names) const;
   /// The same points in double, row by row: of a float64 embedding as they were trained.
   [[nodiscard]] std::vector<double> coordinates() const;
   /// And as points of the unit ball; `unsupported` for a Euclidean embedding.
@@ -333,8 +335,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
   [[nodiscard]] std::vector<std::string> names() && { return std::as_const(*this).names(); }
   /// Nodes; 0 before `fit`.
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// The row of a name; of a label that one node alone has, too, and of names that the hierarchy
-  /// merged into others. `out_of_range`, with names that may have been meant.
+  /// The row of a node, named as for `Hierarchy::index`; paths need the embedding's `hierarchy`.
   [[nodiscard]] std::int64_t index(std::string_view name) const;
   /// Whether `index` knows the name.
   [[nodiscard]] bool contains(std::string_view name) const;
@@ -342,6 +343,14 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// long as `names`.
   [[nodiscard]] const std::string& label(std::int64_t row) const;
   [[nodiscard]] double distance(std::string_view a, std::string_view b) const;
+  /// The same pair by pair; a list of one pairs with all of the other.
+  [[nodiscard]] std::vector<double> distance(List<std::string> a, List<std::string> b) const;
+  /// Exact, from the embedding's `hierarchy` (`invalid_value` if it has none). `nearest` lists
+  /// mostly ancestors; these find siblings.
+  [[nodiscard]] double similarity(std::string_view a, std::string_view b,
+                                  std::string_view method = "wu_palmer") const;
+  [[nodiscard]] std::vector<std::pair<std::string, double>> most_similar(
+      std::string_view node, std::int64_t k = 10, const SimilarOptions& options = {}) const;
   /// The k nearest other nodes with their distances, nearest first; all of them where there are
   /// fewer. k ≥ 1.
   [[nodiscard]] std::vector<std::pair<std::string, double>> nearest(std::string_view name,

@@ -26,6 +26,8 @@ namespace spiraltorch {
 using ArrowEdgeColumn = std::variant<std::int64_t, std::string>;
 
 class NodeNames;
+struct HierarchyCache;
+struct HierarchyDiff;
 struct HierarchySplit;
 
 /// One directed edge by name, child below parent. A node without a parent has an empty one: so
@@ -84,6 +86,20 @@ struct HierarchyParts {
   std::vector<std::string> labels{};                            ///< one a node, or none
   std::vector<std::pair<std::string, std::int32_t>> aliases{};  ///< names of merged nodes
   HierarchyReport report{};
+};
+
+/// A structural problem that `Hierarchy::problems` finds.
+struct HierarchyProblem {
+  std::string kind;  ///< "cycle", "redundant_edge", "duplicate_label" or "stray_root"
+  std::vector<std::string> nodes;
+  std::string message;
+};
+
+/// The measure and the candidates of `Hierarchy::most_similar`.
+struct SimilarOptions {
+  std::string method = "wu_palmer";                 ///< see `Hierarchy::similarity`
+  bool leaves = false;                              ///< only nodes without children
+  std::optional<std::vector<std::string>> among{};  ///< only these nodes
 };
 
 /// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.
@@ -185,15 +201,80 @@ class SPIRALTORCH_API Hierarchy {
   /// skipped and why.
   [[nodiscard]] std::string summary() const;
   [[nodiscard]] std::string repr() const;
-  /// Id of a name, of a label that one node alone has, or of a node that `collapse` merged into
-  /// another; `out_of_range`.
+  /// The position in `nodes` of a node that is given by its name, by a label or synonym that it
+  /// alone has, or by its path: "Clothing > Men > Shoes", with any spacing around '>'. Every query
+  /// names nodes in this way. `out_of_range` lists the candidates of an ambiguous name.
   [[nodiscard]] std::int32_t index(std::string_view name) const;
+  /// The same for many names, faster than one by one.
+  [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names) const;
+  template <class Names>
+  [[nodiscard]] std::vector<std::int32_t> indices(const Names& names) const {
+    const std::vector<std::string_view> views(names.begin(), names.end());
+    return indices(List<std::string_view>(views));
+  }
   /// Whether `index` finds it.
   [[nodiscard]] bool contains(std::string_view name) const;
   /// The label beside a node's id, else its name; `out_of_range`.
   [[nodiscard]] const std::string& label(std::int32_t node) const;
   /// Whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
+  /// The labels along `path`, joined by " > ". A label that repeats its parent's path is shortened.
+  [[nodiscard]] std::string path_text(std::int32_t node) const;
+  /// Up to k nodes whose name, label or synonym resembles the text, best first. Tolerates case and
+  /// typos, and finds parts of labels.
+  [[nodiscard]] std::vector<std::string> find(std::string_view text, std::int64_t k = 10) const;
+
+  // Exact queries. The first one builds an index in linear time, which copies share. All are
+  // thread-safe. `path` and the queries of pairs refuse a hierarchy with a cycle (`invalid_value`).
+
+  /// In the order of the edges.
+  [[nodiscard]] std::vector<std::string> parents(std::string_view node) const;
+  [[nodiscard]] std::vector<std::string> children(std::string_view node) const;
+  /// Nearest first, without the node itself.
+  [[nodiscard]] std::vector<std::string> ancestors(std::string_view node) const;
+  [[nodiscard]] std::vector<std::string> descendants(std::string_view node) const;
+  /// The other children of the node's parents; of a root, the other roots.
+  [[nodiscard]] std::vector<std::string> siblings(std::string_view node) const;
+  /// From a root down to the node itself; the longest path if there are several.
+  [[nodiscard]] std::vector<std::string> path(std::string_view node) const;
+  /// False for the node itself.
+  [[nodiscard]] bool is_ancestor(std::string_view ancestor, std::string_view node) const;
+  /// The common ancestors that have no other one below them, deepest first. Here a node counts as
+  /// its own ancestor. Separate trees have none, and a DAG may have several.
+  [[nodiscard]] std::vector<std::string> lowest_common_ancestors(List<std::string> nodes) const;
+  [[nodiscard]] std::vector<std::string> lowest_common_ancestors(const std::string& a,
+                                                                 const std::string& b) const {
+    return lowest_common_ancestors({a, b});
+  }
+  /// The first of these.
+  [[nodiscard]] std::optional<std::string> lowest_common_ancestor(std::string_view a,
+                                                                  std::string_view b) const;
+  /// Edges on the shortest way through a common ancestor, if there is one.
+  [[nodiscard]] std::optional<std::int64_t> distance(std::string_view a, std::string_view b) const;
+  /// By "wu_palmer", "path", "jaccard", "lin" (all from 0 to 1) or "resnik"; 0 without a common
+  /// ancestor. docs/queries.md has the definitions.
+  [[nodiscard]] double similarity(std::string_view a, std::string_view b,
+                                  std::string_view method = "wu_palmer") const;
+  /// Up to k other nodes with a similarity above 0, most similar first.
+  [[nodiscard]] std::vector<std::pair<std::string, double>> most_similar(
+      std::string_view node, std::int64_t k = 10, const SimilarOptions& options = {}) const;
+
+  /// The same for arrays of `indices`, pair by pair; an array of one pairs with all of the other.
+  /// Without a common ancestor the index is -1 and the distance infinite.
+  using Indices = List<std::int32_t>;
+  [[nodiscard]] std::vector<std::uint8_t> is_ancestor(Indices ancestors, Indices nodes) const;
+  [[nodiscard]] std::vector<std::vector<std::int32_t>> lowest_common_ancestors(Indices a,
+                                                                               Indices b) const;
+  [[nodiscard]] std::vector<std::int32_t> lowest_common_ancestor(Indices a, Indices b) const;
+  [[nodiscard]] std::vector<double> distance(Indices a, Indices b) const;
+  [[nodiscard]] std::vector<double> similarity(Indices a, Indices b,
+                                               std::string_view method = "wu_palmer") const;
+
+  /// What changed from this version to a newer one (spiraltorch/hierarchy/diff.hpp).
+  [[nodiscard]] HierarchyDiff diff(const Hierarchy& newer) const;
+  /// Cycles, edges that a longer path implies, siblings with the same label, and stray roots: those
+  /// without children, and those beside a root that holds two thirds of all nodes.
+  [[nodiscard]] std::vector<HierarchyProblem> problems() const;
 
   /// Every node to all its ancestors, weight 1, same nodes and ids. More than 500 million pairs
   /// are refused, before the memory is taken (`out_of_memory`): 8 GB as edges.
@@ -248,10 +329,12 @@ class SPIRALTORCH_API Hierarchy {
 
  private:
   friend class HierarchyBuilder;
-  Hierarchy() = default;
+  friend struct HierarchyCache;
+  Hierarchy();
   std::shared_ptr<const NodeNames> names_;  // shared with what has the same nodes
   std::vector<Edge> edges_;
   HierarchyReport report_;
+  std::shared_ptr<HierarchyCache> cache_;  // shared with copies
 };
 
 /// What `Hierarchy::split` gives.

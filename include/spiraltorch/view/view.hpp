@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/embed/embedding.hpp"
@@ -20,6 +21,13 @@ struct ViewColumns {
   std::optional<std::string> size{};    ///< numbers >= 0: areas of the dots
 };
 
+/// A node that a view highlights.
+struct NodeMark {
+  std::string node;      ///< named as for `Hierarchy::index`
+  std::string category;  ///< gives the colour and the legend's entry
+  std::string text{};    ///< shown in the details panel
+};
+
 /// What a view shows besides the points.
 struct ViewOptions {
   std::optional<std::string> title{};  ///< by default the page's file name
@@ -34,6 +42,8 @@ struct ViewOptions {
   /// A second embedding, shown at the right. Who selects a node there sees it here as well.
   const HierarchyEmbedding* beside = nullptr;
   ReadOptions reading{};  ///< of the table's file: its part, encoding, delimiter and header
+  /// Of several marks of a node the first gives the colour. They replace `columns.colour`.
+  std::vector<NodeMark> marks{};
 };
 
 /// Writes the Poincaré disk of an embedding as one HTML file that needs no network: drag to
@@ -59,6 +69,9 @@ SPIRALTORCH_API void write_view(const HierarchyEmbedding& embedding, const std::
 /// The same of a hierarchy that has no embedding: a second for a million nodes.
 SPIRALTORCH_API void write_view(const Hierarchy& hierarchy, const std::string& path,
                                 const ViewOptions& options = {});
+/// The newer version together with the removed nodes, and a mark for each change.
+SPIRALTORCH_API void write_view(const HierarchyDiff& diff, const std::string& path,
+                                ViewOptions options = {});
 
 /// The page as a text: for a server, or a frame in another page.
 [[nodiscard]] SPIRALTORCH_API std::string view_html(const HierarchyEmbedding& embedding,

@@ -19,6 +19,7 @@
 #include "embed/train/schedule.hpp"
 #include "embed/train/training_lock.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_graph.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -236,9 +237,9 @@ NodeRows direct_links(std::int64_t nodes, const Ids& parents, const Ids& childre
   return out;
 }
 
-Ids rows_of(const EmbeddedNodes& nodes, List<std::string> names) {
+Ids rows_of(const EmbeddingState& state, List<std::string> names) {
   Ids out;
-  for (const std::string& name : names) out.push_back(nodes.index(name));
+  for (const std::string& name : names) out.push_back(state.index(name));
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -248,23 +249,14 @@ Ids rows_of(const EmbeddedNodes& nodes, List<std::string> names) {
 void check_no_cycle(std::string_view op, const Hierarchy& hierarchy, const Ids& parents,
                     const Ids& children) {
   if (children.empty()) return;
-  const NodeRows above = rows_of_parents(hierarchy);
-  std::vector<bool> seen(hierarchy.nodes().size(), false);
+  const NodeGraph& graph = graph_of(hierarchy);
   for (const std::int64_t parent : parents) {
-    std::vector<std::int32_t> stack{static_cast<std::int32_t>(parent)};
-    while (!stack.empty()) {
-      const std::int32_t node = stack.back();
-      stack.pop_back();
-      if (std::ranges::binary_search(children, std::int64_t{node})) {
-        fail(Errc::invalid_value, op,
-             text("children: got '", shown(hierarchy.nodes()[at(node)]),
-                  "', an ancestor of the parent '", shown(hierarchy.nodes()[at(parent)]),
-                  "', expected no cycle (leave out one of the two)"));
-      }
-      for (const std::int32_t next : above.row(node)) {
-        if (!seen[at(next)]) stack.push_back(next);
-        seen[at(next)] = true;
-      }
+    for (const std::int32_t node : graph.reach(graph.parents, static_cast<std::int32_t>(parent))) {
+      if (!std::ranges::binary_search(children, std::int64_t{node})) continue;
+      fail(Errc::invalid_value, op,
+           text("children: got '", shown(hierarchy.nodes()[at(node)]),
+                "', an ancestor of the parent '", shown(hierarchy.nodes()[at(parent)]),
+                "', expected no cycle (leave out one of the two)"));
     }
   }
 }
@@ -277,7 +269,7 @@ struct NewNode {
 
   NewNode(std::string_view op, const EmbeddingState& now, const std::string& name,
           List<std::string> above, List<std::string> below, bool closure)
-      : parents(rows_of(*now.nodes, above)), children(rows_of(*now.nodes, below)) {
+      : parents(rows_of(now, above)), children(rows_of(now, below)) {
     Ids both;
     std::ranges::set_intersection(parents, children, std::back_inserter(both));
     if (!both.empty()) {
@@ -408,7 +400,8 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   std::optional<Hierarchy> joined;
   if (options.add) joined = with_new_edges(*former, hierarchy, options);
   const Hierarchy& whole = joined ? *joined : hierarchy;
-  const Ids before = grow::former_rows(*former->nodes, whole);
+  const Ids before =
+      grow::former_rows(*former->nodes, whole, options.add ? nullptr : former->hierarchy.get());
   const bool closure = uses_closure(kOp, options_);
   const Extension extension{*former, whole, options_, options};
   Ids kept = before;

@@ -55,9 +55,11 @@ class GrowingTable {
   std::array<double, 32> norm_by_size_{};
 };
 
-/// By node of the hierarchy the row that has its name, in any Unicode form, or −1.
+/// By node of the hierarchy its former row, or −1: by `match_nodes` if the `former` hierarchy is
+/// given, else by name. Names may be in any Unicode form.
 [[nodiscard]] std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes,
-                                                    const Hierarchy& hierarchy);
+                                                    const Hierarchy& hierarchy,
+                                                    const Hierarchy* former);
 
 /// A hierarchy with one more node, the last. Edges from its children to its parents lead over it.
 /// Nobody is given twice.

@@ -10,6 +10,7 @@
 #include "base/unicode_nfc.hpp"
 #include "embed/grow/growing_table.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -18,8 +19,9 @@ namespace {
 
 // The rows of the nodes of new edges, or −1. A root may be given by its label, as a parent in
 // `add`. Paths name a node "Drinks/Other" only if another "Other" is in the same file.
-std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hierarchy& more) {
-  std::vector<std::int64_t> rows = former_rows(nodes, more);
+std::vector<std::int64_t> rows_of_new_edges(const EmbeddingState& state, const Hierarchy& more) {
+  const EmbeddedNodes& nodes = *state.nodes;
+  std::vector<std::int64_t> rows = former_rows(nodes, more, nullptr);
   const NodeRows parents = rows_of_parents(more);
   const std::unordered_set<std::string_view> labels(nodes.labels.begin(), nodes.labels.end());
   for (std::int32_t i = 0; i < more.size(); ++i) {
@@ -28,7 +30,7 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
     std::int64_t& row = rows[at(i)];
     if (row >= 0) continue;
     if (parents.size(i) == 0) {  // `index` refuses a label that several nodes have
-      row = labels.contains(name) ? nodes.index(name) : nodes.find(name);
+      row = labels.contains(name) ? state.index(name) : state.find(name);
     } else if (parents.size(i) == 1 && labels.contains(name)) {
       row = nodes.table->find(text(more.label(parents.row(i)[0]), '/', name));
     }
@@ -38,13 +40,15 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
 
 }  // namespace
 
-std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes, const Hierarchy& hierarchy) {
+std::vector<std::int64_t> former_rows(const EmbeddedNodes& nodes, const Hierarchy& hierarchy,
+                                      const Hierarchy* former) {
+  const NodeIds matched = former != nullptr ? match_nodes(*former, hierarchy, false) : NodeIds();
   std::vector<std::int64_t> out;
   out.reserve(hierarchy.nodes().size());
   std::vector<bool> is_taken(nodes.names.size(), false);
   for (const std::string& name : hierarchy.nodes()) {
     check_interrupt();
-    out.push_back(nodes.table->find(name));
+    out.push_back(former != nullptr ? matched[out.size()] : nodes.table->find(name));
     if (out.back() >= 0) is_taken[at(out.back())] = true;
   }
   std::unordered_map<std::string, std::int64_t> decomposed;  // rows by their composed names
@@ -91,7 +95,7 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
   builder.begin_with(state.hierarchy ? *state.hierarchy : Hierarchy::from_parts(std::move(known)),
                      [](const Edge&) { return true; });
   builder.root(0);
-  const std::vector<std::int64_t> rows = rows_of_new_edges(nodes, more);
+  const std::vector<std::int64_t> rows = rows_of_new_edges(state, more);
   std::vector<std::int32_t> ids;
   for (std::int32_t i = 0; i < more.size(); ++i) {
     const std::string& name = more.nodes()[at(i)];

@@ -8,7 +8,7 @@
 #include <memory>
 #include <vector>
 
-#include "embed/lazy.hpp"
+#include "base/lazy.hpp"
 
 namespace spiraltorch {
 

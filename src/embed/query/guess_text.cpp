@@ -5,7 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/number_text.hpp"
-#include "base/shown.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/guess.hpp"
 
@@ -21,8 +21,7 @@ std::string distance_cell(double distance) {
 // The label of the i-th name, if it has one: "Dogs (3)".
 std::string display_name(const std::string& name, const std::vector<std::string>& labels,
                          std::size_t i) {
-  const bool has_label = i < labels.size() && labels[i] != name;
-  return printable(has_label ? text(labels[i], " (", name, ")") : name);
+  return label_and_name(i < labels.size() ? labels[i] : name, name);
 }
 
 std::string more_line(std::size_t count) {

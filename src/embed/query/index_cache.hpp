@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "embed/lazy.hpp"
+#include "base/lazy.hpp"
 #include "embed/train/training.hpp"
 #include "search/segmented_tree.hpp"
 

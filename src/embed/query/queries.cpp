@@ -5,6 +5,7 @@
 #include "embed/query/nearest.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
+#include "hierarchy/node_graph.hpp"
 #include "search/space.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -73,14 +74,24 @@ void check_neighbours(std::string_view op, std::int64_t k) {
 
 double HierarchyEmbedding::distance(std::string_view a, std::string_view b) const {
   const State now = finite("distance");
-  return places(now).distance(now->nodes->index(a), now->nodes->index(b));
+  return places(now).distance(now->index(a), now->index(b));
+}
+
+std::vector<double> HierarchyEmbedding::distance(List<std::string> a, List<std::string> b) const {
+  const HierarchyEmbedding now(*this);
+  std::vector<double> out(count_pairs("distance", a.size(), b.size()));
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    check_interrupt();
+    out[i] = now.distance(a[i % a.size()], b[i % b.size()]);
+  }
+  return out;
 }
 
 Found HierarchyEmbedding::nearest(std::string_view name, std::int64_t k) const {
   const State now = finite("nearest");
   check_neighbours("nearest", k);
   const std::vector<std::string>& names = now->nodes->names;
-  const std::int64_t self = now->nodes->index(name);
+  const std::int64_t self = now->index(name);
   const PointTable places = this->places(now);
   return found_from(places, names, self,
                     nearest_rows(*now, places, is_euclidean(), {self},
@@ -133,7 +144,7 @@ EmbeddingNeighbours HierarchyEmbedding::nearest_many(List<std::string> names,
   std::vector<std::int64_t> queries;
   for (const std::string& name : names) {
     check_interrupt();
-    queries.push_back(now->nodes->index(name));
+    queries.push_back(now->index(name));
   }
   const PointTable places = this->places(now);
   const std::int64_t most = std::min<std::int64_t>(k, std::ssize(now->nodes->names) - 1);
@@ -152,7 +163,7 @@ Found HierarchyEmbedding::ancestors_guess(std::string_view name, std::int64_t k)
   check_neighbours("ancestors_guess", k);
   check_hyperbolic("ancestors_guess");
   const std::vector<std::string>& names = now->nodes->names;
-  const std::int64_t self = now->nodes->index(name);
+  const std::int64_t self = now->index(name);
   const PointTable places = this->places(now);
   return found_from(places, names, self,
                     nearest_rows(*now, places, false, {self},
@@ -165,7 +176,7 @@ double HierarchyEmbedding::score(std::string_view child, std::string_view parent
           "alpha: got a number that is not finite, expected a finite one");
   const State now = finite("score");
   check_hyperbolic("score");
-  const std::int64_t below = now->nodes->index(child), above = now->nodes->index(parent);
+  const std::int64_t below = now->index(child), above = now->index(parent);
   const PointTable places = this->places(now);
   return -(1.0 + alpha * (places.norm(above) - places.norm(below))) * places.distance(below, above);
 }

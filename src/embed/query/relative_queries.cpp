@@ -1,24 +1,59 @@
 // The public queries about a node's relatives. They resolve names, predict with `Relatives`, and
 // compare the prediction with a hierarchy if one is given.
 #include <functional>
+#include <unordered_set>
 #include <utility>
 
+#include "base/shown.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/query/relatives.hpp"
-#include "embed/query/true_relatives.hpp"
 #include "embed/state.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
 namespace spiraltorch {
+namespace {
+
+using Truth = std::vector<std::string> (Hierarchy::*)(std::string_view) const;
+
+// Puts the hierarchy's result beside the prediction. Without `query` that is the lowest common
+// ancestors, which `Hierarchy` would refuse for a graph with a cycle.
+void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hierarchy& hierarchy,
+                        Truth query) {
+  for (const std::string& name : guess.of) {
+    if (hierarchy.contains(name)) continue;
+    fail(Errc::out_of_range, function,
+         text("hierarchy: got one without '", shown(name), "', expected that of the embedding"));
+  }
+  const NodeIds truth =
+      query != nullptr ? hierarchy.indices((hierarchy.*query)(guess.of.front()))
+                       : graph_of(hierarchy).lowest_common_ancestors(hierarchy.indices(guess.of));
+  const std::unordered_set<std::int32_t> all(truth.begin(), truth.end());
+  std::unordered_set<std::int32_t> left = all;  // two names may be one node, after `collapse`
+  std::vector<bool>& in_hierarchy = guess.in_hierarchy.emplace();
+  for (const auto& [name, distance] : guess.nodes) {
+    const std::int32_t node = hierarchy.contains(name) ? hierarchy.index(name) : -1;
+    in_hierarchy.push_back(all.contains(node));
+    left.erase(node);
+  }
+  std::vector<std::string>& missing = guess.missing.emplace();
+  for (const std::int32_t node : truth) {
+    if (!left.contains(node)) continue;
+    missing.push_back(hierarchy.nodes()[at(node)]);
+    guess.missing_labels.push_back(hierarchy.label(node));
+  }
+}
+
+}  // namespace
 
 // How a question is called, and who answers it.
 struct HierarchyEmbedding::Question {
   const char* function;
   const char* title;
   std::function<Relatives::Rows(const Relatives&, const Relatives::Rows& of)> guess;
-  NodeIds (*truth)(const Hierarchy& hierarchy, const NodeIds& of);
+  Truth truth;
 };
 
 EmbeddingGuess HierarchyEmbedding::guessed(const Question& question, List<std::string> names,
@@ -29,7 +64,7 @@ EmbeddingGuess HierarchyEmbedding::guessed(const Question& question, List<std::s
   EmbeddingGuess out{.question = question.title};
   Relatives::Rows of;
   for (const std::string& name : names) {
-    of.push_back(nodes.index(name));
+    of.push_back(now->index(name));
     out.of.push_back(nodes.names[static_cast<std::size_t>(of.back())]);
     out.of_labels.push_back(nodes.label(of.back()));
   }
@@ -47,7 +82,7 @@ EmbeddingGuess HierarchyEmbedding::guessed(const Question& question, List<std::s
 bool HierarchyEmbedding::is_ancestor(std::string_view ancestor, std::string_view node) const {
   const State now = finite("is_ancestor");
   check_hyperbolic("is_ancestor");
-  const std::int64_t above = now->nodes->index(ancestor), below = now->nodes->index(node);
+  const std::int64_t above = now->index(ancestor), below = now->index(node);
   const PointTable points = places(now);
   return Relatives(*now, points, radius(), rule_for(options_, *now)).is_ancestor(above, below);
 }
@@ -60,8 +95,8 @@ EmbeddingGuess HierarchyEmbedding::closest_parents(std::string_view name, std::i
   const auto guess = [k](const Relatives& relatives, const Relatives::Rows& of) {
     return relatives.parents(of.front(), k);
   };
-  return guessed({"closest_parents", "closest parents", guess, true_parents}, {std::string(name)},
-                 hierarchy);
+  return guessed({"closest_parents", "closest parents", guess, &Hierarchy::parents},
+                 {std::string(name)}, hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::ancestors(std::string_view name,
@@ -69,7 +104,8 @@ EmbeddingGuess HierarchyEmbedding::ancestors(std::string_view name,
   const auto guess = [](const Relatives& relatives, const Relatives::Rows& of) {
     return relatives.ancestors(of.front());
   };
-  return guessed({"ancestors", "ancestors", guess, true_ancestors}, {std::string(name)}, hierarchy);
+  return guessed({"ancestors", "ancestors", guess, &Hierarchy::ancestors}, {std::string(name)},
+                 hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::children(std::string_view name,
@@ -77,7 +113,8 @@ EmbeddingGuess HierarchyEmbedding::children(std::string_view name,
   const auto guess = [](const Relatives& relatives, const Relatives::Rows& of) {
     return relatives.children(of.front());
   };
-  return guessed({"children", "children", guess, true_children}, {std::string(name)}, hierarchy);
+  return guessed({"children", "children", guess, &Hierarchy::children}, {std::string(name)},
+                 hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::descendants(std::string_view name,
@@ -85,8 +122,8 @@ EmbeddingGuess HierarchyEmbedding::descendants(std::string_view name,
   const auto guess = [](const Relatives& relatives, const Relatives::Rows& of) {
     return relatives.descendants(of.front());
   };
-  return guessed({"descendants", "descendants", guess, true_descendants}, {std::string(name)},
-                 hierarchy);
+  return guessed({"descendants", "descendants", guess, &Hierarchy::descendants},
+                 {std::string(name)}, hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::lowest_common_ancestor(List<std::string> names,
@@ -96,9 +133,8 @@ EmbeddingGuess HierarchyEmbedding::lowest_common_ancestor(List<std::string> name
     const std::int64_t found = relatives.lowest_common_ancestor(of);
     return found < 0 ? Relatives::Rows{} : Relatives::Rows{found};
   };
-  return guessed(
-      {"lowest_common_ancestor", "lowest common ancestor", guess, true_lowest_common_ancestors},
-      names, hierarchy);
+  return guessed({"lowest_common_ancestor", "lowest common ancestor", guess, nullptr}, names,
+                 hierarchy);
 }
 
 }  // namespace spiraltorch

@@ -5,7 +5,7 @@
 
 #include <atomic>
 
-#include "embed/lazy.hpp"
+#include "base/lazy.hpp"
 #include "embed/query/point_table.hpp"
 
 namespace spiraltorch {

@@ -1,6 +1,6 @@
 #pragma once
 
-// Lock-free lazy initialisation for the caches of an immutable embedding state. Without a lock, a
+// Lock-free lazy initialisation for the caches of immutable objects. Without a lock, a
 // forked child can use a cache that its parent was filling.
 
 #include <atomic>
@@ -26,7 +26,7 @@ class Lazy {
   [[nodiscard]] const T& get(const Make& make) {
     const T* first = find();
     if (first != nullptr) return *first;
-    auto mine = std::make_unique<const T>(make());
+    std::unique_ptr<const T> mine(new const T(make()));  // T need not be movable
     return value_.compare_exchange_strong(first, mine.get()) ? *mine.release() : *first;
   }
 

@@ -1,0 +1,326 @@
+#include "hierarchy_queries.hpp"
+
+#include <nanobind/ndarray.h>
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/string_view.h>
+
+#include <cmath>
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/command/run.hpp>
+#include <spiraltorch/hierarchy/diff.hpp>
+#include <spiraltorch/view/view.hpp>
+
+#include "arrays.hpp"
+#include "embed.hpp"
+
+using namespace nb::literals;
+using st::Hierarchy;
+
+namespace {
+
+using Indices = std::vector<std::int32_t>;
+
+// Arrays convert their elements far faster than iteration does.
+nb::list elements_of(nb::handle nodes) {
+  if (is_one_node(nodes)) return nb::list(nb::make_tuple(nodes));
+  for (const char* method : {"tolist", "to_list", "to_pylist"}) {
+    if (nb::hasattr(nodes, method)) return nb::list(nodes.attr(method)());
+  }
+  return nb::list(nodes);
+}
+
+Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by_index) {
+  if (by_index) {
+    nb::ndarray<const std::int32_t, nb::ndim<1>, nb::c_contig, nb::device::cpu> array;
+    if (nb::try_cast(nodes, array, false)) return {array.data(), array.data() + array.size()};
+    if (Indices out; nb::try_cast(elements_of(nodes), out)) return out;
+    st::fail(st::Errc::dtype, op, "by_index=True needs integers, such as those of `indices`");
+  }
+  // The names are borrowed from the list, so the interpreter's lock is held.
+  constexpr std::size_t kBatch = 256;
+  const nb::list all = elements_of(nodes);
+  Indices out;
+  for (std::size_t first = 0; first < all.size(); first += kBatch) {
+    std::string converted[kBatch];
+    std::string_view names[kBatch];
+    const std::size_t count = std::min(kBatch, all.size() - first);
+    for (std::size_t i = 0; i < count; ++i) {
+      const nb::handle node = PyList_GetItem(all.ptr(), static_cast<Py_ssize_t>(first + i));
+      if (!nb::try_cast(node, names[i])) names[i] = converted[i] = node_name(op, node);
+    }
+    const Indices some = h.indices(st::List<std::string_view>(names, count));
+    out.insert(out.end(), some.begin(), some.end());
+  }
+  return out;
+}
+
+nb::object name_at(const Hierarchy& h, std::int32_t node) {
+  if (node < 0) return nb::none();
+  return labelled_name(h.nodes()[static_cast<std::size_t>(node)], h.label(node));
+}
+
+NameList names_at(const Hierarchy& h, const Indices& nodes) {
+  nb::list out;
+  for (const std::int32_t node : nodes) out.append(name_at(h, node));
+  return out;
+}
+
+using Relatives = std::vector<std::string> (Hierarchy::*)(std::string_view) const;
+
+void bind_relatives(nb::class_<Hierarchy>& c, const char* op, Relatives query, const char* doc) {
+  const auto call = [op, query](const Hierarchy& h, const NodeArgument& node) {
+    return names_at(h, unlocked([&, name = node.text(op)] { return h.indices((h.*query)(name)); }));
+  };
+  c.def(op, call, "node"_a, doc);
+}
+
+// Two nodes, or arrays of them.
+struct NodePairs {
+  const char* op;
+  const Hierarchy& h;
+  nb::handle a, b;
+  bool by_index;
+
+  [[nodiscard]] bool is_one() const { return is_one_node(a) && is_one_node(b); }
+  template <class Query>
+  auto run(const Query& query) const {
+    const Indices x = indices_in(op, h, a, by_index), y = indices_in(op, h, b, by_index);
+    return unlocked([&] { return query(x, y); });
+  }
+};
+
+AnyResult is_ancestor(const Hierarchy& h, GivenNodeList a, GivenNodeList b, bool by_index) {
+  const NodePairs pairs{"is_ancestor", h, a, b, by_index};
+  const auto found = pairs.run([&](const auto& x, const auto& y) { return h.is_ancestor(x, y); });
+  return pairs.is_one() ? nb::cast(found[0] != 0) : array_like(a, b, found);
+}
+
+AnyResult distance(const Hierarchy& h, GivenNodeList a, GivenNodeList b, bool by_index) {
+  const NodePairs pairs{"distance", h, a, b, by_index};
+  const auto found = pairs.run([&](const auto& x, const auto& y) { return h.distance(x, y); });
+  if (!pairs.is_one()) return array_like(a, b, found);
+  return std::isinf(found[0]) ? nb::none() : nb::cast(static_cast<std::int64_t>(found[0]));
+}
+
+AnyResult common_ancestor(const Hierarchy& h, GivenNodeList a, GivenNodeList b, bool by_index) {
+  const NodePairs pairs{"lowest_common_ancestor", h, a, b, by_index};
+  const auto found =
+      pairs.run([&](const auto& x, const auto& y) { return h.lowest_common_ancestor(x, y); });
+  if (pairs.is_one()) return by_index ? nb::cast(found[0]) : name_at(h, found[0]);
+  return by_index ? array_like(a, b, found) : nb::object(names_at(h, found));
+}
+
+AnyResult common_ancestors(const Hierarchy& h, GivenNodeList a, GivenNodeList b, bool by_index) {
+  const NodePairs pairs{"lowest_common_ancestors", h, a, b, by_index};
+  nb::list out;
+  for (const Indices& found :
+       pairs.run([&](const auto&x, const auto&y) { return h.lowest_common_ancestors(x, y); })) {
+    out.append(by_index ? nb::cast(found) : nb::object(names_at(h, found)));
+  }
+  return pairs.is_one() ? nb::object(out[0]) : nb::object(out);
+}
+
+// The object that answers: a hierarchy itself, or that of an embedding.
+const Hierarchy* exact_source(const Hierarchy& h) { return &h; }
+std::shared_ptr<const Hierarchy> exact_source(const st::HierarchyEmbedding& e) {
+  auto stored = e.hierarchy();
+  st::require(
+      stored != nullptr, st::Errc::invalid_value, "similarity",
+      "the embedding contains no hierarchy: call this method on the one that it was fitted to");
+  return stored;
+}
+
+template <class Of>
+AnyResult similarity(const Of& of, GivenNodeList a, GivenNodeList b, const std::string& method,
+                     bool by_index) {
+  const auto h = exact_source(of);
+  const NodePairs pairs{"similarity", *h, a, b, by_index};
+  const auto found =
+      pairs.run([&](const auto& x, const auto& y) { return h->similarity(x, y, method); });
+  return pairs.is_one() ? nb::cast(found[0]) : array_like(a, b, found);
+}
+
+template <class Of>
+ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
+                         Given<"collections.abc.Iterable[str | int] | str | None"> among,
+                         std::string method) {
+  const auto h = exact_source(of);
+  st::SimilarOptions options{std::move(method)};
+  if (!among.is_none() && is_one_node(among)) {
+    options.leaves = true;
+    st::require(among.equal(nb::str("leaves")), st::Errc::invalid_value, "most_similar",
+                "among must be 'leaves' or a list of nodes");
+  } else if (!among.is_none()) {
+    options.among = names_in("most_similar", among);
+  }
+  nb::list out;
+  for (const auto& [name, score] : unlocked(
+           [&, name = node.text("most_similar")] { return h->most_similar(name, k, options); })) {
+    out.append(nb::make_tuple(name_at(*h, h->index(name)), score));
+  }
+  return out;
+}
+
+template <class Of>
+void bind_similarity() {
+  nb::borrow<nb::class_<Of>>(nb::type<Of>())
+      .def("similarity", similarity<Of>, "a"_a, "b"_a, "method"_a = "wu_palmer", nb::kw_only(),
+           "by_index"_a = false,
+           "The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', "
+           "'path', 'jaccard', 'lin' (all from 0 to 1) or 'resnik'.")
+      .def("most_similar", most_similar<Of>, "node"_a, "k"_a = 10, "among"_a = nb::none(),
+           "method"_a = "wu_palmer",
+           "Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a "
+           "list of candidates.");
+}
+
+void bind_lookups(nb::class_<Hierarchy>& c) {
+  c.def(
+      "indices",
+      [](const Hierarchy& h, GivenNodeList nodes) -> AnyResult {
+        return array_like(nodes, nodes, indices_in("indices", h, nodes, false));
+      },
+      "nodes"_a, "`index` of many nodes, for the queries' by_index=True.");
+  c.def(
+      "label",
+      [](const Hierarchy& h, const NodeArgument& node) {
+        return h.label(h.index(node.text("label")));
+      },
+      "node"_a, "The label beside a node's name, else the name.");
+  c.def(
+      "path_text",
+      [](const Hierarchy& h, const NodeArgument& node) {
+        return h.path_text(h.index(node.text("path_text")));
+      },
+      "node"_a, "The labels along `path`: 'Electronics > Audio'.");
+  c.def(
+      "find",
+      [](const Hierarchy& h, const std::string& text, std::int64_t k) {
+        return names_at(h, unlocked([&] { return h.indices(h.find(text, k)); }));
+      },
+      "text"_a, "k"_a = 10,
+      "Up to k nodes whose label or synonym resembles the text, best first. Tolerates case and "
+      "typos.");
+  c.def(
+      "problems", [](const Hierarchy& h) -> Result<"list[dict[str, typing.Any]]"> {
+        nb::list out;
+        for (const auto& [kind, nodes, message] : unlocked([&] { return h.problems(); })) {
+          out.append(nb::handle(nb::dict().type())("kind"_a = kind, "nodes"_a = nodes,
+                                                   "message"_a = message));
+        }
+        return out;
+      },
+      "Cycles, redundant edges, siblings with the same label and stray roots, as dicts with the "
+      "keys kind, nodes and message.");
+}
+
+void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
+  using Diff = st::HierarchyDiff;
+  auto c = nb::class_<Diff>(m, "HierarchyDiff", "The changes between two versions of a hierarchy.");
+  const auto list = [&](const char* kind, std::vector<std::string> Diff::*names,
+                        Hierarchy Diff::*in, const char* doc) {
+    c.def_prop_ro(
+        kind, [=](const Diff& d) { return names_at(d.*in, (d.*in).indices(d.*names)); }, doc);
+  };
+  list("added", &Diff::added, &Diff::newer, "Nodes that only the new version has.");
+  list("removed", &Diff::removed, &Diff::older, "Nodes that only the old version has.");
+  list("moved", &Diff::moved, &Diff::newer, "Nodes with other parents, without their descendants.");
+  list("renamed", &Diff::renamed, &Diff::newer, "Nodes with another label.");
+  bind_forms(c);
+  c.def("to_json", &Diff::json, Unlocked(), "`to_dict` as JSON.");
+  c.def("to_csv", &Diff::csv, Unlocked(), "CSV text with a row for each change.");
+  c.def(
+      "view",
+      [](const Diff& d, GivenPath path) {
+        unlocked([&, file = path_of(path)] { st::write_view(d, file); });
+      },
+      "path"_a, "Writes an HTML page that shows the changes on the map.");
+  c.def("__len__", [](const Diff& d) { return d.changes.size(); });
+  c.def("__repr__", [](const Diff& d) { return st::text("HierarchyDiff(", d.summary(), ')'); });
+  c.def("__getstate__", [](const Diff& d) -> AnyTuple { return nb::make_tuple(d.older, d.newer); });
+  c.def("__setstate__", [](Diff& d, const std::tuple<Hierarchy, Hierarchy>& versions) {
+    new (&d) Diff(std::get<0>(versions).diff(std::get<1>(versions)));
+  });
+  hierarchy.def(
+      "diff",
+      [](const Hierarchy& h, GivenHierarchy newer) {
+        return unlocked([&, other = hierarchy_in(newer)] { return h.diff(*other); });
+      },
+      "new"_a,
+      "The added, removed, moved and renamed nodes of a newer version. Nodes are matched by id; "
+      "those without one by path, then by label, then by their children.");
+}
+
+}  // namespace
+
+std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {
+  if (nb::isinstance<Hierarchy>(given)) {  // the call's argument outlives it
+    return {std::shared_ptr<void>(), &nb::cast<const Hierarchy&>(given)};
+  }
+  return std::make_shared<Hierarchy>(
+      nb::cast<Hierarchy>(nb::type<Hierarchy>().attr("read")(given)));
+}
+
+bool is_one_node(nb::handle nodes) {
+  return nb::isinstance<nb::str>(nodes) || nb::isinstance<nb::bytes>(nodes) ||
+         !nb::hasattr(nodes, "__iter__");
+}
+
+std::vector<std::string> names_in(const char* op, nb::handle nodes) {
+  std::vector<std::string> out;
+  for (const nb::handle node : elements_of(nodes)) out.push_back(node_name(op, node));
+  return out;
+}
+
+nb::object labelled_name(const std::string& name, const std::string& label) {
+  if (&label == &name || label == name) return nb::cast(name);
+  return nb::module_::import_("spiraltorch.hierarchy").attr("NodeName")(name, label);
+}
+
+nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values, const char* format) {
+  const auto is_array = [](nb::handle x) { return nb::hasattr(x, "__array__"); };
+  if (is_array(a) || is_array(b)) {
+    return nb::module_::import_("numpy").attr("frombuffer")(values, format).attr("copy")();
+  }
+  return nb::steal(PyMemoryView_FromObject(values.ptr())).attr("cast")(format).attr("tolist")();
+}
+
+void bind_hierarchy_queries(nb::module_& m) {
+  auto c = nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>());
+  bind_relatives(c, "parents", &Hierarchy::parents,
+                 "The parents of a node, given by id, label or path.");
+  bind_relatives(c, "children", &Hierarchy::children, "The children of a node.");
+  bind_relatives(c, "ancestors", &Hierarchy::ancestors, "All nodes above a node, nearest first.");
+  bind_relatives(c, "descendants", &Hierarchy::descendants,
+                 "All nodes below a node, nearest first.");
+  bind_relatives(c, "siblings", &Hierarchy::siblings,
+                 "The other children of a node's parents, or the other roots.");
+  bind_relatives(c, "path", &Hierarchy::path,
+                 "The nodes from a root down to this one, on the longest path.");
+  const auto pairwise = [&c](const char* op, auto query, const char* a, const char* b,
+                             const char* doc) {
+    c.def(op, query, nb::arg(a), nb::arg(b), nb::kw_only(), "by_index"_a = false,
+          st::text(doc, " Also takes arrays of nodes, or with by_index=True of their `indices`.")
+              .c_str());
+  };
+  pairwise("is_ancestor", is_ancestor, "ancestor", "node", "Whether `ancestor` is above `node`.");
+  pairwise("distance", distance, "a", "b",
+           "Edges on the shortest way through a common ancestor; None without one, inf in arrays.");
+  pairwise("lowest_common_ancestors", common_ancestors, "a", "b",
+           "The common ancestors with no other one below them, deepest first; a or b may be one.");
+  pairwise("lowest_common_ancestor", common_ancestor, "a", "b",
+           "The first of `lowest_common_ancestors`, or None (-1 as an index).");
+  bind_lookups(c);
+  bind_diff(m, c);
+  bind_similarity<Hierarchy>();
+  bind_similarity<st::HierarchyEmbedding>();
+  m.def(
+      "file_info",
+      [](GivenPath path) -> AnyDict {
+        const std::string facts = unlocked([file = path_of(path)] { return st::file_info(file); });
+        return nb::cast<nb::dict>(nb::module_::import_("json").attr("loads")(facts));
+      },
+      "path"_a,
+      "Describes any file that SpiralTorch reads or writes, as `spiraltorch info --json` does.");
+}

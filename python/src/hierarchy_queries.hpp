@@ -1,0 +1,44 @@
+#pragma once
+
+// Arguments and results of the queries that hierarchies and embeddings share.
+
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/vector.h>
+
+#include <spiraltorch/hierarchy/hierarchy.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "hierarchy_edges.hpp"
+
+using GivenNodeList = Given<"collections.abc.Iterable[str | int] | str | int">;
+using GivenHierarchy = Given<"Hierarchy | spiraltorch.typing.AnyPath | typing.Any">;
+using ScoredNames = Result<"list[tuple[str, float]]">;
+
+/// The exact queries of `Hierarchy`, its `diff`, and the similarity of an embedding's nodes.
+void bind_hierarchy_queries(nb::module_& m);
+
+/// A Hierarchy as it is; anything else as `Hierarchy.read` reads it.
+[[nodiscard]] std::shared_ptr<const st::Hierarchy> hierarchy_in(nb::handle given);
+
+[[nodiscard]] bool is_one_node(nb::handle nodes);
+/// Several names, or one alone.
+[[nodiscard]] std::vector<std::string> names_in(const char* op, nb::handle nodes);
+/// A name that prints with its label, if that is another text.
+[[nodiscard]] nb::object labelled_name(const std::string& name, const std::string& label);
+/// A NumPy array if `a` or `b` is an array, else a list. `format` is that of the struct module.
+[[nodiscard]] nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values,
+                                    const char* format);
+template <class T>
+[[nodiscard]] nb::object array_like(nb::handle a, nb::handle b, const std::vector<T>& values) {
+  const char* format = sizeof(T) == 1 ? "?" : std::is_integral_v<T> ? "i" : "d";
+  return array_like(a, b, nb::bytes(values.data(), values.size() * sizeof(T)), format);
+}
+
+/// What `answer` gives, computed without the interpreter's lock.
+template <class Answer>
+auto unlocked(const Answer& answer) {
+  const Unlock unlock;
+  return answer();
+}

@@ -1,0 +1,176 @@
+#include <memory>
+
+#include "base/shown.hpp"
+#include "command/commands.hpp"
+#include "command/files.hpp"
+#include "command/output.hpp"
+#include "command/reading.hpp"
+#include "command/results.hpp"
+#include "command/values.hpp"
+#include "hierarchy/read/layout_detector.hpp"
+#include "hierarchy/read/multi_table.hpp"
+#include "hierarchy/read/table_layout.hpp"
+#include "io/table_head.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/command/run.hpp"
+
+// `spiraltorch info` and `file_info`: what a file is.
+namespace spiraltorch::command {
+namespace {
+
+void put_hierarchy_facts(Json& out, const Hierarchy& hierarchy) {
+  const Json report = report_of(hierarchy);
+  for (const auto& [key, value] : report.items()) out.set(key, value);
+  out.set("leaves", hierarchy.leaves().size());
+  Json problems = Json::array();
+  for (const auto& [kind, nodes, message] : hierarchy.problems()) {
+    problems.push_back({{"kind", kind}, {"nodes", nodes}, {"message", message}});
+  }
+  out.set("problems", std::move(problems));
+}
+
+Json embedding_facts(const HierarchyEmbedding& e) {
+  const EmbeddingOptions& o = e.options();
+  Json out{{"kind", "embedding"},
+           {"nodes", e.size()},
+           {"dim", o.dim},
+           {"manifold", o.manifold},
+           {"curvature", o.curvature},
+           {"dtype", o.dtype},
+           {"goal", o.goal},
+           {"epochs", e.epochs_done()},
+           {"exact_nodes", or_null(e.exact_nodes())},
+           {"has_hierarchy", e.hierarchy() != nullptr}};
+  if (e.hierarchy()) put_hierarchy_facts(out, *e.hierarchy());
+  return out;
+}
+
+Json safetensors_facts(const std::string& path) {
+  constexpr std::size_t kLongestValue = 1000;
+  constexpr std::pair<std::string_view, const char*> kKinds[]{
+      {"spiraltorch.filing/", "text classifier"},
+      {"spiraltorch.filing-checkpoint/", "checkpoint of a text classifier"},
+      {"spiraltorch.index/", "search index"}};
+  SafetensorsFile file = map_safetensors("info", path);
+  const std::string format = file.metadata["format"];
+  if (format.starts_with("spiraltorch.embedding/")) return embedding_facts(load(path));
+  Json out{{"kind", "tensors"}};
+  for (const auto& [start, kind] : kKinds) {
+    if (format.starts_with(start)) out.set("kind", kind);
+  }
+  for (const auto& [key, value] : file.metadata) {  // modules and checkpoints have a "kind"
+    if (value.size() <= kLongestValue && key != kSafetensorsChecksum) out.set(key, value);
+  }
+  Json tensors = Json::object();
+  for (const auto& [name, dtype, shape, bytes] : file.entries) {
+    tensors.set(name, text(dtype, ' ', Json(shape).dump()));
+  }
+  out.set("tensors", std::move(tensors));
+  return out;
+}
+
+Json table_facts(const std::string& path, const ReadOptions& reading) {
+  io::TableOptions options = read::table_options("info", reading);
+  options.graphs = false;
+  const auto table = io::open_table("info", path, options);
+  io::TableHead head("info", path, Errc::io, *table);
+  const read::TableLayout layout = read::detect_titles(head, reading.header);
+  std::int64_t rows = 0;
+  for (head.rewind(layout.skip); head.next_in(*table) != nullptr;) ++rows;
+  return {{"kind", "table"},
+          {"format", head.format()},
+          {"rows", rows},
+          {"columns", head.columns()},
+          {"header", layout.titles}};
+}
+
+// Our other outputs, by a text near their start; the reader of hierarchies might take them for one.
+const char* kind_of_output(std::string_view start) {
+  constexpr std::pair<std::string_view, const char*> kMarks[]{
+      {"content=\"SpiralTorch\"", "interactive view"},
+      {"<svg", "SVG image"},
+      {"\x93NUMPY", "NumPy array"},
+      {"spiraltorch.shards/", "sharded embedding"},
+      {",x0,", "vectors"},
+      {"\tx0\t", "vectors"},
+      {"id,name,embedding", "vectors"},
+      {"\"vector\":", "vectors"}};
+  for (const auto& [mark, kind] : kMarks) {
+    if (start.find(mark) != std::string_view::npos) return kind;
+  }
+  return nullptr;
+}
+
+template <class Read>
+Json file_facts(const std::string& path, const ReadOptions& options, Read read) {
+  if (is_embedding(path)) return safetensors_facts(path);
+  const std::string start = first_bytes(path) + first_bytes(path + "/shards.json");
+  const char* kind = kind_of_output(start);
+  if (kind != nullptr && kind != std::string_view("vectors")) return {{"kind", kind}};
+  Json out{{"kind", "hierarchy"}};
+  try {
+    if (kind == nullptr) return put_hierarchy_facts(out, read()), out;
+    out = table_facts(path, options);
+    out.set("kind", kind);
+  } catch (const FormatError& e) {
+    if (start.empty() || kind != nullptr) throw;  // a pipe cannot be read again
+    out = table_facts(path, options);
+    out.set("not_a_hierarchy", e.what());
+  }
+  return out;
+}
+
+void print_facts(const Json& facts) {
+  constexpr std::size_t kKeyWidth = 17, kMostProblems = 50;
+  for (const auto& [key, value] : facts.items()) {
+    const std::string cell =
+        value.is_string() ? value.string() : value.dump({.spaced = true, .repair = true});
+    if (value.is_null() || cell.empty() || cell == "[]" || cell == "{}" || key == "problems")
+      continue;
+    print(printable(left(key + ' ', kKeyWidth) + cell) + '\n');
+  }
+  const Json* problems = facts.find("problems");
+  if (problems == nullptr) return;
+  print(text(left("problems", kKeyWidth), problems->size(),
+             problems->size() > kMostProblems ? " (--json lists all)\n" : "\n"));
+  for (std::size_t i = 0; i < std::min(kMostProblems, problems->size()); ++i) {
+    const Json& problem = problems->at(i);
+    print(text("  ", problem["kind"].string(), ": ", problem["message"].string(), '\n'));
+  }
+}
+
+struct InfoArguments {
+  std::string file;
+  bool json = false;
+  Reading reading{};
+};
+
+}  // namespace
+
+void add_info(Parser& parser) {
+  const auto a = std::make_shared<InfoArguments>();
+  const auto run = [a, &parser] {
+    if (is_embedding(a->file))
+      refuse_reading(*find_command(parser.program(), "info"), "a hierarchy's file");
+    const auto read = [&] { return read_silently(a->file, a->reading); };
+    const Json facts = file_facts(a->file, a->reading.options, read);
+    a->json ? print_json(facts) : print_facts(facts);
+    return kDone;
+  };
+  CLI::App& c = parser.add("info", "describe a file, and list the problems of a hierarchy",
+                           {"info shop.csv", "info shop.safetensors --json"}, run);
+  parser.files()
+      .input(option(c, "file", "", "a hierarchy, table or model", a->file, word))
+      ->required();
+  c.add_flag("--json", a->json, "print the results as JSON");
+  add_reading(parser, c, a->reading);
+}
+
+}  // namespace spiraltorch::command
+
+std::string spiraltorch::file_info(const std::string& path) {
+  const auto read = [&] { return Hierarchy::read(path); };
+  return command::file_facts(path, {}, read).dump({.spaced = true, .repair = true});
+}

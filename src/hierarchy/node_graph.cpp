@@ -1,0 +1,167 @@
+#include "hierarchy/node_graph.hpp"
+
+#include <iterator>
+#include <queue>
+#include <unordered_set>
+#include <utility>
+
+#include "hierarchy/node_lookup.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch {
+
+NodeGraph::NodeGraph(const Hierarchy& hierarchy)
+    : parents(rows_of_parents(hierarchy)),
+      children(rows_of_children(hierarchy)),
+      order(placed_order(parents, children)),
+      places_(large_list<Place>(hierarchy.nodes().size())) {
+  for (const std::int32_t node : order) hang(node);
+  for (std::size_t i = order.size(); i-- > 0;) {  // `first` is relative to the parent's for now
+    Place& place = places_[at(order[i])];
+    if (place.up < 0) continue;
+    place.first = places_[at(place.up)].size;
+    places_[at(place.up)].size += place.size;
+  }
+  std::int32_t next = 0;
+  for (const std::int32_t node : order) {
+    Place& place = places_[at(node)];
+    place.first += place.up < 0 ? std::exchange(next, next + place.size) : (*this)[place.up].first;
+  }
+  is_forest = !has_cycle() && parents.ids.size() + roots.size() == order.size();
+}
+
+void NodeGraph::hang(std::int32_t node) {
+  check_interrupt();
+  Place& place = places_[at(node)];
+  if (parents.size(node) == 0) {
+    place.jump = node;
+    return roots.push_back(node);
+  }
+  place.up = std::ranges::max(parents.row(node), {}, [&](auto p) { return (*this)[p].depth; });
+  const Place &up = (*this)[place.up], &far = (*this)[up.jump];
+  place.depth = up.depth + 1;
+  place.jump = up.depth - far.depth == far.depth - (*this)[far.jump].depth ? far.jump : place.up;
+  place.merge = parents.size(node) > 1 ? node : up.merge;
+}
+
+NodeIds NodeGraph::reach(const NodeRows& links, std::int32_t node) const {
+  NodeIds out{node};
+  std::unordered_set<std::int32_t> seen{node};
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    check_interrupt();
+    for (const std::int32_t next : links.row(out[i])) {
+      if (is_forest || seen.insert(next).second) out.push_back(next);
+    }
+  }
+  return out;
+}
+
+NodeIds NodeGraph::lowest(NodeIds nodes) const {
+  NodeIds higher;
+  for (const auto node : nodes) std::ranges::copy(parents.row(node), std::back_inserter(higher));
+  std::ranges::sort(higher);
+  std::erase_if(nodes, [&](std::int32_t node) { return std::ranges::binary_search(higher, node); });
+  std::ranges::sort(nodes, {}, [&](auto node) { return std::pair(-(*this)[node].depth, node); });
+  return nodes;
+}
+
+NodeIds NodeGraph::lowest_common_ancestors(List<std::int32_t> nodes) const {
+  NodeIds common;
+  if (nodes.size() == 2 && !has_cycle()) {
+    Steps scratch[2];
+    meet(nodes[0], nodes[1], scratch, [&](auto top, auto) { common.push_back(top); });
+    return common.size() < 2 ? common : lowest(common);
+  }
+  common = reach(parents, nodes[0]);
+  for (const std::int32_t node : nodes.subspan(1)) {
+    NodeIds above = reach(parents, node);
+    std::ranges::sort(above);
+    std::erase_if(common, [&](auto one) { return !std::ranges::binary_search(above, one); });
+  }
+  return lowest(common);
+}
+
+std::int32_t NodeGraph::meet_in_forest(std::int32_t a, std::int32_t b) const {
+  while (a >= 0 && !covers(a, b)) {
+    const Place& place = (*this)[a];
+    a = place.up < 0 || covers(place.jump, b) ? place.up : place.jump;
+  }
+  return a;
+}
+
+// Only a node with several parents leads out of the spanning forest. The deepest comes first, so
+// that its duplicates in the queue are adjacent.
+bool NodeGraph::is_ancestor(std::int32_t ancestor, std::int32_t node) const {
+  if (covers(ancestor, node)) return ancestor != node;
+  std::priority_queue<std::pair<std::int32_t, std::int32_t>> waiting;
+  std::int32_t merge = (*this)[node].merge;
+  while (merge >= 0 && (*this)[merge].depth > (*this)[ancestor].depth) {
+    for (const std::int32_t parent : parents.row(merge)) {
+      if (covers(ancestor, parent)) return true;
+      const std::int32_t next = (*this)[parent].merge;
+      if (next >= 0) waiting.emplace((*this)[next].depth, next);
+    }
+    while (!waiting.empty() && waiting.top().second == merge) waiting.pop();
+    merge = waiting.empty() ? -1 : waiting.top().second;
+  }
+  return false;
+}
+
+// `out` is its own queue, sorted from the current step on.
+void NodeGraph::climb(std::int32_t node, Steps& out) const {
+  out.assign({{(*this)[node].depth, node, 0}});
+  for (std::size_t i = 0; i < out.size(); ++i) {
+    const Step from = out[i];
+    const Place& place = (*this)[from.node];
+    const bool has_one = place.merge != from.node && place.up >= 0;
+    for (const std::int32_t parent : has_one ? std::span(&place.up, 1) : parents.row(from.node)) {
+      const Step step{(*this)[parent].depth, parent, from.edges + 1};
+      auto to = out.end();
+      while (to[-1].is_above(step)) --to;
+      if (to[-1].node == parent) {
+        to[-1].edges = std::min(to[-1].edges, step.edges);
+      } else {
+        out.insert(to, step);
+      }
+    }
+  }
+}
+
+// The nodes that share a `merge` have the same ancestors above it, so they are counted together.
+const NodeIds& NodeGraph::subtree_sizes() const {
+  return subtree_sizes_.get([&] {
+    NodeIds own(places_.size(), 1);
+    for (std::size_t i = order.size(); i-- > 0;) {
+      const Place& place = (*this)[order[i]];
+      if (place.up >= 0 && place.merge != order[i]) own[at(place.up)] += own[at(order[i])];
+    }
+    NodeIds out = own;
+    Steps steps;
+    for (const std::int32_t node : order) {
+      if ((*this)[node].merge != node) continue;
+      check_interrupt();
+      climb(node, steps);
+      for (std::size_t i = 1; i < steps.size(); ++i) out[at(steps[i].node)] += own[at(node)];
+    }
+    return out;
+  });
+}
+
+const NodeGraph& graph_of(const Hierarchy& hierarchy) {
+  return HierarchyCache::of(hierarchy).graph.get([&] { return NodeGraph(hierarchy); });
+}
+
+const NodeGraph& acyclic_graph_of(std::string_view op, const Hierarchy& hierarchy) {
+  const NodeGraph& graph = graph_of(hierarchy);
+  if (graph.has_cycle()) (void)topological_order(op, hierarchy, graph.parents);
+  return graph;
+}
+
+std::size_t count_pairs(std::string_view op, std::size_t a, std::size_t b) {
+  if (a == b || a == 1 || b == 1) return a == 1 ? b : a;
+  fail(Errc::length_mismatch, op,
+       text("cannot pair ", a, " nodes with ", b, ": give equally many, or one on either side"));
+}
+
+}  // namespace spiraltorch

@@ -1,0 +1,144 @@
+// Decides which node of an older version each node of a newer one is, for `diff` and `extend`.
+#include <map>
+#include <unordered_map>
+
+#include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_lookup.hpp"
+
+namespace spiraltorch {
+namespace {
+
+// Whether the name is an id, rather than the label or what readers derive from it: "Men/Shoes",
+// "Shoes'" and "Shoes (3)".
+bool has_id(const Hierarchy& h, std::int32_t node) {
+  const std::string_view name = h.nodes()[at(node)], label = h.label(node);
+  const std::size_t place = name.rfind(label);
+  if (place == std::string_view::npos || (place > 0 && name[place - 1] != '/')) return true;
+  const std::string_view rest = name.substr(place + label.size());
+  return !rest.empty() && rest != "'" && !rest.starts_with(" (");
+}
+
+class Matcher {
+ public:
+  Matcher(const Hierarchy& older, const Hierarchy& newer)
+      : older_(older),
+        newer_(newer),
+        old_of_(newer.nodes().size(), -1),
+        new_of_(older.nodes().size(), -1) {}
+
+  NodeIds match(bool renames) && {
+    const std::vector<std::string_view> names(newer_.nodes().begin(), newer_.nodes().end());
+    const NodeIds same_name = HierarchyBuilder::names_of(older_)->find_all(names);
+    const bool names_suffice = names_are_labels(older_) && names_are_labels(newer_);
+    for (std::int32_t node = 0; node < newer_.size(); ++node) {
+      const std::int32_t old = same_name[at(node)];
+      if (old >= 0 && (names_suffice || has_id(older_, old) || has_id(newer_, node)))
+        join(old, node);
+    }
+    if (!names_suffice && std::ranges::any_of(old_of_, [](auto old) { return old < 0; })) {
+      match_siblings(graph_of(older_).roots, graph_of(newer_).roots);
+      match_paths();
+      match_labels();
+    }
+    for (std::int32_t node = 0; node < newer_.size(); ++node) {
+      if (is_free(same_name[at(node)], node)) join(same_name[at(node)], node);
+    }
+    const NodeIds& order = graph_of(newer_).order;
+    for (std::size_t i = renames ? order.size() : 0; i-- > 0;) match_by_children(order[i]);
+    if (renames && !names_suffice) match_paths();
+    return std::move(old_of_);
+  }
+
+ private:
+  static bool names_are_labels(const Hierarchy& h) {
+    const auto is_path = [](const std::string& name) { return name.find('>') != name.npos; };
+    return !h.has_labels() && std::ranges::none_of(h.nodes(), is_path);
+  }
+
+  void join(std::int32_t old, std::int32_t node) {
+    old_of_[at(node)] = old;
+    new_of_[at(old)] = node;
+    to_descend_.push_back(node);
+  }
+
+  // Two different ids are two nodes.
+  [[nodiscard]] bool is_free(std::int32_t old, std::int32_t node) const {
+    return old >= 0 && new_of_[at(old)] < 0 && old_of_[at(node)] < 0 &&
+           !(has_id(older_, old) && has_id(newer_, node));
+  }
+
+  // Siblings with the same label are paired in their order.
+  void match_siblings(List<std::int32_t> olds, List<std::int32_t> nodes) {
+    std::multimap<std::string_view, std::int32_t> by_label;
+    for (const std::int32_t old : olds) {
+      if (new_of_[at(old)] < 0) by_label.emplace(short_label(older_, old), old);
+    }
+    for (std::size_t i = 0; i < nodes.size() && !by_label.empty(); ++i) {
+      const std::string_view label = short_label(newer_, nodes[i]);
+      const auto found = by_label.lower_bound(label);
+      if (found == by_label.end() || found->first != label) continue;
+      if (!is_free(found->second, nodes[i])) continue;
+      join(found->second, nodes[i]);
+      by_label.erase(found);
+    }
+  }
+
+  void match_paths() {
+    const NodeGraph &before = graph_of(older_), &after = graph_of(newer_);
+    while (!to_descend_.empty()) {
+      check_interrupt();
+      const std::int32_t node = to_descend_.back();
+      to_descend_.pop_back();
+      match_siblings(before.children.row(old_of_[at(node)]), after.children.row(node));
+    }
+  }
+
+  // Pairs the labels that one unmatched node has in each version, from the top down, so that a
+  // moved node takes its subtree along. That may leave other labels unique: hence two passes.
+  void match_labels() {
+    std::unordered_map<std::string_view, std::pair<NodeIds, NodeIds>> unmatched;
+    for (int pass = 0; pass < 2; ++pass, unmatched.clear()) {
+      for (std::int32_t old = 0; old < older_.size(); ++old) {
+        if (new_of_[at(old)] < 0) unmatched[short_label(older_, old)].first.push_back(old);
+      }
+      NodeIds nodes = graph_of(newer_).order;
+      std::erase_if(nodes, [&](std::int32_t node) { return old_of_[at(node)] >= 0; });
+      for (const auto node : nodes) unmatched[short_label(newer_, node)].second.push_back(node);
+      for (const std::int32_t node : nodes) {
+        const auto& [olds, news] = unmatched[short_label(newer_, node)];
+        if (olds.size() == 1 && news.size() == 1 && is_free(olds[0], node)) join(olds[0], node);
+        match_paths();
+      }
+    }
+  }
+
+  // A renamed node has kept most of its children, and at least two or else its parent.
+  void match_by_children(std::int32_t node) {
+    if (old_of_[at(node)] >= 0) return;
+    const NodeGraph &before = graph_of(older_), &after = graph_of(newer_);
+    std::map<std::int32_t, std::int64_t> votes;
+    for (const std::int32_t child : after.children.row(node)) {
+      if (old_of_[at(child)] < 0) continue;
+      for (const std::int32_t old : before.parents.row(old_of_[at(child)])) ++votes[old];
+    }
+    for (const auto& [old, count] : votes) {
+      const std::int32_t up = after[node].up, old_up = before[old].up;
+      const bool has_stayed = up < 0 ? old_up < 0 : old_up >= 0 && old_of_[at(up)] == old_up;
+      const bool has_most =
+          2 * count > std::max(before.children.size(old), after.children.size(node));
+      if (has_most && (count > 1 || has_stayed) && is_free(old, node)) join(old, node);
+    }
+  }
+
+  const Hierarchy &older_, &newer_;
+  NodeIds old_of_, new_of_;
+  NodeIds to_descend_;  // matched nodes whose children are yet to be compared
+};
+
+}  // namespace
+
+NodeIds match_nodes(const Hierarchy& older, const Hierarchy& newer, bool renames) {
+  return Matcher(older, newer).match(renames);
+}
+
+}  // namespace spiraltorch
