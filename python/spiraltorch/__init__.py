@@ -8,6 +8,7 @@ with Watch():
     from ._core import (
         BarycenterIntermediate,
         CallProgress,
+        Canvas,
         ComplexTensor,
         DTypeError,
         DeviceError,
@@ -66,6 +67,7 @@ with Watch():
         __version__,
         allow_tf32,
         backends,
+        attention,
         band_split,
         bottomk,
         compact_range,
@@ -111,6 +113,7 @@ with Watch():
 __all__ = [
     "BarycenterIntermediate",
     "CallProgress",
+    "Canvas",
     "ComplexTensor",
     "DTypeError",
     "DeviceError",
@@ -169,6 +172,7 @@ __all__ = [
     "__version__",
     "allow_tf32",
     "backends",
+    "attention",
     "band_split",
     "bottomk",
     "compact_range",

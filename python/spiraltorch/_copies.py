@@ -22,8 +22,12 @@ _ARGUMENTS = {
     "Euclidean": (),
     "LanguageWaveEncoder": ("curvature", "temperature"),
     "OpenTopos": ("curvature", "tolerance", "saturation", "max_depth", "max_volume"),
-    "ZSpaceProjector": ("topos", "text_encoder"),
+    "ZSpaceProjector": ("topos", "text_encoder", "scale", "inverse"),
 }
+_PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gain", "micro_gain")
+# Layers that are made from other modules, and layers that make their own.
+_CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed)
+_COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock)
 
 # Why the others stay where they are, and what to do instead.
 _REASONS = {
@@ -113,6 +117,11 @@ def _reduce_layer(self: Module) -> tuple[Any, ...]:
     made: tuple[Any, ...]
     if isinstance(self, _core.Sequential | _core.ModuleList):
         made = _make, (name, [list(self)], {})
+    elif isinstance(self, _core.Residual | _core.Packed):
+        keys = ("token_dim", "seq_len", "padding") if name == "Packed" else ()
+        made = _make, (name, [self.module], {key: getattr(self, key) for key in keys})
+    elif isinstance(self, _COMPOSITES):
+        made = _reduce_by_text(self)
     elif name in _ARGUMENTS:
         made = _reduce_by_attributes(self)
     else:
@@ -128,7 +137,7 @@ def _own_buffers(module: Module) -> dict[str, _core.Tensor]:
 
 def _module_state(self: Module) -> dict[str, Any]:
     native = type(self).__module__ == _core.__name__ and type(self) is not _core.Module
-    holds = isinstance(self, _core.Sequential | _core.ModuleList)
+    holds = isinstance(self, _CONTAINERS + _COMPOSITES)
     own = self.named_parameters() if native and not holds else []
     state: dict[str, Any] = {
         "training": self.training,
@@ -136,6 +145,8 @@ def _module_state(self: Module) -> dict[str, Any]:
         "buffers": _own_buffers(self),
         "parameters": {name: _one_handle(parameter) for name, parameter in own},
     }
+    if isinstance(self, _COMPOSITES):
+        state["parts"] = [_module_state(part) for part in self.children()]
     if not native:
         state["attributes"] = {
             name: _one_handle(value) if isinstance(value, _core.Parameter) else value
@@ -150,6 +161,8 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
         _core.Module.__init__(self)
     for name, value in state.get("attributes", {}).items():
         _core.Module.__setattr__(self, name, value)
+    for part, own in zip(self.children(), state.get("parts", ()), strict=False):
+        _set_module_state(part, own)
     for name, parameter in state["parameters"].items():
         _core.Module.share_parameter(self, name, parameter)
     for name, buffer in state["buffers"].items():
@@ -245,6 +258,26 @@ def _copy_table_model(self: TableModel) -> TableModel:
     return copy.deepcopy(self)
 
 
+def _reduce_plan(self: _core.SoT3DPlan) -> tuple[Any, ...]:
+    return _make, ("generate_plan", [], {key: getattr(self, key) for key in (*_PLAN, "spacing")})
+
+
+def _reduce_canvas(self: _core.Canvas) -> tuple[Any, ...]:
+    return _make, ("Canvas", [_core.Tensor.__copy__(self), self.spiral, self.curvature()], {})
+
+
+def _make_biome(topos: _core.OpenTopos, points: bool, shoots: list[Any]) -> _core.TensorBiome:
+    biome = _core.TensorBiome(topos, points)
+    for label, tensor, weight in shoots:
+        biome.absorb_weighted(label, tensor, weight)
+    return biome
+
+
+def _reduce_biome(self: _core.TensorBiome) -> tuple[Any, ...]:
+    shoots = list(zip(self.labels(), self.shoots(), self.weights(), strict=True))
+    return _make_biome, (self.topos(), self.points(), shoots)
+
+
 def _make_mask(ones: _core.Tensor) -> _core.Mask:
     return ones > 0
 
@@ -285,6 +318,9 @@ def install() -> None:
     core.TableModel.__reduce__ = _reduce_table_model
     core.TableModel.__copy__ = _copy_table_model
     core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
+    core.SoT3DPlan.__reduce__ = _reduce_plan
+    core.Canvas.__reduce__ = _reduce_canvas
+    core.TensorBiome.__reduce__ = _reduce_biome
     core.Mask.__reduce__ = _reduce_mask
     core.DataLoader.__copy__ = core.DataLoader.__deepcopy__ = _copy_loader
     for name, thing in list(vars(core).items()):

@@ -17,6 +17,8 @@ _RECORDED: dict[str, Any] = {
     "positive": lambda x: x,
     "exp": Tensor.exp,
     "log": Tensor.log,
+    "sin": Tensor.sin,
+    "cos": Tensor.cos,
     "tanh": Tensor.tanh,
     "sqrt": Tensor.sqrt,
     "absolute": Tensor.abs,

@@ -377,5 +377,6 @@ void bind_nn(nb::module_& m) {
   bind_report(m);
   bind_module_class(m);
   bind_nn_layers(m);
+  bind_nn_sequences(m);
   bind_nn_losses(m);
 }

@@ -8,6 +8,18 @@
 void bind_nn_layers(nb::module_& m);
 void bind_nn_ball(nb::module_& m);
 void bind_nn_losses(nb::module_& m);
+void bind_nn_sequences(nb::module_& m);
+
+using GivenLengths = Given<"collections.abc.Iterable[int] | int | None">;
+st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
+                                GivenLengths lengths);
+
+template <class Class>
+void def_forward_with_lengths(Class& c) {
+  c.def("forward", forward_with_lengths, nb::arg("input"), nb::arg("lengths").none() = nb::none(),
+        "The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one "
+        "number for all.");
+}
 
 /// Constructs a layer in `self`.
 template <class Layer, class... Arguments>

@@ -103,18 +103,19 @@ std::vector<ModulePtr> layers_of(const char* op, nb::handle layers) {
 template <class List>
 void bind_list(nb::module_& m, const char* name, const char* parameter, const char* doc) {
   const std::string slice = st::text("def __getitem__(self, key: slice) -> ", name);
-  nb::class_<List, Module>(m, name, nb::is_final(), doc)
-      .def(
-          "__init__",
-          [name](List* self, Given<"collections.abc.Iterable[Module] | Module"> layers,
-                 const nb::args& more) {
-            // A list of modules that is given alone is unpacked, like any other iterable.
-            const bool is_first = more.size() > 0 || (nb::isinstance<Module>(layers) &&
-                                                      !nb::isinstance<nb::iterable>(layers));
-            new (self) List(
-                layers_of(name, is_first ? nb::make_tuple(layers) + more : nb::borrow(layers)));
-          },
-          nb::arg(parameter) = nb::make_tuple(), "more: Module"_a)
+  nb::class_<List, Module> c(m, name, nb::is_final(), doc);
+  if constexpr (std::is_same_v<List, st::nn::Sequential>) def_forward_with_lengths(c);
+  c.def(
+       "__init__",
+       [name](List* self, Given<"collections.abc.Iterable[Module] | Module"> layers,
+              const nb::args& more) {
+         // A list of modules that is given alone is unpacked, like any other iterable.
+         const bool is_first = more.size() > 0 || (nb::isinstance<Module>(layers) &&
+                                                   !nb::isinstance<nb::iterable>(layers));
+         new (self)
+             List(layers_of(name, is_first ? nb::make_tuple(layers) + more : nb::borrow(layers)));
+       },
+       nb::arg(parameter) = nb::make_tuple(), "more: Module"_a)
       .def("append", &List::append,
            nb::arg(parameter == std::string("layers") ? "layer" : "module"),
            "Adds a layer at the end.")

@@ -54,15 +54,17 @@ void bind_nn_losses(nb::module_& m) {
       .def(nb::init<>());
   nb::class_<st::nn::CrossEntropy, Loss>(
       m, "CrossEntropy", nb::is_final(),
-      "Of softmax(prediction) and a column of class numbers, or rows of probabilities.")
+      "Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the "
+      "class ignore_index are left out.")
       .def(
           "__init__",
           [](st::nn::CrossEntropy* self, std::optional<std::vector<double>> class_weights,
-             double label_smoothing) {
-            new (self) st::nn::CrossEntropy(
-                std::move(class_weights).value_or(std::vector<double>{}), label_smoothing);
+             double label_smoothing, std::optional<std::int64_t> ignore_index) {
+            new (self)
+                st::nn::CrossEntropy(std::move(class_weights).value_or(std::vector<double>{}),
+                                     label_smoothing, ignore_index);
           },
-          "class_weights"_a = nb::none(), "label_smoothing"_a = 0.0);
+          "class_weights"_a = nb::none(), "label_smoothing"_a = 0.0, "ignore_index"_a = nb::none());
   nb::class_<st::nn::MeanAbsoluteError, Loss>(m, "MeanAbsoluteError", nb::is_final(),
                                               "Mean of |prediction - target|.")
       .def(nb::init<>());

@@ -213,16 +213,19 @@ void bind_session(nb::module_& m) {
       "barycenter",
       [](const SpiralSession& s, GivenTensors densities, GivenNumbers weights,
          std::optional<double> entropy_weight, std::optional<double> beta_j,
-         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions) {
+         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions,
+         bool reweight) {
         const auto list = tensors_of(densities);
         const auto given = optional_numbers("barycenter", weights);
         const auto kind = st::parse_barycenter_mode(mode);
         const Unlock unlock;
-        return s.barycenter(list, given, entropy_weight, beta_j, coupling, kind, positions);
+        return s.barycenter(list, given, entropy_weight, beta_j, coupling, kind, positions,
+                            reweight);
       },
       "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = nb::none(),
       "beta_j"_a = nb::none(), "coupling"_a = nb::none(), "mode"_a = "geometric",
-      "positions"_a = nb::none(), "Barycenter of densities; None means the session's value.");
+      "positions"_a = nb::none(), "reweight"_a = false,
+      "Barycenter of densities; None means the session's value.");
   c.def("hypergrad", &SpiralSession::hypergrad, "rows"_a, "cols"_a,
         "A tape of the session's curvature, learning rate and guard.");
   c.def("align_hypergrad", &SpiralSession::align_hypergrad, "hypergrad"_a, "barycenter"_a,

@@ -12,6 +12,7 @@
 #include <tuple>
 
 #include "bind.hpp"
+#include "drawing.hpp"
 #include "rank.hpp"
 
 using namespace nb::literals;
@@ -126,6 +127,7 @@ void bind_plan(nb::module_& m) {
                           "A spiral of golden-angle steps in nested blocks of Fibonacci, "
                           "tribonacci and tetranacci lengths.");
   bind_plan_values(c);
+  def_drawing(c, "An SVG image of the spiral from above, and of its height by step.");
   c.def("steps", &SoT3DPlan::steps, "All steps.");
   c.def(
       "as_dicts",
@@ -165,12 +167,31 @@ void bind_plan(nb::module_& m) {
         "its steps as points of the ball.");
 }
 
+void bind_canvas(nb::module_& m) {
+  nb::class_<st::Canvas, Tensor> c(m, "Canvas", nb::is_final(),
+                                   "The points of a projected spiral: a tensor that can be drawn.");
+  c.def(nb::init<const Tensor&, const Tensor&, double>(), "points"_a, "spiral"_a, "curvature"_a);
+  c.def_prop_ro("spiral", &st::Canvas::spiral, "The same steps before the projection.");
+  c.def("curvature", &st::Canvas::curvature, "That of the ball.");
+  def_drawing(c,
+              "An SVG image of the points in the ball, beside the spiral before the projection.");
+}
+
 void bind_projector(nb::module_& m) {
   nb::class_<ZSpaceProjector, st::nn::Module> c(
       m, "ZSpaceProjector", nb::is_final(),
       "Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the "
-      "topos' saturation, mapped by the exponential map at the origin.");
-  c.def(nb::init<const st::OpenTopos&, const st::TextEncoder&>(), "topos"_a, "encoder"_a);
+      "topos' saturation, mapped by the exponential map at the origin. Rows are multiplied by "
+      "scale before the map; with inverse, forward maps points back.");
+  c.def(
+      "__init__",
+      [](ZSpaceProjector* self, const st::OpenTopos& topos, const st::TextEncoder& encoder,
+         double scale, bool inverse) {
+        new (self) ZSpaceProjector(topos, encoder, {scale, inverse});
+      },
+      "topos"_a, "encoder"_a, "scale"_a = 1.0, "inverse"_a = false);
+  c.def_prop_ro("scale", [](const ZSpaceProjector& p) { return p.options().scale; });
+  c.def_prop_ro("inverse", [](const ZSpaceProjector& p) { return p.options().inverse; });
   c.def("curvature", &ZSpaceProjector::curvature, "That of the ball.");
   c.def(
       "topos", [](const ZSpaceProjector& p) { return p.topos(); }, "The guard.");
@@ -178,8 +199,7 @@ void bind_projector(nb::module_& m) {
         "The encoder, of whatever class.");
   c.def("encode_text", &ZSpaceProjector::encode_text, "text"_a, "dim"_a = nb::none(), Unlocked(),
         "The encoder's point of Z-space, guarded.");
-  c.def("project_spiral", &ZSpaceProjector::project_spiral, "plan"_a, "radius"_a = nb::none(),
-        Unlocked(),
+  c.def("project_spiral", &ZSpaceProjector::canvas, "plan"_a, "radius"_a = nb::none(), Unlocked(),
         "(n, 3): the plan's steps as points. Those of a hyperbolic plan are at their own radius; "
         "with a radius the outermost step of any plan is at that distance from the origin.");
   c.def("reimport_biome", &ZSpaceProjector::reimport_biome, "biome"_a, Unlocked(),
@@ -218,6 +238,7 @@ st::TracePlanOptions trace_plan_options(const nb::dict& options) {
 void bind_sot(nb::module_& m) {
   bind_step(m);
   bind_plan(m);
+  bind_canvas(m);
   bind_projector(m);
   m.def("golden_angle", st::golden_angle, "pi * (3 - sqrt(5)), in radians.");
   m.def("golden_ratio", st::golden_ratio, "(1 + sqrt(5)) / 2.");

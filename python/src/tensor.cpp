@@ -271,6 +271,8 @@ void bind_functions(nb::class_<Tensor>& c) {
   c.def("exp", &Tensor::exp, Unlocked(), "Elementwise exponential.");
   c.def("log", &Tensor::log, Unlocked(), "Elementwise natural logarithm.");
   c.def("tanh", &Tensor::tanh, Unlocked(), "Elementwise hyperbolic tangent.");
+  c.def("sin", &Tensor::sin, Unlocked(), "Elementwise sine.");
+  c.def("cos", &Tensor::cos, Unlocked(), "Elementwise cosine.");
   c.def("sigmoid", &Tensor::sigmoid, Unlocked(), "Elementwise logistic function.");
   c.def("relu", &Tensor::relu, Unlocked(), "Elementwise max(x, 0).");
   c.def("sqrt", &Tensor::sqrt, Unlocked(), "Elementwise square root.");

@@ -13,6 +13,7 @@
 #include <spiraltorch/zspace/tensor_biome.hpp>
 
 #include "arrays.hpp"
+#include "drawing.hpp"
 
 using namespace nb::literals;
 using st::Tensor;
@@ -65,8 +66,9 @@ st::CanopyMode canopy_mode(const std::string& mode) {
 
 // Biomes and tapes change, so their methods keep the interpreter's lock: threads take turns.
 void bind_biome(nb::module_& m) {
-  nb::class_<st::TensorBiome>(m, "TensorBiome", "A weighted list of equally shaped tensors.")
-      .def(nb::init<st::OpenTopos, bool>(), "topos"_a, "points"_a = false)
+  nb::class_<st::TensorBiome> c(m, "TensorBiome", "A weighted list of equally shaped tensors.");
+  def_drawing(c, "An SVG image of the first two columns of each tensor and of the canopy.");
+  c.def(nb::init<st::OpenTopos, bool>(), "topos"_a, "points"_a = false)
       .def("absorb", &st::TensorBiome::absorb, "label"_a, "tensor"_a, "Absorbs with weight 1.")
       .def("absorb_weighted", &st::TensorBiome::absorb_weighted, "label"_a, "tensor"_a, "weight"_a,
            "Stores the guard's rewrite of the tensor under a label.")
@@ -341,6 +343,7 @@ void bind_barycenter(nb::module_& m) {
       .def_ro("coupling_energy", &Barycenter::coupling_energy)
       .def_ro("objective", &Barycenter::objective)
       .def_ro("effective_weight", &Barycenter::effective_weight)
+      .def_ro("weights", &Barycenter::weights, "Of the densities, after reweighting.")
       .def(
           "intermediates", [](const Barycenter& b) { return b.intermediates; },
           "Five stages with objectives that do not increase.")
@@ -358,7 +361,8 @@ void bind_barycenter(nb::module_& m) {
   m.def(
       "z_space_barycenter",
       [](GivenTensors densities, GivenNumbers weights, double entropy_weight, double beta_j,
-         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions) {
+         std::optional<Tensor> coupling, const std::string& mode, std::optional<Tensor> positions,
+         bool reweight) {
         const auto list = tensors_of(densities);
         const auto given = optional_numbers("barycenter", weights);
         const auto kind = st::parse_barycenter_mode(mode);
@@ -370,13 +374,18 @@ void bind_barycenter(nb::module_& m) {
                                         .beta_j = beta_j,
                                         .coupling = std::move(coupling),
                                         .mode = kind,
-                                        .positions = std::move(positions)});
+                                        .positions = std::move(positions),
+                                        .reweight = reweight});
         }
-        return as_dict(*out);
+        AnyDict result = as_dict(*out);
+        if (reweight) result["weights"] = out->weights;
+        return result;
       },
       "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = 0.0, "beta_j"_a = 0.0,
       "coupling"_a = nb::none(), "mode"_a = "geometric", "positions"_a = nb::none(),
-      "Barycenter of densities, as a dict: mode 'geometric' mixes, 'transport' moves them.");
+      "reweight"_a = false,
+      "Barycenter of densities, as a dict: mode 'geometric' mixes, 'transport' moves them. With "
+      "reweight, a density counts less the more it disagrees with those coupled to it.");
 }
 
 }  // namespace

@@ -1,17 +1,31 @@
+#include <algorithm>
 #include <string>
 
 #include "base/type.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/sequential.hpp"
+#include "spiraltorch/nn/transformer.hpp"
 
 namespace spiraltorch::nn {
 namespace {
 
 // What a chain of layers ends with.
 const Module& last_of(const Module& module) {
+  if (const auto* packed = find_type<const Packed>(&module)) return last_of(*packed->module());
   const auto* chain = find_type<const Sequential>(&module);
   return chain == nullptr || chain->size() == 0 ? module : last_of(*chain->layers().back());
+}
+
+// Whether a sequence layer certainly gets no lengths. A class of the user's may give them.
+bool lacks_lengths(const Module& module) {
+  if (find_type<const SequenceModule>(&module) != nullptr) return true;
+  if (find_type<const Sequential>(&module) == nullptr &&
+      find_type<const Residual>(&module) == nullptr) {
+    return false;
+  }
+  const auto parts = module.children();
+  return std::any_of(parts.begin(), parts.end(), [](const auto& m) { return lacks_lengths(*m); });
 }
 
 }  // namespace
@@ -28,7 +42,9 @@ std::string doubtful(const Module& module, const Loss& loss) {
     return "BinaryCrossEntropy applies sigmoid itself, and the module ends with Sigmoid: training "
            "hardly gets anywhere. Leave that layer out";
   }
-  return {};
+  if (!lacks_lengths(module)) return {};
+  return "The module's sequence layers treat a whole batch as one sequence. Wrap the module in "
+         "Packed to keep the samples apart";
 }
 
 }  // namespace spiraltorch::nn

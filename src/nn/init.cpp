@@ -50,4 +50,11 @@ void check_columns(std::string_view op, const Tensor& x, std::int64_t cols) {
        text("input: got ", to_text(x.shape()), ", expected ", cols, " columns"));
 }
 
+void check_tokens(std::string_view op, const Tensor& x, std::int64_t cols) {
+  if (x.cols() == cols) return;
+  fail(Errc::shape_mismatch, op,
+       text("the input has shape ", to_text(x.shape()), ", but needs one row of ", cols,
+            " columns per token. If its rows are whole sequences, wrap the model in Packed"));
+}
+
 }  // namespace spiraltorch::nn

@@ -16,5 +16,7 @@ void check_size(std::string_view op, std::string_view what, std::int64_t value);
 void check_positive(std::string_view op, std::string_view what, double value);
 /// `shape_mismatch` unless x has `cols` columns.
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols);
+/// The same for a layer that takes one row per token.
+void check_tokens(std::string_view op, const Tensor& x, std::int64_t cols);
 
 }  // namespace spiraltorch::nn

@@ -8,9 +8,11 @@
 
 #include "nn/loss_parts.hpp"
 #include "nn/row_loss.hpp"
+#include "nn/token_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
+#include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "spiraltorch/tensor/recording.hpp"
@@ -20,8 +22,7 @@ namespace {
 
 using Gradients = std::vector<std::optional<Tensor>>;
 
-void check_classes(const Tensor& target, std::int64_t count) {
-  const auto numbers = target.data();
+void check_classes(const std::vector<float>& numbers, std::int64_t count) {
   for (std::size_t i = 0; i < numbers.size(); ++i) {
     const float k = numbers[i];
     if (k >= 0 && k < static_cast<float>(count) && k == std::floor(k)) continue;
@@ -67,7 +68,7 @@ ops::LossParts entropy(const Tensor& prediction, const Tensor& target, bool grad
   const std::int64_t count = prediction.cols();
   ops::LossParts parts = ops::cross_entropy(prediction, target, gradient);
   detail::explain_nan(parts.value, [goal = target.detach(), classes, count] {
-    classes ? check_classes(goal, count) : check_probabilities(goal);
+    classes ? check_classes(goal.data(), count) : check_probabilities(goal);
   });
   return parts;
 }
@@ -179,8 +180,11 @@ LossResult MeanSquaredError::weighted(const Tensor& prediction, const Tensor& ta
   });
 }
 
-CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing)
-    : class_weights_(std::move(class_weights)), smoothing_(label_smoothing) {
+CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoothing,
+                           std::optional<std::int64_t> ignore_index)
+    : class_weights_(std::move(class_weights)),
+      smoothing_(label_smoothing),
+      ignore_index_(ignore_index) {
   double sum = 0.0;
   for (const double weight : class_weights_) {
     if (!(weight >= 0 && std::isfinite(weight))) {
@@ -197,22 +201,71 @@ CrossEntropy::CrossEntropy(std::vector<double> class_weights, double label_smoot
        text("label_smoothing: got ", smoothing_, ", expected a number in [0, 1)"));
 }
 
+TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
+  auto& [prediction, target, weight, selected] = given;
+  if (target.cols() > 1 && target.size() == prediction.rows()) {
+    if (weight && weight->shape() == Shape{target.rows(), 1}) {
+      const Tensor ones = Tensor::ones(1, target.cols(), {.device = weight->device()});
+      weight = (*weight * ones).reshape(-1, 1);
+    }
+    target = target.reshape(-1, 1);
+  }
+  const auto ignored = loss.ignore_index();
+  if (!ignored || !check_shapes(prediction, target)) return given;
+  std::vector<float> classes = target.data();
+  std::vector<std::int64_t> rows;
+  for (std::size_t i = 0; i < classes.size(); ++i) {
+    if (classes[i] != static_cast<float>(*ignored)) {
+      rows.push_back(static_cast<std::int64_t>(i));
+    } else {
+      classes[i] = 0.0F;
+    }
+  }
+  check_classes(classes, prediction.cols());
+  if (rows.size() == classes.size()) return given;
+  if (weight) check_weight("CrossEntropy", prediction, *weight);
+  const bool none = rows.empty();
+  if (none) rows.push_back(0);
+  const DeviceId device = prediction.device();
+  selected = IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, device);
+  prediction = ops::index_select(prediction, *selected);
+  const Tensor zero(1, 1, {.device = device});
+  target = none ? zero : ops::index_select(target, *selected);
+  if (none || weight) weight = none ? zero : ops::index_select(weight->to(device), *selected);
+  return given;
+}
+
 // The gradient is (softmax(p)·Σt - t)/B: exact also where a row's sum is not quite 1.
 Tensor CrossEntropy::forward(const Tensor& prediction, const Tensor& target) const {
   check_target("CrossEntropy", prediction, target, false);
-  if (!plain()) return recorded("cross_entropy", by_rows(prediction, target, nullptr), prediction);
+  if (!plain() || target.rows() != prediction.rows()) {
+    return recorded("cross_entropy", evaluate(prediction, target, nullptr), prediction);
+  }
   return recorded("cross_entropy", entropy(prediction, target, is_recorded({&prediction})),
                   {prediction});
 }
 
 LossResult CrossEntropy::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
-  return plain() ? result_of(entropy(prediction, target, true))
-                 : by_rows(prediction, target, nullptr);
+  return evaluate(prediction, target, nullptr);
 }
 
 LossResult CrossEntropy::weighted(const Tensor& prediction, const Tensor& target,
                                   const Tensor& weight) const {
-  return by_rows(prediction, target, &weight);
+  return evaluate(prediction, target, &weight);
+}
+
+LossResult CrossEntropy::evaluate(const Tensor& prediction, const Tensor& target,
+                                  const Tensor* weight) const {
+  const NoGrad guard;
+  const TokenRows rows = token_rows(
+      *this, {prediction, target, weight != nullptr ? std::optional(*weight) : std::nullopt});
+  LossResult out =
+      class_weights_.empty() && smoothing_ == 0.0 && !rows.weight
+          ? result_of(entropy(rows.prediction, rows.target, true))
+          : by_rows(rows.prediction, rows.target, rows.weight ? &*rows.weight : nullptr);
+  if (!rows.selected) return out;
+  const Tensor zeros(prediction.rows(), prediction.cols(), {.device = prediction.device()});
+  return {out.value, ops::index_add(zeros, *rows.selected, out.gradient)};
 }
 
 LossResult CrossEntropy::by_rows(const Tensor& prediction, const Tensor& target,
@@ -224,7 +277,7 @@ LossResult CrossEntropy::by_rows(const Tensor& prediction, const Tensor& target,
          text("class_weights: got ", class_weights_.size(), ", expected ", count,
               ", one a column of the prediction"));
   }
-  classes ? check_classes(target, prediction.cols()) : check_probabilities(target);
+  classes ? check_classes(target.data(), prediction.cols()) : check_probabilities(target);
   const WeightedTargets targets{class_weights_, smoothing_, classes};
   return mean_of_rows("CrossEntropy", prediction, target, weight,
                       [&](auto p, auto t, auto g) { return targets.entropy(p, t, g); });
@@ -234,7 +287,8 @@ std::string CrossEntropy::repr() const {
   if (plain()) return "CrossEntropy()";
   std::string weights;
   for (const double w : class_weights_) weights += text(weights.empty() ? "" : ", ", w);
-  return text("CrossEntropy([", weights, "], ", smoothing_, ")");
+  return text("CrossEntropy([", weights, "], ", smoothing_,
+              ignore_index_ ? text(", ignore_index=", *ignore_index_) : "", ")");
 }
 
 }  // namespace spiraltorch::nn

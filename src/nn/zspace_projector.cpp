@@ -1,11 +1,15 @@
 #include "spiraltorch/nn/zspace_projector.hpp"
 
+#include <algorithm>
 #include <array>
+#include <cmath>
 
 #include "base/type.hpp"
+#include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "zspace/scatter.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -16,10 +20,38 @@ void check_curvature_of(std::string_view op, std::string_view what, double got, 
        text(what, ": got curvature ", got, ", expected the topos', ", expected));
 }
 
+Tensor guarded(const OpenTopos& topos, Tensor x) {
+  topos.guard_tensor("ZSpaceProjector", x);
+  return x;
+}
+
 }  // namespace
 
-ZSpaceProjector::ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder)
-    : topos_(topos), encoder_(encoder.clone()) {
+Canvas::Canvas(const Tensor& points, const Tensor& spiral, double curvature)
+    : Tensor(points), spiral_(spiral), curvature_(curvature) {
+  check_curvature("Canvas", curvature);
+  check_same_shape("Canvas", "spiral", spiral.shape(), points.shape());
+}
+
+std::string Canvas::svg() const {
+  const double radius = 1.0 / std::sqrt(-curvature_);
+  const std::vector<float> norms = detach().norm(Axis::cols).data();
+  const auto lost = std::count_if(norms.begin(), norms.end(),
+                                  [radius](float norm) { return norm > 0.99998 * radius; });
+  return zspace::scatter_svg(
+      {{.title = text("In the ball: ", lost, " of ", rows(), " points on the boundary"),
+        .points = *this,
+        .spiral = true,
+        .boundary = radius},
+       {.title = "Before the projection", .points = spiral_, .spiral = true}});
+}
+
+void Canvas::view(const std::string& path) const { zspace::write_svg(path, svg()); }
+
+ZSpaceProjector::ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder,
+                                 ProjectorOptions options)
+    : topos_(topos), encoder_(encoder.clone()), options_(options) {
+  nn::check_positive("ZSpaceProjector", "scale", options.scale);
   check_curvature_of("ZSpaceProjector", "encoder", encoder.curvature(), topos.curvature());
 }
 
@@ -33,12 +65,19 @@ const LanguageWaveEncoder& ZSpaceProjector::encoder() const {
   return *wave;
 }
 
-Tensor ZSpaceProjector::forward(const Tensor& input) { return project(input); }
+Tensor ZSpaceProjector::forward(const Tensor& input) {
+  const bool row_fits = input.cols() <= topos_.max_volume();
+  const OpenTopos guard(curvature(), topos_.tolerance(), topos_.saturation(), topos_.max_depth(),
+                        std::max(topos_.max_volume(), row_fits ? input.size() : 0));
+  guard.guard_tensor("ZSpaceProjector", input);
+  if (!options_.inverse) return project(input);
+  return PoincareBall(curvature()).logmap0(input) / options_.scale;
+}
 
 Tensor ZSpaceProjector::project(const Tensor& x) const {
-  topos_.guard_tensor("ZSpaceProjector", x);
-  const double limit = topos_.saturation();
-  return PoincareBall(topos_.curvature()).expmap0(x.clamp(-limit, limit));
+  const Tensor clipped = x.clamp(-topos_.saturation(), topos_.saturation());
+  return PoincareBall(curvature())
+      .expmap0(options_.scale == 1.0 ? clipped : clipped * options_.scale);
 }
 
 Tensor ZSpaceProjector::encode_text(std::string_view text, std::optional<std::int64_t> dim) const {
@@ -49,22 +88,28 @@ Tensor ZSpaceProjector::encode_text(std::string_view text, std::optional<std::in
 
 Tensor ZSpaceProjector::project_spiral(const SoT3DPlan& plan, std::optional<double> radius) const {
   if (!radius && plan.options().spacing != SpiralSpacing::hyperbolic) {
-    return project(plan.as_tensor());
+    return project(guarded(topos_, plan.as_tensor()));
   }
   const std::array parts{plan.as_points(curvature(), radius), Tensor::zeros(plan.total_steps(), 1)};
   return topos_.rewrite("project_spiral", Tensor::cat_cols(parts));
+}
+
+Canvas ZSpaceProjector::canvas(const SoT3DPlan& plan, std::optional<double> radius) const {
+  return {project_spiral(plan, radius), plan.as_tensor(), curvature()};
 }
 
 Tensor ZSpaceProjector::reimport_biome(const TensorBiome& biome) const {
   require(!biome.is_empty(), Errc::empty_input, "reimport_biome",
           "biome: got an empty one, expected at least one shoot");
   check_curvature_of("reimport_biome", "biome", biome.topos().curvature(), curvature());
-  if (!biome.points()) return project(biome.canopy());
+  if (!biome.points()) return project(guarded(topos_, biome.canopy()));
   return topos_.rewrite("reimport_biome", biome.canopy(CanopyMode::gyro));
 }
 
 std::string ZSpaceProjector::repr() const {
-  return text("ZSpaceProjector(curvature=", curvature(), ", saturation=", topos_.saturation(), ")");
+  return text("ZSpaceProjector(curvature=", curvature(), ", saturation=", topos_.saturation(),
+              options_.scale == 1.0 ? "" : text(", scale=", options_.scale),
+              options_.inverse ? ", inverse=True)" : ")");
 }
 
 }  // namespace spiraltorch

@@ -145,6 +145,16 @@ Tensor log(const Tensor& x) {
                [](const BackwardContext& c) { return div(c.gradient, c.saved[0]); });
 }
 
+Tensor sin(const Tensor& x) {
+  return unary(OpId::sin, x, Keep::input,
+               [](const BackwardContext& c) { return mul(c.gradient, cos(c.saved[0])); });
+}
+
+Tensor cos(const Tensor& x) {
+  return unary(OpId::cos, x, Keep::input,
+               [](const BackwardContext& c) { return neg(mul(c.gradient, sin(c.saved[0]))); });
+}
+
 Tensor tanh(const Tensor& x) {
   return unary(OpId::tanh, x, Keep::result, [](const BackwardContext& c) {
     return run_like(OpId::tanh_grad, c.saved[0], c.gradient);

@@ -35,6 +35,8 @@ Tensor Tensor::pow(double exponent) const { return ops::pow(*this, exponent); }
 Tensor Tensor::matmul(const Tensor& o) const { return ops::matmul(*this, o); }
 Tensor Tensor::exp() const { return ops::exp(*this); }
 Tensor Tensor::log() const { return ops::log(*this); }
+Tensor Tensor::sin() const { return ops::sin(*this); }
+Tensor Tensor::cos() const { return ops::cos(*this); }
 Tensor Tensor::tanh() const { return ops::tanh(*this); }
 Tensor Tensor::sigmoid() const { return ops::sigmoid(*this); }
 Tensor Tensor::relu() const { return ops::relu(*this); }

@@ -96,22 +96,20 @@ LanguageWaveEncoder SpiralSession::encoder(double temperature) const {
   return {options_.curvature, temperature};
 }
 
-ZSpaceBarycenter SpiralSession::barycenter(List<Tensor> densities,
-                                           const std::optional<std::vector<double>>& weights,
-                                           std::optional<double> entropy_weight,
-                                           std::optional<double> beta_j,
-                                           const std::optional<Tensor>& coupling,
-                                           BarycenterMode mode,
-                                           const std::optional<Tensor>& positions) const {
+ZSpaceBarycenter SpiralSession::barycenter(
+    List<Tensor> densities, const std::optional<std::vector<double>>& weights,
+    std::optional<double> entropy_weight, std::optional<double> beta_j,
+    const std::optional<Tensor>& coupling, BarycenterMode mode,
+    const std::optional<Tensor>& positions, bool reweight) const {
   check_open("barycenter");
   std::optional<Tensor> chosen = coupling;
   if (!chosen && options_.coupling && !densities.empty()) {
     chosen = options_.coupling->to(densities[0].device());  // the session's own copy
   }
   const double own = mode == BarycenterMode::geometric ? options_.entropy_weight : 0.0;
-  return z_space_barycenter(
-      densities, weights,
-      {entropy_weight.value_or(own), beta_j.value_or(options_.beta_j), chosen, mode, positions});
+  return z_space_barycenter(densities, weights,
+                            {entropy_weight.value_or(own), beta_j.value_or(options_.beta_j), chosen,
+                             mode, positions, reweight});
 }
 
 Hypergrad SpiralSession::hypergrad(std::int64_t rows, std::int64_t cols) const {

@@ -11,6 +11,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/sot/plan.hpp"
+#include "zspace/scatter.hpp"
 
 // What a plan gives to the rest of the library: tensors of its steps, and a biome.
 namespace spiraltorch {
@@ -54,6 +55,15 @@ Tensor SoT3DPlan::as_tensor() const {
   check_not_empty("as_tensor");
   return rows_of<3>(*this, [](const SoT3DStep& s) { return std::array{s.x, s.y, s.height}; });
 }
+
+std::string SoT3DPlan::svg() const {
+  if (steps_ == 0) return zspace::scatter_svg({});
+  const Tensor steps = as_tensor();
+  return zspace::scatter_svg({{.title = text(steps_, " steps"), .points = steps, .spiral = true},
+                              {.title = "Height by step", .points = steps.slice({}, {2, 3})}});
+}
+
+void SoT3DPlan::view(const std::string& path) const { zspace::write_svg(path, svg()); }
 
 Tensor SoT3DPlan::as_points(double curvature, std::optional<double> radius) const {
   check_not_empty("as_points");

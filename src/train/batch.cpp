@@ -1,5 +1,7 @@
 #include "train/batch.hpp"
 
+#include "base/type.hpp"
+#include "nn/token_rows.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 
@@ -21,8 +23,18 @@ std::optional<DeviceId> device_of(const nn::Module& module) {
   return named.front().second.device();
 }
 
-double mass_of(const Batch& batch) {
-  if (!batch.weight) return static_cast<double>(batch.input.rows());
+void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch) {
+  const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
+  if (entropy == nullptr) return;
+  const nn::TokenRows rows = nn::token_rows(*entropy, {output, batch.target, batch.weight});
+  output = rows.prediction;
+  batch.target = rows.target;
+  batch.weight = rows.weight;
+}
+
+double mass_of(const nn::Loss& loss, const Batch& batch) {
+  const bool by_targets = find_type<const nn::CrossEntropy>(&loss) != nullptr;
+  if (!batch.weight) return static_cast<double>((by_targets ? batch.target : batch.input).rows());
   double sum = 0.0;
   for (const float weight : batch.weight->data()) sum += static_cast<double>(weight);
   return sum;

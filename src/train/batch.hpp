@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "spiraltorch/nn/loss.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/roundtable.hpp"
@@ -37,8 +38,11 @@ void each_output_on(std::optional<DeviceId> device, nn::Module& module, const Ep
                     const VisitOutput& visit);
 /// Batches of a pass, 0 where that is not known: for progress.
 [[nodiscard]] std::int64_t known_batches(const EpochSource& batches);
-/// Rows, or the sum of the weights.
-[[nodiscard]] double mass_of(const Batch& batch);
+/// For a cross entropy, reduces output and batch to one row per token that is not ignored, so that
+/// metrics and ranks count the same rows as the loss.
+void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
+/// The rows that the loss averages over, or the sum of the weights.
+[[nodiscard]] double mass_of(const nn::Loss& loss, const Batch& batch);
 /// "row 3 of the input", "row 3 of the target", or nothing: what in a batch is not finite.
 [[nodiscard]] std::string bad_row(const Batch& batch, std::string_view input = "input");
 

@@ -40,7 +40,8 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   train::Gathered gathered(metrics, *evaluated);
   train::Sums sums;
   std::string bad;  // what was wrong first
-  const auto measure = [&](const Tensor& output, const Batch& batch) {
+  const auto measure = [&](Tensor output, Batch batch) {
+    train::select_tokens(loss, output, batch);
     const Tensor value = batch.weight ? loss.weighted(output, batch.target, *batch.weight).value
                                       : loss.forward(output, batch.target);
     return train::Outcome{output, batch, value.item()};
@@ -50,7 +51,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
     train::StepResult result;
     result.loss = value;
     result.rows = batch.input.rows();
-    result.mass = train::mass_of(batch);
+    result.mass = train::mass_of(loss, batch);
     if (!std::isfinite(result.loss) && bad.empty()) {
       std::string row = train::bad_row(batch);
       if (row.empty()) row = train::bad_row({output, batch.target}, "output");

@@ -13,6 +13,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/nn/activation.hpp"
+#include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
 #include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/prediction.hpp"
@@ -38,11 +39,29 @@ std::vector<std::string> class_names_of(const nn::Module& module) {
   }
 }
 
-EpochSource parts_of(const Tensor& rows) {
-  return EpochSource([rows]() -> NextBatch {
-    return [rows, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
+// Whole sequences; all rows where the module does not show how they divide.
+std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
+  if (const auto* packed = find_type<const nn::Packed>(module.get())) {
+    const nn::PackedOptions& o = packed->options();
+    const std::int64_t length = o.seq_len.value_or(rows.cols() / o.token_dim);
+    return std::max<std::int64_t>(1, kRowsAtOnce / std::max<std::int64_t>(1, length)) *
+           o.seq_len.value_or(1);
+  }
+  if (module == nullptr) return kRowsAtOnce;
+  auto parts = module->descendants();
+  parts.push_back(module);
+  const bool mixes_rows = std::any_of(parts.begin(), parts.end(), [](const nn::ModulePtr& part) {
+    return find_type<const nn::SequenceModule>(part.get()) != nullptr ||
+           find_type<const nn::Packed>(part.get()) != nullptr;
+  });
+  return mixes_rows ? rows.rows() : kRowsAtOnce;
+}
+
+EpochSource parts_of(const nn::ModulePtr& module, const Tensor& rows) {
+  return EpochSource([rows, most = rows_at_once(module, rows)]() -> NextBatch {
+    return [rows, most, begin = std::int64_t{0}]() mutable -> std::optional<Batch> {
       if (begin >= rows.rows()) return {};
-      const std::int64_t end = std::min(rows.rows(), begin + kRowsAtOnce);
+      const std::int64_t end = std::min(rows.rows(), begin + most);
       Tensor part = begin == 0 && end == rows.rows() ? rows : rows.slice({begin, end}, {});
       begin = end;
       return Batch{std::move(part), Tensor(1, 1, kOnHost)};
@@ -53,6 +72,8 @@ EpochSource parts_of(const Tensor& rows) {
 }  // namespace
 
 Scores train::scores_of(const nn::Module& module) {
+  if (const auto* packed = find_type<const nn::Packed>(&module))
+    return scores_of(*packed->module());
   if (const auto* sequence = find_type<const nn::Sequential>(&module)) {
     const auto layers = sequence->layers();
     return layers.empty() ? Scores::logits : scores_of(*layers.back());
@@ -82,11 +103,11 @@ Prediction predict(const nn::ModulePtr& module, const EpochSource& batches) {
 }
 
 Prediction predict(const nn::ModulePtr& module, const Tensor& rows) {
-  return predict(module, parts_of(rows));
+  return predict(module, parts_of(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const Tensor& rows) {
-  return predict(module, parts_of(rows));
+  return predict(module, parts_of(module, rows));
 }
 
 Prediction ModuleTrainer::predict(const nn::ModulePtr& module, const EpochSource& batches) {

@@ -198,12 +198,13 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   if (replica_ != nullptr) return with_ranks(batch, index, metrics);
   const NoInterrupt whole;  // or not at all
   const Tensor input = brought_to(batch.input, device_);
-  const Tensor output = module_.forward(input);
-  const Batch here = beside(output, input, batch);
+  Tensor output = module_.forward(input);
+  Batch here = beside(output, input, batch);
+  select_tokens(loss_, output, here);
   const Work work{here, index, output, loss_at(output, here)};
   StepResult result;
   result.rows = batch.input.rows();
-  result.mass = mass_of(batch);
+  result.mass = mass_of(loss_, here);
   // Tapes look at gradients in the backward pass, and schedules before it.
   const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || !on_tape_.empty();
   on_host ? checked_first(work, result) : checked_last(work, result);
@@ -218,9 +219,10 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
   const auto forward = [&] {
     if (!batch.input.defined()) return Forward{};
     const Tensor input = brought_to(batch.input, device_);
-    Forward out{.output = module_.forward(input),
-                .result = {.rows = input.rows(), .mass = mass_of(batch)}};
+    Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
+    select_tokens(loss_, out.output, out.batch);
+    out.result.mass = mass_of(loss_, out.batch);
     Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
     // A table's gradient is a mean over the rows, whatever they weigh.
     const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;

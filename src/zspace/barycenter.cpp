@@ -68,6 +68,10 @@ void check_entries(std::span<const Tensor> densities) {
 }
 
 void check_coupling(const BarycenterOptions& options, std::size_t count) {
+  require(options.coupling || !options.reweight, Errc::invalid_value, kName,
+          "reweight needs a coupling matrix");
+  require(options.beta_j != 0.0 || !options.reweight, Errc::invalid_value, kName,
+          "reweight has no effect with beta_j = 0; give beta_j, such as 1");
   if (!options.coupling) return;
   const auto m = static_cast<std::int64_t>(count);
   check_same_shape(kName, "coupling", options.coupling->shape(), {m, m});
@@ -142,6 +146,28 @@ double coupling_energy(const std::vector<Numbers>& shares, const std::vector<Num
     }
   }
   return 0.5 * options.beta_j * sum;
+}
+
+// In logarithms, since the factors of all densities may underflow together.
+Numbers reweighted(Numbers weights, const std::vector<Numbers>& shares,
+                   const std::vector<Numbers>& logs, const BarycenterOptions& options) {
+  const auto j = options.coupling->data();
+  const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
+  for (std::size_t u = 0; u < weights.size(); ++u) {
+    double disagreement = 0.0;
+    for (std::size_t v = 0; v < weights.size(); ++v) {
+      const double coupling = j[u * weights.size() + v];
+      if (coupling == 0.0) continue;
+      disagreement += coupling * symmetric_divergence(shares[u], logs[u], shares[v], logs[v]);
+    }
+    zspace::check_finite(kName, "beta_j times the disagreement", options.beta_j * disagreement);
+    weights[u] = std::log(weights[u]) - options.beta_j * disagreement;
+  }
+  const double top = *std::max_element(weights.begin(), weights.end());
+  double sum = 0.0;
+  for (double& w : weights) sum += w = std::exp(w - top);
+  for (double& w : weights) w *= total / sum;
+  return weights;
 }
 
 // exp(a/W_e)/Z by log-sum-exp; the maximum goes first, since a/W_e overflows for a small W_e.
@@ -241,7 +267,7 @@ BarycenterMode parse_barycenter_mode(std::string_view name) {
 
 ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<Numbers>& given,
                                     const BarycenterOptions& options) {
-  const Numbers weights = given ? *given : Numbers(densities.size(), 1.0);
+  Numbers weights = given ? *given : Numbers(densities.size(), 1.0);
   check_weights(densities, weights, options);
   const Shape shape = densities[0].shape();
   for (std::size_t u = 1; u < densities.size(); ++u) {
@@ -259,6 +285,7 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   const double coupling = coupling_energy(shares, logs, options);
   const double total = std::accumulate(weights.begin(), weights.end(), 0.0);
   const double effective = total + options.entropy_weight;
+  if (options.reweight) weights = reweighted(weights, shares, logs, options);
   const auto solved = options.mode == BarycenterMode::transport
                           ? moved_stages(densities, weights, options.positions)
                           : geometric_stages(shares, logs, weights, total, effective);
@@ -276,7 +303,7 @@ ZSpaceBarycenter z_space_barycenter(List<Tensor> densities, const std::optional<
   }
   const BarycenterIntermediate& last = stages.back();
   return {last.density.clone(), last.kl_energy, last.entropy, coupling,
-          last.objective,       effective,      stages};
+          last.objective,       effective,      stages,       weights};
 }
 
 }  // namespace spiraltorch

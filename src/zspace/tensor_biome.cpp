@@ -8,6 +8,7 @@
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "zspace/checks.hpp"
+#include "zspace/scatter.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -103,6 +104,23 @@ void TensorBiome::clear() {
   weights_.clear();
   shoots_.clear();
 }
+
+std::string TensorBiome::svg() const {
+  std::optional<double> boundary;
+  if (points_) boundary = 1.0 / std::sqrt(-topos_.curvature());
+  std::vector<zspace::Scatter> plots;
+  for (std::size_t k = 0; k < std::min<std::size_t>(size(), 24); ++k) {
+    const auto weight = static_cast<float>(weights_[k]);
+    plots.push_back({text(labels_[k], " (weight ", weight, ")"), shoots_[k], false, boundary});
+  }
+  if (!is_empty()) {
+    const Tensor mean = canopy(points_ ? CanopyMode::gyro : CanopyMode::mean);
+    plots.push_back({text("Canopy of ", size()), mean, false, boundary});
+  }
+  return zspace::scatter_svg(plots);
+}
+
+void TensorBiome::view(const std::string& path) const { zspace::write_svg(path, svg()); }
 
 std::string TensorBiome::repr() const {
   return text("TensorBiome(curvature=", topos_.curvature(), ", shoots=", shoots_.size(), ")");

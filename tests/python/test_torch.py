@@ -2,6 +2,7 @@
 
 import copy
 import io
+import os
 import re
 import subprocess
 import sys
@@ -539,3 +540,63 @@ def test_a_tangent_is_not_lost_in_a_number_a_list_or_a_complex_tensor():
         with pytest.warns(RuntimeWarning, match="the tangent is lost"):
             st.PoincareBall(-number)
         assert ones.scale(torch.tensor(2.0)).data() == [2, 2]
+
+
+def assert_within(got, want):
+    """1e-5 of the largest entry, or of 1 for what is 0 but for rounding."""
+    got, want = torch.tensor(got.tolist()).reshape(want.shape), want.detach()
+    assert (got - want).abs().max() <= 1e-5 * (want.abs().max() if want.abs().max() > 1e-9 else 1)
+
+
+@pytest.fixture(params=["cpu", "gpu"])
+def session(request):
+    """SPIRALTORCH_TEST_CARD names another GPU than WebGPU's."""
+    name = "cpu" if request.param == "cpu" else os.environ.get("SPIRALTORCH_TEST_CARD")
+    return st.SpiralSession(device=name or request.getfixturevalue("wgpu"), strict=True)
+
+
+@pytest.mark.parametrize("causal", [False, True])
+@pytest.mark.parametrize("lengths", [[1] * 5, [3, 30, 1, 17], [130, 512]])
+def test_attention_is_pytorchs(session, lengths, causal):
+    torch.manual_seed(0)
+    *qkv, g = (torch.randn(sum(lengths), 128).double() for _ in range(4))
+    theirs = tracked(*qkv)
+    with session:
+        *ours, our_g = (st.Tensor.from_rows(x.tolist()) for x in (*qkv, g))
+    out = st.attention(*(x.requires_grad_() for x in ours), heads=2, lengths=lengths, causal=causal)
+    out.backward(our_g)
+    by_heads = (x.unflatten(1, (2, 64)).transpose(0, 1).split(lengths, 1) for x in theirs)
+    attend = torch.nn.functional.scaled_dot_product_attention
+    parts = [attend(*one, is_causal=causal) for one in zip(*by_heads, strict=True)]
+    want = torch.cat(parts, 1).transpose(0, 1).flatten(1)
+    want.backward(g)
+    assert_within(out, want)
+    for a, b in zip(ours, theirs, strict=True):
+        assert_within(a.grad, b.grad)
+
+
+@pytest.mark.parametrize(
+    ("norm_first", "activation", "causal"), [(False, "relu", False), (True, "gelu", True)]
+)
+@pytest.mark.parametrize("lengths", [[1] * 5, [3, 70, 1, 17]])
+def test_a_block_is_pytorchs_encoder_layer(session, lengths, norm_first, activation, causal):
+    torch.manual_seed(0)
+    options = {"norm_first": norm_first, "activation": activation, "dropout": 0.0}
+    theirs = torch.nn.TransformerEncoderLayer(64, 4, 96, **options)
+    state = {name: x + 0.1 * torch.randn_like(x) for name, x in theirs.state_dict().items()}
+    x, g = (torch.randn(sum(lengths), 64).double() for _ in range(2))
+    with session:
+        ours = nn.TransformerBlock(64, 4, 96, causal=causal, **options)
+        our_x, our_g = st.Tensor.from_rows(x.tolist()), st.Tensor.from_rows(g.tolist())
+    hyperbolic.state_from_torch(ours, state)
+    theirs.double().load_state_dict(hyperbolic.state_to_torch(ours))
+    assert all((theirs.state_dict()[name] == value).all() for name, value in state.items())
+    out = ours(our_x.requires_grad_(), lengths)
+    out.backward(our_g)
+    masks = [torch.ones(n, n).triu(1).bool() if causal else None for n in lengths]
+    want = torch.cat(list(map(theirs, x.requires_grad_().split(lengths), masks)))
+    want.backward(g)
+    assert_within(out, want)
+    assert_within(our_x.grad, x.grad)
+    for a, b in zip(ours.parameters(), theirs.parameters(), strict=True):
+        assert_within(a.grad, b.grad.T if b.ndim == 2 else b.grad)

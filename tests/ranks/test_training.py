@@ -60,6 +60,16 @@ def with_a_table():
     return net, st.ModuleTrainer(optimizer=optimizer), nn.CrossEntropy(), data
 
 
+def with_padded_sequences():
+    st.manual_seed(0)
+    ids = np.float32([[(i + j) % 3 + 1 if j <= i % 5 else 0 for j in range(5)] for i in range(131)])
+    block = nn.TransformerBlock(8, 2, activation="gelu", causal=True)
+    net = nn.Packed(nn.Sequential(nn.Embedding(4, 8), block, nn.Linear(8, 4)), padding=0)
+    data = st.dataset.from_tensors(ids, np.roll(ids, -1, axis=1))
+    trainer = st.ModuleTrainer(optimizer=optim.SGD(net.parameters(), lr=0.01))
+    return net, trainer, nn.CrossEntropy(ignore_index=0), data
+
+
 def with_parameters_in_the_loss():
     net, _ = plain()
     scale, unused = nn.Parameter(st.Tensor.ones(1, 1)), nn.Parameter(st.Tensor.ones(1, 1))
@@ -79,6 +89,7 @@ def with_parameters_in_the_loss():
         with_a_class_that_does_not_count,
         with_tapes,
         with_a_table,
+        with_padded_sequences,
         with_parameters_in_the_loss,
     ],
 )

@@ -1,8 +1,10 @@
 #pragma once
 
 #include <concepts>
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -192,15 +194,18 @@ class SPIRALTORCH_API BinaryCrossEntropy final : public Loss {
 };
 
 /// -(1/B)ΣΣ t·log softmax(p). The prediction has at least two columns; the target is a column of
-/// class numbers, or rows of probabilities: >= 0, with sum 1 ± 10⁻⁴.
+/// class numbers, or rows of probabilities: >= 0, with sum 1 ± 10⁻⁴. A prediction of B·T tokens
+/// also takes (B, T) class numbers.
 ///
 /// With weights c of the classes, -ΣΣ c_j·t_j·log softmax(p)_j over the sum of the targets' weights
 /// (B for probabilities); with smoothing s, t becomes (1 - s)·t + s/C (Szegedy et al. 2016).
 class SPIRALTORCH_API CrossEntropy final : public Loss {
  public:
   CrossEntropy() = default;
-  /// Finite, >= 0, one a class, not all 0; none: all 1. Smoothing in [0, 1).
-  explicit CrossEntropy(std::vector<double> class_weights, double label_smoothing = 0.0);
+  /// Finite, >= 0, one a class, not all 0; none: all 1. Smoothing in [0, 1). Rows whose class
+  /// number is `ignore_index` are left out of the mean; the loss is 0 if that leaves none.
+  explicit CrossEntropy(std::vector<double> class_weights, double label_smoothing = 0.0,
+                        std::optional<std::int64_t> ignore_index = {});
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
   [[nodiscard]] LossResult value_and_gradient(const Tensor& prediction,
                                               const Tensor& target) const override;
@@ -209,14 +214,20 @@ class SPIRALTORCH_API CrossEntropy final : public Loss {
   [[nodiscard]] std::string repr() const override;
   /// None where all are 1.
   [[nodiscard]] const std::vector<double>& class_weights() const noexcept { return class_weights_; }
-  /// Whether it has neither weights of classes nor smoothing.
-  [[nodiscard]] bool plain() const noexcept { return class_weights_.empty() && smoothing_ == 0.0; }
+  [[nodiscard]] std::optional<std::int64_t> ignore_index() const noexcept { return ignore_index_; }
+  /// Whether it has no weights of classes, no smoothing and no ignored class.
+  [[nodiscard]] bool plain() const noexcept {
+    return class_weights_.empty() && smoothing_ == 0.0 && !ignore_index_;
+  }
 
  private:
+  [[nodiscard]] LossResult evaluate(const Tensor& prediction, const Tensor& target,
+                                    const Tensor* weight) const;
   [[nodiscard]] LossResult by_rows(const Tensor& prediction, const Tensor& target,
                                    const Tensor* weight) const;
   std::vector<double> class_weights_{};
   double smoothing_ = 0.0;
+  std::optional<std::int64_t> ignore_index_{};
 };
 
 }  // namespace nn

@@ -18,15 +18,45 @@
 
 namespace spiraltorch {
 
+/// The points of a projected spiral: a tensor that can be drawn.
+class SPIRALTORCH_API Canvas : public Tensor {
+ public:
+  /// `spiral` has the same steps before the projection, and so the radii that the boundary loses.
+  /// `shape_mismatch`, `curvature`.
+  Canvas(const Tensor& points, const Tensor& spiral, double curvature);
+  [[nodiscard]] const Tensor& spiral() const noexcept { return spiral_; }
+  [[nodiscard]] double curvature() const noexcept { return curvature_; }
+  /// An SVG image of the points in the ball, beside the spiral before the projection.
+  [[nodiscard]] std::string svg() const;
+  /// Writes that image to a file; `io`.
+  void view(const std::string& path) const;
+
+ private:
+  Tensor spiral_;
+  double curvature_;
+};
+
+/// Settings of `ZSpaceProjector`.
+struct ProjectorOptions {
+  /// Rows are multiplied by it before the map. After a `LayerNorm` of D columns, 1/√D keeps them
+  /// away from the boundary.
+  double scale = 1.0;
+  /// Whether `forward` maps points of the ball back instead: logmap0(x)/scale.
+  bool inverse = false;
+};
+
 /// Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the topos'
-/// saturation, mapped by the exponential map at the origin.
+/// saturation, mapped by the exponential map at the origin. In `forward` the topos' `max_volume`
+/// limits a row, not the batch.
 ///
 /// Errors: `curvature_mismatch` for a topos, encoder or biome of another curvature; what the topos'
 /// guard throws; `empty_input` for an empty biome or plan.
 class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
  public:
-  ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder);
+  ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder,
+                  ProjectorOptions options = {});
 
+  [[nodiscard]] const ProjectorOptions& options() const noexcept { return options_; }
   [[nodiscard]] double curvature() const noexcept { return topos_.curvature(); }
   [[nodiscard]] const OpenTopos& topos() const noexcept { return topos_; }
   /// The encoder, if it is a LanguageWaveEncoder; `unsupported` otherwise.
@@ -41,6 +71,8 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
   /// plan.as_points(curvature(), radius) with a third column of 0.
   [[nodiscard]] Tensor project_spiral(const SoT3DPlan& plan,
                                       std::optional<double> radius = {}) const;
+  /// The same points, for drawing.
+  [[nodiscard]] Canvas canvas(const SoT3DPlan& plan, std::optional<double> radius = {}) const;
   /// forward(biome.canopy()), in the shape of one shoot; of a biome of points their hyperbolic
   /// means, biome.canopy(CanopyMode::gyro).
   [[nodiscard]] Tensor reimport_biome(const TensorBiome& biome) const;
@@ -50,6 +82,7 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
   [[nodiscard]] Tensor project(const Tensor& x) const;
   OpenTopos topos_;
   detail::Kept<const TextEncoder> encoder_;
+  ProjectorOptions options_;
 };
 
 }  // namespace spiraltorch

@@ -31,6 +31,10 @@ namespace spiraltorch::ops {
 [[nodiscard]] SPIRALTORCH_API Tensor exp(const Tensor& x);
 /// The natural logarithm.
 [[nodiscard]] SPIRALTORCH_API Tensor log(const Tensor& x);
+/// The sine of an angle in radians.
+[[nodiscard]] SPIRALTORCH_API Tensor sin(const Tensor& x);
+/// The cosine.
+[[nodiscard]] SPIRALTORCH_API Tensor cos(const Tensor& x);
 /// The hyperbolic tangent.
 [[nodiscard]] SPIRALTORCH_API Tensor tanh(const Tensor& x);
 /// Without overflow for any x.

@@ -93,13 +93,11 @@ class SPIRALTORCH_API SpiralSession {
 
   /// Absent arguments mean the session's values; weights default to 1. The session's entropy weight
   /// is for the geometric mode alone.
-  [[nodiscard]] ZSpaceBarycenter barycenter(List<Tensor> densities,
-                                            const std::optional<std::vector<double>>& weights = {},
-                                            std::optional<double> entropy_weight = {},
-                                            std::optional<double> beta_j = {},
-                                            const std::optional<Tensor>& coupling = {},
-                                            BarycenterMode mode = BarycenterMode::geometric,
-                                            const std::optional<Tensor>& positions = {}) const;
+  [[nodiscard]] ZSpaceBarycenter barycenter(
+      List<Tensor> densities, const std::optional<std::vector<double>>& weights = {},
+      std::optional<double> entropy_weight = {}, std::optional<double> beta_j = {},
+      const std::optional<Tensor>& coupling = {}, BarycenterMode mode = BarycenterMode::geometric,
+      const std::optional<Tensor>& positions = {}, bool reweight = false) const;
   /// A tape of the session's curvature, rate and configured guard.
   [[nodiscard]] Hypergrad hypergrad(std::int64_t rows, std::int64_t cols) const;
   /// `tape.accumulate_barycenter_path(barycenter.intermediates)`.

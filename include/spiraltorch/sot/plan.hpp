@@ -132,6 +132,10 @@ class SPIRALTORCH_API SoT3DPlan {
                                        std::optional<bool> only_points = {}) const;
   /// "SoT3DPlan(steps=64, base_radius=1.000, growth=0.080)"; a hyperbolic one tells its spacing.
   [[nodiscard]] std::string repr() const;
+  /// An SVG image of the spiral from above, and of its height by step.
+  [[nodiscard]] std::string svg() const;
+  /// Writes that image to a file; `io`.
+  void view(const std::string& path) const;
 
  private:
   void check_not_empty(std::string_view op) const;

@@ -213,6 +213,8 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] Tensor matmul(const Tensor& o) const;
   [[nodiscard]] Tensor exp() const;
   [[nodiscard]] Tensor log() const;
+  [[nodiscard]] Tensor sin() const;
+  [[nodiscard]] Tensor cos() const;
   [[nodiscard]] Tensor tanh() const;
   [[nodiscard]] Tensor sigmoid() const;
   [[nodiscard]] Tensor relu() const;

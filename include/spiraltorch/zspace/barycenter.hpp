@@ -38,6 +38,7 @@ struct ZSpaceBarycenter {
   double objective;         ///< F(ρ) = kl_energy − γ S + C
   double effective_weight;  ///< W + γ
   std::vector<BarycenterIntermediate> intermediates;
+  std::vector<double> weights{};  ///< W_u as used: the given ones, unless `reweight` changed them
   [[nodiscard]] SPIRALTORCH_API std::string repr() const;
   /// Draws the stages into an SVG file: one row of cells as curves, several rows as heat maps, and
   /// with `colors`, (N, 3) shares of red, green and blue for the N cells, as bars of these colours.
@@ -61,6 +62,9 @@ struct BarycenterOptions {
   BarycenterMode mode = BarycenterMode::geometric;
   /// With transport, (N, d): where the N cells lie, row by row; by default on a grid of step 1.
   std::optional<Tensor> positions{};
+  /// Multiplies W_u by exp(−β Σ_v J_uv D_uv), D_uv = KL(ρ̂_u‖ρ̂_v) + KL(ρ̂_v‖ρ̂_u), and restores the
+  /// sum of the weights: a density counts less the more it disagrees with those coupled to it.
+  bool reweight = false;
 };
 
 /// argmin over the simplex of Σ W_u KL(ρ‖ρ̂_u) − γ S(ρ) + C in closed form: the one-sided KL
@@ -68,7 +72,7 @@ struct BarycenterOptions {
 /// 2009). Densities are of one shape, each divided by its mass; a cell without any counts as the
 /// least of the others, 1e-12 at most. Weights default to 1. C tells how
 /// far the densities are apart, Σ β J_uv (KL(ρ̂_u‖ρ̂_v) + KL(ρ̂_v‖ρ̂_u)) / 2: it does not move the
-/// result.
+/// result, but `reweight` does.
 ///
 /// With `BarycenterMode::transport` the density whose mass is, by squared distance, the least way
 /// from all: a peak at 12 and one at 52 meet at 32. Stage α is the barycenter for the weights

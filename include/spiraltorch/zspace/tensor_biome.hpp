@@ -46,6 +46,10 @@ class SPIRALTORCH_API TensorBiome {
   /// Also forgets the shape.
   void clear();
   [[nodiscard]] std::string repr() const;
+  /// An SVG image of the first two columns of each tensor (at most 24) and of the canopy.
+  [[nodiscard]] std::string svg() const;
+  /// Writes that image to a file; `io`.
+  void view(const std::string& path) const;
 
  private:
   [[nodiscard]] Tensor gyro_canopy() const;

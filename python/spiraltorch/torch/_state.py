@@ -62,6 +62,12 @@ def _places(module: nn.Module, prefix: str = "") -> Iterator[_Place]:
     if isinstance(module, nn.Sequential | nn.ModuleList):
         for number, part in enumerate(module):
             yield from _places(part, f"{prefix}{number}.")
+    elif isinstance(module, nn.Packed | nn.Residual):
+        yield from _places(module.module, f"{prefix}module.")
+    elif isinstance(module, nn.MultiheadAttention):
+        projection, output = module.children()
+        yield from _places(projection, f"{prefix}in_proj_")
+        yield from _places(output, f"{prefix}out_proj.")
     elif is_native and module.children():
         for name, child in _named_children(module):
             yield from _places(child, f"{prefix}{name}.")

@@ -1,6 +1,7 @@
 target_sources(spiraltorch PRIVATE
   affine.cpp
   allocator.cpp
+  attention.cpp
   ball.cpp
   ball_coefficients.cpp
   ball_grad.cpp
@@ -38,6 +39,7 @@ spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp lorentz.cpp lorentz_plane.cp
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
+spiraltorch_kernels(attention simd/attention.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)
 spiraltorch_kernels(rows simd/mlr.cpp simd/norm.cpp simd/loss.cpp)
 spiraltorch_kernels(elements simd/elementwise.cpp simd/reduce.cpp simd/affine.cpp)

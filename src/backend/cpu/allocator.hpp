@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 namespace spiraltorch::cpu {
 
@@ -14,5 +15,20 @@ void release(void* memory, std::size_t bytes) noexcept;
 std::size_t trim();
 /// Memory that this process may use, of the machine and of its container.
 [[nodiscard]] std::size_t whole_memory();
+
+/// Memory of one call.
+class Temporary {
+ public:
+  explicit Temporary(std::int64_t floats)
+      : bytes_(static_cast<std::size_t>(floats) * sizeof(float)), data_(allocate(bytes_)) {}
+  ~Temporary() { release(data_, bytes_); }
+  Temporary(const Temporary&) = delete;
+  Temporary& operator=(const Temporary&) = delete;
+  [[nodiscard]] float* get() const { return static_cast<float*>(data_); }
+
+ private:
+  std::size_t bytes_;
+  void* data_;
+};
 
 }  // namespace spiraltorch::cpu

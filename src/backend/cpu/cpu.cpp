@@ -22,6 +22,7 @@ KernelTable make_table() {
   cpu::register_gather(table);
   cpu::register_matmul(table);
   cpu::register_linear(table);
+  cpu::register_attention(table);
   cpu::register_loss(table);
   cpu::register_norm(table);
   cpu::register_ball(table);

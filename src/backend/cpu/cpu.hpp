@@ -13,6 +13,7 @@ void register_data(KernelTable& table);
 void register_gather(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_linear(KernelTable& table);
+void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
 void register_norm(KernelTable& table);
 void register_ball(KernelTable& table);

@@ -117,6 +117,14 @@ void atan2(const KernelArgs& args) {
   });
 }
 
+void sine(const KernelArgs& args) {
+  each(args, [](auto x) { return std::sin(x(0)); });
+}
+
+void cosine(const KernelArgs& args) {
+  each(args, [](auto x) { return std::cos(x(0)); });
+}
+
 void norm_grad(const KernelArgs& args) {
   each(args, [](auto x) { return x(1) == 0.0F ? 0.0F : x(0) / x(1) * x(2); });
 }
@@ -164,6 +172,8 @@ void register_elementwise(KernelTable& table) {
   set_kernel(table, OpId::relu, unary<UnaryOp::relu>);
   set_kernel(table, OpId::sqrt, unary<UnaryOp::sqrt>);
   set_kernel(table, OpId::clamp, unary<UnaryOp::clamp>);
+  set_kernel(table, OpId::sin, sine);
+  set_kernel(table, OpId::cos, cosine);
   set_kernel(table, OpId::hypot, hypot);
   set_kernel(table, OpId::atan2, atan2);
   set_kernel(table, OpId::norm_grad, norm_grad);

@@ -25,21 +25,6 @@ void linear(const KernelArgs& args) {
             .relu = args.ints[0] != 0});
 }
 
-// Memory of one call.
-class Temporary {
- public:
-  explicit Temporary(std::int64_t floats)
-      : bytes_(static_cast<std::size_t>(floats) * sizeof(float)), data_(allocate(bytes_)) {}
-  ~Temporary() { release(data_, bytes_); }
-  Temporary(const Temporary&) = delete;
-  Temporary& operator=(const Temporary&) = delete;
-  [[nodiscard]] float* get() const { return static_cast<float*>(data_); }
-
- private:
-  std::size_t bytes_;
-  void* data_;
-};
-
 // g where the cut let the result pass, else 0.
 void mask(const float* y, const float* g, float* out, std::int64_t n) {
   constexpr auto kOp = static_cast<std::size_t>(BinaryOp::relu_grad);

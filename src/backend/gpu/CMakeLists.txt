@@ -1,6 +1,7 @@
 # What all cards share: kernels, whose texts are WGSL, and their host side.
 target_sources(spiraltorch PRIVATE
   affine.cpp
+  attention.cpp
   ball.cpp
   ball_grad.cpp
   ball_grad_sums.cpp
@@ -32,7 +33,7 @@ target_sources(spiraltorch PRIVATE
   softmax.cpp
   sort_pairs.cpp
   task.cpp)
-spiraltorch_apart(data.cpp embed.cpp gather.cpp lorentz_plane.cpp loss.cpp mlr.cpp norm.cpp optim.cpp
+spiraltorch_apart(attention.cpp data.cpp embed.cpp gather.cpp lorentz_plane.cpp loss.cpp mlr.cpp norm.cpp optim.cpp
   rank_range.cpp reduce.cpp search.cpp softmax.cpp sort_pairs.cpp)
 
 # Each wgsl/<name>.wgsl becomes the constant spiraltorch::gpu::wgsl::<name>.

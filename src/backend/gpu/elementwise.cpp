@@ -16,6 +16,8 @@ enum class Expression : std::uint8_t {
 #define SPIRALTORCH_UNARY(name, ...) name,
 #define SPIRALTORCH_BINARY(name, ...) name,
 #include "backend/expressions.inc"
+  sin,
+  cos,
   hypot,
   atan2,
   norm_grad,
@@ -34,6 +36,8 @@ constexpr std::array<Named, kExpressions> kTexts{{
 #define SPIRALTORCH_UNARY(name, ...) {#name, #__VA_ARGS__},
 #define SPIRALTORCH_BINARY(name, ...) {#name, #__VA_ARGS__},
 #include "backend/expressions.inc"
+    {"sin", "st_sine(a, 0u)"},
+    {"cos", "st_sine(a, 1u)"},
     {"hypot", "st_hypot(a, b)"},
     {"atan2", "st_atan2(a, b)"},
     {"norm_grad", "select(a / b * c, 0.0, b == 0.0)"},
@@ -155,6 +159,8 @@ void register_elementwise(KernelTable& table) {
   SPIRALTORCH_SAME(sub);
   SPIRALTORCH_SAME(mul);
   SPIRALTORCH_SAME(div);
+  SPIRALTORCH_SAME(sin);
+  SPIRALTORCH_SAME(cos);
   SPIRALTORCH_SAME(hypot);
   SPIRALTORCH_SAME(atan2);
   SPIRALTORCH_SAME(add_scaled);

@@ -12,6 +12,7 @@ const KernelTable& kernels() {
     register_matmul(all);
     register_optim(all);
     register_linear(all);
+    register_attention(all);
     register_loss(all);
     register_norm(all);
     register_reduce(all);

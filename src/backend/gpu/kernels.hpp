@@ -12,6 +12,7 @@ void register_embed(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_optim(KernelTable& table);
 void register_linear(KernelTable& table);
+void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
 void register_norm(KernelTable& table);
 void register_reduce(KernelTable& table);

@@ -31,6 +31,8 @@ const std::vector<Case> kCases{
     {OpId::exp, 1},
     {OpId::log, 1},
     {OpId::tanh, 1},
+    {OpId::sin, 1},
+    {OpId::cos, 1},
     {OpId::sigmoid, 1, {}, 5e-7},
     {OpId::relu, 1, {}, 0.0},
     {OpId::sqrt, 1},

@@ -96,6 +96,38 @@ fn st_tanh(x: f32) -> f32 {
   return select(t, x, is_nan(x));
 }
 
+// 32 bits of 1/(2π), of which the first has the value 2^(31 − first).
+fn turn_bits(first: u32) -> u32 {
+  var words = array<u32, 7>(0u, 0x28be60dbu, 0x9391054au, 0x7f09d5f4u, 0x7d4d3770u, 0x36d8a566u,
+                            0x4f10e410u);
+  let shift = first % 32u;
+  return (words[first / 32u] << shift) | ((words[first / 32u + 1u] >> 1u) >> (31u - shift));
+}
+
+// sin(x + quarters·π/2). Whole turns are removed in integers (Payne & Hanek 1983), so the absolute
+// error is 10⁻⁷ for every x.
+fn st_sine(x: f32, quarters: u32) -> f32 {
+  var r = abs(x);
+  var quadrant = 0u;
+  if (r > 0.785) {
+    let bits = bitcast<u32>(r);
+    let m = (bits & 0x007fffffu) | 0x00800000u;
+    let first = (bits >> 23u) - 118u;
+    let low = turn_bits(first + 32u);
+    let carry = (m & 4095u) * (low >> 14u) + (((m >> 12u) * (low & 16383u)) >> 2u);
+    let turn = m * turn_bits(first) + (((m >> 12u) * (low >> 14u)) >> 6u) + (carry >> 18u);
+    quadrant = (turn + 0x20000000u) >> 30u;
+    r = f32(bitcast<i32>(turn - (quadrant << 30u))) * 1.4629180792671596e-9;
+  }
+  quadrant += quarters;
+  let z = r * r;
+  let odd = fma(fma(fma(z, 1.0 / 362880.0, -1.0 / 5040.0), z, 1.0 / 120.0), z, -1.0 / 6.0);
+  let even = fma(fma(fma(z, 1.0 / 40320.0, -1.0 / 720.0), z, 1.0 / 24.0), z, -0.5);
+  let y = select(fma(odd * z, r, r), fma(even, z, 1.0), quadrant % 2u == 1u);
+  let flip = ((quadrant & 2u) << 30u) ^ select(0u, sign_bit(x), quarters == 0u);
+  return select(nan_value(), bitcast<f32>(bitcast<u32>(y) ^ flip), is_finite(x));
+}
+
 fn both(x: bool, y: bool) -> bool {
   return x && y;
 }

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <concepts>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/ops/attention.hpp"
+
+namespace spiraltorch::nn {
+
+/// A layer whose input has one row per token. The lengths of the sequences come from the call, from
+/// a surrounding `Packed` or from a `SequenceScope`; otherwise the input is one sequence.
+class SPIRALTORCH_API SequenceModule : public Module {
+ public:
+  using Module::operator();
+  Tensor operator()(const Tensor& input, const Sequences& lengths);
+};
+
+/// Adds a trained vector for each position in a sequence; they start as N(0, 0.02²). A sequence
+/// longer than `max_len` is `out_of_range`.
+class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
+ public:
+  LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions");
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_}; }
+  std::string name_;
+  Parameter weight_;
+};
+
+/// Adds sin and cos of t/10000^(2i/dim) to the columns 2i and 2i + 1 of position t (Vaswani et al.
+/// 2017). The table is the buffer "table".
+class SPIRALTORCH_API SinusoidalPositions final : public SequenceModule {
+ public:
+  SinusoidalPositions(std::int64_t max_len, std::int64_t dim);
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override;
+};
+
+/// One row per sequence: the mean of its tokens.
+class SPIRALTORCH_API MeanPooling final : public SequenceModule {
+ public:
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override { return "MeanPooling()"; }
+};
+
+/// One row per sequence: its first token.
+class SPIRALTORCH_API FirstTokenPooling final : public SequenceModule {
+ public:
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] std::string repr() const override { return "FirstTokenPooling()"; }
+};
+
+/// How the batches of a `Packed` hold their sequences.
+struct PackedOptions {
+  std::int64_t token_dim = 1;  ///< each row is a sequence, and a token has this many columns
+  std::optional<std::int64_t>
+      seq_len{};                    ///< instead, each row is a token, and this many a sequence
+  std::optional<double> padding{};  ///< a token with this value in all columns is left out
+};
+
+/// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and gives
+/// the lengths to the sequence layers in it. The result has B rows after pooling, otherwise B·T,
+/// with zeros for padding. `shape_mismatch`; `invalid_value` for a sequence of padding alone.
+///
+/// @code
+///   Packed model(sequential({Embedding(100, 32), TransformerBlock(32, 4), MeanPooling()}),
+///                {.padding = 0});
+/// @endcode
+class SPIRALTORCH_API Packed final : public Module {
+ public:
+  explicit Packed(const ModulePtr& module, PackedOptions options = {});
+  template <class T>
+  requires(!std::same_as<T, Packed> && ModuleValue<T>) explicit Packed(T module,
+                                                                       PackedOptions options = {})
+      : Packed(std::make_shared<T>(std::move(module)), options) {}
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] ModulePtr module() const { return children().at(0); }
+  [[nodiscard]] const PackedOptions& options() const noexcept { return options_; }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  [[nodiscard]] Tensor without_padding(const Tensor& tokens, std::int64_t length, float padding);
+  PackedOptions options_;
+};
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,78 @@
+#pragma once
+
+#include <cstdint>
+#include <initializer_list>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch {
+
+/// How the rows of a tensor divide into sequences: each is a run of consecutive rows, one per
+/// token, without padding. Immutable, and cheap to copy.
+class SPIRALTORCH_API Sequences {
+ public:
+  /// Lengths >= 1 whose sum is below 2³¹, else `invalid_value`; `empty_input`.
+  Sequences(const std::vector<std::int64_t>& lengths);    // NOLINT(google-explicit-constructor)
+  Sequences(std::initializer_list<std::int64_t> lengths)  // NOLINT(google-explicit-constructor)
+      : Sequences(std::vector(lengths)) {}
+  /// `rows` tokens in sequences of one length; `shape_mismatch` unless it divides them.
+  [[nodiscard]] static Sequences uniform(std::int64_t rows, std::int64_t length);
+  /// Those of the innermost `SequenceScope`, or without one all rows as one sequence.
+  /// `shape_mismatch` if the lengths do not add up to `rows`.
+  [[nodiscard]] static Sequences current(std::string_view op, std::int64_t rows);
+
+  [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(offsets()) - 1; }
+  [[nodiscard]] std::int64_t longest() const noexcept;
+  /// The first row of each sequence, then the number of rows.
+  [[nodiscard]] const std::vector<std::int64_t>& offsets() const noexcept;
+  /// The same as int32 (1, count + 1) on a device, where it is cached.
+  [[nodiscard]] IndexTensor offsets(DeviceId device) const;
+
+ private:
+  struct State;
+  std::shared_ptr<State> state_;
+};
+
+/// While it lives, attention and the sequence layers of this thread divide their rows in this way,
+/// however deeply they are nested in other modules. Without lengths nothing changes.
+class SPIRALTORCH_API SequenceScope {
+ public:
+  explicit SequenceScope(std::optional<Sequences> lengths);
+  ~SequenceScope();
+  SequenceScope(const SequenceScope&) = delete;
+  SequenceScope& operator=(const SequenceScope&) = delete;
+
+ private:
+  std::optional<Sequences> lengths_;
+  const Sequences* before_;
+};
+
+namespace ops {
+
+/// Settings of `attention`.
+struct AttentionOptions {
+  std::int64_t heads = 1;              ///< each has D/heads consecutive columns
+  std::optional<Sequences> lengths{};  ///< by default `Sequences::current`
+  bool causal = false;                 ///< whether a token attends only to itself and earlier ones
+};
+
+/// softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q, k, v and the
+/// result are (tokens, D) and d = D/heads. Scores are never stored, so memory is linear in the
+/// length (Dao et al. 2022). `shape_mismatch`, `invalid_value`, `device`.
+///
+/// @code
+///   Tensor y = ops::attention(q, k, v, {.heads = 4, .lengths = Sequences{5, 3}, .causal = true});
+/// @endcode
+[[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& q, const Tensor& k, const Tensor& v,
+                                               const AttentionOptions& options = {});
+/// The same of q, k and v side by side, (tokens, 3·D), as one matrix product gives them.
+[[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& qkv, const AttentionOptions& options);
+
+}  // namespace ops
+}  // namespace spiraltorch

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <nanobind/stl/string.h>
+
+#include <string>
+
+#include "arrays.hpp"
+#include "bind.hpp"
+
+/// Binds `svg` and `view`, and has notebooks show the image.
+template <class T, class... Bases>
+void def_drawing(nb::class_<T, Bases...>& c, const char* doc) {
+  c.def("svg", &T::svg, doc).def("_repr_svg_", &T::svg);
+  c.def(
+      "view", [](const T& self, GivenPath path) { self.view(path_of(path)); }, nb::arg("path"),
+      "Writes the image of svg() to a file.");
+}

@@ -1,0 +1,247 @@
+#include "backend/cpu/simd/attention.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <limits>
+
+#include "backend/cpu/simd/gemm.hpp"
+#include "backend/cpu/simd/level.hpp"
+#include "backend/cpu/simd/targets.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "backend/cpu/simd/attention.cpp"
+#include "hwy/foreach_target.h"
+// Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/math-inl.hpp"
+#include "hwy/highway.h"
+
+// A panel has one query per lane and one line per key or column. So the softmax needs no sums
+// across lanes, and the micro-kernel of the matrix product reads keys and values in place.
+HWY_BEFORE_NAMESPACE();
+namespace spiraltorch::cpu::HWY_NAMESPACE {
+namespace {
+
+namespace hn = hwy::HWY_NAMESPACE;
+using D = hn::ScalableTag<float>;
+using V = hn::Vec<D>;
+
+constexpr std::int64_t kLanes = hn::MaxLanes(D());
+constexpr std::int64_t kLine = 2 * kLanes;  // the micro-kernel's NR
+constexpr float kNever = -std::numeric_limits<float>::infinity();
+static_assert(kLine <= kAttentionQueries);
+
+// The queries of one panel.
+struct Queries {
+  Queries(const AttentionHead& h, std::int64_t begin, std::int64_t end)
+      : first(begin),
+        count(std::min(kLine, end - begin)),
+        lanes(count > kLanes ? kLine : kLanes),
+        keys(h.causal ? begin + count : h.length) {}
+  std::int64_t first, count;
+  std::int64_t lanes;  // count, rounded up to whole vectors
+  std::int64_t keys;   // that any of them attends to
+};
+
+// c (rows × cols) = a (rows × depth) · panel.
+struct PanelProduct {
+  MatrixView a;
+  std::int64_t rows, depth;
+  const float* panel;
+  float* c;
+  std::int64_t cols;
+  bool accumulate = false;
+  std::int64_t c_stride = kLine;
+};
+
+void multiply(const GemmTable& gemm, const PanelProduct& p) {
+  const std::int64_t tiles = (p.rows + gemm.tile_rows - 1) / gemm.tile_rows;
+  const std::int64_t step = (p.rows + tiles - 1) / tiles;
+  for (std::int64_t i = 0; i < p.rows; i += step) {
+    gemm.tile({p.a.data + i * p.a.row_stride, p.a.row_stride, p.a.col_stride, p.panel, kLine,
+               p.c + i * p.c_stride, p.c_stride, std::min(step, p.rows - i), p.cols, p.depth,
+               p.accumulate});
+  }
+}
+
+// The queries' rows of x, times a factor, as a panel of `width` lines.
+void to_panel(const float* x, std::int64_t stride, const Queries& q, std::int64_t width,
+              float factor, float* panel) {
+  if (q.count < q.lanes) std::fill_n(panel, width * kLine, 0.0F);
+  for (std::int64_t i = 0; i < q.count; ++i) {
+    const float* row = x + (q.first + i) * stride;
+    for (std::int64_t c = 0; c < width; ++c) panel[c * kLine + i] = row[c] * factor;
+  }
+}
+
+void from_panel(const float* panel, const Queries& q, std::int64_t width, float* x,
+                std::int64_t stride) {
+  for (std::int64_t i = 0; i < q.count; ++i) {
+    float* row = x + (q.first + i) * stride;
+    for (std::int64_t c = 0; c < width; ++c) row[c] = panel[c * kLine + i];
+  }
+}
+
+void scale_lines(float* column, std::int64_t lines, V factor) {
+  for (float* at = column; at < column + lines * kLine; at += kLine) {
+    hn::Store(hn::Mul(hn::Load(D(), at), factor), D(), at);
+  }
+}
+
+// eˣ, without the subnormal results that slow the products down.
+HWY_INLINE V weight_of(V x) {
+  return hn::IfThenZeroElse(hn::Lt(x, hn::Set(D(), -69.0F)), safe_exp(D(), x));
+}
+
+float scale_of(const AttentionHead& h) { return 1.0F / std::sqrt(static_cast<float>(h.width)); }
+
+// Scores of the keys from `key` on, −∞ where they are masked. Returns the number of keys.
+std::int64_t score(const AttentionHead& h, const Queries& q, std::int64_t key, const float* queries,
+                   float* scores) {
+  const std::int64_t keys = std::min(kAttentionKeys, q.keys - key), stride = 3 * h.dim;
+  multiply(gemm_table(),
+           {{h.qkv + key * stride + h.dim, stride, 1}, keys, h.width, queries, scores, q.lanes});
+  if (!h.causal) return keys;
+  for (std::int64_t j = std::max(key, q.first); j < key + keys; ++j) {
+    std::fill_n(scores + (j - key) * kLine, j - q.first, kNever);
+  }
+  return keys;
+}
+
+// One step of the online softmax for a vector of queries: scores become weights relative to the new
+// maximum. Returns the factor that converts what was summed relative to the old one.
+HWY_INLINE V softmax_step(float* scores, std::int64_t keys, float* tops, float* sums) {
+  const D d;
+  const V before = hn::Load(d, tops);
+  V top = before, sum = hn::Zero(d);
+  for (std::int64_t j = 0; j < keys; ++j) top = hn::Max(top, hn::Load(d, scores + j * kLine));
+  for (std::int64_t j = 0; j < keys; ++j) {
+    const V weight = weight_of(hn::Sub(hn::Load(d, scores + j * kLine), top));
+    hn::Store(weight, d, scores + j * kLine);
+    sum = hn::Add(sum, weight);
+  }
+  const V factor = weight_of(hn::Sub(before, top));
+  hn::Store(top, d, tops);
+  hn::Store(hn::MulAdd(hn::Load(d, sums), factor, sum), d, sums);
+  return factor;
+}
+
+void forward_panel(const AttentionHead& h, const Queries& q) {
+  const D d;
+  const std::int64_t stride = 3 * h.dim;
+  float* scores = h.scratch;
+  float* queries = scores + kAttentionKeys * kLine;
+  float* result = queries + h.width * kLine;
+  HWY_ALIGN float tops[kLine];
+  HWY_ALIGN float sums[kLine] = {};
+  std::fill_n(tops, kLine, kNever);
+  to_panel(h.qkv, stride, q, h.width, scale_of(h), queries);
+  for (std::int64_t key = 0; key < q.keys; key += kAttentionKeys) {
+    const std::int64_t keys = score(h, q, key, queries, scores);
+    for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
+      const V factor = softmax_step(scores + i, keys, tops + i, sums + i);
+      if (key > 0) scale_lines(result + i, h.width, factor);
+    }
+    const MatrixView values{h.qkv + key * stride + 2 * h.dim, 1, stride};
+    multiply(gemm_table(), {values, h.width, keys, scores, result, q.lanes, key > 0});
+  }
+  for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
+    const V sum = hn::Load(d, sums + i);
+    scale_lines(result + i, h.width, hn::Div(hn::Set(d, 1.0F), sum));
+    hn::Store(hn::Add(hn::Load(d, tops + i), safe_log(d, sum)), d, tops + i);
+  }
+  from_panel(result, q, h.width, h.out, h.dim);
+  std::copy_n(tops, q.count, h.log_sums + q.first);
+}
+
+void forward(const AttentionHead& h, std::int64_t begin, std::int64_t end) {
+  for (; begin < end; begin += kLine) forward_panel(h, Queries(h, begin, end));
+}
+
+// For a vector of queries, scores become weights, and the gradients by the weights those by q·k.
+HWY_INLINE void softmax_backward(float* scores, float* slopes, std::int64_t keys, V log_sum,
+                                 V mean_slope, float scale) {
+  const D d;
+  for (std::int64_t at = 0; at < keys * kLine; at += kLine) {
+    const V weight = weight_of(hn::Sub(hn::Load(d, scores + at), log_sum));
+    const V excess = hn::Mul(hn::Sub(hn::Load(d, slopes + at), mean_slope), hn::Set(d, scale));
+    hn::Store(weight, d, scores + at);
+    hn::Store(hn::Mul(weight, excess), d, slopes + at);
+  }
+}
+
+void backward_panel(const AttentionHead& h, const Queries& q) {
+  const D d;
+  const GemmTable& gemm = gemm_table();
+  const std::int64_t stride = 3 * h.dim, room = (h.width + kLine) * kLine;
+  float* scores = h.scratch;
+  float* slopes = scores + kAttentionKeys * kLine;
+  float* queries = slopes + kAttentionKeys * kLine;
+  float *g = queries + room, *by_q = g + room, *q_rows = by_q + room, *g_rows = q_rows + room;
+  to_panel(h.qkv, stride, q, h.width, scale_of(h), queries);
+  to_panel(h.g, h.dim, q, h.width, 1.0F, g);
+  to_panel(h.out, h.dim, q, h.width, 1.0F, by_q);
+  gemm.pack_b({h.qkv + q.first * stride, stride, 1}, q.count, h.width, q_rows);
+  gemm.pack_b({h.g + q.first * h.dim, h.dim, 1}, q.count, h.width, g_rows);
+  HWY_ALIGN float log_sums[kLine] = {};
+  HWY_ALIGN float means[kLine];  // ⟨g, out⟩, the weighted mean of the gradients by the weights
+  std::copy_n(h.log_sums + q.first, q.count, log_sums);
+  for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
+    V sum = hn::Zero(d);
+    for (std::int64_t at = i; at < h.width * kLine; at += kLine) {
+      sum = hn::MulAdd(hn::Load(d, g + at), hn::Load(d, by_q + at), sum);
+    }
+    hn::Store(sum, d, means + i);
+  }
+  for (std::int64_t key = 0; key < q.keys; key += kAttentionKeys) {
+    const std::int64_t keys = score(h, q, key, queries, scores);
+    const float* k = h.qkv + key * stride + h.dim;
+    multiply(gemm, {{k + h.dim, stride, 1}, keys, h.width, g, slopes, q.lanes});
+    for (std::int64_t i = 0; i < q.lanes; i += kLanes) {
+      softmax_backward(scores + i, slopes + i, keys, hn::Load(d, log_sums + i),
+                       hn::Load(d, means + i), scale_of(h));
+    }
+    multiply(gemm, {{k, 1, stride}, h.width, keys, slopes, by_q, q.lanes, key > 0});
+    for (std::int64_t c = 0; c < h.width; c += kLine) {
+      const auto add = [&](const float* weights, const float* rows, std::int64_t part) {
+        float* to = h.by_qkv + key * stride + part * h.dim + c;
+        const std::int64_t cols = std::min(kLine, h.width - c);
+        const MatrixView by_key{weights, kLine, 1};
+        multiply(gemm, {by_key, keys, q.count, rows + c * q.count, to, cols, true, stride});
+      };
+      add(slopes, q_rows, 1);
+      add(scores, g_rows, 2);
+    }
+  }
+  from_panel(by_q, q, h.width, h.by_qkv, stride);
+}
+
+void backward(const AttentionHead& h) {
+  for (std::int64_t j = 0; j < h.length; ++j) {
+    std::fill_n(h.by_qkv + (3 * j + 1) * h.dim, h.width, 0.0F);
+    std::fill_n(h.by_qkv + (3 * j + 2) * h.dim, h.width, 0.0F);
+  }
+  for (std::int64_t begin = 0; begin < h.length; begin += kLine) {
+    if (begin % 256 == 128) check_interrupt();
+    backward_panel(h, Queries(h, begin, h.length));
+  }
+}
+
+}  // namespace
+const AttentionTable kAttention{forward, backward};
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#if HWY_ONCE
+namespace spiraltorch::cpu {
+
+const AttentionTable& attention_table() {
+  static const SimdVersion<AttentionTable> kVersions[] = {
+#define SPIRALTORCH_SIMD_TABLE kAttention
+#include "backend/cpu/simd/versions.inc"
+  };
+  return pick_version<AttentionTable>(kVersions);
+}
+
+}  // namespace spiraltorch::cpu
+#endif

@@ -1,0 +1,245 @@
+// Attention by tiles of TILE tokens of one sequence and head. A workgroup owns a tile of the result
+// and walks over the tiles of the other tokens. Thread (x, y) has the own tokens y + SIDE·i, which
+// are the components of its vectors. Needs math.
+// PASS 0: out and log_sums. 1: the means ⟨g, out⟩. 2: the gradients by q, k and v.
+struct Params { rows: u32, heads: u32, sequences: u32, tiles: u32, causal: u32, scale: f32 }
+@group(0) @binding(0) var<uniform> p: Params;
+@group(0) @binding(1) var<storage, read_write> qkv: array<f32>;
+@group(0) @binding(2) var<storage, read_write> offsets: array<u32>;
+@group(0) @binding(3) var<storage, read_write> out: array<f32>;
+@group(0) @binding(4) var<storage, read_write> log_sums: array<f32>;
+@group(0) @binding(5) var<storage, read_write> g: array<f32>;
+@group(0) @binding(6) var<storage, read_write> means: array<f32>;
+@group(0) @binding(7) var<storage, read_write> by_qkv: array<f32>;
+
+const SIDE: u32 = TILE / 4u;
+const LINE: u32 = SIDE + 1u;  // padded, so that lines lie in different banks
+const CHUNKS: u32 = (WIDTH + TILE - 1u) / TILE;  // of a head's columns
+const Q: u32 = 0u;
+const K: u32 = 1u;
+const V: u32 = 2u;
+const G: u32 = 3u;
+const OUT: u32 = 4u;
+const LOWEST: f32 = -3.0e38;
+
+var<workgroup> left: array<vec4<f32>, TILE * LINE>;
+var<workgroup> right: array<vec4<f32>, TILE * LINE>;
+var<workgroup> exchange: array<vec4<f32>, SIDE * SIDE>;
+var<workgroup> found: vec4<u32>;
+
+// The sequence's first row and its length; `own` is the tile's first token.
+struct Place { start: u32, length: u32, own: u32, head: u32, x: u32, y: u32 }
+// For the other tokens x + SIDE·i, or for the columns 4x + i.
+struct Block { a: vec4<f32>, b: vec4<f32>, c: vec4<f32>, d: vec4<f32> }
+
+fn filled(v: vec4<f32>) -> Block { return Block(v, v, v, v); }
+fn times(s: Block, v: vec4<f32>) -> Block { return Block(s.a * v, s.b * v, s.c * v, s.d * v); }
+fn spaced(first: u32) -> vec4<u32> { return first + SIDE * vec4<u32>(0u, 1u, 2u, 3u); }
+fn exps(v: vec4<f32>) -> vec4<f32> { return vec4<f32>(exp(v.x), exp(v.y), exp(v.z), exp(v.w)); }
+
+fn entry(at: Place, source: u32, token: u32, col: u32) -> f32 {
+  if (token >= at.length || col >= WIDTH) { return 0.0; }
+  let dim = p.heads * WIDTH;
+  let row = at.start + token;
+  let i = at.head * WIDTH + col;
+  if (PASS > 0u && source == G) { return g[row * dim + i]; }
+  if (PASS == 1u) { return out[row * dim + i]; }
+  return qkv[(3u * row + source) * dim + i];
+}
+
+fn four(at: Place, source: u32, token: u32, col: u32) -> vec4<f32> {
+  return vec4<f32>(entry(at, source, token, col), entry(at, source, token, col + 1u),
+                   entry(at, source, token, col + 2u), entry(at, source, token, col + 3u));
+}
+
+// This thread's share of the tile that begins at (token, col).
+fn fetch(at: Place, source: u32, token: u32, col: u32) -> Block {
+  let t = spaced(token + at.y);
+  let c = col + 4u * at.x;
+  return Block(four(at, source, t.x, c), four(at, source, t.y, c), four(at, source, t.z, c),
+               four(at, source, t.w, c));
+}
+
+// Shares two tiles with the workgroup: l in the lines `line` + SIDE·i of `left`, r in `right`.
+fn share(at: Place, l: Block, line: u32, slot: u32, r: Block) {
+  let i = spaced(line) * LINE + slot;
+  let j = spaced(at.y) * LINE + at.x;
+  workgroupBarrier();
+  left[i.x] = l.a; left[i.y] = l.b; left[i.z] = l.c; left[i.w] = l.d;
+  right[j.x] = r.a; right[j.y] = r.b; right[j.z] = r.c; right[j.w] = r.d;
+  workgroupBarrier();
+}
+
+fn dot_onto(sum: f32, u: vec4<f32>, v: vec4<f32>) -> f32 {
+  return fma(u.w, v.w, fma(u.z, v.z, fma(u.y, v.y, fma(u.x, v.x, sum))));
+}
+fn dots_onto(sum: vec4<f32>, u: Block, v: vec4<f32>) -> vec4<f32> {
+  return vec4<f32>(dot_onto(sum.x, u.a, v), dot_onto(sum.y, u.b, v), dot_onto(sum.z, u.c, v),
+                   dot_onto(sum.w, u.d, v));
+}
+
+// Inner products of the own tokens' rows of `mine` and the other tokens' rows of `theirs`.
+fn products(at: Place, mine: u32, theirs: u32, other: u32) -> Block {
+  var s = filled(vec4<f32>());
+  for (var col = 0u; col < WIDTH; col += TILE) {
+    share(at, fetch(at, mine, at.own, col), at.y, at.x, fetch(at, theirs, other, col));
+    for (var c = 0u; c < min(SIDE, (WIDTH + 3u) / 4u); c++) {
+      let i = spaced(at.y) * LINE + c;
+      let j = spaced(at.x) * LINE + c;
+      let u = Block(left[i.x], left[i.y], left[i.z], left[i.w]);
+      s = Block(dots_onto(s.a, u, right[j.x]), dots_onto(s.b, u, right[j.y]),
+                dots_onto(s.c, u, right[j.z]), dots_onto(s.d, u, right[j.w]));
+    }
+  }
+  return s;
+}
+
+// sum + weights · (the other tokens' rows of `source`), for the columns from `col` on.
+fn weighted(at: Place, sum: Block, weights: Block, source: u32, other: u32, col: u32) -> Block {
+  share(at, weights, at.x, at.y, fetch(at, source, other, col));
+  var s = sum;
+  for (var j = 0u; j < min(TILE, at.length - other); j++) {
+    let w = left[j * LINE + at.y];
+    let v = right[j * LINE + at.x];
+    s = Block(fma(w, v.xxxx, s.a), fma(w, v.yyyy, s.b), fma(w, v.zzzz, s.c), fma(w, v.wwww, s.d));
+  }
+  return s;
+}
+
+// The maximum or the sum over the threads that have the same own tokens.
+fn across(at: Place, v: vec4<f32>, is_max: bool) -> vec4<f32> {
+  workgroupBarrier();
+  exchange[at.x * SIDE + at.y] = v;
+  workgroupBarrier();
+  var total = exchange[at.y];
+  for (var x = 1u; x < SIDE; x++) {
+    let next = exchange[x * SIDE + at.y];
+    total = select(total + next, max(total, next), is_max);
+  }
+  return total;
+}
+
+// Scaled scores with one other token, LOWEST where the pair is masked.
+fn masked(at: Place, s: vec4<f32>, token: u32, own_queries: bool) -> vec4<f32> {
+  if (token >= at.length) { return vec4<f32>(LOWEST); }
+  if (p.causal == 0u) { return s * p.scale; }
+  let own = spaced(at.own + at.y);
+  let future = select(own > vec4<u32>(token), own < vec4<u32>(token), own_queries);
+  return select(s * p.scale, vec4<f32>(LOWEST), future);
+}
+
+fn put(at: Place, part: u32, i: u32, col: u32, v: vec4<f32>) {
+  let token = at.own + at.y + SIDE * i;
+  if (token >= at.length) { return; }
+  for (var c = 0u; c < 4u; c++) {
+    if (col + c >= WIDTH) { break; }
+    let row = select(3u * (at.start + token) + part, at.start + token, PASS == 0u);
+    let to = (row * p.heads + at.head) * WIDTH + col + c;
+    if (PASS == 0u) { out[to] = v[c]; } else { by_qkv[to] = v[c]; }
+  }
+}
+fn put_block(at: Place, part: u32, col: u32, s: Block) {
+  let c = col + 4u * at.x;
+  put(at, part, 0u, c, vec4<f32>(s.a.x, s.b.x, s.c.x, s.d.x));
+  put(at, part, 1u, c, vec4<f32>(s.a.y, s.b.y, s.c.y, s.d.y));
+  put(at, part, 2u, c, vec4<f32>(s.a.z, s.b.z, s.c.z, s.d.z));
+  put(at, part, 3u, c, vec4<f32>(s.a.w, s.b.w, s.c.w, s.d.w));
+}
+
+// Where a query's log sum and mean are; the last query stands in for those beyond it.
+fn slots(at: Place, tokens: vec4<u32>) -> vec4<u32> {
+  return at.head * p.rows + at.start + min(tokens, vec4<u32>(at.length - 1u));
+}
+fn put_per_query(at: Place, v: vec4<f32>) {
+  let tokens = spaced(at.own + at.y);
+  let to = slots(at, tokens);
+  for (var i = 0u; i < 4u; i++) {
+    if (tokens[i] >= at.length) { break; }
+    if (PASS == 0u) { log_sums[to[i]] = v[i]; } else { means[to[i]] = v[i]; }
+  }
+}
+fn per_query(at: Place, other: u32, own_queries: bool, of_means: bool) -> Block {
+  let i = slots(at, spaced(select(other + at.x, at.own + at.y, own_queries)));
+  var v = vec4<f32>(log_sums[i.x], log_sums[i.y], log_sums[i.z], log_sums[i.w]);
+  if (of_means) { v = vec4<f32>(means[i.x], means[i.y], means[i.z], means[i.w]); }
+  if (own_queries) { return filled(v); }
+  return Block(v.xxxx, v.yyyy, v.zzzz, v.wwww);
+}
+
+fn scores(at: Place, other: u32, own_queries: bool) -> Block {
+  let s = products(at, select(K, Q, own_queries), select(Q, K, own_queries), other);
+  let t = spaced(other + at.x);
+  return Block(masked(at, s.a, t.x, own_queries), masked(at, s.b, t.y, own_queries),
+               masked(at, s.c, t.z, own_queries), masked(at, s.d, t.w, own_queries));
+}
+fn weights_of(s: Block, top: Block) -> Block {
+  return Block(exps(s.a - top.a), exps(s.b - top.b), exps(s.c - top.c), exps(s.d - top.d));
+}
+
+fn forward(at: Place, col: u32) {
+  var top = vec4<f32>(LOWEST);
+  var sum = vec4<f32>();
+  var result = filled(vec4<f32>());
+  let end = select(at.own + 1u, at.length, p.causal == 0u);
+  for (var other = 0u; other < end; other += TILE) {
+    let s = scores(at, other, true);
+    let higher = across(at, max(top, max(max(s.a, s.b), max(s.c, s.d))), true);
+    let w = weights_of(s, filled(higher));
+    let factor = exps(top - higher);
+    sum = sum * factor + ((w.a + w.b) + (w.c + w.d));
+    result = weighted(at, times(result, factor), w, V, other, col);
+    top = higher;
+  }
+  sum = across(at, sum, false);
+  put_block(at, 0u, col, times(result, 1.0 / sum));
+  if (col > 0u || at.x > 0u) { return; }
+  put_per_query(at, top + vec4<f32>(st_log(sum.x), st_log(sum.y), st_log(sum.z), st_log(sum.w)));
+}
+
+fn backward(at: Place, part: u32, col: u32) {
+  let own_queries = part == Q;
+  let begin = select(0u, at.own, p.causal == 1u && !own_queries);
+  let end = select(at.length, at.own + 1u, p.causal == 1u && own_queries);
+  var result = filled(vec4<f32>());
+  for (var other = begin; other < end; other += TILE) {
+    let s = scores(at, other, own_queries);
+    var w = weights_of(s, per_query(at, other, own_queries, false));
+    if (part != V) {
+      let e = products(at, select(V, G, own_queries), select(G, V, own_queries), other);
+      let m = per_query(at, other, own_queries, true);
+      w = Block(w.a * (e.a - m.a), w.b * (e.b - m.b), w.c * (e.c - m.c), w.d * (e.d - m.d));
+    }
+    result = weighted(at, result, w, select(K - part, G, part == V), other, col);
+  }
+  put_block(at, part, col, times(result, vec4<f32>(select(p.scale, 1.0, part == V))));
+}
+
+// Sequence s has the tile numbers from offsets[s]/TILE + s on; the last of them may be empty.
+fn find(tile: u32) -> vec4<u32> {
+  var low = 0u;
+  var high = p.sequences;
+  while (high - low > 1u) {
+    let middle = (low + high) / 2u;
+    if (offsets[middle] / TILE + middle <= tile) { low = middle; } else { high = middle; }
+  }
+  let start = offsets[low];
+  return vec4<u32>(start, offsets[low + 1u] - start, (tile - low - start / TILE) * TILE, 0u);
+}
+
+@compute @workgroup_size(WG)
+fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
+        @builtin(local_invocation_index) lid: u32) {
+  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+  let job = group / (p.heads * p.tiles);  // a part of the gradient and a chunk of columns
+  if (job >= select(select(3u * CHUNKS, 1u, PASS == 1u), CHUNKS, PASS == 0u)) { return; }
+  if (lid == 0u) { found = find(group / p.heads % p.tiles); }
+  let tile = workgroupUniformLoad(&found);
+  if (tile.z >= tile.y) { return; }
+  let at = Place(tile.x, tile.y, tile.z, group % p.heads, lid % SIDE, lid / SIDE);
+  if (PASS == 0u) { forward(at, job * TILE); }
+  if (PASS == 2u) { backward(at, job / CHUNKS, job % CHUNKS * TILE); }
+  if (PASS == 1u) {
+    let s = products(at, G, OUT, at.own);
+    if (at.x == at.y) { put_per_query(at, vec4<f32>(s.a.x, s.b.y, s.c.z, s.d.w)); }
+  }
+}

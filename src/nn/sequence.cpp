@@ -1,0 +1,164 @@
+#include "spiraltorch/nn/sequence.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <numeric>
+#include <utility>
+
+#include "base/type.hpp"
+#include "nn/init.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/gather.hpp"
+
+namespace spiraltorch::nn {
+namespace {
+
+IndexTensor row_numbers(const std::vector<std::int64_t>& rows, DeviceId device) {
+  return IndexTensor::from_values(1, std::ssize(rows), rows, ElementType::i32, device);
+}
+
+// `count` rows of zeros, to which the rows of x are added.
+Tensor sum_into(std::int64_t count, const std::vector<std::int64_t>& rows, const Tensor& x) {
+  const Tensor zeros(count, x.cols(), {.requires_grad = false, .device = x.device()});
+  return ops::index_add(zeros, row_numbers(rows, x.device()), x);
+}
+
+Shape position_shape(std::string_view op, std::int64_t max_len, std::int64_t dim) {
+  check_size(op, "max_len", max_len);
+  check_size(op, "dim", dim);
+  return {max_len, dim};
+}
+
+Tensor initial_positions(Shape shape) { return Tensor::randn(shape.rows, shape.cols) * 0.02; }
+
+Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) {
+  check_tokens(op, x, table.cols());
+  const Sequences sequences = Sequences::current(op, x.rows());
+  if (sequences.longest() > table.rows()) {
+    fail(Errc::out_of_range, op,
+         text("a sequence has ", sequences.longest(), " tokens, but max_len is ", table.rows()));
+  }
+  const auto& offsets = sequences.offsets();
+  std::vector<std::int64_t> positions(static_cast<std::size_t>(x.rows()));
+  for (std::size_t s = 1; s < offsets.size(); ++s) {
+    std::iota(positions.begin() + offsets[s - 1], positions.begin() + offsets[s], 0);
+  }
+  return x + ops::index_select(table, row_numbers(positions, table.device()));
+}
+
+bool is_pooling(const ModulePtr& module) {
+  return find_type<const MeanPooling>(module.get()) != nullptr ||
+         find_type<const FirstTokenPooling>(module.get()) != nullptr;
+}
+
+}  // namespace
+
+Tensor SequenceModule::operator()(const Tensor& input, const Sequences& lengths) {
+  const SequenceScope scope(lengths);
+  return forward(input);
+}
+
+LearnedPositions::LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name)
+    : name_(std::move(name)),
+      weight_(initial_positions(position_shape("LearnedPositions", max_len, dim))) {
+  register_parameter(name_ + "::weight", weight_);
+}
+
+Tensor LearnedPositions::forward(const Tensor& input) {
+  return add_positions("LearnedPositions", input, weight_);
+}
+
+std::string LearnedPositions::repr() const {
+  return text("LearnedPositions(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "')");
+}
+
+SinusoidalPositions::SinusoidalPositions(std::int64_t max_len, std::int64_t dim) {
+  const Shape shape = position_shape("SinusoidalPositions", max_len, dim);
+  const auto entry = [dim](std::int64_t t, std::int64_t j) {
+    const double power = static_cast<double>(j - j % 2) / static_cast<double>(dim);
+    const double angle = static_cast<double>(t) / std::pow(10000.0, power);
+    return j % 2 == 0 ? std::sin(angle) : std::cos(angle);
+  };
+  register_buffer("table", Tensor::from_fn(shape.rows, shape.cols, entry));
+}
+
+Tensor SinusoidalPositions::forward(const Tensor& input) {
+  const Tensor table = named_buffers().at(0).second;
+  return add_positions("SinusoidalPositions", input, table.to(input.device()));
+}
+
+std::string SinusoidalPositions::repr() const {
+  return text("SinusoidalPositions", to_text(named_buffers().at(0).second.shape()));
+}
+
+Tensor MeanPooling::forward(const Tensor& input) {
+  const Sequences sequences = Sequences::current("MeanPooling", input.rows());
+  const auto& offsets = sequences.offsets();
+  std::vector<std::int64_t> owners;
+  std::vector<double> lengths;
+  for (std::size_t s = 1; s < offsets.size(); ++s) {
+    owners.resize(static_cast<std::size_t>(offsets[s]), std::ssize(lengths));
+    lengths.push_back(static_cast<double>(offsets[s] - offsets[s - 1]));
+  }
+  return sum_into(sequences.count(), owners, input) /
+         Tensor(sequences.count(), 1, std::span<const double>(lengths), {.device = input.device()});
+}
+
+Tensor FirstTokenPooling::forward(const Tensor& input) {
+  auto starts = Sequences::current("FirstTokenPooling", input.rows()).offsets();
+  starts.pop_back();
+  return ops::index_select(input, row_numbers(starts, input.device()));
+}
+
+Packed::Packed(const ModulePtr& module, PackedOptions options) : options_(options) {
+  check_size("Packed", "token_dim", options.token_dim);
+  check_size("Packed", "seq_len", options.seq_len.value_or(1));
+  require(!options.seq_len || options.token_dim == 1, Errc::invalid_value, "Packed",
+          "give token_dim if rows are sequences or seq_len if rows are tokens, but not both");
+  require(std::isfinite(options.padding.value_or(0.0)), Errc::non_finite, "Packed",
+          "padding must be a finite number");
+  register_module("module", module);
+}
+
+Tensor Packed::forward(const Tensor& input) {
+  if (input.cols() % options_.token_dim != 0) {
+    fail(Errc::shape_mismatch, "Packed",
+         text("cannot divide ", input.cols(), " columns into tokens of ", options_.token_dim));
+  }
+  const std::int64_t length = options_.seq_len.value_or(input.cols() / options_.token_dim);
+  const Tensor tokens = options_.seq_len ? input : input.reshape(-1, options_.token_dim);
+  const SequenceScope scope(Sequences::uniform(tokens.rows(), length));
+  if (!options_.padding) return module()->forward(tokens);
+  return without_padding(tokens, length, static_cast<float>(*options_.padding));
+}
+
+Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float padding) {
+  const auto values = tokens.detach().host();
+  std::vector<std::int64_t> rows, lengths(static_cast<std::size_t>(tokens.rows() / length));
+  for (std::int64_t i = 0; i < tokens.rows(); ++i) {
+    const float* token = values.get() + i * tokens.cols();
+    if (std::count(token, token + tokens.cols(), padding) == tokens.cols()) continue;
+    rows.push_back(i);
+    ++lengths[static_cast<std::size_t>(i / length)];
+  }
+  if (const auto empty = std::find(lengths.begin(), lengths.end(), 0); empty != lengths.end()) {
+    fail(Errc::invalid_value, "Packed",
+         text("sequence ", empty - lengths.begin(), " has only padding; leave it out"));
+  }
+  const SequenceScope scope(lengths);
+  Tensor out = module()->forward(ops::index_select(tokens, row_numbers(rows, tokens.device())));
+  const auto parts = descendants();
+  if (out.rows() != std::ssize(rows) || std::any_of(parts.begin(), parts.end(), is_pooling))
+    return out;
+  return sum_into(tokens.rows(), rows, out);
+}
+
+std::string Packed::repr() const {
+  return text("Packed(", module()->repr(),
+              options_.token_dim == 1 ? "" : text(", token_dim=", options_.token_dim),
+              options_.seq_len ? text(", seq_len=", *options_.seq_len) : "",
+              options_.padding ? text(", padding=", *options_.padding) : "", ")");
+}
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <optional>
+
+#include "spiraltorch/nn/loss.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch::nn {
+
+/// What a cross entropy averages over: one row per token that is not ignored.
+struct TokenRows {
+  Tensor prediction;
+  Tensor target;
+  std::optional<Tensor> weight{};
+  std::optional<IndexTensor> selected{};  ///< the rows of the given prediction, unless it is all
+};
+
+/// Turns (B, T) class numbers into a column, repeats the weights of sequences for their tokens, and
+/// leaves out ignored rows. If all are ignored, one row of weight 0 remains.
+[[nodiscard]] TokenRows token_rows(const CrossEntropy& loss, TokenRows given);
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch::zspace {
+
+/// A square plot of the first two columns of a tensor, coloured by row. One column is plotted
+/// against the row number.
+struct Scatter {
+  std::string title;
+  Tensor points;
+  bool spiral = false;  ///< join consecutive rows by counterclockwise arcs around the origin
+  std::optional<double> boundary{};  ///< the radius of a ball to draw
+};
+
+/// The plots side by side, three in a line, each of at most 2,000 evenly chosen rows.
+[[nodiscard]] std::string scatter_svg(const std::vector<Scatter>& plots);
+void write_svg(const std::string& path, const std::string& svg);
+
+}  // namespace spiraltorch::zspace
