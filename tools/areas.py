@@ -39,6 +39,7 @@ AREAS = {
     "embed": Area("embed", "answers distances embed* growth relatives"),
     "search": Area("search", "search"),
     "view": Area("view", "view*"),
+    "semantic": Area("semantic", "semantic* sentence_encoder"),
     "filing": Area("filing", "classifier* filing*"),
     "command": Area("command", "cli* unused_options"),
     "dist": Area("dist", "dist dist_*"),

@@ -8,6 +8,7 @@ with Watch():
     from ._core import (
         BarycenterIntermediate,
         CallProgress,
+        Canvas,
         ComplexTensor,
         DTypeError,
         DeviceError,
@@ -67,6 +68,7 @@ with Watch():
         __version__,
         allow_tf32,
         backends,
+        attention,
         band_split,
         bottomk,
         compact_range,
@@ -106,12 +108,14 @@ with Watch():
         nn,
         optim,
         search,
+        semantic,
         sot,
     )
 
 __all__ = [
     "BarycenterIntermediate",
     "CallProgress",
+    "Canvas",
     "ComplexTensor",
     "DTypeError",
     "DeviceError",
@@ -171,6 +175,7 @@ __all__ = [
     "__version__",
     "allow_tf32",
     "backends",
+    "attention",
     "band_split",
     "bottomk",
     "compact_range",
@@ -200,6 +205,7 @@ __all__ = [
     "rank",
     "rng_state",
     "search",
+    "semantic",
     "set_rng_state",
     "set_num_threads",
     "set_strict",

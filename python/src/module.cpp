@@ -36,6 +36,7 @@ NB_MODULE(_core, m) {
   bind_dist(m);
   bind_dist_cost(m);
   bind_dist_shards(m);
+  bind_semantic(m);
   bind_filing(m);
   bind_hierarchy_queries(m);
   bind_hierarchy_view(m);

@@ -52,6 +52,7 @@ Json safetensors_facts(const std::string& path) {
   constexpr std::pair<std::string_view, const char*> kKinds[]{
       {"spiraltorch.filing/", "text classifier"},
       {"spiraltorch.filing-checkpoint/", "checkpoint of a text classifier"},
+      {"spiraltorch.semantic/", "semantic index"},
       {"spiraltorch.index/", "search index"}};
   SafetensorsFile file = map_safetensors("info", path);
   const std::string format = file.metadata["format"];

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "command/built_in.hpp"
+#include "command/encoder.hpp"
 #include "command/output.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/near_names.hpp"
@@ -129,6 +130,9 @@ class Spelling {
     }
     if (has_value) {
       options_.push_back(word.substr(word[end] == '=' ? end + 1 : end));
+    } else if (found.name == "--encoder") {  // its value is optional
+      const bool is_given = next_ + 1 < arguments_.size() && names_a_model(arguments_[next_ + 1]);
+      options_.emplace_back(is_given ? arguments_[++next_] : kDefaultSentenceEncoder);
     } else if (next_ + 1 < arguments_.size() && !is_option(arguments_[next_ + 1])) {
       options_.push_back(arguments_[++next_]);
     } else {

@@ -1,34 +1,14 @@
 #pragma once
 
-#include <memory>
-#include <mutex>
 #include <optional>
 
+#include "base/lazy.hpp"
 #include "semantic/matching.hpp"
 #include "semantic/ranker.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
 
 namespace spiraltorch {
 namespace semantic {
-
-/// A value that is computed on first use. The work runs outside the lock, so that it can be
-/// interrupted; threads that arrive together each do it.
-template <class T>
-class Lazy {
- public:
-  template <class Make>
-  const T& get(Make&& make) const {
-    if (const std::lock_guard lock(mutex_); value_) return *value_;
-    auto made = std::make_unique<const T>(make());
-    const std::lock_guard lock(mutex_);
-    if (!value_) value_ = std::move(made);
-    return *value_;
-  }
-
- private:
-  mutable std::mutex mutex_;
-  mutable std::unique_ptr<const T> value_;
-};
 
 /// A node that the audit looked at, by positions.
 struct Audited {
@@ -72,9 +52,9 @@ struct SemanticIndex::State {
   std::vector<float> common;  ///< what is subtracted from all of the encoder's vectors
   semantic::NgramWeights weights;
   semantic::TextVectors vectors;  ///< of `texts`
-  semantic::Lazy<semantic::SparseIndex> text_index;
-  semantic::Lazy<semantic::CandidateFinder> candidate_finder;
-  semantic::Lazy<semantic::Ranker> ranker;  ///< refined on this hierarchy
+  mutable Lazy<semantic::SparseIndex> text_index;
+  mutable Lazy<semantic::CandidateFinder> candidate_finder;
+  mutable Lazy<semantic::Ranker> ranker;  ///< refined on this hierarchy
 };
 
 }  // namespace spiraltorch

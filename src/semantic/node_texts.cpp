@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/index.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 
@@ -31,8 +32,6 @@ std::string_view after_last(std::string_view text, std::string_view separators) 
 }  // namespace
 
 std::string readable_name(std::string_view name) {
-  if (name.find(" > ") != name.npos && has_letter(after_last(name, ">")))
-    name = after_last(name, ">");
   if (name.find(' ') != name.npos) return std::string(name);
   if (name.find(':') != name.npos && has_letter(after_last(name, "#/:"))) {
     name = after_last(name, "#/:");
@@ -57,7 +56,7 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
     out.nodes.push_back(node);
   };
   for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
-    add(node, readable_name(hierarchy.label(node)));
+    add(node, readable_name(short_label(hierarchy, node)));
   }
   require(std::ranges::any_of(out.texts, has_letter), Errc::invalid_value, "SemanticIndex",
           "the nodes have no names in words: read the hierarchy with a column of labels");

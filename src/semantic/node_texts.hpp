@@ -11,8 +11,8 @@
 
 namespace spiraltorch::semantic {
 
-/// A name as people would write it: "Red Wine" for "http://example.org/wine#RedWine", "hunting dog"
-/// for "hunting_dog.n.01", and the last part of a path.
+/// A name as people would write it: "Red Wine" for "http://example.org/wine#RedWine", and "hunting
+/// dog" for "hunting_dog.n.01".
 [[nodiscard]] std::string readable_name(std::string_view name);
 
 /// Text i is the name of node i. Synonyms and definitions follow the names.

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "base/shown.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "semantic/index_state.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -79,6 +80,21 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
   }
   std::ranges::stable_sort(out.duplicates, std::greater{}, &DuplicateNodes::score);
   out.duplicates.resize(std::min(out.duplicates.size(), at(k)));
+  return out;
+}
+
+std::vector<NodeMark> HierarchyAudit::marks(const Hierarchy& hierarchy) const {
+  const auto path = [&](const std::string& node) {
+    return node.empty() ? "the top level" : listed_path(hierarchy, hierarchy.index(node));
+  };
+  std::vector<NodeMark> out;
+  for (const SuspectNode& suspect : suspects) {
+    out.push_back({suspect.node, "suspect", "Fits better under " + path(suspect.better_parent)});
+  }
+  for (const DuplicateNodes& pair : duplicates) {
+    out.push_back({pair.first, "duplicate", "Resembles " + path(pair.second)});
+    out.push_back({pair.second, "duplicate", "Resembles " + path(pair.first)});
+  }
   return out;
 }
 

@@ -11,6 +11,7 @@
 #include "spiraltorch/base/list.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 #include "spiraltorch/semantic/sentence_encoder.hpp"
+#include "spiraltorch/view/view.hpp"
 
 namespace spiraltorch {
 
@@ -33,9 +34,12 @@ struct DuplicateNodes {
 };
 
 /// The result of `SemanticIndex::audit`; both lists are sorted by score.
-struct HierarchyAudit {
+struct SPIRALTORCH_API HierarchyAudit {
   std::vector<SuspectNode> suspects;
   std::vector<DuplicateNodes> duplicates;
+
+  /// For `ViewOptions::marks`, to show them on the map of the audited hierarchy.
+  [[nodiscard]] std::vector<NodeMark> marks(const Hierarchy& hierarchy) const;
 };
 
 /// The result of `SemanticIndex::match`.

@@ -1,0 +1,324 @@
+#include "semantic.hpp"
+
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/pair.h>
+#include <nanobind/stl/tuple.h>
+
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/semantic.hpp>
+
+#include "arrays.hpp"
+#include "hierarchy_queries.hpp"
+
+using namespace nb::literals;
+using st::Hierarchy;
+using st::HierarchyMapping;
+using st::SemanticIndex;
+using st::SentenceEncoder;
+
+namespace {
+
+using GivenTextList = Given<"collections.abc.Iterable[str] | str">;
+using GivenPairs = Given<
+    "collections.abc.Mapping[typing.Any, typing.Any] | collections.abc.Iterable[typing.Any] | "
+    "spiraltorch.typing.AnyPath | None">;
+
+nb::object semantic_module() { return nb::module_::import_("spiraltorch.semantic"); }
+
+std::string download(const std::string& name, const std::string& revision,
+                     const std::vector<std::string>& patterns) {
+  const Lock lock;
+  const auto [folder, problem] = nb::cast<std::pair<std::string, std::string>>(
+      semantic_module().attr("_download")(name, revision, patterns));
+  if (!folder.empty()) return folder;
+  st::fail(st::Errc::io, "SentenceEncoder", st::text("cannot download '", name, "': ", problem));
+}
+
+std::vector<std::string> texts_in(const char* op, nb::handle texts) {
+  std::vector<std::string> out;
+  for (const char* method : {"to_list", "to_pylist"}) {
+    if (nb::hasattr(texts, method)) return texts_in(op, texts.attr(method)());
+  }
+  for (const nb::handle one :
+       nb::isinstance<nb::str>(texts) ? nb::list(nb::make_tuple(texts)) : nb::list(texts)) {
+    if (nb::try_cast(one, out.emplace_back())) continue;
+    st::fail(nb::isinstance<nb::str>(one) ? st::Errc::invalid_value : st::Errc::dtype, op,
+             st::text("text ", out.size() - 1, " is not a string of valid Unicode"));
+  }
+  return out;
+}
+
+nb::object node_or_none(const Hierarchy& h, const std::string& name) {
+  return name.empty() ? nb::none() : labelled_name(name, h.label(h.index(name)));
+}
+
+ScoredNames scored(const Hierarchy& h, const st::RankedNodes& nodes) {
+  nb::list out;
+  for (const auto& [name, score] : nodes) out.append(nb::make_tuple(node_or_none(h, name), score));
+  return {out};
+}
+
+// One text gives one ranking, and several a list of them.
+template <auto rank>
+AnyResult rankings(const SemanticIndex& index, GivenTextList texts, std::int64_t k) {
+  const auto all = texts_in(rank == &SemanticIndex::search ? "search" : "suggest_parents", texts);
+  nb::list out;
+  for (const auto& nodes : unlocked([&] { return (index.*rank)(all, k); }))
+    out.append(scored(index.hierarchy(), nodes));
+  return {nb::isinstance<nb::str>(texts) ? nb::object(out[0]) : nb::object(out)};
+}
+
+SemanticIndex index_like(const SemanticIndex& index, nb::handle other) {
+  if (nb::isinstance<SemanticIndex>(other)) return nb::cast<SemanticIndex>(other);
+  return unlocked([&, h = hierarchy_in(other)] { return SemanticIndex(*h, index.encoder()); });
+}
+
+st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const SemanticIndex& target) {
+  st::NodePairs out;
+  if (given.is_none()) return out;
+  if (nb::isinstance<nb::str>(given) || nb::hasattr(given, "__fspath__")) {
+    return HierarchyMapping::read_pairs(path_of(given), source.hierarchy(), target.hierarchy());
+  }
+  for (const nb::handle pair :
+       nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given)) {
+    const auto names = names_in("match", pair);
+    st::require(names.size() == 2, st::Errc::invalid_value, "match",
+                "confirmed must be a dict, pairs of a node and its counterpart, or a file");
+    out.emplace_back(names[0], names[1]);
+  }
+  return out;
+}
+
+AnyDict scores_dict(const st::RankingScores& s) {
+  return {nb::module_::import_("builtins")
+              .attr("dict")("queries"_a = s.queries, "top1"_a = s.top1, "top5"_a = s.top5,
+                            "mrr"_a = s.mrr)};
+}
+
+Result<"spiraltorch.semantic.Audit"> audit_of(const SemanticIndex& index, std::int64_t k,
+                                              GivenPath view) {
+  const Hierarchy& h = index.hierarchy();
+  const std::string page = view.is_none() ? "" : path_of(view);
+  const st::HierarchyAudit audit = unlocked([&] { return index.audit(k); });
+  if (!view.is_none()) unlocked([&] { st::write_view(h, page, {.marks = audit.marks(h)}); });
+  const nb::object module = semantic_module();
+  nb::list suspects, duplicates;
+  for (const auto& [node, parent, better, score] : audit.suspects) {
+    suspects.append(module.attr("Suspect")(node_or_none(h, node), node_or_none(h, parent),
+                                           node_or_none(h, better), score));
+  }
+  for (const auto& [first, second, score] : audit.duplicates) {
+    duplicates.append(
+        module.attr("Duplicate")(node_or_none(h, first), node_or_none(h, second), score));
+  }
+  return {module.attr("Audit")(suspects, duplicates)};
+}
+
+void bind_sentence_encoder(nb::module_& m) {
+  using State = std::tuple<std::string, std::string, std::string, double, std::string>;
+  nb::class_<SentenceEncoder, st::TextEncoder>(
+      m, "SentenceEncoder",
+      "A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece vocabulary. "
+      "It "
+      "takes a folder, or a name that is downloaded once through huggingface_hub.")
+      .def(
+          "__init__",
+          [](SentenceEncoder* self, GivenPath model, const std::optional<std::string>& device,
+             const std::optional<std::string>& revision, double curvature) {
+            const std::string name = path_of(model);
+            const st::DeviceId where = new_device("SentenceEncoder", device);
+            const Unlock unlock;
+            new (self) SentenceEncoder(name, {where, revision, curvature});
+          },
+          "name_or_folder"_a = st::kDefaultSentenceEncoder, nb::kw_only(), "device"_a = nb::none(),
+          "revision"_a = nb::none(), "curvature"_a = -1.0)
+      .def(
+          "encode",
+          [](const SentenceEncoder& e, GivenTextList texts) {
+            return unlocked([&, all = texts_in("encode", texts)] { return e.encode(all); });
+          },
+          "texts"_a, "One row per text, on the CPU. Texts are truncated to `max_length` tokens.")
+      .def(
+          "tokenize",
+          [](const SentenceEncoder& e, const nb::str& text) {
+            return e.tokenize(texts_in("tokenize", text)[0]);
+          },
+          "text"_a, "The ids of a text's tokens, including the first and last special token.")
+      .def_prop_ro("name", &SentenceEncoder::name, "The model's name, or the path of its folder.")
+      .def_prop_ro("revision", &SentenceEncoder::revision, "The commit; empty for a folder.")
+      .def_prop_ro("max_length", &SentenceEncoder::max_length, "The most tokens of a text.")
+      .def_prop_ro("fingerprint", &SentenceEncoder::fingerprint,
+                   "A checksum of weights, vocabulary and settings.")
+      .def("__getstate__",
+           [](const SentenceEncoder& e) {
+             return State(e.name(), e.revision(), st::to_text(e.device()), e.curvature(),
+                          e.fingerprint());
+           })
+      .def("__setstate__", [](SentenceEncoder& self, const State& state) {
+        const auto& [name, revision, device, curvature, fingerprint] = state;
+        const SentenceEncoder opened(
+            name, {new_device("SentenceEncoder", device),
+                   revision.empty() ? std::nullopt : std::optional(revision), curvature});
+        st::require(opened.fingerprint() == fingerprint, st::Errc::invalid_value, "SentenceEncoder",
+                    st::text("the model in '", name, "' has changed since it was pickled"));
+        new (&self) SentenceEncoder(opened);
+      });
+}
+
+void bind_mapping(nb::module_& m) {
+  const auto keys = [](const HierarchyMapping& mapping) {
+    NameList out;
+    for (const std::string& name : mapping.source.nodes())
+      out.append(node_or_none(mapping.source, name));
+    return out;
+  };
+  nb::class_<HierarchyMapping>(
+      m, "HierarchyMapping",
+      "For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.")
+      .def(
+          "__getitem__",
+          [](const HierarchyMapping& mapping, const NodeArgument& node) {
+            const auto row = static_cast<std::size_t>(mapping.source.index(node.text("match")));
+            return scored(mapping.target, mapping.matches[row]);
+          },
+          "node"_a)
+      .def("__len__", [](const HierarchyMapping& mapping) { return mapping.matches.size(); })
+      .def(
+          "__iter__",
+          [keys](const HierarchyMapping& mapping) { return NameIterator(nb::iter(keys(mapping))); })
+      .def("keys", keys, "The nodes of the source hierarchy.")
+      .def(
+          "write",
+          [](const HierarchyMapping& mapping, GivenPath path,
+             const std::optional<std::string>& format, bool guard_formulas) {
+            unlocked([&, file = path_of(path)] { mapping.write(file, format, guard_formulas); });
+          },
+          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
+          "Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from "
+          "the "
+          "extension, which for SSSOM is .sssom.tsv.")
+      .def("__repr__", [](const HierarchyMapping& mapping) {
+        return st::text("HierarchyMapping(", mapping.source.size(), " nodes to ",
+                        mapping.target.size(), ")");
+      });
+}
+
+void bind_estimates(nb::class_<SemanticIndex>& c) {
+  c.def(
+      "evaluate_search",
+      [](const SemanticIndex& x, std::uint64_t seed) {
+        return scores_dict(unlocked([&] { return x.evaluate_search(seed); }));
+      },
+      "seed"_a = 0, "The accuracy of searching the names alone for synonyms and definitions.");
+  c.def(
+      "evaluate_suggestions",
+      [](const SemanticIndex& x, std::uint64_t seed) {
+        return scores_dict(unlocked([&] { return x.evaluate_suggestions(seed); }));
+      },
+      "seed"_a = 0, "The accuracy of `suggest_parents` on held-out leaves.");
+  c.def(
+      "evaluate_audit",
+      [](const SemanticIndex& x, std::uint64_t seed) {
+        const st::AuditScores s = unlocked([&] { return x.evaluate_audit(seed); });
+        AnyDict out;
+        out["moved"] = s.moved;
+        out["far_recall"] = s.far_recall;
+        out["near_recall"] = nb::cast(s.near_recall);
+        return out;
+      },
+      "seed"_a = 0,
+      "Of leaves that are moved far or near, the fraction among the 2% most suspect nodes.");
+  c.def(
+      "evaluate_match",
+      [](const SemanticIndex& x, GivenHierarchy other, GivenPairs confirmed, std::uint64_t seed) {
+        const SemanticIndex target = index_like(x, other);
+        const st::NodePairs pairs = pairs_in(confirmed, x, target);
+        return scores_dict(unlocked([&] { return x.evaluate_match(target, pairs, seed); }));
+      },
+      "other"_a, "confirmed"_a, "seed"_a = 0,
+      "The accuracy of `match`, by two-fold cross-validation of the confirmed pairs.");
+}
+
+void bind_tasks(nb::class_<SemanticIndex>& c) {
+  c.def("search", rankings<&SemanticIndex::search>, "texts"_a, "k"_a = 10,
+        "Up to k pairs of node and similarity for a text, or a list of those for several texts.");
+  c.def("suggest_parents", rankings<&SemanticIndex::suggest_parents>, "names"_a, "k"_a = 5,
+        "Up to k pairs of parent and score for a new name, or a list of those for several names. "
+        "The parent None is the top level.");
+  c.def(
+      "audit", audit_of, "k"_a = 20, nb::kw_only(), "view"_a = nb::none(),
+      "Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is "
+      "the path of an HTML page that marks them.");
+  c.def(
+      "match",
+      [](const SemanticIndex& x, GivenHierarchy other, std::int64_t k, GivenPairs confirmed) {
+        const SemanticIndex target = index_like(x, other);
+        return unlocked(
+            [&, pairs = pairs_in(confirmed, x, target)] { return x.match(target, k, pairs); });
+      },
+      "other"_a, "k"_a = 1, "confirmed"_a = nb::none(),
+      "For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, "
+      "pairs "
+      "or a file) are taken as given and guide their relatives. Scores are not probabilities.");
+}
+
+}  // namespace
+
+std::optional<SentenceEncoder> encoder_in(nb::handle given) {
+  if (given.is_none() || given.is(Py_False)) return {};
+  if (nb::isinstance<SentenceEncoder>(given)) return nb::cast<SentenceEncoder>(given);
+  if (nb::isinstance<st::TextEncoder>(given)) {
+    throw nb::type_error("encoder must be a SentenceEncoder, or a model's name or folder");
+  }
+  return unlocked([name = given.is(Py_True) ? st::kDefaultSentenceEncoder : path_of(given)] {
+    return SentenceEncoder(name);
+  });
+}
+
+void bind_semantic(nb::module_& m) {
+  st::set_model_downloader(download);
+  bind_sentence_encoder(m);
+  bind_mapping(m);
+  nb::class_<SemanticIndex> c(
+      m, "SemanticIndex",
+      "Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms "
+      "and "
+      "definitions. `encoder` is a SentenceEncoder, a model's name or folder, or True for the "
+      "default "
+      "model. Without one only spelling is compared: 'couch' does not find 'sofa'.");
+  c.def(
+      "__init__",
+      [](SemanticIndex* self, GivenHierarchy hierarchy, GivenEncoder encoder) {
+        const auto h = hierarchy_in(hierarchy);
+        unlocked([&, model = encoder_in(encoder)] { new (self) SemanticIndex(*h, model); });
+      },
+      "hierarchy"_a, "encoder"_a = nb::none());
+  bind_tasks(c);
+  bind_estimates(c);
+  c.def_prop_ro("hierarchy", &SemanticIndex::hierarchy, "The hierarchy.");
+  c.def_prop_ro(
+      "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
+  c.def(
+      "save",
+      [](const SemanticIndex& x, GivenPath path) {
+        unlocked([&, file = path_of(path)] { x.save(file); });
+      },
+      "path"_a, "Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.");
+  c.def_static(
+      "load",
+      [](GivenPath path, GivenEncoder encoder) {
+        return unlocked([file = path_of(path), model = encoder_in(encoder)] {
+          return SemanticIndex::load(file, model);
+        });
+      },
+      "path"_a, "encoder"_a = nb::none(),
+      "Reads what `save` wrote, and opens its encoder unless that is given. Another one is "
+      "refused.");
+  c.def_static(
+      "_train_ranker",
+      [](const std::vector<SemanticIndex>& indexes) {
+        return SemanticIndex::train_ranker(indexes);
+      },
+      Unlocked());
+  c.def("__repr__", &SemanticIndex::repr);
+}

@@ -1,0 +1,269 @@
+#include <memory>
+
+#include "base/shown.hpp"
+#include "command/commands.hpp"
+#include "command/encoder.hpp"
+#include "command/files.hpp"
+#include "command/output.hpp"
+#include "command/progress.hpp"
+#include "command/reading.hpp"
+#include "command/results.hpp"
+#include "command/values.hpp"
+#include "hierarchy/node_lookup.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/semantic/semantic_index.hpp"
+
+// `search`, `suggest`, `audit` and `match`: what the names of a hierarchy mean.
+namespace spiraltorch::command {
+namespace {
+
+struct SemanticArguments {
+  const CLI::App* command = nullptr;
+  std::string file, other, from, save, view, out, confirmed;
+  std::vector<std::string> texts{};
+  std::optional<std::string> to{};
+  std::int64_t k = 0;
+  bool eval = false, json = false, guard_formulas = false;
+  EncoderChoice encoder{};
+  Reading reading{};
+};
+
+SemanticIndex open_index(const SemanticArguments& a, const std::string& path,
+                         const std::optional<SentenceEncoder>& encoder) {
+  if (SemanticIndex::is_saved(path)) return SemanticIndex::load(path, encoder);
+  return SemanticIndex(is_embedding(path)
+                           ? stored_hierarchy(load(path), path, "give it in place of the embedding")
+                           : read_hierarchy(path, a.reading),
+                       encoder);
+}
+
+// Also saves it, if that is asked for.
+SemanticIndex first_index(const SemanticArguments& a) {
+  if (a.k < 1) throw Usage("-k must be at least 1");
+  if (is_embedding(a.file) && (a.other.empty() || is_embedding(a.other))) {
+    refuse_reading(*a.command, "a hierarchy's file");
+  }
+  std::optional<SentenceEncoder> encoder = a.encoder.open();
+  if (!encoder && SemanticIndex::is_saved(a.other))
+    encoder = SemanticIndex::load(a.other).encoder();
+  SemanticIndex index = open_index(a, a.file, encoder);
+  if (!index.encoder()) {
+    note(
+        "Comparing spelling only. --encoder also relates different words, such as sofa and "
+        "couch.\n");
+  }
+  if (!a.save.empty()) index.save(a.save);
+  return index;
+}
+
+std::string node_text(const Hierarchy& h, const std::string& name) {
+  return name.empty() ? "(top level)" : path_and_name(h, h.index(name));
+}
+
+Json node_json(const Hierarchy& h, const std::string& name) {
+  if (name.empty()) return {{"name", Json()}, {"label", Json()}, {"path", ""}};
+  const std::int32_t node = h.index(name);
+  return {{"name", name}, {"label", h.label(node)}, {"path", listed_path(h, node)}};
+}
+
+// `heading` is printed above the nodes, unless it is empty.
+void print_ranking(const SemanticArguments& a, const Hierarchy& h, Json query,
+                   const std::string& heading, const RankedNodes& nodes) {
+  Json results = Json::array();
+  std::string lines = heading.empty() ? "" : heading + '\n';
+  for (const auto& [name, score] : nodes) {
+    Json node = node_json(h, name);
+    node.set("score", score);
+    results.push_back(std::move(node));
+    lines += text(right(fixed(score, 3), 7), "  ", node_text(h, name), '\n');
+  }
+  a.json ? print_json({{"query", std::move(query)}, {"results", std::move(results)}})
+         : print(lines);
+}
+
+void print_accuracy(const SemanticArguments& a, const RankingScores& s) {
+  if (a.json)
+    return print_json({{"queries", s.queries}, {"top1", s.top1}, {"top5", s.top5}, {"mrr", s.mrr}});
+  print(text("top-1 ", fixed(s.top1, 3), ", top-5 ", fixed(s.top5, 3), ", MRR ", fixed(s.mrr, 3),
+             " on ", s.queries, " held-out queries\n"));
+}
+
+int rank_nodes(const SemanticArguments& a, bool parents) {
+  if (a.texts.empty() && a.from.empty() && !a.eval && a.save.empty()) {
+    throw Usage(
+        text("give ", parents ? "a name" : "a text", ", or --from FILE with one on each line"));
+  }
+  if (a.from == "-" && a.file == "-") throw Usage("only one file can be standard input");
+  std::vector<std::string> texts = a.texts;
+  if (!a.from.empty()) std::ranges::move(text_lines(a.from), std::back_inserter(texts));
+  const SemanticIndex index = first_index(a);
+  if (!texts.empty()) {
+    const auto found = parents ? index.suggest_parents(texts, a.k) : index.search(texts, a.k);
+    for (std::size_t i = 0; i < texts.size(); ++i) {
+      print_ranking(a, index.hierarchy(), texts[i], texts.size() > 1 ? printable(texts[i]) : "",
+                    found[i]);
+      if (found[i].empty()) note(text("No node resembles '", shown(texts[i]), "'.\n"));
+    }
+  }
+  if (a.eval) print_accuracy(a, parents ? index.evaluate_suggestions() : index.evaluate_search());
+  return kDone;
+}
+
+int audit_names(const SemanticArguments& a) {
+  const SemanticIndex index = first_index(a);
+  const Hierarchy& h = index.hierarchy();
+  const HierarchyAudit audit = index.audit(a.k);
+  if (!a.view.empty()) write_view(h, a.view, {.marks = audit.marks(h)});
+  Json suspects = Json::array(), duplicates = Json::array();
+  std::string lines = text("suspect nodes: ", audit.suspects.size(), '\n');
+  for (const auto& [node, parent, better, score] : audit.suspects) {
+    suspects.push_back({{"node", node_json(h, node)},
+                        {"parent", node_json(h, parent)},
+                        {"better_parent", node_json(h, better)},
+                        {"score", score}});
+    lines += text(right(fixed(score, 2), 7), "  ", node_text(h, node), "\n           better under ",
+                  node_text(h, better), '\n');
+  }
+  lines += text("likely duplicates: ", audit.duplicates.size(), '\n');
+  for (const auto& [first, second, score] : audit.duplicates) {
+    duplicates.push_back(
+        {{"first", node_json(h, first)}, {"second", node_json(h, second)}, {"score", score}});
+    lines += text(right(fixed(score, 2), 7), "  ", node_text(h, first), "\n         ",
+                  node_text(h, second), '\n');
+  }
+  Json out{{"suspects", suspects}, {"duplicates", duplicates}};
+  if (a.eval) {
+    const AuditScores s = index.evaluate_audit();
+    out.set("eval", {{"moved", s.moved},
+                     {"far_recall", s.far_recall},
+                     {"near_recall", or_null(s.near_recall)}});
+    lines +=
+        text("recall of ", s.moved, " moved leaves in the top 2%: far ", fixed(s.far_recall, 2),
+             s.near_recall ? ", near " + fixed(*s.near_recall, 2) : "", '\n');
+  }
+  a.json ? print_json(out) : print(lines);
+  return kDone;
+}
+
+int match_names(const SemanticArguments& a) {
+  if (a.file == "-" && a.other == "-") throw Usage("only one hierarchy can be standard input");
+  if (a.eval && a.confirmed.empty()) throw Usage("--eval needs --confirmed pairs to hold out");
+  const bool is_table = !a.out.empty() || a.to,
+             is_piped = is_table && (a.out.empty() || a.out == "-");
+  if (is_piped && (a.json || a.eval))
+    throw Usage("with --json or --eval, give a file for the table: -o FILE");
+  if (!is_table) warn_if_given(*a.command, "--guard-formulas", "without -o or --to");
+  const std::string format = is_piped || !is_table
+                                 ? HierarchyMapping::format_of("", a.to.value_or("csv"))
+                                 : HierarchyMapping::format_of(a.out, a.to);
+  const SemanticIndex source = first_index(a), target = open_index(a, a.other, source.encoder());
+  const Hierarchy &from = source.hierarchy(), &to = target.hierarchy();
+  const NodePairs confirmed =
+      a.confirmed.empty() ? NodePairs() : HierarchyMapping::read_pairs(a.confirmed, from, to);
+  const HierarchyMapping mapping = source.match(target, a.k, confirmed);
+  if (is_piped) print(mapping.write_text(format, a.guard_formulas));
+  if (is_table && !is_piped) {
+    mapping.write(a.out, format, a.guard_formulas);
+    a.json ? print_json({{"out", absolute(a.out)}, {"nodes", from.size()}})
+           : print(text(from.size(), " nodes matched: ", printable(a.out), '\n'));
+  }
+  for (std::size_t i = 0; !is_table && i < mapping.matches.size(); ++i) {
+    const std::string& name = from.nodes()[i];
+    print_ranking(a, to, node_json(from, name), node_text(from, name), mapping.matches[i]);
+  }
+  if (a.eval) print_accuracy(a, source.evaluate_match(target, confirmed));
+  return kDone;
+}
+
+struct SemanticCommand {
+  const char *name, *summary;
+  std::vector<std::string> examples;
+  std::int64_t k;
+  const char* eval;
+  int (*run)(const SemanticArguments&);
+};
+
+// Adds a command with the options that all four have.
+std::pair<CLI::App&, SemanticArguments&> add_command(Parser& parser, const SemanticCommand& what) {
+  const auto a = std::make_shared<SemanticArguments>();
+  CLI::App& c = parser.add(what.name, what.summary, what.examples, [a, run = what.run] {
+    for (const std::string* path : {&a->save, &a->view, &a->out}) {
+      if (!path->empty() && *path != "-") check_out(*path);
+    }
+    const ProgressScope progress(shown_calls());
+    return run(*a);
+  });
+  a->command = &c;
+  a->k = what.k;
+  FileArguments& files = parser.files();
+  files.input(option(c, "file", "", "a hierarchy, an embedding or a saved index", a->file, word))
+      ->required();
+  option(c, "-k", "N", text("how many results (", what.k, ")"), a->k, whole);
+  add_encoder(c, a->encoder);
+  files.side_output(
+      option(c, "--save", "PATH", "save the index, so that names are encoded once", a->save, word),
+      kSafetensors);
+  c.add_flag("--eval", a->eval, what.eval);
+  c.add_flag("--json", a->json, "print the results as JSON");
+  add_reading(parser, c, a->reading);
+  return {c, *a};
+}
+
+void add_texts(Parser& parser, const SemanticCommand& what, const char* help) {
+  const auto [c, a] = add_command(parser, what);
+  c.add_option("text", a.texts, help)
+      ->type_name("")
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
+  parser.files().input(
+      option(c, "--from", "PATH", "read one from each line; - is standard input", a.from, word));
+}
+
+}  // namespace
+
+void add_semantic(Parser& parser) {
+  add_texts(parser,
+            {"search",
+             "find nodes by meaning",
+             {"search shop.csv \"something to sit on\" --encoder",
+              "search shop.csv --encoder --save shop.safetensors"},
+             10,
+             "estimate the accuracy, with synonyms and definitions as queries",
+             [](const SemanticArguments& a) { return rank_nodes(a, false); }},
+            "what to search for");
+  add_texts(
+      parser,
+      {"suggest",
+       "suggest parents for new categories",
+       {"suggest shop.csv \"Gaming laptops\" --encoder", "suggest shop.csv --from new.txt --eval"},
+       5,
+       "estimate the accuracy on held-out leaves",
+       [](const SemanticArguments& a) { return rank_nodes(a, true); }},
+      "the name of a new category");
+  FileArguments& files = parser.files();
+  const auto [audit, audited] = add_command(parser, {"audit",
+                                                     "list misplaced nodes and likely duplicates",
+                                                     {"audit shop.csv --encoder --view audit.html"},
+                                                     20,
+                                                     "estimate the recall by moving leaves",
+                                                     audit_names});
+  files.output(
+      option(audit, "--view", "PATH", "also mark them in this HTML page", audited.view, word),
+      ".html .htm");
+  const auto [c, a] = add_command(
+      parser, {"match",
+               "map each node to its counterpart in another hierarchy",
+               {"match ours.csv theirs.csv --encoder -o mapping.csv",
+                "match ours.obo theirs.obo --confirmed checked.csv -o mapping.sssom.tsv"},
+               1,
+               "estimate the accuracy on held-out confirmed pairs",
+               match_names});
+  files.input(option(c, "other", "", "the hierarchy to map it to", a.other, word))->required();
+  files.input(option(c, "--confirmed", "PATH", "known pairs: columns source and target, or SSSOM",
+                     a.confirmed, word));
+  files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out, word));
+  option(c, "--to", "{csv,tsv,sssom}", "the table's format, whatever the extension", a.to, word);
+  c.add_flag("--guard-formulas", a.guard_formulas,
+             "escape names that spreadsheets would run as formulas, such as =1+1");
+}
+
+}  // namespace spiraltorch::command
