@@ -27,7 +27,7 @@ fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetens
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|filing)/|^src/base/atomic_file|^examples/
-ontologies ^src/(io/graph|hierarchy|embed/read)/
+ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
 mutations  ^tools/check_tests'
 
 # The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
@@ -166,8 +166,9 @@ check_ontologies() {
   say "The readers on ICD-10-CM and the Gene Ontology"
   current_package
   ensure_packages r-bioc-go.db
-  ensure_venv build/venv simple-icd-10-cm==1.5.0
+  ensure_venv build/venv simple-icd-10-cm==1.5.0 sssom==0.4.21
   "$python" -m pytest -q -rs tests/python/test_forms_{json_xml,ontologies}.py
+  python_tier ontologies
 }
 
 check_mutations() {

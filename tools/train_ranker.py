@@ -13,6 +13,7 @@ import csv
 import gzip
 import json
 import sys
+import tempfile
 from pathlib import Path
 
 from spiraltorch import Hierarchy
@@ -22,8 +23,11 @@ from spiraltorch.semantic import SemanticIndex, SentenceEncoder
 def training_rows(path: str) -> Hierarchy:
     with gzip.open(path, "rt", encoding="utf-8") as file:
         rows = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
-    kept = [row for row in rows if row["held"] != "1"]
-    return Hierarchy.read({key: [row[key] or None for row in kept] for key in ("id", "parent", "name")})
+    with tempfile.TemporaryDirectory() as folder:
+        table = Path(folder) / "rows.json"
+        kept = [row for row in rows if row.pop("held") != "1"]
+        table.write_text(json.dumps(kept))
+        return Hierarchy.read(table)
 
 
 def main() -> None:

@@ -90,9 +90,12 @@ st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const Sema
 }
 
 AnyDict scores_dict(const st::RankingScores& s) {
-  return {nb::module_::import_("builtins")
-              .attr("dict")("queries"_a = s.queries, "top1"_a = s.top1, "top5"_a = s.top5,
-                            "mrr"_a = s.mrr)};
+  AnyDict out;
+  out["queries"] = s.queries;
+  out["top1"] = s.top1;
+  out["top5"] = s.top5;
+  out["mrr"] = s.mrr;
+  return out;
 }
 
 Result<"spiraltorch.semantic.Audit"> audit_of(const SemanticIndex& index, std::int64_t k,

@@ -1,7 +1,5 @@
 #include "command/encoder.hpp"
 
-#include <filesystem>
-
 #include "command/values.hpp"
 #include "io/encoding.hpp"
 #include "io/lines.hpp"
@@ -9,7 +7,6 @@
 #include "io/unpack.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
-#include "system/file.hpp"
 
 namespace spiraltorch::command {
 
@@ -26,13 +23,6 @@ void add_encoder(CLI::App& command, EncoderChoice& into) {
          into.model, word);
   option(command, "--device", "cpu|gpu|cuda|hip|wgpu|auto", "where the encoder runs (cpu)",
          into.device, word);
-}
-
-bool names_a_model(const std::string& word) {
-  std::error_code error;
-  const auto status = std::filesystem::status(system::path_of(word), error);
-  if (std::filesystem::exists(status)) return std::filesystem::is_directory(status);
-  return word.find('/') != word.npos && word.find(' ') == word.npos && word[0] != '-';
 }
 
 std::vector<std::string> text_lines(const std::string& path) {

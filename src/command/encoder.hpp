@@ -19,8 +19,6 @@ struct EncoderChoice {
 
 /// Adds --encoder and --device.
 void add_encoder(CLI::App& command, EncoderChoice& into);
-/// Whether the argument after --encoder is its value: a folder, or "owner/name" that is no file.
-[[nodiscard]] bool names_a_model(const std::string& word);
 
 /// The lines of a file or of standard input that are not blank.
 [[nodiscard]] std::vector<std::string> text_lines(const std::string& path);

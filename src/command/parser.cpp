@@ -5,12 +5,13 @@
 #include <utility>
 
 #include "command/built_in.hpp"
-#include "command/encoder.hpp"
 #include "command/output.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/semantic/sentence_encoder.hpp"
+#include "system/file.hpp"
 
 namespace spiraltorch::command {
 namespace {
@@ -29,6 +30,14 @@ bool is_option(const std::string& word) {
   if (word.size() < 2 || word[0] != '-') return false;
   if (is_digit(word[1]) || (word[1] == '.' && word.size() > 2 && is_digit(word[2]))) return false;
   return word.substr(0, word.find('=')).find(' ') == std::string::npos;
+}
+
+// Whether the argument after --encoder is its value: a folder, or "owner/name" that is no file.
+bool names_a_model(const std::string& word) {
+  std::error_code error;
+  const auto status = std::filesystem::status(system::path_of(word), error);
+  if (std::filesystem::exists(status)) return std::filesystem::is_directory(status);
+  return word.find('/') != word.npos && word.find(' ') == word.npos && word[0] != '-';
 }
 
 struct Found {

@@ -129,7 +129,7 @@ LoadReport compare_names(std::string_view op, std::string_view what, const OwnNa
   const bool has_buffers = all - parameters < own.buffers.size();
   if (parameters > 0 || (all > 0 && has_buffers)) {
     fail(Errc::invalid_value, op,
-         text(what, " lacks the parameter '", left.missing.front(), "'",
+         text(what, ": the parameter '", left.missing.front(), "' is missing",
               advice(own.parameters, known, given)));
   }
   if (!left.unexpected.empty()) {

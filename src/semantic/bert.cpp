@@ -80,10 +80,11 @@ nn::StateDict block_state(Checkpoint& checkpoint, const BertConfig& config, std:
                                                    : text("encoder.layer.", layer, '.', part[1]);
     const std::int64_t inputs = ours == "linear2" ? config.feedforward : config.dim;
     const std::int64_t outputs = ours == "linear1" ? config.feedforward : config.dim;
-    put(ours + ".weight", ours.starts_with("norm")
-                              ? checkpoint.read(theirs + ".weight", 1, outputs)
-                              : checkpoint.read(theirs + ".weight", outputs, inputs).transpose());
-    put(ours + ".bias", checkpoint.read(theirs + ".bias", 1, outputs));
+    const bool is_norm = ours.starts_with("norm");
+    const std::string prefix = ours + (is_norm ? ".layer_norm::" : ".linear::");
+    put(prefix + "weight", is_norm ? checkpoint.read(theirs + ".weight", 1, outputs)
+                                   : checkpoint.read(theirs + ".weight", outputs, inputs).transpose());
+    put(prefix + "bias", checkpoint.read(theirs + ".bias", 1, outputs));
   }
   return state;
 }

@@ -34,6 +34,8 @@ Tensor ridge_inverse(const Tensor& gram) {
   return {gram.rows(), gram.rows(), std::span<const double>(a), kOnHost};
 }
 
+}  // namespace
+
 // One similarity of a query to all nodes, summed up for children and for subtrees.
 struct Channel {
   std::span<float> at_node;
@@ -59,8 +61,6 @@ struct Channel {
     return (votes_before[at(end)] - votes_before[at(begin)]) / votes_before.back();
   }
 };
-
-}  // namespace
 
 // One query at a time, with memory that is reused.
 class CandidateFinder::Query {

@@ -25,7 +25,7 @@ struct Tree {
   };
   explicit Tree(const std::vector<std::int32_t>& parents);
 
-  [[nodiscard]] const Node& operator[](std::int64_t position) const { return nodes[at(position)]; }
+  [[nodiscard]] const Node& operator[](std::int64_t v) const { return nodes[at(v)]; }
   [[nodiscard]] std::int32_t size() const { return nodes[0].size; }
   [[nodiscard]] bool in_subtree(std::int32_t top, std::int32_t v) const {
     return v >= top && v < top + (*this)[top].size;

@@ -141,6 +141,14 @@ def mammals(root):
     return root / "data" / "wordnet_mammals.tsv"
 
 
+@pytest.fixture(scope="session")
+def sentence_encoder():
+    """The default model, which the first run downloads."""
+    from spiraltorch.semantic import SentenceEncoder
+
+    return SentenceEncoder()
+
+
 @pytest.fixture
 def late_bars(monkeypatch, caplog):
     """Progress in `caplog`, of bars whose silent first second is over when the work begins."""

@@ -1,0 +1,269 @@
+"""SemanticIndex: search, suggested parents, audits and mappings."""
+
+import csv
+import json
+import random
+import subprocess
+import sys
+
+import numpy as np
+import pytest
+from cli_walk import run
+from safetensors.numpy import load_file, save_file
+from sklearn.feature_extraction.text import TfidfVectorizer
+
+import spiraltorch as st
+from spiraltorch.semantic import SemanticIndex
+
+SHOP = {
+    "Furniture": {"Seating": ["Sofas", "Armchairs", "Stools"], "Tables": ["Desks", "Dining tables", "Coffee tables"]},
+    "Food": {"Fruit": ["Apples", "Bananas", "Cherries"], "Dairy": ["Milk", "Butter", "Cheese"]},
+    "Electronics": {"Computers": ["Laptops", "Desktops", "Tablets"], "Audio": ["Headphones", "Speakers", "Microphones"]},
+}  # fmt: skip
+PARENTS = {group: top for top, groups in SHOP.items() for group in groups}
+PARENTS |= {leaf: group for groups in SHOP.values() for group in groups for leaf in groups[group]}
+
+
+def tree(parents):
+    return st.Hierarchy.from_edges(list(parents.items()))
+
+
+def names(ranking):
+    return [name for name, _ in ranking]
+
+
+@pytest.fixture(scope="module")
+def shop(sentence_encoder):
+    return SemanticIndex(tree(PARENTS), sentence_encoder)
+
+
+@pytest.fixture(scope="module")
+def products(root):
+    """Product names below their classes, for some families."""
+    with open(root / "examples" / "products.csv", encoding="utf-8") as file:
+        rows = list(csv.DictReader(file))
+    families = set(sorted({row["family"] for row in rows})[::5])
+    rows = [row for row in rows if row["family"] in families]
+    parents = {row["class"]: f"{row['family']}." for row in rows}
+    leaves = {row["name"]: row["class"] for row in rows if row["name"] not in parents}
+    return parents, dict(random.Random(0).sample(sorted(leaves.items()), 600))
+
+
+def test_an_encoder_finds_other_words(shop):
+    found = shop.search(["couch", "notebook computer", "something to listen to music with"], k=2)
+    assert [names(r)[0] for r in found[:2]] == ["Sofas", "Laptops"]
+    assert set(names(found[2])) < {"Audio", "Headphones", "Speakers"}
+    assert shop.search("Milk", 1) == [("Milk", pytest.approx(1, abs=1e-5))]
+    assert shop.search([]) == []
+
+
+def test_without_an_encoder_the_score_is_the_tfidf_cosine():
+    roots = ["gaming laptops", "laptop bags", "desk lamps", "top"]
+    index = SemanticIndex(st.Hierarchy.from_edges([(name, "zzz") for name in roots]))
+    tfidf = TfidfVectorizer(analyzer="char_wb", ngram_range=(3, 5), sublinear_tf=True)
+    vectors = tfidf.fit_transform([*roots, "zzz"]).toarray()
+    expected = {name: s for name, s in zip(roots, vectors[:4] @ vectors[1], strict=True) if s > 0}
+    assert dict(index.search("Laptop  BAGS!")) == pytest.approx(expected, abs=1e-5)
+    assert index.search("couch") == []
+    assert "SentenceEncoder" in repr(index)
+
+
+def test_names_are_read_as_words_and_synonyms_count(tmp_path):
+    edges = [("http://x.org/o#RedWine", "hunting_dog.n.01"), ("hunting_dog.n.01 > Pups", "hunting_dog.n.01")]
+    index = SemanticIndex(st.Hierarchy.from_edges(edges))
+    for query, node in {"red wine": edges[0][0], "hunting dog": edges[0][1], "pups": edges[1][0]}.items():
+        assert index.search(query, 1) == [(node, pytest.approx(1))]
+    (tmp_path / "o.obo").write_text(
+        '[Term]\nid: X:1\nname: organ\n\n[Term]\nid: X:2\nname: heart\nis_a: X:1\nalt_id: X:3\n'
+        'synonym: "cardiac pump" EXACT []\n\n[Term]\nid: X:4\nname: lung\nis_a: X:1\n'
+    )
+    index = SemanticIndex(tmp_path / "o.obo")
+    assert index.search("cardiac pump", 1) == [("X:2", pytest.approx(1))]
+    assert index.evaluate_search() == {"queries": 1, "top1": 0, "top5": 0, "mrr": 0}
+
+
+def test_the_parent_tells_namesakes_apart():
+    h = tree({"Men > Shoes": "Men", "Women > Shoes": "Women"})
+    found = names(SemanticIndex(h).search("shoes for women"))
+    assert found.index("Women > Shoes") < found.index("Men > Shoes")
+
+
+def test_suggested_parents(shop):
+    found = shop.suggest_parents(["Yogurt", "Pears", "Benches", "Amplifiers"], k=100)
+    assert [names(r)[0] for r in found] == ["Dairy", "Fruit", "Seating", "Audio"]
+    assert set(names(found[0])) == {*shop.hierarchy.nodes, None}
+    assert sum(score for _, score in found[0]) == pytest.approx(1, abs=1e-4)
+    with st.no_grad():
+        assert SemanticIndex(shop.hierarchy, shop.encoder).suggest_parents("Yogurt", 3) == [
+            (name, pytest.approx(score, abs=1e-4)) for name, score in found[0][:3]
+        ]
+
+
+@pytest.mark.parametrize("with_encoder", [False, True])
+def test_the_ranker_beats_the_nearest_class_and_its_estimate_holds(products, sentence_encoder, with_encoder):
+    classes, leaves = products
+    held = dict(list(leaves.items())[:200])
+    known = classes | dict(list(leaves.items())[200:])
+    index = SemanticIndex(tree(known), sentence_encoder if with_encoder else None)
+    top = [names(r)[0] for r in index.suggest_parents(list(held))]
+    accuracy = np.mean([a == b for a, b in zip(top, held.values(), strict=True)])
+    cosine = sentence_encoder.encode(list(held)).numpy() @ sentence_encoder.encode(list(classes)).numpy().T
+    assert accuracy > np.mean(np.array(list(classes))[cosine.argmax(1)] == list(held.values()))
+    assert index.evaluate_suggestions()["top1"] == pytest.approx(accuracy, abs=0.15)
+
+
+def test_an_audit_finds_a_misplaced_node_and_a_duplicate(sentence_encoder, tmp_path):
+    h = tree(PARENTS | {"Bananas": "Computers", "Head phones": "Audio"})
+    audit = SemanticIndex(h, sentence_encoder).audit(3, view=tmp_path / "a.html")
+    assert audit.suspects[0][:3] == ("Bananas", "Computers", "Fruit")
+    assert [set(pair[:2]) for pair in audit.duplicates] == [{"Headphones", "Head phones"}]
+    assert "Fits better under Food" in (tmp_path / "a.html").read_text()
+
+
+def test_a_second_parent_is_no_better_parent(sentence_encoder):
+    h = st.Hierarchy.from_edges([("Bananas", "Computers"), *PARENTS.items()])
+    assert "Bananas" not in [s.node for s in SemanticIndex(h, sentence_encoder).audit().suspects]
+
+
+def test_the_audit_estimates_its_recall(products, sentence_encoder):
+    h = tree(products[0] | products[1])
+    scores = SemanticIndex(h, sentence_encoder).evaluate_audit()
+    assert scores["moved"] == len(h) // 100
+    assert scores["far_recall"] >= 0.3  # chance is 0.02
+
+
+OTHER = {
+    "Chairs and couches": "Home furnishings", "Couches": "Chairs and couches",
+    "Produce": "Groceries", "Dairy products": "Groceries", "Cheeses": "Dairy products",
+    "PCs": "Consumer electronics", "Notebook computers": "PCs", "Sound equipment": "Consumer electronics",
+}  # fmt: skip
+
+
+def test_matching_uses_meaning_and_structure(shop):
+    mapping = shop.match(tree(OTHER), k=2)
+    assert list(mapping) == shop.hierarchy.nodes
+    best = {node: names(ranked)[0] for node, ranked in dict(mapping).items()}
+    assert (best["Sofas"], best["Cheese"], best["Food"]) == ("Couches", "Cheeses", "Groceries")
+    assert best["Butter"] == "Dairy products"  # it has no equal
+
+
+def test_confirmed_pairs_guide_their_relatives():
+    ours = SemanticIndex(tree({"a > Other": "a", "b > Other": "b"}))
+    theirs = tree({"x > Other": "x", "y > Other": "y"})
+    for top in "xy":
+        mapping = ours.match(theirs, confirmed={"a": top})
+        assert mapping["a"] == [(top, 1)]
+        assert names(mapping["a > Other"]) == [f"{top} > Other"]
+    with pytest.raises(ValueError, match="two confirmed counterparts"):
+        ours.match(theirs, confirmed=[("a", "x"), ("a", "y")])
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_a_random_hierarchy_matches_its_shuffled_copy(seed):
+    r = random.Random(seed)
+    words = [f"{''.join(r.choices('abcdefghij', k=7))}{i}" for i in range(r.choice([2, 3, 10, 150]))]
+    edges = [(w, r.choice(words[max(0, i - r.choice([1, 200])) : i])) for i, w in enumerate(words) if i]
+    index = SemanticIndex(st.Hierarchy.from_edges(edges))
+    mapping = index.match(st.Hierarchy.from_edges(r.sample(edges, len(edges))), k=3)
+    assert all(names(mapping[word])[0] == word for word in words)
+    assert all(0 <= score <= 1 for word in words for _, score in mapping[word])
+    assert sum(score for _, score in index.suggest_parents("abc", 64)) == pytest.approx(1, abs=1e-4)
+    for node, _, better, score in index.audit(200).suspects:
+        assert np.isfinite(score) and better not in [node, *index.hierarchy.descendants(node)]
+
+
+ODD = {'a, "b"': "=root", "GO:0000001": "=root", "http://x.org/o#Wine": "=root", "tab\té #": "=root"}
+
+
+@pytest.mark.parametrize("name", ["m.csv", "m.tsv", "m.sssom.tsv"])
+def test_mapping_files_read_back_as_confirmed(tmp_path, name):
+    index, path = SemanticIndex(tree(ODD)), tmp_path / name
+    swapped = dict(zip(index.hierarchy.nodes, reversed(index.hierarchy.nodes), strict=True))
+    index.match(index, confirmed=swapped).write(path)
+    assert {k: names(v)[0] for k, v in dict(index.match(index, confirmed=path)).items()} == swapped
+    with open(path, encoding="utf-8", newline="") as file:
+        lines = [line for line in file if not line.startswith("#")]
+    rows = list(csv.reader(lines, delimiter="," if name == "m.csv" else "\t"))
+    assert [row[1] for row in rows[1:]] == index.hierarchy.nodes
+    index.match(index).write(path, guard_formulas=True)
+    assert "'=root" in path.read_text()
+
+
+@pytest.mark.tier("ontologies")
+def test_sssom_validates_mapping_files(tmp_path):
+    pytest.importorskip("sssom")
+    path = tmp_path / "m.sssom.tsv"
+    SemanticIndex(tree(ODD)).match(tree(ODD | PARENTS), k=2, confirmed={"=root": "Food"}).write(path)
+    program = "from sssom.cli import main; main()"
+    done = subprocess.run([sys.executable, "-c", program, "validate", path], capture_output=True, text=True, check=False)
+    assert done.returncode == 0 and "WARNING" not in done.stderr, done.stderr
+
+
+@pytest.mark.parametrize("with_encoder", [False, True])
+def test_a_saved_index_gives_the_same_results(tmp_path, shop, with_encoder):
+    index = shop if with_encoder else SemanticIndex(shop.hierarchy)
+    index.save(tmp_path / "i.safetensors")
+    loaded = SemanticIndex.load(tmp_path / "i.safetensors")
+    assert loaded.search("table") == index.search("table")
+    assert loaded.suggest_parents("Side tables") == index.suggest_parents("Side tables")
+    assert loaded.audit() == index.audit()
+    if not with_encoder:
+        with pytest.raises(ValueError, match="n-grams alone"):
+            SemanticIndex.load(tmp_path / "i.safetensors", shop.encoder)
+        with pytest.raises(ValueError, match="different encoders"):
+            loaded.match(shop)
+
+
+def test_the_first_format_opens(root, shop):
+    stored = SemanticIndex.load(root / "tests" / "compat" / "semantic" / "shop.safetensors")
+    assert stored.hierarchy.nodes == ["Sofas", "Seating", "Stools"]
+    assert names(stored.search("couch", 1)) == ["Sofas"]
+
+
+def test_damaged_files_are_refused(tmp_path, shop):
+    path = tmp_path / "i.safetensors"
+    shop.save(path)
+    whole, tensors = path.read_bytes(), load_file(path)
+    metadata = json.loads(whole[8 : 8 + int.from_bytes(whole[:8], "little")])["__metadata__"]
+    del metadata["spiraltorch.checksum"]
+    texts = json.loads(tensors["texts"].tobytes()) | {"nodes": [99] * len(shop.hierarchy)}
+    for change in (
+        {"vectors": tensors["vectors"][1:]},
+        {"vectors": tensors["vectors"] * np.nan},
+        {"texts": np.frombuffer(json.dumps(texts).encode(), np.uint8)},
+    ):
+        save_file(tensors | change, path, metadata)
+        with pytest.raises(st.FormatError, match="damaged"):
+            SemanticIndex.load(path, shop.encoder)
+
+
+def test_bad_input(shop):
+    for call, words in [
+        (lambda: shop.search(["a", "  "]), "text 1 is blank"),
+        (lambda: shop.suggest_parents("a", k=0), "k: got 0"),
+        (shop.evaluate_search, "no synonyms or definitions"),
+        (lambda: SemanticIndex(st.Hierarchy.from_parents([-1, 0])), "no names in words"),
+        (lambda: SemanticIndex(st.Hierarchy.from_edges([("a", "b"), ("b", "a")])), "cycle"),
+        (lambda: shop.match(shop).write("m.xlsx"), "use the extension"),
+    ]:
+        with pytest.raises(ValueError, match=words):
+            call()
+
+
+def test_commands(tmp_path, monkeypatch, shop):
+    monkeypatch.chdir(tmp_path)
+    shop.hierarchy.write("shop.csv")
+    tree(OTHER).write("other.csv")
+    assert "--encoder also" in run("search", "shop.csv", "sofa").err
+    done = run("search", "shop.csv", "--encoder", "couch", "-k", 1, "--save", "i.safetensors")
+    assert done.out.endswith("  Furniture > Seating > Sofas\n")
+    (tmp_path / "new.txt").write_text("\ufeffYogurt\r\n\r\nPears\r\n")
+    lines = run("suggest", "i.safetensors", "--from", "new.txt", "--json").out.splitlines()
+    assert [json.loads(line)["results"][0]["path"] for line in lines] == ["Food > Dairy", "Food > Fruit"]
+    audit = json.loads(run("audit", "i.safetensors", "--json", "--eval").out)
+    assert [s["node"]["name"] for s in audit["suspects"]] == [s.node for s in shop.audit().suspects]
+    assert run("match", "i.safetensors", "other.csv", "-o", "m.csv").code == 0
+    assert "Sofas,Sofas,Couches,Couches,1," in (tmp_path / "m.csv").read_text()
+    done = run("match", "shop.csv", "other.csv", "--encoder", shop.encoder.name, "--confirmed", "m.csv", "--eval")
+    assert f"on {len(shop.hierarchy)} held-out queries" in done.out
+    assert run("search", "shop.csv").code == 2

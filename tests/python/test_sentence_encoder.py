@@ -1,0 +1,256 @@
+"""SentenceEncoder against Hugging Face's tokenizers and against BERT written out in NumPy."""
+
+import json
+import pickle
+import random
+import shutil
+import sys
+import types
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import numpy as np
+import pytest
+from huggingface_hub import snapshot_download
+from safetensors.numpy import load_file, save_file
+from scipy.special import erf, softmax
+from tokenizers import Tokenizer
+from tokenizers.implementations import BertWordPieceTokenizer
+
+import spiraltorch as st
+from spiraltorch.semantic import SentenceEncoder
+
+TEXTS = ["laptop", "Crème brûlée", "a longer sentence, with 3 commas, 東京, and 🙂", "x", "[SEP]"]
+
+
+@pytest.fixture(scope="module")
+def folder(sentence_encoder):
+    name, revision = sentence_encoder.name, sentence_encoder.revision
+    return Path(snapshot_download(name, revision=revision, allow_patterns=["*.json", "vocab.txt"]))
+
+
+def mixed_texts(count):
+    r = random.Random(0)
+    blocks = [
+        (0x20, 0x7F), (0, 0x20), (0x80, 0x250), (0x300, 0x530), (0x590, 0x700), (0x900, 0xE80),
+        (0x1E00, 0x2C00), (0x3000, 0x3100), (0x4E00, 0xA000), (0xAC00, 0xD7A4), (0xF900, 0x10000),
+        (0x1F300, 0x1FB00), (0x10000, 0x30000), (0xE0000, 0xE0200),
+    ]  # fmt: skip
+    words = "Laptop naïve İstanbul STRAẞE ΟΔΟΣ don't [MASK] [mask] [[UNK]] ##ing e\u0301 👩‍🔬".split()
+    words += ["a" * 100, "a" * 101, "é" * 100, "antidisestablishmentarianism", "\u200b", "\ufffd"]
+
+    def word():
+        if r.random() < 0.4:
+            return r.choice(words)
+        return "".join(chr(r.randrange(*r.choice(blocks))) for _ in range(r.randint(1, 5)))
+
+    lengths = (r.choice([0, 1, 3, 8, 8, 8]) if i % 200 else 300 for i in range(count))
+    return ["".join(word() + r.choice(["", " ", " ", "\n"]) for _ in range(n)) for n in lengths]
+
+
+def test_tokens_equal_those_of_hugging_face(sentence_encoder, folder):
+    theirs = Tokenizer.from_file(str(folder / "tokenizer.json"))
+    theirs.no_padding()
+    theirs.enable_truncation(256)
+    for text in mixed_texts(10_000):
+        assert sentence_encoder.tokenize(text) == theirs.encode(text).ids, ascii(text)
+
+
+def reference(weights, ids, heads, first_token=False):
+    """BERT (Devlin et al. 2019) for one text, in float64."""
+
+    def linear(x, name):
+        return x @ weights[f"{name}.weight"].T + weights[f"{name}.bias"]
+
+    def norm(x, name):
+        unit = (x - x.mean(1, keepdims=True)) / np.sqrt(x.var(1, keepdims=True) + 1e-12)
+        return unit * weights[f"{name}.LayerNorm.weight"] + weights[f"{name}.LayerNorm.bias"]
+
+    x = weights["embeddings.word_embeddings.weight"][ids].astype(float)
+    x += weights["embeddings.position_embeddings.weight"][: len(ids)]
+    x = norm(x + weights["embeddings.token_type_embeddings.weight"][0], "embeddings")
+    for i in range(sum(name.endswith("intermediate.dense.bias") for name in weights)):
+        at = f"encoder.layer.{i}."
+        q, k, v = (
+            linear(x, f"{at}attention.self.{part}").reshape(len(ids), heads, -1).swapaxes(0, 1)
+            for part in ("query", "key", "value")
+        )
+        mixed = softmax(q @ k.swapaxes(1, 2) / np.sqrt(q.shape[2]), -1) @ v
+        mixed = linear(mixed.swapaxes(0, 1).reshape(x.shape), f"{at}attention.output.dense")
+        x = norm(x + mixed, f"{at}attention.output")
+        hidden = linear(x, f"{at}intermediate.dense")
+        gelu = hidden * (1 + erf(hidden / np.sqrt(2))) / 2
+        x = norm(x + linear(gelu, f"{at}output.dense"), f"{at}output")
+    return x[0] if first_token else x.mean(0)
+
+
+def test_vectors_equal_the_reference(sentence_encoder, folder):
+    weights, texts = load_file(folder / "model.safetensors"), [*TEXTS, "", "word " * 400]
+    expected = np.array([reference(weights, sentence_encoder.tokenize(t), 12) for t in texts])
+    expected /= np.linalg.norm(expected, axis=1, keepdims=True)
+    np.testing.assert_allclose(sentence_encoder.encode(texts).numpy(), expected, atol=1e-5)
+
+
+def test_a_vector_does_not_depend_on_its_batch_or_thread(sentence_encoder):
+    together = sentence_encoder.encode(TEXTS * 60).numpy()
+    with ThreadPoolExecutor(3) as pool:
+        alone = np.vstack([x.numpy() for x in pool.map(sentence_encoder.encode, TEXTS)])
+    np.testing.assert_allclose(together, np.tile(alone, (60, 1)), atol=1e-6)
+
+
+DISTILLED = {
+    "encoder.layer": "transformer.layer", "self.query": "q_lin", "self.key": "k_lin",
+    "self.value": "v_lin", "attention.output.dense": "attention.out_lin",
+    "attention.output.LayerNorm": "sa_layer_norm", "intermediate.dense": "ffn.lin1",
+    "output.dense": "ffn.lin2", "output.LayerNorm": "output_layer_norm",
+}  # fmt: skip
+
+
+def tiny_model(path, vocabulary, distilled=False, dtype=np.float32, **config):
+    """Writes a random model with vocab.txt alone, and returns its weights by BERT's names."""
+    r, size = np.random.default_rng(0), len(vocabulary.read_text().split("\n")) - 1
+    shapes = {f"embeddings.{k}_embeddings.weight": (n, 8) for k, n in (("word", size), ("position", 40), ("token_type", 2))}
+    parts = {"embeddings.LayerNorm": (8,)}
+    for at in ("encoder.layer.0.", "encoder.layer.1."):
+        parts |= {f"{at}attention.{k}": (8, 8) for k in ("self.query", "self.key", "self.value", "output.dense")}
+        parts |= {f"{at}intermediate.dense": (12, 8), f"{at}output.dense": (8, 12)}
+        parts |= {f"{at}attention.output.LayerNorm": (8,), f"{at}output.LayerNorm": (8,)}
+    for name, shape in parts.items():
+        shapes |= {f"{name}.weight": shape, f"{name}.bias": shape[:1]}
+    weights = {name: r.normal(0, 0.5, shape).astype(dtype) for name, shape in shapes.items()}
+    stored = dict(weights)
+    sizes = {"hidden_size": 8, "num_attention_heads": 2, "num_hidden_layers": 2, "intermediate_size": 12}
+    if distilled:
+        weights["embeddings.token_type_embeddings.weight"] = np.zeros((2, 8))
+        sizes = {"dim": 8, "n_heads": 2, "n_layers": 2, "hidden_dim": 12, "model_type": "distilbert"}
+        for old, new in DISTILLED.items():
+            stored = {name.replace(old, new): value for name, value in stored.items()}
+        stored = {f"distilbert.{name}": value for name, value in stored.items()}
+    path.mkdir(exist_ok=True)
+    save_file(stored, path / "model.safetensors")
+    shutil.copy(vocabulary, path / "vocab.txt")
+    common = {"model_type": "bert", "vocab_size": size, "max_position_embeddings": 40}
+    (path / "config.json").write_text(json.dumps(common | sizes | config))
+    return weights
+
+
+def add_modules(path, pooling, *more):
+    kinds = {"": "Transformer", "1_Pooling": "Pooling"} | {f"2_{kind}": kind for kind in more}
+    modules = [{"path": at, "type": f"sentence_transformers.models.{k}"} for at, k in kinds.items()]
+    (path / "modules.json").write_text(json.dumps(modules))
+    (path / "1_Pooling").mkdir()
+    (path / "1_Pooling" / "config.json").write_text(json.dumps({f"pooling_mode_{pooling}": True}))
+
+
+@pytest.mark.parametrize(("distilled", "dtype"), [(False, np.float16), (True, np.float32)])
+@pytest.mark.parametrize("first_token", [False, True])
+def test_other_checkpoints_on_each_device(tmp_path, folder, device, distilled, dtype, first_token):
+    weights = tiny_model(tmp_path, folder / "vocab.txt", distilled, dtype)
+    if first_token:
+        add_modules(tmp_path, "cls_token")
+    encoder = SentenceEncoder(tmp_path, device=device)
+    assert encoder.max_length == 40
+    expected = [reference(weights, encoder.tokenize(text), 2, first_token) for text in TEXTS]
+    np.testing.assert_allclose(encoder.encode(TEXTS).numpy(), expected, atol=1e-5)
+
+
+@pytest.mark.parametrize(("lowercase", "strip"), [(False, None), (True, False), (False, True)])
+def test_tokenizer_settings(tmp_path, folder, lowercase, strip):
+    tiny_model(tmp_path, folder / "vocab.txt")
+    settings = {"do_lower_case": lowercase, "strip_accents": strip}
+    (tmp_path / "tokenizer_config.json").write_text(json.dumps(settings))
+    theirs = BertWordPieceTokenizer(str(folder / "vocab.txt"), lowercase=lowercase, strip_accents=strip)
+    theirs.enable_truncation(40)
+    ours = SentenceEncoder(tmp_path)
+    for text in mixed_texts(500):
+        assert ours.tokenize(text) == theirs.encode(text).ids, ascii(text)
+
+
+@pytest.mark.parametrize(
+    ("config", "error", "words"),
+    [
+        ({"model_type": "mpnet"}, st.Unsupported, r"architecture .*\(mpnet\).* BERT"),
+        ({"hidden_act": "relu"}, st.Unsupported, "hidden_act"),
+        ({"position_embedding_type": "relative_key"}, st.Unsupported, "relative_key"),
+        ({"hidden_size": 10**9}, st.FormatError, "another shape"),
+        ({"num_hidden_layers": 10**9}, st.FormatError, "layer.2.* is missing"),
+        ({"num_attention_heads": 3}, ValueError, "heads"),
+        ({"vocab_size": "many"}, st.FormatError, "configuration"),
+    ],
+)
+def test_a_configuration_that_does_not_fit(tmp_path, folder, config, error, words):
+    tiny_model(tmp_path, folder / "vocab.txt", **config)
+    with pytest.raises(error, match=words):
+        SentenceEncoder(tmp_path)
+
+
+def test_unsupported_parts_are_named(tmp_path, folder):
+    for name, modules in {"max_tokens": ["max_tokens"], "Dense": ["mean_tokens", "Dense"]}.items():
+        tiny_model(tmp_path / name, folder / "vocab.txt")
+        add_modules(tmp_path / name, *modules)
+        with pytest.raises(st.Unsupported, match=f"{name}\\)"):
+            SentenceEncoder(tmp_path / name)
+    tiny_model(tmp_path, folder / "vocab.txt")
+    (tmp_path / "tokenizer.json").write_text('{"model": {"type": "Unigram"}}')
+    with pytest.raises(st.Unsupported, match="tokenizer .*Unigram"):
+        SentenceEncoder(tmp_path)
+    with pytest.raises(FileNotFoundError, match="neither a folder nor a model name"):
+        SentenceEncoder(tmp_path / "absent")
+
+
+def test_downloads_happen_once_and_weights_come_last(tmp_path, folder, monkeypatch):
+    calls, snapshot = [], tmp_path / "models--acme--tiny" / "snapshots" / "abc"
+
+    def download(name, revision, allow_patterns):
+        calls.append((name, revision, allow_patterns))
+        snapshot.mkdir(parents=True, exist_ok=True)
+        tiny_model(snapshot, folder / "vocab.txt", model_type="t5" if revision == "t5" else "bert")
+        if allow_patterns != ["model.safetensors"]:
+            return (snapshot / "model.safetensors").unlink() or str(snapshot)
+        add_modules(snapshot, "mean_tokens")
+        return str(snapshot)
+
+    monkeypatch.setenv("HF_HUB_CACHE", str(tmp_path))
+    monkeypatch.setitem(sys.modules, "huggingface_hub", None)
+    with pytest.raises(OSError, match="install huggingface_hub"):
+        SentenceEncoder("acme/tiny")
+    monkeypatch.setitem(sys.modules, "huggingface_hub", types.SimpleNamespace(snapshot_download=download))
+    with pytest.raises(st.Unsupported):
+        SentenceEncoder("acme/tiny", revision="t5")
+    assert SentenceEncoder("acme/tiny").revision == "abc"
+    SentenceEncoder("acme/tiny", revision="abc")
+    small = ["*.json", "vocab.txt"]
+    assert [call[1:] for call in calls] == [("t5", small), ("main", small), ("abc", ["model.safetensors"])]
+
+
+def test_it_is_a_text_encoder(sentence_encoder):
+    vectors = sentence_encoder.encode(TEXTS).numpy()
+    points = sentence_encoder.encode_rows(TEXTS).numpy()
+    np.testing.assert_allclose(points, np.tanh(1) * vectors, atol=1e-6)
+    cut = vectors[:1, :16] / np.linalg.norm(vectors[0, :16])
+    np.testing.assert_allclose(sentence_encoder.encode_z_space("laptop", 16).numpy(), np.tanh(1) * cut, atol=1e-6)
+    projector = st.nn.ZSpaceProjector(st.OpenTopos(-1.0, 1e-6, 1e4, 64, 4096), sentence_encoder)
+    np.testing.assert_allclose(projector.encode_text("laptop").numpy(), points[:1], atol=1e-6)
+
+
+def test_pickles_notice_a_changed_model(tmp_path, folder):
+    tiny_model(tmp_path, folder / "vocab.txt")
+    st.manual_seed(1)
+    expected = st.Tensor.rand(1, 3).tolist()
+    st.manual_seed(1)
+    encoder = SentenceEncoder(tmp_path)
+    assert st.Tensor.rand(1, 3).tolist() == expected
+    stored = pickle.dumps(encoder)
+    assert pickle.loads(stored).encode(TEXTS).tolist() == encoder.encode(TEXTS).tolist()
+    tiny_model(tmp_path, folder / "vocab.txt", dtype=np.float16)
+    with pytest.raises(ValueError, match="has changed"):
+        pickle.loads(stored)
+
+
+def test_bad_texts(sentence_encoder):
+    with pytest.raises(TypeError, match="text 1 is not a string"):
+        sentence_encoder.encode(["a", float("nan")])
+    with pytest.raises(ValueError, match="text 0"):
+        sentence_encoder.encode(["\ud800"])
+    with pytest.raises(ValueError, match="must not be empty"):
+        sentence_encoder.encode([])

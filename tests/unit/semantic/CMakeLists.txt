@@ -1,0 +1,1 @@
+spiraltorch_test(unit_semantic unit SOURCES index.cpp)

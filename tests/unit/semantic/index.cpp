@@ -1,0 +1,56 @@
+#include <doctest/doctest.h>
+
+#include <thread>
+
+#include "spiraltorch/semantic.hpp"
+#include "temporary.hpp"
+
+using namespace spiraltorch;
+
+namespace {
+
+Hierarchy drinks(const std::string& parent_of_lemon_tea) {
+  return Hierarchy::from_edges({{"tea", "drinks"},
+                                {"juice", "drinks"},
+                                {"green tea", "tea"},
+                                {"black tea", "tea"},
+                                {"mint tea", "tea"},
+                                {"lemon tea", parent_of_lemon_tea},
+                                {"apple juice", "juice"},
+                                {"grape juice", "juice"},
+                                {"orange juice", "juice"}});
+}
+
+}  // namespace
+
+TEST_CASE("n-grams search, suggest, audit and match") {
+  const SemanticIndex index(drinks("tea"));
+  CHECK(index.search({"grean tea"}, 1)[0][0].first == "green tea");
+  CHECK(index.suggest_parents({"pear juice"})[0][0].first == "juice");
+  const SemanticIndex spoiled(drinks("juice"));
+  const HierarchyAudit audit = spoiled.audit(1);
+  REQUIRE(audit.suspects.size() == 1);
+  CHECK(audit.suspects[0].node == "lemon tea");
+  CHECK(audit.suspects[0].better_parent == "tea");
+  CHECK(audit.marks(spoiled.hierarchy())[0].text == "Fits better under drinks > tea");
+  CHECK(index.match(spoiled).write_text("csv").starts_with(
+      "source,source_label,target,target_label,rank,score\ntea,tea,tea,tea,1,"));
+}
+
+TEST_CASE("threads share an index, and a saved one gives the same results") {
+  const SemanticIndex index(drinks("tea"));
+  std::vector<RankedNodes> theirs;
+  std::thread other([&] { theirs = index.suggest_parents({"white tea"}); });
+  const std::vector<RankedNodes> mine = index.suggest_parents({"white tea"});
+  other.join();
+  CHECK(mine == theirs);
+  const TemporaryFolder folder;
+  index.save(folder.file("index"));
+  CHECK(SemanticIndex::is_saved(folder.file("index")));
+  CHECK(SemanticIndex::load(folder.file("index")).suggest_parents({"white tea"}) == mine);
+}
+
+TEST_CASE("a model that is not in the cache is not downloaded") {
+  CHECK_THROWS_WITH_AS((void)SentenceEncoder("nobody/no-model"),
+                       doctest::Contains("hf download nobody/no-model"), FileNotFound);
+}
