@@ -136,7 +136,7 @@ def audit(folder: Path, encoder: SentenceEncoder) -> None:
     at = {row["id"]: i for i, row in enumerate(rows)}
     for near in (False, True):
         recalls = defaultdict(list)
-        for seed in range(3):
+        for seed in range(10):
             moved = moves(rows, near, seed)
             changed = [row | {"parent": moved.get(row["id"], row["parent"])} for row in rows]
             edges = [(row["id"], row["parent"]) for row in changed if row["parent"]]

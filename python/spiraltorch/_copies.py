@@ -320,6 +320,7 @@ def install() -> None:
     core.TableModel.__reduce__ = _reduce_table_model
     core.TableModel.__copy__ = _copy_table_model
     core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
+    core.SentenceEncoder.__reduce__ = _reduce_by_state
     core.SoT3DPlan.__reduce__ = _reduce_plan
     core.Canvas.__reduce__ = _reduce_canvas
     core.TensorBiome.__reduce__ = _reduce_biome

@@ -82,8 +82,9 @@ nn::StateDict block_state(Checkpoint& checkpoint, const BertConfig& config, std:
     const std::int64_t outputs = ours == "linear1" ? config.feedforward : config.dim;
     const bool is_norm = ours.starts_with("norm");
     const std::string prefix = ours + (is_norm ? ".layer_norm::" : ".linear::");
-    put(prefix + "weight", is_norm ? checkpoint.read(theirs + ".weight", 1, outputs)
-                                   : checkpoint.read(theirs + ".weight", outputs, inputs).transpose());
+    put(prefix + "weight", is_norm
+                               ? checkpoint.read(theirs + ".weight", 1, outputs)
+                               : checkpoint.read(theirs + ".weight", outputs, inputs).transpose());
     put(prefix + "bias", checkpoint.read(theirs + ".bias", 1, outputs));
   }
   return state;

@@ -70,8 +70,11 @@ class Curies {
 void put_row(std::string& out, std::initializer_list<std::string> cells, char delimiter,
              bool guard) {
   for (const std::string& given : cells) {
-    const std::string cell = guard ? io::without_formula(io::without_inner_formulas(given)) : given;
-    if (cell.find_first_of(delimiter == ',' ? ",;\t\"\r\n#" : "\t\"\r\n#") == cell.npos) {
+    std::string cell = guard ? io::without_formula(io::without_inner_formulas(given)) : given;
+    if (delimiter == '\t') {  // few readers of TSV allow these, even in quotes
+      std::ranges::replace_if(cell, [](char c) { return c == '\t' || c == '\r' || c == '\n'; }, ' ');
+    }
+    if (cell.find_first_of(delimiter == ',' ? ",;\t\"\r\n#" : "\"#") == cell.npos) {
       out += cell;
     } else {
       io::put_quoted(out, cell);
@@ -152,6 +155,9 @@ std::string HierarchyMapping::write_text(const std::string& format, bool guard_f
           "matches and confirmed need one entry for each node of the source");
   if (format_of("", format) == "sssom") return sssom_text(*this, guard_formulas);
   const char delimiter = format == "csv" ? ',' : '\t';
+  const auto breaks_tsv = [](const std::string& name) { return name.find_first_of("\t\r\n") != name.npos; };
+  require(delimiter == ',' || !(std::ranges::any_of(source.nodes(), breaks_tsv) || std::ranges::any_of(target.nodes(), breaks_tsv)),
+          Errc::invalid_value, "write", "a node's name has a tab or a line break: write CSV instead");
   std::string out;
   put_row(out, {"source", "source_label", "target", "target_label", "rank", "score"}, delimiter,
           false);

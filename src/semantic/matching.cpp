@@ -16,9 +16,10 @@ namespace spiraltorch::semantic {
 namespace {
 
 constexpr float kNameNgrams = 0.2F;  // share of n-grams in the similarity of names
-constexpr float kAnchorName = 0.85F, kAnchorBonus = 0.4F;
+constexpr float kAnchorName = 0.85F, kAnchorBonus = 0.4F, kTie = 0.01F;
 constexpr std::size_t kMostSimilar = 24, kInherited = 24, kExpanded = 4, kChildren = 12, kVoted = 8;
 constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found by similarity alone
+constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
 constexpr int kRounds = 3;
 
 // The unit sum of a node's route and its subtree.
@@ -56,7 +57,7 @@ class PairSimilarity {
     for (std::int32_t v = 1; v < source.tree.size(); ++v) {
       std::int32_t& y = anchors_[at(v)];
       if (partners_[at(y)].second != v || of_names(v, y) < kAnchorName) y = 0;
-      if (confirmed[at(v)] > 0) y = confirmed[at(v)];
+      if (confirmed[at(v)] > 0 && y != confirmed[at(v)]) y = 0;
       if (y > 0) best_of_target[at(y)] = std::max(best_of_target[at(y)], (*this)(v, y));
     }
   }
@@ -93,7 +94,8 @@ class PairSimilarity {
         }
         z[0] = s[0] = -2;
         most_similar[at(first + i)] = best_positions(s, std::min(kMostSimilar, s.size() - 1));
-        anchors_[at(first + i)] = best_positions(z, 1)[0];
+        const std::vector<std::int32_t> best = best_positions(z, 2);
+        anchors_[at(first + i)] = z[at(best[0])] - z[at(best[1])] > kTie ? best[0] : 0;
       }
     });
     parallel_for(names.cols(), 4096, [&](std::int64_t begin, std::int64_t end) {
@@ -126,6 +128,7 @@ class MatchModel {
     for (std::int32_t v = 1; v < source_.size(); ++v) {
       check_interrupt();
       for (const std::int32_t y : candidates(v)) states_[at(v)].push_back(state(v, y));
+      if (confirmed_[at(v)] > 0) favour_confirmed(v);
       pass_down(v, false);
     }
     for (int round = 0; round < kRounds; ++round) {
@@ -160,11 +163,20 @@ class MatchModel {
             std::exp(std::max(22 * (s - 0.3F - 1.3F * taken), -25.0F))};
   }
 
+  // A confirmed counterpart is evidence and no constraint, because a node's children often belong
+  // elsewhere than the node itself.
+  void favour_confirmed(std::int32_t v) {
+    std::vector<State>& states = states_[at(v)];
+    State& given = *std::ranges::find(states, confirmed_[at(v)], &State::node);
+    given.stay = kConfirmedOdds * std::ranges::max(states, {}, &State::stay).stay;
+    given.move = kConfirmedOdds * std::ranges::max(states, {}, &State::move).move;
+  }
+
   // The most similar targets; the parent's likely counterparts and their children; and what the
   // children suggest.
   [[nodiscard]] std::vector<std::int32_t> candidates(std::int32_t v) const {
-    if (confirmed_[at(v)] > 0) return {confirmed_[at(v)]};
     std::vector<std::int32_t> out = similarity_.most_similar[at(v)];
+    out.push_back(confirmed_[at(v)]);
     const auto add_best = [&](const std::vector<std::int32_t>& nodes, std::size_t count) {
       std::vector<float> scores;
       for (const std::int32_t y : nodes) scores.push_back(similarity_(v, y));
@@ -263,7 +275,9 @@ std::vector<RankedPositions> match_trees(const TreeSpace& source, const TreeSpac
                                          const std::vector<std::int32_t>& confirmed) {
   const MatchModel model(source, target, confirmed);
   std::vector<RankedPositions> out(at(source.tree.size()));
-  for (std::int32_t v = 1; v < source.tree.size(); ++v) out[at(v)] = model.ranking(v);
+  for (std::int32_t v = 1; v < source.tree.size(); ++v) {
+    out[at(v)] = confirmed[at(v)] > 0 ? RankedPositions{{confirmed[at(v)], 1}} : model.ranking(v);
+  }
   return out;
 }
 

@@ -10,7 +10,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr float kDuplicateNames = 0.85F;  // the least similarity of the names of duplicates
+constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 
 }  // namespace
 

@@ -17,7 +17,7 @@ namespace spiraltorch {
 namespace {
 
 // Tokens of a batch: on the CPU the activations fit the cache, and a GPU needs more to be busy.
-constexpr std::size_t kHostBatch = 1024;
+constexpr std::size_t kHostBatch = 576;
 constexpr std::size_t kGpuBatch = 32768;
 constexpr std::size_t kTextsAtOnce = 8192;  // are tokenized together
 
@@ -88,7 +88,8 @@ Tensor SentenceEncoder::encode(List<std::string> texts) const {
                       [&](std::size_t i) { ids[i] = tokenize(texts[first + i]); });
     for (std::size_t begin = 0, end = 0; begin < ids.size(); begin = end) {
       check_interrupt();
-      for (std::size_t tokens = 0; end < ids.size() && tokens < batch;) tokens += ids[end++].size();
+      std::size_t tokens = ids[end++].size();
+      while (end < ids.size() && tokens + ids[end].size() <= batch) tokens += ids[end++].size();
       const Tensor rows = model_->bert.pooled(std::span(ids).subspan(begin, end - begin));
       next = std::copy_n(rows.host().get(), rows.size(), next);
       LongCall::step(rows.rows());

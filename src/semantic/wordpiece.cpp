@@ -140,7 +140,8 @@ std::u32string WordPiece::normalized(std::u32string_view text) const {
     const bool is_word = split_ideographs_ && tables.ideographs.contains(code);
     if (is_word) out += U' ';
     for (const char32_t part : strip_accents_ ? without_accents(code) : std::u32string{code}) {
-      out += is_white_space(part) ? U' ' : lowercase_ ? char32_t{small_code_point(part)} : part;
+      const bool is_lowered = lowercase_ && part != U'\u03C2';  // the final sigma is lower case
+      out += is_white_space(part) ? U' ' : is_lowered ? char32_t{small_code_point(part)} : part;
       if (lowercase_ && part == U'\u0130') out += U'\u0307';  // İ keeps its dot
     }
     if (is_word) out += U' ';

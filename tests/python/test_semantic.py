@@ -42,16 +42,16 @@ def products(root):
     """Product names below their classes, for some families."""
     with open(root / "examples" / "products.csv", encoding="utf-8") as file:
         rows = list(csv.DictReader(file))
-    families = set(sorted({row["family"] for row in rows})[::5])
+    families = set(sorted({row["family"] for row in rows})[::3])
     rows = [row for row in rows if row["family"] in families]
     parents = {row["class"]: f"{row['family']}." for row in rows}
     leaves = {row["name"]: row["class"] for row in rows if row["name"] not in parents}
-    return parents, dict(random.Random(0).sample(sorted(leaves.items()), 600))
+    return parents, dict(random.Random(0).sample(sorted(leaves.items()), 500))
 
 
 def test_an_encoder_finds_other_words(shop):
-    found = shop.search(["couch", "notebook computer", "something to listen to music with"], k=2)
-    assert [names(r)[0] for r in found[:2]] == ["Sofas", "Laptops"]
+    found = shop.search(["couch", "earbuds", "something to listen to music with"], k=2)
+    assert [names(r)[0] for r in found[:2]] == ["Sofas", "Headphones"]
     assert set(names(found[2])) < {"Audio", "Headphones", "Speakers"}
     assert shop.search("Milk", 1) == [("Milk", pytest.approx(1, abs=1e-5))]
     assert shop.search([]) == []
@@ -177,14 +177,15 @@ ODD = {'a, "b"': "=root", "GO:0000001": "=root", "http://x.org/o#Wine": "=root",
 
 @pytest.mark.parametrize("name", ["m.csv", "m.tsv", "m.sssom.tsv"])
 def test_mapping_files_read_back_as_confirmed(tmp_path, name):
-    index, path = SemanticIndex(tree(ODD)), tmp_path / name
+    path = tmp_path / name
+    index = SemanticIndex(tree({k: v for k, v in ODD.items() if name != "m.tsv" or "\t" not in k}))
     swapped = dict(zip(index.hierarchy.nodes, reversed(index.hierarchy.nodes), strict=True))
     index.match(index, confirmed=swapped).write(path)
     assert {k: names(v)[0] for k, v in dict(index.match(index, confirmed=path)).items()} == swapped
     with open(path, encoding="utf-8", newline="") as file:
         lines = [line for line in file if not line.startswith("#")]
     rows = list(csv.reader(lines, delimiter="," if name == "m.csv" else "\t"))
-    assert [row[1] for row in rows[1:]] == index.hierarchy.nodes
+    assert [row[1].split() for row in rows[1:]] == [node.split() for node in index.hierarchy.nodes]
     index.match(index).write(path, guard_formulas=True)
     assert "'=root" in path.read_text()
 
@@ -244,6 +245,7 @@ def test_bad_input(shop):
         (shop.evaluate_search, "no synonyms or definitions"),
         (lambda: SemanticIndex(st.Hierarchy.from_parents([-1, 0])), "no names in words"),
         (lambda: SemanticIndex(st.Hierarchy.from_edges([("a", "b"), ("b", "a")])), "cycle"),
+        (lambda: shop.match(tree(ODD)).write("m.tsv"), "write CSV instead"),
         (lambda: shop.match(shop).write("m.xlsx"), "use the extension"),
     ]:
         with pytest.raises(ValueError, match=words):

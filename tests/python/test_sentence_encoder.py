@@ -254,3 +254,12 @@ def test_bad_texts(sentence_encoder):
         sentence_encoder.encode(["\ud800"])
     with pytest.raises(ValueError, match="must not be empty"):
         sentence_encoder.encode([])
+
+
+@pytest.mark.tier("lengths")
+def test_every_character_is_tokenized_alike(sentence_encoder, folder):
+    theirs = Tokenizer.from_file(str(folder / "tokenizer.json"))
+    theirs.no_padding()
+    for code in (*range(0xD800), *range(0xE000, 0x110000)):
+        text = f"a{chr(code)}b"
+        assert sentence_encoder.tokenize(text) == theirs.encode(text).ids, hex(code)
