@@ -61,7 +61,7 @@ def steps(shape: tuple[int, int, int], causal: bool, device: str) -> tuple[Step,
 
 
 def main(device: str = "cpu", threads: str = "1") -> None:
-    st.set_thread_count(int(threads))
+    st.set_num_threads(int(threads))
     torch.set_num_threads(int(threads))
     clock = time.process_time if (device, threads) == ("cpu", "1") else time.perf_counter
     print(f"{device}, {threads} thread(s), PyTorch {torch.__version__}")

@@ -81,7 +81,9 @@ def plot(curves: dict[str, list[float]]) -> str:
             for i, y in enumerate(losses)
         )
         colour = COLOURS[name]
-        parts.append(f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"/>')
+        parts.append(
+            f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"/>'
+        )
         parts.append(f'<text x="460" y="{50 + 20 * line}" fill="{colour}">{name}</text>')
     parts.append(f'<text x="620" y="302" text-anchor="end">epoch {len(losses)}</text></svg>\n')
     return "\n".join(parts)

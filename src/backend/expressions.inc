@@ -28,6 +28,9 @@ SPIRALTORCH_UNARY(clamp,
                   keep_nan(a, select(select(a, p0, a < p0), p1, select(a, p0, a < p0) > p1)))
 SPIRALTORCH_UNARY(gelu, a * st_cdf(a))
 SPIRALTORCH_UNARY(gelu_tanh, a * st_gelu_share(a))
+#ifndef SPIRALTORCH_OPERATIONS_ONLY  // what follows has no OpId
 SPIRALTORCH_UNARY(square, a * a)
+#endif
+#undef SPIRALTORCH_OPERATIONS_ONLY
 #undef SPIRALTORCH_UNARY
 #undef SPIRALTORCH_BINARY

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <numbers>
 
+#include "base/number_text.hpp"
 #include "base/svg.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -62,7 +63,8 @@ void draw_scatter(Svg& out, const Scatter& plot, Svg::Point centre) {
   };
   const double left = centre[0] - kPlotRadius, top = centre[1] - kPlotRadius;
   out.label({centre[0], top - 14.0}, plot.title, "text-anchor=\"middle\"");
-  out.label({left + 3.0, top + 12.0}, text("±", static_cast<float>(extent)),
+  out.label({left, centre[1] + kPlotRadius + 12.0},
+            "±" + number_text(extent, std::chars_format::general, 3),
             R"(fill="#666" font-size="10")");
   out.rect({left, top}, 2.0 * kPlotRadius, 2.0 * kPlotRadius, R"(fill="none" stroke="#ddd")");
   if (plot.boundary) {

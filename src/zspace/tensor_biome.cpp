@@ -5,6 +5,7 @@
 #include <memory>
 #include <numeric>
 
+#include "base/number_text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "zspace/checks.hpp"
@@ -110,7 +111,7 @@ std::string TensorBiome::svg() const {
   if (points_) boundary = 1.0 / std::sqrt(-topos_.curvature());
   std::vector<zspace::Scatter> plots;
   for (std::size_t k = 0; k < std::min<std::size_t>(size(), 24); ++k) {
-    const auto weight = static_cast<float>(weights_[k]);
+    const std::string weight = number_text(weights_[k], std::chars_format::general, 3);
     plots.push_back({text(labels_[k], " (weight ", weight, ")"), shoots_[k], false, boundary});
   }
   if (!is_empty()) {

@@ -266,6 +266,13 @@ LAYERS = {
     "Gelu": st.nn.Gelu,
     "Dropout": st.nn.Dropout,
     "LayerNorm": lambda: st.nn.LayerNorm(2),
+    "MultiheadAttention": lambda: st.nn.MultiheadAttention(2, 1),
+    "TransformerBlock": lambda: st.nn.TransformerBlock(2, 1),
+    "LearnedPositions": lambda: st.nn.LearnedPositions(3, 2),
+    "SinusoidalPositions": lambda: st.nn.SinusoidalPositions(3, 2),
+    "MeanPooling": st.nn.MeanPooling,
+    "FirstTokenPooling": st.nn.FirstTokenPooling,
+    "Residual": lambda: st.nn.Residual(st.nn.Tanh()),
     "PoincareLinear": lambda: st.nn.PoincareLinear(2, 3),
     "PoincareMLR": lambda: st.nn.PoincareMLR(2, 3),
     "PoincareFC": lambda: st.nn.PoincareFC(2, 3),
@@ -277,6 +284,10 @@ LAYERS = {
 }
 for name, make in LAYERS.items():
     CASES[f"{name}.forward"] = Case(layer(make), {"input": X})
+CASES["attention"] = Case(lambda: st, {"q": X, "k": Y, "v": X})
+CASES["Canvas.__init__"] = Case(
+    lambda: st, {"points": X, "spiral": Y}, {"curvature": -1.0}, lambda canvas: canvas.svg()
+)
 CASES["TableModel.forward"] = Case(table_model, {"input": T})
 CASES["TableModel.predict"] = Case(table_model, {"rows": T})
 for name in ("forward", "__call__", "backward", "weighted"):

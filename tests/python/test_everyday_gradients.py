@@ -140,8 +140,8 @@ def test_numpy_functions(w):
     assert gradient_of(np.exp(w).sum(), w) == pytest.approx([math.exp(1), math.exp(2)])
     w.zero_grad()
     assert gradient_of((np.ones((3, 1)) @ w).sum(), w) == [3, 3]
-    with pytest.raises(st.Unsupported, match="numpy.sin.*gradient would be lost"):
-        np.sin(w)
+    with pytest.raises(st.Unsupported, match="numpy.tan.*gradient would be lost"):
+        np.tan(w)
     assert np.isfinite(w).all() and np.sin(w.detach()).shape == (1, 2)
     # Of constants arrays, as of any object with a buffer.
     assert isinstance(np.float64(2) * w.detach(), np.ndarray)

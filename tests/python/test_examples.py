@@ -57,6 +57,14 @@ def test_a_line_passes_failed_readings_by(root, tmp_path):
     assert path.read_text(encoding="utf-8").count("<circle") == 200
 
 
+def test_a_language_model_learns_with_and_without_a_projector(root, tmp_path):
+    path = tmp_path / "loss.svg"
+    lines = run(root, "language_model.py", path, "3").splitlines()
+    # The frequencies of the letters alone give 3.0.
+    assert len(lines) == 2 and all(float(line.split("loss ")[1][:4]) < 2.7 for line in lines)
+    assert path.read_text(encoding="utf-8").count("<polyline") == 2
+
+
 def test_a_tree_has_room_in_the_hyperbolic_plane_alone(root):
     flat, hyperbolic = run(root, "room_for_trees.py").splitlines()
     # A honeycomb has 1 + 3 + 6 + 9 + 12 + 15 + 18 places within six steps.

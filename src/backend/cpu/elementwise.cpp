@@ -149,29 +149,10 @@ void pow_scalar_grad(const KernelArgs& args) {
 }  // namespace
 
 void register_elementwise(KernelTable& table) {
-  set_kernel(table, OpId::add, binary<BinaryOp::add>);
-  set_kernel(table, OpId::sub, binary<BinaryOp::sub>);
-  set_kernel(table, OpId::mul, binary<BinaryOp::mul>);
-  set_kernel(table, OpId::div, binary<BinaryOp::div>);
-  set_kernel(table, OpId::add_scaled, binary<BinaryOp::add_scaled>);
-  set_kernel(table, OpId::abs_grad, binary<BinaryOp::abs_grad>);
-  set_kernel(table, OpId::relu_grad, binary<BinaryOp::relu_grad>);
-  set_kernel(table, OpId::tanh_grad, binary<BinaryOp::tanh_grad>);
-  set_kernel(table, OpId::sigmoid_grad, binary<BinaryOp::sigmoid_grad>);
-  set_kernel(table, OpId::clamp_grad, binary<BinaryOp::clamp_grad>);
-  set_kernel(table, OpId::gelu_grad, binary<BinaryOp::gelu_grad>);
-  set_kernel(table, OpId::gelu_tanh_grad, binary<BinaryOp::gelu_tanh_grad>);
-  set_kernel(table, OpId::gelu, unary<UnaryOp::gelu>);
-  set_kernel(table, OpId::gelu_tanh, unary<UnaryOp::gelu_tanh>);
-  set_kernel(table, OpId::neg, unary<UnaryOp::neg>);
-  set_kernel(table, OpId::abs, unary<UnaryOp::abs>);
-  set_kernel(table, OpId::exp, unary<UnaryOp::exp>);
-  set_kernel(table, OpId::log, unary<UnaryOp::log>);
-  set_kernel(table, OpId::tanh, unary<UnaryOp::tanh>);
-  set_kernel(table, OpId::sigmoid, unary<UnaryOp::sigmoid>);
-  set_kernel(table, OpId::relu, unary<UnaryOp::relu>);
-  set_kernel(table, OpId::sqrt, unary<UnaryOp::sqrt>);
-  set_kernel(table, OpId::clamp, unary<UnaryOp::clamp>);
+#define SPIRALTORCH_OPERATIONS_ONLY
+#define SPIRALTORCH_UNARY(name, ...) set_kernel(table, OpId::name, unary<UnaryOp::name>);
+#define SPIRALTORCH_BINARY(name, ...) set_kernel(table, OpId::name, binary<BinaryOp::name>);
+#include "backend/expressions.inc"
   set_kernel(table, OpId::sin, sine);
   set_kernel(table, OpId::cos, cosine);
   set_kernel(table, OpId::hypot, hypot);

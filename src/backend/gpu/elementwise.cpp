@@ -154,36 +154,15 @@ void fill(const KernelArgs& args) {
 }  // namespace
 
 void register_elementwise(KernelTable& table) {
-#define SPIRALTORCH_SAME(name) set_kernel(table, OpId::name, kernel<Expression::name>)
-  SPIRALTORCH_SAME(add);
-  SPIRALTORCH_SAME(sub);
-  SPIRALTORCH_SAME(mul);
-  SPIRALTORCH_SAME(div);
-  SPIRALTORCH_SAME(sin);
-  SPIRALTORCH_SAME(cos);
-  SPIRALTORCH_SAME(hypot);
-  SPIRALTORCH_SAME(atan2);
-  SPIRALTORCH_SAME(add_scaled);
-  SPIRALTORCH_SAME(neg);
-  SPIRALTORCH_SAME(abs);
-  SPIRALTORCH_SAME(exp);
-  SPIRALTORCH_SAME(log);
-  SPIRALTORCH_SAME(tanh);
-  SPIRALTORCH_SAME(sigmoid);
-  SPIRALTORCH_SAME(relu);
-  SPIRALTORCH_SAME(sqrt);
-  SPIRALTORCH_SAME(clamp);
-  SPIRALTORCH_SAME(abs_grad);
-  SPIRALTORCH_SAME(relu_grad);
-  SPIRALTORCH_SAME(tanh_grad);
-  SPIRALTORCH_SAME(sigmoid_grad);
-  SPIRALTORCH_SAME(clamp_grad);
-  SPIRALTORCH_SAME(norm_grad);
-  SPIRALTORCH_SAME(gelu);
-  SPIRALTORCH_SAME(gelu_tanh);
-  SPIRALTORCH_SAME(gelu_grad);
-  SPIRALTORCH_SAME(gelu_tanh_grad);
-#undef SPIRALTORCH_SAME
+#define SPIRALTORCH_OPERATIONS_ONLY
+#define SPIRALTORCH_UNARY(name, ...) set_kernel(table, OpId::name, kernel<Expression::name>);
+#define SPIRALTORCH_BINARY SPIRALTORCH_UNARY
+#include "backend/expressions.inc"
+  set_kernel(table, OpId::sin, kernel<Expression::sin>);
+  set_kernel(table, OpId::cos, kernel<Expression::cos>);
+  set_kernel(table, OpId::hypot, kernel<Expression::hypot>);
+  set_kernel(table, OpId::atan2, kernel<Expression::atan2>);
+  set_kernel(table, OpId::norm_grad, kernel<Expression::norm_grad>);
   set_kernel(table, OpId::pow_scalar, pow_scalar);
   set_kernel(table, OpId::pow_scalar_grad, pow_scalar_grad);
   set_kernel(table, OpId::fill, fill);
