@@ -5,9 +5,12 @@ backward pass and AdamW, in float32. The libraries take turns, and the best of n
 One CPU thread is measured in CPU time, everything else in wall time.
 """
 
+# mypy: disable-error-code="import-not-found, misc"
+
 import sys
 import time
 from collections.abc import Callable
+from typing import Any
 
 import torch
 
@@ -16,23 +19,20 @@ from spiraltorch import nn
 from spiraltorch.torch import state_to_torch
 
 SHAPES = [(16, 32, 64), (32, 64, 128), (8, 512, 256)]  # sequences, tokens, columns
-Step = Callable[[], object]
+Step = Callable[[], Any]
 
 
 def steps(shape: tuple[int, int, int], causal: bool, device: str) -> tuple[Step, Step]:
     """Ours and PyTorch's, with the same weights. Each returns its loss."""
     batch, length, dim = shape
-    options = {"activation": "gelu", "norm_first": True, "dropout": 0.0}
+    options: dict[str, Any] = {"activation": "gelu", "norm_first": True, "dropout": 0.0}
     x, y = (st.Tensor.randn(batch * length, dim, seed=seed) for seed in (1, 2))
-    with st.SpiralSession(device="cpu", seed=0):
-        on_host = nn.Sequential(nn.TransformerBlock(dim, 4, **options) for _ in range(2))
-    with st.SpiralSession(device=device, strict=True):
+    with st.SpiralSession(device=device, strict=True, seed=0):
         ours = nn.Sequential(nn.TransformerBlock(dim, 4, causal=causal, **options) for _ in "12")
-    ours.load_state_dict(on_host.state_dict())
     theirs = torch.nn.ModuleList(
         torch.nn.TransformerEncoderLayer(dim, 4, 4 * dim, batch_first=True, **options) for _ in "12"
     )
-    theirs.load_state_dict(state_to_torch(on_host))
+    theirs.load_state_dict(state_to_torch(ours))
     theirs.to(device)
     tx, ty = (torch.from_dlpack(t).reshape(shape).to(device) for t in (x, y))
     x, y = x.to(device), y.to(device)

@@ -266,6 +266,10 @@ def _reduce_canvas(self: _core.Canvas) -> tuple[Any, ...]:
     return _make, ("Canvas", [_core.Tensor.__copy__(self), self.spiral, self.curvature()], {})
 
 
+def _copy_canvas(self: _core.Canvas, memo: Any) -> _core.Canvas:
+    return _core.Canvas(_core.Tensor.__deepcopy__(self, memo), self.spiral, self.curvature())
+
+
 def _make_biome(topos: _core.OpenTopos, points: bool, shoots: list[Any]) -> _core.TensorBiome:
     biome = _core.TensorBiome(topos, points)
     for label, tensor, weight in shoots:
@@ -320,6 +324,7 @@ def install() -> None:
     core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
     core.SoT3DPlan.__reduce__ = _reduce_plan
     core.Canvas.__reduce__ = _reduce_canvas
+    core.Canvas.__deepcopy__ = _copy_canvas
     core.TensorBiome.__reduce__ = _reduce_biome
     core.Mask.__reduce__ = _reduce_mask
     core.DataLoader.__copy__ = core.DataLoader.__deepcopy__ = _copy_loader

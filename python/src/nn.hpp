@@ -10,7 +10,7 @@ void bind_nn_ball(nb::module_& m);
 void bind_nn_losses(nb::module_& m);
 void bind_nn_sequences(nb::module_& m);
 
-using GivenLengths = Given<"collections.abc.Iterable[int] | int | None">;
+using GivenLengths = Given<"collections.abc.Iterable[int] | int">;
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths);
 

@@ -37,7 +37,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   const train::Stopwatch watch;
   const bool is_first = !hooks.strict || fit == nullptr || fit->history.empty();
   if (is_first) advise(train::advice_on_encoding(hooks.op, *evaluated, batches));
-  train::Gathered gathered(metrics, *evaluated);
+  train::Gathered gathered(metrics, *evaluated, loss);
   train::Sums sums;
   std::string bad;  // what was wrong first
   const auto measure = [&](Tensor output, Batch batch) {

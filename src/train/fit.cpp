@@ -184,11 +184,11 @@ class Fit {
   std::optional<HistoryEntry> trained() {
     const train::Flag running = state_.begin("fit");
     // One look at the classes is enough, and only cross entropy has them. A rank sees a part alone.
-    const bool look =
-        validation_ && !group_ && !looked_ && find_type<const nn::CrossEntropy>(&loss_);
+    const auto* entropy = find_type<const nn::CrossEntropy>(&loss_);
+    const bool look = validation_ && !group_ && !looked_ && entropy && !entropy->ignore_index();
     train::ClassCounts here;
     train::ClassCounts there;
-    train::Gathered metrics(options_.metrics, *seen_.module);
+    train::Gathered metrics(options_.metrics, *seen_.module, loss_);
     const train::EpochHooks hooks{
         "fit", [this](double loss, std::int64_t batches) { return after_batch(loss, batches); },
         options_.metrics.empty() ? nullptr : &metrics, look ? &here : nullptr, steps_each_batch()};

@@ -4,6 +4,7 @@
 
 #include "base/type.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "train/batch.hpp"
 #include "train/class_metrics.hpp"
 #include "train/trainer_state.hpp"
 
@@ -67,7 +68,8 @@ EpochStats train::Sums::stats() const {
 }
 
 train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metrics,
-                          const nn::Module& module) {
+                          const nn::Module& module, const nn::Loss& loss)
+    : loss_(loss) {
   const Scores scores = scores_of(module);
   for (const auto& metric : metrics) {
     metrics_.push_back(metric->fresh());
@@ -77,6 +79,8 @@ train::Gathered::Gathered(const std::vector<std::shared_ptr<const Metric>>& metr
 }
 
 void train::Gathered::add(const Tensor& output, const Batch& batch) {
+  const auto* entropy = find_type<const nn::CrossEntropy>(&loss_);
+  if (entropy != nullptr && entropy->ignore_index() && mass_of(loss_, batch) == 0) return;
   any_ = true;
   for (const auto& metric : metrics_) metric->update(output, batch);
 }

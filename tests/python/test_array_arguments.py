@@ -272,6 +272,7 @@ LAYERS = {
     "SinusoidalPositions": lambda: st.nn.SinusoidalPositions(3, 2),
     "MeanPooling": st.nn.MeanPooling,
     "FirstTokenPooling": st.nn.FirstTokenPooling,
+    "Packed": lambda: st.nn.Packed(st.nn.MeanPooling()),
     "Residual": lambda: st.nn.Residual(st.nn.Tanh()),
     "PoincareLinear": lambda: st.nn.PoincareLinear(2, 3),
     "PoincareMLR": lambda: st.nn.PoincareMLR(2, 3),

@@ -291,7 +291,7 @@ def tagger(**options):
     return model, trainer, nn.CrossEntropy(ignore_index=-100), data, ids
 
 
-def test_the_trainer_counts_tokens_and_not_padding():
+def test_the_trainer_counts_tokens_and_not_padding(device):
     model, trainer, loss, data, ids = tagger()
     scores = array(model(tensor(ids)))[ids.ravel() > 0]
     truth = np.repeat(ids[:, 0], (ids > 0).sum(1))
@@ -299,6 +299,24 @@ def test_the_trainer_counts_tokens_and_not_padding():
     stats = trainer.evaluate(model, loss, data.batched(5), metrics=["accuracy"])
     assert stats.mean_loss == pytest.approx(entropy.mean(), 1e-5)
     assert stats.metrics["accuracy"] == pytest.approx((scores.argmax(1) == truth).mean())
+    weights = np.arange(192) % 3
+    weighted = st.dataset.from_tensors(*next(iter(data.batched(192))), weights=np.float32(weights))
+    mean = np.average(entropy, weights=np.repeat(weights, (ids > 0).sum(1)))
+    assert trainer.evaluate(model, loss, weighted.batched(50)).mean_loss == pytest.approx(
+        mean, 1e-5
+    )
+
+
+def test_a_batch_of_ignored_targets_adds_nothing():
+    model, loss = nn.Linear(3, 3), nn.CrossEntropy(ignore_index=-1)
+    model.load_state_dict({"linear::weight": st.Tensor.eye(3), "linear::bias": st.Tensor(1, 3)})
+    data = st.dataset.from_tensors(st.Tensor.eye(3), st.Tensor(3, 1, [-1, 1, 2])).batched(1)
+    stats = st.ModuleTrainer().evaluate(model, loss, data, metrics=["f1"])
+    assert stats.metrics["f1"] == 1 and stats.mean_loss == pytest.approx(math.log(2 + math.e) - 1)
+
+
+def test_a_model_learns_from_padded_batches():
+    model, trainer, loss, data, _ = tagger()
     batches = data.shuffle(1).batched(32)
     history = trainer.fit(model, loss, batches, 25, batches, metrics=["accuracy"], progress=False)
     assert history[-1][1].metrics["accuracy"] > 0.97

@@ -85,6 +85,7 @@ def test_plans_canvases_biomes_and_encoders_are_pickled():
     plan2, canvas2, biome2, encoders2 = pickle.loads(pickle.dumps((plan, canvas, biome, encoders)))
     assert plan2.as_dicts() == plan.as_dicts()
     assert (canvas2.tolist(), canvas2.svg()) == (canvas.tolist(), canvas.svg())
+    assert copy.deepcopy(canvas).svg() == canvas.svg()
     assert biome2.stack().tolist() == biome.stack().tolist() and biome2.svg() == biome.svg()
     assert biome2.points() and biome2.topos().saturation() == 7
     for a, b in zip(encoders, encoders2, strict=True):

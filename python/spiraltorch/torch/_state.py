@@ -27,7 +27,7 @@ class _Place(NamedTuple):
     is_vector: bool = False
 
     def to_torch(self) -> torch.Tensor:
-        tensor = torch.from_dlpack(self.value.detach().clone())
+        tensor = torch.from_dlpack(self.value.detach().to("cpu").clone())
         if self.is_vector:
             tensor = tensor[0]
         return tensor.mT.contiguous() if self.is_turned else tensor

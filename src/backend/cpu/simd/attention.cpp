@@ -236,11 +236,11 @@ HWY_AFTER_NAMESPACE();
 namespace spiraltorch::cpu {
 
 const AttentionTable& attention_table() {
-  static const SimdVersion<AttentionTable> kVersions[] = {
+  static const SimdVersion<AttentionTable> versions[] = {
 #define SPIRALTORCH_SIMD_TABLE kAttention
 #include "backend/cpu/simd/versions.inc"
   };
-  return pick_version<AttentionTable>(kVersions);
+  return pick_version<AttentionTable>(versions);
 }
 
 }  // namespace spiraltorch::cpu
