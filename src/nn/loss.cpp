@@ -205,8 +205,8 @@ TokenRows token_rows(const CrossEntropy& loss, TokenRows given) {
   auto& [prediction, target, weight, selected] = given;
   if (target.cols() > 1 && target.size() == prediction.rows()) {
     if (weight && weight->shape() == Shape{target.rows(), 1}) {
-      const Tensor ones = Tensor::ones(1, target.cols(), {.device = weight->device()});
-      weight = (*weight * ones).reshape(-1, 1);
+      const Tensor zeros(target.rows(), target.cols(), {.device = weight->device()});
+      weight = (zeros + *weight).reshape(-1, 1);
     }
     target = target.reshape(-1, 1);
   }
