@@ -14,9 +14,21 @@ from . import _core
 
 try:
     import numpy as np
+    from scipy import sparse
     from sklearn.base import BaseEstimator, TransformerMixin
+    from sklearn.model_selection import KFold
+    from sklearn.preprocessing import LabelBinarizer
     from sklearn.utils import assert_all_finite, check_random_state
-    from sklearn.utils.validation import _check_feature_names_in, check_is_fitted, validate_data
+    from sklearn.utils.multiclass import type_of_target
+    from sklearn.utils.validation import (
+        _check_feature_names_in,
+        _check_y,
+        check_consistent_length,
+        check_is_fitted,
+        validate_data,
+    )
+
+    from . import _tree_features
 except ImportError as _error:
     raise ImportError(
         "[spiraltorch.sklearn] scikit-learn 1.6 or later: not found, install it: "
@@ -29,6 +41,8 @@ if TYPE_CHECKING:
     GivenHierarchy = _core.Hierarchy | str | os.PathLike[str] | Mapping[Any, Any] | Edges
 
 _UNKNOWN = ("error", "origin", "parent")
+_EXACT = ("ancestors", "target")  # methods without an embedding
+_TARGETS = ("auto", "continuous", "binary", "multiclass")
 _LARGEST_SEED = 2**31 - 1
 _DIM, _SEED, _METHOD = 10, 0, "train"
 
@@ -72,6 +86,14 @@ def _name(value: Any) -> str:
     return str(value)
 
 
+def _flat_hierarchy(rows: Any) -> _core.Hierarchy:
+    names = {_name(value) for value in rows.ravel().tolist() if not _is_missing(value)}
+    root = "all"
+    while root in names:
+        root += "_"
+    return _core.Hierarchy.from_edges([(name, root) for name in sorted(names)])
+
+
 def _as_given(given: Any, validated: Any) -> Any:
     """Each value with its own type. One dtype for all would round long ids beside a column of
     floats, and make a category's name depend on the other rows."""
@@ -89,11 +111,10 @@ def _as_given(given: Any, validated: Any) -> Any:
 
 
 class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,unused-ignore]
-    """Turns each column of categories into the coordinates that these have in a hierarchy.
+    """Turns each column of categories into features that follow their hierarchy.
 
-    Related categories get similar numbers. The features are those of the tangent space at the
-    origin, so that linear models may use them: as many for each column as the embedding has
-    dimensions.
+    Related categories get similar features, so that a model generalises to rare and unseen ones.
+    Prefer `method="ancestors"` for linear models and `method="target"` for trees.
 
     Parameters
     ----------
@@ -109,21 +130,39 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         What a category without a place becomes: a ValueError; the origin, which is all zeros; or
         the place of its nearest ancestor in `hierarchy`, else the origin. So do missing values.
     random_state : int, RandomState or None, default=0
-        The seed of the training.
-    method : {"train", "construct", "auto"}, default="train"
-        How the hierarchy is embedded, unless `embedding` is one; see `HierarchyEmbedding`.
+        The seed of the training, or of the folds.
+    method : {"train", "construct", "auto", "ancestors", "target"}, default="train"
+        "ancestors": an indicator for each node, set for the category and its ancestors. "target":
+        the category's mean target, shrunk towards those of its ancestors; `fit_transform`
+        cross-fits it. The others embed the hierarchy (see `HierarchyEmbedding`), and give the
+        coordinates in the tangent space at the origin.
+    sparse_output : bool, default=True
+        Whether "ancestors" gives a sparse matrix.
+    target_type : {"auto", "continuous", "binary", "multiclass"}, default="auto"
+        For "target", as in `TargetEncoder`. "multiclass" gives a feature for each class.
+    smooth : float or "auto", default="auto"
+        For "target": the number of rows at which a node's own mean counts as much as its parent's
+        encoding. "auto" chooses it by cross-validation.
+    cv : int, default=5
+        For "target": the number of folds.
 
     Attributes
     ----------
     embedding_ : HierarchyEmbedding
         The embedding in use, a copy: later changes to `embedding` do not reach it.
+    hierarchy_ : Hierarchy
+        The hierarchy in use, for "ancestors" and "target".
+    encodings_ : list of ndarray
+        For "target", an array for each column: a row for each node, then one for unknown ones.
     n_features_in_ : int
         The number of columns that `fit` saw.
     feature_names_in_ : ndarray of shape (n_features_in_,)
         Their names, if all are text.
     """
 
-    method = _METHOD  # of pickles that lack it
+    # Of pickles that lack them.
+    method, sparse_output, target_type, cv = _METHOD, True, "auto", 5
+    smooth: float | str = "auto"
 
     def __init__(
         self,
@@ -134,6 +173,10 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         handle_unknown: str = "error",
         random_state: Any = _SEED,
         method: str = _METHOD,
+        sparse_output: bool = True,
+        target_type: str = "auto",
+        smooth: float | str = "auto",
+        cv: int = 5,
     ) -> None:
         self.hierarchy = hierarchy
         self.embedding = embedding
@@ -141,47 +184,90 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         self.handle_unknown = handle_unknown
         self.random_state = random_state
         self.method = method
+        self.sparse_output = sparse_output
+        self.target_type = target_type
+        self.smooth = smooth
+        self.cv = cv
 
     def fit(self, X: Any, y: Any = None) -> HierarchyEncoder:  # noqa: N803
-        """Embeds the hierarchy, unless that is done, and looks all categories up."""
-        if self.handle_unknown not in _UNKNOWN:
-            raise ValueError(
-                f"[HierarchyEncoder] handle_unknown: got {self.handle_unknown!r}, expected one of "
-                f"{', '.join(map(repr, _UNKNOWN))}"
-            )
+        """Computes the features of all nodes, and looks all categories up."""
+        self._fit(X, y)
+        return self
+
+    def fit_transform(self, X: Any, y: Any = None) -> Any:  # noqa: N803
+        """`fit` and `transform`, except that "target" encodes each row by the other folds."""
+        return self._fit(X, y)
+
+    def transform(self, X: Any) -> Any:  # noqa: N803
+        """The features of all columns, side by side."""
+        check_is_fitted(self, "_places")
+        return self._encode(self._numbers(self._checked(X, reset=False)))
+
+    def get_feature_names_out(self, input_features: Any = None) -> Any:
+        """The columns' names, each with a dimension, a node or a class: "animal_0" …"""
+        check_is_fitted(self, "_places")
+        ends = [f"_{i}" for i in range(self._places.shape[1])]
+        if self.method in _EXACT:
+            ends = self._ends
+        names = _check_feature_names_in(self, input_features)
+        return np.asarray([f"{name}{end}" for name in names for end in ends], dtype=object)
+
+    def _fit(self, given: Any, y: Any) -> Any:
+        methods = ("train", "construct", "auto", *_EXACT)
+        for name, known in ("handle_unknown", _UNKNOWN), ("method", methods), ("target_type", _TARGETS):
+            if getattr(self, name) not in known:
+                raise ValueError(
+                    f"[HierarchyEncoder] {name}: got {getattr(self, name)!r}, expected one of "
+                    f"{', '.join(map(repr, known))}"
+                )
         before = dict(vars(self))
         try:
-            rows = self._checked(X, reset=True)
+            rows = self._checked(given, reset=True)
             tree = None if self.hierarchy is None else _hierarchy_of(self.hierarchy)
-            self.embedding_ = self._embedded(rows, tree)
             self._parents: dict[str, list[str]] = {}
-            for child, parent in () if tree is None else tree.edges_by_name():
-                self._parents.setdefault(child, []).append(parent)
-            self._places = self._tangents()
-            self._encode(rows)  # whatever has no place is found now
+            if self.method in _EXACT:
+                self._warn_of_idle_parameters(None)
+                self.hierarchy_ = _flat_hierarchy(rows) if tree is None else tree
+                self._places = _tree_features.ancestor_matrix(self.hierarchy_)
+                self._ends = [f"_{node}" for node in self.hierarchy_.nodes]
+            else:
+                self.embedding_ = self._embedded(rows, tree)
+                for child, parent in () if tree is None else tree.edges_by_name():
+                    self._parents.setdefault(child, []).append(parent)
+                self._places = self._tangents()
+            numbers = self._numbers(rows)  # whatever has no place is found now
+            return self._fit_target(numbers, y) if self.method == "target" else self._encode(numbers)
         except BaseException:
             self.__dict__.clear()
             self.__dict__.update(before)
             raise
-        return self
 
-    def transform(self, X: Any) -> FloatArray:  # noqa: N803
-        """(rows, columns · dimensions) coordinates."""
-        check_is_fitted(self, "embedding_")
-        return self._encode(self._checked(X, reset=False))
-
-    def get_feature_names_out(self, input_features: Any = None) -> Any:
-        """The columns' names, each with the number of a dimension: "animal_0", "animal_1" …"""
-        check_is_fitted(self, "embedding_")
-        names = _check_feature_names_in(self, input_features)
-        width = self._places.shape[1]
-        return np.asarray([f"{name}_{i}" for name in names for i in range(width)], dtype=object)
+    def _fit_target(self, numbers: Any, y: Any) -> Any:
+        if y is None:
+            raise ValueError("method='target' requires y to be passed, but the target y is None")
+        if self.smooth != "auto" and (isinstance(self.smooth, str) or not 0 < self.smooth < np.inf):
+            raise ValueError(f"smooth must be 'auto' or a number above 0, not {self.smooth!r}")
+        y = _check_y(y, y_numeric=self.target_type == "continuous", estimator=self)
+        check_consistent_length(numbers, y)
+        kind = type_of_target(y) if self.target_type == "auto" else self.target_type
+        self._ends = [""]
+        if kind != "continuous":
+            classes = LabelBinarizer()
+            y = classes.fit_transform(y)
+            if y.shape[1] > 1:
+                self._ends = [f"_{name}" for name in classes.classes_]
+        y = y.astype(np.float64).reshape(len(numbers), -1)
+        folds = list(KFold(self.cv, shuffle=True, random_state=self.random_state).split(y))
+        fits = [_tree_features.cross_fit(self._places, c, y, folds, self.smooth) for c in numbers.T]
+        self.encodings_ = [np.clip(encodings, y.min(), y.max()) for encodings, _ in fits]
+        return np.clip(np.hstack([rows for _, rows in fits]), y.min(), y.max())
 
     def __sklearn_tags__(self) -> Any:
         tags = super().__sklearn_tags__()
         tags.input_tags.categorical = True
         tags.input_tags.string = True
         tags.input_tags.allow_nan = self.handle_unknown != "error"
+        tags.target_tags.required = self.method == "target"
         return tags
 
     def _checked(self, given: Any, *, reset: bool) -> Any:
@@ -204,10 +290,20 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                     "hierarchy has no effect with a trained embedding, unless "
                     "handle_unknown='parent'"
                 )
+        exact, target = self.method in _EXACT, self.method == "target"
+        unused = {
+            "embedding": exact and self.embedding is not None,
+            "dim": exact and self.dim != _DIM,
+            "sparse_output": self.method != "ancestors" and not self.sparse_output,
+            "target_type": not target and self.target_type != "auto",
+            "smooth": not target and self.smooth != "auto",
+            "cv": not target and self.cv != HierarchyEncoder.cv,
+        }
+        idle += [f"{k} has no effect with method={self.method!r}" for k, v in unused.items() if v]
         if self.handle_unknown == "parent" and self.hierarchy is None:
             idle.append("handle_unknown='parent' has no effect without a hierarchy: it is 'origin'")
         for message in idle:
-            warnings.warn(f"HierarchyEncoder: {message}", RuntimeWarning, stacklevel=4)
+            warnings.warn(f"HierarchyEncoder: {message}", RuntimeWarning, stacklevel=4 if exact else 5)
 
     def _embedded(self, rows: Any, tree: _core.Hierarchy | None) -> _core.HierarchyEmbedding:
         given = self.embedding
@@ -219,14 +315,8 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         if given is None:
             seed = int(check_random_state(self.random_state).randint(_LARGEST_SEED))
             given = _core.HierarchyEmbedding(dim=self.dim, seed=seed, method=self.method)
-        if tree is None:
-            names = {_name(value) for value in rows.ravel().tolist() if not _is_missing(value)}
-            root = "all"
-            while root in names:
-                root += "_"
-            tree = _core.Hierarchy.from_edges([(name, root) for name in sorted(names)])
         out = copy.copy(given)
-        out.fit(tree)
+        out.fit(_flat_hierarchy(rows) if tree is None else tree)
         return out
 
     def _tangents(self) -> FloatArray:
@@ -243,22 +333,26 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     def _row(self, value: Any) -> int:
         """That of a category's place; the last one, all zeros, is the origin."""
         names = [] if _is_missing(value) else [_name(value)]
+        nodes = self.hierarchy_ if self.method in _EXACT else self.embedding_
         for name in names:  # the nearest ones first, and each once
-            if name in self.embedding_:
-                return self.embedding_.index(name)
+            if name in nodes:
+                return nodes.index(name)
             if self.handle_unknown == "parent":
                 parents = self._parents.get(name, [])
                 if isinstance(parents, str):  # in pickles of earlier releases
                     parents = [parents]
                 names += [parent for parent in parents if parent not in names]
         if self.handle_unknown == "error":
-            raise ValueError(
-                f"[HierarchyEncoder] category: got {value!r}, expected one of the hierarchy's "
-                "nodes (handle_unknown='origin' gives unknown ones the origin)"
-            )
-        return len(self._places)
+            try:
+                nodes.index(names[0])  # its error suggests a node, or lists the namesakes
+            except IndexError as error:
+                raise ValueError(
+                    f"[HierarchyEncoder] category: got {value!r}, expected one of the hierarchy's "
+                    "nodes (handle_unknown='origin' gives unknown ones the origin)"
+                ) from error if names else None
+        return len(nodes)
 
-    def _encode(self, rows: Any) -> FloatArray:
+    def _numbers(self, rows: Any) -> Any:
         found: dict[tuple[type, Any], int] = {}  # True and 1 are equal, and two categories
         numbers = np.empty(rows.shape, dtype=np.int64)
         for column in range(rows.shape[1]):
@@ -268,5 +362,13 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                 if number is None:
                     number = found[key] = self._row(value)
                 numbers[row, column] = number
+        return numbers
+
+    def _encode(self, numbers: Any) -> Any:
+        if self.method == "target":
+            return np.hstack([one[c] for one, c in zip(self.encodings_, numbers.T, strict=True)])
+        if self.method == "ancestors":
+            out = sparse.hstack([self._places[column] for column in numbers.T], format="csr")
+            return out if self.sparse_output else out.toarray()
         places = np.vstack([self._places, np.zeros((1, self._places.shape[1]))])
-        return places[numbers].reshape(len(rows), -1)
+        return places[numbers].reshape(len(numbers), -1)

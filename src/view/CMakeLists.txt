@@ -7,8 +7,8 @@ target_sources(spiraltorch
 # The page of a view: page/page.html, split at its {{marks}}, with the style sheet and the scripts
 # in the order of the list, becomes constants of view/page.hpp.
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/page)
-set(scripts disk address metric layout kinds data ground edges room draw labels card outline controls keys search save
-  beside main)
+set(scripts disk address metric layout kinds data relatives ground edges room draw labels card outline controls keys
+  search save beside main)
 file(READ ${page}/page.html html)
 if(NOT html MATCHES "^(.*)[{][{]images[}][}](.*)[{][{]title[}][}](.*)[{][{]style[}][}](.*)[{][{]data[}][}](.*)[{][{]scripts[}][}](.*)$")
   message(FATAL_ERROR "page/page.html: expected {{images}}, {{title}}, {{style}}, {{data}} and {{scripts}}")

@@ -17,18 +17,18 @@ function allowed(text, kinds = GOES) {
   }
 }
 
-const hashOf = (names, i) => {
+const hashOf = (graph, i) => {
   if (i < 0) return "";
-  const row = names.indexOf(names[i]) === i ? "" : `&row=${i}`;  // of several of a name
+  const { names } = graph, row = nodeCalled(graph, names[i]) === i ? "" : `&row=${i}`;  // of several of a name
   return `#node=${encodeURIComponent(names[i].toWellFormed())}${row}`;
 };
 
 // As people type it, "#node=C++" and "#node=R&D", then as programs write it, where "+" is a blank.
-const nodeOf = (names, hash) => {
+const nodeOf = (graph, hash) => {
   const typed = hash.slice(1).replaceAll("+", "%2B").replace(/&(?!row=\d+$)/g, "%26");
   for (const text of [typed, hash.slice(1)]) {
     const wanted = new URLSearchParams(text), row = Number(wanted.get("row") ?? -1);
-    const i = names[row] === wanted.get("node") ? row : names.indexOf(wanted.get("node"));
+    const i = graph.names[row] === wanted.get("node") ? row : nodeCalled(graph, wanted.get("node") ?? "");
     if (i >= 0) return i;
   }
   return -1;

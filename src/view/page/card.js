@@ -1,5 +1,5 @@
 // What is known of the selected node, with ways to its relatives.
-const ROWS = 20, NEAR = 6;
+const ROWS = 20, NEAR = 6, CRUMBS = 8;
 
 class Card {
   constructor(graph, go) {
@@ -13,13 +13,18 @@ class Card {
     box.hidden = i < 0;
     if (i < 0) return;
     const below = tree.size[i] - 1, facts = [];
+    if (graph.ids && graph.ids[i] !== names[i]) facts.push(`id ${graph.ids[i]}`);
     if (metric.known) facts.push(`${(metric.far[i] * graph.unit).toFixed(2)} from ${graph.from ?? "the origin"}`);
     if (below > 0) facts.push(below === 1 ? "1 node below" : `${below} nodes below`);
-    document.getElementById("card-name").textContent = names[i];
+    document.getElementById("card-name").textContent = shortName(graph, i);
+    const path = pathOf(graph, i).slice(0, -1), similar = new Map(mostSimilar(graph, i, NEAR));
+    document.getElementById("card-path").replaceChildren(path.length > CRUMBS ? "… › " : "",
+      ...path.slice(-CRUMBS).map((j) => this.button(j, "crumb")));
     document.getElementById("card-facts").textContent = facts.join(", ");
     const near = metric.known ? metric.nearest(i, NEAR).map(([j]) => j) : [];
     document.getElementById("card-links").replaceChildren(...this.about(i), ...this.section("Above", parents.of(i), i),
-      ...this.section("Below", children.of(i), i), ...this.section("Nearest", near, i));
+      ...this.section("Below", children.of(i), i), ...this.section("Similar", [...similar.keys()], i, similar),
+      ...this.section("Nearest", near, i));
     box.scrollTop = 0;
   }
 
@@ -35,25 +40,28 @@ class Card {
     return parts;
   }
 
-  section(title, nodes, from) {
+  section(title, nodes, from, scores) {
     if (nodes.length === 0) return [];
     const heading = document.createElement("h3");
     heading.textContent = nodes.length > ROWS ? `${title}: ${ROWS} of ${nodes.length}` : title;
-    return [heading, ...Array.from(nodes.slice(0, ROWS), (j) => this.link(j, from))];
+    return [heading, ...Array.from(nodes.slice(0, ROWS), (j) => this.link(j, from, scores?.get(j)))];
   }
 
-  link(j, from) {
-    const { names, metric } = this.graph, button = document.createElement("button");
-    button.type = "button";
-    button.className = "link";
-    button.append(Object.assign(document.createElement("span"), { textContent: names[j] }));
-    if (metric.known) {
+  button(j, className) {
+    const button = Object.assign(document.createElement("button"), { type: "button", className });
+    button.append(Object.assign(document.createElement("span"), { textContent: shortName(this.graph, j) }));
+    button.addEventListener("click", () => this.go(j));
+    return button;
+  }
+
+  link(j, from, score) {
+    const { metric } = this.graph, button = this.button(j, "link");
+    if (score || metric.known) {
       const far = document.createElement("small");
-      far.textContent = metric.between(from, j).toFixed(2);
-      far.title = "Distance in the embedding";
+      far.textContent = (score ?? metric.between(from, j)).toFixed(2);
+      far.title = score ? "Wu-Palmer similarity" : "Distance in the embedding";
       button.append(" ", far);
     }
-    button.addEventListener("click", () => this.go(j));
     return button;
   }
 }

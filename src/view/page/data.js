@@ -1,5 +1,5 @@
 // The page's data: typed arrays of points, a tree over the edges, sizes, branches and their colours.
-const BRANCHES = 8, SMALL = 150;
+const BRANCHES = 8, ROOTS = 200, SMALL = 150;
 
 function decode(text, type) {
   const raw = atob(text ?? "");
@@ -101,13 +101,13 @@ function fitting(far, small) {
   return most > limit ? Math.max(0.1, Math.round(100 * limit / most) / 100) : 1;
 }
 
-// The branches that get a colour, eight at most, largest first: the children of the root. One that holds
+// The branches that get a colour, largest first: the roots, or eight children of the only one. One that holds
 // nearly everything is opened, and in large graphs the largest until five hold a part worth seeing.
 function branches(count, tree, children) {
   const below = (i) => [...children.of(i)].filter((c) => tree.up[c] === i);
   const bySize = (a, b) => tree.size[b] - tree.size[a] || a - b;
   let open = [];
-  for (let i = 0; i < count; ++i) if (tree.up[i] < 0 && tree.size[i] > 1) open.push(i);
+  for (let i = 0; i < count; ++i) if (tree.up[i] < 0 && children.start[count] > 0) open.push(i);
   if (open.length === 1) open = below(open[0]);
   const big = () => open.filter((i) => tree.size[i] >= count / 40).length;
   for (let round = 0; round < 64 && open.length > 0; ++round) {
@@ -115,10 +115,11 @@ function branches(count, tree, children) {
     const most = tree.size[open[0]];
     if (most <= 0.67 * count && (count <= SMALL || big() >= 5 || most < count / 20)) break;
     const next = below(open[0]);
-    if (next.length === 0) break;
+    if (next.length === 0 || (tree.up[open[0]] < 0 && most <= 0.67 * count)) break;
     open = open.slice(1).concat(next);
   }
-  return open.sort(bySize).filter((i) => tree.size[i] > 1 || open.length <= BRANCHES).slice(0, BRANCHES);
+  const inner = open.filter((i) => tree.up[i] >= 0 && (tree.size[i] > 1 || open.length <= BRANCHES));
+  return inner.sort(bySize).slice(0, BRANCHES).concat(open.filter((i) => tree.up[i] < 0)).sort(bySize).slice(0, ROOTS);
 }
 
 // Each node has the colour of the branch that it lies on.
@@ -160,6 +161,7 @@ function load(given) {
   for (let i = 0; i < count; ++i) {
     weight[i] = parents.start[i + 1] - parents.start[i] + children.start[i + 1] - children.start[i];
     base[i] = (small ? 1.8 : 1) * (0.0055 + 0.0032 * Math.log2(1 + weight[i]));
+    if (data.marked && branch[i] > 0) [weight[i], base[i]] = [65535, Math.max(base[i], 0.02)];
     if (!size) continue;
     weight[i] = 65535 * Math.sqrt(size[i] / most);
     base[i] = (small ? 1.5 : 1) * (0.004 + 0.036 * Math.sqrt(size[i] / most));

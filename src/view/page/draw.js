@@ -9,6 +9,7 @@
 const BUDGET = { moving: { edges: 1500, circles: 700, pixels: 5, looks: 20000 },
   still: { edges: 9000, circles: 4000, pixels: 1.5, looks: Infinity } };
 const WHOLE = 30000, SLICES = 24, MOST = 50000, LEAST = 8000, TOO_LONG = 9;  // milliseconds
+const MARKED = 7;  // pixels of a marked node's radius, at least
 
 // x^part for x from 0 to 1, to a thousandth: a table over the leading bits of float32.
 const WORD = new Float32Array(1), BITS = new Int32Array(WORD.buffer), POWERS = new Float32Array(0x7f02);
@@ -55,12 +56,16 @@ class Painter {
   readColours() {
     const style = getComputedStyle(document.documentElement);
     const read = (name) => style.getPropertyValue(name).trim();
-    const { palette, steps } = this.graph, plain = read("--b0");
+    const { palette, steps, legend } = this.graph, plain = read("--b0");
+    const shade = (_, k) => {  // beyond eight, stronger and paler shades in turn
+      const round = Math.floor(k / BRANCHES);
+      return mixed(read(`--b${k % BRANCHES + 1}`), read(round % 2 ? "--text" : "--disk"), round ? 0.45 : 0);
+    };
     const step = (_, k) => mixed(read("--low"), read("--high"), steps > 1 ? k / (steps - 1) : 0);
     this.colours = { page: read("--page"), disk: read("--disk"), rim: read("--rim"),
       text: read("--text"), soft: read("--soft"),
       branches: palette ? [plain, ...palette] : steps ? [plain, ...Array.from({ length: steps }, step)]
-        : Array.from({ length: BRANCHES + 1 }, (_, i) => read("--b" + i)) };
+        : [plain, ...Array.from({ length: Math.max(BRANCHES, legend.length) }, shade)] };
   }
 
   resize(ratio = Math.min(window.devicePixelRatio || 1, 3)) {
@@ -80,7 +85,7 @@ class Painter {
   }
 
   move(view, list, from, to) {
-    const { x, y, gap, base, least } = this.graph, { px, py, size, width, height } = this;
+    const { x, y, gap, base, least, marked, branch } = this.graph, { px, py, size, width, height } = this;
     const [a, b, c, d] = view.isometry, [scale, cx, cy] = this.frame, { zoom, shrink } = view;
     const margin = 40, rough = this.part && shrink < 1;
     if (rough) readyPowers(shrink);
@@ -105,7 +110,8 @@ class Painter {
       px[i] = u;
       py[i] = v;
       const seen = u > -margin && v > -margin && u < width + margin && v < height + margin;
-      size[i] = seen ? Math.max(least, base[i] * scale / zoom * Math.sqrt(Math.min(1, g * zoom))) : 0;
+      const smallest = marked && branch[i] > 0 ? MARKED : least;
+      size[i] = seen ? Math.max(smallest, base[i] * scale / zoom * Math.sqrt(Math.min(1, g * zoom))) : 0;
     }
   }
 

@@ -8,15 +8,17 @@ const cut = (name) => (name.length > 40 ? name.slice(0, 39).replace(/[\ud800-\ud
 
 function drawLabels(painter, view, circles) {
   const { context: g, px, py, size, graph, width, height, colours } = painter;
-  const { small, widths } = graph, most = small ? SMALL : LABELS, [, cx] = painter.frame;
+  const { small, widths } = graph, most = graph.count <= 4 * SMALL ? 2 * SMALL : LABELS, [, cx] = painter.frame;
   const font = (radius) => (radius > 9 ? 14 : radius > 6 || small ? 12.5 : 11);
   const placed = [], dots = small ? circles.map((i) => boxOf(px[i], py[i], size[i])) : [];
+  const panels = ["legend", "title", "finder", "buttons"].map((id) => document.getElementById(id).getBoundingClientRect())
+    .filter((box) => box.width > 0).map((box) => [box.left, box.top, box.right, box.bottom]);
   const free = (box, taken) =>
     !taken.some((b) => box[0] < b[2] && b[0] < box[2] && box[1] < b[3] && b[1] < box[3]);
   const place = (i, strong) => {
     const pixels = strong ? 14 : font(size[i]);
     g.font = `${strong || size[i] > 9 ? "600 " : ""}${pixels}px system-ui, "DejaVu Sans", sans-serif`;
-    const name = directed(cut(graph.names[i]));
+    const name = directed(cut(shortName(graph, i)));
     const key = `${g.font} ${i}`;
     if (!widths.has(key)) widths.set(key, g.measureText(name).width);
     const wide = widths.get(key), r = size[i] + (strong ? 9 : 4), x = px[i], y = py[i];
@@ -25,7 +27,7 @@ function drawLabels(painter, view, circles) {
     const low = y + size[i] + 2 + pixels / 2, high = y - size[i] - 3 - pixels / 2, mid = x - wide / 2;
     const places = [[out, y], [back, y], [mid, low], [mid, high]].map(([left, line]) =>
       [left, line, [left - 3, line - pixels / 2 - 2, left + wide + 3, line + pixels / 2 + 2]])
-      .filter(([, , b]) => b[0] >= 0 && b[1] >= 0 && b[2] <= width && b[3] <= height);
+      .filter(([, , b]) => b[0] >= 0 && b[1] >= 0 && b[2] <= width && b[3] <= height && free(b, panels));
     const fits = places.find(([, , b]) => free(b, placed) && free(b, dots)) ??
       places.find(([, , b]) => strong || free(b, placed));
     if (!fits) return;

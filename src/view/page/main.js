@@ -67,7 +67,7 @@
     card.show(i);
     if (changed) {
       outline.show(i);
-      tell(hashOf(graph.names, i));
+      tell(hashOf(graph, i));
       const up = i < 0 ? -1 : graph.tree.up[i];
       byId("status").textContent = i < 0 ? "Nothing selected"
         : graph.names[i] + (up < 0 ? "" : `, below ${graph.names[up]}`) + ", selected";
@@ -75,7 +75,7 @@
     ask(false);
   };
   new Keys(view, controls, graph, reveal);
-  const search = new Search(graph.names, goOn);
+  const search = new Search(graph, goOn);
 
   const scale = byId("scale");
   const setScale = (part, inMotion) => {
@@ -110,7 +110,7 @@
   const dots = graph.legend.map((entry) => {
     const [button, dot, name, size] = ["button", "i", "span", "small"].map((tag) => document.createElement(tag));
     button.type = "button";
-    name.textContent = entry.name ?? graph.names[entry.node];
+    name.textContent = entry.name ?? shortName(graph, entry.node);
     size.textContent = entry.size;
     button.append(dot, name, size);
     button.addEventListener("click", () => go(entry.node));
@@ -142,7 +142,7 @@
 
   // What a test or a page around this one may read and do.
   const indexOf = (name) => {
-    const i = graph.names.indexOf(name);
+    const i = nodeCalled(graph, name);
     if (i < 0) throw new RangeError(`name: got '${name}', expected a node`);
     return i;
   };
@@ -155,7 +155,7 @@
   };
   const position = (name) => placeOf(indexOf(name));
   const follow = (hash) => {
-    const i = nodeOf(graph.names, hash);
+    const i = nodeOf(graph, hash);
     if (i >= 0 && i !== view.selected) go(i);
     else if (i < 0) view.select(-1);
   };

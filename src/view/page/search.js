@@ -1,13 +1,14 @@
-// The search box: names that begin with what is typed, then names that contain it.
+// The search box: the node with this id or path, names that begin with what is typed, then names that contain it.
 const MATCHES = 12;
 
 // Equal for what looks equal: "é" has two forms, and a box of one line has no line ends.
 const folded = (text) => text.normalize().toLowerCase().replace(/\s+/g, " ");
 
 class Search {
-  constructor(names, choose) {
-    this.names = names;
-    this.lower = names.map(folded);
+  constructor(graph, choose) {
+    this.graph = graph;
+    this.names = graph.names;
+    this.lower = graph.names.map(folded);
     this.choose = choose;
     this.found = [];
     this.at = -1;
@@ -32,7 +33,10 @@ class Search {
     const short = (a, b) => this.lower[a].length - this.lower[b].length || a - b;
     first.sort(short);
     if (first.length < MATCHES) first.push(...second.sort(short).slice(0, MATCHES - first.length));
-    return { first: first.slice(0, MATCHES), total };
+    const exact = nodeCalled(this.graph, text.trim());
+    if (exact < 0) return { first: first.slice(0, MATCHES), total };
+    total += this.lower[exact].includes(wanted) ? 0 : 1;
+    return { first: [exact, ...first.filter((i) => i !== exact)].slice(0, MATCHES), total };
   }
 
   look() {

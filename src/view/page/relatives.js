@@ -1,0 +1,56 @@
+// What the hierarchy says about a node: its short label, its path, and the nodes most similar to it.
+const AFTER_PARENT = /^\s*(>|›|»|::|\||\\|\/(?! ))\s*(?=\S)/, CLIMB = 64;
+
+// "Audio" for "Electronics > Audio".
+function shortName({ names, parents }, i) {
+  const rests = Array.from(parents.of(i), (p) => (names[i].startsWith(names[p]) ? names[i].slice(names[p].length) : ""));
+  return rests.find((rest) => AFTER_PARENT.test(rest))?.replace(AFTER_PARENT, "") ?? names[i];
+}
+
+function pathOf({ tree }, i) {
+  const path = [];
+  for (; i >= 0; i = tree.up[i]) path.push(i);
+  return path.reverse();
+}
+
+// The node with this id, label or path, or -1.
+function nodeCalled(graph, text) {
+  const byId = graph.ids?.indexOf(text) ?? -1, i = byId >= 0 ? byId : graph.names.indexOf(text);
+  const parts = text.split(">").map((part) => part.trim()).reverse();
+  if (i >= 0 || parts.length < 2) return i;
+  const follows = (j) => parts.every((part, k) => (j = k ? graph.tree.up[j] : j) >= 0 && shortName(graph, j) === part);
+  return graph.names.findIndex((name, j) => name.endsWith(parts[0]) && follows(j));
+}
+
+// Up to `most` nodes that the links lead to from i, nearest first, with their numbers of edges.
+function reached(links, i, most) {
+  const steps = new Map([[i, 0]]);
+  for (const [j, far] of steps) {
+    for (const next of links.of(j).subarray(0, 2 * most)) if (steps.size < most && !steps.has(next)) steps.set(next, far + 1);
+  }
+  return steps;
+}
+
+// Nodes on the longest path from a root to each node.
+function levelsOf({ count, parents, children }) {
+  const level = new Int32Array(count).fill(1), waiting = level.map((_, i) => parents.of(i).length);
+  const ready = [...level.keys()].filter((i) => waiting[i] === 0);
+  for (const i of ready) {
+    for (const c of children.of(i)) {
+      level[c] = Math.max(level[c], level[i] + 1);
+      if (--waiting[c] === 0) ready.push(c);
+    }
+  }
+  return level;
+}
+
+// By Wu and Palmer, as `Hierarchy.most_similar`. The best are among the nearest below some ancestor.
+function mostSimilar(graph, i, most) {
+  const level = (graph.level ??= levelsOf(graph)), best = new Map();
+  for (const [top, up] of reached(graph.parents, i, CLIMB)) {
+    for (const [j, down] of reached(graph.children, top, most + 1)) {
+      if (j !== i) best.set(j, Math.max(best.get(j) ?? 0, 2 * level[top] / (2 * level[top] + up + down)));
+    }
+  }
+  return [...best].sort((a, b) => b[1] - a[1] || a[0] - b[0]).slice(0, most);
+}
