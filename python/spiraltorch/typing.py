@@ -171,8 +171,8 @@ TableRows: TypeAlias = AnyPath | Frame | Mapping[Any, Any] | ListLike[Mapping[An
 Columns: TypeAlias = str | int | ListLike[str | int]
 """One column of a table or several, by name or number."""
 
-Edges: TypeAlias = "Iterable[Sequence[Any]] | Graph | Frame | Hierarchy"
-"""Pairs (child, parent), triples with a weight, a graph or a data frame."""
+Edges: TypeAlias = "Iterable[Sequence[Any]] | Mapping[Any, Any] | Graph | Frame | Hierarchy"
+"""Pairs (child, parent), triples with a weight, a dict of parents, a graph or a data frame."""
 
 Batches: TypeAlias = "Iterable[Sequence[Tensor | None]]"
 """A DataLoader, or any other source of (input, target) or (input, target, weight)."""

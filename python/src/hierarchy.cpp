@@ -70,21 +70,15 @@ Hierarchy from_jsonl(GivenPath path, const std::string& child, const std::string
   return Hierarchy::from_jsonl(file, child, parent, weight);
 }
 
-using GivenPaths =
-    Given<"spiraltorch.typing.AnyPath | collections.abc.Sequence[spiraltorch.typing.AnyPath]">;
+using GivenPaths = Given<
+    "spiraltorch.typing.AnyPath | collections.abc.Sequence[spiraltorch.typing.AnyPath] | "
+    "spiraltorch.typing.Frame | collections.abc.Mapping[typing.Any, typing.Any]">;
 using Texts = std::variant<std::string, std::vector<std::string>>;
 
 Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
                std::optional<bool> header, const std::optional<std::string>& delimiter,
                std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
                std::optional<std::string> format, std::optional<std::string> part, bool lengths) {
-  // Several files: a list of paths. A text is one, though it is a sequence.
-  std::vector<std::string> files;
-  if (nb::isinstance<nb::list>(path) || nb::isinstance<nb::tuple>(path)) {
-    for (const nb::handle file : nb::iter(path)) files.push_back(path_of(file));
-  } else {
-    files.push_back(path_of(path));
-  }
   st::ReadOptions options;
   if (columns) {
     st::require(columns->size() > 1, st::Errc::invalid_value, "read",
@@ -100,6 +94,14 @@ Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> 
   options.format = std::move(format);
   options.part = std::move(part);
   options.lengths = lengths;
+  if (auto in_memory = read_object(path, options)) return std::move(*in_memory);
+  // Several files: a list of paths. A text is one, though it is a sequence.
+  std::vector<std::string> files;
+  if (nb::isinstance<nb::list>(path) || nb::isinstance<nb::tuple>(path)) {
+    for (const nb::handle file : nb::iter(path)) files.push_back(path_of(file));
+  } else {
+    files.push_back(path_of(path));
+  }
   const Unlock unlock;
   return files.size() == 1 ? Hierarchy::read(files[0], options) : Hierarchy::read(files, options);
 }
@@ -259,7 +261,8 @@ void bind_hierarchy(nb::module_& m) {
       .def_static(
           "from_edges", from_edges, "edges"_a, "reverse"_a = false,
           "(child, parent) pairs or (child, parent, weight) triples of any iterable; None is "
-          "a root's parent. Also a directed networkx graph, whose edges are taken as drawn, or a "
+          "a root's parent. Also a dict that gives each node its parent or a list of them, a "
+          "directed networkx graph, whose edges are taken as drawn, or a "
           "data frame, whose columns are found by their names. reverse: the parent comes first.")
       .def_static(
           "from_csv", from_csv, "path"_a, "delimiter"_a = nb::none(), "header"_a = "auto",
@@ -290,7 +293,8 @@ void bind_hierarchy(nb::module_& m) {
           "first for the parent. relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
           "folder or an archive are one hierarchy: edges are joined, and tables of ids and names "
-          "give labels.")
+          "give labels. In place of a path it takes a data frame, a dict of parents as from_edges "
+          "does, or nested dicts as in JSON.")
       .def_static("from_arrow", from_arrow, "source"_a, "child"_a = "child", "parent"_a = "parent",
                   "weight"_a = nb::none(),
                   "Columns, by name or number, of any object with __arrow_c_stream__. Names are "

@@ -123,6 +123,17 @@ class Edges {
     add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : 1.0);
   }
 
+  // An item of a dict: a node with its parent, a list or set of them, or None.
+  void add_parents(nb::handle child, nb::handle parents) {
+    PyObject* o = parents.ptr();
+    const std::string where = "key " + shown(child);
+    if (!PyList_Check(o) && !PyTuple_Check(o) && !PyAnySet_Check(o)) {
+      return add(where, child, parents, 1.0);
+    }
+    if (nb::len(parents) == 0) add_node(child);
+    for (nb::handle parent : parents) add(where, child, parent, 1.0);
+  }
+
   void add_node(nb::handle node) {
     edges_.push_back({name_of(kName, "node", node).value_or(""), "", 1.0});
   }
@@ -154,11 +165,27 @@ bool is_of(nb::handle object, const char* package) {
   return name.rfind(package, 0) == 0;
 }
 
+bool is_mapping(nb::handle object) {
+  return nb::isinstance(object, nb::module_::import_("collections.abc").attr("Mapping"));
+}
+
+// Whether a dict is a JSON document: it holds further dicts, or columns with one of parents.
+bool is_document(nb::handle mapping) {
+  bool are_columns = true, has_parents = false;
+  for (nb::handle item : mapping.attr("items")()) {
+    const nb::object key = item[0], value = item[1];
+    const bool is_list = PyList_Check(value.ptr()) != 0;
+    if (PyDict_Check(value.ptr())) return true;
+    if (is_list && nb::len(value) > 0 && PyDict_Check(nb::object(value[0]).ptr())) return true;
+    are_columns = are_columns && is_list;
+    has_parents = has_parents || key.equal(nb::str("parent")) || key.equal(nb::str("parent_id"));
+  }
+  return are_columns && has_parents;
+}
+
 // A data frame as its columns say; `source` may lack what its Arrow stream needs, as pandas does
 // without pyarrow, and a column of mixed objects has none.
-Hierarchy of_frame(nb::handle source, bool reverse) {
-  st::ReadOptions options;
-  options.reverse = reverse;
+Hierarchy of_frame(nb::handle source, st::ReadOptions options) {
   std::optional<ArrowArrayStream> stream;
   try {
     stream = export_arrow_stream(kName, source);
@@ -228,7 +255,7 @@ std::optional<std::string> name_looked_for(nb::handle name) {
 
 Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   if (nb::isinstance<Hierarchy>(edges) && !reverse) return nb::cast<Hierarchy>(edges);
-  if (nb::hasattr(edges, "__arrow_c_stream__")) return of_frame(edges, reverse);
+  if (nb::hasattr(edges, "__arrow_c_stream__")) return of_frame(edges, {.reverse = reverse});
   if (is_graph(edges)) return of_graph(edges, reverse);
   nb::object source = nb::borrow(edges);
   if (const nb::object graph = graph_of(edges); !graph.is_none()) {
@@ -236,13 +263,26 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
     // The edges of a multigraph are triples with a key, which is no weight.
     if (PyCallable_Check(edges.ptr()) != 0) source = edges(nb::arg("data") = "weight");
   }
-  const bool is_dict = PyDict_Check(edges.ptr()) != 0;
-  if (is_text(edges) || is_dict || !nb::hasattr(source, "__iter__")) {
+  if (is_text(edges) || !nb::hasattr(source, "__iter__")) {
     st::fail(st::Errc::dtype, kName,
-             st::text("edges: got ", class_of(edges), is_dict ? " (its items()?)" : "",
-                      ", expected pairs (child, parent), a graph or a data frame"));
+             st::text("edges: got ", class_of(edges),
+                      ", expected pairs (child, parent), a dict, a graph or a data frame"));
   }
   Edges out(reverse);
+  if (source.is(edges) && graph_of(edges).is_none() && is_mapping(edges)) {
+    for (nb::handle item : edges.attr("items")()) out.add_parents(item[0], item[1]);
+    return out.finish();
+  }
   for (nb::handle item : source) out.add(item);
   return out.finish();
+}
+
+std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& options) {
+  if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
+  if (!is_mapping(source)) return {};
+  if (options.columns.empty() && !is_document(source)) return hierarchy_of(source, options.reverse);
+  const nb::object dumps = nb::module_::import_("json").attr("dumps");
+  const auto text = nb::cast<std::string>(dumps(nb::dict().type()(source)));
+  const Unlock unlock;
+  return Hierarchy::read_text(text, options);
 }

@@ -10,6 +10,9 @@
 /// A hierarchy of what people have in memory: pairs or triples from any iterable, networkx graphs
 /// and their edges, data frames and whatever else exports an Arrow stream.
 [[nodiscard]] st::Hierarchy hierarchy_of(nb::handle edges, bool reverse);
+/// What `read` makes of a data frame or a dict; nothing for any other object.
+[[nodiscard]] std::optional<st::Hierarchy> read_object(nb::handle source,
+                                                       const st::ReadOptions& options);
 
 /// A node's name: a string, or a whole number as text. TypeError for anything else.
 [[nodiscard]] std::string node_name(const char* op, nb::handle name);

@@ -44,7 +44,6 @@ WRONG = [
     (["US", "CA"], "edge 0: got 'US' .str., expected a pair"),
     (["USA", "CAN"], "edge 0: got 'USA'"),
     ("US", "edges: got str"),
-    (dict(CHAIN), r"its items\(\)"),
     ([("a", "b"), (b"c", "a")], r"edge 1: got b'c' \(bytes\)"),
     ([("a", 1.5)], "edge 0: got 1.5"),
     ([("a", ("b", "c"))], "edge 0: got .* .tuple."),
@@ -203,3 +202,24 @@ def test_cycles():
     assert loop.report()["depth"] is None and "with cycles" in loop.summary()
     with pytest.raises(ValueError, match="'raise', 'collapse' or 'drop'"):
         loop.without_cycles("ignore")
+
+
+def test_a_dict_gives_each_node_its_parents():
+    parents = {"dog": ["mammal", "pet"], "cat": "mammal", "mammal": None, 7: "pet", "stone": []}
+    edges = [("dog", "mammal"), ("dog", "pet"), ("cat", "mammal"), ("7", "pet")]
+    for made in (Hierarchy.from_edges(parents), Hierarchy.read(parents)):
+        assert made.edges_by_name() == edges
+        assert made.roots() == ["mammal", "pet", "stone"]
+    children = Hierarchy.read({"mammal": ["dog", "cat"]}, reverse=True)
+    assert children.edges_by_name() == [("dog", "mammal"), ("cat", "mammal")]
+
+
+def test_read_takes_frames_and_nested_dicts():
+    pandas = pytest.importorskip("pandas")
+    edges = [("dog", "mammal"), ("cat", "mammal")]
+    columns = {"parent": ["mammal", "mammal"], "child": ["dog", "cat"]}
+    nested = {"name": "mammal", "children": [{"name": "dog"}, {"name": "cat"}]}
+    for source in (pandas.DataFrame(columns), columns, nested, {"mammal": {"dog": {}, "cat": {}}}):
+        assert Hierarchy.read(source).edges_by_name() == edges
+    frame = pandas.DataFrame({"a": ["mammal", "mammal"], "b": [1, 2], "c": ["dog", "cat"]})
+    assert Hierarchy.read(frame, columns=("c", "a")).edges_by_name() == edges
