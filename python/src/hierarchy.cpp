@@ -78,10 +78,11 @@ using Texts = std::variant<std::string, std::vector<std::string>>;
 Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
                std::optional<bool> header, const std::optional<std::string>& delimiter,
                std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
-               std::optional<std::string> format, std::optional<std::string> part, bool lengths) {
+               std::optional<std::string> format, std::optional<std::string> part, bool lengths,
+               std::optional<std::string> layout) {
   st::ReadOptions options;
   if (columns) {
-    st::require(columns->size() > 1, st::Errc::invalid_value, "read",
+    st::require(columns->size() > (layout ? 0 : 1), st::Errc::invalid_value, "read",
                 "columns: got fewer than two, expected those of child and parent");
     options.columns = std::move(*columns);
   }
@@ -94,6 +95,7 @@ Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> 
   options.format = std::move(format);
   options.part = std::move(part);
   options.lengths = lengths;
+  options.layout = std::move(layout);
   if (auto in_memory = read_object(path, options)) return std::move(*in_memory);
   // Several files: a list of paths. A text is one, though it is a sequence.
   std::vector<std::string> files;
@@ -278,19 +280,22 @@ void bind_hierarchy(nb::module_& m) {
           [](GivenPaths path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
              std::optional<bool> header, const std::optional<std::string>& delimiter,
              std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
-             std::optional<std::string> format, std::optional<std::string> part, bool lengths) {
+             std::optional<std::string> format, std::optional<std::string> part, bool lengths,
+             std::optional<std::string> layout) {
             return warned(read(path, std::move(columns), header, delimiter, std::move(encoding),
                                reverse, std::move(relation), std::move(format), std::move(part),
-                               lengths));
+                               lengths, std::move(layout)));
           },
           "path"_a, "columns"_a = nb::none(), "header"_a = nb::none(), "delimiter"_a = nb::none(),
           "encoding"_a = nb::none(), "reverse"_a = false, "relation"_a = nb::none(),
-          "format"_a = nb::none(), "part"_a = nb::none(), "lengths"_a = false,
+          "format"_a = nb::none(), "part"_a = nb::none(), "lengths"_a = false, "layout"_a = nb::none(),
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
-          "paths, nested JSON, an ontology, a drawn graph, a workbook; compressed or not. The "
+          "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The "
           "roles of a table's columns are detected from their names and values; columns= names "
           "them (child, parent and perhaps weight, by number or name), reverse=True takes the "
-          "first for the parent. relation: those to read, such as 'part_of'. part: a sheet, or a "
+          "first for the parent. layout: 'edges', 'levels', 'paths', 'codes', 'depth', 'indented', "
+          "'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. "
+          "relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
           "folder or an archive are one hierarchy: edges are joined, and tables of ids and names "
           "give labels. In place of a path it takes a data frame, a dict of parents as from_edges "

@@ -34,6 +34,8 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   add("--columns", "CHILD,PARENT[,WEIGHT]",
       "the columns, by name or by number from 0 (detected by default)", into.options.columns,
       columns);
+  add("--layout", "NAME", "the table layout: edges, levels, paths, codes, depth, indented, stairs, children, triples or parent_rows (detected by default)",
+      into.options.layout, word);
   command
       .add_flag_function(
           "--header,!--no-header", [&into](std::int64_t yes) { into.options.header = yes > 0; },
@@ -89,6 +91,9 @@ Hierarchy read_hierarchy(const std::string& path, const Reading& reading) {
 Hierarchy read_silently(const std::string& path, const Reading& reading) {
   if (path != "-" && is_embedding(path)) {
     throw Failure(text("'", path, "': got an embedding, expected the hierarchy it was made of"));
+  }
+  if (reading.options.columns.size() == 1 && !reading.options.layout) {
+    throw Usage("--columns: one column needs --layout; else give child,parent");
   }
   std::vector<std::string> paths{path};
   paths.insert(paths.end(), reading.more.begin(), reading.more.end());

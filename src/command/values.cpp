@@ -121,7 +121,6 @@ std::vector<Column> columns(const std::string& text) {
     if (digits && number < 0) refuse(text, kExpected);
     out.push_back(digits ? Column(number) : Column(column));
   }
-  if (out.size() < 2) refuse(text, kExpected);
   return out;
 }
 

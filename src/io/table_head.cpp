@@ -109,10 +109,11 @@ bool TableHead::nested(std::size_t row, std::size_t column) const noexcept {
 }
 
 void TableHead::refuse_file(std::string_view got, std::string_view expected) const {
-  throw FormatError(
-      op_,
-      spiraltorch::text(path_, path_.empty() ? "" : ": ", "got ", got, ", expected ", expected),
-      code_);
+  fail_file(spiraltorch::text("got ", got, ", expected ", expected));
+}
+
+void TableHead::fail_file(std::string_view message) const {
+  throw FormatError(op_, spiraltorch::text(path_, path_.empty() ? "" : ": ", message), code_);
 }
 
 std::size_t TableHead::find_column(const Titles& titles, std::string_view what,

@@ -52,6 +52,10 @@ class TableHead final : public Table {
   [[nodiscard]] std::vector<std::string> values(std::size_t row) const {
     return {rows_[row].values.begin(), rows_[row].values.end()};
   }
+  /// The same with the white space.
+  [[nodiscard]] std::string_view untrimmed(std::size_t row, std::size_t column) const noexcept {
+    return column < width(row) ? rows_[row].cells[column].text : std::string_view{};
+  }
   [[nodiscard]] std::string_view line(std::size_t row) const noexcept { return rows_[row].record; }
   /// Whether a cell holds a list or an object.
   [[nodiscard]] bool nested(std::size_t row, std::size_t column) const noexcept;
@@ -67,6 +71,9 @@ class TableHead final : public Table {
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   /// Throws the FormatError "[op] PATH: got X, expected Y", of the file as a whole.
   [[noreturn]] void refuse_file(std::string_view got, std::string_view expected) const;
+  /// The same with a message of its own: "[op] PATH: MESSAGE".
+  [[noreturn]] void fail_file(std::string_view message) const;
+  [[nodiscard]] const char* op() const noexcept { return op_; }
 
  private:
   struct Row {

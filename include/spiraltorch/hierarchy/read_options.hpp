@@ -22,13 +22,16 @@ struct ReadOptions {
   /// The relations whose edges are read, such as "part_of"; by default the first of "is a", "part
   /// of" and "depends on" that is there.
   std::vector<std::string> relations{};
-  /// "csv", "json", "outline", "newick", …; by default the content tells, then the name.
+  /// "csv", "json", "outline", "newick", …; by default a known suffix, else the content, decides.
   std::optional<std::string> format{};
   /// The sheet of a workbook or the file of an archive; by default the first one with a table.
   std::optional<std::string> part{};
   /// Newick's branch lengths are the weights of edges. By default they are left out. A branch that
   /// says none has weight 1, and one of length 0 or below 1e-307, which adds nothing to a path.
   bool lengths = false;
+  /// How a table holds the hierarchy: "edges", "levels", "paths", "codes", "depth", "indented",
+  /// "stairs", "children", "triples" or "parent_rows". `columns` then names that layout's columns.
+  std::optional<std::string> layout{};
 };
 
 /// How `Hierarchy::from_csv` reads a file whose columns are given.

@@ -86,7 +86,7 @@ std::optional<int> level_rank(string_view word, char scheme) {
     int step;
   };
   for (const auto& [prefix, step] : {Prefix{"sub", kStep}, Prefix{"main", -kStep},
-                                     Prefix{"top", -kStep}, Prefix{"super", -kStep}}) {
+                                     Prefix{"top", -kStep}, Prefix{"super", -kStep}, Prefix{"major", -kStep}, Prefix{"minor", kStep}, Prefix{"broad", kStep + 1}}) {
     if (!word.starts_with(prefix)) continue;
     const auto rank = level_rank(word.substr(prefix.size()), scheme);
     return rank ? std::optional(*rank + step) : rank;
@@ -130,6 +130,16 @@ NameKind extract_kind(Words& words) {
     return form_of(end);
   }
   return NameKind::plain;
+}
+
+// "name" of "name_en" and "Name (EN)", "condensed name" of "Condensed Name (1st, 2nd, last tier)".
+Words without_qualifier(string_view name) {
+  Words words = split_words(name), first = split_words(name.substr(0, name.find(" (")));
+  const auto is_label = [](const std::string& word) { return is_listed(kLabels, word); };
+  if (words.size() > 1 && is_listed(kLanguages, words.back()) && is_label(words[words.size() - 2])) {
+    words.pop_back();
+  }
+  return first.size() > 1 && is_label(first.back()) && name.find(',') != string_view::npos ? first : words;
 }
 
 // The role that one of several words names; that word goes.
@@ -191,8 +201,8 @@ ColumnTitle parse_title(string_view name) {
     name = name.substr(kCustom.size(), name.size() - kCustom.size() - 1);
   }
   ColumnTitle out;
-  Words words = split_words(name);
-  out.word = join_words(words);
+  out.word = join_words(split_words(name));
+  Words words = without_qualifier(name);
   if (words.empty()) return out;
   const auto any_in = [&words](string_view list) {
     return std::any_of(words.begin(), words.end(),

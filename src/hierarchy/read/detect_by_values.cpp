@@ -87,10 +87,16 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
       (!edges &&
        (word.is_attribute || (e[second].numbers && !is_certain_link(e, {first, second})))) ||
       (word.is_attribute && e.sample.columns() > 2) || (!word.known && amounts);
-  if (lists || sizes || names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
+  const auto is_label_of = [&](std::size_t id, std::size_t label) {
+    const ColumnTitle &one = e.words[id], &other = e.words[label];
+    return one.form == NameKind::id && other.form == NameKind::label &&
+           (other.stem.empty() || other.stem == one.stem) && !e.overlap(id, label);
+  };
+  const bool labelled = is_label_of(first, second) || is_label_of(second, first);
+  if (lists || labelled || sizes || names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
       (titled && (wide || attribute))) {
-    e.sample.refuse_file(text(e.describe_columns(), ", none of which refers to another"),
-                         "columns=(child, parent), by name or number (--columns)");
+    e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(),
+                            ", none of which refers to another. Pass ", suggest_options(e)));
   }
 }
 
@@ -117,6 +123,10 @@ void check_direction(const Evidence& e, const Link& link) {
 Match reject_one_column(const Evidence& e) {
   if (e.usable.size() > 1) return {};
   (void)reject_leader(e);
+  if (const std::string advice = suggest_options(e); !advice.empty()) {
+    e.sample.fail_file(text("no hierarchy was found in its one column. Pass ", advice,
+                            "else add a column of parents"));
+  }
   const bool whole_lines = e.sample.delimiter() == 0 && e.sample.names().empty();
   e.sample.refuse_file(
       e.usable.empty() ? "no names" : text("one column, ", e.describe(e.usable[0])),
@@ -215,6 +225,7 @@ Match match_first_two_columns(const Evidence& e) {
   const Link link = parent_first ? Link{second, first} : Link{first, second};
   if (!parent_first) check_direction(e, link);
   TableLayout out = pair_layout(link);
+  out.by_position = !parent_first && !e.options.reverse;
   out.maybe_header = e.maybe_header && e.usable.size() == 2;
   if (out.maybe_header) check_first_line(e, link);
   return out;

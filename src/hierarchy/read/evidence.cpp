@@ -180,6 +180,7 @@ Columns Evidence::compared() const {
 std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
   if (words[id].form == NameKind::label) return {};
   const bool parent = words[id].role == Role::parent;
+  const bool is_id = words[id].form == NameKind::id || words[id].word.ends_with("code");
   std::optional<std::size_t> best;
   int most = 0;
   for (std::size_t c = 0; c < words.size(); ++c) {
@@ -187,7 +188,7 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
     if (word.form != NameKind::label || (*this)[c].filled == 0) continue;
     if ((word.role == Role::parent) != parent) continue;
     const bool same = word.stem == words[id].stem;
-    if (!same && (parent || words[id].form != NameKind::id)) continue;
+    if (!same && (parent || !is_id)) continue;
     const int fit = 1 + (same ? 4 : 0) + (word.stem.empty() ? 2 : 0) + (word.is_name() ? 1 : 0);
     if (fit > most) best = c;
     most = std::max(most, fit);

@@ -42,7 +42,9 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   out.format = options.format;
   out.part = options.part;
   // Who names columns has a table.
-  out.graphs = options.columns.empty() && !options.header && !options.delimiter;
+  const bool of_lines = options.layout == "paths" || options.layout == "indented";
+  out.graphs = options.columns.empty() && !options.header && !options.delimiter &&
+               (!options.layout || of_lines);
   out.all_relations = !options.relations.empty();
   out.lengths = options.lengths;
   if (options.delimiter && !out.format) out.format = "csv";

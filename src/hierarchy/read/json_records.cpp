@@ -161,11 +161,12 @@ std::optional<Json> unpack_parent_map(const io::TableHead& sample) {
   const Names& names = sample.names();
   if (names.size() < 2 || names_a_parent(names)) return {};
   Json out = Json::array();
-  bool linked = false;
+  std::unordered_set<std::string_view> seen(names.begin(), names.end());
+  bool linked = false;  // a parent is a child too, or has several
   for (std::size_t c = 0; c < names.size(); ++c) {
     const std::string_view parent = sample.value(0, c);
     if (sample.nested(0, c)) return {};
-    linked = linked || std::find(names.begin(), names.end(), parent) != names.end();
+    linked = linked || !seen.insert(parent).second;
     out.push_back({{"child", names[c]}, {"parent", parent}});
   }
   return linked ? std::optional(out) : std::nullopt;

@@ -14,6 +14,27 @@ namespace spiraltorch::read {
 using Match = std::optional<TableLayout>;
 using Rule = Match(const Evidence&);
 
+// given_layout.cpp
+Rule match_given_layout;
+[[nodiscard]] std::size_t find_given_column(const io::TableHead& sample, const Header& header,
+                                            const std::variant<std::int64_t, std::string>& column);
+/// The options that may fit a table whose layout was not detected, with semicolons between them.
+[[nodiscard]] std::string suggest_options(const Evidence& e);
+
+// detect_nodes.cpp
+Rule match_depth_column, match_stairs, match_codes, match_indented_cells;
+[[nodiscard]] std::optional<std::size_t> find_depth_column(const Evidence& e);
+/// The column in which the most codes have a parent; with `certain`, nearly all must.
+[[nodiscard]] std::optional<std::size_t> find_code_column(const Evidence& e, bool certain);
+
+// level_records.cpp
+Rule match_level_chain;
+/// Adds the records, their ids and labels, and optional levels to the levels that a rule found.
+void complete_levels(const Evidence& e, TableLayout& layout);
+/// The longest series of columns in which each subdivides the one before, down to the records. With
+/// `titled`, a title must mention a kind of group ("GICS Sector"), or the values be nested codes.
+[[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);
+
 // non_tabular.cpp
 Rule reject_non_tabular;
 
@@ -24,6 +45,8 @@ void choose_relations(const Evidence& e, TableLayout& layout);
 
 // levels_by_names.cpp
 Rule match_generations, match_level_columns;
+/// Whether the top level is written once for each group of records, as in a pivot table.
+[[nodiscard]] bool fills_down(const Evidence& e, std::size_t top);
 
 // levels_by_values.cpp
 Rule match_indented_levels, match_padded_levels, match_nested_levels;

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/index.hpp"
 #include "hierarchy/read/rows.hpp"
 
 // Reads the records of a table with one column a level. Each record is a path from a root down;
@@ -13,14 +14,10 @@ bool is_rank_alone(std::string_view name) { return name.size() == 3 && name.ends
 }  // namespace
 
 void LevelRows::take(const io::Table& record) {
-  if (!layout_.titles.empty()) check_width(record);
+  if (!is_data(record)) return;
   const auto& levels = layout_.levels;
-  if (repeats_header(record)) {
-    ++left_out_.headers;
-    return;
-  }
   // Lineages of unequal length have no header: further columns continue the path.
-  const bool open = layout_.titles.empty() && levels.back().id > levels.front().id;
+  const bool open = layout_.titles.empty() && !layout_.label && levels.back().id > levels.front().id;
   const std::size_t beyond =
       open ? record.size() - std::min(record.size(), levels.back().id + 1) : 0;
   const std::size_t depth = levels.size() + beyond;
@@ -49,11 +46,16 @@ void LevelRows::take(const io::Table& record) {
     last = nodes_.path(last, name,
                        labelled ? stripped(record.text(*levels[i].label)) : std::string_view{});
   }
+  if (last == TreeNames::kNoParent) return;
+  if (const std::string_view title = label(record); !title.empty()) nodes_.set_label(last, title);
+  const std::string_view alias = layout_.alias ? names_(record, *layout_.alias) : "";
+  if (!alias.empty()) aliases_.emplace_back(last, alias);
 }
 
 HierarchyBuilder LevelRows::finish() {
   nodes_.merge_padding();
-  (void)nodes_.finish(builder_);
+  const std::vector<std::int32_t> ids = nodes_.finish(builder_);
+  for (const auto& [node, alias] : aliases_) builder_.names().add_alias(ids[at(node)], alias);
   return std::move(builder_);
 }
 

@@ -108,7 +108,7 @@ Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& 
   if (out.levels.empty()) out.levels = sort_by_values(e, levels);
   if (out.levels.empty()) return {};
   out.padded = is_padded(e, out.levels);
-  out.fill_down = e[out.levels[0].id].filled < e.rows() && !repeats_above(e, out.levels[0].id);
+  out.fill_down = fills_down(e, out.levels[0].id);
   return out;
 }
 
@@ -154,6 +154,10 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
 }
 
 }  // namespace
+
+bool fills_down(const Evidence& e, std::size_t top) {
+  return e[top].filled < e.rows() && !repeats_above(e, top);
+}
 
 // Where no parent is another record's child, these titles are levels.
 Match match_generations(const Evidence& e) {

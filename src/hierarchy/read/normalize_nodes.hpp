@@ -29,7 +29,22 @@ enum class FirstEdge : std::uint8_t { linked, alone, one_of_several };
 /// Titles often differ.
 [[nodiscard]] bool is_written_alike(const std::vector<std::string>& names);
 
-/// Adds the warnings of a report: names that differ only in white space or Unicode form, a
+struct Shape {
+  static constexpr std::int64_t kSmall = 8;  ///< nodes: with fewer, any shape is ordinary
+  std::int64_t nodes = 0, roots = 0, leaves = 0, isolated = 0;
+
+  [[nodiscard]] bool is_scattered() const { return nodes >= kSmall && 2 * roots > nodes; }
+  [[nodiscard]] bool is_inverted() const { return is_scattered() && roots > leaves; }
+};
+[[nodiscard]] Shape shape_of(const HierarchyBuilder& builder);
+
+/// For edges that were taken from two columns without evidence: warns of a flat forest of pairs,
+/// and of measurements.
+void warn_of_unrelated_columns(HierarchyBuilder& builder);
+/// For outlines and paths: warns if the first name alone has no edge, as a header would.
+void warn_of_stray_root(HierarchyBuilder& builder);
+
+/// Adds the warnings of a report: names that differ only in case, spacing or Unicode form, a
 /// hierarchy that looks upside down or torn apart.
 void add_warnings(HierarchyBuilder& builder);
 

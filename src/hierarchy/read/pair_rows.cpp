@@ -21,7 +21,7 @@ void Rows::other_width(const io::Table& record) {
   // Editors cut white space off a line's end, and with it the tab before a root's empty parent;
   // sheets leave out the commas of empty cells.
   const bool cut = record.delimiter() == '\t' || record.delimiter() == ' ' ||
-                   layout_.kind == TableLayout::Kind::levels ||
+                   layout_.parents.empty() ||
                    (layout_.skip > 0 && layout_.titles.size() > 2);
   if (filled == width_ || (filled < width_ && cut)) return;
   const bool blank = record.size() == 1 && stripped(record.text(0)).empty();
@@ -40,9 +40,21 @@ bool Rows::repeats_header(const io::Table& record) const {
   return true;
 }
 
+bool Rows::is_data(const io::Table& record) {
+  if (!layout_.titles.empty() || layout_.kind != TableLayout::Kind::levels) check_width(record);
+  const bool is_header = repeats_header(record);
+  left_out_.headers += is_header ? 1 : 0;
+  return !is_header;
+}
+
+std::string_view Rows::label(const io::Table& record) const {
+  const bool has_one = layout_.label && record[*layout_.label].kind < io::Cell::Kind::nested;
+  return has_one ? stripped(record.text(*layout_.label)) : std::string_view{};
+}
+
 void PairRows::take(const io::Table& record) {
-  check_width(record);
   if (layout_.kind == TableLayout::Kind::children) return family(record);
+  check_width(record);
   if (layout_.every_key) check_keys(record);
   const std::string_view child = names_(record, layout_.child);
   if (child.empty()) {
@@ -125,7 +137,7 @@ std::vector<std::string> PairRows::listed(const io::Table& record, std::size_t c
   std::vector<std::string> out;
   const auto add = [&](const Json& value) {
     const Json* item = &value;
-    for (const std::string_view key : {"id", "_id", "key", "name"}) {
+    for (const std::string_view key : {"id", "_id", "@id", "uri", "key", "name"}) {
       if (item->is_object() && value.contains(key)) item = value.find(key);
     }
     if (item->is_string()) {
@@ -150,13 +162,13 @@ std::vector<std::string> PairRows::listed(const io::Table& record, std::size_t c
 }
 
 void PairRows::family(const io::Table& record) {
-  const std::string_view name = names_(record, 0);
-  if (name.empty()) {
+  const std::string_view name = names_(record, layout_.given ? layout_.child : 0);
+  if (name.empty() || repeats_header(record)) {
     ++left_out_.empty;
     return;
   }
   const std::int32_t parent = builder_.node(name);
-  for (std::size_t c = 1; c < record.size(); ++c) {
+  for (std::size_t c = layout_.given ? layout_.child + 1 : 1; c < record.size(); ++c) {
     const std::string_view child = names_(record, c);
     if (!child.empty()) builder_.edge(builder_.node(child), parent);
   }

@@ -9,6 +9,7 @@
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
+#include "hierarchy/read/layout_rules.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -30,7 +31,7 @@ bool refers_to_column(const io::TableHead& sample, std::size_t column) {
 // Titles say which column holds paths; ranks need none, nor does " > " in a table without titles.
 // The title may be in the first record.
 std::optional<io::PathForm> detect_path_form(const io::TableHead& sample, std::size_t column,
-                                             const Header& known) {
+                                             const Header& known, bool stated) {
   std::string lines;
   for (std::size_t r = known.skip; r < sample.rows(); ++r) {
     for (const char c : sample.value(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
@@ -40,7 +41,7 @@ std::optional<io::PathForm> detect_path_form(const io::TableHead& sample, std::s
   if (form && form->ranks) return form;
   const bool titled = column < known.titles.size();
   const std::string title(titled ? known.titles[column] : lines.substr(0, lines.find('\n')));
-  const bool named = io::names_paths(title);
+  const bool named = stated || io::names_paths(title);
   if (!form && named) {
     form = io::told_path_form(lines);
     const io::PathShape shape =
@@ -84,20 +85,37 @@ std::optional<std::size_t> find_id_column(const io::TableHead& sample, std::size
   return {};
 }
 
+// "Shop value" above "All > Food": one name that begins no path, where all other cells are paths.
+bool begins_with_title(const io::TableHead& sample, std::size_t column, const io::PathForm& form) {
+  io::TextLines names;
+  for (std::size_t r = 0; r < sample.rows(); ++r) {
+    io::split_path(sample.value(r, column), form, names);
+    if (r == 0 ? names.size() != 1 : names.size() == 1) return false;
+    if (r > 0 && !names.empty() && names[0] == sample.value(0, column)) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::TableHead& sample,
                                                  io::Table& rest, const ReadOptions& options) {
-  if (!options.columns.empty() || sample.columns() < 2) return nullptr;
-  const Header header = detect_header(sample, options);
+  const bool stated = options.layout == "paths";
+  if (!stated && (options.layout || !options.columns.empty() || sample.columns() < 2)) return nullptr;
+  Header header = detect_header(sample, options);
   for (const std::string& title : header.titles) {
-    if (parse_title(title).role == Role::parent) return nullptr;
+    if (!stated && parse_title(title).role == Role::parent) return nullptr;
   }
+  Columns given;
+  for (const auto& one : options.columns) given.push_back(find_given_column(sample, header, one));
   for (std::size_t c = 0; c < sample.columns(); ++c) {
-    const auto form = detect_path_form(sample, c, header);
+    if (!given.empty() && c != given[0]) continue;
+    const auto form = detect_path_form(sample, c, header, stated);
     if (!form) continue;
+    if (header.maybe_header && begins_with_title(sample, c, *form)) header = {1, sample.values(0)};
     const bool has_ids = !form->ranks && has_record_per_node(sample, c, header.skip, *form);
-    const auto id = has_ids ? find_id_column(sample, c, header.skip) : std::nullopt;
+    auto id = has_ids ? find_id_column(sample, c, header.skip) : std::nullopt;
+    if (given.size() > 1) id = given[1];
     const auto next = [&sample, &rest, c, id]() -> std::optional<io::PathRecord> {
       const io::Table* record = sample.next_in(rest);
       if (record == nullptr) return {};
@@ -110,6 +128,7 @@ std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::
     return io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
                                {*form, id.has_value(), next});
   }
+  if (stated) sample.fail_file("no column of paths, such as 'Food > Fruit', was found");
   return nullptr;
 }
 

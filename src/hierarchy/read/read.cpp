@@ -22,15 +22,6 @@ namespace {
 
 using read::TableLayout;
 
-template <class Rows>
-void feed(io::TableHead& sample, io::Table& table, Rows& rows, std::size_t skip) {
-  sample.rewind(skip);
-  while (const io::Table* record = sample.next_in(table)) {
-    check_interrupt();
-    rows.take(*record);
-  }
-}
-
 // Conversions of columns that are not read can be saved; a text's are needed to know its records.
 void select_columns(io::Table& table, const TableLayout& layout) {
   if (table.delimiter() != 0 || layout.kind != TableLayout::Kind::pairs) return;
@@ -77,30 +68,56 @@ void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layo
                           layout.parents[0], ") to read them as they are"));
 }
 
+// Only the order of two columns said which has the children, and the result contradicts it.
+void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
+                     const HierarchyBuilder& builder) {
+  const read::Shape shape = read::shape_of(builder);
+  if (!shape.is_inverted()) return;
+  sample.fail_file(text("with the children first, ", shape.roots, " of ", shape.nodes,
+                        " nodes are roots, so the hierarchy seems upside down. Pass reverse=True "
+                        "(--reverse) if the parents come first, else columns=(",
+                        layout.child, ", ", layout.parents[0], ")"));
+}
+
+template <class Rows>
+Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
+                    const TableLayout& layout) {
+  Rows rows(table, layout, origin.op);
+  sample.rewind(layout.skip);
+  while (const io::Table* record = sample.next_in(table)) {
+    check_interrupt();
+    rows.take(*record);
+  }
+  HierarchyBuilder builder = read::normalize_nodes(rows.finish(), layout);
+  if (builder.edges().empty() && !layout.given_relations.empty()) {
+    sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),
+                       "one of those in the table");
+  }
+  if (builder.edges().empty()) fail_empty(origin);
+  if (layout.among_records) refuse_unknown_parents(sample, layout, builder);
+  if (layout.by_position) {
+    refuse_inverted(sample, layout, builder);
+    read::warn_of_unrelated_columns(builder);
+  }
+  builder.report().read_as = layout.text();
+  report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
+  read::add_warnings(builder);
+  return builder.finish();
+}
+
 Hierarchy read_as(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
                   const TableLayout& layout) {
   select_columns(table, layout);
-  const auto finish = [&](HierarchyBuilder builder, const read::LeftOut& left_out) {
-    builder = read::normalize_nodes(std::move(builder), layout);
-    if (builder.edges().empty() && !layout.given_relations.empty()) {
-      sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),
-                         "one of those in the table");
-    }
-    if (builder.edges().empty()) fail_empty(origin);
-    if (layout.among_records) refuse_unknown_parents(sample, layout, builder);
-    builder.report().read_as = layout.text();
-    report_on(builder.report(), layout.skip, table.skipped(), left_out);
-    read::add_warnings(builder);
-    return builder.finish();
-  };
-  if (layout.kind == TableLayout::Kind::levels) {
-    read::LevelRows rows(table, layout, origin.op);
-    feed(sample, table, rows, layout.skip);
-    return finish(rows.finish(), rows.left_out());
+  switch (layout.kind) {
+    case TableLayout::Kind::levels:
+      return read_rows<read::LevelRows>(origin, sample, table, layout);
+    case TableLayout::Kind::codes:
+      return read_rows<read::CodeRows>(origin, sample, table, layout);
+    case TableLayout::Kind::depth:
+      return read_rows<read::DepthRows>(origin, sample, table, layout);
+    default:
+      return read_rows<read::PairRows>(origin, sample, table, layout);
   }
-  read::PairRows rows(table, layout, origin.op);
-  feed(sample, table, rows, layout.skip);
-  return finish(std::move(rows.builder()), rows.left_out());
 }
 
 // A format that says itself which node lies below which.
@@ -114,6 +131,7 @@ Hierarchy read_graph(const TableOrigin& origin, io::GraphTable& table, const Rea
   if (builder.edges().empty()) fail_empty(origin);
   builder.report().read_as = rows.read_as();
   report_on(builder.report(), 0, table.skipped(), {});
+  if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
   read::add_warnings(builder);
   return builder.finish();
 }

@@ -38,6 +38,10 @@ class Rows {
     other_width(record);
   }
   [[nodiscard]] bool repeats_header(const io::Table& record) const;
+  /// Checks the width, and counts a repeated header, for which it is false.
+  [[nodiscard]] bool is_data(const io::Table& record);
+  /// The cell of the layout's label; empty without one.
+  [[nodiscard]] std::string_view label(const io::Table& record) const;
 
   const TableLayout& layout_;
   CellNames names_;
@@ -60,6 +64,7 @@ class PairRows : public Rows {
     }
   }
   void take(const io::Table& record);
+  [[nodiscard]] HierarchyBuilder finish() { return std::move(builder_); }
 
  private:
   void check_keys(const io::Table& record) const;
@@ -91,6 +96,39 @@ class LevelRows : public Rows {
  private:
   TreeNames nodes_;
   std::vector<std::string> above_;  // cells of the record before, to fill down
+  std::vector<std::pair<std::int32_t, std::string>> aliases_;
 };
+
+/// A code and its title a record. The parents are found when all codes are known.
+class CodeRows : public Rows {
+ public:
+  using Rows::Rows;
+  void take(const io::Table& record);
+  [[nodiscard]] HierarchyBuilder finish();
+};
+
+/// A node a record, below the last one of a lesser depth.
+class DepthRows : public Rows {
+ public:
+  using Rows::Rows;
+  void take(const io::Table& record);
+  [[nodiscard]] HierarchyBuilder finish();
+
+ private:
+  std::int32_t node(std::int32_t parent, std::string_view id, std::string_view title);
+
+  TreeNames nodes_;
+  std::vector<std::pair<std::size_t, std::int32_t>> open_;  // depth and node, from a root down
+  NameTable parts_;                                         // ids with their labels
+  std::vector<std::int32_t> part_nodes_;
+  std::vector<Edge> further_edges_;
+};
+
+/// Code and title of a line such as "111 Crop production".
+[[nodiscard]] std::pair<std::string_view, std::string_view> split_code(std::string_view cell);
+/// 2 of "2", "..2" and "Tier 2".
+[[nodiscard]] std::optional<std::size_t> depth_of(std::string_view cell);
+/// The bytes of white space before a cell's text.
+[[nodiscard]] std::size_t indent_of(std::string_view cell);
 
 }  // namespace spiraltorch::read

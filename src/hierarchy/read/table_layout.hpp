@@ -18,7 +18,9 @@ struct TableLayout {
     pairs,     ///< a child and its parents a record
     levels,    ///< a path from a root down a record, one column a level
     children,  ///< a parent and all its children a record
-    lines      ///< a name and the number of the record that holds its parent
+    lines,     ///< a name and the number of the record that holds its parent
+    codes,     ///< a node a record, whose code begins with that of its parent
+    depth      ///< a node a record, below the last one of a lesser depth or indent
   };
   /// One column a level: what tells its nodes apart, and what they are called.
   struct Level {
@@ -33,9 +35,10 @@ struct TableLayout {
   std::vector<std::size_t> parents{};
   std::optional<std::size_t> weight{};
   std::optional<std::size_t> relation{};
-  std::optional<std::size_t> label{};
+  std::optional<std::size_t> label{};  ///< of the child, or of the last node of a path
   std::optional<std::size_t> parent_label{};
-  std::optional<std::size_t> alias{};  ///< another name of the child, which some parents have
+  std::optional<std::size_t> alias{};  ///< another name of that node, which some parents have
+  std::optional<std::size_t> depth{};  ///< without it, the indent of `child` is the depth
   std::vector<Level> levels{};         ///< from the root down
 
   bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
@@ -52,6 +55,10 @@ struct TableLayout {
   bool fill_down = false;  ///< an empty cell on the left repeats the one above
   bool padded = false;     ///< a record's last name is repeated up to the last level
 
+  bool by_position = false;  ///< only their order says which column has the children
+
+  /// Whether a column is read, by a layout of levels, codes or depths.
+  [[nodiscard]] bool uses(std::size_t column) const;
   /// "child 'id', parent 'parent_id', label 'name'".
   [[nodiscard]] std::string text() const;
 };

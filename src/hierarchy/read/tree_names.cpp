@@ -111,8 +111,9 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     if (shown != name) builder.names().set_label(ids[i], shown);
   }
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    if (ids[i] < 0) continue;
-    if (nodes_[i].parent < 0) {
+    if (nodes_[i].text < 0) {
+      ids[i] = ids[at(nodes_[i].parent)];
+    } else if (nodes_[i].parent < 0) {
       builder.root(ids[i]);
     } else {
       builder.edge(ids[i], ids[at(nodes_[i].parent)], nodes_[i].weight);

@@ -24,13 +24,16 @@ class TreeNames {
                    double weight = 1.0);
   /// The same, or the node that this parent already has by this text.
   std::int32_t path(std::int32_t parent, std::string_view text, std::string_view label = {});
+  void set_label(std::int32_t node, std::string_view label) {
+    nodes_[static_cast<std::size_t>(node)].label = texts_.intern(label);
+  }
   /// Makes a node that is its parent's only child, and has its text, the parent again: tables of
   /// unequal depth are filled up so. Parents precede their children.
   void merge_padding();
 
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(nodes_); }
-  /// Adds nodes and edges to a builder that has none. Returns the node of each that was added, or
-  /// -1 where it was folded.
+  /// Adds nodes and edges to a builder that has none. Returns the node of each that was added; of
+  /// one that was folded, that of its parent.
   std::vector<std::int32_t> finish(HierarchyBuilder& builder);
 
  private:

@@ -5,7 +5,9 @@
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
+#include "io/spellings.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -61,24 +63,40 @@ void warn_of_look_alikes(const NodeNames& names, HierarchyReport& report) {
                                  " from another only in white space or Unicode form: ", first));
 }
 
-void warn_of_shape(const std::vector<Edge>& edges, std::int64_t nodes, HierarchyReport& report) {
-  constexpr std::int64_t kSmall = 8;  // nodes: below, any shape is ordinary
-  if (nodes < kSmall) return;
-  std::vector<unsigned char> parents(static_cast<std::size_t>(nodes), 0), children(parents);
-  for (const Edge& e : edges) {
-    parents[at(e.child)] = static_cast<unsigned char>(std::min(parents[at(e.child)] + 1, 2));
-    children[at(e.parent)] = 1;
+// "ANN" beside "Ann". Distinct names may be so alike, so one must be a root or both be siblings.
+void warn_of_spellings(HierarchyBuilder& builder) {
+  constexpr std::int64_t kMostSiblings = 1'000'000;  // nodes; with more, only roots are compared
+  const NodeNames& names = builder.names();
+  std::vector<std::int32_t> parents(at(names.size()), -1), firsts;
+  for (const Edge& e : builder.edges()) parents[at(e.child)] = e.parent;
+  NameTable folded;
+  for (const bool roots : {true, false}) {
+    for (std::int32_t i = 0; i < names.size(); ++i) {
+      if ((parents[at(i)] < 0) != roots || !has_letter(names[i])) continue;
+      check_interrupt();
+      const std::string key = io::without_case_and_spaces(names[i]);
+      const std::int32_t known = folded.find(key);
+      if (known < 0 && (roots || names.size() <= kMostSiblings)) {
+        (void)folded.add(key);
+        firsts.push_back(i);
+      }
+      if (known < 0) continue;
+      const std::int32_t other = firsts[at(known)];
+      if (parents[at(other)] >= 0 && parents[at(other)] != parents[at(i)]) continue;
+      builder.report().warnings.push_back(io::describe_spellings(names[other], names[i], "nodes"));
+      return;
+    }
   }
-  const std::int64_t roots = std::count(parents.begin(), parents.end(), 0);
-  const std::int64_t leaves = std::count(children.begin(), children.end(), 0);
-  if (2 * roots <= nodes) return;
-  if (roots > leaves) {
+}
+
+void warn_of_shape(const Shape& shape, HierarchyReport& report) {
+  if (shape.is_inverted()) {
     report.warnings.push_back(
-        text(roots, " of ", nodes, " nodes are roots and ", leaves,
+        text(shape.roots, " of ", shape.nodes, " nodes are roots and ", shape.leaves,
              " are leaves: is it upside down? reverse=True takes the first name for the parent"));
-  } else {
+  } else if (shape.is_scattered()) {
     report.warnings.push_back(
-        text(roots, " of ", nodes,
+        text(shape.roots, " of ", shape.nodes,
              " nodes are roots: is it torn apart? The columns of children and "
              "parents may use different names, or be others"));
   }
@@ -151,9 +169,52 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
   return 2 * meant > std::ssize(edges) ? names[at(edges[0].parent)] : std::string{};
 }
 
+Shape shape_of(const HierarchyBuilder& builder) {
+  constexpr unsigned char kHasParent = 1, kHasChild = 2;
+  std::vector<unsigned char> sides(at(builder.names().size()), 0);
+  for (const Edge& e : builder.edges()) {
+    sides[at(e.child)] |= kHasParent;
+    sides[at(e.parent)] |= kHasChild;
+  }
+  const std::int64_t isolated = std::ranges::count(sides, 0);
+  return {std::ssize(sides), isolated + std::ranges::count(sides, kHasChild),
+          isolated + std::ranges::count(sides, kHasParent), isolated};
+}
+
+void warn_of_unrelated_columns(HierarchyBuilder& builder) {
+  const Shape shape = shape_of(builder);
+  const NodeNames& names = builder.names();
+  const bool is_flat = shape.roots + shape.leaves - shape.isolated == shape.nodes;
+  const auto measures = std::ranges::count_if(builder.edges(), [&](const Edge& e) {
+    const std::string &child = names[e.child], &parent = names[e.parent];
+    return is_number(parent) && !child.starts_with(parent) &&
+           (!is_whole(parent) || (is_flat && shape.nodes >= Shape::kSmall && 5 * shape.roots > shape.nodes));
+  });
+  if (2 * measures > std::ssize(builder.edges())) {
+    builder.report().warnings.push_back(
+        text("the parents are numbers such as ", shown(names[builder.edges()[0].parent]),
+             ": this may be a table of measurements, and no hierarchy"));
+  } else if (is_flat && shape.nodes >= Shape::kSmall && 3 * shape.roots > shape.nodes &&
+             !shape.is_scattered()) {
+    builder.report().warnings.push_back(
+        text("the result is a flat forest of ", shape.roots,
+             " small trees: the columns may be ids and labels, and no hierarchy"));
+  }
+}
+
+void warn_of_stray_root(HierarchyBuilder& builder) {
+  const auto has_first = [](const Edge& e) { return e.child == 0 || e.parent == 0; };
+  if (shape_of(builder).isolated != 1 || std::ranges::any_of(builder.edges(), has_first)) return;
+  builder.report().warnings.push_back(
+      text("the first name, '", shown(builder.names()[0]),
+           "', is the only node without an edge: remove its line if it is a header"));
+}
+
 void add_warnings(HierarchyBuilder& builder) {
+  const std::size_t before = builder.report().warnings.size();
   warn_of_look_alikes(builder.names(), builder.report());
-  warn_of_shape(builder.edges(), builder.names().size(), builder.report());
+  if (builder.report().warnings.size() == before) warn_of_spellings(builder);
+  warn_of_shape(shape_of(builder), builder.report());
 }
 
 }  // namespace spiraltorch::read

@@ -16,6 +16,10 @@ inline constexpr string_view kLabels =
     "name names label labels title text caption summary description desc titel nom nombre libelle "
     "bezeichnung nome etiqueta titulo titre naam term heading nazwa namn 名称 名字 название";
 
+// What may follow the word for a label: "name_en".
+inline constexpr string_view kLanguages =
+    "en de fr es it pt nl pl sv da fi cs ru uk zh ja ko ar tr eng deu ger fra fre spa ita english "
+    "german french spanish italian";
 // Words that name a parent anywhere in a column's name.
 inline constexpr string_view kParents =
     "parent parents father mother sire manager mgr boss supervisor superior hypernym "

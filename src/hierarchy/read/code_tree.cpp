@@ -1,0 +1,275 @@
+#include "hierarchy/read/code_tree.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <utility>
+
+#include "base/index.hpp"
+#include "hierarchy/name_table.hpp"
+#include "hierarchy/read/cell_name.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+using std::string_view;
+
+constexpr string_view kCodeSeparators = ".-_/: ";
+constexpr string_view kCodeDigits = "0123456789";
+constexpr std::size_t kLongestPadded = 32;
+constexpr int kMostPrefixes = 64;  // that are looked up for one code, which keeps the time linear
+
+bool is_code_separator(char c) { return kCodeSeparators.find(c) != string_view::npos; }
+bool is_code_capital(char c) { return c >= 'A' && c <= 'Z'; }
+
+// "41" of "41000000", "11" of "11-0000".
+string_view without_padding(string_view code) {
+  return code.substr(0, std::max<std::size_t>(code.find_last_not_of("0.-_/: ") + 1, 1));
+}
+
+// "1.19" of "1.20", for a code whose last number ends in 0; else empty.
+std::string predecessor(string_view code, bool keeps_width) {
+  const std::size_t last = code.find_last_not_of('0');
+  if (last == string_view::npos || last + 1 == code.size() || !is_digit(code[last])) return {};
+  std::string out(code.substr(0, last + 1));
+  const bool leads = last == 0 || !is_digit(code[last - 1]);
+  if (--out.back() == '0' && leads && !keeps_width) out.pop_back();
+  return out.append(code.size() - last - 1, '9');
+}
+
+class CodeTreeFinder {
+ public:
+  explicit CodeTreeFinder(const std::vector<std::string>& codes)
+      : keys_(codes.begin(), codes.end()), is_direct_(codes.size(), true) {
+    out_.parents.assign(codes.size(), CodeTree::kRoot);
+  }
+
+  CodeTree run() {
+    trim_keys();
+    index_keys();
+    out_.is_serial = is_serial();
+    if (out_.is_padded) {
+      link_padded();
+    } else {
+      find_ranges();
+      if (out_.is_serial || !link_prefixes(true)) (void)link_prefixes(false);
+      link_ranges();
+    }
+    link_sections();
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      const bool is_root = out_.parents[i] == CodeTree::kRoot;
+      if (!is_root && is_direct_[i]) ++out_.direct;
+      if (is_root ? !has_children_[i] : !is_direct_[i]) {
+        out_.doubtful.push_back(static_cast<std::int32_t>(i));
+      }
+    }
+    return std::move(out_);
+  }
+
+ private:
+  struct Range {
+    string_view first, last;
+    std::size_t code;
+  };
+
+  [[nodiscard]] std::int32_t find(string_view key) const {
+    const std::int32_t known = index_.find(key);
+    return known < 0 ? CodeTree::kRoot : codes_[at(known)];
+  }
+
+  // Removes final points, "1.2.", and the check digits of CPV, "03100000-2".
+  void trim_keys() {
+    constexpr std::size_t kCpvDigits = 8;
+    std::size_t width = 0;
+    out_.is_padded = true;
+    for (string_view& key : keys_) {
+      if (key.size() > 1 && key.ends_with('.')) key.remove_suffix(1);
+      if (key.size() == kCpvDigits + 2 && key.find_first_not_of(kCodeDigits) == kCpvDigits &&
+          key[kCpvDigits] == '-') {
+        key.remove_suffix(2);
+      }
+      if (!has_digit(key) || key.find(' ') != string_view::npos) continue;  // a footnote
+      if (width == 0) width = key.size();
+      out_.is_padded = out_.is_padded && key.size() == width;
+    }
+    out_.is_padded = out_.is_padded && width > 1 && width <= kLongestPadded &&
+                     std::ranges::any_of(keys_, [](string_view k) { return k.ends_with('0'); });
+  }
+
+  void index_keys() {
+    index_ = {};
+    index_.reserve(keys_.size());
+    codes_.clear();
+    has_length_.clear();
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      check_interrupt();
+      if (at(index_.intern(keys_[i])) == codes_.size())
+        codes_.push_back(static_cast<std::int32_t>(i));
+      has_length_.resize(std::max(has_length_.size(), keys_[i].size() + 1));
+      has_length_[keys_[i].size()] = true;
+    }
+  }
+
+  // Counters go from 9 to 10. The digits of a classification do not, unless they use all ten
+  // values, and then "0" has children.
+  [[nodiscard]] bool is_serial() const {
+    std::size_t tens = 0, carried = 0;
+    for (const string_view key : keys_) {
+      const std::size_t number = key.find_last_not_of(kCodeDigits) + 1;
+      const bool below_zero = key.size() == number + 2 && key[number] == '0';
+      if (below_zero && find(key.substr(0, number + 1)) >= 0) return false;
+      const std::string before = predecessor(key, out_.is_padded);
+      tens += before.empty() ? 0 : 1;
+      carried += !before.empty() && find(before) >= 0 ? 1 : 0;
+    }
+    return 2 * carried > tens;
+  }
+
+  // The longest other code that begins each one. With `inside`, it may end within a run of digits
+  // or capitals: "01.1" of "01.11". Returns whether most codes of such lengths have such a parent.
+  bool link_prefixes(bool inside) {
+    std::vector<std::size_t> with(has_length_.size()), without(with);
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      check_interrupt();
+      if (!is_range_[i]) ++(link_prefix(i, inside) ? with : without)[keys_[i].size()];
+    }
+    std::size_t found = 0, missing = 0;
+    for (std::size_t length = 0; length < with.size(); ++length) {
+      found += with[length];
+      missing += with[length] > 0 ? without[length] : 0;
+    }
+    return found >= missing;
+  }
+
+  // Returns whether the parent ends within a run.
+  bool link_prefix(std::size_t i, bool inside) {
+    const string_view key = keys_[i];
+    out_.parents[i] = CodeTree::kRoot;
+    int tried = 0, segments = 0;
+    for (std::size_t length = key.size() - 1; length > 0 && tried < kMostPrefixes; --length) {
+      const char last = key[length - 1], next = key[length];
+      if (is_code_separator(last)) continue;
+      const bool apart = is_code_separator(next);
+      const bool in_run = is_digit(last) ? is_digit(next) : !apart && !is_digit(next);
+      const bool in_word = !apart && !is_digit(last) && !is_code_capital(last);
+      segments += apart ? 1 : 0;
+      if (!has_length_[length] || in_word || (in_run && !inside)) continue;
+      out_.parents[i] = find(key.substr(0, length));
+      is_direct_[i] = apart ? segments == 1 : tried == 0;
+      if (out_.parents[i] != CodeTree::kRoot) return in_run;
+      ++tried;
+    }
+    return false;
+  }
+
+  // For each length, the longest level that is no longer. "3" is no level where most codes of two
+  // digits lack such a parent: then "30000000" is division 30, beside 14 and 31.
+  [[nodiscard]] std::vector<std::size_t> find_padded_levels() const {
+    std::vector<std::size_t> levels(kLongestPadded + 1, 0);
+    for (std::size_t length = 1; length < levels.size(); ++length) {
+      const std::size_t above = levels[length - 1];
+      std::size_t codes = 0, orphans = 0;
+      for (const string_view key : keys_) {
+        codes += key.size() > above && key.size() <= length ? 1 : 0;
+        if (key.size() != length + 1) continue;
+        const string_view prefix = without_padding(key.substr(0, length));
+        orphans += prefix.size() <= above || find(prefix) < 0 ? 1 : 0;
+      }
+      levels[length] = codes > 0 && orphans <= 2 * codes ? length : above;
+    }
+    return levels;
+  }
+
+  void link_padded() {
+    for (string_view& key : keys_) key = without_padding(key);
+    index_keys();
+    const std::vector<std::size_t> levels = find_padded_levels();
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      check_interrupt();
+      const string_view key = keys_[i];
+      if (key.size() > kLongestPadded) continue;
+      const auto prefix = [key](std::size_t size) { return without_padding(key.substr(0, size)); };
+      for (std::size_t size = key.size() - 1; levels[size] > 0 && out_.parents[i] < 0; --size) {
+        // "15-1200" stands in for the missing "15-1000".
+        if (levels[size] != size && find(prefix(levels[size])) >= 0) continue;
+        out_.parents[i] = find(prefix(size));
+        is_direct_[i] = prefix(size).size() > levels[levels[key.size() - 1] - 1];
+      }
+    }
+  }
+
+  // "31-33" and "A00-B99" are ranges, unless a hyphen elsewhere joins a parent and a number: "2-1".
+  void find_ranges() {
+    is_range_.assign(keys_.size(), false);
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      const string_view key = keys_[i];
+      const std::size_t dash = std::min(key.find('-'), key.find("\u2013"));
+      if (dash == string_view::npos || key.find(' ') != string_view::npos) continue;
+      const string_view first = key.substr(0, dash), last = key.substr(key.size() - dash);
+      const std::size_t width = key[dash] == '-' ? 1 : string_view("\u2013").size();
+      const bool is_child = find(first) >= 0 && at(find(first)) < i && is_whole(first);
+      if (key.size() != 2 * dash + width || first > last || !has_digit(first) || is_child) {
+        return ranges_.clear();
+      }
+      ranges_.push_back({first, last, i});
+    }
+    for (const Range& range : ranges_) is_range_[range.code] = true;
+  }
+
+  // Puts each range, and each code without a parent, below the narrowest range that contains it.
+  void link_ranges() {
+    if (ranges_.empty()) return;
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      if (!is_range_[i] && out_.parents[i] < 0) ranges_.push_back({keys_[i], keys_[i], i});
+    }
+    std::ranges::stable_sort(ranges_, [](const Range& a, const Range& b) {
+      return a.first != b.first ? a.first < b.first : a.last > b.last;
+    });
+    std::vector<Range> open;
+    for (const Range& one : ranges_) {
+      while (!open.empty() && one.last.substr(0, open.back().last.size()) > open.back().last) {
+        open.pop_back();
+      }
+      if (!open.empty() && one.first.size() >= open.back().first.size()) {
+        out_.parents[one.code] = static_cast<std::int32_t>(open.back().code);
+        is_direct_[one.code] = true;
+      }
+      if (is_range_[one.code]) open.push_back(one);
+    }
+  }
+
+  // NACE and ISIC list a letter before the numbers of its divisions: A, 01, 02, B, 05.
+  void link_sections() {
+    constexpr std::size_t kLongestSection = 5;  // "XVIII"
+    has_children_.assign(keys_.size(), false);
+    for (const std::int32_t parent : out_.parents) {
+      if (parent >= 0) has_children_[at(parent)] = true;
+    }
+    std::int32_t section = CodeTree::kRoot;
+    bool after_letter = false;
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      const bool is_letter = !has_children_[i] && keys_[i].size() <= kLongestSection &&
+                             std::ranges::all_of(keys_[i], is_code_capital);
+      if (is_letter) section = after_letter ? CodeTree::kRoot : static_cast<std::int32_t>(i);
+      after_letter = is_letter;
+      if (section < 0 || out_.parents[i] >= 0 || !is_digit(keys_[i][0])) continue;
+      out_.parents[i] = section;
+      is_direct_[i] = has_children_[at(section)] = true;
+    }
+  }
+
+  std::vector<string_view> keys_;  // of each code, the part that its children begin with
+  NameTable index_;
+  std::vector<std::int32_t> codes_;  // of each key in the index, the first that has it
+  std::vector<bool> has_length_, is_direct_, is_range_, has_children_;
+  std::vector<Range> ranges_;
+  CodeTree out_;
+};
+
+}  // namespace
+
+CodeTree find_code_tree(const std::vector<std::string>& codes) {
+  return CodeTreeFinder(codes).run();
+}
+
+}  // namespace spiraltorch::read

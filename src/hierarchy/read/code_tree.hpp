@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+/// Finds the hierarchy in the codes of a classification: "K01" is below "K", "app.net" below "app",
+/// "41100000" below "41000000", and "311" below "31-33".
+namespace spiraltorch::read {
+
+struct CodeTree {
+  static constexpr std::int32_t kRoot = -1;
+  std::vector<std::int32_t> parents{};  ///< of each code
+  std::size_t direct = 0;               ///< codes whose parent is on the level just above
+  /// Codes that skip a level, or have neither a parent nor children.
+  std::vector<std::int32_t> doubtful{};
+  bool is_serial = false;  ///< they count up as row numbers do: 9, 10, 11
+  bool is_padded = false;  ///< they have one width, and end in zeros
+};
+
+/// `codes` are distinct, and in the order of their file.
+[[nodiscard]] CodeTree find_code_tree(const std::vector<std::string>& codes);
+
+}  // namespace spiraltorch::read

@@ -1,0 +1,179 @@
+#include <algorithm>
+#include <set>
+
+#include "hierarchy/name_table.hpp"
+#include "hierarchy/read/code_tree.hpp"
+#include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/rows.hpp"
+#include "io/word_list.hpp"
+
+// Rules for tables with one node a record and no column of parents: the hierarchy is in the codes,
+// or in the order of the records, whose depth a number, an indent or a column shows.
+namespace spiraltorch::read {
+namespace {
+
+// Text that differs between most records.
+bool holds_titles(const Evidence& e, std::size_t c) {
+  return !e[c].numbers && e.is_filled(c) && 2 * e[c].distinct > e[c].filled && !e.holds_dates(c);
+}
+
+// The column that is titled as the label, else the next one of text.
+std::optional<std::size_t> find_node_title(const Evidence& e, std::size_t id) {
+  if (const auto titled = e.find_label(id)) return titled;
+  const Columns titles = e.select_columns([&](std::size_t c) {
+    return c != id && holds_titles(e, c) && e.words[c].form != NameKind::id && !e.overlap(c, id);
+  });
+  const auto next = std::ranges::upper_bound(titles, id);
+  if (titles.empty()) return {};
+  return next != titles.end() ? *next : titles.back();
+}
+
+// Whether another column holds this one's values, as a column of parents does.
+bool is_referred_to(const Evidence& e, std::size_t column) {
+  return e.any_column([&](std::size_t c) {
+    const std::size_t equal =
+        e.count_rows([&](std::size_t r) { return e.value(r, c) == e.value(r, column); });
+    const bool is_amount = e[c].numbers && (e.is_key(c) || e.words[c].is_attribute);
+    return 2 * equal < e.rows() && !is_amount && e.found(c, column) >= 0.5;
+  });
+}
+
+// Whether the records begin at the top and seldom skip a level. Records that are sorted by depth
+// are in no such order.
+bool is_preorder(const std::vector<std::size_t>& depths) {
+  constexpr std::size_t kRecordsPerSkip = 50;
+  const std::set<std::size_t> used(depths.begin(), depths.end());
+  if (used.size() < 2 || depths.size() < 3 || depths[0] != *used.begin()) return false;
+  std::size_t skips = 0;
+  for (std::size_t r = 1; r < depths.size(); ++r) {
+    skips += depths[r] > depths[r - 1] && depths[r] != *used.upper_bound(depths[r - 1]) ? 1 : 0;
+  }
+  const auto inner = depths.size() - static_cast<std::size_t>(std::ranges::count(depths, depths.back()));
+  const bool by_depth = std::ranges::is_sorted(depths) && inner >= used.size();
+  return !by_depth && kRecordsPerSkip * skips <= depths.size();
+}
+
+CodeTree code_tree_of(const Evidence& e, std::size_t column) {
+  NameTable codes;
+  std::size_t phrases = 0;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    std::string_view code = e.sample.value(e.skip + r, column);  // "11.0" is not "11"
+    if (e.sample.columns() == 1) code = split_code(code).first;
+    if (!code.empty()) (void)codes.intern(code);
+    phrases += code.find(' ') != std::string_view::npos && !has_digit(code) ? 1 : 0;
+  }
+  return 2 * phrases > e.rows() ? CodeTree{} : find_code_tree(codes.names());
+}
+
+}  // namespace
+
+std::optional<std::size_t> find_depth_column(const Evidence& e) {
+  constexpr std::string_view kTitles =
+      "level lvl lv depth tier indent indentation indentlevel bomlevel outlinelevel wbslevel "
+      "hierarchylevel treelevel levelno levelnumber ebene stufe tiefe niveau nivel livello poziom";
+  for (const std::size_t c : e.usable) {
+    if (io::is_listed(kTitles, e.words[c].word) && e.is_filled(c)) return c;
+  }
+  return {};
+}
+
+std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
+  constexpr std::size_t kShortestPadded = 4;  // "404" need not be a kind of "400"
+  std::optional<std::size_t> best;
+  std::size_t most = 1;
+  for (const std::size_t c : e.compared()) {
+    if (2 * e[c].distinct <= e.rows() || e.words[c].is_attribute || e.holds_dates(c)) continue;
+    const CodeTree tree = code_tree_of(e, c);
+    const bool is_short = e.sample.value(e.skip + e.rows() - 1, c).size() < kShortestPadded;
+    if (tree.direct <= most || (tree.is_padded && tree.is_serial)) continue;
+    if (certain && (tree.direct < 2 * tree.doubtful.size() || (tree.is_padded && is_short))) continue;
+    best = c;
+    most = tree.direct;
+  }
+  return best;
+}
+
+Match match_codes(const Evidence& e) {
+  const auto code = e.options.reverse ? std::nullopt : find_code_column(e, !e.options.layout);
+  if (!code || (!e.options.layout && is_referred_to(e, *code))) return {};
+  TableLayout out{.kind = TableLayout::Kind::codes, .child = *code};
+  out.label = find_node_title(e, *code);
+  // Without titles, codes beside a column of groups are a list of edges.
+  const bool groups = e.any_column([&](std::size_t c) { return c != *code && !e[c].numbers; });
+  if (!out.label && !e.options.layout && (groups || e.is_measurement(*code))) return {};
+  const std::vector<std::int32_t> doubtful = code_tree_of(e, *code).doubtful;
+  if (e.maybe_header && !doubtful.empty() && doubtful[0] == 0 && !has_digit(e.value(0, *code))) {
+    out.titles = e.sample.values(0);
+    out.skip = 1;
+  }
+  return out;
+}
+
+Match match_depth_column(const Evidence& e) {
+  constexpr std::size_t kFewestBesideGroups = 12;  // records, to be in such an order by design
+  const auto depth = find_depth_column(e);
+  if (!depth || e.options.reverse || !find_referring_columns(e).empty()) return {};
+  std::vector<std::size_t> depths;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    if (const auto value = depth_of(e.value(r, *depth))) depths.push_back(*value);
+  }
+  if (!e.options.layout && (10 * depths.size() < 9 * e.rows() || !is_preorder(depths))) return {};
+  const bool groups = std::ranges::any_of(e.levels, [&](auto c) { return !holds_titles(e, c) && e.words[c].form != NameKind::id; });
+  if (groups && e.rows() < kFewestBesideGroups) return {};
+  const auto is_id = [&](std::size_t c) {
+    return e.words[c].form == NameKind::id && 2 * e[c].distinct > e.rows();
+  };
+  Columns names = e.select_columns([&](std::size_t c) { return c != *depth && is_id(c); });
+  if (names.empty()) names = e.select_columns([&](std::size_t c) { return holds_titles(e, c); });
+  std::erase(names, *depth);
+  if (names.empty()) return {};
+  TableLayout out{.kind = TableLayout::Kind::depth, .child = names[0], .depth = depth};
+  out.label = is_id(names[0]) ? find_node_title(e, names[0]) : e.find_label(names[0]);
+  return out;
+}
+
+Match match_indented_cells(const Evidence& e) {
+  for (const std::size_t c : e.compared()) {
+    if (!holds_titles(e, c) || e.options.reverse) continue;
+    std::vector<std::size_t> indents;
+    for (std::size_t r = 0; r < e.rows(); ++r) {
+      if (!e.value(r, c).empty()) indents.push_back(indent_of(e.sample.untrimmed(e.skip + r, c)));
+    }
+    if (!is_preorder(indents) || is_referred_to(e, c)) continue;
+    // A few stray blanks are no indentation.
+    const auto top = static_cast<std::size_t>(std::ranges::count(indents, indents[0]));
+    if (2 * top <= indents.size()) return TableLayout{.kind = TableLayout::Kind::depth, .child = c};
+  }
+  return {};
+}
+
+// Each record ends in the column of its depth. Its ancestors' cells are empty, or all filled.
+Match match_stairs(const Evidence& e) {
+  const Columns columns = e.compared();
+  const auto is_step = [&](std::size_t c) { return e[c].filled < e.rows(); };
+  auto begin = std::ranges::find_if(columns, is_step);
+  const auto title = std::find_if(begin, columns.end(), [&](std::size_t c) {
+    return holds_titles(e, c) && !e.value(0, c).empty() && c != *begin;
+  });
+  if (title == columns.end() || e.options.reverse) return {};
+  if (e.value(0, *begin).empty() && begin != columns.begin()) --begin;
+  TableLayout out = level_layout({begin, title});
+  std::vector<std::size_t> depths;
+  std::size_t codes = 0, cells = 0;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    const auto filled = [&](const TableLayout::Level& l) { return !e.value(r, l.id).empty(); };
+    const auto last = std::find_if(out.levels.rbegin(), out.levels.rend(), filled);
+    if (last == out.levels.rend()) continue;
+    depths.push_back(static_cast<std::size_t>(out.levels.rend() - last));
+    codes += has_digit(e.value(r, last->id)) && e.value(r, last->id).find(' ') == std::string_view::npos ? 1 : 0;
+    cells += static_cast<std::size_t>(std::ranges::count_if(out.levels, filled));
+  }
+  const bool are_codes = 2 * codes > e.rows();
+  if (10 * depths.size() < 9 * e.rows() || !is_preorder(depths)) return {};
+  if (!are_codes && (cells > depths.size() || !e.levels.empty())) return {};
+  if (are_codes) out.label = *title;  // beside names it is a remark
+  out.fill_down = true;
+  return out;
+}
+
+}  // namespace spiraltorch::read
