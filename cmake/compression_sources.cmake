@@ -1,7 +1,7 @@
-# What unpacks and what reads XML, built from sources of zlib, zstd, liblzma and expat.
+# What unpacks and what reads XML and YAML, built from sources of zlib, zstd, liblzma, expat and libyaml.
 enable_language(C)
-set(packages "  apt install zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev\n  dnf install zlib-static \
-libzstd-static xz-static expat-static\n  brew install zlib zstd xz expat")
+set(packages "  apt install zlib1g-dev libzstd-dev liblzma-dev libexpat1-dev libyaml-dev\n  dnf install zlib-static \
+libzstd-static xz-static expat-static libyaml-static\n  brew install zlib zstd xz expat libyaml")
 set(sources "")
 set(SPIRALTORCH_UNPACK_INCLUDES "")
 
@@ -57,6 +57,12 @@ ${has_urandom}
 #define XML_NS 1
 ")
 
+spiraltorch_archive(yaml yaml/libyaml 2c891fc7a770e8ba2fec34fc6b545c672beb37e6 "${packages}")  # 0.2.5
+foreach(name IN ITEMS api parser reader scanner)
+  list(APPEND sources ${fetched_folder}/src/${name}.c)
+endforeach()
+list(APPEND SPIRALTORCH_UNPACK_INCLUDES ${fetched_folder}/include)
+
 add_library(spiraltorch_unpack OBJECT ${sources})
 set_target_properties(spiraltorch_unpack PROPERTIES
   POSITION_INDEPENDENT_CODE ON C_VISIBILITY_PRESET hidden C_STANDARD 11
@@ -65,7 +71,8 @@ target_compile_options(spiraltorch_unpack PRIVATE -w)
 target_compile_definitions(spiraltorch_unpack PRIVATE
   ZSTD_DISABLE_ASM=1 ZSTD_LEGACY_SUPPORT=0 ZSTDLIB_VISIBLE= ZSTDERRORLIB_VISIBLE=
   HAVE_STDBOOL_H HAVE__BOOL HAVE_STDINT_H HAVE_INTTYPES_H
-  HAVE_CHECK_CRC32 HAVE_CHECK_CRC64 HAVE_CHECK_SHA256 HAVE_DECODERS)
+  HAVE_CHECK_CRC32 HAVE_CHECK_CRC64 HAVE_CHECK_SHA256 HAVE_DECODERS
+  YAML_DECLARE_STATIC YAML_VERSION_MAJOR=0 YAML_VERSION_MINOR=2 YAML_VERSION_PATCH=5 YAML_VERSION_STRING="0.2.5")
 foreach(filter IN ITEMS LZMA1 LZMA2 DELTA X86 ARM ARMTHUMB ARM64 POWERPC IA64 SPARC RISCV)
   target_compile_definitions(spiraltorch_unpack PRIVATE HAVE_DECODER_${filter})
 endforeach()
@@ -75,5 +82,5 @@ endforeach()
 target_include_directories(spiraltorch_unpack PRIVATE ${lzma}/../common ${expat_settings}
   ${SPIRALTORCH_UNPACK_INCLUDES})
 # Without these Windows looks for the functions in libraries of their own.
-target_compile_definitions(spiraltorch PRIVATE LZMA_API_STATIC XML_STATIC)
+target_compile_definitions(spiraltorch PRIVATE LZMA_API_STATIC XML_STATIC YAML_DECLARE_STATIC)
 target_sources(spiraltorch PRIVATE $<TARGET_OBJECTS:spiraltorch_unpack>)

@@ -1,6 +1,7 @@
-// Whether the archives of zlib, zstd, liblzma and expat fit into a shared library.
+// Whether the archives of zlib, zstd, liblzma, expat and libyaml fit into a shared library.
 #include <expat.h>
 #include <lzma.h>
+#include <yaml.h>
 #include <zlib.h>
 #include <zstd.h>
 
@@ -9,7 +10,9 @@ extern "C" int unpack() {
   lzma_stream xz = LZMA_STREAM_INIT;
   ZSTD_inBuffer in{};
   ZSTD_outBuffer out{};
-  return inflateInit2(&gzip, 31) + inflate(&gzip, Z_NO_FLUSH) + inflateReset(&gzip) +
+  yaml_parser_t yaml{};
+  return yaml_parser_initialize(&yaml) + yaml_parser_parse(&yaml, nullptr) +
+         inflateInit2(&gzip, 31) + inflate(&gzip, Z_NO_FLUSH) + inflateReset(&gzip) +
          static_cast<int>(lzma_stream_decoder(&xz, 1, LZMA_CONCATENATED)) +
          static_cast<int>(lzma_code(&xz, LZMA_RUN)) +
          static_cast<int>(XML_Parse(XML_ParserCreateNS(nullptr, ' '), "", 0, 1)) +

@@ -157,7 +157,8 @@ void bind_learning(Class& c) {
       "later matched by name.\n"
       "- `labels`: the names of each path's levels, or one string with separators.\n"
       "- `weights`, `features`: a number, and a row of numbers, for each text.\n"
-      "- `hierarchy`: labels name its nodes; a leaf without texts is trained on its name.\n"
+      "- `hierarchy`: labels name its nodes by id, label or path; a leaf without texts is trained "
+      "on its name.\n"
       "- `update`: continues the training, with new words and classes.\n"
       "- `checkpoint`: a checkpoint file; if it exists, the training resumes from it.\n"
       "- `suspects`: the maximum number of suspected label errors in the report.");
@@ -278,7 +279,8 @@ void bind_label_file(Class& c) {
       "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0, "top"_a = 0,
       "why"_a = 0, "guard_formulas"_a = false, "text"_a = nb::none(), "features"_a = nb::none(),
       "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "part"_a = nb::none(),
-      "Copies a table of any size as CSV or TSV, with columns for the predictions, for the `top` "
+      "Copies a table as CSV, TSV, Parquet or Feather, with columns for the predictions, for the "
+      "`top` "
       "best classes and for `why` words. `text` and `features` are by default the columns of "
       "`fit_file`. Returns the number of rows.");
 }

@@ -1,4 +1,6 @@
+#include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
+#include <nanobind/stl/pair.h>
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/tuple.h>
 #include <nanobind/stl/vector.h>
@@ -19,6 +21,7 @@ namespace {
 
 void bind_answer(nb::module_& m) {
   using State = std::tuple<std::vector<std::string>, std::vector<double>, double, bool>;
+  using LabelledState = std::pair<State, std::vector<std::string>>;
   nb::class_<PathAnswer>(m, "PathAnswer", "Where a text belongs.")
       .def_prop_ro(
           "path",
@@ -26,6 +29,12 @@ void bind_answer(nb::module_& m) {
             return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.path)));
           },
           "From the top; empty if no level reaches the threshold.")
+      .def_prop_ro(
+          "labels",
+          [](const PathAnswer& a) {
+            return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.labels)));
+          },
+          "The labels of the path's nodes; a node without one has its id.")
       .def_prop_ro(
           "confidences",
           [](const PathAnswer& a) {
@@ -39,11 +48,16 @@ void bind_answer(nb::module_& m) {
       .def("__repr__", &PathAnswer::repr)
       .def("__getstate__",
            [](const PathAnswer& a) {
-             return State(a.path, a.confidences, a.confidence, a.complete);
+             return LabelledState({a.path, a.confidences, a.confidence, a.complete}, a.labels);
            })
-      .def("__setstate__", [](PathAnswer& self, const State& state) {
+      .def("__setstate__",
+           [](PathAnswer& self, const LabelledState& state) {
+             const auto& [path, confidences, confidence, complete] = state.first;
+             new (&self) PathAnswer{path, confidences, confidence, complete, state.second};
+           })
+      .def("__setstate__", [](PathAnswer& self, const State& state) {  // older pickles
         const auto& [path, confidences, confidence, complete] = state;
-        new (&self) PathAnswer{path, confidences, confidence, complete};
+        new (&self) PathAnswer{path, confidences, confidence, complete, path};
       });
 }
 
@@ -107,6 +121,7 @@ void bind_path_report(nb::module_& m) {
   c.def_ro("calibration_error", &PathReport::calibration_error,
            "How far confidence and accuracy are apart, on average over ten ranges of confidence.");
   c.def_ro("levels", &PathReport::levels, "Accuracy down to each level, of labels that reach it.");
+  c.def_ro("labels", &PathReport::labels, "By id, the labels of the hierarchy's nodes.");
   const auto add_list = [&c](const char* name, const char* about) {
     c.def_prop_ro(
         name,

@@ -288,9 +288,11 @@ void bind_hierarchy(nb::module_& m) {
           },
           "path"_a, "columns"_a = nb::none(), "header"_a = nb::none(), "delimiter"_a = nb::none(),
           "encoding"_a = nb::none(), "reverse"_a = false, "relation"_a = nb::none(),
-          "format"_a = nb::none(), "part"_a = nb::none(), "lengths"_a = false, "layout"_a = nb::none(),
+          "format"_a = nb::none(), "part"_a = nb::none(), "lengths"_a = false,
+          "layout"_a = nb::none(),
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
-          "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The "
+          "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; "
+          "compressed or not. The "
           "roles of a table's columns are detected from their names and values; columns= names "
           "them (child, parent and perhaps weight, by number or name), reverse=True takes the "
           "first for the parent. layout: 'edges', 'levels', 'paths', 'codes', 'depth', 'indented', "

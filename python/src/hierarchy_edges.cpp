@@ -280,7 +280,8 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
 std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& options) {
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
   if (!is_mapping(source)) return {};
-  if (options.columns.empty() && !options.layout && !is_document(source)) return hierarchy_of(source, options.reverse);
+  if (options.columns.empty() && !options.layout && !is_document(source))
+    return hierarchy_of(source, options.reverse);
   const nb::object dumps = nb::module_::import_("json").attr("dumps");
   const auto text = nb::cast<std::string>(dumps(nb::dict().type()(source)));
   const Unlock unlock;

@@ -19,8 +19,9 @@ void bind_hierarchy_write(nb::module_&) {
             h.write(file, format, guard_formulas);
           },
           "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
-          "A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml or "
-          ".nwk. format, such as 'newick', for a path that ends otherwise. JSON has objects in "
+          "A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml, "
+          ".nwk, .parquet or .feather. format, such as 'newick', for a path that ends otherwise. "
+          "JSON has objects in "
           "objects for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
           "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
           "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.");

@@ -1,4 +1,5 @@
 #include "bind.hpp"
+#include "columnar.hpp"
 #include "dist.hpp"
 #include "filing.hpp"
 #include "hierarchy_queries.hpp"
@@ -40,4 +41,5 @@ NB_MODULE(_core, m) {
   bind_hierarchy_queries(m);
   bind_hierarchy_view(m);
   bind_command(m);
+  install_columnar_codec();
 }

@@ -15,7 +15,8 @@
 namespace spiraltorch::command {
 namespace {
 
-constexpr const char* kForms = "{csv,tsv,json,jsontree,jsongraph,dot,graphml,newick}";
+constexpr const char* kForms =
+    "{csv,tsv,json,jsontree,jsongraph,dot,graphml,newick,parquet,feather}";
 
 struct ConvertArguments {
   std::string in, out;

@@ -122,8 +122,9 @@ int label_table(LabelArguments& a) {
 
 void add_table_of_texts(FileArguments& files, CLI::App& c, FilingArguments& a) {
   files
-      .input(option(c, "table", "", "CSV, JSON or a workbook, with a header; - is standard input",
-                    a.table, word))
+      .input(option(c, "table", "",
+                    "CSV, JSON, Parquet or a workbook, with a header; - is standard input", a.table,
+                    word))
       ->required();
   option(c, "--text", "COLUMNS", "the text columns, such as name,brand", a.columns.text, words);
   option(c, "--features", "COLUMNS",
@@ -216,8 +217,9 @@ void add_label(Parser& parser) {
                            [a] { return label_table(*a); });
   FileArguments& files = parser.files();
   files.input(option(c, "model", "", "a classifier file", a->model, word))->required();
-  files.output(
-      option(c, "--out", "FILE", "a .csv or .tsv; standard output by default", a->out, word));
+  files.output(option(c, "--out", "FILE",
+                      "a .csv, .tsv, .parquet or .feather; standard output by default", a->out,
+                      word));
   option(c, "--threshold", "X", "stop a path before the first level whose confidence is below X",
          a->options.sure, real);
   option(c, "--top", "N", "add the N most likely classes", a->options.top, whole);

@@ -34,7 +34,9 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   add("--columns", "CHILD,PARENT[,WEIGHT]",
       "the columns, by name or by number from 0 (detected by default)", into.options.columns,
       columns);
-  add("--layout", "NAME", "the table layout: edges, levels, paths, codes, depth, indented, stairs, children, triples or parent_rows (detected by default)",
+  add("--layout", "NAME",
+      "the table layout: edges, levels, paths, codes, depth, indented, stairs, children, triples "
+      "or parent_rows (detected by default)",
       into.options.layout, word);
   command
       .add_flag_function(

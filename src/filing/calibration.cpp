@@ -231,6 +231,7 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
       .untested_classes = std::count(is_untested.begin(), is_untested.end(), 1),
       .from_names = static_cast<std::int64_t>(corpus.names()),
       .unknown_labels = unknown};
+  out.labels = tree.labels;
   metrics.report(out);
   for (auto& one : worst) out.suspects.push_back(std::move(one.second));
   return out;

@@ -95,10 +95,12 @@ Scorer scorer_of(const Model& model, const Item& item) {
 }
 
 PathAnswer answer_of(const Model& model, const Guess& guess) {
-  return {model.tree.path(guess.node),
+  const std::vector<std::string> path = model.tree.path(guess.node);
+  return {path,
           {guess.levels.begin(), guess.levels.end()},
           guess.confidence,
-          guess.complete};
+          guess.complete,
+          labelled_path(model.tree.labels, path)};
 }
 
 void check_options(const char* op, const PathClassifierOptions& o) {
@@ -132,8 +134,9 @@ namespace spiraltorch {
 std::string PathAnswer::repr() const {
   std::vector<std::string> levels;
   for (std::size_t i = 0; i < path.size() && i < confidences.size(); ++i) {
-    levels.push_back(text(printable(path[i]), " (",
-                          number_text(confidences[i], std::chars_format::fixed, 2), ')'));
+    const bool has_label = i < labels.size() && labels[i] != path[i];
+    levels.push_back(text(printable(has_label ? text(labels[i], " [", path[i], ']') : path[i]),
+                          " (", number_text(confidences[i], std::chars_format::fixed, 2), ')'));
   }
   if (!complete) levels.emplace_back("?");
   return filing::joined(levels, " > ");

@@ -9,6 +9,7 @@
 #include "filing/scorer.hpp"
 #include "filing/table_reader.hpp"
 #include "io/bytes.hpp"
+#include "io/columnar.hpp"
 #include "io/csv_quoting.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -22,6 +23,17 @@ namespace {
 
 constexpr const char* kLabelFile = "label_file";
 constexpr std::size_t kChunkRows = 16384, kChunkBytes = std::size_t{1} << 24;
+
+std::string suffix_of(const std::string& path) {
+  return small_letters(system::text_of(system::path_of(path).extension()));
+}
+
+// "parquet" or "feather", by a file's name; empty for any other.
+std::string_view columnar_format(const std::string& path) {
+  const std::string suffix = suffix_of(path);
+  if (suffix == ".parquet") return "parquet";
+  return suffix == ".feather" || suffix == ".arrow" ? "feather" : "";
+}
 
 class Labeller {
  public:
@@ -58,6 +70,19 @@ class Labeller {
       warn(text("label_file: '", shown(reader.names()[width_]),
                 "' is not copied, nor any other key that the first records lack"));
     }
+    return rows_;
+  }
+
+  /// The same as a Parquet or Feather file, which is made in memory.
+  std::int64_t run(const std::string& path, const std::string& out, std::string_view format) {
+    io::require_columnar_codec(kLabelFile);
+    std::string csv;
+    (void)run(path, [&csv](std::string_view piece) { csv += piece; });
+    ColumnarTable table{format, csv};
+    for (std::size_t i = 0; i <= depth_ + top_; ++i) table.numbers.push_back(width_ + 2 * i + 1);
+    if (!columnar_format(path).empty() && io::is_regular(path)) table.source = path;
+    const std::string bytes = io::encode_columnar(kLabelFile, table);
+    write_file(kLabelFile, out, std::array{std::as_bytes(std::span(bytes))});
     return rows_;
   }
 
@@ -112,6 +137,7 @@ class Labeller {
       own.insert(own.end(), {name, name + "_confidence"});
     }
     if (options_.why > 0) own.emplace_back("why");
+    if (!model_.tree.labels.empty()) own.emplace_back("path_labels");
     while (std::find_first_of(own.begin(), own.end(), given.begin(), given.end()) != own.end()) {
       for (std::string& name : own) name.insert(0, "new_");
     }
@@ -153,6 +179,8 @@ class Labeller {
       }
       add(line, joined(words, " "));
     }
+    if (!model_.tree.labels.empty())
+      add(line, joined(labelled_path(model_.tree.labels, path), separator_));
     line.back() = '\n';
     return line;
   }
@@ -178,11 +206,13 @@ class Labeller {
 };
 
 char delimiter_for(const std::string& out) {
-  const std::string suffix = small_letters(system::text_of(system::path_of(out).extension()));
+  const std::string suffix = suffix_of(out);
   if (suffix == ".tsv") return '\t';
-  if (suffix.empty() || suffix == ".csv" || suffix == ".txt") return ',';
+  if (suffix.empty() || suffix == ".csv" || suffix == ".txt" || !columnar_format(out).empty())
+    return ',';
   fail(Errc::invalid_value, kLabelFile,
-       text("out: got '", shown(out), "', expected a name that ends in .csv or .tsv"));
+       text("out: got '", shown(out),
+            "', expected a name that ends in .csv, .tsv, .parquet or .feather"));
 }
 
 }  // namespace
@@ -206,6 +236,9 @@ std::int64_t PathClassifier::label_file(const std::string& path, const std::stri
   require(!std::filesystem::equivalent(system::path_of(path), system::path_of(out), unknown),
           Errc::invalid_value, kLabelFile,
           "out: got the table that is read, expected another file");
+  if (const std::string_view format = filing::columnar_format(out); !format.empty()) {
+    return labeller.run(path, out, format);
+  }
   std::int64_t rows = -1;
   write_file(kLabelFile, out, [&](const PutBytes& put) {
     require(rows < 0 || io::is_regular(path), Errc::io, kLabelFile,

@@ -2,17 +2,67 @@
 
 #include <algorithm>
 #include <numeric>
+#include <unordered_set>
 #include <utility>
 
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "io/number.hpp"
+#include "io/spellings.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::filing {
+
+namespace {
+
+// The place of a '>' that separates levels, or npos. That of "->", ">=", "<b>" and "age >50" is a
+// part of a name.
+std::size_t find_level_sign(std::string_view label) {
+  if (label.find('<') != std::string_view::npos) return std::string_view::npos;
+  for (std::size_t i = 1; i + 1 < label.size(); ++i) {
+    const char before = label[i - 1], after = label[i + 1];
+    const bool compares =
+        after == '=' || (after >= '0' && after <= '9' && (before < '0' || before > '9'));
+    const bool is_arrow = before == '-' || before == '=' || before == '>' || after == '>';
+    if (label[i] == '>' && !compares && !is_arrow) return i;
+  }
+  return std::string_view::npos;
+}
+
+// The nodes that a label may mean. A '/' separates levels only where the hierarchy has that path.
+NodeIds nodes_of_label(const Hierarchy& hierarchy, const std::string& label) {
+  constexpr std::size_t kMostSlashes = 8;
+  const auto slashes =
+      std::min(static_cast<std::size_t>(std::ranges::count(label, '/')), kMostSlashes);
+  NodeIds out;
+  for (unsigned splits = 0; splits < 1U << slashes && out.empty(); ++splits) {
+    std::string path = label;
+    std::size_t slash = 0;
+    for (char& c : path) {
+      if (c == '/' && (splits >> std::min(slash++, kMostSlashes - 1) & 1U) != 0) c = '>';
+    }
+    out = nodes_called(hierarchy, path);
+  }
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string> labelled_path(const NodeLabels& labels, std::vector<std::string> path) {
+  for (std::string& name : path) {
+    if (const auto label = labels.find(name); label != labels.end()) name = label->second;
+  }
+  return path;
+}
+
+std::string shown_node(const NodeLabels& labels, const std::string& name) {
+  return label_and_name(labelled_path(labels, {name})[0], name);
+}
 
 std::size_t LabelTree::classes() const {
   return static_cast<std::size_t>(std::count(is_class.begin(), is_class.end(), 1));
@@ -81,6 +131,7 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
   require(tree_.by_name || tree_.size() == 1, Errc::invalid_value, op_,
           "this classifier was trained without a hierarchy: pass whole paths as labels instead");
   tree_.by_name = true;
+  hierarchy_ = hierarchy;
   const std::vector<std::int64_t> depths = hierarchy.depths();
   const std::size_t count = depths.size();
   std::vector<std::size_t> parents(count, count), order(count);
@@ -98,21 +149,89 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
   std::vector<std::pair<Node, std::string>> leaves;
   for (const std::size_t i : order) {
     nodes[i] = child(nodes[parents[i]], hierarchy.nodes()[i]);
+    const std::string& name = tree_.names[nodes[i]];
+    const std::string label(short_label(hierarchy, static_cast<std::int32_t>(i)));
+    if (label != name && !name.ends_with('/' + label)) tree_.labels[name] = label;
     if (is_leaf[i]) leaves.emplace_back(nodes[i], hierarchy.label(static_cast<std::int32_t>(i)));
   }
   return leaves;
 }
 
-// Where names repeat, a hierarchy calls its nodes by their paths: "Hats/Women".
-Node LabelReader::named(std::int64_t row) {
-  const std::string last(levels_.back());
+// The one that was given, else that of the classifier's nodes.
+const Hierarchy& LabelReader::hierarchy() {
+  if (hierarchy_) return *hierarchy_;
+  HierarchyParts parts{{tree_.names.begin() + 1, tree_.names.end()}};
+  parts.labels = labelled_path(tree_.labels, parts.nodes);
+  for (Node node = 1; node < tree_.size(); ++node) {
+    if (tree_.parents[node] == kTop) continue;
+    parts.edges.push_back(
+        {static_cast<std::int32_t>(node - 1), static_cast<std::int32_t>(tree_.parents[node] - 1)});
+  }
+  return hierarchy_.emplace(Hierarchy::from_parts(std::move(parts)));
+}
+
+Node LabelReader::resolved(std::int64_t row) {
+  const std::string label = joined({levels_.begin(), levels_.end()}, " > ");
+  const NodeIds nodes = find_invalid_utf8(label) ? NodeIds() : nodes_of_label(hierarchy(), label);
+  const auto name = [&](std::size_t i) {
+    return hierarchy().nodes()[static_cast<std::size_t>(nodes[i])];
+  };
+  if (nodes.size() == 1) return nodes_.at(key_of(kTop, name(0)));
+  // Where names repeat, a hierarchy calls its nodes by their paths: "Hats/Women".
   for (auto first = levels_.begin(); first != levels_.end(); ++first) {
     const auto found = nodes_.find(key_of(kTop, joined({first, levels_.end()}, "/")));
     if (found != nodes_.end()) return found->second;
   }
+  if (nodes.size() > 1) {
+    fail(Errc::invalid_value, op_,
+         text("label of row ", row, ": '", shown(label), "' names ", nodes.size(),
+              " nodes; use an id or a path, such as ", path_and_name(hierarchy(), nodes[0]), " or ",
+              path_and_name(hierarchy(), nodes[1])));
+  }
+  const std::string last(levels_.back());
+  const std::vector<std::string> known = labelled_path(tree_.labels, tree_.names);
   fail(Errc::invalid_value, op_,
-       text("label of row ", row, ": got '", shown(last), "', expected a node of the hierarchy",
-            did_you_mean(last, std::span(tree_.names).subspan(1))));
+       text("label of row ", row, ": got '", shown(label), "', expected a node of the hierarchy",
+            did_you_mean(last, std::span(known).subspan(1))));
+}
+
+Node LabelReader::named(std::int64_t row) {
+  const auto [known, is_new] =
+      resolved_.try_emplace(joined({levels_.begin(), levels_.end()}, "\n"));
+  if (is_new) known->second = resolved(row);
+  return known->second;
+}
+
+// The default separator may have any spacing, unless the classifier has a class of that name.
+Node LabelReader::descend(Node parent, std::string_view level) {
+  for (std::size_t sign = find_level_sign(level);
+       sign != std::string_view::npos && !nodes_.contains(key_of(parent, level));
+       sign = find_level_sign(level)) {
+    parent = child(parent, io::trimmed(level.substr(0, sign)));
+    level = io::trimmed(level.substr(sign + 1));
+  }
+  return child(parent, level);
+}
+
+void LabelReader::warn_of_labels() const {
+  if (tree_.by_name) return;
+  std::vector<std::vector<std::string>> siblings(tree_.size());
+  for (Node node = 1; node < tree_.size(); ++node) {
+    siblings[tree_.parents[node]].push_back(tree_.names[node]);
+  }
+  for (const std::vector<std::string>& names : siblings) {
+    if (const auto warning = io::find_spellings(names, "classes"))
+      return warn(text(op_, ": ", *warning));
+  }
+  if (siblings[kTop].size() + 1 < tree_.size()) return;
+  std::unordered_set<std::string_view> tops;
+  for (const std::string& name : siblings[kTop]) {
+    const std::size_t slash = name.find('/');
+    if (slash == std::string::npos || tops.insert({name.data(), slash}).second) continue;
+    return warn(
+        text(op_, ": labels such as '", shown(name),
+             "' are read as single names; if they are paths, pass separator='/' (--separator)"));
+  }
 }
 
 Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t row) {
@@ -127,7 +246,9 @@ Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t 
   }
   if (tree_.by_name && !levels_.empty()) return named(row);
   Node node = kTop;
-  for (const std::string_view level : levels_) node = child(node, level);
+  const bool is_path = cells.size() == 1 && separator_ == " > ";
+  for (const std::string_view level : levels_)
+    node = is_path ? descend(node, level) : child(node, level);
   return node;
 }
 

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -18,6 +20,15 @@ using Node = std::uint32_t;
 inline constexpr Node kTop = 0;
 inline constexpr std::uint32_t kDeepest = 255;
 
+/// By a node's name, its label, where it has one.
+using NodeLabels = std::map<std::string, std::string>;
+
+/// A path with labels in place of the names that have one.
+[[nodiscard]] std::vector<std::string> labelled_path(const NodeLabels& labels,
+                                                     std::vector<std::string> path);
+/// "Saws (2)", or the name alone.
+[[nodiscard]] std::string shown_node(const NodeLabels& labels, const std::string& name);
+
 /// Nodes keep their numbers while the tree grows; parents come first.
 struct LabelTree {
   std::vector<std::string> names{""};
@@ -25,6 +36,7 @@ struct LabelTree {
   std::vector<std::uint32_t> depths{0};
   std::vector<std::uint8_t> is_class{0};
   bool by_name = false;  ///< it is a Hierarchy's, where a name alone tells the node
+  NodeLabels labels{};   ///< of that hierarchy
 
   [[nodiscard]] std::size_t size() const { return parents.size(); }
   [[nodiscard]] std::size_t classes() const;
@@ -43,17 +55,24 @@ class LabelReader {
   std::vector<std::pair<Node, std::string>> add(const Hierarchy& hierarchy);
   /// Empty levels are left out: kTop for a label without any.
   [[nodiscard]] Node node_of(std::span<const std::string_view> cells, std::int64_t row);
+  /// Warns of labels that are spelled in two ways, and of paths that were not split.
+  void warn_of_labels() const;
 
  private:
   const std::string& key_of(Node parent, std::string_view name);
   Node child(Node parent, std::string_view name);
   Node named(std::int64_t row);
+  Node resolved(std::int64_t row);
+  Node descend(Node parent, std::string_view level);
+  const Hierarchy& hierarchy();
 
   const char* op_;
   LabelTree& tree_;
   std::string separator_, key_;
   std::vector<std::string_view> levels_;
   std::unordered_map<std::string, Node> nodes_;
+  std::unordered_map<std::string, Node> resolved_;  // by the label as it is written
+  std::optional<Hierarchy> hierarchy_;
 };
 
 /// What each row of the last layer scores. The flat head has a row for each class, so that those

@@ -51,6 +51,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   Json facts = Json::object();
   each_fact(*model, [&](const char* name, const auto& value) { facts.set(name, Json(value)); });
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
+  if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
   out["model"] = facts.dump();
   return out;
 }
@@ -109,6 +110,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     const Json facts = Json::parse(stored.note("model"));
     each_fact(m, [&](const char* name, auto& value) { facts.at(name).get_to(value); });
     m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
+    m.tree.labels = facts.value("labels", m.tree.labels);
   } catch (const JsonError& e) {
     stored.need(false, e.what());
   }

@@ -10,6 +10,7 @@
 #include "base/small_letters.hpp"
 #include "base/svg.hpp"
 #include "filing/calibration.hpp"
+#include "filing/labels.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -23,12 +24,13 @@ std::string decimals(std::optional<double> value, int digits = 3) {
 }
 
 // Its last name, and its parent's too where the other path ends alike.
-std::string short_name(const std::vector<std::string>& path,
+std::string short_name(const NodeLabels& labels, const std::vector<std::string>& path,
                        const std::vector<std::string>& other) {
   if (path.empty()) return {};
   const bool is_alike = path.size() > 1 && !other.empty() && other.back() == path.back();
-  return cut_to_width(
-      printable(is_alike ? text(path[path.size() - 2], " > ", path.back()) : path.back()), 30);
+  const std::string last = shown_node(labels, path.back());
+  return cut_to_width(is_alike ? text(printable(path[path.size() - 2]), " > ", last) : last,
+                      labels.empty() ? 30 : 44);
 }
 
 std::string section(const Lines& lines, std::size_t left) {
@@ -115,7 +117,7 @@ Svg picture_of(const PathReport& report) {
     const Svg::Point at{kMargin + width * static_cast<double>(tops.size() - 1), tops.back()};
     tops.back() += height;
     tops.push_back(at[1]);
-    const std::string name = printable(node.path.back());
+    const std::string name = shown_node(report.labels, node.path.back());
     svg.rect(at, width - 2, height, fill_of(static_cast<double>(node.right) / texts, height),
              text(name, ": ", node.right, " of ", node.texts));
     if (height < 12) continue;
@@ -139,13 +141,13 @@ std::string PathReport::text() const {
   }
   filing::Lines pairs{{"most confused", "with", "texts"}};
   for (const Confusion& c : confusions) {
-    pairs.push_back(
-        {short_name(c.first, c.second), short_name(c.second, c.first), std::to_string(c.texts)});
+    pairs.push_back({short_name(labels, c.first, c.second), short_name(labels, c.second, c.first),
+                     std::to_string(c.texts)});
   }
   filing::Lines odd{{"suspected label error", "label", "prediction", "row"}};
   for (const Suspect& s : suspects) {
-    odd.push_back({cut_to_width(printable(s.text), 30), short_name(s.label, s.answer),
-                   short_name(s.answer, s.label), std::to_string(s.row)});
+    odd.push_back({cut_to_width(printable(s.text), 30), short_name(labels, s.label, s.answer),
+                   short_name(labels, s.answer, s.label), std::to_string(s.row)});
   }
   return filing::summary_of(*this) + section(stops, 1) + section(pairs, 2) + section(odd, 3);
 }
@@ -172,24 +174,25 @@ std::string PathReport::json() const {
   const auto of_node = [](const Node& n) {
     return Json{{"path", n.path}, {"texts", n.texts}, {"right", n.right}};
   };
-  const Json all{{"learnt", learnt},
-                 {"tested", tested},
-                 {"skipped", skipped},
-                 {"classes", classes},
-                 {"untested_classes", untested_classes},
-                 {"single_text_classes", single_text_classes},
-                 {"single_text_share", single_text_share},
-                 {"from_names", from_names},
-                 {"unknown_labels", unknown_labels},
-                 {"weighted_training", weighted_training},
-                 {"accuracy", number_or_null(accuracy)},
-                 {"distance", number_or_null(distance)},
-                 {"calibration_error", number_or_null(calibration_error)},
-                 {"levels", levels},
-                 {"sure", listed(sure, of_sure)},
-                 {"confusions", listed(confusions, of_confusion)},
-                 {"suspects", listed(suspects, of_suspect)},
-                 {"nodes", listed(nodes, of_node)}};
+  Json all{{"learnt", learnt},
+           {"tested", tested},
+           {"skipped", skipped},
+           {"classes", classes},
+           {"untested_classes", untested_classes},
+           {"single_text_classes", single_text_classes},
+           {"single_text_share", single_text_share},
+           {"from_names", from_names},
+           {"unknown_labels", unknown_labels},
+           {"weighted_training", weighted_training},
+           {"accuracy", number_or_null(accuracy)},
+           {"distance", number_or_null(distance)},
+           {"calibration_error", number_or_null(calibration_error)},
+           {"levels", levels},
+           {"sure", listed(sure, of_sure)},
+           {"confusions", listed(confusions, of_confusion)},
+           {"suspects", listed(suspects, of_suspect)},
+           {"nodes", listed(nodes, of_node)}};
+  if (!labels.empty()) all.set("labels", Json(labels));
   return all.dump({.spaced = true}) + '\n';
 }
 

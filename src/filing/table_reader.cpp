@@ -125,8 +125,8 @@ void TableReader::warn_of_columns() const {
   if (columns_.delimiter && table_->format() != "CSV") {
     warn(text(op_, ": delimiter has no effect on ", table_->format(), " files"));
   }
-  if (columns_.encoding && table_->format() == "Excel") {
-    warn(text(op_, ": encoding has no effect on Excel files"));
+  if (columns_.encoding && (table_->format() == "Excel" || table_->format() == "Arrow")) {
+    warn(text(op_, ": encoding has no effect on ", table_->format(), " files"));
   }
   for (const ColumnList* list : {&columns_.text, &columns_.label, &columns_.features}) {
     for (const std::string& name : *list) {

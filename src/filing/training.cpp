@@ -44,6 +44,7 @@ class Intake {
     });
     require(out.size() > 0, Errc::empty_input, task_.op,
             "no text has both a label and a weight above 0");
+    labels_.warn_of_labels();
     if (unlabelled_ > 0) {
       warn(text(task_.op, ": left out rows without a label: ", unlabelled_, " (the first is row ",
                 first_unlabelled_, ", counted from 0)"));

@@ -91,6 +91,7 @@ Cell ArrowTable::cell(Column& column) {
     column.values.refuse(spiraltorch::text("row ", row_, ": got a text of ", out.text.size(),
                                            " bytes, expected at most ", longest_));
   }
+  if (column.is_json) out.kind = Cell::Kind::nested;
   if (values.type() == Type::text || values.type() == Type::moment) return out;
   if (out.text == "nan" || out.text == "-nan") return kNull;
   out.kind = values.type() == Type::truth ? Cell::Kind::truth : Cell::Kind::number;

@@ -23,12 +23,15 @@ class ArrowTable final : public Table {
   [[nodiscard]] std::string_view format() const noexcept override { return "Arrow"; }
   [[nodiscard]] Place place() const noexcept override { return {row_ + 1, 0}; }
   [[nodiscard]] std::string where(std::optional<std::size_t> cell = {}) const override;
+  /// The strings of this column are lists and objects as JSON.
+  void mark_as_json(std::size_t column) { columns_.at(column).is_json = true; }
 
  private:
   struct Column {
     ArrowValues values;
     std::optional<ArrowValues> entries{};  // of a dictionary
     bool wanted = true;
+    bool is_json = false;
 
     /// What has the names.
     [[nodiscard]] ArrowValues& named() { return entries ? *entries : values; }

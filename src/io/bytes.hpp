@@ -25,6 +25,13 @@ class ByteSource {
   virtual std::string_view next() = 0;
 };
 
+/// All that a source has left.
+[[nodiscard]] inline std::string all_bytes(ByteSource& source) {
+  std::string out;
+  for (auto piece = source.next(); !piece.empty(); piece = source.next()) out += piece;
+  return out;
+}
+
 /// The bytes of a text that outlives it.
 class TextBytes final : public ByteSource {
  public:

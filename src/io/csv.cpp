@@ -91,7 +91,7 @@ bool CsvTable::next() {
     if (!line.empty()) {
       if (check_) lines_.check_text();
       if (!comment_.empty() && line.starts_with(comment_) && is_comment(line)) continue;
-      if (is_ruling(line)) {
+      if (is_ruling(line) || (layout_.width > 1 && is_fence(line))) {
         if (begun_ && layout_.delimiter != '|' && !layout_.runs && has_width(line)) {
           count_like_row();
         }

@@ -42,7 +42,7 @@ Records records_of(const Head& head, char delimiter) {
     if (line.size() == left.size() && !head.whole && !out.empty()) break;  // cut
     left.remove_prefix(std::min(line.size() + 1, left.size()));
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line.find_first_not_of(" \t") == kNone || is_ruling(line)) continue;
+    if (line.find_first_not_of(" \t") == kNone || is_ruling(line) || is_fence(line)) continue;
     if (head.comment.empty() || !line.starts_with(head.comment)) out.push_back(line);
   }
   return out;

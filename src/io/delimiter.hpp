@@ -36,6 +36,10 @@ struct Layout {
 /// Whether a line is no record but drawn between them, as databases and Markdown do: "|---|---|",
 /// "+----+", "(3 rows)".
 [[nodiscard]] bool is_ruling(std::string_view line) noexcept;
+/// Whether a line opens or closes a code block of Markdown: "```csv".
+[[nodiscard]] inline bool is_fence(std::string_view line) noexcept {
+  return line.starts_with("```") && line.find_first_of(" ,;|\t") == std::string_view::npos;
+}
 
 /// How quoted text goes on.
 struct Quoted {

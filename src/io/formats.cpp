@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/small_letters.hpp"
+#include "io/columnar.hpp"
 #include "io/csv.hpp"
 #include "io/encoding.hpp"
 #include "io/graph/formats.hpp"
@@ -58,6 +59,9 @@ constexpr std::string_view kEmptyZip = "PK\x05\x06"sv;
 constexpr std::string_view kParquet = "PAR1\x15"sv;  // "PAR1" alone is a gene as well
 constexpr std::string_view kArrowFile = "ARROW1\0"sv;
 constexpr std::string_view kFeather = "FEA1\0"sv;
+constexpr std::string_view kArrowStream = "\xFF\xFF\xFF\xFF"sv;
+constexpr std::string_view kGedcom = "0 HEAD"sv;
+constexpr std::string_view kPhyloXml = "phyloxml", kNeXml = "nexml";
 constexpr std::string_view kOldOffice = "\xD0\xCF\x11\xE0"sv;
 constexpr std::string_view kSqlite = "SQLite format 3\0"sv;
 constexpr std::string_view kPdf = "%PDF-"sv;
@@ -72,8 +76,16 @@ bool is_bzip2(std::string_view head) {
   return head.starts_with("1AY&SY") || head.starts_with("\x17rE8P\x90");
 }
 
-bool is_xml(std::string_view head) {
-  return !xml_root(head).empty() || head.starts_with("<?xml") || head.starts_with("<!DOCTYPE");
+bool declares_xml(std::string_view head) {
+  return head.starts_with("<?xml") || head.starts_with("<!DOCTYPE");
+}
+
+bool is_xml(std::string_view head) { return !xml_root(head).empty() || declares_xml(head); }
+
+template <const std::string_view& kRoot>
+bool has_xml_root(std::string_view head) {
+  const std::string root = xml_root(head);
+  return XmlName(root).local == kRoot;
 }
 
 // A workbook is a zip archive that names its sheets.
@@ -126,7 +138,8 @@ constexpr Format graph(std::string_view name, std::string_view title, std::strin
   return {name, title, suffixes, text, begins, open, {}, true};
 }
 
-constexpr std::string_view kFrame = "read it with pandas, polars or pyarrow and pass the frame";
+constexpr std::string_view kPhylogeny =
+    "convert it to Newick, for example with Biopython's Phylo.convert";
 constexpr std::string_view kDrawn = "save it as GraphML, GEXF or DOT";
 constexpr std::array kFormats{
     Format{"xlsx", "an Excel workbook", ".xlsx .xlsm", false, is_workbook, open_workbook},
@@ -137,9 +150,11 @@ constexpr std::array kFormats{
            "pack the hierarchy again"},
     Format{"tar", "a tar archive", ".tar", false, is_tar, open_archive},
     Format{"bzip2", "a bzip2 file", ".bz2", false, is_bzip2, nullptr, "unpack it"},
-    Format{"parquet", "a Parquet file", ".parquet", false, begins_with<kParquet>, nullptr, kFrame},
-    Format{"arrow", "an Arrow file", ".arrow", false, begins_with<kArrowFile>, nullptr, kFrame},
-    Format{"feather", "a Feather file", ".feather", false, begins_with<kFeather>, nullptr, kFrame},
+    Format{"parquet", "a Parquet file", ".parquet .pq", false, begins_with<kParquet>,
+           open_columnar},
+    Format{"arrow", "an Arrow file", ".arrow", false, begins_with<kArrowFile>, open_columnar},
+    Format{"arrowstream", "an Arrow stream", "", false, begins_with<kArrowStream>, open_columnar},
+    Format{"feather", "a Feather file", ".feather", false, begins_with<kFeather>, open_columnar},
     Format{"sqlite", "an SQLite database", ".sqlite .db", false, begins_with<kSqlite>, nullptr,
            "export the table as CSV"},
     Format{"pdf", "a PDF document", ".pdf", false, begins_with<kPdf>, nullptr,
@@ -152,18 +167,25 @@ constexpr std::array kFormats{
     graph("gexf", "a graph in GEXF", ".gexf", false, is_gexf, open_gexf),
     graph("rdfxml", "RDF as XML", ".rdf .owl", false, is_rdf_xml, open_rdf_xml),
     graph("xmltree", "nested elements of XML", ".opml .mm", false, is_xml_tree, open_xml_tree),
+    Format{"phyloxml", "a phyloXML document", "", false, has_xml_root<kPhyloXml>, nullptr,
+           kPhylogeny},
+    Format{"nexml", "a NeXML document", "", false, has_xml_root<kNeXml>, nullptr, kPhylogeny},
     Format{"xml", "an XML document", ".xml .html .svg", false, is_xml, nullptr,
            "export its table as CSV"},
+    graph("jsonld", "RDF in JSON-LD", ".jsonld", true, is_json_ld, open_json_ld),
     graph("jsontree", "nested JSON", "", true, is_json_tree, open_json_tree),
     graph("jsongraph", "a graph in JSON", "", true, is_json_graph, open_json_graph),
     Format{"json", "JSON", ".json .jsonl .ndjson .jl", true, is_json, open_json},
     Format{"gml", "a graph in GML", ".gml", true, is_gml, nullptr, kDrawn},
     Format{"pajek", "a graph in Pajek format", ".net", true, is_pajek, nullptr, kDrawn},
+    Format{"gedcom", "a GEDCOM file", ".ged", true, begins_with<kGedcom>, nullptr,
+           "export the persons as CSV with the columns id, name, father and mother"},
     graph("obo", "an ontology in OBO format", ".obo", true, is_obo, open_obo),
     graph("turtle", "RDF in Turtle", ".ttl .nt .nq .n3 .trig", true, is_turtle, open_turtle),
     graph("newick", "a tree in Newick format", ".nwk .newick .tree .tre .nex .nexus", true,
           is_newick, open_newick),
     graph("dot", "a graph in DOT", ".dot .gv", true, is_dot, open_dot),
+    Format{"yaml", "YAML", ".yaml .yml", true, is_yaml, open_yaml},
     graph("arrows", "names joined by arrows", "", true, is_arrows, open_arrows),
     graph("outline", "an outline", "", true, is_outline, open_outline),
     graph("paths", "paths, one a line", "", true, is_paths, open_paths),
@@ -195,30 +217,28 @@ const Format* by_content(std::string_view head, bool is_text, bool graphs) {
   return found == kFormats.end() ? nullptr : found;
 }
 
-const Format* by_suffix(std::string_view path, bool graphs) {
-  path = without_packing(path);
-  const std::size_t dot = path.rfind('.');
-  if (dot != std::string_view::npos) {
-    const std::string suffix = small_letters(path.substr(dot));
-    for (const Format& f : kFormats) {
-      if (!f.text || f.open == nullptr || (f.graph && !graphs)) continue;
-      if (is_listed(f.suffixes, suffix)) return &f;
-    }
-  }
-  return &kFormats.back();
+const Format* by_suffix(std::string_view suffix, bool graphs) {
+  const auto* found = std::find_if(kFormats.begin(), kFormats.end(), [&](const Format& f) {
+    return f.text && f.open != nullptr && (graphs || !f.graph) && is_listed(f.suffixes, suffix);
+  });
+  return found == kFormats.end() ? nullptr : found;
 }
 
 void check_format(const char* op, const std::string& path, const Format& format, Errc code) {
   if (format.open != nullptr) return;
-  throw FormatError(op,
-                    text(path, path.empty() ? "" : ": ", "got ", format.title,
-                         ", expected a text or a table: ", format.instead),
-                    code);
+  throw FormatError(
+      op, text(path, path.empty() ? "" : ": ", "cannot read ", format.title, ": ", format.instead),
+      code);
 }
 
 }  // namespace
 
 std::span<const Format> formats() { return kFormats; }
+
+const Format& json_format(std::string_view head, bool graphs) {
+  const Format* found = by_content(head.substr(0, kFormatHead), true, graphs);
+  return found != nullptr && found->name.starts_with("json") ? *found : *by_name("read", "json");
+}
 
 std::unique_ptr<Table> open_table(const char* op, const std::string& path,
                                   const TableOptions& options) {
@@ -227,19 +247,31 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
 
 std::unique_ptr<Table> open_table(const char* op, const std::string& path,
                                   std::unique_ptr<ByteSource> from, const TableOptions& options) {
-  const Format* format = options.format ? by_name(op, *options.format) : nullptr;
+  const std::string_view name = without_packing(path);
+  const std::string suffix = small_letters(name.substr(std::min(name.rfind('.'), name.size())));
+  const Format* named = by_suffix(suffix, options.graphs);
+  // Files of many formats are called .txt, .csv or .tree, so their content decides.
+  const bool is_vague = named == &kFormats.back() || is_listed(".tree .tre", suffix);
+  const Format* format = options.format ? by_name(op, *options.format) : is_vague ? nullptr : named;
   auto bytes = std::make_unique<Lookahead>(unpacked(op, path, std::move(from)));
-  const Format* found = by_content(bytes->ahead(kFormatHead), false, options.graphs);
+  const std::string_view head = bytes->ahead(kFormatHead);
+  const Format* found = by_content(head, false, options.graphs);
+  // A text may begin as XML does: "<s> <p> <o> ."
+  if (format != nullptr && format->text && !declares_xml(head) && is_xml(head)) found = nullptr;
   if (found != nullptr) check_format(op, path, *found, options.code);
   // The format that is given is that of what an archive holds.
   const bool holds_tables =
-      found != nullptr && (found->open == open_archive || found->open == open_workbook);
-  if (format == nullptr || holds_tables) format = found;
+      found != nullptr &&
+      (found->open == open_archive || found->open == open_workbook || found->open == open_columnar);
+  if (found != nullptr && (!options.format || holds_tables)) format = found;
   if (format == nullptr || format->text) {
     bytes = std::make_unique<Lookahead>(
         decoded(op, path, std::move(bytes), options.encoding, options.code));
+    if (!options.format && format != nullptr && format->name == "json") {
+      format = &json_format(bytes->ahead(kFormatHead), options.graphs);
+    }
     if (format == nullptr) format = by_content(bytes->ahead(kFormatHead), true, options.graphs);
-    if (format == nullptr) format = by_suffix(path, options.graphs);
+    if (format == nullptr) format = named != nullptr ? named : &kFormats.back();
     check_format(op, path, *format, options.code);
   }
   return format->open({op, path, std::move(bytes), options, format->title});

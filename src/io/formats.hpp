@@ -12,7 +12,7 @@ namespace spiraltorch::io {
 struct Format {
   std::string_view name;      ///< as `TableOptions::format` names it
   std::string_view title;     ///< "an Excel workbook": for messages
-  std::string_view suffixes;  ///< ".csv .tsv", in small letters; the content has the first word
+  std::string_view suffixes;  ///< ".csv .tsv", in small letters
   bool text;                  ///< whether bytes are decoded first (XML names its encoding itself)
   bool (*begins)(std::string_view head);    ///< whether a file that begins so has it; null: any may
   std::unique_ptr<Table> (*open)(Opening);  ///< null: it is not read
@@ -22,5 +22,7 @@ struct Format {
 
 /// All formats; of those that begin a file the first counts.
 [[nodiscard]] std::span<const Format> formats();
+/// The format of a text that is known to be JSON.
+[[nodiscard]] const Format& json_format(std::string_view head, bool graphs);
 
 }  // namespace spiraltorch::io

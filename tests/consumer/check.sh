@@ -48,7 +48,7 @@ if [ -e "$libraries/libspiraltorch.so" ]; then
   readelf -d "$libraries/libspiraltorch.so" | grep -q 'SONAME.*libspiraltorch\.so\.[0-9]*\.[0-9]*\]' ||
     fail "the soname is not that of a minor version"
   if nm -DC --defined-only "$libraries/libspiraltorch.so" | cut -d' ' -f3- |
-    grep -E '^(hwy|nlohmann|kissfft|CLI)|^(XML_|ZSTD|FSE_|HUF_|XXH|lzma_|inflate|deflate|crc32|adler)'; then
+    grep -E '^(hwy|nlohmann|kissfft|CLI)|^(XML_|yaml_|ZSTD|FSE_|HUF_|XXH|lzma_|inflate|deflate|crc32|adler)'; then
     fail "it exports what belongs to others"
   fi
 fi

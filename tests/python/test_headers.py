@@ -16,6 +16,7 @@ COPIES = {  # name in CMake: its header, its place in the repository, a source t
     "CLI11": ("CLI", "include", "command/parser.cpp"),
     "WEBGPU_HEADERS": (None, "", "backend/wgpu/adapters.cpp"),
 }
+LINKED = ("Z", "ZSTD", "LZMA", "EXPAT", "YAML")
 
 
 def configure(root, build, *options):
@@ -25,7 +26,7 @@ def configure(root, build, *options):
         + ["-DSPIRALTORCH_UNITS=OFF"]  # so that one source can be built alone
         + ["-DCMAKE_IGNORE_PATH=/usr/include;/usr/include/kissfft;/usr/local/include"]
         # What unpacks files is taken from the system: its sources are no headers.
-        + [f"-DSPIRALTORCH_{name}_INCLUDE=/usr/include" for name in ("Z", "ZSTD", "LZMA", "EXPAT")]
+        + [f"-DSPIRALTORCH_{name}_INCLUDE=/usr/include" for name in LINKED]
         + ["-DPython_EXECUTABLE=/nonexistent", *options],
         capture_output=True,
         text=True,
@@ -59,7 +60,7 @@ def test_fetched_headers_serve_where_the_system_has_none(root, tmp_path, copies)
     options = [f"-D{variable}_{name}={path}" for name, path in copies.items()]
     # What unpacks files comes as libraries, whose headers go with them.
     options += [
-        f"-DSPIRALTORCH_{name}_INCLUDE=/usr/include" for name in ("Z", "ZSTD", "LZMA", "EXPAT")
+        f"-DSPIRALTORCH_{name}_INCLUDE=/usr/include" for name in LINKED
     ]
     done = configure(root, build, *options)
     assert done.returncode == 0, done.stderr

@@ -32,7 +32,7 @@ FILES = {  # that pages read
     "points.csv": "x,y,label\n0,1,0\n1,0,1\n0.5,2,0\n",
 }
 QUESTIONS = "fox 6\n"  # to programs in C++, on the standard input
-LIBRARIES = ["-lz", "-lzstd", "-llzma", "-lexpat", "-ldl", "-pthread"]
+LIBRARIES = ["-lz", "-lzstd", "-llzma", "-lexpat", "-lyaml", "-ldl", "-pthread"]
 
 
 @dataclass

@@ -29,6 +29,7 @@ struct SPIRALTORCH_API PathAnswer {
   std::vector<double> confidences{};  ///< for each level: that the text belongs there or below
   double confidence = 0.0;  ///< of the class if `complete`, else of the last level; 0 without one
   bool complete = false;  ///< whether the path names a class, and the threshold did not shorten it
+  std::vector<std::string> labels{};  ///< of the path's nodes; a node without one has its id
 
   /// What printing shows.
   [[nodiscard]] std::string repr() const;

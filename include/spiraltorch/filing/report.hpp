@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -58,6 +59,8 @@ struct SPIRALTORCH_API PathReport {
   std::int64_t from_names = 0;      ///< leaves trained on their names; not counted in `learnt`
   std::int64_t unknown_labels = 0;  ///< tested texts whose label is no class; they count as errors
   bool weighted_training = false;   ///< texts had unequal weights; the metrics are unweighted
+  /// By id, the labels of the hierarchy's nodes. Paths consist of ids.
+  std::map<std::string, std::string> labels{};
 
   /// For people.
   [[nodiscard]] std::string text() const;

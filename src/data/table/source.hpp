@@ -40,6 +40,8 @@ using Rows = std::vector<std::int64_t>;
 
 /// Warns of rows without a target. `first`: the first such cell that is not empty.
 void warn_of_left_out(const dataset::Table::State& state, const std::string& first);
+/// Warns of categories and classes such as "Food" beside "FOOD".
+void warn_of_spellings(const dataset::Table::State& state);
 /// Warns of choices that had no effect on the table that was read from these rows.
 void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows& rows);
 

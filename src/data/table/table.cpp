@@ -249,6 +249,7 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   warn_of_left_out(*state, first_gap);
   if (state->target.form.kind == ColumnKind::category) sort_classes(*state);
   describe(*state);
+  warn_of_spellings(*state);
   warn_of_unused_choices(*state, rows);
   return Table(std::move(state));
 }

@@ -2,6 +2,7 @@
 
 #include "base/shown.hpp"
 #include "data/table/source.hpp"
+#include "io/spellings.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -55,6 +56,16 @@ void warn_of_unused_names(const dataset::Table::State& state) {
 }
 
 }  // namespace
+
+void warn_of_spellings(const dataset::Table::State& state) {
+  const auto check = [](const Field& field) {
+    if (field.form.kind != ColumnKind::category) return;
+    const auto warning = io::find_spellings(field.names.texts(), "categories");
+    if (warning) warn(text("[from_table] column '", shown(field.name), "': ", *warning));
+  };
+  std::ranges::for_each(state.inputs, check);
+  check(state.target);
+}
 
 void warn_of_left_out(const dataset::Table::State& state, const std::string& first) {
   if (state.left_out == 0) return;

@@ -85,8 +85,10 @@ std::optional<int> level_rank(string_view word, char scheme) {
     string_view word;
     int step;
   };
-  for (const auto& [prefix, step] : {Prefix{"sub", kStep}, Prefix{"main", -kStep},
-                                     Prefix{"top", -kStep}, Prefix{"super", -kStep}, Prefix{"major", -kStep}, Prefix{"minor", kStep}, Prefix{"broad", kStep + 1}}) {
+  for (const auto& [prefix, step] :
+       {Prefix{"sub", kStep}, Prefix{"main", -kStep}, Prefix{"top", -kStep},
+        Prefix{"super", -kStep}, Prefix{"major", -kStep}, Prefix{"minor", kStep},
+        Prefix{"broad", kStep + 1}}) {
     if (!word.starts_with(prefix)) continue;
     const auto rank = level_rank(word.substr(prefix.size()), scheme);
     return rank ? std::optional(*rank + step) : rank;
@@ -136,10 +138,12 @@ NameKind extract_kind(Words& words) {
 Words without_qualifier(string_view name) {
   Words words = split_words(name), first = split_words(name.substr(0, name.find(" (")));
   const auto is_label = [](const std::string& word) { return is_listed(kLabels, word); };
-  if (words.size() > 1 && is_listed(kLanguages, words.back()) && is_label(words[words.size() - 2])) {
+  if (words.size() > 1 && is_listed(kLanguages, words.back()) &&
+      is_label(words[words.size() - 2])) {
     words.pop_back();
   }
-  return first.size() > 1 && is_label(first.back()) && name.find(',') != string_view::npos ? first : words;
+  return first.size() > 1 && is_label(first.back()) && name.find(',') != string_view::npos ? first
+                                                                                           : words;
 }
 
 // The role that one of several words names; that word goes.

@@ -48,7 +48,8 @@ bool is_preorder(const std::vector<std::size_t>& depths) {
   for (std::size_t r = 1; r < depths.size(); ++r) {
     skips += depths[r] > depths[r - 1] && depths[r] != *used.upper_bound(depths[r - 1]) ? 1 : 0;
   }
-  const auto inner = depths.size() - static_cast<std::size_t>(std::ranges::count(depths, depths.back()));
+  const auto inner =
+      depths.size() - static_cast<std::size_t>(std::ranges::count(depths, depths.back()));
   const bool by_depth = std::ranges::is_sorted(depths) && inner >= used.size();
   return !by_depth && kRecordsPerSkip * skips <= depths.size();
 }
@@ -86,7 +87,8 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
     const CodeTree tree = code_tree_of(e, c);
     const bool is_short = e.sample.value(e.skip + e.rows() - 1, c).size() < kShortestPadded;
     if (tree.direct <= most || (tree.is_padded && tree.is_serial)) continue;
-    if (certain && (tree.direct < 2 * tree.doubtful.size() || (tree.is_padded && is_short))) continue;
+    if (certain && (tree.direct < 2 * tree.doubtful.size() || (tree.is_padded && is_short)))
+      continue;
     best = c;
     most = tree.direct;
   }
@@ -118,7 +120,8 @@ Match match_depth_column(const Evidence& e) {
     if (const auto value = depth_of(e.value(r, *depth))) depths.push_back(*value);
   }
   if (!e.options.layout && (10 * depths.size() < 9 * e.rows() || !is_preorder(depths))) return {};
-  const bool groups = std::ranges::any_of(e.levels, [&](auto c) { return !holds_titles(e, c) && e.words[c].form != NameKind::id; });
+  const bool groups = std::ranges::any_of(
+      e.levels, [&](auto c) { return !holds_titles(e, c) && e.words[c].form != NameKind::id; });
   if (groups && e.rows() < kFewestBesideGroups) return {};
   const auto is_id = [&](std::size_t c) {
     return e.words[c].form == NameKind::id && 2 * e[c].distinct > e.rows();
@@ -165,7 +168,10 @@ Match match_stairs(const Evidence& e) {
     const auto last = std::find_if(out.levels.rbegin(), out.levels.rend(), filled);
     if (last == out.levels.rend()) continue;
     depths.push_back(static_cast<std::size_t>(out.levels.rend() - last));
-    codes += has_digit(e.value(r, last->id)) && e.value(r, last->id).find(' ') == std::string_view::npos ? 1 : 0;
+    codes +=
+        has_digit(e.value(r, last->id)) && e.value(r, last->id).find(' ') == std::string_view::npos
+            ? 1
+            : 0;
     cells += static_cast<std::size_t>(std::ranges::count_if(out.levels, filled));
   }
   const bool are_codes = 2 * codes > e.rows();

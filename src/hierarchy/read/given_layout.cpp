@@ -159,10 +159,12 @@ std::string suggest_options(const Evidence& e) {
   }
   const auto code = find_code_column(e, false), depth = find_depth_column(e);
   if (code) add("codes", {*code}, "each code begins with that of its parent");
-  const Columns names = e.select_columns([&](std::size_t c) { return c != depth && !e[c].numbers; });
+  const Columns names =
+      e.select_columns([&](std::size_t c) { return c != depth && !e[c].numbers; });
   if (depth && !names.empty()) add("depth", {*depth, names[0]}, "each record follows its parent");
   if (e.usable.size() < 2) return out;
-  return text(out, "columns=(child, parent), by name or number, if two columns are edges (--columns",
+  return text(out,
+              "columns=(child, parent), by name or number, if two columns are edges (--columns",
               out.empty() ? ")" : ", --layout)");
 }
 

@@ -15,19 +15,19 @@ namespace {
 // usable columns, and the last one returns a layout or throws.
 constexpr auto kLayoutRules = std::to_array<Rule*>({
     match_given_layout,  // layout="codes", columns=("id", "up")
-    reject_non_tabular,   // nested JSON, Newick, "animal: mammal bird"
+    reject_non_tabular,  // nested JSON, Newick, "animal: mammal bird"
     // By the titles.
     match_untitled_parents,  // unit, manager, higher unit
     match_generations,       // grandparent, parent, child
     match_parent_columns,    // id, name, parent_id
-    match_depth_column,  // level, part, description
-    match_stairs,  // A,,,Gardens / ,01,,Flowers
+    match_depth_column,      // level, part, description
+    match_stairs,            // A,,,Gardens / ,01,,Flowers
     match_level_columns,     // country, region, city
-    match_codes,  // 1, Farming / 11, Crops
+    match_codes,             // 1, Farming / 11, Crops
     match_assemblies,        // component, assembly, quantity
     match_one_level,         // name, category
     // By the values.
-    match_indented_cells,  // Assets, 100 / ··Cash, 40
+    match_indented_cells,     // Assets, 100 / ··Cash, 40
     reject_one_column,        // dog
     match_indented_levels,    // animal,, / ,mammal, / ,,dog
     match_triples,            // dog, is a, mammal
@@ -36,7 +36,7 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     match_padded_levels,      // Animalia, Chordata, Chordata
     match_foreign_key,        // 2, mammal, 1 / 3, dog, 2
     match_nested_levels,      // animal, mammal, dog
-    match_level_chain,  // GICS Sector, GICS Sub-Industry, Security
+    match_level_chain,        // GICS Sector, GICS Sub-Industry, Security
     reject_one_record,        // a, b, c
     reject_leader,            // store, manager
     match_first_two_columns,  // dog, mammal

@@ -44,7 +44,8 @@ bool has_distinct_paths(const Evidence& e, const TableLayout& layout) {
 template <class Predicate>
 std::optional<std::size_t> find_unused(const Evidence& e, const TableLayout& layout,
                                        Predicate&& holds) {
-  const Columns found = e.select_columns([&](std::size_t c) { return !layout.uses(c) && holds(c); });
+  const Columns found =
+      e.select_columns([&](std::size_t c) { return !layout.uses(c) && holds(c); });
   return found.empty() ? std::nullopt : std::optional(found[0]);
 }
 
@@ -61,7 +62,8 @@ void add_records(const Evidence& e, TableLayout& layout) {
     if (!last.label) last.label = name;
   } else if (has_distinct_paths(e, layout)) {
     layout.alias = id;
-  } else if (name && !layout.fill_down && (e.words[*name].is_name() || e.words[*name].has("title"))) {
+  } else if (name && !layout.fill_down &&
+             (e.words[*name].is_name() || e.words[*name].has("title"))) {
     layout.levels.push_back(id ? TableLayout::Level{*id, name} : TableLayout::Level{*name});
   }
 }
@@ -69,7 +71,8 @@ void add_records(const Evidence& e, TableLayout& layout) {
 // "Region, sub-region, intermediate region", the last often empty.
 void add_optional_levels(const Evidence& e, TableLayout& layout) {
   for (const std::size_t c : e.compared()) {
-    if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].form == NameKind::id) continue;
+    if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].form == NameKind::id)
+      continue;
     auto& levels = layout.levels;
     const bool is_related = std::ranges::any_of(levels, [&](const TableLayout::Level& level) {
       const std::string& stem = e.words[level.id].stem;
@@ -105,7 +108,9 @@ Columns find_level_chain(const Evidence& e, bool titled) {
     for (const Columns& above : chains) {
       const std::size_t high = above.back();
       if (above.size() <= chain.size() || e[high].distinct == e[low].distinct) continue;
-      const bool groups = is_group(high) && (is_group(low) || (e.words[low].is_thing && e[low].whole && !e.is_key(low)));
+      const bool groups =
+          is_group(high) &&
+          (is_group(low) || (e.words[low].is_thing && e[low].whole && !e.is_key(low)));
       if (extends_codes(e, low, high) || (groups && is_nested_in(e, low, high))) chain = above;
     }
     chain.push_back(low);

@@ -17,7 +17,8 @@ void LevelRows::take(const io::Table& record) {
   if (!is_data(record)) return;
   const auto& levels = layout_.levels;
   // Lineages of unequal length have no header: further columns continue the path.
-  const bool open = layout_.titles.empty() && !layout_.label && levels.back().id > levels.front().id;
+  const bool open =
+      layout_.titles.empty() && !layout_.label && levels.back().id > levels.front().id;
   const std::size_t beyond =
       open ? record.size() - std::min(record.size(), levels.back().id + 1) : 0;
   const std::size_t depth = levels.size() + beyond;

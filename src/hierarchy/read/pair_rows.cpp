@@ -21,8 +21,7 @@ void Rows::other_width(const io::Table& record) {
   // Editors cut white space off a line's end, and with it the tab before a root's empty parent;
   // sheets leave out the commas of empty cells.
   const bool cut = record.delimiter() == '\t' || record.delimiter() == ' ' ||
-                   layout_.parents.empty() ||
-                   (layout_.skip > 0 && layout_.titles.size() > 2);
+                   layout_.parents.empty() || (layout_.skip > 0 && layout_.titles.size() > 2);
   if (filled == width_ || (filled < width_ && cut)) return;
   const bool blank = record.size() == 1 && stripped(record.text(0)).empty();
   if (blank) return;

@@ -101,7 +101,8 @@ bool begins_with_title(const io::TableHead& sample, std::size_t column, const io
 std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::TableHead& sample,
                                                  io::Table& rest, const ReadOptions& options) {
   const bool stated = options.layout == "paths";
-  if (!stated && (options.layout || !options.columns.empty() || sample.columns() < 2)) return nullptr;
+  if (!stated && (options.layout || !options.columns.empty() || sample.columns() < 2))
+    return nullptr;
   Header header = detect_header(sample, options);
   for (const std::string& title : header.titles) {
     if (!stated && parse_title(title).role == Role::parent) return nullptr;

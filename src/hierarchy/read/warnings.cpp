@@ -188,7 +188,8 @@ void warn_of_unrelated_columns(HierarchyBuilder& builder) {
   const auto measures = std::ranges::count_if(builder.edges(), [&](const Edge& e) {
     const std::string &child = names[e.child], &parent = names[e.parent];
     return is_number(parent) && !child.starts_with(parent) &&
-           (!is_whole(parent) || (is_flat && shape.nodes >= Shape::kSmall && 5 * shape.roots > shape.nodes));
+           (!is_whole(parent) ||
+            (is_flat && shape.nodes >= Shape::kSmall && 5 * shape.roots > shape.nodes));
   });
   if (2 * measures > std::ssize(builder.edges())) {
     builder.report().warnings.push_back(

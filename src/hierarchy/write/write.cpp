@@ -8,6 +8,7 @@
 #include "base/stream_path.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/write/formats.hpp"
+#include "io/columnar.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -28,14 +29,27 @@ struct OutputFormat {
   char delimiter = 0;                     ///< of tables
 };
 
-constexpr std::array kOutputFormats{OutputFormat{"csv", ".csv", nullptr, ','},
-                                    OutputFormat{"tsv", ".tsv .tab", nullptr, '\t'},
-                                    OutputFormat{"json", ".json", json_text},
-                                    OutputFormat{"jsontree", "", json_tree_text},
-                                    OutputFormat{"jsongraph", "", json_graph_text},
-                                    OutputFormat{"dot", ".dot .gv", dot_text},
-                                    OutputFormat{"graphml", ".graphml", graphml_text},
-                                    OutputFormat{"newick", ".nwk .newick .tree .tre", newick_text}};
+template <const std::string_view& kFormat>
+std::string columnar_bytes(const Hierarchy& h) {
+  const std::string csv = delimited_text(h, ',', false);
+  ColumnarTable table{kFormat, csv};
+  const std::string_view header = table.csv.substr(0, csv.find('\n'));
+  if (is_weighted(h)) table.numbers = {at(std::ranges::count(header, ','))};  // the last column
+  return io::encode_columnar(kWrite, table);
+}
+constexpr std::string_view kParquetName = "parquet", kFeatherName = "feather";
+
+constexpr std::array kOutputFormats{
+    OutputFormat{"csv", ".csv", nullptr, ','},
+    OutputFormat{"tsv", ".tsv .tab", nullptr, '\t'},
+    OutputFormat{"json", ".json", json_text},
+    OutputFormat{"jsontree", "", json_tree_text},
+    OutputFormat{"jsongraph", "", json_graph_text},
+    OutputFormat{"dot", ".dot .gv", dot_text},
+    OutputFormat{"graphml", ".graphml", graphml_text},
+    OutputFormat{"newick", ".nwk .newick .tree .tre", newick_text},
+    OutputFormat{kParquetName, ".parquet", columnar_bytes<kParquetName>},
+    OutputFormat{kFeatherName, ".feather .arrow", columnar_bytes<kFeatherName>}};
 
 // The last suffix of a path, in small letters; empty where its name has none.
 std::string suffix_of(std::string_view path) {

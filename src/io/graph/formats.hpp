@@ -30,6 +30,17 @@ namespace spiraltorch::io {
 /// Objects in objects: {"name": "animal", "children": [...]}, {"animal": {"mammal": ["dog"]}}.
 [[nodiscard]] bool is_json_tree(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_json_tree(Opening);
+/// The second kind, whatever its beginning looks like.
+[[nodiscard]] std::unique_ptr<Table> open_json_names(Opening);
+
+/// RDF as JSON-LD or JSKOS.
+[[nodiscard]] bool is_json_ld(std::string_view head);
+[[nodiscard]] std::unique_ptr<Table> open_json_ld(Opening);
+
+/// YAML, with any layout of JSON. By its content only YAML with records is detected: names alone
+/// are an outline too.
+[[nodiscard]] bool is_yaml(std::string_view head);
+[[nodiscard]] std::unique_ptr<Table> open_yaml(Opening);
 /// Lists of nodes and of edges, as networkx, d3, Cytoscape and ontologies' tools write them.
 [[nodiscard]] bool is_json_graph(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_json_graph(Opening);

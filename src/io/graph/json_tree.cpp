@@ -138,13 +138,21 @@ void JsonTreeTable::take_value() {
   } else if (const auto other = find_word(kNameKeys, key); other != std::string::npos) {
     set_name(node, json_.text(), other + further);
   }
+  if (key.empty()) return;
+  if (key == form_.id) set_id(node, json_.text(), kFurther);
+  if (key == form_.name) set_name(node, json_.text(), find_word(kNameKeys, "description"));
 }
 
 void JsonTreeTable::take_name_key() {
   const Kind kind = json_.kind();
   const bool holds = kind == Kind::object || kind == Kind::list;
   std::int32_t node = open_.empty() ? kNoNode : open_.back().node;
-  if (!json_.name().empty()) {
+  const bool is_wrapper = form_.wrapped && open_.size() % 3 == 2;  // list, object, wrapper
+  if (is_wrapper && json_.name() != "children") {
+    if (holds) json_.skip();
+    return;
+  }
+  if (!json_.name().empty() && !is_wrapper) {
     node = begin_node(node);
     set_name(node, json_.name(), 0);
     if (kind == Kind::text) {
@@ -167,6 +175,10 @@ std::unique_ptr<Table> open_json_tree(Opening o) {
   const std::string_view head = bytes->ahead(kHead);
   JsonTreeForm form = json_tree_form(head.substr(0, kHead)).value_or(JsonTreeForm{"children", "/"});
   return std::make_unique<JsonTreeTable>(o, std::move(bytes), std::move(form));
+}
+
+std::unique_ptr<Table> open_json_names(Opening o) {
+  return std::make_unique<JsonTreeTable>(o, std::move(o.bytes), JsonTreeForm{});
 }
 
 }  // namespace spiraltorch::io

@@ -17,6 +17,12 @@ constexpr std::string_view kJsonChildren =
     "subtree subtrees subfolders branches descendants narrower hyponyms reports directreports";
 constexpr std::string_view kGraphKeys = "edges links adjacency";
 
+// "children", and "child_ids" alike.
+bool is_children_key(std::string_view key) {
+  if (key.ends_with("ids")) key.remove_suffix(3);
+  return is_listed(kJsonChildren, key);
+}
+
 bool names_json(const Json& value) { return value.is_string() || value.is_number_integer(); }
 
 bool has_json_name(const Json& object) {
@@ -34,6 +40,35 @@ const Json* json_member(const Json& object, std::string_view key) {
     if (json_key(m.name) == key) return &m.value;
   }
   return nullptr;
+}
+
+// The first key of a name or number that ends in one of these words.
+std::string key_ending_in(const Json& object, std::initializer_list<std::string_view> words) {
+  if (!object.is_object()) return {};
+  for (const JsonMember& m : object.items()) {
+    std::string key = json_key(m.name);
+    const bool fits = std::ranges::any_of(words, [&](auto word) { return key.ends_with(word); });
+    if (fits && names_json(m.value) && key.find("parent") == std::string::npos) return key;
+  }
+  return {};
+}
+
+// Finds the keys that name a node where they are not the usual ones: "deptName", else any.
+void find_own_keys(const Json& node, JsonTreeForm& form) {
+  form.name = key_ending_in(node, {"name", "label", "title"});
+  if (has_json_name(node)) return;
+  form.id = key_ending_in(node, {"id", "code"});
+  if (form.name.empty() && form.id.empty()) form.name = key_ending_in(node, {""});
+}
+
+// treelib's node: its name, or an object with the name as its only key.
+bool is_wrapped_node(const Json& node) {
+  if (!node.is_object()) return names_json(node);
+  if (node.size() != 1 || !node.items()[0].value.is_object()) return false;
+  return std::ranges::all_of(node.items()[0].value.items(), [](const JsonMember& m) {
+    if (m.name != "children") return m.name == "data";
+    return m.value.is_array() && std::all_of(m.value.begin(), m.value.end(), is_wrapped_node);
+  });
 }
 
 // Whether an object names its parent, or holds the nodes and edges of a graph.
@@ -73,6 +108,7 @@ class JsonChildFinder {
       if (rank < rank_) {
         rank_ = rank;
         found_ = {key, place, keyed};
+        if (m.value.is_array()) find_own_keys(m.value.at(0), found_);
       }
     }
     for (const JsonMember& m : value.items()) look(m.value, place + "/" + m.name, &value);
@@ -97,7 +133,7 @@ class JsonChildFinder {
 
   // {"id": "a", "children": ["b", "c"]}. With parents beside them, these say who is below whom.
   static bool names_children(const Json& object, const std::string& key, const Json& list) {
-    if (!list.is_array() || list.empty() || !is_listed(kJsonChildren, key)) return false;
+    if (!list.is_array() || list.empty() || !is_children_key(key)) return false;
     const auto& members = object.items();
     return std::all_of(list.begin(), list.end(), names_json) &&
            std::none_of(members.begin(), members.end(), [](const JsonMember& m) {
@@ -121,9 +157,12 @@ class JsonChildFinder {
   }
 
   static Rank rank_of(const std::string& key, const Json& list) {
-    if (!list.is_array() || std::none_of(list.begin(), list.end(), has_json_name))
-      return Rank::none;
-    if (is_listed(kJsonChildren, key)) return Rank::usual;
+    const bool is_usual = is_listed(kJsonChildren, key);
+    const auto is_named = [is_usual](const Json& item) {
+      return has_json_name(item) || !key_ending_in(item, {is_usual ? "" : "name"}).empty();
+    };
+    if (!list.is_array() || std::none_of(list.begin(), list.end(), is_named)) return Rank::none;
+    if (is_usual) return Rank::usual;
     const bool again = std::any_of(list.begin(), list.end(), [&](const Json& item) {
       const Json* inner = json_member(item, key);
       return inner != nullptr && (inner->is_array() || inner->is_null());
@@ -218,6 +257,10 @@ JsonNameKeys json_name_keys(const Json& value) { return JsonNameFinder::form_of(
 std::optional<JsonTreeForm> json_tree_form(std::string_view head) {
   if (!begins_json(head)) return {};
   const Json beginning = json_beginning(head);
+  if (beginning.is_object() && is_wrapped_node(beginning) &&
+      beginning.items()[0].value.contains("children")) {
+    return JsonTreeForm{.children = "", .place = "", .wrapped = true};
+  }
   JsonChildFinder finder;
   if (const Json lines = json_lines(head); !lines.empty()) {
     finder.look_at_each(lines, "/");

@@ -26,6 +26,8 @@ struct JsonTreeForm {
                          ///< names are keys
   std::string place;     ///< "/" and a name, which is empty in a list, for each level
   bool keyed = false;    ///< {"a": {"children": ["b"]}, "b": {}}: the roots' keys are their ids
+  std::string id{}, name{};  ///< keys of the nodes' own kind, as `json_key` writes them: "deptname"
+  bool wrapped = false;      ///< treelib's {"a": {"children": ["b", {"c": {"children": []}}]}}
 };
 
 /// What an object says whose keys are names.

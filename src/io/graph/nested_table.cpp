@@ -120,6 +120,7 @@ void NestedTable::add_record(std::size_t i) {
   } else {
     add_child(key(i), key(parent), label);
   }
+  if (!keys && node.id.size > 0 && node.name.size > 0) add_synonym(key(i), text(node.id));
 }
 
 bool NestedTable::read() {

@@ -24,12 +24,7 @@ class OutlineTable final : public GraphTable {
       : GraphTable(opening),
         lines_(opening.op, opening.path, std::move(opening.bytes),
                {.longest = opening.options.longest, .code = opening.options.code}),
-        form_(outline_form(lines_.ahead_lines(kOutlineHead)).value_or(OutlineForm{})) {
-    if (form_.records) {
-      set_line(1);
-      refuse("YAML with values behind its keys", "names alone, or the same as JSON");
-    }
-  }
+        form_(outline_form(lines_.ahead_lines(kOutlineHead)).value_or(OutlineForm{})) {}
 
   [[nodiscard]] Names node_names() const noexcept override {
     return form_.kind == OutlineKind::numbered ? Names::keys : Names::paths;
@@ -55,6 +50,7 @@ class OutlineTable final : public GraphTable {
   OutlineForm form_;
   std::vector<Open> open_;
   std::unordered_set<std::string> numbers_;  // of the names before
+  std::vector<std::string> open_numbers_;    // each begins the next
   std::int64_t count_ = 0;
   std::size_t first_depth_ = 0;
   bool fenced_ = false;
@@ -114,7 +110,14 @@ void OutlineTable::add_numbered(const OutlineLine& line) {
            "one before it");
   }
   numbers_.emplace(line.id);
-  add_child(line.id, above, line.name);
+  // "01.11" that follows "01.1" is below it. "1.11" that follows "1.10" and "1.9" is not.
+  while (!open_numbers_.empty() && !line.id.starts_with(open_numbers_.back())) {
+    open_numbers_.pop_back();
+  }
+  const bool extends =
+      !above.empty() && !open_numbers_.empty() && open_numbers_.back().size() > last + 1;
+  add_child(line.id, extends ? open_numbers_.back() : above, line.name);
+  open_numbers_.emplace_back(line.id);
 }
 
 void OutlineTable::add_name(const OutlineLine& line) {

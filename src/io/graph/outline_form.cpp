@@ -169,22 +169,6 @@ bool outline_has_keys(const OutlineLines& lines) {
   return any;
 }
 
-// "name: Dogs" again and again beside "children:", or values behind most keys.
-bool outline_has_records(const OutlineLines& lines, bool keys) {
-  std::unordered_set<string_view> known;
-  std::size_t valued = 0, opened = 0;
-  bool repeated = false;
-  for (const OutlineLine& line : lines) {
-    const string_view key = line.name.substr(0, line.name.find(": "));
-    if (line.name.ends_with(':')) ++opened;
-    if (key.size() == line.name.size() || key.find(' ') != kNone) continue;
-    const string_view value = line.name.substr(key.size() + 1);
-    valued += value.find_first_not_of(" {}[]~") == kNone || value == " null" ? 0 : 1;
-    repeated = !known.insert(key).second || repeated;
-  }
-  return opened > 0 && valued > 0 && (repeated || (keys && 2 * valued + opened > lines.size()));
-}
-
 // Columns that blanks align, to the left or the right.
 bool is_aligned(const TextLines& lines) {
   std::size_t gaps = 0;
@@ -258,7 +242,6 @@ std::optional<OutlineForm> indented_form(TextLines lines) {
   });
   if (!goes_deeper(read) || (rises && have_equal_words(lines))) return {};
   form.keys = outline_has_keys(read);
-  form.records = outline_has_records(read, form.keys);
   find_marks(lines, form);
   read = read_outline(lines, form);
   const auto listed =

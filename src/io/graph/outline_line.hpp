@@ -19,7 +19,6 @@ struct OutlineForm {
   bool ordered = false;   ///< "1. " and "a) " before a name are no part of it
   bool lettered = false;  ///< nor is "A. "
   bool keys = false;      ///< names above others end in a colon, as YAML's do
-  bool records = false;   ///< YAML that holds more than names: "name: Dogs", "children:"
   bool listed = false;    ///< names stand in a list; what has no mark there goes on with its text
   bool mindmap = false;   ///< of Mermaid: "id((Dogs))" is Dogs
   bool hashes = false;    ///< "#dogs" is a name, no remark

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "io/delimiter.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/graph/paths_form.hpp"
@@ -79,7 +80,7 @@ bool PathTable::read() {
   std::string_view line = trimmed(record->path);
   if (line.empty()) {
     ++skipped_.blank;
-  } else if (!has_id_cells_ && is_remark(line, form_.separator)) {
+  } else if (is_fence(line) || (!has_id_cells_ && is_remark(line, form_.separator))) {
     ++skipped_.comments;
   } else if (form_.titled) {
     form_.titled = false;

@@ -119,12 +119,13 @@ void XmlTreeTable::end(XmlName) {
   open_.pop_back();
 }
 
-// A name such as "A00.1" beside a description is a code. Outlines and mind maps number what they
-// name by "text".
+// A name such as "A00.1" or "IV" beside a description is a code. Outlines and mind maps number what
+// they name by "text".
 void XmlTreeTable::tell_names(const Open& element) {
   const std::string& name = element.name.text;
+  const bool is_roman = !name.empty() && name.find_first_not_of("IVX") == std::string::npos;
   const bool code = element.id.text.empty() && !element.note.text.empty() &&
-                    name.find_first_of("0123456789") != std::string::npos &&
+                    (name.find_first_of("0123456789") != std::string::npos || is_roman) &&
                     name.find(' ') == std::string::npos;
   if (code) {
     set_id(element.node, name, 0);

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/arrow_abi.hpp"
+
+namespace spiraltorch {
+
+/// A table that is to be written as Parquet or Feather.
+struct ColumnarTable {
+  std::string_view format;             ///< "parquet" or "feather"
+  std::string_view csv;                ///< with a header; an empty cell is null
+  std::vector<std::size_t> numbers{};  ///< the columns of numbers; all others are text
+  /// A Parquet or Feather file whose columns are the table's first ones, and keep their types.
+  std::string source{};
+};
+
+/// Reads and writes Parquet and Feather, for which the library has no code of its own. The Python
+/// package installs one that calls pyarrow or Polars; a C++ program may install one of Arrow C++.
+/// Both functions throw std::runtime_error with a message for the user.
+struct ColumnarCodec {
+  /// Opens a file, or its `bytes` if the path is empty. Returns the columns of lists and structs,
+  /// which the stream has as JSON text.
+  std::vector<std::size_t> (*read)(const std::string& path, std::string_view bytes,
+                                   ArrowArrayStream* out);
+  /// The bytes of a file.
+  std::string (*encode)(const ColumnarTable& table);
+};
+
+/// All readers and writers of tables use it from now on, so it must stay alive. Null removes it.
+SPIRALTORCH_API void set_columnar_codec(const ColumnarCodec* codec) noexcept;
+
+}  // namespace spiraltorch

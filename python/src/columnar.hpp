@@ -1,0 +1,4 @@
+#pragma once
+
+/// Lets the library read and write Parquet and Feather through pyarrow or Polars.
+void install_columnar_codec();

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "io/opening.hpp"
+#include "spiraltorch/base/columnar.hpp"
+
+/// Parquet and Feather files, through the installed `ColumnarCodec`. Without one, these functions
+/// say what to use instead.
+namespace spiraltorch::io {
+
+[[nodiscard]] std::unique_ptr<Table> open_columnar(Opening);
+/// For before the work whose result is to be written.
+void require_columnar_codec(const char* op);
+[[nodiscard]] std::string encode_columnar(const char* op, const ColumnarTable& table);
+
+}  // namespace spiraltorch::io

@@ -1,0 +1,182 @@
+#include <string>
+#include <unordered_map>
+#include <utility>
+
+#include "base/json.hpp"
+#include "io/graph/formats.hpp"
+#include "io/graph/json_detection.hpp"
+#include "io/graph/rdf.hpp"
+#include "io/json_tokenizer.hpp"
+#include "io/word_list.hpp"
+#include "spiraltorch/base/text.hpp"
+
+// JSON-LD and JSKOS as triples. Contexts in the file are applied, each from its place to the end of
+// the file. A remote context is never fetched: the usual terms of SKOS and RDFS stand in for it.
+namespace spiraltorch::io {
+namespace {
+
+class JsonLdTable final : public RdfTable {
+ public:
+  explicit JsonLdTable(Opening o)
+      : RdfTable(o),
+        json_(o.op, o.path, std::move(o.bytes), o.options.longest_object, o.options.code) {
+    terms_ = {{"id", {"@id"}},
+              {"uri", {"@id"}},
+              {"type", {"@type"}},
+              {"rdf", {std::string(kRdfSpace)}},
+              {"owl", {std::string(kOwlSpace)}},
+              {"rdfs", {"http://www.w3.org/2000/01/rdf-schema#"}},
+              {"skos", {"http://www.w3.org/2004/02/skos/core#"}},
+              {"label", {"rdfs:label"}},
+              {"name", {"rdfs:label"}},
+              {"subClassOf", {"rdfs:subClassOf"}}};
+    for (const char* term : {"prefLabel", "altLabel", "notation", "broader", "narrower",
+                             "topConceptOf", "hasTopConcept", "Concept"}) {
+      terms_[term] = {spiraltorch::text("skos:", term)};
+    }
+  }
+
+ private:
+  struct Term {
+    std::string address;
+    bool is_reverse = false;
+    bool refers = false;  ///< its strings are addresses
+  };
+
+  bool parse() override {
+    if (!json_.next_record()) return false;
+    set_line(json_.line());
+    add_values("", {}, json_.parse_record());
+    return true;
+  }
+
+  void read_context(const Json& context) {
+    if (context.is_array()) {
+      for (const Json& one : context) read_context(one);
+    } else if (context.is_string() && context.string().find("//schema.org") != std::string::npos) {
+      vocabulary_ = "http://schema.org/";
+    }
+    if (!context.is_object()) return;
+    for (const auto& [name, value] : context.items()) {
+      const Json* reverse = value.find("@reverse");
+      const Json* type = value.find("@type");
+      const Json* id = value.is_object() && reverse == nullptr ? value.find("@id") : reverse;
+      if (value.is_string()) id = &value;
+      Term term{id != nullptr && id->is_string() ? id->string() : name, reverse != nullptr,
+                type != nullptr && type->is_string() && is_listed("@id @vocab", type->string())};
+      if (term.address.size() > kLongestRdfBase)
+        refuse("an address of over 1000 bytes in a context", "a shorter one");
+      if (name == "@vocab" && id != nullptr) vocabulary_ = term.address;
+      if (name == "@base" && id != nullptr) base_ = term.address;
+      terms_[name] = std::move(term);
+    }
+  }
+
+  // "rdfs:label" in full. A name without a prefix is returned as it is.
+  [[nodiscard]] std::string expanded(const std::string& name) const {
+    const std::size_t colon = name.find(':');
+    if (colon == std::string::npos || name.compare(colon, 3, "://") == 0) return name;
+    const auto prefix = terms_.find(name.substr(0, colon));
+    return prefix == terms_.end() ? name : prefix->second.address + name.substr(colon + 1);
+  }
+
+  [[nodiscard]] std::string address_of(const std::string& id) const {
+    return id.starts_with(kRdfBlank) ? id : resolved(base_, expanded(id));
+  }
+
+  [[nodiscard]] Term term_of(const std::string& key) const {
+    const auto known = terms_.find(key);
+    Term out = known == terms_.end() ? Term{key} : known->second;
+    const bool is_word = out.address.find_first_of(":@") == std::string::npos;
+    out.address = is_word ? vocabulary_ + out.address : expanded(out.address);
+    const RdfSays says = understand_predicate(out.address).says;
+    out.refers = out.refers || says == RdfSays::above || says == RdfSays::below;
+    return out;
+  }
+
+  std::string add_node(const Json& object) {
+    if (const Json* context = object.find("@context")) read_context(*context);
+    std::string subject;
+    for (const auto& [key, value] : object.items()) {
+      const bool is_id = value.is_string() && term_of(key).address == "@id";
+      if (is_id && (subject.empty() || key != "id")) subject = address_of(value.string());
+    }
+    if (subject.empty()) subject = new_blank();
+    for (const auto& [key, value] : object.items()) {
+      if (key == "@context") continue;
+      if (key != "@reverse" || !value.is_object()) {
+        add_values(subject, term_of(key), value);
+        continue;
+      }
+      for (const auto& [inner, values] : value.items()) {
+        add_values(subject, {term_of(inner).address, true, true}, values);
+      }
+    }
+    return subject;
+  }
+
+  void add_values(const std::string& subject, const Term& term, const Json& value,
+                  std::string_view language = {}) {
+    const RdfSays says = understand_predicate(term.address).says;
+    const bool is_name =
+        says == RdfSays::label || says == RdfSays::title || says == RdfSays::synonym;
+    if (value.is_array()) {
+      for (const Json& one : value) add_values(subject, term, one, language);
+    } else if (const Json* literal = value.find("@value")) {
+      const Json* tag = value.find("@language");
+      add_values(subject, {term.address}, *literal,
+                 tag != nullptr && tag->is_string() ? std::string_view(tag->string()) : "");
+    } else if (const Json* list =
+                   value.contains("@set") ? value.find("@set") : value.find("@list")) {
+      add_values(subject, term, *list);
+    } else if (value.is_object() && is_name && !value.contains("@id")) {  // {"en": …, "de": …}
+      for (const auto& [tag, name] : value.items()) add_values(subject, term, name, tag);
+    } else if (value.is_object()) {
+      add_link(subject, term, add_node(value));
+    } else if (value.is_string() && term.address == "@type") {
+      triple(subject, kRdfType, {term_of(value.string()).address});
+    } else if (value.is_string() && term.refers) {
+      add_link(subject, term, address_of(value.string()));
+    } else if (!value.is_null() && is_property(term)) {
+      triple(subject, term.address,
+             {value.is_string() ? value.string() : value.dump(), true, language});
+    }
+  }
+
+  static bool is_property(const Term& term) {
+    return !term.address.empty() && term.address[0] != '@';
+  }
+
+  void add_link(const std::string& subject, const Term& term, const std::string& object) {
+    if (!is_property(term)) return;
+    triple(term.is_reverse ? object : subject, term.address, {term.is_reverse ? subject : object});
+  }
+
+  JsonTokenizer json_;
+  std::unordered_map<std::string, Term> terms_;
+  std::string vocabulary_, base_;
+};
+
+}  // namespace
+
+// Objects with an "@id" or a context may be a plain tree or table too, so a term of RDF must
+// appear.
+bool is_json_ld(std::string_view head) {
+  if (!begins_json(head)) return false;
+  const auto has = [head](std::string_view word) {
+    return head.find(word) != std::string_view::npos;
+  };
+  if (has("\"@context\"") && has("\"@graph\"")) return true;
+  const Json beginning = json_beginning(head);
+  const Json& first = beginning.is_array() && !beginning.empty() ? beginning.at(0) : beginning;
+  const Json* label = first.find("prefLabel");
+  if (first.contains("uri") && label != nullptr && label->is_object()) return true;  // JSKOS
+  return (first.contains("@context") || first.contains("@id")) &&
+         (has("broader\"") || has("narrower\"") || has("subClassOf\""));
+}
+
+std::unique_ptr<Table> open_json_ld(Opening o) {
+  return std::make_unique<JsonLdTable>(std::move(o));
+}
+
+}  // namespace spiraltorch::io

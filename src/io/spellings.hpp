@@ -1,0 +1,21 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+/// Finds names that differ only in case, spacing or Unicode form, such as "Food" and "FOOD". They
+/// remain distinct, but are often meant to be one.
+namespace spiraltorch::io {
+
+/// Equal for such names.
+[[nodiscard]] std::string without_case_and_spaces(std::string_view name);
+/// The warning for two of them; `things` is what they are read as: "nodes".
+[[nodiscard]] std::string describe_spellings(std::string_view one, std::string_view other,
+                                             std::string_view things);
+/// That warning for the first such pair among distinct names.
+[[nodiscard]] std::optional<std::string> find_spellings(std::span<const std::string> names,
+                                                        std::string_view things);
+
+}  // namespace spiraltorch::io
