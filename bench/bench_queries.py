@@ -49,7 +49,7 @@ def pairwise(h: Hierarchy) -> None:
         return list(common.difference(*map(rust.successor_indices, common)))
 
     common = (
-        lambda: [c for _, c in nx.all_pairs_lowest_common_ancestor(down, few)],
+        lambda: [c for _, c in results],
         lambda: [rust_common(x, y) for x, y in few_rows],
     )
     peers = {
@@ -59,11 +59,11 @@ def pairwise(h: Hierarchy) -> None:
         ),
         "lowest_common_ancestor": common,
     }
-    # NetworkX checks the whole graph for cycles in each call; that time is not counted.
-    check = timed(lambda: list(nx.all_pairs_lowest_common_ancestor(down, few[:1])))[0]
+    # NetworkX checks the whole graph for cycles before its first result; that is not counted.
+    results = nx.all_pairs_lowest_common_ancestor(down, few[:1] + few)
+    next(results)
     for name, (networkx, rustworkx) in peers.items():
         seconds, theirs = timed(networkx)
-        seconds -= check if networkx is common[0] else 0
         times = [seconds / PEER_PAIRS, timed(rustworkx)[0] / PEER_PAIRS]
         print(f"  {name}: NetworkX {times[0] * 1e6:.1f}, rustworkx {times[1] * 1e6:.2f}")
         for ours in [name, name + "s"] if networkx is common[0] else [name]:
@@ -88,6 +88,10 @@ def diff(parents: Any) -> None:
         "ids": ("id,parent_id,name", lambda i, p: f"{i},{p if p >= 0 else ''},Node {i}"),
         "names": ("child,parent", lambda i, p: f"n{i},{f'n{p}' if p >= 0 else ''}"),
     }
+    paths = ["Root"]  # the same thousand labels all over the tree
+    for i, parent in enumerate(parents[1:].tolist(), 1):
+        paths.append(f"{paths[parent]} > n{i % 1000}")
+    rows["paths"] = ("path", lambda i, p: f"{paths[p]} > n{i % 1000}" if p >= 0 else "Root")
     for kind, (header, row) in rows.items():
         with tempfile.TemporaryDirectory() as folder:
             paths = [pathlib.Path(folder, name) for name in ("old.csv", "new.csv")]
@@ -106,16 +110,18 @@ def nltk_agreement(h: Hierarchy, folder: str) -> None:
             """Needs no other version of WordNet."""
 
     wordnet, names = Reader(folder, None), h.nodes
-    pairs = [(names[i], names[j]) for i, j in np.random.default_rng(0).integers(len(h), size=(5000, 2))]
-    in_tree = np.array([all(len(h.path(x)) == len(h.ancestors(x)) + 1 and len(h.path(x)) == h.distance(x, h.path(x)[0]) + 1 for x in p) for p in pairs])
+    rows = np.random.default_rng(0).integers(len(h), size=(5000, 2))
+    pairs = [(names[i], names[j]) for i, j in rows]
+    in_tree = np.array(
+        [all(len(h.parents(x)) < 2 for x in h.path(a) + h.path(b)) for a, b in pairs]
+    )
     for ours, theirs in (("path", "path_similarity"), ("wu_palmer", "wup_similarity")):
         expected = [getattr(wordnet.synset(a), theirs)(wordnet.synset(b)) for a, b in pairs]
         error = h.similarity(*np.array(pairs).T, ours) - expected
         same = abs(error) < 1e-12
-        print(
-            f"  {ours} equals NLTK's for {same.mean():.2%} of pairs, and for {same[in_tree].mean():.2%}"
-            f" of the {in_tree.sum()} with one path each; differences {error.min():.3f} to {error.max():.3f}"
-        )
+        print(f"  {ours} equals NLTK's for {same.mean():.2%} of pairs,", end=" ")
+        print(f"{same[in_tree].mean():.2%} of {in_tree.sum()} with one path each;", end=" ")
+        print(f"differences from {error.min():.3f} to {error.max():.3f}")
 
 
 def main() -> None:

@@ -7,7 +7,6 @@ from __future__ import annotations
 import copy
 import os
 import warnings
-from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from . import _core
@@ -17,7 +16,7 @@ try:
     from scipy import sparse
     from sklearn.base import BaseEstimator, TransformerMixin
     from sklearn.model_selection import KFold
-    from sklearn.preprocessing import LabelBinarizer
+    from sklearn.preprocessing import label_binarize
     from sklearn.utils import assert_all_finite, check_random_state
     from sklearn.utils.multiclass import type_of_target
     from sklearn.utils.validation import (
@@ -36,6 +35,8 @@ except ImportError as _error:
     ) from _error
 
 if TYPE_CHECKING:
+    from collections.abc import Mapping
+
     from .typing import Edges, FloatArray
 
     GivenHierarchy = _core.Hierarchy | str | os.PathLike[str] | Mapping[Any, Any] | Edges
@@ -52,21 +53,11 @@ def _hierarchy_of(given: GivenHierarchy) -> _core.Hierarchy:
         return given
     if isinstance(given, str | bytes | os.PathLike):
         return _core.Hierarchy.read(given)
-    if isinstance(given, Mapping):
-        return _core.Hierarchy.from_edges(
-            [(_name(child), parent) for child, value in given.items() for parent in _parents(value)]
-        )
     if not hasattr(given, "columns") and not hasattr(given, "is_directed"):
         parents = np.asarray(given)
         if parents.ndim == 1 and parents.dtype.kind in "iu":
             return _core.Hierarchy.from_parents(parents.astype(np.int64))
     return _core.Hierarchy.from_edges(given)
-
-
-def _parents(value: Any) -> list[str]:
-    """Of a dict's value: one parent, several, or none, which is an empty name."""
-    several = list(value) if isinstance(value, list | tuple | set | frozenset) else [value]
-    return ["" if _is_missing(parent) else _name(parent) for parent in several or [None]]
 
 
 def _is_missing(value: Any) -> bool:
@@ -214,7 +205,11 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
 
     def _fit(self, given: Any, y: Any) -> Any:
         methods = ("train", "construct", "auto", *_EXACT)
-        for name, known in ("handle_unknown", _UNKNOWN), ("method", methods), ("target_type", _TARGETS):
+        for name, known in (
+            ("handle_unknown", _UNKNOWN),
+            ("method", methods),
+            ("target_type", _TARGETS),
+        ):
             if getattr(self, name) not in known:
                 raise ValueError(
                     f"[HierarchyEncoder] {name}: got {getattr(self, name)!r}, expected one of "
@@ -236,7 +231,9 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                     self._parents.setdefault(child, []).append(parent)
                 self._places = self._tangents()
             numbers = self._numbers(rows)  # whatever has no place is found now
-            return self._fit_target(numbers, y) if self.method == "target" else self._encode(numbers)
+            return (
+                self._fit_target(numbers, y) if self.method == "target" else self._encode(numbers)
+            )
         except BaseException:
             self.__dict__.clear()
             self.__dict__.update(before)
@@ -249,13 +246,15 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
             raise ValueError(f"smooth must be 'auto' or a number above 0, not {self.smooth!r}")
         y = _check_y(y, y_numeric=self.target_type == "continuous", estimator=self)
         check_consistent_length(numbers, y)
-        kind = type_of_target(y) if self.target_type == "auto" else self.target_type
+        kind = self.target_type
+        if kind == "auto":
+            kind = type_of_target(y, "y", raise_unknown=True)
         self._ends = [""]
         if kind != "continuous":
-            classes = LabelBinarizer()
-            y = classes.fit_transform(y)
+            classes = np.unique(y)
+            y = label_binarize(y, classes=classes)
             if y.shape[1] > 1:
-                self._ends = [f"_{name}" for name in classes.classes_]
+                self._ends = [f"_{name}" for name in classes]
         y = y.astype(np.float64).reshape(len(numbers), -1)
         folds = list(KFold(self.cv, shuffle=True, random_state=self.random_state).split(y))
         fits = [_tree_features.cross_fit(self._places, c, y, folds, self.smooth) for c in numbers.T]
@@ -303,7 +302,9 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         if self.handle_unknown == "parent" and self.hierarchy is None:
             idle.append("handle_unknown='parent' has no effect without a hierarchy: it is 'origin'")
         for message in idle:
-            warnings.warn(f"HierarchyEncoder: {message}", RuntimeWarning, stacklevel=4 if exact else 5)
+            warnings.warn(
+                f"HierarchyEncoder: {message}", RuntimeWarning, stacklevel=4 if exact else 5
+            )
 
     def _embedded(self, rows: Any, tree: _core.Hierarchy | None) -> _core.HierarchyEmbedding:
         given = self.embedding
@@ -349,7 +350,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
                 raise ValueError(
                     f"[HierarchyEncoder] category: got {value!r}, expected one of the hierarchy's "
                     "nodes (handle_unknown='origin' gives unknown ones the origin)"
-                ) from error if names else None
+                ) from (error if names else None)
         return len(nodes)
 
     def _numbers(self, rows: Any) -> Any:

@@ -10,6 +10,7 @@
 #include <spiraltorch/command/run.hpp>
 #include <spiraltorch/hierarchy/diff.hpp>
 #include <spiraltorch/view/view.hpp>
+#include <unordered_map>
 
 #include "arrays.hpp"
 #include "embed.hpp"
@@ -23,6 +24,7 @@ using Indices = std::vector<std::int32_t>;
 
 // Arrays convert their elements far faster than iteration does.
 nb::list elements_of(nb::handle nodes) {
+  if (PyList_CheckExact(nodes.ptr())) return nb::borrow<nb::list>(nodes);
   if (is_one_node(nodes)) return nb::list(nb::make_tuple(nodes));
   for (const char* method : {"tolist", "to_list", "to_pylist"}) {
     if (nb::hasattr(nodes, method)) return nb::list(nodes.attr(method)());
@@ -37,34 +39,48 @@ Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by
     if (Indices out; nb::try_cast(elements_of(nodes), out)) return out;
     st::fail(st::Errc::dtype, op, "by_index=True needs integers, such as those of `indices`");
   }
-  // The names are borrowed from the list, so the interpreter's lock is held.
-  constexpr std::size_t kBatch = 256;
+  // Strings are read in place, a batch at a time, so that their memory accesses overlap.
+  constexpr std::size_t kBatch = 128;
   const nb::list all = elements_of(nodes);
+  std::vector<std::string> converted(std::min(kBatch, all.size()));
+  std::vector<std::string_view> names;
   Indices out;
-  for (std::size_t first = 0; first < all.size(); first += kBatch) {
-    std::string converted[kBatch];
-    std::string_view names[kBatch];
-    const std::size_t count = std::min(kBatch, all.size() - first);
-    for (std::size_t i = 0; i < count; ++i) {
-      const nb::handle node = PyList_GetItem(all.ptr(), static_cast<Py_ssize_t>(first + i));
-      if (!nb::try_cast(node, names[i])) names[i] = converted[i] = node_name(op, node);
+  while (out.size() < all.size()) {
+    const auto first = static_cast<Py_ssize_t>(out.size());
+    const auto batch =
+        nb::steal<nb::list>(PyList_GetSlice(all.ptr(), first, first + std::ssize(converted)));
+    names.clear();
+    for (const nb::handle node : batch) {
+      std::string& text = converted[names.size()];
+      std::int64_t id = 0;
+      if (nb::try_cast(node, names.emplace_back())) continue;
+      const bool is_integer = PyLong_CheckExact(node.ptr()) && nb::try_cast(node, id);
+      names.back() = text = is_integer ? std::to_string(id) : node_name(op, node);
     }
-    const Indices some = h.indices(st::List<std::string_view>(names, count));
+    const Indices some = h.indices(st::List<std::string_view>(names));
     out.insert(out.end(), some.begin(), some.end());
   }
   return out;
 }
 
-nb::object name_at(const Hierarchy& h, std::int32_t node) {
-  if (node < 0) return nb::none();
-  return labelled_name(h.nodes()[static_cast<std::size_t>(node)], h.label(node));
-}
+// Names as Python objects. Each is made once: the common ancestors of many pairs are few.
+struct NameCache {
+  const Hierarchy& h;
+  std::unordered_map<std::int32_t, nb::object> made{{-1, nb::none()}};
 
-NameList names_at(const Hierarchy& h, const Indices& nodes) {
-  nb::list out;
-  for (const std::int32_t node : nodes) out.append(name_at(h, node));
-  return out;
-}
+  nb::object name(std::int32_t node) {
+    nb::object& out = made[node];
+    if (!out) out = labelled_name(h.nodes()[static_cast<std::size_t>(node)], h.label(node));
+    return out;
+  }
+  NameList names(const Indices& nodes) {
+    nb::list out;
+    for (const std::int32_t node : nodes) out.append(name(node));
+    return out;
+  }
+};
+
+NameList names_at(const Hierarchy& h, const Indices& nodes) { return NameCache{h}.names(nodes); }
 
 using Relatives = std::vector<std::string> (Hierarchy::*)(std::string_view) const;
 
@@ -107,16 +123,17 @@ AnyResult common_ancestor(const Hierarchy& h, GivenNodeList a, GivenNodeList b, 
   const NodePairs pairs{"lowest_common_ancestor", h, a, b, by_index};
   const auto found =
       pairs.run([&](const auto& x, const auto& y) { return h.lowest_common_ancestor(x, y); });
-  if (pairs.is_one()) return by_index ? nb::cast(found[0]) : name_at(h, found[0]);
+  if (pairs.is_one()) return by_index ? nb::cast(found[0]) : NameCache{h}.name(found[0]);
   return by_index ? array_like(a, b, found) : nb::object(names_at(h, found));
 }
 
 AnyResult common_ancestors(const Hierarchy& h, GivenNodeList a, GivenNodeList b, bool by_index) {
   const NodePairs pairs{"lowest_common_ancestors", h, a, b, by_index};
+  NameCache cache{h};
   nb::list out;
   for (const Indices& found :
        pairs.run([&](const auto&x, const auto&y) { return h.lowest_common_ancestors(x, y); })) {
-    out.append(by_index ? nb::cast(found) : nb::object(names_at(h, found)));
+    out.append(by_index ? nb::cast(found) : nb::object(cache.names(found)));
   }
   return pairs.is_one() ? nb::object(out[0]) : nb::object(out);
 }
@@ -157,7 +174,7 @@ ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
   nb::list out;
   for (const auto& [name, score] : unlocked(
            [&, name = node.text("most_similar")] { return h->most_similar(name, k, options); })) {
-    out.append(nb::make_tuple(name_at(*h, h->index(name)), score));
+    out.append(nb::make_tuple(labelled_name(name, h->label(h->index(name))), score));
   }
   return out;
 }
@@ -274,7 +291,7 @@ std::vector<std::string> names_in(const char* op, nb::handle nodes) {
 }
 
 nb::object labelled_name(const std::string& name, const std::string& label) {
-  if (&label == &name || label == name) return nb::cast(name);
+  if (label == name) return nb::cast(name);
   return nb::module_::import_("spiraltorch.hierarchy").attr("NodeName")(name, label);
 }
 

@@ -5,6 +5,7 @@
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
+#include <memory>
 #include <spiraltorch/hierarchy/hierarchy.hpp>
 #include <string>
 #include <utility>

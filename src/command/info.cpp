@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <memory>
+#include <sstream>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
@@ -100,7 +102,12 @@ const char* kind_of_output(std::string_view start) {
   for (const auto& [mark, kind] : kMarks) {
     if (start.find(mark) != std::string_view::npos) return kind;
   }
-  return nullptr;
+  // word2vec's format: "nodes dim", then lines of a name and dim numbers.
+  std::istringstream lines{std::string(start)};
+  std::int64_t nodes = 0, dim = 0;
+  std::string line;
+  if (!(lines >> nodes >> dim) || lines.get() != '\n' || !std::getline(lines, line)) return nullptr;
+  return dim > 1 && std::ranges::count(line, ' ') == dim ? "vectors" : nullptr;
 }
 
 template <class Read>

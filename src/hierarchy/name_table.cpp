@@ -56,6 +56,9 @@ std::vector<std::int32_t> NameTable::find_all(std::span<const std::string_view> 
     for (std::size_t i = 0; i < count; ++i) {
       __builtin_prefetch(names_.data() + std::max(0, slots_[hashes[i] & mask].id));
     }
+    for (std::size_t i = 0; i < count && !names_.empty(); ++i) {
+      __builtin_prefetch((*this)[std::max(0, slots_[hashes[i] & mask].id)].data());
+    }
     for (std::size_t i = 0; i < count; ++i) {
       out[first + i] = slots_[probe(names[first + i], hashes[i])].id;
     }

@@ -69,9 +69,11 @@ NodeIds NodeGraph::lowest(NodeIds nodes) const {
 NodeIds NodeGraph::lowest_common_ancestors(List<std::int32_t> nodes) const {
   NodeIds common;
   if (nodes.size() == 2 && !has_cycle()) {
-    Steps scratch[2];
-    meet(nodes[0], nodes[1], scratch, [&](auto top, auto) { common.push_back(top); });
-    return common.size() < 2 ? common : lowest(common);
+    meet(nodes[0], nodes[1], [&](auto top, auto) {
+      const auto is_below = [&](std::int32_t lower) { return is_ancestor(top, lower); };
+      if (std::ranges::none_of(common, is_below)) common.push_back(top);
+    });
+    return common;
   }
   common = reach(parents, nodes[0]);
   for (const std::int32_t node : nodes.subspan(1)) {

@@ -7,10 +7,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/index.hpp"
 #include "base/lazy.hpp"
+#include "base/per_thread.hpp"
 #include "hierarchy/ancestors.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
@@ -66,7 +68,7 @@ class NodeGraph {
   /// Calls `visit(ancestor, edges from a to b through it)` for common ancestors, deepest first, and
   /// returns the Jaccard index of the two sets of ancestors. Skips some that cannot be the best.
   template <class Visit>
-  double meet(std::int32_t a, std::int32_t b, Steps (&scratch)[2], Visit visit) const {
+  double meet(std::int32_t a, std::int32_t b, Visit visit) const {
     const Place &x = (*this)[a], &y = (*this)[b];
     if (x.merge < 0 && y.merge < 0) {
       const std::int32_t top = meet_in_forest(a, b);
@@ -75,7 +77,7 @@ class NodeGraph {
       visit(top, edges);
       return (depth + 1.0) / (depth + 1.0 + edges);
     }
-    auto& [left, right] = scratch;
+    auto& [left, right] = per_thread<std::pair<Steps, Steps>>();
     climb(a, left);
     climb(b, right);
     double common = 0;

@@ -1,5 +1,6 @@
 // Decides which node of an older version each node of a newer one is, for `diff` and `extend`.
 #include <map>
+#include <set>
 #include <unordered_map>
 
 #include "hierarchy/hierarchy_builder.hpp"
@@ -121,13 +122,18 @@ class Matcher {
       if (old_of_[at(child)] < 0) continue;
       for (const std::int32_t old : before.parents.row(old_of_[at(child)])) ++votes[old];
     }
-    for (const auto& [old, count] : votes) {
-      const std::int32_t up = after[node].up, old_up = before[old].up;
-      const bool has_stayed = up < 0 ? old_up < 0 : old_up >= 0 && old_of_[at(up)] == old_up;
-      const bool has_most =
-          2 * count > std::max(before.children.size(old), after.children.size(node));
-      if (has_most && (count > 1 || has_stayed) && is_free(old, node)) join(old, node);
-    }
+    std::erase_if(votes, [&](const auto& vote) { return !is_free(vote.first, node); });
+    if (votes.empty()) return;
+    const auto old = std::ranges::max_element(votes, {}, [](auto& v) { return v.second; })->first;
+    std::set<std::string_view> labels;
+    for (const auto child : before.children.row(old)) labels.insert(short_label(older_, child));
+    const auto same = std::ranges::count_if(after.children.row(node), [&](std::int32_t child) {
+      return labels.contains(short_label(newer_, child));
+    });
+    const std::int32_t up = after[node].up, old_up = before[old].up;
+    const bool has_stayed = up < 0 ? old_up < 0 : old_up >= 0 && old_of_[at(up)] == old_up;
+    const bool has_most = 2 * same > std::max(before.children.size(old), after.children.size(node));
+    if (has_most && (same > 1 || has_stayed)) join(old, node);
   }
 
   const Hierarchy &older_, &newer_;

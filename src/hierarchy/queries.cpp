@@ -84,20 +84,18 @@ std::vector<NodeIds> Hierarchy::lowest_common_ancestors(Indices a, Indices b) co
 }
 
 NodeIds Hierarchy::lowest_common_ancestor(Indices a, Indices b) const {
-  NodeGraph::Steps scratch[2];
-  const auto query = [&](const NodeGraph& graph, auto x, auto y) {
+  const auto query = [](const NodeGraph& graph, auto x, auto y) {
     std::int32_t first = -1;
-    graph.meet(x, y, scratch, [&](auto top, auto) { first = first < 0 ? top : first; });
+    graph.meet(x, y, [&](auto top, auto) { first = first < 0 ? top : first; });
     return first;
   };
   return query_pairs<std::int32_t>("lowest_common_ancestor", *this, a, b, query);
 }
 
 std::vector<double> Hierarchy::distance(Indices a, Indices b) const {
-  NodeGraph::Steps scratch[2];
-  const auto query = [&](const NodeGraph& graph, auto x, auto y) {
+  const auto query = [](const NodeGraph& graph, auto x, auto y) {
     double least = std::numeric_limits<double>::infinity();
-    graph.meet(x, y, scratch, [&](auto, double edges) { least = std::min(least, edges); });
+    graph.meet(x, y, [&](auto, double edges) { least = std::min(least, edges); });
     return least;
   };
   return query_pairs<double>("distance", *this, a, b, query);

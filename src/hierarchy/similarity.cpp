@@ -47,9 +47,9 @@ class Measure {
     return a == b ? 1.0 : 2 * content(top) / (content(a) + content(b));
   }
 
-  double operator()(std::int32_t a, std::int32_t b) {
+  double operator()(std::int32_t a, std::int32_t b) const {
     double best = 0;
-    const double jaccard = graph.meet(a, b, scratch_, [&](std::int32_t top, std::int32_t edges) {
+    const double jaccard = graph.meet(a, b, [&](std::int32_t top, std::int32_t edges) {
       best = std::max(best, through(top, edges, a, b));
     });
     return method_ == kJaccard ? jaccard : best;
@@ -63,7 +63,6 @@ class Measure {
   }
 
   Method method_;
-  NodeGraph::Steps scratch_[2];
 };
 
 // Best-first search downwards from every ancestor: a node is first reached with its similarity.
@@ -95,7 +94,7 @@ Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, 
   return out;
 }
 
-Scored rank_similar(Measure& measure, std::int32_t node, std::size_t k, bool leaves,
+Scored rank_similar(const Measure& measure, std::int32_t node, std::size_t k, bool leaves,
                     const NodeIds& candidates) {
   Scored out;
   for (const std::int32_t other : candidates) {
@@ -117,7 +116,7 @@ double Hierarchy::similarity(std::string_view a, std::string_view b,
 }
 
 std::vector<double> Hierarchy::similarity(Indices a, Indices b, std::string_view method) const {
-  Measure measure("similarity", *this, method);
+  const Measure measure("similarity", *this, method);
   const auto query = [&](const NodeGraph&, auto x, auto y) { return measure(x, y); };
   return query_pairs<double>("similarity", *this, a, b, query);
 }
@@ -125,7 +124,7 @@ std::vector<double> Hierarchy::similarity(Indices a, Indices b, std::string_view
 std::vector<std::pair<std::string, double>> Hierarchy::most_similar(
     std::string_view node, std::int64_t k, const SimilarOptions& options) const {
   require(k >= 1, Errc::invalid_value, "most_similar", "k must be at least 1");
-  Measure measure("most_similar", *this, options.method);
+  const Measure measure("most_similar", *this, options.method);
   const Scored found =
       !options.among && measure.has_best_ancestor()
           ? search_similar(measure, index(node), at(k), options.leaves)

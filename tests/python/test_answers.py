@@ -229,7 +229,9 @@ def test_labels_beside_names(tmp_path):
         assert one.labels == ["Animals", "Dogs", "Dup", "Dup"]
         assert one.label(2) == one.label("Dogs") == "Dogs" and one.index("Dogs") == 1
         assert [one.label(name) for name, _ in one.nearest("Animals", 3)].count("Dup") == 2
-        with pytest.raises(IndexError, match="'Dup', a label that several nodes have.*'3', '4'"):
+        with pytest.raises(
+            IndexError, match="'Dup' is a label that several nodes have.*'3' .*'4' "
+        ):
             one.nearest("Dup")
     composed = asked([("caf\u00e9", "b")])
     assert "cafe\u0301" in composed and composed.index("cafe\u0301") == 0

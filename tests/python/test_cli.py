@@ -212,7 +212,6 @@ def test_tune_takes_a_device(tmp_path):
         (["embed"], 2, "edges"),
         (["fly"], 2, "fly"),
         ([], 2, "command"),
-        (["embed", "{mammals}"], 2, "--out"),
         (["embed", "{mammals}", "--out", "x", "--dim", "two"], 2, "two"),
         (["embed", "{mammals}", "--out", "x", "--dim", "0"], 2, "dim"),
         (["embed", "{mammals}", "--out", "x", "--manifold", "torus"], 2, "torus"),
@@ -386,7 +385,7 @@ def test_a_table_becomes_a_picture_by_one_command(tmp_path):
     (tmp_path / "tree.csv").write_text("a,b\n")
     (tmp_path / "tree.html").mkdir()
     refused = command("view", "tree.csv", cwd=tmp_path)
-    assert refused.returncode == 1 and "which exists" in refused.stderr
+    assert refused.returncode == 1 and "exists and was not written" in refused.stderr
 
 
 def test_columns_and_a_second_embedding_in_a_picture(trained, tmp_path, root):
@@ -470,7 +469,7 @@ def test_labels_stand_beside_names(tmp_path):
 
 
 def test_a_table_is_no_embedding(mammals, tmp_path):
-    done = command("nearest", mammals, "dog.n.01")
+    done = command("parents", mammals, "dog.n.01", "--infer")
     assert done.returncode == 1 and "is not an embedding" in done.stderr
     assert done.stderr.count("\n") == 1
 

@@ -31,6 +31,7 @@ from spiraltorch.search import Index
 E = {"embedding": "e.safetensors"}
 OUT = {"--out": "o.safetensors"}
 WITH = {"--with": "names.csv"}
+TREE = {"embedding": "tree.csv", **WITH}
 QUERY = {**E, "name": "n5", "--edges": "tree.csv", **WITH}
 
 # A valid call with every argument that names a file. Those that do not exist yet are outputs.
@@ -38,9 +39,12 @@ CALLS = {
     "embed": {"edges": "tree.csv", "--resume": "e.safetensors", **OUT, **WITH},
     "extend": {**E, "edges": "grown.csv", "--before": "before.csv", **OUT, **WITH},
     "eval": {**E, "edges": "tree.csv", "--links": "links.csv", **WITH},
-    "nearest": {**E, "name": "n5"},
+    **dict.fromkeys(["nearest", "siblings", "path", "find", "similar"], TREE | {"name": "n5"}),
+    **dict.fromkeys(["is-ancestor", "distance", "similarity"], TREE | {"--pairs": "links.csv"}),
+    "diff": {"old": "tree.csv", "new": "grown.csv", "--view": "o.html", **WITH},
+    "info": {"file": "tree.csv", **WITH},
     **dict.fromkeys(["parents", "ancestors", "children", "descendants"], QUERY),
-    "common": {**QUERY, "other": "n6"},
+    "common": {**E, "--pairs": "links.csv", "--edges": "tree.csv", **WITH},
     "export": {**E, "out": "o.csv"},
     "view": {
         **E, "--edges": "tree.csv", "--table": "notes.csv", "--text": "note",

@@ -175,6 +175,10 @@ def test_a_parameter_has_an_effect_or_warns(estimator, mode):
         "handle_unknown": "parent",
         "random_state": 5,
         "method": "construct",
+        "sparse_output": False,
+        "target_type": "binary",
+        "smooth": 2.0,
+        "cv": 3,
     }
 
     def result(**options):

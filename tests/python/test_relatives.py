@@ -192,9 +192,9 @@ def test_the_command_line_asks_the_same(root, trained):
     for arguments, want in (
         (("parents", path, dog, "-k", 3), e.closest_parents(dog, 3)),
         (("ancestors", path, dog, "--edges", tree), e.ancestors(dog, h)),
-        (("children", path, dog), e.children(dog)),
-        (("descendants", path, dog), e.descendants(dog)),
-        (("common", path, dog, cat), e.lowest_common_ancestor(dog, cat)),
+        (("children", path, dog, "--infer"), e.children(dog)),
+        (("descendants", path, dog, "--infer"), e.descendants(dog)),
+        (("common", path, dog, cat, "--infer"), e.lowest_common_ancestor(dog, cat)),
     ):
         shown = command(*arguments)
         assert shown.returncode == 0, shown.stderr
@@ -204,5 +204,5 @@ def test_the_command_line_asks_the_same(root, trained):
     for words in (("ancestors", path, "dog.n"), ("common", path, cat, "dog.n")):  # Tab
         assert command("__complete", *words).stdout.split() == [dog]
     refused = command("ancestors", path, dog, "--reverse")
-    assert refused.returncode == 2 and "without --edges" in refused.stderr
+    assert refused.returncode == 2 and "expected --edges" in refused.stderr
     assert "did you mean" in command("common", path, dog, "cat.n.02").stderr

@@ -29,7 +29,18 @@ ROWS = np.array([["dog"], ["cat"], ["trout"], ["eel"], ["dog"]], dtype=object)
 
 
 @parametrize_with_checks(
-    [HierarchyEncoder(dim=2), HierarchyEncoder(dim=2, handle_unknown="origin")]
+    [
+        HierarchyEncoder(dim=2),
+        HierarchyEncoder(dim=2, handle_unknown="origin"),
+        HierarchyEncoder(method="ancestors"),
+        HierarchyEncoder(method="target", smooth=1.0, cv=2),
+    ],
+    expected_failed_checks=lambda encoder: dict.fromkeys(
+        ["check_transformer_general", "check_transformer_data_not_an_array"]
+        if encoder.method == "target"
+        else [],
+        "fit_transform is cross-fitted",
+    ),
 )
 def test_what_scikit_learn_asks_of_every_estimator(estimator, check):
     check(estimator)

@@ -98,7 +98,8 @@ def in_a_copy(files, tmp_path, monkeypatch):
 @pytest.mark.parametrize("kind", ["hierarchy", "embedding"])
 def test_options_of_the_view(kind, has_columns):
     shown = GRAPH if kind == "hierarchy" else HierarchyEmbedding.load("e.safetensors")
-    values = dict.fromkeys(["link", "image", "text", "colour"], "note") | {"size": "size"}
+    values = dict.fromkeys(["link", "image", "text", "colour", "color"], "note")
+    values |= {"size": "size", "marks": {"n5": "new"}}
     values |= {"title": "Tree", "table": "notes.csv", "hierarchy": GRAPH, "beside": shown}
     signature = shown.view_html.__doc__.splitlines()[0]
     names = re.findall(r"(\w+): ", signature)
@@ -115,6 +116,7 @@ def test_options_of_the_view(kind, has_columns):
 E = {"embedding": "e.safetensors"}
 EMBED = {"edges": "tree.csv", "--out": "o", **QUICK}
 TRAIN = {"table": "shop.csv", "--text": "name", "--label": "group,type", "--out": "o"}
+TREE = {"embedding": "tree.csv"}
 QUERIES = [{**E, "name": "n5"}, {**E, "name": "n5", "--edges": "tree.csv"}]
 
 # Valid calls, one for each mode of a command.
@@ -133,6 +135,12 @@ CALLS = {
     ],
     "nearest": QUERIES[:1],
     **dict.fromkeys(["parents", "ancestors", "children", "descendants"], QUERIES),
+    **dict.fromkeys(["siblings", "path", "similar"], [QUERIES[0], TREE | {"name": "n5"}]),
+    **dict.fromkeys(["distance", "similarity"], [QUERIES[0] | {"other": "n9"}]),
+    "is-ancestor": [E | {"--pairs": "links.csv"}],
+    "find": [TREE | {"name": "n1"}],
+    "diff": [{"old": "tree.csv", "new": "grown.csv"}],
+    "info": [{"file": "tree.csv"}, {"file": "e.safetensors"}],
     "common": [query | {"other": "n6"} for query in QUERIES],
     "export": [{**E, "out": f"o.{extension}"} for extension in ("npy", "csv", "txt", "jsonl")],
     "view": [{"embedding": "tree.csv"}, E, E | {"--edges": "tree.csv"}],
@@ -166,6 +174,8 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--head": "tree", "--ngrams": "20", "--threshold": "1", "--top": "2", "--why": "1",
     "--subtree": "dog.n.01", "--checkpoint-seconds": "5", "--space": "_", "--suspects": "-1",
     "--before": "links.csv", "--database": "absent",
+    "--pairs": "links.csv", "--among": "leaves", "--view": "o.html",
+    ("similar", "--method"): "path", ("similarity", "--method"): "path",
     ("embed", "--objective"): "papers", ("train", "--dim"): "32",
 }  # fmt: skip
 
@@ -188,6 +198,7 @@ def is_silent(call, name):
     return name in SILENT or {
         "--guard-formulas": out.endswith(".csv"),
         "--space": out.endswith(".txt"),
+        "--infer": "--edges" in call,  # which implies it
         "--allow-removal": "--add" not in call,
         "--objective": "--goal" not in call and "--resume" not in call,
     }.get(name, False)

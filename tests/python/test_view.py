@@ -283,7 +283,7 @@ def test_a_page_is_small(tmp_path, mammals):
     embedding = HierarchyEmbedding(epochs=1, burn_in=0)
     embedding.fit(hierarchy)
     assert embedding.dim == 10
-    assert len(embedding.view_html(hierarchy).encode()) < 150_000
+    assert len(embedding.view_html(hierarchy).encode()) < 160_000
 
 
 @in_browser

@@ -1,0 +1,136 @@
+"""`diff`, and how it and `extend` match the nodes of two versions."""
+
+import csv
+import io
+import pickle
+import random
+
+import pytest
+
+from spiraltorch.hierarchy import Hierarchy
+
+LEVELS = [
+    "Shop,Clothing,Men,Shoes",
+    "Shop,Clothing,Men,Other",
+    "Shop,Clothing,Women,Hats",
+    "Shop,Clothing,Women,Other",
+    "Shop,Sports,Balls,Other",
+    "Shop,Sports,Balls,Golf",
+]
+
+
+@pytest.fixture(params=["levels", "paths as names"])
+def without_ids(request, tmp_path):
+    def read(rows):
+        if request.param == "levels":
+            (tmp_path / "t.csv").write_text("\n".join(["level1,level2,level3,level4", *rows]))
+            return Hierarchy.read(tmp_path / "t.csv")
+        paths = [row.strip(",").split(",") for row in rows]
+        edges = [(" > ".join(p[: i + 1]), " > ".join(p[:i])) for p in paths for i in range(len(p))]
+        return Hierarchy.from_edges(list(dict.fromkeys(edges)))
+
+    return read
+
+
+def changes(diff):
+    found = diff.to_dict()
+    return {
+        kind: [c["path"] or c["old_path"] for c in some] for kind, some in found.items() if some
+    }
+
+
+def replaced(old, new):
+    return [row.replace(old, new) for row in LEVELS]
+
+
+@pytest.mark.parametrize(
+    "rows, expected",
+    [
+        (LEVELS[::-1], {}),
+        ([*LEVELS, "Shop,Clothing,Women,Shoes"], {"added": ["Shop > Clothing > Women > Shoes"]}),
+        (LEVELS[:3] + LEVELS[4:], {"removed": ["Shop > Clothing > Women > Other"]}),
+        (replaced("Clothing,Men", "Sports,Men"), {"moved": ["Shop > Sports > Men"]}),
+        (replaced("Men,Shoes", "Women,Shoes"), {"moved": ["Shop > Clothing > Women > Shoes"]}),
+        (replaced(",Men,", ",Gents,"), {"renamed": ["Shop > Clothing > Gents"]}),
+        (replaced("Shop", "Store"), {"renamed": ["Store"]}),
+        (
+            [row.replace("Women", "Ladies") for row in replaced(",Men,", ",Gents,")],
+            {"renamed": ["Shop > Clothing > Gents", "Shop > Clothing > Ladies"]},
+        ),
+        (
+            replaced("Golf", "Polo"),
+            {
+                "added": ["Shop > Sports > Balls > Polo"],
+                "removed": ["Shop > Sports > Balls > Golf"],
+            },
+        ),
+    ],
+)
+def test_nodes_without_ids_are_matched_by_path_then_label(without_ids, rows, expected):
+    diff = without_ids(LEVELS).diff(without_ids(rows))
+    assert changes(diff) == expected and bool(diff) == bool(expected)
+
+
+def test_extend_keeps_a_node_beside_a_new_namesake_and_follows_a_move(without_ids):
+    embedding = without_ids(LEVELS).embed(dim=5)
+    before = embedding["Men > Shoes"].tolist()
+    growth = embedding.extend(without_ids([*LEVELS, "Shop,Clothing,Women,Shoes"]))
+    assert (len(growth.added), growth.removed, growth.moved) == (1, [], [])
+    assert embedding["Men > Shoes"].tolist() == before
+    embedding = without_ids(LEVELS).embed(dim=5)
+    growth = embedding.extend(without_ids(replaced("Clothing,Men", "Sports,Men")))
+    assert (growth.added, growth.removed, len(growth.moved)) == ([], [], 3)
+
+
+def table(path, nodes):
+    rows = [f"{i},{p},{name}" for i, (name, above) in nodes.items() for p in above or [""]]
+    path.write_text("\n".join(["id,parent_id,name", *rows]))
+    return Hierarchy.read(path)
+
+
+@pytest.mark.parametrize("seed", range(15))
+def test_nodes_with_ids_are_compared_as_sets_are(seed, tmp_path):
+    rng = random.Random(seed)
+
+    def node(ids, i):
+        above = [j for j in ids if j < i]
+        return f"Name {rng.randrange(12)}", rng.sample(
+            above, min(len(above), rng.choice([1, 1, 2]))
+        )
+
+    old = {i: node(range(1, 40), i) for i in range(1, 40)}
+    ids = [i for i in range(1, 45) if rng.random() < 0.9]
+    new = {i: old[i] if i in old and rng.random() < 0.7 else node(ids, i) for i in ids}
+    new = {i: (name, [p for p in above[::-1] if p in new]) for i, (name, above) in new.items()}
+    diff = table(tmp_path / "old.csv", old).diff(table(tmp_path / "new.csv", new))
+    both = old.keys() & new.keys()
+    assert set(map(int, diff.added)) == new.keys() - both
+    assert set(map(int, diff.removed)) == old.keys() - both
+    assert set(map(int, diff.moved)) == {i for i in both if set(old[i][1]) != set(new[i][1])}
+    assert set(map(int, diff.renamed)) == {i for i in both if old[i][0] != new[i][0]}
+
+
+def test_a_diff_as_text_json_and_csv(tmp_path):
+    old = {1: ("Shop", []), 2: ("Toys", [1]), 3: ("Kites", [2]), 4: ("Maps", [1])}
+    new = {1: ("Shop", []), 2: ("Toys", [1]), 3: ('Big "kites"', [1]), 5: ("Dolls", [2])}
+    table(tmp_path / "new.csv", new)
+    diff = pickle.loads(pickle.dumps(table(tmp_path / "old.csv", old).diff(tmp_path / "new.csv")))
+    assert repr(diff) == "HierarchyDiff(1 added, 1 removed, 1 moved, 1 renamed)"
+    assert str(diff).splitlines() == [
+        "added    Shop > Toys > Dolls (5)",
+        'moved    Shop > Big "kites" (3): from Toys (2) to Shop (1)',
+        "removed  Shop > Maps (4)",
+        'renamed  Shop > Big "kites" (3): was Kites',
+    ]
+    moved = {"name": "3", "label": 'Big "kites"', "path": 'Shop > Big "kites"', "parents": ["1"]}
+    moved |= {"old_name": "3", "old_label": "Kites", "old_path": "Shop > Toys > Kites"}
+    assert diff.to_dict()["moved"] == [moved | {"old_parents": ["2"]}]
+    rows = list(csv.DictReader(io.StringIO(diff.to_csv())))
+    assert rows[1] == moved | {"change": "moved", "parents": "1", "old_parents": "2"}
+
+
+def test_versions_with_cycles_are_compared():
+    cycle = [("a", "b"), ("b", "a")]
+    assert Hierarchy.from_edges(cycle).diff(Hierarchy.from_edges([*cycle, ("c", "a")])).added == [
+        "c"
+    ]

@@ -1,0 +1,63 @@
+// Exact queries, similarity and diff, with values worked out from their definitions.
+#include <cmath>
+
+#include "check_error.hpp"
+#include "spiraltorch/embed/construction.hpp"
+#include "spiraltorch/hierarchy.hpp"
+
+using namespace spiraltorch;
+
+namespace {
+
+using Names = std::vector<std::string>;
+
+Hierarchy pets() {
+  return Hierarchy::from_edges({{"mammal", "animal"},
+                                {"pet", "animal"},
+                                {"dog", "mammal"},
+                                {"dog", "pet"},
+                                {"cat", "mammal"},
+                                {"cat", "pet"},
+                                {"pug", "dog"},
+                                {"oak", "plant"}});
+}
+
+}  // namespace
+
+TEST_CASE("relatives in a graph with several parents and roots") {
+  const Hierarchy h = pets();
+  CHECK(h.ancestors("pug") == Names{"dog", "mammal", "pet", "animal"});
+  CHECK(h.path_text(h.index("animal>pet > dog")) == "animal > mammal > dog");
+  CHECK(h.lowest_common_ancestors("pug", "cat") == Names{"mammal", "pet"});
+  CHECK(h.lowest_common_ancestors({"pug", "cat", "pet"}) == Names{"pet"});
+  CHECK(h.lowest_common_ancestor("pug", "oak") == std::nullopt);
+  CHECK(h.distance("pug", "cat") == 3);
+  CHECK(h.similarity("pug", "cat") == doctest::Approx(4.0 / 7));
+  CHECK(h.most_similar("cat", 5, {.leaves = true}).front().first == "pug");
+  const HierarchyEmbedding e = embed_hierarchy(h, {.dim = 5});
+  CHECK(e.similarity("pug", "cat", "path") == 0.25);
+  CHECK(e.most_similar("cat") == h.most_similar("cat"));
+}
+
+TEST_CASE("queries over arrays of indices") {
+  const Hierarchy h = pets();
+  const auto one = h.indices({"pet"}), many = h.indices(Names{"pug", "pet", "oak"});
+  CHECK(h.is_ancestor(one, many) == std::vector<std::uint8_t>{1, 0, 0});
+  CHECK(h.lowest_common_ancestor(one, many) == std::vector<std::int32_t>{one[0], one[0], -1});
+  CHECK(h.distance(many, one) == std::vector<double>{2, 0, INFINITY});
+}
+
+TEST_CASE("a hierarchy that was moved from has no nodes to query") {
+  Hierarchy h = pets();
+  const Hierarchy other = std::move(h);
+  CHECK(!h.contains("animal > pet"));  // NOLINT(bugprone-use-after-move)
+  CHECK(h.problems().empty());
+  CHECK(h.diff(other).added.size() == 8);
+}
+
+TEST_CASE("a moved subtree is one change") {
+  const auto before = Hierarchy::from_edges({{"a", "root"}, {"b", "root"}, {"c", "a"}, {"d", "c"}});
+  const auto after = Hierarchy::from_edges({{"a", "root"}, {"b", "root"}, {"c", "b"}, {"d", "c"}});
+  CHECK(before.diff(after).text() == "moved    root > b > c: from a to b\n");
+  CHECK(before.diff(before).empty());
+}
