@@ -60,7 +60,7 @@ def pairwise(h: Hierarchy) -> None:
         "lowest_common_ancestor": common,
     }
     # NetworkX checks the whole graph for cycles before its first result; that is not counted.
-    results = nx.all_pairs_lowest_common_ancestor(down, few[:1] + few)
+    results = nx.all_pairs_lowest_common_ancestor(down, [(names[0], names[0]), *few])
     next(results)
     for name, (networkx, rustworkx) in peers.items():
         seconds, theirs = timed(networkx)
@@ -79,24 +79,28 @@ def pairwise(h: Hierarchy) -> None:
     gc.unfreeze()
 
 
+def table(kind: str, parents: list[int]) -> list[str]:
+    below = list(enumerate(parents))[1:]
+    if kind == "ids":
+        return ["id,parent_id,name", "0,,Root", *(f"{i},{p},Node {i}" for i, p in below)]
+    if kind == "names":
+        return ["child,parent", *(f"n{i},n{p}" for i, p in below)]
+    paths = ["Root"]  # ten nodes share each label
+    for i, p in below:
+        paths.append(f"{paths[p]} > n{i % (len(parents) // 10)}")
+    return ["path", *paths]
+
+
 def diff(parents: Any) -> None:
     rng, size = np.random.default_rng(1), len(parents)
     changed = parents.copy()
     moved = rng.choice(np.arange(1000, size), 1000, replace=False)
     changed[moved] = rng.integers(1000, size=1000)
-    rows = {
-        "ids": ("id,parent_id,name", lambda i, p: f"{i},{p if p >= 0 else ''},Node {i}"),
-        "names": ("child,parent", lambda i, p: f"n{i},{f'n{p}' if p >= 0 else ''}"),
-    }
-    paths = ["Root"]  # the same thousand labels all over the tree
-    for i, parent in enumerate(parents[1:].tolist(), 1):
-        paths.append(f"{paths[parent]} > n{i % 1000}")
-    rows["paths"] = ("path", lambda i, p: f"{paths[p]} > n{i % 1000}" if p >= 0 else "Root")
-    for kind, (header, row) in rows.items():
+    for kind in ("ids", "names", "paths"):
         with tempfile.TemporaryDirectory() as folder:
             paths = [pathlib.Path(folder, name) for name in ("old.csv", "new.csv")]
             for path, version in zip(paths, (parents, changed), strict=True):
-                path.write_text("\n".join([header, *map(row, range(size), version.tolist())]))
+                path.write_text("\n".join(table(kind, version.tolist())))
             reading, (old, new) = timed(lambda: [Hierarchy.read(p) for p in paths])  # noqa: B023
         seconds, found = timed(lambda: old.diff(new))  # noqa: B023
         print(f"  diff by {kind}: {seconds:.2f} s, reading both {reading:.2f} s; {found!r}")

@@ -92,7 +92,12 @@ Json table_facts(const std::string& path, const ReadOptions& reading) {
 const char* kind_of_output(std::string_view start) {
   constexpr std::pair<std::string_view, const char*> kMarks[]{
       {"content=\"SpiralTorch\"", "interactive view"},
+      {"<!DOCTYPE html", "HTML page"},
       {"<svg", "SVG image"},
+      {"\x80\x04\x95", "pickle"},
+      {"\x80\x05\x95", "pickle"},
+      {"\"planner_version\":", "top-k tuning table"},
+      {"\"use_2ce\":", "top-k plan"},
       {"\x93NUMPY", "NumPy array"},
       {"spiraltorch.shards/", "sharded embedding"},
       {",x0,", "vectors"},

@@ -87,21 +87,24 @@ NodeIds nodes_at_path(const Hierarchy& h, std::string_view path) {
             "' is a label that several nodes have; use the id or path of one: ", list));
 }
 
-std::string lower_case(std::string_view name) {
+// Lower case, with blanks between words and without a plural s.
+std::string search_form(std::string_view name) {
   std::string out;
   for (const std::uint32_t code : decode_utf8("find", composed(name))) {
     append_utf8(out, code == '_' || code == '-' ? ' ' : small_code_point(code));
   }
+  if (out.size() > 3 && out.back() == 's') out.pop_back();
   return out;
 }
+
+constexpr int kWordStart = 2, kInsideWord = 100;
 
 // Lower is better: the same text or its first words, then the start of any word, typos, and last
 // the inside of a word. -1 for no match.
 int match_rank(const std::string& wanted, const std::string& other, int unlikeness) {
-  constexpr int kInsideWord = 100;
   if (unlikeness == 0 || unlikeness == 1) return unlikeness;
   const std::size_t place = other.find(wanted);
-  if (place == 0 || (place != std::string::npos && other[place - 1] == ' ')) return 2;
+  if (place == 0 || (place != std::string::npos && other[place - 1] == ' ')) return kWordStart;
   if (unlikeness > 0) return unlikeness + 1;
   return place == std::string::npos ? -1 : kInsideWord;
 }
@@ -212,14 +215,14 @@ std::string Hierarchy::path_text(std::int32_t node) const {
 
 std::vector<std::string> Hierarchy::find(std::string_view text, std::int64_t k) const {
   require(k >= 1, Errc::invalid_value, "find", "k must be at least 1");
-  const std::string wanted = lower_case(without_blanks(text));
+  const std::string wanted = search_form(without_blanks(text));
   if (wanted.empty() || !names_) return {};
   NodeIds owners;
   std::vector<std::string> texts;
   const auto add = [&](std::int32_t node, std::string_view name) {
     check_interrupt();
     owners.push_back(node);
-    texts.push_back(lower_case(name));
+    texts.push_back(search_form(name));
   };
   for (std::int32_t node = 0; node < size(); ++node) add(node, short_label(*this, node));
   for (const auto& [other, node] : names_->synonyms()) add(node, names_->others()[other]);
@@ -234,6 +237,8 @@ std::vector<std::string> Hierarchy::find(std::string_view text, std::int64_t k) 
   NodeIds best;
   std::unordered_set<std::int32_t> seen;
   for (const auto& [rank, length, node] : ranked) {
+    const bool is_typo = rank > kWordStart && rank < kInsideWord;
+    if (is_typo && std::get<0>(ranked[0]) == 0) continue;  // the text is spelt correctly
     if (std::ssize(best) < k && seen.insert(node).second) best.push_back(node);
   }
   return names_at(*this, best);

@@ -94,8 +94,8 @@ def test_a_missing_file_is_a_file_not_found_error(call, tmp_path):
     ("call", "message"),
     [
         (
-            lambda: st.HierarchyEmbedding().evaluate_links("tree.csv"),
-            "HierarchyEmbedding.evaluate_links() argument 'test' must be Hierarchy, not str",
+            lambda: st.embed.smallest_exact_dim("tree.csv"),
+            "smallest_exact_dim() argument 'hierarchy' must be Hierarchy, not str",
         ),
         (
             lambda: st.HierarchyEmbedding().fit(),

@@ -85,7 +85,7 @@ def embedding_results(rng, _):
     report = e.report(h)
     name = e.names[9]
     results = [e.evaluate(h), e.evaluate_distances(h), e.nearest_many([name]), e.ancestors(name)]
-    return [*results, report, e.extend(h), events[0]]
+    return [*results, report, e.extend(h), h.diff(h.closure()), events[0]]
 
 
 TOPOS, WAVES = st.OpenTopos(-0.5), st.LanguageWaveEncoder(-0.5, 0.25)

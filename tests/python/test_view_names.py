@@ -69,8 +69,10 @@ def test_labels_are_short_and_leave_a_legend_of_all_roots_free(browser, tmp_path
     legend, labels = browser.run(
         """const g = document.getElementById("disk").getContext("2d"), labels = [];
         g.fillText = (text, x, y) => labels.push([text, x, y]);
-        for (let k = 0; k < 3; ++k) document.getElementById("zoom-in").click();
-        window.spiraltorchView.measure(20, false);
+        for (let k = 0; k < 3; ++k) {
+          window.spiraltorchView.measure(20, false);
+          document.getElementById("zoom-in").click();
+        }
         return [document.getElementById("legend").getBoundingClientRect().toJSON(), labels]"""
     )
     assert any(text.startswith("Shelf") for text, _, _ in labels)
