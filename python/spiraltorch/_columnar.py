@@ -17,7 +17,7 @@ def _library() -> Any:
             return importlib.import_module(name)
         except ImportError:
             continue
-    raise ImportError("install pyarrow or Polars, as the extra spiraltorch[parquet] does")
+    raise ImportError("install pyarrow or Polars, as the extra spiraltorch-cpp[parquet] does")
 
 
 def _as_json(values: Iterable[Any]) -> list[str | None]:

@@ -14,7 +14,7 @@ namespace {
 constinit std::atomic<const ColumnarCodec*> columnar_codec{nullptr};
 
 constexpr std::string_view kNeedsPython =
-    "Parquet and Feather need the Python package: install spiraltorch[parquet] and run "
+    "Parquet and Feather need the Python package: install spiraltorch-cpp[parquet] and run "
     "`python -m spiraltorch`, or use CSV";
 
 }  // namespace

@@ -297,5 +297,13 @@ std::vector<std::string> tokens() {
           "\"children\":",
           "<http://www.w3.org/2004/02/skos/core#broader>",
           " .\n",
+          "&a ",
+          "*a",
+          "<<: ",
+          "---\n",
+          "\"@id\":",
+          "\"@context\":",
+          "00",
+          "-",
           std::string(1, '\0')};
 }

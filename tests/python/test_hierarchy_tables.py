@@ -63,9 +63,10 @@ READ = {
     "outline.txt": CHAIN,
     "term.obo": [("X:2", "X:1")],
     "sheet.xlsx": CHAIN,
+    "table.parquet": CHAIN,
 }
 # What is not read: the message names the cause.
-NAMED = {"excel-ansi.csv": "UTF-8", "table.parquet": "Parquet"}
+NAMED = {"excel-ansi.csv": "UTF-8"}
 
 
 def test_every_file_is_described():

@@ -156,6 +156,7 @@ CALLS = {
 VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.items()} | {
     "--out": "elsewhere", "--resume": "other.safetensors", "--columns": "1,0", "--delimiter": ";",
     "--encoding": "utf-16", "--relation": "part_of", "--format": "obo", "--with": "names.csv",
+    "--layout": "levels",
     "--part": "sheet", "--refine": "all", "--links": "links.csv", "--sample": "3", "-k": "2",
     "--edges": "tree.csv", "--for": "pgvector", "--title": "Tree", "--color": "parent",
     "--size": "parent", "--text": "parent", "--link": "parent", "--image": "parent",

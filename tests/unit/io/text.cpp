@@ -70,7 +70,7 @@ TEST_CASE("formats that are no tables are named, with the way out") {
   const auto check = [](const std::string& content, const std::string& title) {
     const std::string message = tables::failure(content);
     CAPTURE(message);
-    CHECK(message.starts_with("[test] t: got " + title + ", expected a text or a table: "));
+    CHECK(message.starts_with("[test] t: cannot read " + title + ": "));
   };
   check("PAR1\x15", "a Parquet file");
   check("BZh91AY&SY", "a bzip2 file");
