@@ -48,6 +48,9 @@ def pairwise(h: Hierarchy) -> None:
         common = (rx.descendants(rust, x) | {x}) & (rx.descendants(rust, y) | {y})
         return list(common.difference(*map(rust.successor_indices, common)))
 
+    # NetworkX checks the whole graph for cycles before its first result; that is not counted.
+    results = nx.all_pairs_lowest_common_ancestor(down, [(names[0], names[0]), *few])
+    next(results)
     common = (
         lambda: [c for _, c in results],
         lambda: [rust_common(x, y) for x, y in few_rows],
@@ -59,9 +62,6 @@ def pairwise(h: Hierarchy) -> None:
         ),
         "lowest_common_ancestor": common,
     }
-    # NetworkX checks the whole graph for cycles before its first result; that is not counted.
-    results = nx.all_pairs_lowest_common_ancestor(down, [(names[0], names[0]), *few])
-    next(results)
     for name, (networkx, rustworkx) in peers.items():
         seconds, theirs = timed(networkx)
         times = [seconds / PEER_PAIRS, timed(rustworkx)[0] / PEER_PAIRS]
@@ -121,7 +121,7 @@ def nltk_agreement(h: Hierarchy, folder: str) -> None:
     )
     for ours, theirs in (("path", "path_similarity"), ("wu_palmer", "wup_similarity")):
         expected = [getattr(wordnet.synset(a), theirs)(wordnet.synset(b)) for a, b in pairs]
-        error = h.similarity(*np.array(pairs).T, ours) - expected
+        error = h.similarity(rows[:, 0], rows[:, 1], ours, by_index=True) - expected
         same = abs(error) < 1e-12
         print(f"  {ours} equals NLTK's for {same.mean():.2%} of pairs,", end=" ")
         print(f"{same[in_tree].mean():.2%} of {in_tree.sum()} with one path each;", end=" ")

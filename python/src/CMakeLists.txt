@@ -11,7 +11,7 @@ spiraltorch_sources(_core
   "train_copies.cpp train_roundtable.cpp"
   "metrics.cpp train_answers.cpp train_rows.cpp"
   "dataset_table.cpp table_rows.cpp"
-  train_table.cpp embed_construction.cpp embed_growth.cpp hierarchy_queries.cpp
+  train_table.cpp embed_construction.cpp embed_growth.cpp "hierarchy_queries.cpp node_arguments.cpp"
   "embed_guess.cpp embed_points.cpp point_rows.cpp search.cpp"
   "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"

@@ -18,7 +18,7 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "embed_view.hpp"
-#include "hierarchy_queries.hpp"
+#include "node_arguments.hpp"
 #include "progress_end.hpp"
 
 using namespace nb::literals;
@@ -262,4 +262,5 @@ void bind_embed(nb::module_& m) {
   bind_embed_points(m, c);
   bind_embed_exchange(c);
   bind_embed_view(c);
+  bind_hierarchy_queries(m);
 }

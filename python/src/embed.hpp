@@ -28,6 +28,9 @@ void bind_embed_growth(nb::module_& m, nb::class_<st::HierarchyEmbedding>& c);
 /// Its coordinates as an array of float64, pickling and copies.
 void bind_embed_exchange(nb::class_<st::HierarchyEmbedding>& c);
 
+/// The exact queries of `Hierarchy`, which embeddings share in part.
+void bind_hierarchy_queries(nb::module_& m);
+
 /// `Hierarchy.embed` and `smallest_exact_dim`.
 void bind_embed_construction(nb::module_& m);
 nb::type_slots embedding_slots();

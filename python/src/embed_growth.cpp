@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "embed.hpp"
-#include "hierarchy_queries.hpp"
+#include "node_arguments.hpp"
 #include "signatures.hpp"
 
 using namespace nb::literals;

@@ -9,7 +9,7 @@
 
 #include "arrays.hpp"
 #include "embed.hpp"
-#include "hierarchy_queries.hpp"
+#include "node_arguments.hpp"
 
 using namespace nb::literals;
 using st::HierarchyEmbedding;

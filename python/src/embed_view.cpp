@@ -14,7 +14,7 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
-#include "hierarchy_queries.hpp"
+#include "node_arguments.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -32,6 +32,7 @@ struct Shown {
   st::ViewOptions options{};
   std::optional<ArrowArrayStream> rows{};
 
+  // NOLINTNEXTLINE(readability-function-size): a parameter for each keyword
   Shown(Text title, GivenNodes table, Text link, Text image, Text text, const Text& colour,
         Text size, const Text& color, const Marks& marks)
       : options{.title = std::move(title),

@@ -1,5 +1,4 @@
-#include "hierarchy_queries.hpp"
-
+// The exact queries of `Hierarchy`, its `diff`, and the similarity of an embedding's nodes.
 #include <nanobind/ndarray.h>
 #include <nanobind/stl/optional.h>
 #include <nanobind/stl/string_view.h>
@@ -14,6 +13,7 @@
 
 #include "arrays.hpp"
 #include "embed.hpp"
+#include "node_arguments.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -21,16 +21,6 @@ using st::Hierarchy;
 namespace {
 
 using Indices = std::vector<std::int32_t>;
-
-// Arrays convert their elements far faster than iteration does.
-nb::list elements_of(nb::handle nodes) {
-  if (PyList_CheckExact(nodes.ptr())) return nb::borrow<nb::list>(nodes);
-  if (is_one_node(nodes)) return nb::list(nb::make_tuple(nodes));
-  for (const char* method : {"tolist", "to_list", "to_pylist"}) {
-    if (nb::hasattr(nodes, method)) return nb::list(nodes.attr(method)());
-  }
-  return nb::list(nodes);
-}
 
 Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by_index) {
   if (by_index) {
@@ -270,38 +260,6 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
 }
 
 }  // namespace
-
-std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {
-  if (nb::isinstance<Hierarchy>(given)) {  // the call's argument outlives it
-    return {std::shared_ptr<void>(), &nb::cast<const Hierarchy&>(given)};
-  }
-  return std::make_shared<Hierarchy>(
-      nb::cast<Hierarchy>(nb::type<Hierarchy>().attr("read")(given)));
-}
-
-bool is_one_node(nb::handle nodes) {
-  return nb::isinstance<nb::str>(nodes) || nb::isinstance<nb::bytes>(nodes) ||
-         !nb::hasattr(nodes, "__iter__");
-}
-
-std::vector<std::string> names_in(const char* op, nb::handle nodes) {
-  std::vector<std::string> out;
-  for (const nb::handle node : elements_of(nodes)) out.push_back(node_name(op, node));
-  return out;
-}
-
-nb::object labelled_name(const std::string& name, const std::string& label) {
-  if (label == name) return nb::cast(name);
-  return nb::module_::import_("spiraltorch.hierarchy").attr("NodeName")(name, label);
-}
-
-nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values, const char* format) {
-  const auto is_array = [](nb::handle x) { return nb::hasattr(x, "__array__"); };
-  if (is_array(a) || is_array(b)) {
-    return nb::module_::import_("numpy").attr("frombuffer")(values, format).attr("copy")();
-  }
-  return nb::steal(PyMemoryView_FromObject(values.ptr())).attr("cast")(format).attr("tolist")();
-}
 
 void bind_hierarchy_queries(nb::module_& m) {
   auto c = nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>());

@@ -2,7 +2,6 @@
 #include "columnar.hpp"
 #include "dist.hpp"
 #include "filing.hpp"
-#include "hierarchy_queries.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
@@ -38,7 +37,6 @@ NB_MODULE(_core, m) {
   bind_dist_cost(m);
   bind_dist_shards(m);
   bind_filing(m);
-  bind_hierarchy_queries(m);
   bind_hierarchy_view(m);
   bind_command(m);
   install_columnar_codec();

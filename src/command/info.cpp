@@ -135,17 +135,17 @@ Json file_facts(const std::string& path, const ReadOptions& options, Read read) 
 }
 
 void print_facts(const Json& facts) {
-  constexpr std::size_t kKeyWidth = 17, kMostProblems = 50;
+  constexpr std::size_t kKeyWidth = 16, kMostProblems = 50;
   for (const auto& [key, value] : facts.items()) {
     const std::string cell =
         value.is_string() ? value.string() : value.dump({.spaced = true, .repair = true});
     if (value.is_null() || cell.empty() || cell == "[]" || cell == "{}" || key == "problems")
       continue;
-    print(printable(left(key + ' ', kKeyWidth) + cell) + '\n');
+    print(printable(text(left(key, kKeyWidth), ' ', cell)) + '\n');
   }
   const Json* problems = facts.find("problems");
   if (problems == nullptr) return;
-  print(text(left("problems", kKeyWidth), problems->size(),
+  print(text(left("problems", kKeyWidth), ' ', problems->size(),
              problems->size() > kMostProblems ? " (--json lists all)\n" : "\n"));
   for (std::size_t i = 0; i < std::min(kMostProblems, problems->size()); ++i) {
     const Json& problem = problems->at(i);

@@ -5,7 +5,6 @@
 #include <unordered_set>
 #include <utility>
 
-#include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -57,15 +56,6 @@ NodeIds NodeGraph::reach(const NodeRows& links, std::int32_t node) const {
   return out;
 }
 
-NodeIds NodeGraph::lowest(NodeIds nodes) const {
-  NodeIds higher;
-  for (const auto node : nodes) std::ranges::copy(parents.row(node), std::back_inserter(higher));
-  std::ranges::sort(higher);
-  std::erase_if(nodes, [&](std::int32_t node) { return std::ranges::binary_search(higher, node); });
-  std::ranges::sort(nodes, {}, [&](auto node) { return std::pair(-(*this)[node].depth, node); });
-  return nodes;
-}
-
 NodeIds NodeGraph::lowest_common_ancestors(List<std::int32_t> nodes) const {
   NodeIds common;
   if (nodes.size() == 2 && !has_cycle()) {
@@ -81,7 +71,13 @@ NodeIds NodeGraph::lowest_common_ancestors(List<std::int32_t> nodes) const {
     std::ranges::sort(above);
     std::erase_if(common, [&](auto one) { return !std::ranges::binary_search(above, one); });
   }
-  return lowest(common);
+  NodeIds higher;  // the parents of a common ancestor are common ancestors too
+  for (const auto node : common) std::ranges::copy(parents.row(node), std::back_inserter(higher));
+  std::ranges::sort(higher);
+  std::erase_if(common,
+                [&](std::int32_t node) { return std::ranges::binary_search(higher, node); });
+  std::ranges::sort(common, {}, [&](auto node) { return std::pair(-(*this)[node].depth, node); });
+  return common;
 }
 
 std::int32_t NodeGraph::meet_in_forest(std::int32_t a, std::int32_t b) const {
@@ -148,10 +144,6 @@ const NodeIds& NodeGraph::subtree_sizes() const {
     }
     return out;
   });
-}
-
-const NodeGraph& graph_of(const Hierarchy& hierarchy) {
-  return HierarchyCache::of(hierarchy).graph.get([&] { return NodeGraph(hierarchy); });
 }
 
 const NodeGraph& acyclic_graph_of(std::string_view op, const Hierarchy& hierarchy) {

@@ -54,8 +54,7 @@ class NodeGraph {
   }
   /// The node and all that `links` lead to, nearest first.
   [[nodiscard]] NodeIds reach(const NodeRows& links, std::int32_t node) const;
-  /// Of a set that holds all ancestors of its members, those with no member below, deepest first.
-  [[nodiscard]] NodeIds lowest(NodeIds nodes) const;
+  /// Deepest first.
   [[nodiscard]] NodeIds lowest_common_ancestors(List<std::int32_t> nodes) const;
 
   // The rest needs a graph without cycles.

@@ -159,6 +159,10 @@ LabelIndex::LabelIndex(const Hierarchy& hierarchy) {
   nodes = rows_by(labels.size(), pairs, &EdgeEnd::node, &EdgeEnd::edge);
 }
 
+const NodeGraph& graph_of(const Hierarchy& hierarchy) {
+  return HierarchyCache::of(hierarchy).graph.get([&] { return NodeGraph(hierarchy); });
+}
+
 const LabelIndex& labels_of(const Hierarchy& hierarchy) {
   return HierarchyCache::of(hierarchy).labels.get([&] { return LabelIndex(hierarchy); });
 }

@@ -47,8 +47,8 @@ struct HierarchyCache {
   Lazy<LabelIndex> labels;
 
   [[nodiscard]] static HierarchyCache& of(const Hierarchy& hierarchy) {
-    static auto* const kMovedFrom = new HierarchyCache;
-    return hierarchy.cache_ ? *hierarchy.cache_ : *kMovedFrom;
+    static auto* const moved_from = new HierarchyCache;
+    return hierarchy.cache_ ? *hierarchy.cache_ : *moved_from;
   }
 };
 

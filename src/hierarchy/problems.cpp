@@ -44,11 +44,10 @@ std::vector<HierarchyProblem> Hierarchy::problems() const {
   if (graph.has_cycle())
     out.add_groups("cycle", all, strong_components(graph.parents), "form a cycle");
   for (const std::int32_t node : graph.order) {
-    if (graph.parents.size(node) < 2) continue;
-    const NodeIds above = graph.reach(graph.parents, node);
-    const NodeIds needed = graph.lowest({above.begin() + 1, above.end()});
-    for (const std::int32_t parent : graph.parents.row(node)) {
-      if (std::ranges::find(needed, parent) != needed.end()) continue;
+    const auto above = graph.parents.row(node);
+    for (const std::int32_t parent : above) {
+      if (std::ranges::none_of(above, [&](auto p) { return graph.is_ancestor(parent, p); }))
+        continue;
       out.add("redundant_edge", {node, parent}, " -> ", "is implied by a longer path");
     }
   }

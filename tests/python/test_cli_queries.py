@@ -31,7 +31,7 @@ def shop(tmp_path, monkeypatch):
         (["descendants", "Furniture"], ["Chairs (11)", "Tables (12)", "Office chairs (13)"]),
         (["siblings", "Phones"], ["Cameras (23)"]),
         (["path", "22"], ["Shop > Electronics > Phones > Accessories"]),
-        (["find", "tabels"], ["Shop > Furniture > Tables (12)"]),
+        (["find", "tablez"], ["Shop > Furniture > Tables (12)"]),
         (["common", "22", "24"], ["Electronics (20)"]),
         (["is-ancestor", "Furniture", "13"], ["true"]),
         (["distance", "13", "Tables"], ["3"]),

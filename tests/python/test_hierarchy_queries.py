@@ -86,14 +86,15 @@ def test_pairs_agree_with_networkx(seed):
     graph, h = random_dag(seed)
     up, depth = dict(nx.all_pairs_shortest_path_length(graph)), longest_depths(graph)
     theirs = dict(nx.all_pairs_lowest_common_ancestor(graph.reverse(), itertools.product(up, up)))
-    a, b = map(list, zip(*itertools.product(graph, graph)))
+    a, b = map(list, zip(*itertools.product(graph, graph), strict=True))
     batched = zip(
         h.is_ancestor(a, b),
         h.lowest_common_ancestors(a, b),
         h.lowest_common_ancestor(a, b),
         h.distance(a, b),
+        strict=True,
     )
-    for x, y, (is_above, lowest, first, distance) in zip(a, b, batched):
+    for x, y, (is_above, lowest, first, distance) in zip(a, b, batched, strict=True):
         common = up[x].keys() & up[y].keys()
         assert is_above is h.is_ancestor(x, y) is (x != y and x in up[y])
         assert set(lowest) == {c for c in common if not common & set(graph.predecessors(c))}
@@ -124,9 +125,9 @@ def similarities(graph):
 @pytest.mark.parametrize("seed", range(24))
 def test_similarities_follow_their_formulas_and_most_similar_ranks_by_them(seed):
     graph, h = random_dag(seed)
-    a, b, expected = zip(*similarities(graph))
+    a, b, expected = zip(*similarities(graph), strict=True)
     for method in METHODS:
-        scores = dict(zip(zip(a, b), h.similarity(a, b, method)))
+        scores = dict(zip(zip(a, b, strict=True), h.similarity(a, b, method), strict=True))
         assert list(scores.values()) == pytest.approx([one[method] for one in expected])
         for node, among in itertools.product(graph, [None, "leaves", h.nodes[::2] * 2]):
             others = set(h.leaves() if among == "leaves" else among or graph) - {node}
@@ -295,6 +296,8 @@ def test_problems_are_cycles_duplicate_siblings_and_stray_roots(shop, tmp_path):
 
 def test_the_first_calls_on_an_embedding_work(shop, tmp_path):
     embedding = st.HierarchyEmbedding(dim=3)
+    for given in ({"a": "b"}, [("a", "b")], pd.DataFrame({"child": ["a"], "parent": ["b"]})):
+        assert embedding.fit(given) and embedding.hierarchy.parents("a") == ["b"]
     embedding.fit(tmp_path / "shop.csv")
     assert embedding.evaluate().nodes == 15 and not embedding.extend(tmp_path / "shop.csv").added
     names, rows = ["Men", "Women > Shoes"], [embedding.index(9), embedding.index(12)]
@@ -304,3 +307,13 @@ def test_the_first_calls_on_an_embedding_work(shop, tmp_path):
     frame = embedding.to_pandas()
     assert list(frame) == ["label", "x0", "x1", "x2"] and frame.loc["4", "label"] == "Laptops"
     assert np.array_equal(frame.iloc[:, 1:], embedding.numpy())
+
+
+def test_wordnet_similarities_are_those_of_nltk(mammals):
+    """The values of its WordNet guide. Nine levels stand in for the nouns above the mammals."""
+    h = Hierarchy.read(mammals)
+    assert h.lowest_common_ancestors("dog.n.01", "cat.n.01") == ["carnivore.n.01"]
+    assert h.similarity("dog.n.01", "cat.n.01", "path") == 0.2
+    above = [(f"level {i + 1}", f"level {i}") for i in range(8)] + [("mammal.n.01", "level 8")]
+    nouns = Hierarchy.from_edges(h.edges_by_name() + above)
+    assert nouns.similarity("dog.n.01", "cat.n.01") == 0.8571428571428571

@@ -17,13 +17,12 @@ using GivenNodeList = Given<"collections.abc.Iterable[str | int] | str | int">;
 using GivenHierarchy = Given<"Hierarchy | spiraltorch.typing.AnyPath | typing.Any">;
 using ScoredNames = Result<"list[tuple[str, float]]">;
 
-/// The exact queries of `Hierarchy`, its `diff`, and the similarity of an embedding's nodes.
-void bind_hierarchy_queries(nb::module_& m);
-
-/// A Hierarchy as it is; anything else as `Hierarchy.read` reads it.
+/// A Hierarchy as it is, a list of edges by `from_edges`, and anything else by `read`.
 [[nodiscard]] std::shared_ptr<const st::Hierarchy> hierarchy_in(nb::handle given);
 
 [[nodiscard]] bool is_one_node(nb::handle nodes);
+/// The elements of an iterable, or a list of the one node.
+[[nodiscard]] nb::list elements_of(nb::handle nodes);
 /// Several names, or one alone.
 [[nodiscard]] std::vector<std::string> names_in(const char* op, nb::handle nodes);
 /// A name that prints with its label, if that is another text.

@@ -1,0 +1,48 @@
+#include "node_arguments.hpp"
+
+using st::Hierarchy;
+
+// Arrays convert their elements far faster than iteration does.
+nb::list elements_of(nb::handle nodes) {
+  if (PyList_CheckExact(nodes.ptr())) return nb::borrow<nb::list>(nodes);
+  if (is_one_node(nodes)) return nb::list(nb::make_tuple(nodes));
+  for (const char* method : {"tolist", "to_list", "to_pylist"}) {
+    if (nb::hasattr(nodes, method)) return nb::list(nodes.attr(method)());
+  }
+  return nb::list(nodes);
+}
+
+std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {
+  if (nb::isinstance<Hierarchy>(given)) {  // the call's argument outlives it
+    return {std::shared_ptr<void>(), &nb::cast<const Hierarchy&>(given)};
+  }
+  const bool is_edge_list =
+      nb::isinstance<nb::list>(given) && nb::len(given) > 0 && nb::isinstance<nb::tuple>(given[0]);
+  const char* reader = is_edge_list ? "from_edges" : "read";
+  return std::make_shared<Hierarchy>(
+      nb::cast<Hierarchy>(nb::type<Hierarchy>().attr(reader)(given)));
+}
+
+bool is_one_node(nb::handle nodes) {
+  return nb::isinstance<nb::str>(nodes) || nb::isinstance<nb::bytes>(nodes) ||
+         !nb::hasattr(nodes, "__iter__");
+}
+
+std::vector<std::string> names_in(const char* op, nb::handle nodes) {
+  std::vector<std::string> out;
+  for (const nb::handle node : elements_of(nodes)) out.push_back(node_name(op, node));
+  return out;
+}
+
+nb::object labelled_name(const std::string& name, const std::string& label) {
+  if (label == name) return nb::cast(name);
+  return nb::module_::import_("spiraltorch.hierarchy").attr("NodeName")(name, label);
+}
+
+nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values, const char* format) {
+  const auto is_array = [](nb::handle x) { return nb::hasattr(x, "__array__"); };
+  if (is_array(a) || is_array(b)) {
+    return nb::module_::import_("numpy").attr("frombuffer")(values, format).attr("copy")();
+  }
+  return nb::steal(PyMemoryView_FromObject(values.ptr())).attr("cast")(format).attr("tolist")();
+}
