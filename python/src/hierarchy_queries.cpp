@@ -150,7 +150,7 @@ AnyResult similarity(const Of& of, GivenNodeList a, GivenNodeList b, const std::
 
 template <class Of>
 ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
-                         Given<"collections.abc.Iterable[str | int] | str | None"> among,
+                         Given<"collections.abc.Iterable[str | int] | str"> among,
                          std::string method) {
   const auto h = exact_source(of);
   st::SimilarOptions options{std::move(method)};

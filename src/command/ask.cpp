@@ -75,7 +75,8 @@ void print_guess(const Query& q, const EmbeddingGuess& guess) {
 }
 
 void print_value(const Query& q, const char* question, const Json& value) {
-  if (q.json) return print_json({{"of", Names{q.name, q.other}}, {question, value}});
+  if (q.json)
+    return print_json({{"of", Names{q.name, q.other}}, {question, value}, {"exact", !q.infer}});
   print(value.dump() + '\n');
 }
 

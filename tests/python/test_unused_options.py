@@ -137,7 +137,7 @@ CALLS = {
     **dict.fromkeys(["parents", "ancestors", "children", "descendants"], QUERIES),
     **dict.fromkeys(["siblings", "path", "similar"], [QUERIES[0], TREE | {"name": "n5"}]),
     **dict.fromkeys(["distance", "similarity"], [QUERIES[0] | {"other": "n9"}]),
-    "is-ancestor": [E | {"--pairs": "links.csv"}],
+    "is-ancestor": [E | {"--pairs": "links.csv", "--json": None}],
     "find": [TREE | {"name": "n1"}],
     "diff": [{"old": "tree.csv", "new": "grown.csv"}],
     "info": [{"file": "tree.csv"}, {"file": "e.safetensors"}],
