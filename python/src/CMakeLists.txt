@@ -6,13 +6,13 @@ spiraltorch_sources(_core
   "masks.cpp tensor_reduce.cpp"
   "dataset_arrow.cpp dataset_files.cpp nn.cpp nn_layers.cpp tensor.cpp zspace.cpp"
   "device.cpp embed_queries.cpp embed_view.cpp nn_losses.cpp session.cpp tensor_exchange.cpp"
-  "command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
+  "columnar.cpp command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
   "embed_exchange.cpp embed_report.cpp module.cpp optim_schedulers.cpp trace.cpp train_inputs.cpp"
   "train_copies.cpp train_roundtable.cpp"
   "metrics.cpp train_answers.cpp train_rows.cpp"
   "dataset_table.cpp table_rows.cpp"
-  nn_sequences.cpp train_table.cpp embed_construction.cpp embed_growth.cpp hierarchy_queries.cpp
-  semantic.cpp
+  train_table.cpp embed_construction.cpp embed_growth.cpp "hierarchy_queries.cpp node_arguments.cpp"
+  nn_sequences.cpp semantic.cpp
   "embed_guess.cpp embed_points.cpp point_rows.cpp search.cpp"
   "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"

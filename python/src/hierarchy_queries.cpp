@@ -1,5 +1,4 @@
-#include "hierarchy_queries.hpp"
-
+// The exact queries of `Hierarchy`, its `diff`, and the similarity of an embedding's nodes.
 #include <nanobind/ndarray.h>
 #include <nanobind/stl/optional.h>
 #include <nanobind/stl/string_view.h>
@@ -10,9 +9,11 @@
 #include <spiraltorch/command/run.hpp>
 #include <spiraltorch/hierarchy/diff.hpp>
 #include <spiraltorch/view/view.hpp>
+#include <unordered_map>
 
 #include "arrays.hpp"
 #include "embed.hpp"
+#include "node_arguments.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -21,15 +22,6 @@ namespace {
 
 using Indices = std::vector<std::int32_t>;
 
-// Arrays convert their elements far faster than iteration does.
-nb::list elements_of(nb::handle nodes) {
-  if (is_one_node(nodes)) return nb::list(nb::make_tuple(nodes));
-  for (const char* method : {"tolist", "to_list", "to_pylist"}) {
-    if (nb::hasattr(nodes, method)) return nb::list(nodes.attr(method)());
-  }
-  return nb::list(nodes);
-}
-
 Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by_index) {
   if (by_index) {
     nb::ndarray<const std::int32_t, nb::ndim<1>, nb::c_contig, nb::device::cpu> array;
@@ -37,34 +29,48 @@ Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by
     if (Indices out; nb::try_cast(elements_of(nodes), out)) return out;
     st::fail(st::Errc::dtype, op, "by_index=True needs integers, such as those of `indices`");
   }
-  // The names are borrowed from the list, so the interpreter's lock is held.
-  constexpr std::size_t kBatch = 256;
+  // Strings are read in place, a batch at a time, so that their memory accesses overlap.
+  constexpr std::size_t kBatch = 128;
   const nb::list all = elements_of(nodes);
+  std::vector<std::string> converted(std::min(kBatch, all.size()));
+  std::vector<std::string_view> names;
   Indices out;
-  for (std::size_t first = 0; first < all.size(); first += kBatch) {
-    std::string converted[kBatch];
-    std::string_view names[kBatch];
-    const std::size_t count = std::min(kBatch, all.size() - first);
-    for (std::size_t i = 0; i < count; ++i) {
-      const nb::handle node = PyList_GetItem(all.ptr(), static_cast<Py_ssize_t>(first + i));
-      if (!nb::try_cast(node, names[i])) names[i] = converted[i] = node_name(op, node);
+  while (out.size() < all.size()) {
+    const auto first = static_cast<Py_ssize_t>(out.size());
+    const auto batch =
+        nb::steal<nb::list>(PyList_GetSlice(all.ptr(), first, first + std::ssize(converted)));
+    names.clear();
+    for (const nb::handle node : batch) {
+      std::string& text = converted[names.size()];
+      std::int64_t id = 0;
+      if (nb::try_cast(node, names.emplace_back())) continue;
+      const bool is_integer = PyLong_CheckExact(node.ptr()) && nb::try_cast(node, id);
+      names.back() = text = is_integer ? std::to_string(id) : node_name(op, node);
     }
-    const Indices some = h.indices(st::List<std::string_view>(names, count));
+    const Indices some = h.indices(st::List<std::string_view>(names));
     out.insert(out.end(), some.begin(), some.end());
   }
   return out;
 }
 
-nb::object name_at(const Hierarchy& h, std::int32_t node) {
-  if (node < 0) return nb::none();
-  return labelled_name(h.nodes()[static_cast<std::size_t>(node)], h.label(node));
-}
+// Names as Python objects. Each is made once: the common ancestors of many pairs are few.
+struct NameCache {
+  const Hierarchy& h;
+  std::unordered_map<std::int32_t, nb::object> made{{-1, nb::none()}};
 
-NameList names_at(const Hierarchy& h, const Indices& nodes) {
-  nb::list out;
-  for (const std::int32_t node : nodes) out.append(name_at(h, node));
-  return out;
-}
+  nb::object name(std::int32_t node) {
+    nb::object& out = made[node];
+    if (!out) out = labelled_name(h.nodes()[static_cast<std::size_t>(node)], h.label(node));
+    return out;
+  }
+  NameList names(const Indices& nodes) {
+    nb::list out;
+    for (const std::int32_t node : nodes) out.append(name(node));
+    return out;
+  }
+};
+
+NameList names_at(const Hierarchy& h, const Indices& nodes) { return NameCache{h}.names(nodes); }
 
 using Relatives = std::vector<std::string> (Hierarchy::*)(std::string_view) const;
 
@@ -107,16 +113,17 @@ AnyResult common_ancestor(const Hierarchy& h, GivenNodeList a, GivenNodeList b, 
   const NodePairs pairs{"lowest_common_ancestor", h, a, b, by_index};
   const auto found =
       pairs.run([&](const auto& x, const auto& y) { return h.lowest_common_ancestor(x, y); });
-  if (pairs.is_one()) return by_index ? nb::cast(found[0]) : name_at(h, found[0]);
+  if (pairs.is_one()) return by_index ? nb::cast(found[0]) : NameCache{h}.name(found[0]);
   return by_index ? array_like(a, b, found) : nb::object(names_at(h, found));
 }
 
 AnyResult common_ancestors(const Hierarchy& h, GivenNodeList a, GivenNodeList b, bool by_index) {
   const NodePairs pairs{"lowest_common_ancestors", h, a, b, by_index};
+  NameCache cache{h};
   nb::list out;
   for (const Indices& found :
        pairs.run([&](const auto&x, const auto&y) { return h.lowest_common_ancestors(x, y); })) {
-    out.append(by_index ? nb::cast(found) : nb::object(names_at(h, found)));
+    out.append(by_index ? nb::cast(found) : nb::object(cache.names(found)));
   }
   return pairs.is_one() ? nb::object(out[0]) : nb::object(out);
 }
@@ -143,7 +150,7 @@ AnyResult similarity(const Of& of, GivenNodeList a, GivenNodeList b, const std::
 
 template <class Of>
 ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
-                         Given<"collections.abc.Iterable[str | int] | str | None"> among,
+                         Given<"collections.abc.Iterable[str | int] | str"> among,
                          std::string method) {
   const auto h = exact_source(of);
   st::SimilarOptions options{std::move(method)};
@@ -157,7 +164,7 @@ ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
   nb::list out;
   for (const auto& [name, score] : unlocked(
            [&, name = node.text("most_similar")] { return h->most_similar(name, k, options); })) {
-    out.append(nb::make_tuple(name_at(*h, h->index(name)), score));
+    out.append(nb::make_tuple(labelled_name(name, h->label(h->index(name))), score));
   }
   return out;
 }
@@ -253,38 +260,6 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
 }
 
 }  // namespace
-
-std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {
-  if (nb::isinstance<Hierarchy>(given)) {  // the call's argument outlives it
-    return {std::shared_ptr<void>(), &nb::cast<const Hierarchy&>(given)};
-  }
-  return std::make_shared<Hierarchy>(
-      nb::cast<Hierarchy>(nb::type<Hierarchy>().attr("read")(given)));
-}
-
-bool is_one_node(nb::handle nodes) {
-  return nb::isinstance<nb::str>(nodes) || nb::isinstance<nb::bytes>(nodes) ||
-         !nb::hasattr(nodes, "__iter__");
-}
-
-std::vector<std::string> names_in(const char* op, nb::handle nodes) {
-  std::vector<std::string> out;
-  for (const nb::handle node : elements_of(nodes)) out.push_back(node_name(op, node));
-  return out;
-}
-
-nb::object labelled_name(const std::string& name, const std::string& label) {
-  if (&label == &name || label == name) return nb::cast(name);
-  return nb::module_::import_("spiraltorch.hierarchy").attr("NodeName")(name, label);
-}
-
-nb::object array_like(nb::handle a, nb::handle b, const nb::bytes& values, const char* format) {
-  const auto is_array = [](nb::handle x) { return nb::hasattr(x, "__array__"); };
-  if (is_array(a) || is_array(b)) {
-    return nb::module_::import_("numpy").attr("frombuffer")(values, format).attr("copy")();
-  }
-  return nb::steal(PyMemoryView_FromObject(values.ptr())).attr("cast")(format).attr("tolist")();
-}
 
 void bind_hierarchy_queries(nb::module_& m) {
   auto c = nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>());

@@ -1,7 +1,7 @@
 #include "bind.hpp"
+#include "columnar.hpp"
 #include "dist.hpp"
 #include "filing.hpp"
-#include "hierarchy_queries.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
@@ -38,7 +38,7 @@ NB_MODULE(_core, m) {
   bind_dist_shards(m);
   bind_semantic(m);
   bind_filing(m);
-  bind_hierarchy_queries(m);
   bind_hierarchy_view(m);
   bind_command(m);
+  install_columnar_codec();
 }
