@@ -5,12 +5,12 @@
 
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
-#include "base/small_letters.hpp"
 #include "filing/scorer.hpp"
 #include "filing/table_reader.hpp"
 #include "io/bytes.hpp"
 #include "io/columnar.hpp"
 #include "io/csv_quoting.hpp"
+#include "io/formats.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -24,13 +24,9 @@ namespace {
 constexpr const char* kLabelFile = "label_file";
 constexpr std::size_t kChunkRows = 16384, kChunkBytes = std::size_t{1} << 24;
 
-std::string suffix_of(const std::string& path) {
-  return small_letters(system::text_of(system::path_of(path).extension()));
-}
-
 // "parquet" or "feather", by a file's name; empty for any other.
 std::string_view columnar_format(const std::string& path) {
-  const std::string suffix = suffix_of(path);
+  const std::string suffix = io::suffix_of(path);
   if (suffix == ".parquet") return "parquet";
   return suffix == ".feather" || suffix == ".arrow" ? "feather" : "";
 }
@@ -206,7 +202,7 @@ class Labeller {
 };
 
 char delimiter_for(const std::string& out) {
-  const std::string suffix = suffix_of(out);
+  const std::string suffix = io::suffix_of(out);
   if (suffix == ".tsv") return '\t';
   if (suffix.empty() || suffix == ".csv" || suffix == ".txt" || !columnar_format(out).empty())
     return ',';

@@ -7,13 +7,12 @@
 
 #include "base/shown.hpp"
 #include "filing/columns.hpp"
-#include "io/archive.hpp"
 #include "io/bytes.hpp"
 #include "io/encoding.hpp"
+#include "io/formats.hpp"
 #include "io/number.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
-#include "io/workbook.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
@@ -57,10 +56,7 @@ bool has_parts(const char* op, io::Lookahead& file) {
   auto beginning = std::make_unique<io::TextBytes>(file.ahead(4 * io::kPiece));
   try {
     io::Lookahead plain(io::unpacked(op, "", std::move(beginning)));
-    const std::string_view head = plain.ahead(1024);
-    return std::any_of(io::formats().begin(), io::formats().end(), [head](const io::Format& f) {
-      return (f.open == io::open_archive || f.open == io::open_workbook) && f.begins(head);
-    });
+    return io::has_parts(plain.ahead(1024));
   } catch (const FormatError&) {
     return true;  // the table will say what is wrong
   }

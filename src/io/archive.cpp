@@ -156,10 +156,7 @@ std::size_t named_file(const Archive& archive, const std::string& name) {
 }  // namespace
 
 bool is_table_name(std::string_view name) {
-  name = without_packing(name);
-  const std::size_t dot = name.find_last_of("./");
-  if (dot == std::string_view::npos || name[dot] == '/') return false;
-  const std::string suffix = small_letters(name.substr(dot));
+  const std::string suffix = suffix_of(without_packing(name));
   return std::any_of(formats().begin(), formats().end(), [&](const Format& f) {
     return f.open != nullptr && f.open != open_archive && is_listed(f.suffixes, suffix);
   });

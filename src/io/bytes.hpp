@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -42,7 +43,20 @@ class TextBytes final : public ByteSource {
   std::string_view rest_;
 };
 
-/// The same, with a look at what comes.
+/// The bytes of a text that it owns.
+class OwnedBytes final : public ByteSource {
+ public:
+  explicit OwnedBytes(std::string text) : text_(std::move(text)), rest_(text_) {}
+  std::string_view next() override {
+    return std::exchange(rest_, rest_.substr(std::min(kPiece, rest_.size()))).substr(0, kPiece);
+  }
+
+ private:
+  std::string text_;
+  std::string_view rest_;
+};
+
+/// Another source, with a look at what comes.
 class Lookahead final : public ByteSource {
  public:
   explicit Lookahead(std::unique_ptr<ByteSource> from) : from_(std::move(from)) {}

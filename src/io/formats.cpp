@@ -235,6 +235,13 @@ void check_format(const char* op, const std::string& path, const Format& format,
 
 std::span<const Format> formats() { return kFormats; }
 
+std::string suffix_of(std::string_view path) {
+  path = path.substr(path.find_last_of("/\\") + 1);
+  return small_letters(path.substr(std::min(path.rfind('.'), path.size())));
+}
+
+bool has_parts(std::string_view head) { return head.starts_with(kZip) || is_tar(head); }
+
 const Format& json_format(std::string_view head, bool graphs) {
   const Format* found = by_content(head.substr(0, kFormatHead), true, graphs);
   return found != nullptr && found->name.starts_with("json") ? *found : *by_name("read", "json");
@@ -247,8 +254,7 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
 
 std::unique_ptr<Table> open_table(const char* op, const std::string& path,
                                   std::unique_ptr<ByteSource> from, const TableOptions& options) {
-  const std::string_view name = without_packing(path);
-  const std::string suffix = small_letters(name.substr(std::min(name.rfind('.'), name.size())));
+  const std::string suffix = suffix_of(without_packing(path));
   const Format* named = by_suffix(suffix, options.graphs);
   // Files of many formats are called .txt, .csv or .tree, so their content decides.
   const bool is_vague = named == &kFormats.back() || is_listed(".tree .tre", suffix);

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include "io/opening.hpp"
@@ -22,6 +23,10 @@ struct Format {
 
 /// All formats; of those that begin a file the first counts.
 [[nodiscard]] std::span<const Format> formats();
+/// The last suffix of a path, in lower case: ".csv". Empty if its name has none.
+[[nodiscard]] std::string suffix_of(std::string_view path);
+/// Whether a file that begins so is an archive or a workbook.
+[[nodiscard]] bool has_parts(std::string_view head);
 /// The format of a text that is known to be JSON.
 [[nodiscard]] const Format& json_format(std::string_view head, bool graphs);
 

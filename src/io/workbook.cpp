@@ -45,23 +45,13 @@ std::optional<std::string> only_column(SheetTable& sheet) {
   return out;
 }
 
-class SheetLines final : public ByteSource {
- public:
-  explicit SheetLines(std::string text) : text_(std::move(text)), rest_(text_) {}
-  std::string_view next() override { return rest_.next(); }
-
- private:
-  std::string text_;
-  TextBytes rest_;
-};
-
 // An outline, paths or arrows, or cells with a delimiter between them; nothing for other lines.
 std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
                                   TableOptions options) {
   options.part.reset();
   options.encoding.reset();
   const std::string path(without_packing(from.path));
-  auto lines = open_table(from.op, path, std::make_unique<SheetLines>(std::move(text)), options);
+  auto lines = open_table(from.op, path, std::make_unique<OwnedBytes>(std::move(text)), options);
   const bool told = options.delimiter || dynamic_cast<const GraphTable*>(lines.get()) != nullptr;
   return told ? std::move(lines) : nullptr;
 }

@@ -207,6 +207,29 @@ def test_levels_keep_labels_ids_and_optional_levels(read):
     assert h.nodes[h.index("450")] == "Mazes"
 
 
+def test_levels_with_longer_titles(read):
+    h = read(
+        "Symbol,Security,GICS Sector,GICS Sub-Industry\nAA,A Corp,Energy,Oil\nBB,B Corp,Energy,Oil\n"
+        "CC,C Corp,Energy,Coal\nDD,D Corp,Health,Drugs\nEE,E Corp,Health,Drugs\n"
+    )
+    assert h.path("C Corp") == ["Energy", "Coal", "C Corp"]
+    h = read(
+        "Town name,Upper body,Region name\nAlba,Asti,Piemonte\nAsti,Asti,Piemonte\n"
+        "Bra,Cuneo,Piemonte\nCuneo,Cuneo,Piemonte\nLodi,Lodi,Lombardia\n"
+    )
+    assert h.path("Bra") == ["Piemonte", "Cuneo", "Bra"]
+
+
+def test_codes_beside_other_columns(read):
+    right = {"1.1": "1", "1.2": "1", "2.1": "2"}
+    rows = [("1", "Plan", "Ann"), ("1.1", "Scope", "Ann"), ("1.2", "Cost", "Bob")]
+    rows += [("2", "Build", "Cem"), ("2.1", "Test", "Cem")]
+    assert parents(read([("WBS", "Task", "Owner"), *rows])) == right
+    assert parents(read([(task, code) for code, task, _ in rows])) == right
+    sizes = read("id,value\nflare,\nflare.a,\nflare.a.b,3938\nflare.a.c,743\n")
+    assert sizes.path("flare.a.c") == ["flare", "flare.a", "flare.a.c"]
+
+
 @pytest.mark.parametrize("label", ["name_en", "prefLabel@de", "Short Name (1st, last tier)"])
 def test_labels_with_a_qualifier(read, label):
     h = read([("id", "parent", label), (1, "", "Food"), (2, 1, "Fruit")])

@@ -341,11 +341,6 @@ def test_kinds_of_tables(tmp_path, text, right):
 
 REFUSED = [
     (
-        "sizes beside paths",
-        "id,value\nflare,\nflare.a,\nflare.a.b,3938\nflare.a.c,743\n",
-        "none of which refers",
-    ),
-    (
         "ids of other things",
         "car_id,name,make,make_id\n0,A 1,A,0\n1,B 1,B,1\n2,B 2,B,1\n3,C 1,C,2\n",
         "none of which",

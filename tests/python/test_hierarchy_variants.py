@@ -436,13 +436,12 @@ UNKNOWN = {
     "temperatures": "city,temp\nRome,20\nOslo,5\nNice,20",
     "prices and a stock": "id,price\n1,2\n2,1\n3,1",
     "a stock": "id,name,stock\n1,Ann,3\n2,Bob,1\n3,Cy,2",
-    "a nested set": "id,name,lft,rgt,depth\n1,a,1,6,0\n2,b,2,3,1\n3,c,4,5,1",
+    "a nested set": "id,name,lft,rgt\n1,a,1,6\n2,b,2,3\n3,c,4,5",
     "a remark or a level": "dog,mammal,pet\ncat,mammal,pet",
     "dates": "event,start,end\nA,2020,2021\nB,2021,2022\nC,2022,2023",
     "places on a map": "name,lat,lon\nA,1.5,2.5\nB,2.5,3.5\nC,3.5,1.5",
     "sales": "date,store,qty\n2020,1,2\n2021,2,1\n2022,3,3",
     "measurements": "sepal,petal,species\n5.1,1.4,a\n4.9,1.4,a\n6.3,1.5,b",
-    "numbers of a tree": "MeSH Heading,Tree Number\nA,A01\nB,A01.111\nC,A01.111.500",
 }
 
 

@@ -55,10 +55,15 @@ class CodeTreeFinder {
       if (out_.is_serial || !link_prefixes(true)) (void)link_prefixes(false);
       link_ranges();
     }
+    has_children_.assign(keys_.size(), false);
+    for (std::size_t i = 0; i < keys_.size(); ++i) {
+      if (out_.parents[i] == CodeTree::kRoot) continue;
+      has_children_[at(out_.parents[i])] = true;
+      out_.direct += is_direct_[i] ? 1 : 0;
+    }
     link_sections();
     for (std::size_t i = 0; i < keys_.size(); ++i) {
       const bool is_root = out_.parents[i] == CodeTree::kRoot;
-      if (!is_root && is_direct_[i]) ++out_.direct;
       if (is_root ? !has_children_[i] : !is_direct_[i]) {
         out_.doubtful.push_back(static_cast<std::int32_t>(i));
       }
@@ -241,10 +246,6 @@ class CodeTreeFinder {
   // NACE and ISIC list a letter before the numbers of its divisions: A, 01, 02, B, 05.
   void link_sections() {
     constexpr std::size_t kLongestSection = 5;  // "XVIII"
-    has_children_.assign(keys_.size(), false);
-    for (const std::int32_t parent : out_.parents) {
-      if (parent >= 0) has_children_[at(parent)] = true;
-    }
     std::int32_t section = CodeTree::kRoot;
     bool after_letter = false;
     for (std::size_t i = 0; i < keys_.size(); ++i) {

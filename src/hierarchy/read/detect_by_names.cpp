@@ -254,6 +254,9 @@ Match match_untitled_parents(const Evidence& e) {
 // "Parent industry, category, subcategory, product" is a path: nothing refers to such a parent.
 Match match_parent_columns(const Evidence& e) {
   const bool path = e.levels.size() > 2 && !e.parents_refer;
+  if (e.parents.size() == 1 && e.words[e.parents[0]].is_leader && !e.parents_refer) {
+    if (Match codes = match_codes(e)) return codes;  // "WBS, task, owner"
+  }
   return e.parents.empty() || path ? Match() : parent_layout(e, e.parents);
 }
 

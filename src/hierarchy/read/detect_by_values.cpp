@@ -93,7 +93,8 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
            (other.stem.empty() || other.stem == one.stem) && !e.overlap(id, label);
   };
   const bool labelled = is_label_of(first, second) || is_label_of(second, first);
-  if (lists || labelled || sizes || names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
+  if (lists || labelled || (e[first].numbers && find_depth_column(e) == first) || sizes ||
+      names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
       (titled && (wide || attribute))) {
     e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(),
                             ", none of which refers to another. Pass ", suggest_options(e)));

@@ -42,6 +42,7 @@ bool is_referred_to(const Evidence& e, std::size_t column) {
 // are in no such order.
 bool is_preorder(const std::vector<std::size_t>& depths) {
   constexpr std::size_t kRecordsPerSkip = 50;
+  constexpr std::size_t kMaySortLater = 500;  // records, after which the sample may not be the file
   const std::set<std::size_t> used(depths.begin(), depths.end());
   if (used.size() < 2 || depths.size() < 3 || depths[0] != *used.begin()) return false;
   std::size_t skips = 0;
@@ -50,7 +51,8 @@ bool is_preorder(const std::vector<std::size_t>& depths) {
   }
   const auto inner =
       depths.size() - static_cast<std::size_t>(std::ranges::count(depths, depths.back()));
-  const bool by_depth = std::ranges::is_sorted(depths) && inner >= used.size();
+  const bool by_depth =
+      std::ranges::is_sorted(depths) && (inner >= used.size() || depths.size() >= kMaySortLater);
   return !by_depth && kRecordsPerSkip * skips <= depths.size();
 }
 
@@ -79,20 +81,25 @@ std::optional<std::size_t> find_depth_column(const Evidence& e) {
 }
 
 std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
-  constexpr std::size_t kShortestPadded = 4;  // "404" need not be a kind of "400"
+  constexpr std::size_t kShortestPadded = 4;
   std::optional<std::size_t> best;
   std::size_t most = 1;
   for (const std::size_t c : e.compared()) {
     if (2 * e[c].distinct <= e.rows() || e.words[c].is_attribute || e.holds_dates(c)) continue;
     const CodeTree tree = code_tree_of(e, c);
-    const bool is_short = e.sample.value(e.skip + e.rows() - 1, c).size() < kShortestPadded;
+    // "404" need not be a kind of "400", nor 2021 one of 2020.
+    const bool is_weak =
+        tree.is_padded && (e.value(e.rows() - 1, c).size() < kShortestPadded ||
+                           std::set(tree.parents.begin(), tree.parents.end()).size() < 3);
     if (tree.direct <= most || (tree.is_padded && tree.is_serial)) continue;
-    if (certain && (tree.direct < 2 * tree.doubtful.size() || (tree.is_padded && is_short)))
-      continue;
+    if (certain && (is_weak || tree.direct < 2 * tree.doubtful.size())) continue;
     best = c;
     most = tree.direct;
   }
-  return best;
+  // The first records may be leaves alone.
+  const Columns ids =
+      e.select_columns([&](std::size_t c) { return e.words[c].word.ends_with("code"); });
+  return best || certain || ids.empty() ? best : ids[0];
 }
 
 Match match_codes(const Evidence& e) {
@@ -105,8 +112,7 @@ Match match_codes(const Evidence& e) {
   if (!out.label && !e.options.layout && (groups || e.is_measurement(*code))) return {};
   const std::vector<std::int32_t> doubtful = code_tree_of(e, *code).doubtful;
   if (e.maybe_header && !doubtful.empty() && doubtful[0] == 0 && !has_digit(e.value(0, *code))) {
-    out.titles = e.sample.values(0);
-    out.skip = 1;
+    use_first_record_as_header(e, out);
   }
   return out;
 }
@@ -114,14 +120,17 @@ Match match_codes(const Evidence& e) {
 Match match_depth_column(const Evidence& e) {
   constexpr std::size_t kFewestBesideGroups = 12;  // records, to be in such an order by design
   const auto depth = find_depth_column(e);
-  if (!depth || e.options.reverse || !find_referring_columns(e).empty()) return {};
+  const auto is_other = [&](std::size_t c) { return c != depth; };
+  if (!depth || e.options.reverse || std::ranges::any_of(find_referring_columns(e), is_other))
+    return {};
   std::vector<std::size_t> depths;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     if (const auto value = depth_of(e.value(r, *depth))) depths.push_back(*value);
   }
   if (!e.options.layout && (10 * depths.size() < 9 * e.rows() || !is_preorder(depths))) return {};
-  const bool groups = std::ranges::any_of(
-      e.levels, [&](auto c) { return !holds_titles(e, c) && e.words[c].form != NameKind::id; });
+  const bool groups = std::ranges::any_of(e.levels, [&](auto c) {
+    return !holds_titles(e, c) && !e[c].numbers && e.words[c].form != NameKind::id;
+  });
   if (groups && e.rows() < kFewestBesideGroups) return {};
   const auto is_id = [&](std::size_t c) {
     return e.words[c].form == NameKind::id && 2 * e[c].distinct > e.rows();
@@ -145,7 +154,13 @@ Match match_indented_cells(const Evidence& e) {
     if (!is_preorder(indents) || is_referred_to(e, c)) continue;
     // A few stray blanks are no indentation.
     const auto top = static_cast<std::size_t>(std::ranges::count(indents, indents[0]));
-    if (2 * top <= indents.size()) return TableLayout{.kind = TableLayout::Kind::depth, .child = c};
+    if (2 * top > indents.size()) continue;
+    TableLayout out{.kind = TableLayout::Kind::depth, .child = c};
+    const ColumnTitle first = parse_title(e.value(0, c));  // "Account, 2023, 2024"
+    if (e.maybe_header && indents[1] == indents[0] && (first.known || first.is_generic)) {
+      use_first_record_as_header(e, out);
+    }
+    return out;
   }
   return {};
 }

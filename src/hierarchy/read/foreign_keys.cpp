@@ -204,6 +204,9 @@ Match find_foreign_key(const Evidence& e) {
   if (e[best.parent].numbers && role != Role::parent) {
     if (const auto other = find_doubtful_link(e, best.parent)) e.refuse_links(best, *other);
   }
+  // Provinces are named like their capitals.
+  if (Match levels = refers_to_itself(e, best) ? find_levels_above(e, best) : Match())
+    return levels;
   TableLayout out = pair_layout(best);
   out.own_records = best.key;
   out.maybe_header = e.maybe_header;

@@ -158,7 +158,11 @@ std::string suggest_options(const Evidence& e) {
     add("levels", chain, "these are levels");
   }
   const auto code = find_code_column(e, false), depth = find_depth_column(e);
-  if (code) add("codes", {*code}, "each code begins with that of its parent");
+  if (code) {
+    const auto label = e.find_label(*code);
+    add("codes", label ? Columns{*code, *label} : Columns{*code},
+        "each code begins with that of its parent");
+  }
   const Columns names =
       e.select_columns([&](std::size_t c) { return c != depth && !e[c].numbers; });
   if (depth && !names.empty()) add("depth", {*depth, names[0]}, "each record follows its parent");

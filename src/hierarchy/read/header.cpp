@@ -50,6 +50,12 @@ bool has_unique_values(const io::TableHead& sample, std::size_t row,
 
 // A header has a word that is known, and its words are no names of the records below.
 bool has_header_words(const io::TableHead& sample, std::size_t row) {
+  // The lines of a parent and its children begin with a child of an earlier line.
+  for (std::size_t r = 0; r < row && !sample.value(row, 0).empty(); ++r) {
+    const std::vector<std::string> above = sample.values(r);
+    if (above.size() > 1 && std::count(above.begin() + 1, above.end(), sample.value(row, 0)) > 0)
+      return false;
+  }
   std::vector<ColumnTitle> words;
   std::size_t numbers = 0;
   for (std::size_t c = 0; c < sample.columns(); ++c) {

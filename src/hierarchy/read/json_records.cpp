@@ -145,7 +145,9 @@ std::optional<Json> unpack_members(const Names& names, const std::vector<Json>& 
     if (auto records = unpack_columns(names, values)) return records;
   }
   // {"0": {"child": "dog", "parent": "mammal"}}.
-  const bool rows = std::all_of(values.begin(), values.end(), has_parent_key);
+  const auto has_code = [](const Json& row) { return row.contains("code"); };
+  const bool rows =
+      std::ranges::all_of(values, has_parent_key) || std::ranges::all_of(values, has_code);
   if (rows && whole) return add_index_column(Json(values), names);
   const Json* found = nullptr;
   for (const Json& list : values) {

@@ -32,8 +32,10 @@ Rule match_level_chain;
 /// Adds the records, their ids and labels, and optional levels to the levels that a rule found.
 void complete_levels(const Evidence& e, TableLayout& layout);
 /// The longest series of columns in which each subdivides the one before, down to the records. With
-/// `titled`, a title must mention a kind of group ("GICS Sector"), or the values be nested codes.
+/// `titled`, titles must mention a kind of group ("GICS Sector"), or the values be codes.
 [[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);
+/// Three levels, if another column groups the parents of a link: region, province, town.
+[[nodiscard]] Match find_levels_above(const Evidence& e, const Link& link);
 
 // non_tabular.cpp
 Rule reject_non_tabular;
@@ -77,6 +79,10 @@ Rule match_foreign_key;
 /// "make_id" beside "car_id": whether the parents are ids of another kind of thing.
 [[nodiscard]] bool refers_elsewhere(const Evidence& e, const Link& link);
 
+inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
+  layout.titles = e.sample.values(0);
+  layout.skip = 1;
+}
 /// A child and one parent a record, without labels.
 [[nodiscard]] inline TableLayout pair_layout(const Link& link) {
   return {.child = link.child, .parents = {link.parent}};

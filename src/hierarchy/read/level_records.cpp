@@ -25,6 +25,10 @@ bool is_nested_in(const Evidence& e, std::size_t low, std::size_t high) {
   return 20 * others <= e[low].filled;
 }
 
+bool is_same_level(const Evidence& e, std::size_t one, std::size_t other) {
+  return is_nested_in(e, one, other) && is_nested_in(e, other, one);
+}
+
 bool names_records(const Evidence& e, std::size_t c) {
   return !e[c].numbers && 10 * e[c].distinct >= 9 * e.rows() && !e.holds_dates(c) &&
          !e.words[c].is_attribute;
@@ -59,7 +63,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
   TableLayout::Level& last = layout.levels.back();
   const bool is_code = e[last.id].numbers || e.words[last.id].form == NameKind::id;
   if (e.is_key(last.id) && is_code) {
-    if (!last.label) last.label = name;
+    if (!last.label) last.label = name ? name : e.find_label(last.id);
   } else if (has_distinct_paths(e, layout)) {
     layout.alias = id;
   } else if (name && !layout.fill_down &&
@@ -93,13 +97,18 @@ void complete_levels(const Evidence& e, TableLayout& layout) {
 }
 
 Columns find_level_chain(const Evidence& e, bool titled) {
+  const Columns ids =
+      e.select_columns([&](std::size_t c) { return e.words[c].form == NameKind::id; });
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
-    return !e.is_filled(c) || e[c].distinct < 2 || e.words[c].is_attribute || e.holds_dates(c);
+    const auto is_its_id = [&](std::size_t id) { return id < c && is_same_level(e, c, id); };
+    return !e.is_filled(c) || e[c].distinct < 2 || e.words[c].is_attribute || e.holds_dates(c) ||
+           std::ranges::any_of(ids, is_its_id);
   });
   std::ranges::stable_sort(columns, {}, [&](std::size_t c) { return e[c].distinct; });
   const auto is_group = [&](std::size_t c) {
-    return !e[c].numbers && !names_records(e, c) && (!titled || e.words[c].is_thing);
+    const bool is_named = !e[c].numbers && (!titled || contains(ids, c));
+    return !names_records(e, c) && !e.is_key(c) && (is_named || e.words[c].is_thing);
   };
   std::vector<Columns> chains;  // the longest that ends in each column
   Columns best;
@@ -107,30 +116,49 @@ Columns find_level_chain(const Evidence& e, bool titled) {
     Columns chain;
     for (const Columns& above : chains) {
       const std::size_t high = above.back();
-      if (above.size() <= chain.size() || e[high].distinct == e[low].distinct) continue;
-      const bool groups =
-          is_group(high) &&
-          (is_group(low) || (e.words[low].is_thing && e[low].whole && !e.is_key(low)));
-      if (extends_codes(e, low, high) || (groups && is_nested_in(e, low, high))) chain = above;
+      if (above.size() <= chain.size() || is_nested_in(e, high, low)) continue;
+      const bool groups = is_group(high) && is_group(low) && is_nested_in(e, low, high);
+      if (groups || extends_codes(e, low, high)) chain = above;
     }
     chain.push_back(low);
     if (chain.size() > best.size()) best = chain;
     chains.push_back(std::move(chain));
   }
   if (best.size() < 2) return {};
-  if (e.is_key(best.back())) return best;
-  // Of several columns that name the records, one with blanks is no code.
-  const Columns names = e.select_columns([&](std::size_t c) { return names_records(e, c); });
-  const auto phrases = std::ranges::find_if(names, [&](std::size_t c) {
-    return e.any_value(c, [](std::string_view v) { return v.find(' ') != std::string_view::npos; });
-  });
-  if (!names.empty()) best.push_back(phrases != names.end() ? *phrases : names[0]);
+  // The records are called by an id, else by a text with blanks, which is no code.
+  const auto fit = [&](std::size_t c) {
+    if (contains(ids, c) && e.is_key(c)) return 3;
+    const auto has_blank = [](std::string_view v) { return v.find(' ') != std::string_view::npos; };
+    return !names_records(e, c) ? 0 : e.any_value(c, has_blank) ? 2 : 1;
+  };
+  const std::size_t records = std::ranges::max(columns, {}, fit);
+  if (!e.is_key(best.back()) && fit(records) > 0) best.push_back(records);
   return best;
 }
 
 Match match_level_chain(const Evidence& e) {
   const Columns chain = e.titles.empty() ? Columns() : find_level_chain(e, true);
-  return chain.size() < 3 || find_doubtful_link(e) ? Match() : level_layout(chain);
+  if (chain.size() < 3 || find_doubtful_link(e)) return {};
+  TableLayout out = level_layout(chain);
+  for (TableLayout::Level& level : out.levels) {
+    const auto is_word = [](std::string_view v) { return !v.empty() && !has_digit(v); };
+    if (e.any_value(level.id, is_word)) continue;
+    level.label = find_unused(e, out, [&](std::size_t c) {
+      const bool is_records = e.is_key(level.id) && 2 * e[c].distinct > e.rows();
+      return !has_digit(e.value(0, c)) && (is_records || is_same_level(e, c, level.id));
+    });
+  }
+  return out;
+}
+
+Match find_levels_above(const Evidence& e, const Link& link) {
+  const Columns above = e.select_columns([&](std::size_t c) {
+    return e.words[c].is_thing && !e[c].numbers && e.is_filled(c) &&
+           e[c].distinct < e[link.parent].distinct && is_nested_in(e, link.parent, c);
+  });
+  if (above.empty()) return {};
+  return level_layout({std::ranges::max(above, {}, [&](auto c) { return e[c].distinct; }),
+                       link.parent, link.child});
 }
 
 }  // namespace spiraltorch::read

@@ -179,8 +179,13 @@ Match match_level_columns(const Evidence& e) {
   Match out = arrange_levels(e, e.words, e.levels);
   if (!out) return {};
   if (Match pairs = find_recursive_pairs(e, out->levels)) return pairs;
-  if (Match longer = find_further_levels(e, out->levels)) return longer;
-  return out;
+  Match longer = find_further_levels(e, out->levels);
+  // Below levels with ids, several further columns of text may be translations of one level.
+  if (longer && longer->levels.size() > out->levels.size() + 1 &&
+      e.words[out->levels.back().id].form == NameKind::id) {
+    if (Match chain = match_level_chain(e)) return chain;
+  }
+  return longer ? longer : out;
 }
 
 }  // namespace spiraltorch::read

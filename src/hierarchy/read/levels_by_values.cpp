@@ -14,11 +14,6 @@ Columns select_text_columns(const Evidence& e) {
   return e.select_columns([&](std::size_t c) { return !e[c].numbers; });
 }
 
-void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
-  layout.titles = e.sample.values(0);
-  layout.skip = 1;
-}
-
 // Tables of levels have a header as a rule: the first record is one if no other has its top level.
 void check_level_header(const Evidence& e, TableLayout& layout) {
   const std::size_t top = layout.levels[0].id;

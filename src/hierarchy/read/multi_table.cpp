@@ -11,7 +11,6 @@
 #include "io/graph/graph_table.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
-#include "io/workbook.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -92,10 +91,7 @@ bool has_parts(const std::string& path) {
   constexpr std::size_t kHead = std::size_t{1} << 16;
   if (!io::is_regular(path)) return true;
   io::Lookahead bytes(io::unpacked(kReadOp, path, io::open_file(kReadOp, path)));
-  const std::string_view head = bytes.ahead(kHead);
-  return std::any_of(io::formats().begin(), io::formats().end(), [head](const io::Format& f) {
-    return (f.open == io::open_archive || f.open == io::open_workbook) && f.begins(head);
-  });
+  return io::has_parts(bytes.ahead(kHead));
 }
 
 io::TableOptions options_for_tables(const ReadOptions& options) {

@@ -99,6 +99,9 @@ Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table&
     refuse_inverted(sample, layout, builder);
     read::warn_of_unrelated_columns(builder);
   }
+  if (layout.kind == TableLayout::Kind::depth && layout.titles.empty() && !layout.depth) {
+    read::warn_of_stray_root(builder);
+  }
   builder.report().read_as = layout.text();
   report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
   read::add_warnings(builder);

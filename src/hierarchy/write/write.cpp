@@ -4,11 +4,11 @@
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
-#include "base/small_letters.hpp"
 #include "base/stream_path.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/columnar.hpp"
+#include "io/formats.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -51,12 +51,6 @@ constexpr std::array kOutputFormats{
     OutputFormat{kParquetName, ".parquet", columnar_bytes<kParquetName>},
     OutputFormat{kFeatherName, ".feather .arrow", columnar_bytes<kFeatherName>}};
 
-// The last suffix of a path, in small letters; empty where its name has none.
-std::string suffix_of(std::string_view path) {
-  path = path.substr(path.rfind('/') + 1);
-  return small_letters(path.substr(std::min(path.rfind('.'), path.size())));
-}
-
 const OutputFormat& find_format(const std::string& name) {
   std::vector<std::string> names;
   std::string list;
@@ -71,7 +65,7 @@ const OutputFormat& find_format(const std::string& name) {
 
 const OutputFormat& choose_format(const std::string& path,
                                   const std::optional<std::string>& format) {
-  const std::string suffix = suffix_of(path);
+  const std::string suffix = io::suffix_of(path);
   if (io::is_listed(".gz .zst .xz .bz2 .zip", suffix)) {
     fail(Errc::invalid_value, kWrite,
          text("path: got '", shown(path), "', expected one without ", suffix,

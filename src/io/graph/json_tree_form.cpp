@@ -13,14 +13,15 @@ namespace {
 // Lists of what is below an object, as `json_key` writes them.
 constexpr std::string_view kJsonChildren =
     "children childs child kids childnodes childitems subcategories subcategory subclasses "
-    "subclass subtypes subtopics subitems subgroups subsections subterms subs submenu submenus "
+    "subclass subtypes subtopics subitems subids subgroups subsections subterms subs submenu "
+    "submenus "
     "subtree subtrees subfolders branches descendants narrower hyponyms reports directreports";
 constexpr std::string_view kGraphKeys = "edges links adjacency";
 
 // "children", and "child_ids" alike.
 bool is_children_key(std::string_view key) {
-  if (key.ends_with("ids")) key.remove_suffix(3);
-  return is_listed(kJsonChildren, key);
+  return is_listed(kJsonChildren, key) ||
+         (key.ends_with("ids") && is_listed(kJsonChildren, key.substr(0, key.size() - 3)));
 }
 
 bool names_json(const Json& value) { return value.is_string() || value.is_number_integer(); }

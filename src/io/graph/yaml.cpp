@@ -215,20 +215,6 @@ class YamlConverter {
   bool has_values_ = false;
 };
 
-class OwnedBytes final : public ByteSource {
- public:
-  explicit OwnedBytes(std::string bytes) : bytes_(std::move(bytes)), rest_(bytes_) {}
-  std::string_view next() override {
-    const std::string_view piece = rest_.substr(0, kPiece);
-    rest_.remove_prefix(piece.size());
-    return piece;
-  }
-
- private:
-  std::string bytes_;
-  std::string_view rest_;
-};
-
 }  // namespace
 
 bool is_yaml(std::string_view head) {

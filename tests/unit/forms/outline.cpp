@@ -50,8 +50,8 @@ TEST_CASE("keys of YAML lose their colons where all have one") {
   CHECK(edges("animal:\n  # all of them\n  mammal:\n  - dog\n  - cat\n  bird: []\n") == kPets);
   CHECK(edges("films:\n  one\n  two\n    2:\n") ==
         Edges{{"one", "films:"}, {"two", "films:"}, {"2:", "two"}});
-  CHECK(failure("- name: animal\n  children:\n  - name: mammal\n    children:\n    - name: dog\n")
-            .find("got YAML with values") != std::string::npos);
+  CHECK(edges("- name: animal\n  children:\n  - name: mammal\n    children:\n    - name: dog\n") ==
+        Edges{{"mammal", "animal"}, {"dog", "mammal"}});
 }
 
 TEST_CASE("text within lists, and tags") {
@@ -60,7 +60,7 @@ TEST_CASE("text within lists, and tags") {
   CHECK(edges("#metal\n  #thrash\n  #doom\n") == Edges{{"#thrash", "#metal"}, {"#doom", "#metal"}});
   CHECK(failure("Animals\n=======\n- dog\n").find("got a heading that is underlined") !=
         std::string::npos);
-  CHECK(failure("animal:\n  dog: barks\n  cat: meows\n").find("got YAML with values") !=
+  CHECK(failure("animal:\n  dog: barks\n  cat: meows\n").find("got one column") !=
         std::string::npos);
 }
 
