@@ -72,7 +72,9 @@ def read(path: bytes, data: bytes) -> tuple[Any, list[int]]:
         schema = schema.set(i, library.field(schema.names[i], library.string()))
 
     def flat(batch: Any) -> Any:
-        columns = [_as_json(c.to_pylist()) if i in nested else c for i, c in enumerate(batch.columns)]
+        columns = [
+            _as_json(c.to_pylist()) if i in nested else c for i, c in enumerate(batch.columns)
+        ]
         return library.record_batch(columns, schema=schema)
 
     return library.RecordBatchReader.from_batches(schema, map(flat, batches)), nested
@@ -83,7 +85,10 @@ def encode(form: str, text: bytes, numbers: list[int], source: bytes) -> bytes:
     library, out = _library(), io.BytesIO()
     names = next(csv.reader(io.TextIOWrapper(io.BytesIO(text), "utf-8", newline="")))
     if library.__name__ == "polars":
-        types = {name: library.Float64 if i in numbers else library.String for i, name in enumerate(names)}
+        types = {
+            name: library.Float64 if i in numbers else library.String
+            for i, name in enumerate(names)
+        }
         frame = library.read_csv(io.BytesIO(text), schema=types)
         if source:
             frame = frame.with_columns(_polars_frame(library, source, b""))

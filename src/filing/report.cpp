@@ -192,7 +192,7 @@ std::string PathReport::json() const {
            {"confusions", listed(confusions, of_confusion)},
            {"suspects", listed(suspects, of_suspect)},
            {"nodes", listed(nodes, of_node)}};
-  if (!labels.empty()) all.set("labels", Json(labels));
+  all.set("labels", Json(labels));
   return all.dump({.spaced = true}) + '\n';
 }
 

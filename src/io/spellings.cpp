@@ -7,6 +7,7 @@
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "base/unicode_nfc.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
@@ -36,6 +37,7 @@ std::optional<std::string> find_spellings(std::span<const std::string> names,
                                           std::string_view things) {
   std::unordered_map<std::string, const std::string*> known;
   for (const std::string& name : names) {
+    if (number_of(name)) continue;  // "1e3" and "1E3"
     const auto [first, is_new] = known.emplace(without_case_and_spaces(name), &name);
     if (!is_new) return describe_spellings(*first->second, name, things);
   }

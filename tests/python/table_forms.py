@@ -12,6 +12,7 @@ import openpyxl
 import pandas as pd
 import polars as pl
 import pyarrow as pa
+import yaml
 
 
 def records(columns):
@@ -48,6 +49,15 @@ def tarred(columns):
     return out.getvalue()
 
 
+def columnar(write):
+    def encoded(columns):
+        out = io.BytesIO()
+        write(pl.from_arrow(pa.table(columns)), out)
+        return out.getvalue()
+
+    return encoded
+
+
 # By the file's suffix.
 FILES = {
     "csv": delimited,
@@ -57,6 +67,11 @@ FILES = {
     "csv.xz": lambda columns: lzma.compress(delimited(columns), preset=0),
     "json": lambda columns: json.dumps(records(columns)).encode(),
     "jsonl": lambda columns: "\n".join(map(json.dumps, records(columns))).encode(),
+    "yaml": lambda columns: yaml.safe_dump(records(columns), sort_keys=False).encode(),
+    "parquet": columnar(pl.DataFrame.write_parquet),
+    "feather": columnar(pl.DataFrame.write_ipc),
+    "arrow": columnar(pl.DataFrame.write_ipc),
+    "arrowstream": columnar(pl.DataFrame.write_ipc_stream),
     "xlsx": workbook,
     "zip": zipped,
     "tar": tarred,
@@ -67,7 +82,7 @@ OBJECTS = {
     "labelled": lambda columns: {name: dict(enumerate(cells)) for name, cells in columns.items()},
     "pandas": lambda columns: pd.DataFrame(columns, dtype=object),
     "polars": pl.DataFrame,
-    "arrow": pa.table,
+    "pyarrow": pa.table,
 }
 FORMS = [*FILES, *OBJECTS]
 

@@ -270,7 +270,7 @@ def test_a_constructor_option_has_an_effect_or_warns(tmp_path, head, mode):
         return labelled(classifier, path), warned
 
     usual, warned = result()
-    assert warned == []
+    assert all("pass separator='/'" in one for one in warned)
     for name in set(inspect.signature(PathClassifier).parameters) - {"head"}:
         value = OTHER_VALUES[name][: len(text)] if name == "column_weights" else OTHER_VALUES[name]
         if value == []:

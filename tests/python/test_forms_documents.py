@@ -90,7 +90,9 @@ def test_random_documents_are_read_back(read, kind):
         right = sorted((f"n{c}", f"n{p}") for p in kids for c in kids[p])
         document = DOCUMENTS[kind](kids)
         assert labelled(read("t.json", json.dumps(document))) == right
-        assert labelled(read("t.yml", yaml.safe_dump(document, default_flow_style=seed % 2))) == right
+        assert (
+            labelled(read("t.yml", yaml.safe_dump(document, default_flow_style=seed % 2))) == right
+        )
         if kind in ("records", "child ids", "own keys"):
             assert labelled(read("t.txt", yaml.safe_dump(document))) == right
 
@@ -103,7 +105,9 @@ def test_json_ld_has_the_edges_that_rdflib_wrote(read, context):
     for n in kids:
         graph.add((rdflib.URIRef(f"http://e/{n}"), rdfs.label, rdflib.Literal(f"n{n}", "en")))
         for c in kids[n]:
-            graph.add((rdflib.URIRef(f"http://e/{c}"), rdfs.subClassOf, rdflib.URIRef(f"http://e/{n}")))
+            graph.add(
+                (rdflib.URIRef(f"http://e/{c}"), rdfs.subClassOf, rdflib.URIRef(f"http://e/{n}"))
+            )
     contexts = {
         "none": None,
         "prefixes": {"r": str(rdfs), "e": "http://e/"},
@@ -127,7 +131,10 @@ def test_yaml_keeps_texts_and_resolves_aliases(read):
     assert h.edges_by_name() == [("1.10", "no"), ("010", "null x")]
     merged = "- &m {name: dog, parent: mammal}\n- <<: *m\n  name: cat\n"
     assert labelled(read("t.yaml", merged)) == PETS
-    assert labelled(read("t.yaml", "name: dog\nparent: mammal\n---\nname: cat\nparent: mammal\n")) == PETS
+    assert (
+        labelled(read("t.yaml", "name: dog\nparent: mammal\n---\nname: cat\nparent: mammal\n"))
+        == PETS
+    )
     assert labelled(read("t.yaml", "dog: mammal\ncat: mammal\n")) == PETS
     lists = read("t.yaml", "Parenting: [a, b]\nReports: [c, d]\n")
     assert lists.roots() == ["Parenting", "Reports"] and len(lists.edges) == 4

@@ -59,9 +59,7 @@ def test_fetched_headers_serve_where_the_system_has_none(root, tmp_path, copies)
     variable = "FETCHCONTENT_SOURCE_DIR_SPIRALTORCH"
     options = [f"-D{variable}_{name}={path}" for name, path in copies.items()]
     # What unpacks files comes as libraries, whose headers go with them.
-    options += [
-        f"-DSPIRALTORCH_{name}_INCLUDE=/usr/include" for name in LINKED
-    ]
+    options += [f"-DSPIRALTORCH_{name}_INCLUDE=/usr/include" for name in LINKED]
     done = configure(root, build, *options)
     assert done.returncode == 0, done.stderr
     cache = (build / "CMakeCache.txt").read_text()

@@ -52,7 +52,9 @@ def random_paths(seed, widest=4, depth=4):
 
 
 def title(path):
-    return "Other" if len(path) > 2 and path[-1] == 2 else "Kind " + "".join(chr(96 + n) for n in path)
+    return (
+        "Other" if len(path) > 2 and path[-1] == 2 else "Kind " + "".join(chr(96 + n) for n in path)
+    )
 
 
 def expected(paths):
@@ -239,7 +241,10 @@ def test_labels_with_a_qualifier(read, label):
 @pytest.mark.parametrize(
     ("table", "edge"),
     [
-        ("x,y,z,w\nA,a 1,p,1\nA,a 1,q,1\nA,a 2,r,4\nB,b 1,s,3\nB,b 1,t,2\nC,c 1,u,1\n", ("q", "a 1")),
+        (
+            "x,y,z,w\nA,a 1,p,1\nA,a 1,q,1\nA,a 2,r,4\nB,b 1,s,3\nB,b 1,t,2\nC,c 1,u,1\n",
+            ("q", "a 1"),
+        ),
         ("level,name\n1,a\n1,b\n2,c\n2,d\n", ("c", "b")),
         ("code,name\n200,a\n201,b\n202,c\n400,d\n404,e\n", ("404", "400")),
     ],

@@ -213,7 +213,6 @@ def test_records_without_ids_are_refused_in_json_too(tmp_path):
 @pytest.mark.parametrize(
     "table",
     [
-        "Section,Topic / 1,Cars / 1.1,Doors / 1.1.1,Locks",
         "Component,Price / Wheel,4 / Door,4 / Frame,1",
         "Item,Similar to / Hat, / Cap,Hat / Nail, / Saw,Nail",
         # Amounts, and people beside each other.

@@ -146,7 +146,7 @@ Match match_depth_column(const Evidence& e) {
 
 Match match_indented_cells(const Evidence& e) {
   for (const std::size_t c : e.compared()) {
-    if (!holds_titles(e, c) || e.options.reverse) continue;
+    if (!holds_titles(e, c) || e.options.reverse || e.sample.columns() < 2) continue;
     std::vector<std::size_t> indents;
     for (std::size_t r = 0; r < e.rows(); ++r) {
       if (!e.value(r, c).empty()) indents.push_back(indent_of(e.sample.untrimmed(e.skip + r, c)));
@@ -182,6 +182,10 @@ Match match_stairs(const Evidence& e) {
     const auto filled = [&](const TableLayout::Level& l) { return !e.value(r, l.id).empty(); };
     const auto last = std::find_if(out.levels.rbegin(), out.levels.rend(), filled);
     if (last == out.levels.rend()) continue;
+    const auto is_new = [&](const TableLayout::Level& l) {
+      return filled(l) && (r == 0 || e.value(r, l.id) != e.value(r - 1, l.id));
+    };
+    if (std::any_of(last + 1, out.levels.rend(), is_new)) return {};
     depths.push_back(static_cast<std::size_t>(out.levels.rend() - last));
     codes +=
         has_digit(e.value(r, last->id)) && e.value(r, last->id).find(' ') == std::string_view::npos

@@ -232,10 +232,10 @@ void Evidence::refuse_first_line(const std::vector<std::string>& names,
 std::string Evidence::describe_columns() const {
   constexpr std::size_t kMostShown = 12;
   std::string out = text("the ", sample.columns(), " columns");
-  for (std::size_t c = 0; c < std::min(sample.columns(), kMostShown); ++c) {
+  for (std::size_t c = 0; c < std::min(titles.size(), kMostShown); ++c) {
     out += (c == 0 ? " " : ", ") + describe(c);
   }
-  return sample.columns() > kMostShown ? out + " …" : out;
+  return titles.size() > kMostShown ? out + " …" : out;
 }
 
 }  // namespace spiraltorch::read

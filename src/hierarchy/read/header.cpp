@@ -82,8 +82,9 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   std::vector<bool> known(words.size());
   std::transform(words.begin(), words.end(), known.begin(),
                  [](const ColumnTitle& word) { return word.known; });
-  const auto general =
-      std::count_if(words.begin(), words.end(), [](const ColumnTitle& w) { return w.is_generic; });
+  const auto general = std::count_if(words.begin(), words.end(), [](const ColumnTitle& w) {
+    return w.is_generic || (w.is_thing && !w.known);
+  });
   if (general > 1 && words.size() > 2 && has_unique_values(sample, row)) return true;
   const auto count = std::count(known.begin(), known.end(), true);
   return count > 0 && has_unique_values(sample, row, count > 1 ? known : std::vector<bool>{});

@@ -113,7 +113,8 @@ std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::
     if (!given.empty() && c != given[0]) continue;
     const auto form = detect_path_form(sample, c, header, stated);
     if (!form) continue;
-    if (header.maybe_header && begins_with_title(sample, c, *form)) header = {1, sample.values(0)};
+    if (header.maybe_header && !form->titled && begins_with_title(sample, c, *form))
+      header = {1, sample.values(0)};
     const bool has_ids = !form->ranks && has_record_per_node(sample, c, header.skip, *form);
     auto id = has_ids ? find_id_column(sample, c, header.skip) : std::nullopt;
     if (given.size() > 1) id = given[1];

@@ -8,7 +8,7 @@ spiraltorch_test(unit_forms unit SOURCES
   "json_tree.cpp"
   "newick.cpp"
   "obo.cpp"
-  "outline.cpp"
+  "layouts.cpp outline.cpp"
   "paths.cpp"
   "rdf_xml.cpp"
   "turtle.cpp"

@@ -84,7 +84,8 @@ TEST_CASE("a colon beside a single name, or in one, leads to no list") {
 }
 
 TEST_CASE("facts about one thing are no hierarchy") {
-  CHECK(failure("Colour: red\nCity: Rome, Italy\nBorn: 3 May\n").find("got") != std::string::npos);
+  CHECK(failure("Colour: red\nCity: Rome, Italy\nBorn: 3 May\n").find("no hierarchy") !=
+        std::string::npos);
 }
 
 TEST_CASE("lists, marks and relations beside arrows") {
