@@ -1,4 +1,6 @@
+#include <algorithm>
 #include <memory>
+#include <sstream>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
@@ -90,7 +92,12 @@ Json table_facts(const std::string& path, const ReadOptions& reading) {
 const char* kind_of_output(std::string_view start) {
   constexpr std::pair<std::string_view, const char*> kMarks[]{
       {"content=\"SpiralTorch\"", "interactive view"},
+      {"<!DOCTYPE html", "HTML page"},
       {"<svg", "SVG image"},
+      {"\x80\x04\x95", "pickle"},
+      {"\x80\x05\x95", "pickle"},
+      {"\"planner_version\":", "top-k tuning table"},
+      {"\"use_2ce\":", "top-k plan"},
       {"\x93NUMPY", "NumPy array"},
       {"spiraltorch.shards/", "sharded embedding"},
       {",x0,", "vectors"},
@@ -100,7 +107,12 @@ const char* kind_of_output(std::string_view start) {
   for (const auto& [mark, kind] : kMarks) {
     if (start.find(mark) != std::string_view::npos) return kind;
   }
-  return nullptr;
+  // word2vec's format: "nodes dim", then lines of a name and dim numbers.
+  std::istringstream lines{std::string(start)};
+  std::int64_t nodes = 0, dim = 0;
+  std::string line;
+  if (!(lines >> nodes >> dim) || lines.get() != '\n' || !std::getline(lines, line)) return nullptr;
+  return dim > 1 && std::ranges::count(line, ' ') == dim ? "vectors" : nullptr;
 }
 
 template <class Read>
