@@ -17,6 +17,8 @@ import pandas as pd
 import polars as pl
 import pyarrow as pa
 import pytest
+import yaml
+from table_forms import FILES
 
 import spiraltorch as st
 from spiraltorch.filing import PathClassifier
@@ -136,6 +138,8 @@ TABLE_FORMATS = {
         "jsonl": lambda table: "\n".join(map(json.dumps, records(table))).encode(),
     },
     "xlsx": {"xlsx": workbook},
+    "yaml": {"yaml": lambda table: yaml.safe_dump(records(table), sort_keys=False).encode()},
+    **{name: {name: FILES[name]} for name in ("parquet", "arrow", "arrowstream", "feather")},
     **{
         name: {name: lambda table, pack=pack: pack({"t.csv": delimited(table)})}
         for name, pack in ARCHIVES.items()

@@ -133,6 +133,9 @@ GRAPH_FORMATS = {
     ),
     "obo": lambda ids: "[Term]\nid: all\n" + each("[Term]\nid: @\nis_a: all\n", ids),
     "turtle": lambda ids: each(f"<x:y#@> <{RDFS}subClassOf> <x:y#all> .\n", ids),
+    "jsonld": lambda ids: json.dumps(
+        [{"@id": f"x:y#{i}", "subClassOf": {"@id": "x:y#all"}} for i in ids]
+    ),
     "newick": lambda ids: "(" + each("@", ids, ",") + ")all;",
     "dot": lambda ids: "digraph {" + each('"@" -> all;', ids) + "}",
     "arrows": lambda ids: each("@ -> all\n", ids),
@@ -150,7 +153,7 @@ def test_identifiers_stay_text_in_every_format(tmp_path, estimator, name):
         files = {suffix: write(table) for suffix, write in TABLE_FORMATS[name].items()}
     else:
         files = {"tree.txt": GRAPH_FORMATS[name](ids).encode()}
-    prefix = "x:y#" if name in ("rdfxml", "turtle") else ""  # their ids are IRIs
+    prefix = "x:y#" if name in ("rdfxml", "turtle", "jsonld") else ""  # their ids are IRIs
     for suffix, content in files.items():
         path = tmp_path / f"t.{suffix}"
         path.write_bytes(content)

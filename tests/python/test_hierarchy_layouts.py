@@ -211,7 +211,8 @@ def test_levels_keep_labels_ids_and_optional_levels(read):
 
 def test_levels_with_longer_titles(read):
     h = read(
-        "Symbol,Security,GICS Sector,GICS Sub-Industry\nAA,A Corp,Energy,Oil\nBB,B Corp,Energy,Oil\n"
+        "Symbol,Security,GICS Sector,GICS Sub-Industry\nAA,A Corp,Energy,Oil\n"
+        "BB,B Corp,Energy,Oil\n"
         "CC,C Corp,Energy,Coal\nDD,D Corp,Health,Drugs\nEE,E Corp,Health,Drugs\n"
     )
     assert h.path("C Corp") == ["Energy", "Coal", "C Corp"]
@@ -220,6 +221,13 @@ def test_levels_with_longer_titles(read):
         "Bra,Cuneo,Piemonte\nCuneo,Cuneo,Piemonte\nLodi,Lodi,Lombardia\n"
     )
     assert h.path("Bra") == ["Piemonte", "Cuneo", "Bra"]
+    h = read("Division,Major Group,Description\nA,01,Crops\nA,02,Cattle\nB,10,Ores\nB,12,Coal\n")
+    assert h.path("Coal") == ["B", "12"]
+
+
+def test_labelled_texts_are_not_records(root):
+    products = Hierarchy.read(root / "examples" / "products.csv")
+    assert products.depth() == 2 and products.summary().endswith("columns not used: 'name'")
 
 
 def test_codes_beside_other_columns(read):

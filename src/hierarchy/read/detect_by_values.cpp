@@ -90,7 +90,8 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
   const auto is_label_of = [&](std::size_t id, std::size_t label) {
     const ColumnTitle &one = e.words[id], &other = e.words[label];
     return one.form == NameKind::id && other.form == NameKind::label &&
-           (other.stem.empty() || other.stem == one.stem) && !e.overlap(id, label);
+           (other.stem.empty() || other.stem == one.stem || other.stem == "pref") &&
+           !e.overlap(id, label);
   };
   const bool labelled = is_label_of(first, second) || is_label_of(second, first);
   if (lists || labelled || (e[first].numbers && find_depth_column(e) == first) || sizes ||

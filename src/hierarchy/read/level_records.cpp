@@ -66,7 +66,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
     if (!last.label) last.label = name ? name : e.find_label(last.id);
   } else if (has_distinct_paths(e, layout)) {
     layout.alias = id;
-  } else if (name && !layout.fill_down &&
+  } else if (name && (id || e.is_key(*name)) && !layout.fill_down &&
              (e.words[*name].is_name() || e.words[*name].has("title"))) {
     layout.levels.push_back(id ? TableLayout::Level{*id, name} : TableLayout::Level{*name});
   }
@@ -117,7 +117,8 @@ Columns find_level_chain(const Evidence& e, bool titled) {
     for (const Columns& above : chains) {
       const std::size_t high = above.back();
       if (above.size() <= chain.size() || is_nested_in(e, high, low)) continue;
-      const bool groups = is_group(high) && is_group(low) && is_nested_in(e, low, high);
+      const bool is_level = is_group(low) || (contains(e.levels, low) && !e[high].numbers);
+      const bool groups = is_group(high) && is_level && is_nested_in(e, low, high);
       if (groups || extends_codes(e, low, high)) chain = above;
     }
     chain.push_back(low);
@@ -138,7 +139,8 @@ Columns find_level_chain(const Evidence& e, bool titled) {
 
 Match match_level_chain(const Evidence& e) {
   const Columns chain = e.titles.empty() ? Columns() : find_level_chain(e, true);
-  if (chain.size() < 3 || find_doubtful_link(e)) return {};
+  const bool is_titled = std::ranges::all_of(chain, [&](auto c) { return contains(e.levels, c); });
+  if (chain.size() < (is_titled ? 2 : 3) || find_doubtful_link(e)) return {};
   TableLayout out = level_layout(chain);
   for (TableLayout::Level& level : out.levels) {
     const auto is_word = [](std::string_view v) { return !v.empty() && !has_digit(v); };
