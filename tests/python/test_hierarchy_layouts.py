@@ -52,7 +52,9 @@ def random_paths(seed, widest=4, depth=4):
 
 
 def title(path):
-    return "Other" if len(path) > 2 and path[-1] == 2 else "Kind " + "".join(chr(96 + n) for n in path)
+    return (
+        "Other" if len(path) > 2 and path[-1] == 2 else "Kind " + "".join(chr(96 + n) for n in path)
+    )
 
 
 def expected(paths):
@@ -207,6 +209,37 @@ def test_levels_keep_labels_ids_and_optional_levels(read):
     assert h.nodes[h.index("450")] == "Mazes"
 
 
+def test_levels_with_longer_titles(read):
+    h = read(
+        "Symbol,Security,GICS Sector,GICS Sub-Industry\nAA,A Corp,Energy,Oil\n"
+        "BB,B Corp,Energy,Oil\n"
+        "CC,C Corp,Energy,Coal\nDD,D Corp,Health,Drugs\nEE,E Corp,Health,Drugs\n"
+    )
+    assert h.path("C Corp") == ["Energy", "Coal", "C Corp"]
+    h = read(
+        "Town name,Upper body,Region name\nAlba,Asti,Piemonte\nAsti,Asti,Piemonte\n"
+        "Bra,Cuneo,Piemonte\nCuneo,Cuneo,Piemonte\nLodi,Lodi,Lombardia\n"
+    )
+    assert h.path("Bra") == ["Piemonte", "Cuneo", "Bra"]
+    h = read("Division,Major Group,Description\nA,01,Crops\nA,02,Cattle\nB,10,Ores\nB,12,Coal\n")
+    assert h.path("Coal") == ["B", "12"]
+
+
+def test_labelled_texts_are_not_records(root):
+    products = Hierarchy.read(root / "examples" / "products.csv")
+    assert products.depth() == 2 and products.summary().endswith("columns not used: 'name'")
+
+
+def test_codes_beside_other_columns(read):
+    right = {"1.1": "1", "1.2": "1", "2.1": "2"}
+    rows = [("1", "Plan", "Ann"), ("1.1", "Scope", "Ann"), ("1.2", "Cost", "Bob")]
+    rows += [("2", "Build", "Cem"), ("2.1", "Test", "Cem")]
+    assert parents(read([("WBS", "Task", "Owner"), *rows])) == right
+    assert parents(read([(task, code) for code, task, _ in rows])) == right
+    sizes = read("id,value\nflare,\nflare.a,\nflare.a.b,3938\nflare.a.c,743\n")
+    assert sizes.path("flare.a.c") == ["flare", "flare.a", "flare.a.c"]
+
+
 @pytest.mark.parametrize("label", ["name_en", "prefLabel@de", "Short Name (1st, last tier)"])
 def test_labels_with_a_qualifier(read, label):
     h = read([("id", "parent", label), (1, "", "Food"), (2, 1, "Fruit")])
@@ -216,7 +249,10 @@ def test_labels_with_a_qualifier(read, label):
 @pytest.mark.parametrize(
     ("table", "edge"),
     [
-        ("x,y,z,w\nA,a 1,p,1\nA,a 1,q,1\nA,a 2,r,4\nB,b 1,s,3\nB,b 1,t,2\nC,c 1,u,1\n", ("q", "a 1")),
+        (
+            "x,y,z,w\nA,a 1,p,1\nA,a 1,q,1\nA,a 2,r,4\nB,b 1,s,3\nB,b 1,t,2\nC,c 1,u,1\n",
+            ("q", "a 1"),
+        ),
         ("level,name\n1,a\n1,b\n2,c\n2,d\n", ("c", "b")),
         ("code,name\n200,a\n201,b\n202,c\n400,d\n404,e\n", ("404", "400")),
     ],

@@ -6,6 +6,7 @@ spiraltorch_test(unit_forms unit SOURCES
   "graphml.cpp"
   "json_graph.cpp"
   "json_tree.cpp"
+  "layouts.cpp"
   "newick.cpp"
   "obo.cpp"
   "outline.cpp"
