@@ -130,7 +130,7 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
     builder.names().add_alias(representative, h.nodes()[at(i)]);
     if (h.label(i) != h.nodes()[at(i)]) builder.names().add_alias(representative, h.label(i));
   }
-  for (const auto& [name, node] : h.parts().aliases) builder.names().add_alias(ids[at(node)], name);
+  builder.add_further_texts(h.parts(), ids);
   add_merged_edges(h, ids, builder);
   if (builder.edges().empty()) builder.root(0);  // what is left of cycles alone
   read.warnings.push_back(describe_merges(h.nodes(), representatives));

@@ -100,9 +100,7 @@ Hierarchy Hierarchy::subtree(std::string_view root) const {
     const std::int32_t child = id(e.child);
     builder.distinct_edge(child, id(e.parent), e.weight);
   }
-  for (const auto& [name, node] : parts().aliases) {
-    if (ids[at(node)] >= 0) builder.names().add_alias(ids[at(node)], name);
-  }
+  builder.add_further_texts(parts(), ids);
   return builder.finish();
 }
 

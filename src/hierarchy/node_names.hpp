@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -40,6 +41,9 @@ class NodeNames : public NameTable {
   }
   /// The other names that are not labels, as their positions in `others` and their nodes.
   [[nodiscard]] const auto& synonyms() const noexcept { return synonyms_; }
+
+  /// By node; the first one of a node counts.
+  std::map<std::int32_t, std::string> definitions;
 
  private:
   std::int32_t intern_alias(std::int32_t node, std::string_view name);

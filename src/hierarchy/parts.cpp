@@ -21,7 +21,15 @@ HierarchyParts Hierarchy::parts() const {
     const std::string& name = names_->others()[other];
     if (names_->label(node) != name) out.aliases.emplace_back(name, node);
   }
+  for (const auto& [node, definition] : names_->definitions)
+    out.definitions.emplace_back(definition, node);
   return out;
+}
+
+std::string Hierarchy::definition(std::string_view node) const {
+  const std::int32_t id = index(node);
+  const auto found = names_->definitions.find(id);
+  return found == names_->definitions.end() ? std::string() : found->second;
 }
 
 Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
@@ -62,6 +70,10 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
   for (const auto& [name, node] : parts.aliases) {
     check(node, "aliases");
     builder.names().add_alias(node, name);
+  }
+  for (auto& [definition, node] : parts.definitions) {
+    check(node, "definitions");
+    builder.names().definitions.emplace(node, std::move(definition));
   }
   HierarchyReport& report = builder.report();
   parts.report.duplicate_edges += report.duplicate_edges;

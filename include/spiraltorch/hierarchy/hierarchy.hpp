@@ -86,6 +86,7 @@ struct HierarchyParts {
   std::vector<std::string> labels{};                            ///< one a node, or none
   std::vector<std::pair<std::string, std::int32_t>> aliases{};  ///< names of merged nodes
   HierarchyReport report{};
+  std::vector<std::pair<std::string, std::int32_t>> definitions{};  ///< with their nodes
 };
 
 /// A structural problem that `Hierarchy::problems` finds.
@@ -216,6 +217,8 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] bool contains(std::string_view name) const;
   /// The label beside a node's id, else its name; `out_of_range`.
   [[nodiscard]] const std::string& label(std::int32_t node) const;
+  /// The node's definition where the file has one, else empty.
+  [[nodiscard]] std::string definition(std::string_view node) const;
   /// Whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
   /// The labels along `path`, joined by " > ". A label that repeats its parent's path is shortened.

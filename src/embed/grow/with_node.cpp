@@ -103,8 +103,7 @@ Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hie
     ids.push_back(row < 0 ? builder.node(name) : static_cast<std::int32_t>(row));
     if (more.label(i) != name) builder.names().set_label(ids.back(), more.label(i));
   }
-  for (const auto& [name, node] : more.parts().aliases)
-    builder.names().add_alias(ids[at(node)], name);
+  builder.add_further_texts(more.parts(), ids);
   std::set<std::pair<std::int32_t, std::int32_t>> absent;
   for (const Edge& e : more.edges()) absent.emplace(ids[at(e.child)], ids[at(e.parent)]);
   for (const Edge& e : builder.edges()) absent.erase({e.child, e.parent});

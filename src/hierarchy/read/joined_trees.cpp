@@ -77,9 +77,7 @@ void JoinedTrees::add(const Hierarchy& tree, const std::string& file) {
   for (std::size_t i = 0; i < parts.labels.size(); ++i) {
     if (parts.labels[i] != parts.nodes[i]) builder_.names().set_label(ids[i], parts.labels[i]);
   }
-  for (const auto& [name, node] : parts.aliases) {
-    builder_.names().add_alias(ids[at(node)], name);
-  }
+  builder_.add_further_texts(parts, ids);
   parents_.resize(at(builder_.names().size()), kNoParent);
   for (const Edge& e : parts.edges) {
     const auto child = at(ids[at(e.child)]);
