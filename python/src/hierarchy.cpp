@@ -221,21 +221,24 @@ using HierarchyState =
                std::vector<std::string>>;
 constexpr int kStateVersion = 1;
 
-HierarchyState state_of(const Hierarchy& h) {
+// Definitions, if there are any, follow the state.
+AnyTuple state_of(const Hierarchy& h) {
   st::HierarchyParts p = h.parts();
-  return {kStateVersion,
-          std::move(p.nodes),
-          nb::bytes(p.edges.data(), p.edges.size() * sizeof(st::Edge)),
-          std::move(p.labels),
-          std::move(p.aliases),
-          p.report.duplicate_edges,
-          p.report.self_edges,
-          std::move(p.report.read_as),
-          std::move(p.report.skipped),
-          std::move(p.report.warnings)};
+  const nb::object state = nb::cast(HierarchyState{
+      kStateVersion, std::move(p.nodes),
+      nb::bytes(p.edges.data(), p.edges.size() * sizeof(st::Edge)), std::move(p.labels),
+      std::move(p.aliases), p.report.duplicate_edges, p.report.self_edges,
+      std::move(p.report.read_as), std::move(p.report.skipped), std::move(p.report.warnings)});
+  return {p.definitions.empty() ? nb::tuple(state) : nb::make_tuple(state, p.definitions)};
 }
 
-void set_state(Hierarchy& h, HierarchyState state) {
+void set_state(Hierarchy& h, const AnyTuple& stored) {
+  HierarchyState state;
+  decltype(st::HierarchyParts::definitions) definitions;
+  const bool fits = stored.size() == 2
+                        ? nb::try_cast(stored[0], state) && nb::try_cast(stored[1], definitions)
+                        : nb::try_cast(stored, state);
+  st::require(fits, st::Errc::dtype, "Hierarchy", "the pickled state is damaged");
   auto& [version, nodes, edges, labels, aliases, duplicates, loops, read_as, skipped, warnings] =
       state;
   if (version != kStateVersion || edges.size() % sizeof(st::Edge) != 0) {
@@ -245,6 +248,7 @@ void set_state(Hierarchy& h, HierarchyState state) {
   st::HierarchyParts p{std::move(nodes), {}, std::move(labels), std::move(aliases), {}};
   p.edges.resize(edges.size() / sizeof(st::Edge));
   if (edges.size() > 0) std::memcpy(p.edges.data(), edges.data(), edges.size());
+  p.definitions = std::move(definitions);
   p.report.duplicate_edges = duplicates;
   p.report.self_edges = loops;
   p.report.read_as = std::move(read_as);

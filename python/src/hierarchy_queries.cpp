@@ -196,6 +196,12 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       },
       "node"_a, "The label beside a node's name, else the name.");
   c.def(
+      "definition",
+      [](const Hierarchy& h, const NodeArgument& node) {
+        return h.definition(node.text("definition"));
+      },
+      "node"_a, "The node's definition where the file has one, else an empty string.");
+  c.def(
       "path_text",
       [](const Hierarchy& h, const NodeArgument& node) {
         return h.path_text(h.index(node.text("path_text")));

@@ -8,7 +8,7 @@
 #include <spiraltorch/semantic.hpp>
 
 #include "arrays.hpp"
-#include "hierarchy_queries.hpp"
+#include "node_arguments.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/index.hpp"
 #include "base/large_lists.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -152,6 +153,16 @@ Hierarchy HierarchyBuilder::finish() {
   out_.report_.nodes = out_.len();
   out_.report_.edges = std::ssize(out_.edges_);
   return std::move(out_);
+}
+
+void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
+                                         const std::vector<std::int32_t>& ids) {
+  for (const auto& [name, node] : parts.aliases) {
+    if (ids[at(node)] >= 0) names().add_alias(ids[at(node)], name);
+  }
+  for (const auto& [definition, node] : parts.definitions) {
+    if (ids[at(node)] >= 0) names().definitions.emplace(ids[at(node)], definition);
+  }
 }
 
 }  // namespace spiraltorch

@@ -60,6 +60,8 @@ class HierarchyBuilder {
   void edge(std::int32_t child, std::int32_t parent, double weight = 1.0);
   /// The same where the caller knows that no such edge was added.
   void distinct_edge(std::int32_t child, std::int32_t parent, double weight = 1.0);
+  /// The aliases and definitions of another hierarchy, whose node i is ids[i] here, or -1.
+  void add_further_texts(const HierarchyParts& parts, const std::vector<std::int32_t>& ids);
   /// A node that is given without a parent.
   void root(std::int32_t node) { roots_.push_back(node); }
   /// Names that a hierarchy had already are taken as they are: older ones may have NULs.

@@ -75,6 +75,7 @@ void unpack_texts(const SafetensorsEntry& entry, HierarchyParts& parts) {
   if (!json.is_object()) throw JsonError(text("no JSON object in '", entry.name, "'"));
   if (const Json* labels = json.find("labels")) labels->get_to(parts.labels);
   if (const Json* aliases = json.find("aliases")) get_pairs(*aliases, parts.aliases);
+  if (const Json* texts = json.find("definitions")) get_pairs(*texts, parts.definitions);
   if (!json.contains("read_as")) return;
   json.at("duplicate_edges").get_to(parts.report.duplicate_edges);
   json.at("self_edges").get_to(parts.report.self_edges);
@@ -99,6 +100,7 @@ PackedHierarchy::PackedHierarchy(const Hierarchy& hierarchy, const std::vector<s
   if (parts.labels != labels) texts.set("labels", parts.labels);
   if (!parts.aliases.empty()) texts.set("aliases", json_of_pairs(parts.aliases));
   if (with_report) {
+    if (!parts.definitions.empty()) texts.set("definitions", json_of_pairs(parts.definitions));
     texts.set("duplicate_edges", parts.report.duplicate_edges);
     texts.set("self_edges", parts.report.self_edges);
     texts.set("read_as", parts.report.read_as);

@@ -53,7 +53,7 @@ void SemanticIndex::save(const std::string& path) const {
   std::vector<SafetensorsEntry> entries{
       {"texts", "U8", {std::ssize(texts)}, std::as_bytes(std::span(texts))}};
   SafetensorsMetadata metadata{{"format", kIndexFormat}, {kSafetensorsChecksum, ""}};
-  const PackedHierarchy packed(s.hierarchy, {}, false);
+  const PackedHierarchy packed(s.hierarchy, {}, true);
   packed.put(entries);
   if (s.encoder) {
     const Tensor& dense = s.vectors.dense;

@@ -66,6 +66,7 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
     if (std::string text = readable_name(alias); text != out.texts[at(node)])
       add(node, std::move(text));
   }
+  for (const auto& [definition, node] : parts.definitions) add(node, definition);
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 import csv
 import json
+import pickle
 import random
 import subprocess
 import sys
@@ -80,6 +81,30 @@ def test_names_are_read_as_words_and_synonyms_count(tmp_path):
     index = SemanticIndex(tmp_path / "o.obo")
     assert index.search("cardiac pump", 1) == [("X:2", pytest.approx(1))]
     assert index.evaluate_search() == {"queries": 1, "top1": 0, "top5": 0, "mrr": 0}
+
+
+SKOS = "http://www.w3.org/2004/02/skos/core#"
+DEFINED = {
+    "t.csv": "id,parent_id,name,Description\n1,,organ,\n2,1.0,heart,It pumps blood\n3,1.0,lung,\n",
+    "t.json": '[{"id": "1"}, {"id": "2", "name": "heart", "parent": "1", "definition": "It pumps blood"}]',
+    "t.obo": '[Term]\nid: 1\n\n[Term]\nid: 2\nname: heart\ndef: "It pumps blood" [X:1]\nis_a: 1\n',
+    "t.ttl": f'@prefix s: <{SKOS}> . <x:2> s:broader <x:1>; s:prefLabel "heart";'
+    's:definition "Es pumpt"@de, "It pumps blood"@en, "Il pompe"@fr .',
+    "o.json": '{"graphs": [{"nodes": [{"id": "1"}, {"id": "2", "lbl": "heart", "meta": {"definition":'
+    '{"val": "It pumps blood"}}}], "edges": [{"sub": "2", "pred": "is_a", "obj": "1"}]}]}',
+}
+
+
+@pytest.mark.parametrize("name", DEFINED)
+def test_definitions_are_read_and_searched(tmp_path, name):
+    (tmp_path / name).write_text(DEFINED[name])
+    h = st.Hierarchy.read(tmp_path / name)
+    index = SemanticIndex(h)
+    assert h.label(index.search("pumps")[0][0]) == "heart"
+    index.save(tmp_path / "i.safetensors")
+    saved = SemanticIndex.load(tmp_path / "i.safetensors").hierarchy
+    for same in (h, saved, pickle.loads(pickle.dumps(h)), h.subtree(h.roots()[0]), h.closure()):
+        assert (same.definition("heart"), same.definition(h.roots()[0])) == ("It pumps blood", "")
 
 
 def test_the_parent_tells_namesakes_apart():

@@ -41,6 +41,10 @@ void GraphRows::take(const GraphTable& record) {
     nodes_[at(child)].removed = true;
     return;
   }
+  if (kind == GraphTable::Record::definition) {
+    if (!label.empty()) definitions_.emplace_back(child, label);
+    return;
+  }
   if (!label.empty()) {
     const std::int32_t text = texts_.intern(label);
     Node& one = nodes_[at(child)];
@@ -257,6 +261,9 @@ void GraphRows::name_by_keys() {
   for (const auto& [node, text] : synonyms_) {
     check_interrupt();
     if (ids[at(node)] >= 0) builder_.names().add_alias(ids[at(node)], texts_[text]);
+  }
+  for (auto& [node, text] : definitions_) {
+    if (ids[at(node)] >= 0) builder_.names().definitions.emplace(ids[at(node)], std::move(text));
   }
 }
 

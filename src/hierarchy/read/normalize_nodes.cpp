@@ -377,6 +377,9 @@ class NodeNormalizer {
       if (names.has_labels() && names.label(i) != name(i))
         out.names().set_label(ids[at(i)], names.label(i));
     }
+    for (const auto& [node, definition] : names.definitions) {
+      if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);
+    }
     // The nodes that a name stands for: none, itself, or those of a list.
     const auto meant = [&](std::int32_t node) {
       std::vector<std::int32_t> nodes;

@@ -68,6 +68,10 @@ void PairRows::take(const io::Table& record) {
   builder_.names().expect(record.text(layout_.parents[0]));
   const std::int32_t node = builder_.node(child);
   if (layout_.label) label(record, node, *layout_.label);
+  if (definition_ && record[*definition_].kind == io::Cell::Kind::text) {
+    const std::string_view definition = stripped(record.text(*definition_));
+    if (!definition.empty()) builder_.names().definitions.emplace(node, definition);
+  }
   if (layout_.alias) {
     const std::string_view alias = names_(record, *layout_.alias);
     if (!alias.empty()) builder_.names().add_alias(node, alias);

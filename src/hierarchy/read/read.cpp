@@ -27,8 +27,8 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   if (table.delimiter() != 0 || layout.kind != TableLayout::Kind::pairs) return;
   std::vector<std::size_t> columns = layout.parents;
   columns.push_back(layout.child);
-  for (const auto& more :
-       {layout.weight, layout.relation, layout.label, layout.parent_label, layout.alias}) {
+  for (const auto& more : {layout.weight, layout.relation, layout.label, layout.parent_label,
+                           layout.alias, layout.definition()}) {
     if (more) columns.push_back(*more);
   }
   table.only(columns);

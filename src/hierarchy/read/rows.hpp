@@ -58,7 +58,7 @@ class Rows {
 class PairRows : public Rows {
  public:
   PairRows(const io::Table& table, const TableLayout& layout, std::string_view op)
-      : Rows(table, layout, op) {
+      : Rows(table, layout, op), definition_(layout.definition()) {
     if (layout.skip > 0 && layout.child < layout.titles.size()) {
       title_ = layout.titles[layout.child];
     }
@@ -78,6 +78,7 @@ class PairRows : public Rows {
   [[nodiscard]] bool take_relation(const io::Table& record);
   void label(const io::Table& record, std::int32_t node, std::size_t column);
 
+  std::optional<std::size_t> definition_;
   std::string title_;            // of the children, where a record holds it
   std::string relation_ = "\n";  // of the record before
   bool is_selected_ = true;      // whether such edges are read

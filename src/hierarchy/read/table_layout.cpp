@@ -22,6 +22,16 @@ std::string describe_unused(const TableLayout& layout, const Header& header) {
 
 }  // namespace
 
+std::optional<std::size_t> TableLayout::definition() const {
+  for (const char* wanted : {"definition", "description"}) {
+    for (std::size_t c = 0; c < titles.size(); ++c) {
+      const bool is_free = c != child && c != label && std::ranges::count(parents, c) == 0;
+      if (is_free && small_letters(titles[c]) == wanted) return c;
+    }
+  }
+  return {};
+}
+
 bool TableLayout::uses(std::size_t column) const {
   const auto has_it = [column](const Level& l) { return l.id == column || l.label == column; };
   return label == column || alias == column || depth == column ||

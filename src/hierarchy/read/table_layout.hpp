@@ -57,6 +57,8 @@ struct TableLayout {
 
   bool by_position = false;  ///< only their order says which column has the children
 
+  /// The column "definition" or "description" beside pairs, unless it has another role.
+  [[nodiscard]] std::optional<std::size_t> definition() const;
   /// Whether a column is read, by a layout of levels, codes or depths.
   [[nodiscard]] bool uses(std::size_t column) const;
   /// "child 'id', parent 'parent_id', label 'name'".

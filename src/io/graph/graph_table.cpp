@@ -74,6 +74,10 @@ void GraphTable::add_synonym(std::string_view node, std::string_view synonym) {
   put(add(Record::synonym, node), kLabel, synonym);
 }
 
+void GraphTable::add_definition(std::string_view node, std::string_view definition) {
+  if (!definition.empty()) put(add(Record::definition, node), kLabel, definition);
+}
+
 void GraphTable::remove_node(std::string_view node) { (void)add(Record::removed, node); }
 
 void GraphTable::leave_out(std::string_view what, std::int64_t count) {

@@ -25,7 +25,8 @@ class GraphTable : public Table {
     edge,     ///< `kNode` lies below `kParent`; both are nodes by that. A label is that of `kNode`
     label,    ///< what a node is called, if there is such a node
     synonym,  ///< the same of a further name
-    removed   ///< there is no such node, whatever other records say: an obsolete term
+    definition,  ///< the same of a definition
+    removed      ///< there is no such node, whatever other records say: an obsolete term
   };
 
   /// What the nodes are called.
@@ -69,6 +70,7 @@ class GraphTable : public Table {
   void add_child(std::string_view node, std::string_view parent, std::string_view label);
   void add_label(std::string_view node, std::string_view label);
   void add_synonym(std::string_view node, std::string_view synonym);
+  void add_definition(std::string_view node, std::string_view definition);
   void remove_node(std::string_view node);
 
   /// Counts what is not read, for the report: "obsolete terms".

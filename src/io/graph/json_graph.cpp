@@ -159,6 +159,7 @@ void JsonGraphTable::take_node(std::string_view key) {
   ids_.emplace_back(key);
   add_node(key, label);
   if (const auto parent = item_.text(kJsonParents); !parent.empty()) nest_node(key, parent);
+  add_definition(key, item_.text("meta/definition/val"));
   if (item_.text("meta/deprecated") == "true") {
     leave_out("obsolete terms");
     return remove_node(key);

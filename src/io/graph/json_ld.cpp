@@ -31,7 +31,7 @@ class JsonLdTable final : public RdfTable {
               {"name", {"rdfs:label"}},
               {"subClassOf", {"rdfs:subClassOf"}}};
     for (const char* term : {"prefLabel", "altLabel", "notation", "broader", "narrower",
-                             "topConceptOf", "hasTopConcept", "Concept"}) {
+                             "definition", "topConceptOf", "hasTopConcept", "Concept"}) {
       terms_[term] = {spiraltorch::text("skos:", term)};
     }
   }
@@ -118,8 +118,8 @@ class JsonLdTable final : public RdfTable {
   void add_values(const std::string& subject, const Term& term, const Json& value,
                   std::string_view language = {}) {
     const RdfSays says = understand_predicate(term.address).says;
-    const bool is_name =
-        says == RdfSays::label || says == RdfSays::title || says == RdfSays::synonym;
+    const bool is_name = says == RdfSays::label || says == RdfSays::title ||
+                         says == RdfSays::synonym || says == RdfSays::explanation;
     if (value.is_array()) {
       for (const Json& one : value) add_values(subject, term, one, language);
     } else if (const Json* literal = value.find("@value")) {

@@ -50,6 +50,7 @@ class OboTable final : public GraphTable {
   std::string id_;
   std::string name_;
   bool obsolete_ = false;
+  std::string explanation_;
   std::vector<std::string> synonyms_;
   std::vector<std::string> replacements_;
   std::vector<Edge> edges_;
@@ -170,6 +171,7 @@ void OboTable::begin(std::string_view name) {
   begun_ = lines_.number();
   id_.clear();
   name_.clear();
+  explanation_.clear();
   obsolete_ = false;
   synonyms_.clear();
   replacements_.clear();
@@ -195,6 +197,8 @@ void OboTable::take(std::string_view tag, std::string_view value) {
     obsolete_ = take_obo_word(value) == "true";
   } else if (tag == "replaced_by") {
     replacements_.push_back(take_obo_word(value));
+  } else if (tag == "def" && value.starts_with('"')) {
+    explanation_ = obo_text(value.substr(1), true);
   } else if (tag == "alt_id") {
     synonyms_.push_back(take_obo_word(value));
   } else if (tag == "synonym" || tag == "exact_synonym") {
@@ -255,6 +259,7 @@ void OboTable::tell_term() {
     return;
   }
   add_node(id_, name_);
+  add_definition(id_, explanation_);
   for (const std::string& synonym : synonyms_) add_synonym(id_, synonym);
   const bool below = std::any_of(edges_.begin(), edges_.end(),
                                  [](const Edge& edge) { return edge.relation == "is_a"; });

@@ -53,6 +53,7 @@ void RdfTable::tell_thing(std::size_t number) {
   } else {
     add_label(name, thing.label);
   }
+  add_definition(name, thing.explanation);
   for (const std::string& synonym : thing.synonyms) add_synonym(name, synonym);
 }
 

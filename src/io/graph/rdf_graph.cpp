@@ -62,6 +62,7 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
       break;
     case RdfSays::nothing:
     case RdfSays::title:
+    case RdfSays::explanation:
     case RdfSays::deprecated:
       break;
     default:
@@ -90,6 +91,10 @@ void RdfGraph::literal(RdfSays says, std::string_view subject, const RdfObject& 
     label(thing(number(subject)), std::string(object.text), static_cast<std::uint16_t>(rank));
   } else if (says == RdfSays::synonym) {
     thing(number(subject)).synonyms.emplace_back(object.text);
+  } else if (says == RdfSays::explanation) {
+    std::string& explanation = thing(number(subject)).explanation;
+    if (explanation.empty() || small_letters(object.language.substr(0, 2)) == "en")
+      explanation = object.text;
   } else if (says == RdfSays::deprecated && (object.text == "true" || object.text == "1")) {
     thing(number(subject)).is_removed = true;
   }

@@ -24,6 +24,7 @@ struct RdfObject {
 /// Whatever triples speak of.
 struct RdfThing {
   std::string label;
+  std::string explanation;
   std::vector<std::string> synonyms;
   std::int64_t line = 0;              ///< where it was first spoken of
   std::uint16_t label_rank = 0xFFFF;  ///< the lowest is the best

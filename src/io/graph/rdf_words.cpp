@@ -61,6 +61,7 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kSkosSpace, "prefLabel", kSaysLabel},
     KnownPredicate{kSkosSpace, "altLabel", kSaysSynonym},
     KnownPredicate{kSkosSpace, "hiddenLabel", kSaysSynonym},
+    KnownPredicate{kSkosSpace, "definition", {RdfSays::explanation}},
     KnownPredicate{kSkosSpace, "notation", kSaysSynonym},
     KnownPredicate{kSkosSpace, "broader", kSaysBroader},
     KnownPredicate{kSkosSpace, "narrower", kSaysNarrower},
@@ -95,6 +96,7 @@ constexpr std::array kKnownPredicates{
     // Their labels stand in another file as a rule.
     KnownPredicate{kOboSpace, "BFO_0000050", {RdfSays::above, RdfGroup::things, "part of"}},
     KnownPredicate{kOboSpace, "BFO_0000051", {RdfSays::above, RdfGroup::things, "has part"}},
+    KnownPredicate{kOboSpace, "IAO_0000115", {RdfSays::explanation}},
     KnownPredicate{kOboSpace, "IAO_0000118", kSaysSynonym},
     KnownPredicate{kOboSpace, "IAO_0100001", {RdfSays::replaced}},
     KnownPredicate{kDublinSpace, "isReplacedBy", {RdfSays::replaced}},

@@ -18,15 +18,16 @@ enum class RdfSays : std::uint8_t {
   label,
   title,  ///< a label where no other is
   synonym,
-  above,       ///< the subject lies below the object
-  below,       ///< the object lies below the subject
-  type,        ///< the object is the subject's class
-  top,         ///< the subject is a concept of a thesaurus
-  tops,        ///< the object is one
-  deprecated,  ///< there is no such term any more, if the object is true
-  replaced,    ///< the object stands for the subject, if that is deprecated
-  file,        ///< the object is another file
-  definition,  ///< the object is a class with the same members
+  explanation,  ///< a definition in words
+  above,        ///< the subject lies below the object
+  below,        ///< the object lies below the subject
+  type,         ///< the object is the subject's class
+  top,          ///< the subject is a concept of a thesaurus
+  tops,         ///< the object is one
+  deprecated,   ///< there is no such term any more, if the object is true
+  replaced,     ///< the object stands for the subject, if that is deprecated
+  file,         ///< the object is another file
+  definition,   ///< the object is a class with the same members
   // Parts of unnamed classes.
   property,
   filler,
