@@ -16,6 +16,7 @@ from typing_extensions import Self
 from spiraltorch._copies import _copy_table_model as __copy__
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
+import spiraltorch.semantic
 import spiraltorch.torch
 import spiraltorch.typing
 from spiraltorch.typing import HasForward, Key, P, Selection, T_co
@@ -328,6 +329,12 @@ class Tensor:
 
     def tanh(self) -> Tensor:
         """Elementwise hyperbolic tangent."""
+
+    def sin(self) -> Tensor:
+        """Elementwise sine."""
+
+    def cos(self) -> Tensor:
+        """Elementwise cosine."""
 
     def sigmoid(self) -> Tensor:
         """Elementwise logistic function."""
@@ -1061,6 +1068,14 @@ class TensorBiome:
 
     def __init__(self, topos: OpenTopos, points: bool = False) -> None: ...
 
+    def svg(self) -> str:
+        """
+        An SVG image of the first two columns of each tensor and of the canopy.
+        """
+
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+        """Writes the image of svg() to a file."""
+
     def absorb(self, label: str, tensor: spiraltorch.typing.TensorLike) -> None:
         """Absorbs with weight 1."""
 
@@ -1223,6 +1238,10 @@ class ZSpaceBarycenter:
     @property
     def effective_weight(self) -> float: ...
 
+    @property
+    def weights(self) -> list[float]:
+        """Of the densities, after reweighting."""
+
     def intermediates(self) -> list[BarycenterIntermediate]:
         """Five stages with objectives that do not increase."""
 
@@ -1236,9 +1255,9 @@ class ZSpaceBarycenter:
 
     def __repr__(self) -> str: ...
 
-def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float = 0.0, beta_j: float = 0.0, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None) -> dict[str, Any]:
+def z_space_barycenter(densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float = 0.0, beta_j: float = 0.0, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None, reweight: bool = False) -> dict[str, Any]:
     """
-    Barycenter of densities, as a dict: mode 'geometric' mixes, 'transport' moves them.
+    Barycenter of densities, as a dict: mode 'geometric' mixes, 'transport' moves them. With reweight, a density counts less the more it disagrees with those coupled to it.
     """
 
 class Hypergrad:
@@ -1928,6 +1947,11 @@ class Sequential(Module):
 
     def __init__(self, layers: Iterable[Module] | Module = (), *more: Module) -> None: ...
 
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
     def append(self, layer: Module) -> None:
         """Adds a layer at the end."""
 
@@ -1944,8 +1968,6 @@ class Sequential(Module):
     def __setitem__(self, key: int, layer: Module) -> None: ...
 
     def __iter__(self) -> Iterator[Module]: ...
-
-    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class ModuleList(Module):
     """
@@ -2193,6 +2215,110 @@ class PoincareBatchNorm(Module):
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
+def attention(q: spiraltorch.typing.TensorLike, k: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike, *, heads: int = 1, lengths: Iterable[int] | int | None = None, causal: bool = False) -> Tensor:
+    """
+    softmax(q·kᵀ/√d)·v within each sequence and head, of (tokens, D) tensors. lengths lists the sequences' numbers of rows, or is one number for all. By default they are those of a surrounding nn.Packed, or else all rows are one sequence.
+    """
+
+class MultiheadAttention(Module):
+    """Self-attention between an input and an output projection."""
+
+    def __init__(self, dim: int, heads: int, *, causal: bool = False) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+class TransformerBlock(Module):
+    """
+    Self-attention and a feed-forward network of 4·dim units by default, each with a residual connection and a LayerNorm, as in PyTorch's TransformerEncoderLayer.
+    """
+
+    def __init__(self, dim: int, heads: int, dim_feedforward: int | None = None, *, dropout: float = 0.0, activation: str = 'relu', layer_norm_eps: float = 1e-05, norm_first: bool = False, causal: bool = False) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+class Residual(Module):
+    """x + module(x)."""
+
+    def __init__(self, module: Module) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+    @property
+    def module(self) -> Module: ...
+
+class Packed(Module):
+    """
+    Runs a module on the tokens of a batch, one row per token, and gives the lengths to the sequence layers in it. Each input row is a sequence of tokens of token_dim columns, or with seq_len a token. Tokens equal to padding are left out.
+    """
+
+    def __init__(self, module: Module, *, token_dim: int = 1, seq_len: int | None = None, padding: float | None = None) -> None: ...
+
+    @property
+    def module(self) -> Module: ...
+
+    @property
+    def token_dim(self) -> int: ...
+
+    @property
+    def seq_len(self) -> int | None: ...
+
+    @property
+    def padding(self) -> float | None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class LearnedPositions(Module):
+    """Adds a trained vector for each position in a sequence."""
+
+    def __init__(self, max_len: int, dim: int, name: str = 'positions') -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+    @property
+    def weight(self) -> Parameter: ...
+
+class SinusoidalPositions(Module):
+    """Adds sines and cosines of each position in a sequence."""
+
+    def __init__(self, max_len: int, dim: int) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+class MeanPooling(Module):
+    """The mean of each sequence's tokens."""
+
+    def __init__(self) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
+class FirstTokenPooling(Module):
+    """Each sequence's first token."""
+
+    def __init__(self) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, lengths: Iterable[int] | int | None = None) -> Tensor:
+        """
+        The output. For sequence layers, lengths lists the sequences' numbers of rows, or is one number for all.
+        """
+
 class Loss:
     """A differentiable number that is to be made small."""
 
@@ -2223,10 +2349,10 @@ class MeanSquaredError(Loss):
 
 class CrossEntropy(Loss):
     """
-    Of softmax(prediction) and a column of class numbers, or rows of probabilities.
+    Of softmax(prediction) and a column of class numbers, or rows of probabilities. Rows of the class ignore_index are left out.
     """
 
-    def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0) -> None: ...
+    def __init__(self, class_weights: Sequence[float] | None = None, label_smoothing: float = 0.0, ignore_index: int | None = None) -> None: ...
 
 class MeanAbsoluteError(Loss):
     """Mean of |prediction - target|."""
@@ -2566,6 +2692,12 @@ class SoT3DPlan:
 
     def __repr__(self) -> str: ...
 
+    def svg(self) -> str:
+        """An SVG image of the spiral from above, and of its height by step."""
+
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+        """Writes the image of svg() to a file."""
+
     def steps(self) -> list[SoT3DStep]:
         """All steps."""
 
@@ -2610,12 +2742,38 @@ class SoT3DPlan:
         A biome of the plan's (n, 3) views; with only_points, by default for hyperbolic plans, of its steps as points of the ball.
         """
 
+class Canvas(Tensor):
+    """The points of a projected spiral: a tensor that can be drawn."""
+
+    def __init__(self, points: spiraltorch.typing.TensorLike, spiral: spiraltorch.typing.TensorLike, curvature: float) -> None: ...
+
+    @property
+    def spiral(self) -> Tensor:
+        """The same steps before the projection."""
+
+    def curvature(self) -> float:
+        """That of the ball."""
+
+    def svg(self) -> str:
+        """
+        An SVG image of the points in the ball, beside the spiral before the projection.
+        """
+
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+        """Writes the image of svg() to a file."""
+
 class ZSpaceProjector(Module):
     """
-    Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the topos' saturation, mapped by the exponential map at the origin.
+    Rows of numbers, texts, spirals and biomes as points of the ball: guarded, clipped to the topos' saturation, mapped by the exponential map at the origin. Rows are multiplied by scale before the map; with inverse, forward maps points back.
     """
 
-    def __init__(self, topos: OpenTopos, encoder: TextEncoder) -> None: ...
+    def __init__(self, topos: OpenTopos, encoder: TextEncoder, scale: float = 1.0, inverse: bool = False) -> None: ...
+
+    @property
+    def scale(self) -> float: ...
+
+    @property
+    def inverse(self) -> bool: ...
 
     def curvature(self) -> float:
         """That of the ball."""
@@ -2629,7 +2787,7 @@ class ZSpaceProjector(Module):
     def encode_text(self, text: str, dim: int | None = None) -> Tensor:
         """The encoder's point of Z-space, guarded."""
 
-    def project_spiral(self, plan: SoT3DPlan, radius: float | None = None) -> Tensor:
+    def project_spiral(self, plan: SoT3DPlan, radius: float | None = None) -> Canvas:
         """
         (n, 3): the plan's steps as points. Those of a hyperbolic plan are at their own radius; with a radius the outermost step of any plan is at that distance from the origin.
         """
@@ -3774,7 +3932,7 @@ class SpiralSession:
     def builder(self) -> SpiralSessionBuilder:
         """A builder filled with this session's options."""
 
-    def barycenter(self, densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float | None = None, beta_j: float | None = None, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None) -> ZSpaceBarycenter:
+    def barycenter(self, densities: Sequence[spiraltorch.typing.TensorLike], weights: spiraltorch.typing.Numbers | None = None, entropy_weight: float | None = None, beta_j: float | None = None, coupling: spiraltorch.typing.TensorLike | None = None, mode: str = 'geometric', positions: spiraltorch.typing.TensorLike | None = None, reweight: bool = False) -> ZSpaceBarycenter:
         """Barycenter of densities; None means the session's value."""
 
     def hypergrad(self, rows: int, cols: int) -> Hypergrad:
@@ -3854,7 +4012,7 @@ class Hierarchy:
     @staticmethod
     def from_edges(edges: spiraltorch.typing.Edges, reverse: bool = False) -> Hierarchy:
         """
-        (child, parent) pairs or (child, parent, weight) triples of any iterable; None is a root's parent. Also a directed networkx graph, whose edges are taken as drawn, or a data frame, whose columns are found by their names. reverse: the parent comes first.
+        (child, parent) pairs or (child, parent, weight) triples of any iterable; None is a root's parent. Also a dict that gives each node its parent or a list of them, a directed networkx graph, whose edges are taken as drawn, or a data frame, whose columns are found by their names. reverse: the parent comes first.
         """
 
     @staticmethod
@@ -3870,9 +4028,9 @@ class Hierarchy:
         """
 
     @staticmethod
-    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath], columns: Sequence[int | str] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False) -> Hierarchy:
+    def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any], columns: Sequence[int | str] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None) -> Hierarchy:
         """
-        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, nested JSON, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels.
+        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, or nested dicts as in JSON.
         """
 
     @staticmethod
@@ -3965,9 +4123,9 @@ class Hierarchy:
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Hierarchy: ...
 
-    def __getstate__(self) -> tuple[int, list[str], bytes, list[str], list[tuple[str, int]], int, int, str, list[tuple[str, int]], list[str]]: ...
+    def __getstate__(self) -> tuple[Any, ...]: ...
 
-    def __setstate__(self, state: tuple[int, Sequence[str], bytes, Sequence[str], Sequence[tuple[str, int]], int, int, str, Sequence[tuple[str, int]], Sequence[str]]) -> None: ...
+    def __setstate__(self, state: tuple[Any, ...]) -> None: ...
 
     def __len__(self) -> int: ...
 
@@ -3975,7 +4133,7 @@ class Hierarchy:
 
     def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
-        A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml or .nwk. format, such as 'newick', for a path that ends otherwise. JSON has objects in objects for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
+        A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml, .nwk, .parquet or .feather. format, such as 'newick', for a path that ends otherwise. JSON has objects in objects for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
         """
 
     def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None, **options: Any) -> HierarchyEmbedding:
@@ -3983,12 +4141,87 @@ class Hierarchy:
         Returns a fitted HierarchyEmbedding; `options` are those of its constructor. With method='auto' the points are exact by construction. They are trained instead if an option of the training is given, or, with a warning, if training scores higher.
         """
 
-    def view(self, path: spiraltorch.typing.AnyPath, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None) -> None:
+    def parents(self, node: str | int) -> list[str]:
+        """The parents of a node, given by id, label or path."""
+
+    def children(self, node: str | int) -> list[str]:
+        """The children of a node."""
+
+    def ancestors(self, node: str | int) -> list[str]:
+        """All nodes above a node, nearest first."""
+
+    def descendants(self, node: str | int) -> list[str]:
+        """All nodes below a node, nearest first."""
+
+    def siblings(self, node: str | int) -> list[str]:
+        """The other children of a node's parents, or the other roots."""
+
+    def path(self, node: str | int) -> list[str]:
+        """The nodes from a root down to this one, on the longest path."""
+
+    def is_ancestor(self, ancestor: Iterable[str | int] | str | int, node: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
+        """
+        Whether `ancestor` is above `node`. Also takes arrays of nodes, or with by_index=True of their `indices`.
+        """
+
+    def distance(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
+        """
+        Edges on the shortest way through a common ancestor; None without one, inf in arrays. Also takes arrays of nodes, or with by_index=True of their `indices`.
+        """
+
+    def lowest_common_ancestors(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
+        """
+        The common ancestors with no other one below them, deepest first; a or b may be one. Also takes arrays of nodes, or with by_index=True of their `indices`.
+        """
+
+    def lowest_common_ancestor(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, *, by_index: bool = False) -> Any:
+        """
+        The first of `lowest_common_ancestors`, or None (-1 as an index). Also takes arrays of nodes, or with by_index=True of their `indices`.
+        """
+
+    def indices(self, nodes: Iterable[str | int] | str | int) -> Any:
+        """`index` of many nodes, for the queries' by_index=True."""
+
+    def label(self, node: str | int) -> str:
+        """The label beside a node's name, else the name."""
+
+    def definition(self, node: str | int) -> str:
+        """The node's definition where the file has one, else an empty string."""
+
+    def path_text(self, node: str | int) -> str:
+        """The labels along `path`: 'Electronics > Audio'."""
+
+    def find(self, text: str, k: int = 10) -> list[str]:
+        """
+        Up to k nodes whose label or synonym resembles the text, best first. Tolerates case and typos.
+        """
+
+    def problems(self) -> list[dict[str, Any]]:
+        """
+        Cycles, redundant edges, siblings with the same label and stray roots, as dicts with the keys kind, nodes and message.
+        """
+
+    def diff(self, new: Hierarchy | spiraltorch.typing.AnyPath | Any) -> HierarchyDiff:
+        """
+        The added, removed, moved and renamed nodes of a newer version. Nodes are matched by id; those without one by path, then by label, then by their children.
+        """
+
+    def similarity(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, method: str = 'wu_palmer', *, by_index: bool = False) -> Any:
+        """
+        The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', 'path', 'jaccard', 'lin' (all from 0 to 1) or 'resnik'.
+        """
+
+    def most_similar(self, node: str | int, k: int = 10, among: Iterable[str | int] | str | None = None, method: str = 'wu_palmer') -> list[tuple[str, float]]:
+        """
+        Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a list of candidates.
+        """
+
+    def view(self, path: spiraltorch.typing.AnyPath, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> None:
         """
         Writes the hierarchy as a disk, one HTML file, without an embedding; see HierarchyEmbedding.view.
         """
 
-    def view_html(self, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None) -> str:
+    def view_html(self, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> str:
         """The page of `view` as a text."""
 
 class EmbeddingLevel:
@@ -4132,9 +4365,9 @@ class HierarchyEmbedding:
         - `random_state`: scikit-learn's name for `seed`.
         """
 
-    def fit(self, hierarchy: Hierarchy, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
+    def fit(self, hierarchy: Hierarchy | spiraltorch.typing.AnyPath | Any, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
         """
-        Trains from the start, or constructs (see `method`); progress(p) returning False stops. Returns whether it finished.
+        Trains from the start, or constructs (see `method`); progress(p) returning False stops. Takes whatever `Hierarchy.read` does. Returns whether it finished.
         """
 
     def resume(self, hierarchy: Hierarchy | None = None, progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None) -> bool:
@@ -4162,8 +4395,8 @@ class HierarchyEmbedding:
     def label(self, name: str | int) -> str:
         """The label beside a node's name, else the name."""
 
-    def __getitem__(self, name: str | int) -> Tensor:
-        """The row of `vectors` of a name."""
+    def __getitem__(self, name: Iterable[str | int] | str | int) -> Tensor:
+        """The row of `vectors` of a name, or the rows of a list of names."""
 
     def __contains__(self, name: object | None) -> bool: ...
 
@@ -4248,16 +4481,16 @@ class HierarchyEmbedding:
         """
 
     @overload
-    def nearest(self, name: str | int, k: int = 10) -> list[tuple[str, float]]:
+    def nearest(self, name: str | int, k: int = 10, *, labels: bool = False) -> list[tuple[str, float]]:
         """
-        The k nearest other nodes with their distances; all of them where there are fewer.
+        The k nearest other nodes with their distances; all of them where there are fewer. These are mostly ancestors: `most_similar` finds siblings. With labels=True, ids print with their labels.
         """
 
     def nearest_many(self, names: Sequence[str | int], k: int = 10) -> EmbeddingNeighbours:
         """The same for several nodes: row numbers and distances."""
 
-    def distance(self, a: str | int, b: str | int) -> float:
-        """Distance of two nodes."""
+    def distance(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int) -> Any:
+        """The distance of two nodes, or of arrays of them, pair by pair."""
 
     def ancestors_guess(self, name: str | int, k: int = 10) -> list[tuple[str, float]]:
         """
@@ -4299,6 +4532,14 @@ class HierarchyEmbedding:
         Inferred from the vectors: the lowest node that is an ancestor of all, or one of them itself. With a hierarchy the result is compared with it.
         """
 
+    def transform(self, names: Iterable[str | int] | str | int) -> Tensor:
+        """The rows of `vectors` of these nodes."""
+
+    def to_pandas(self) -> Any:
+        """
+        A data frame indexed by id, with the columns label (if there are labels), x0, x1, ...
+        """
+
     def to_poincare(self) -> Tensor:
         """(nodes, dim) points of the ball, a copy."""
 
@@ -4313,7 +4554,7 @@ class HierarchyEmbedding:
         word2vec's text format; `space` replaces white space in names, an error without it.
         """
 
-    def extend(self, hierarchy: Hierarchy, refine: str | None = None, epochs: int | None = None, *, add: bool = False) -> EmbeddingGrowth:
+    def extend(self, hierarchy: Hierarchy | spiraltorch.typing.AnyPath | Any, refine: str | None = None, epochs: int | None = None, *, add: bool = False) -> EmbeddingGrowth:
         """
         Follows a hierarchy that has changed: new nodes get points, all others keep theirs. refine='near' may also move the new nodes' relatives, 'all' every node, where ranks get better: `epochs` passes over these, 3 by default. With add=True the hierarchy holds new edges only, and no node is removed.
         """
@@ -4368,18 +4609,28 @@ class HierarchyEmbedding:
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Self: ...
 
-    def view(self, path: spiraltorch.typing.AnyPath, hierarchy: Hierarchy | None = None, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, beside: HierarchyEmbedding | None = None) -> None:
+    def view(self, path: spiraltorch.typing.AnyPath, hierarchy: Hierarchy | None = None, title: str | None = None, *, beside: HierarchyEmbedding | None = None, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> None:
         """
-        Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default the embedding's own, gives edges. table: a file or a data frame with a row for each node, whose columns link, image, text, colour and size are shown. beside: a second embedding.
+        Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default the embedding's own, gives edges. table: a file or a data frame with a row for each node, whose columns link, image, text, colour (or color) and size are shown. marks: nodes to highlight, each with a category or (category, text). beside: a second embedding.
         """
 
-    def view_html(self, hierarchy: Hierarchy | None = None, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, beside: HierarchyEmbedding | None = None) -> str:
+    def view_html(self, hierarchy: Hierarchy | None = None, title: str | None = None, *, beside: HierarchyEmbedding | None = None, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> str:
         """The page of `view` as a text."""
 
     @property
     def hierarchy(self) -> Hierarchy | None:
         """
         What it was last fitted to or extended by; None before, and if its file contained none.
+        """
+
+    def similarity(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, method: str = 'wu_palmer', *, by_index: bool = False) -> Any:
+        """
+        The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', 'path', 'jaccard', 'lin' (all from 0 to 1) or 'resnik'.
+        """
+
+    def most_similar(self, node: str | int, k: int = 10, among: Iterable[str | int] | str | None = None, method: str = 'wu_palmer') -> list[tuple[str, float]]:
+        """
+        Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a list of candidates.
         """
 
 class ComparedSetting:
@@ -4696,6 +4947,54 @@ class VectorGuide:
     def __str__(self) -> str: ...
 
     def __repr__(self) -> str: ...
+
+class HierarchyDiff:
+    """The changes between two versions of a hierarchy."""
+
+    @property
+    def added(self) -> list[str]:
+        """Nodes that only the new version has."""
+
+    @property
+    def removed(self) -> list[str]:
+        """Nodes that only the old version has."""
+
+    @property
+    def moved(self) -> list[str]:
+        """Nodes with other parents, without their descendants."""
+
+    @property
+    def renamed(self) -> list[str]:
+        """Nodes with another label."""
+
+    def __str__(self) -> str: ...
+
+    def to_dict(self) -> dict[str, Any]:
+        """
+        Dicts, lists, strings and numbers, as the command line's --json has them.
+        """
+
+    def to_json(self) -> str:
+        """`to_dict` as JSON."""
+
+    def to_csv(self) -> str:
+        """CSV text with a row for each change."""
+
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+        """Writes an HTML page that shows the changes on the map."""
+
+    def __len__(self) -> int: ...
+
+    def __repr__(self) -> str: ...
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[Hierarchy, Hierarchy], /) -> None: ...
+
+def file_info(path: spiraltorch.typing.AnyPath) -> dict[str, Any]:
+    """
+    Describes any file that SpiralTorch reads or writes, as `spiraltorch info --json` does.
+    """
 
 class Index:
     """
@@ -5243,12 +5542,140 @@ class ShardedEmbedding:
 
     def __repr__(self) -> str: ...
 
+class SentenceEncoder(TextEncoder):
+    """
+    A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece vocabulary. It takes a folder, or a name that is downloaded once through huggingface_hub.
+    """
+
+    def __init__(self, name_or_folder: spiraltorch.typing.AnyPath = 'sentence-transformers/all-MiniLM-L6-v2', *, device: str | None = None, revision: str | None = None, curvature: float = -1.0) -> None: ...
+
+    def encode(self, texts: Iterable[str] | str) -> Tensor:
+        """
+        One row per text, on the CPU. Texts are truncated to `max_length` tokens.
+        """
+
+    def tokenize(self, text: str) -> list[int]:
+        """
+        The ids of a text's tokens, including the first and last special token.
+        """
+
+    @property
+    def name(self) -> str:
+        """The model's name, or the path of its folder."""
+
+    @property
+    def revision(self) -> str:
+        """The commit; empty for a folder."""
+
+    @property
+    def max_length(self) -> int:
+        """The most tokens of a text."""
+
+    @property
+    def fingerprint(self) -> str:
+        """A checksum of weights, vocabulary and settings."""
+
+    def __getstate__(self) -> tuple[str, str, str, float, str]: ...
+
+    def __setstate__(self, arg: tuple[str, str, str, float, str], /) -> None: ...
+
+class HierarchyMapping:
+    """
+    For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.
+    """
+
+    def __getitem__(self, node: str | int) -> list[tuple[str, float]]: ...
+
+    def __len__(self) -> int: ...
+
+    def __iter__(self) -> Iterator[str]: ...
+
+    def keys(self) -> list[str]:
+        """The nodes of the source hierarchy."""
+
+    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
+        """
+        Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from the extension, which for SSSOM is .sssom.tsv.
+        """
+
+    def __repr__(self) -> str: ...
+
+class SemanticIndex:
+    """
+    Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms and definitions. `encoder` is a SentenceEncoder, a model's name or folder, or True for the default model. Without one only spelling is compared: 'couch' does not find 'sofa'.
+    """
+
+    def __init__(self, hierarchy: Hierarchy | spiraltorch.typing.AnyPath | Any, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None) -> None: ...
+
+    def search(self, texts: Iterable[str] | str, k: int = 10) -> Any:
+        """
+        Up to k pairs of node and similarity for a text, or a list of those for several texts.
+        """
+
+    def suggest_parents(self, names: Iterable[str] | str, k: int = 5) -> Any:
+        """
+        Up to k pairs of parent and score for a new name, or a list of those for several names. The parent None is the top level.
+        """
+
+    def audit(self, k: int = 20, *, view: spiraltorch.typing.AnyPath | None = None) -> spiraltorch.semantic.Audit:
+        """
+        Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is the path of an HTML page that marks them.
+        """
+
+    def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None) -> HierarchyMapping:
+        """
+        For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, pairs or a file) are taken as given and guide their relatives. Scores are not probabilities.
+        """
+
+    def evaluate_search(self, seed: int = 0) -> dict[str, Any]:
+        """
+        The accuracy of searching the names alone for synonyms and definitions.
+        """
+
+    def evaluate_suggestions(self, seed: int = 0) -> dict[str, Any]:
+        """The accuracy of `suggest_parents` on held-out leaves."""
+
+    def evaluate_audit(self, seed: int = 0) -> dict[str, Any]:
+        """
+        Of leaves that are moved far or near, the fraction among the 2% most suspect nodes.
+        """
+
+    def evaluate_match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None, seed: int = 0) -> dict[str, Any]:
+        """
+        The accuracy of `match`, by two-fold cross-validation of the confirmed pairs.
+        """
+
+    @property
+    def hierarchy(self) -> Hierarchy:
+        """The hierarchy."""
+
+    @property
+    def encoder(self) -> SentenceEncoder | None:
+        """The encoder, or None."""
+
+    def save(self, path: spiraltorch.typing.AnyPath) -> None:
+        """
+        Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.
+        """
+
+    @staticmethod
+    def load(path: spiraltorch.typing.AnyPath, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None) -> SemanticIndex:
+        """
+        Reads what `save` wrote, and opens its encoder unless that is given. Another one is refused.
+        """
+
+    def __repr__(self) -> str: ...
+
 class PathAnswer:
     """Where a text belongs."""
 
     @property
     def path(self) -> tuple[str, ...]:
         """From the top; empty if no level reaches the threshold."""
+
+    @property
+    def labels(self) -> tuple[str, ...]:
+        """The labels of the path's nodes; a node without one has its id."""
 
     @property
     def confidences(self) -> tuple[float, ...]:
@@ -5264,8 +5691,12 @@ class PathAnswer:
 
     def __repr__(self) -> str: ...
 
-    def __getstate__(self) -> tuple[list[str], list[float], float, bool]: ...
+    def __getstate__(self) -> tuple[tuple[list[str], list[float], float, bool], list[str]]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[tuple[Sequence[str], Sequence[float], float, bool], Sequence[str]], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[Sequence[str], Sequence[float], float, bool], /) -> None: ...
 
 class PathAnswers:
@@ -5353,6 +5784,10 @@ class PathReport:
     @property
     def levels(self) -> list[float]:
         """Accuracy down to each level, of labels that reach it."""
+
+    @property
+    def labels(self) -> dict[str, str]:
+        """By id, the labels of the hierarchy's nodes."""
 
     @property
     def sure(self) -> list[dict[str, Any]]:
@@ -5446,7 +5881,7 @@ class PathClassifier:
         - `texts`: strings, or rows with one for each column; a data frame too, whose columns are later matched by name.
         - `labels`: the names of each path's levels, or one string with separators.
         - `weights`, `features`: a number, and a row of numbers, for each text.
-        - `hierarchy`: labels name its nodes; a leaf without texts is trained on its name.
+        - `hierarchy`: labels name its nodes by id, label or path; a leaf without texts is trained on its name.
         - `update`: continues the training, with new words and classes.
         - `checkpoint`: a checkpoint file; if it exists, the training resumes from it.
         - `suspects`: the maximum number of suspected label errors in the report.
@@ -5478,7 +5913,7 @@ class PathClassifier:
 
     def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | Sequence[str] | None = None, features: str | Sequence[str] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None) -> int:
         """
-        Copies a table of any size as CSV or TSV, with columns for the predictions, for the `top` best classes and for `why` words. `text` and `features` are by default the columns of `fit_file`. Returns the number of rows.
+        Copies a table as CSV, TSV, Parquet or Feather, with columns for the predictions, for the `top` best classes and for `why` words. `text` and `features` are by default the columns of `fit_file`. Returns the number of rows.
         """
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:

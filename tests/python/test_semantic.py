@@ -138,10 +138,10 @@ def test_the_ranker_beats_the_nearest_class_and_its_estimate_holds(products, sen
 
 
 def test_an_audit_finds_a_misplaced_node_and_a_duplicate(sentence_encoder, tmp_path):
-    h = tree(PARENTS | {"Bananas": "Computers", "Head phones": "Audio"})
+    h = tree(PARENTS | {"Bananas": "Computers", "Headphone": "Audio"})
     audit = SemanticIndex(h, sentence_encoder).audit(3, view=tmp_path / "a.html")
     assert audit.suspects[0][:3] == ("Bananas", "Computers", "Fruit")
-    assert [set(pair[:2]) for pair in audit.duplicates] == [{"Headphones", "Head phones"}]
+    assert [set(pair[:2]) for pair in audit.duplicates] == [{"Headphones", "Headphone"}]
     assert "Fits better under Food" in (tmp_path / "a.html").read_text()
 
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/small_letters.hpp"
 #include "hierarchy/read/header.hpp"
 
 namespace spiraltorch::read {
