@@ -39,10 +39,11 @@ struct Query {
 void print_nodes(const Query& q, const char* question, const Names& of, const Names& names) {
   const Hierarchy& h = *q.hierarchy;
   const NodeIds asked = h.indices(of);
-  Names lines, labels;
+  std::string lines;
+  Names labels;
   Json nodes = Json::array();
   for (const std::int32_t node : h.indices(names)) {
-    lines.push_back(label_and_name(h, node));
+    lines += (lines.empty() ? "" : q.pairs.empty() ? "\n" : "\t") + label_and_name(h, node);
     if (!q.json) continue;
     const std::string& name = h.nodes()[at(node)];
     Json distance;
@@ -63,10 +64,7 @@ void print_nodes(const Query& q, const char* question, const Names& of, const Na
                        {"guessed", nodes},
                        {"exact", true}});
   }
-  std::string out;
-  for (const std::string& line : lines)
-    out += (out.empty() ? "" : q.pairs.empty() ? "\n" : "\t") + line;
-  if (!out.empty() || !q.pairs.empty()) print(out + '\n');
+  if (!lines.empty() || !q.pairs.empty()) print(lines + '\n');
 }
 
 void print_guess(const Query& q, const EmbeddingGuess& guess) {
@@ -215,10 +213,10 @@ void open_file(Query& q, const QueryCommand& query, const CLI::App& command) {
 }
 
 int run_query(Query& q, const QueryCommand& query, const CLI::App& command) {
-  if ((query.takes & kOther) != 0 && q.pairs.empty() == (command.count("other") == 0)) {
+  const bool has_nodes = command.count("name") > 0;
+  if ((query.takes & kOther) != 0 && (q.pairs.empty() ? command.count("other") == 0 : has_nodes)) {
     throw Usage("give either two nodes or --pairs");
   }
-  if (!q.pairs.empty() && !q.name.empty()) throw Usage("give either two nodes or --pairs");
   open_file(q, query, command);
   if (q.pairs.empty()) return query.run(q), kDone;
   const auto table = io::open_table(query.name, q.pairs);
@@ -229,7 +227,9 @@ int run_query(Query& q, const QueryCommand& query, const CLI::App& command) {
     if (table->size() < 2) table->refuse("one column", "two nodes");
     q.name = io::stripped(table->text(0));
     q.other = io::stripped(table->text(1));
-    if (!is_first || is_node(q.name) || is_node(q.other)) query.run(q);  // else a header
+    const bool is_header = is_first && !is_node(q.name) && !is_node(q.other);
+    if (is_header) note(text("skipped the header '", shown(q.name), "', '", shown(q.other), "'\n"));
+    if (!is_header) query.run(q);
   }
   return kDone;
 }
@@ -256,7 +256,7 @@ void add_query(Parser& parser, const QueryCommand& query) {
   }
   if (takes(kCount)) {
     option(c, "-k", "N",
-           takes(kInfer) ? "infer so many candidates (10)" : "the number of nodes (10)", q->k,
+           takes(kInfer) ? "infer this many candidates (10)" : "the number of nodes (10)", q->k,
            whole);
   }
   if (takes(kMethod)) {

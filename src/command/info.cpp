@@ -88,46 +88,50 @@ Json table_facts(const std::string& path, const ReadOptions& reading) {
           {"header", layout.titles}};
 }
 
-// Our other outputs, by a text near their start; the reader of hierarchies might take them for one.
-const char* kind_of_output(std::string_view start) {
-  constexpr std::pair<std::string_view, const char*> kMarks[]{
-      {"content=\"SpiralTorch\"", "interactive view"},
-      {"<!DOCTYPE html", "HTML page"},
-      {"<svg", "SVG image"},
-      {"\x80\x04\x95", "pickle"},
-      {"\x80\x05\x95", "pickle"},
-      {"\"planner_version\":", "top-k tuning table"},
-      {"\"use_2ce\":", "top-k plan"},
-      {"\x93NUMPY", "NumPy array"},
-      {"spiraltorch.shards/", "sharded embedding"},
-      {",x0,", "vectors"},
-      {"\tx0\t", "vectors"},
-      {"id,name,embedding", "vectors"},
-      {"\"vector\":", "vectors"}};
-  for (const auto& [mark, kind] : kMarks) {
-    if (start.find(mark) != std::string_view::npos) return kind;
+// Our other outputs, which the reader of hierarchies might take for one.
+std::string_view kind_of_output(std::string_view start) {
+  constexpr std::string_view kMarks[][3]{
+      // the first bytes, a text soon after them, and the kind
+      {"<!DOCTYPE html", "content=\"SpiralTorch\"", "interactive view"},
+      {"<!DOCTYPE html", "", "HTML page"},
+      {"<svg xmlns", "", "SVG image"},
+      {"\x80\x04\x95", "", "pickle"},
+      {"\x80\x05\x95", "", "pickle"},
+      {"{", "\"use_2ce\":", "top-k plan"},
+      {"{", "\"planner_version\":", "top-k tuning table"},
+      {"\x93NUMPY", "", "NumPy array"},
+      {"{", "spiraltorch.shards/", "sharded embedding"},
+      {"id,x0,", "", "vectors"},
+      {"id\tx0\t", "", "vectors"},
+      {"id,label,x0,", "", "vectors"},
+      {"id\tlabel\tx0\t", "", "vectors"},
+      {"id,name,embedding", "", "vectors"},
+      {"{\"id\":0,", "\"vector\":[", "vectors"},
+      {"[\n{\"id\":0,", "\"vector\":[", "vectors"}};
+  for (const auto& [first, later, kind] : kMarks) {
+    if (start.starts_with(first) && start.find(later) != std::string_view::npos) return kind;
   }
   // word2vec's format: "nodes dim", then lines of a name and dim numbers.
   std::istringstream lines{std::string(start)};
   std::int64_t nodes = 0, dim = 0;
   std::string line;
-  if (!(lines >> nodes >> dim) || lines.get() != '\n' || !std::getline(lines, line)) return nullptr;
-  return dim > 1 && std::ranges::count(line, ' ') == dim ? "vectors" : nullptr;
+  if (!(lines >> nodes >> dim) || lines.get() != '\n' || !std::getline(lines, line)) return {};
+  return dim > 1 && std::ranges::count(line, ' ') == dim ? "vectors" : "";
 }
 
 template <class Read>
 Json file_facts(const std::string& path, const ReadOptions& options, Read read) {
   if (is_embedding(path)) return safetensors_facts(path);
   const std::string start = first_bytes(path) + first_bytes(path + "/shards.json");
-  const char* kind = kind_of_output(start);
-  if (kind != nullptr && kind != std::string_view("vectors")) return {{"kind", kind}};
+  const std::string kind(kind_of_output(start));
+  if (!kind.empty() && kind != "vectors") return {{"kind", kind}};
   Json out{{"kind", "hierarchy"}};
   try {
-    if (kind == nullptr) return put_hierarchy_facts(out, read()), out;
+    if (kind.empty()) return put_hierarchy_facts(out, read()), out;
     out = table_facts(path, options);
     out.set("kind", kind);
   } catch (const FormatError& e) {
-    if (start.empty() || kind != nullptr) throw;  // a pipe cannot be read again
+    if (start.empty() || !kind.empty()) throw;  // a pipe cannot be read again
     out = table_facts(path, options);
     out.set("not_a_hierarchy", e.what());
   }

@@ -3,6 +3,7 @@
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/csv_quoting.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -65,8 +66,8 @@ HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
       continue;
     }
     if (has_moved(out, old, node)) note("moved", out.moved, old, node);
-    if (short_label(*this, old) != short_label(newer, node))
-      note("renamed", out.renamed, old, node);
+    const std::string_view was = short_label(*this, old), is = short_label(newer, node);
+    if (was != is && composed(was) != composed(is)) note("renamed", out.renamed, old, node);
   }
   for (std::int32_t old = 0; old < size(); ++old) {
     if (out.new_indices[at(old)] < 0) note("removed", out.removed, old, -1);

@@ -87,13 +87,15 @@ NodeIds nodes_at_path(const Hierarchy& h, std::string_view path) {
             "' is a label that several nodes have; use the id or path of one: ", list));
 }
 
-// Lower case, with blanks between words and without a plural s.
+// Lower case, with blanks between words, which lose a plural s.
 std::string search_form(std::string_view name) {
   std::string out;
-  for (const std::uint32_t code : decode_utf8("find", composed(name))) {
-    append_utf8(out, code == '_' || code == '-' ? ' ' : small_code_point(code));
+  for (const std::uint32_t code : decode_utf8("find", composed(name) + ' ')) {
+    const bool is_blank = code == ' ' || code == '_' || code == '-';
+    if (is_blank && out.size() > 3 && out.back() == 's') out.pop_back();
+    append_utf8(out, is_blank ? ' ' : small_code_point(code));
   }
-  if (out.size() > 3 && out.back() == 's') out.pop_back();
+  out.pop_back();
   return out;
 }
 
@@ -101,12 +103,19 @@ constexpr int kWordStart = 2, kInsideWord = 100;
 
 // Lower is better: the same text or its first words, then the start of any word, typos, and last
 // the inside of a word. -1 for no match.
-int match_rank(const std::string& wanted, const std::string& other, int unlikeness) {
-  if (unlikeness == 0 || unlikeness == 1) return unlikeness;
-  const std::size_t place = other.find(wanted);
-  if (place == 0 || (place != std::string::npos && other[place - 1] == ' ')) return kWordStart;
-  if (unlikeness > 0) return unlikeness + 1;
-  return place == std::string::npos ? -1 : kInsideWord;
+int match_rank(const std::string& wanted, const std::string& other) {
+  constexpr std::size_t kSpare = 4;        // more letters than typos can add
+  std::vector<std::string> starts{other};  // the text from each word on
+  for (auto i = other.find(' '); i != std::string::npos; i = other.find(' ', i + 1)) {
+    starts.push_back(other.substr(i + 1, wanted.size() + kSpare));
+  }
+  std::vector<int> typos = name_unlikeness(wanted, starts);
+  if (typos[0] == 0 || typos[0] == 1) return typos[0];
+  if (std::ranges::any_of(starts, [&](auto& s) { return s.starts_with(wanted); }))
+    return kWordStart;
+  std::erase(typos, -1);
+  if (!typos.empty()) return std::ranges::min(typos) + 1;
+  return other.find(wanted) == std::string::npos ? -1 : kInsideWord;
 }
 
 }  // namespace
@@ -118,7 +127,8 @@ std::string_view short_label(const Hierarchy& hierarchy, std::int32_t node) {
     const std::string& above = hierarchy.label(parent);
     if (!label.starts_with(above)) continue;
     const std::string_view rest = without_blanks(label.substr(above.size()));
-    if (rest.size() > 1 && rest[0] == '>') return without_blanks(rest.substr(1));
+    if (rest.size() > 1 && rest[0] == '>' && rest[1] != '=' && rest[1] != '>')
+      return without_blanks(rest.substr(1));
   }
   return label;
 }
@@ -221,22 +231,15 @@ std::vector<std::string> Hierarchy::find(std::string_view text, std::int64_t k) 
   require(k >= 1, Errc::invalid_value, "find", "k must be at least 1");
   const std::string wanted = search_form(without_blanks(text));
   if (wanted.empty() || !names_) return {};
-  NodeIds owners;
-  std::vector<std::string> texts;
+  std::vector<std::tuple<int, std::size_t, std::int32_t>> ranked;
+  if (contains(text)) ranked.emplace_back(0, 0, index(text));
   const auto add = [&](std::int32_t node, std::string_view name) {
     check_interrupt();
-    owners.push_back(node);
-    texts.push_back(search_form(name));
+    const int rank = match_rank(wanted, search_form(name));
+    if (rank >= 0) ranked.emplace_back(rank, name.size(), node);
   };
   for (std::int32_t node = 0; node < size(); ++node) add(node, short_label(*this, node));
   for (const auto& [other, node] : names_->synonyms()) add(node, names_->others()[other]);
-  std::vector<std::tuple<int, std::size_t, std::int32_t>> ranked;
-  if (contains(text)) ranked.emplace_back(0, 0, index(text));
-  const std::vector<int> unlikeness = name_unlikeness(wanted, texts);
-  for (std::size_t i = 0; i < texts.size(); ++i) {
-    const int rank = match_rank(wanted, texts[i], unlikeness[i]);
-    if (rank >= 0) ranked.emplace_back(rank, texts[i].size(), owners[i]);
-  }
   std::ranges::sort(ranked);
   NodeIds best;
   std::unordered_set<std::int32_t> seen;

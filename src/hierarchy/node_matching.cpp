@@ -3,6 +3,7 @@
 #include <set>
 #include <unordered_map>
 
+#include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 
@@ -17,6 +18,13 @@ bool has_id(const Hierarchy& h, std::int32_t node) {
   if (place == std::string_view::npos || (place > 0 && name[place - 1] != '/')) return true;
   const std::string_view rest = name.substr(place + label.size());
   return !rest.empty() && rest != "'" && !rest.starts_with(" (");
+}
+
+// The short label in Unicode's form C.
+std::string_view composed_label(const Hierarchy& h, std::int32_t node) {
+  const std::string_view label = short_label(h, node);
+  return may_compose(label) ? labels_of(h).labels.names()[at(labels_of(h).label_of[at(node)])]
+                            : label;
 }
 
 class Matcher {
@@ -52,8 +60,10 @@ class Matcher {
 
  private:
   static bool names_are_labels(const Hierarchy& h) {
-    const auto is_path = [](const std::string& name) { return name.find('>') != name.npos; };
-    return !h.has_labels() && std::ranges::none_of(h.nodes(), is_path);
+    const auto is_plain = [](auto& name) {
+      return name.find('>') == name.npos && !may_compose(name);
+    };
+    return !h.has_labels() && std::ranges::all_of(h.nodes(), is_plain);
   }
 
   void join(std::int32_t old, std::int32_t node) {
@@ -72,10 +82,10 @@ class Matcher {
   void match_siblings(List<std::int32_t> olds, List<std::int32_t> nodes) {
     std::multimap<std::string_view, std::int32_t> by_label;
     for (const std::int32_t old : olds) {
-      if (new_of_[at(old)] < 0) by_label.emplace(short_label(older_, old), old);
+      if (new_of_[at(old)] < 0) by_label.emplace(composed_label(older_, old), old);
     }
     for (std::size_t i = 0; i < nodes.size() && !by_label.empty(); ++i) {
-      const std::string_view label = short_label(newer_, nodes[i]);
+      const std::string_view label = composed_label(newer_, nodes[i]);
       const auto found = by_label.lower_bound(label);
       if (found == by_label.end() || found->first != label) continue;
       if (!is_free(found->second, nodes[i])) continue;
@@ -100,13 +110,13 @@ class Matcher {
     std::unordered_map<std::string_view, std::pair<NodeIds, NodeIds>> unmatched;
     for (int pass = 0; pass < 2; ++pass, unmatched.clear()) {
       for (std::int32_t old = 0; old < older_.size(); ++old) {
-        if (new_of_[at(old)] < 0) unmatched[short_label(older_, old)].first.push_back(old);
+        if (new_of_[at(old)] < 0) unmatched[composed_label(older_, old)].first.push_back(old);
       }
       NodeIds nodes = graph_of(newer_).order;
       std::erase_if(nodes, [&](std::int32_t node) { return old_of_[at(node)] >= 0; });
-      for (const auto node : nodes) unmatched[short_label(newer_, node)].second.push_back(node);
+      for (const auto node : nodes) unmatched[composed_label(newer_, node)].second.push_back(node);
       for (const std::int32_t node : nodes) {
-        const auto& [olds, news] = unmatched[short_label(newer_, node)];
+        const auto& [olds, news] = unmatched[composed_label(newer_, node)];
         if (olds.size() == 1 && news.size() == 1 && is_free(olds[0], node)) join(olds[0], node);
         match_paths();
       }
@@ -125,15 +135,16 @@ class Matcher {
     std::erase_if(votes, [&](const auto& vote) { return !is_free(vote.first, node); });
     if (votes.empty()) return;
     const auto old = std::ranges::max_element(votes, {}, [](auto& v) { return v.second; })->first;
+    const auto count = std::max(before.children.size(old), after.children.size(node));
+    if (2 * after.children.size(node) <= count) return;  // before any work on a wide old node
     std::set<std::string_view> labels;
-    for (const auto child : before.children.row(old)) labels.insert(short_label(older_, child));
+    for (const auto child : before.children.row(old)) labels.insert(composed_label(older_, child));
     const auto same = std::ranges::count_if(after.children.row(node), [&](std::int32_t child) {
-      return labels.contains(short_label(newer_, child));
+      return labels.contains(composed_label(newer_, child));
     });
     const std::int32_t up = after[node].up, old_up = before[old].up;
     const bool has_stayed = up < 0 ? old_up < 0 : old_up >= 0 && old_of_[at(up)] == old_up;
-    const bool has_most = 2 * same > std::max(before.children.size(old), after.children.size(node));
-    if (has_most && (same > 1 || has_stayed)) join(old, node);
+    if (2 * same > count && (same > 1 || has_stayed)) join(old, node);
   }
 
   const Hierarchy &older_, &newer_;

@@ -46,8 +46,8 @@ std::vector<HierarchyProblem> Hierarchy::problems() const {
   for (const std::int32_t node : graph.order) {
     const auto above = graph.parents.row(node);
     for (const std::int32_t parent : above) {
-      if (std::ranges::none_of(above, [&](auto p) { return graph.is_ancestor(parent, p); }))
-        continue;
+      const auto is_below = [&](std::int32_t other) { return graph.is_ancestor(parent, other); };
+      if (graph.children.size(parent) < 2 || std::ranges::none_of(above, is_below)) continue;
       out.add("redundant_edge", {node, parent}, " -> ", "is implied by a longer path");
     }
   }

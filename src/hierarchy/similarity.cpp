@@ -4,6 +4,7 @@
 #include <iterator>
 #include <queue>
 #include <tuple>
+#include <unordered_map>
 #include <unordered_set>
 
 #include "base/shown.hpp"
@@ -76,7 +77,11 @@ Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, 
   };
   NodeGraph::Steps steps;
   graph.climb(node, steps);
-  for (const NodeGraph::Step& step : steps) add(step.node, step.node, step.edges);
+  std::unordered_map<std::int32_t, std::int32_t> edges_up;
+  for (const NodeGraph::Step& step : steps) {
+    add(step.node, step.node, step.edges);
+    edges_up.emplace(step.node, step.edges);
+  }
   Scored out;
   std::unordered_set<std::int64_t> listed{node}, expanded;
   while (!waiting.empty() && out.size() < k) {
@@ -88,7 +93,9 @@ Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, 
     const bool is_wanted = !leaves || graph.children.size(other) == 0;
     if (is_wanted && listed.insert(other).second) out.emplace_back(other, score);
     for (const std::int32_t child : graph.children.row(other)) {
-      if (!graph.is_forest || !graph.covers(child, node)) add(top, child, 1 - minus_edges);
+      const auto lower = edges_up.find(child);  // a lower ancestor as near has its own search
+      if (lower == edges_up.end() || lower->second > 1 - minus_edges)
+        add(top, child, 1 - minus_edges);
     }
   }
   return out;

@@ -72,6 +72,7 @@ def test_pairs_come_from_a_table():
         run("common", "shop.csv", "--pairs", "pairs.csv").out
         == "Furniture (10)\nElectronics (20)\n"
     )
+    assert "skipped the header 'a', 'b'" in run("distance", "shop.csv", "--pairs", "pairs.csv").err
     for words in (["Chairs"], ["Chairs", "--pairs", "pairs.csv"]):
         assert run("distance", "shop.csv", *words).code == 2
 
@@ -114,6 +115,19 @@ def test_info_knows_what_we_write(tmp_path_factory):
         assert file_info(name)["kind"] == kind, name
         assert run("info", name).out.split("\n")[0].endswith(kind)
     assert file_info("v.csv")["rows"] == file_info("e.safetensors")["nodes"] == 40
+
+
+@pytest.mark.parametrize(
+    "name, content",
+    [
+        ("tags.csv", "child,parent\n<svg>,tags\n<!DOCTYPE html>,tags\n"),
+        ("terms.csv", "id,name,parent\n1,f,\n2,x0,1\n3,x1,1\n"),
+        ("maths.json", '{"algebra":{"vector":[],"matrix":[]}}'),
+    ],
+)
+def test_info_does_not_take_a_label_for_the_mark_of_a_format(name, content):
+    Path(name).write_text(content)
+    assert (file_info(name)["kind"], file_info(name)["nodes"]) == ("hierarchy", 3)
 
 
 def test_the_default_output_of_embed_replaces_only_an_embedding():

@@ -4,6 +4,7 @@ import csv
 import io
 import pickle
 import random
+import unicodedata
 
 import pytest
 
@@ -134,3 +135,23 @@ def test_versions_with_cycles_are_compared():
     assert Hierarchy.from_edges(cycle).diff(Hierarchy.from_edges([*cycle, ("c", "a")])).added == [
         "c"
     ]
+
+
+@pytest.mark.parametrize("forms", [("NFC", "NFD"), ("NFD", "NFC")])
+def test_the_unicode_form_of_a_name_is_no_change(without_ids, forms):
+    def version(form, rows):
+        return without_ids([unicodedata.normalize(form, row) for row in rows])
+
+    rows = ["Shop,Cafés,Thé,Thé vert", "Shop,Cafés,Crème,", "Shop,Épices,Poivre,"]
+    old = version(forms[0], rows)
+    assert not old.diff(version(forms[1], rows))
+    moved = old.diff(version(forms[1], [rows[0].replace("Cafés", "Épices"), *rows[1:]]))
+    assert (len(moved), len(moved.moved)) == (1, 1)
+
+
+def test_a_wide_node_is_split_into_many_groups():
+    size = 40_000  # comparing each group with all former children would take minutes
+    old = Hierarchy.from_edges([("misc", "all")] + [(f"c{i}", "misc") for i in range(size)])
+    groups = [(f"g{i}", "all") for i in range(size // 2)]
+    diff = old.diff(groups + [(f"c{i}", f"g{i // 2}") for i in range(size)])
+    assert (len(diff.added), diff.removed, len(diff.moved)) == (size // 2, ["misc"], size)

@@ -50,6 +50,13 @@ def test_a_node_is_found_by_id_or_path_and_has_a_breadcrumb(browser, tmp_path):
 
 
 @in_browser
+def test_a_label_that_only_begins_with_its_parents_stays_whole(browser, tmp_path):
+    parents = {"TCP/IP": "TCP", "Ports": "TCP", "TCP/IP >= 6": "TCP/IP", "Flags": "TCP/IP >= 6"}
+    open_view(browser, Hierarchy.read(parents), tmp_path / "d.html", "#node=Flags")
+    assert texts(browser, "#card-path button") == ["TCP", "TCP/IP", "TCP/IP >= 6"]
+
+
+@in_browser
 def test_the_similar_nodes_are_the_librarys(browser, tmp_path, mammals):
     hierarchy = Hierarchy.read(mammals)
     open_view(browser, hierarchy, tmp_path / "b.html", "#node=elephant.n.01")

@@ -1,10 +1,11 @@
 // What the hierarchy says about a node: its short label, its path, and the nodes most similar to it.
-const AFTER_PARENT = /^\s*(>|›|»|::|\||\\|\/(?! ))\s*(?=\S)/, CLIMB = 64;
+const AFTER_PARENT = /^\s*(>(?![=>])|›|»|::|\||\\|\/(?! ))\s*(?=\S)/, CLIMB = 64, COMPARED = 8;
 
-// "Audio" for "Electronics > Audio".
-function shortName({ names, parents }, i) {
-  const rests = Array.from(parents.of(i), (p) => (names[i].startsWith(names[p]) ? names[i].slice(names[p].length) : ""));
-  return rests.find((rest) => AFTER_PARENT.test(rest))?.replace(AFTER_PARENT, "") ?? names[i];
+// "Audio" for "Electronics > Audio", if its siblings are named in this way too: "Audio/Video" beside "Radio" stays whole.
+function shortName({ names, parents, children }, i) {
+  const rest = (p, j) => (names[j].startsWith(names[p]) ? names[j].slice(names[p].length) : "");
+  const p = parents.of(i).find((p) => [i, ...children.of(p).subarray(0, COMPARED)].every((j) => AFTER_PARENT.test(rest(p, j))));
+  return p === undefined ? names[i] : rest(p, i).replace(AFTER_PARENT, "");
 }
 
 function pathOf({ tree }, i) {
