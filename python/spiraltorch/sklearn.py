@@ -110,7 +110,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     Parameters
     ----------
     hierarchy : Hierarchy, path, edges or dict of parents, default=None
-        What relates the categories: what `Hierarchy.read` or `Hierarchy.from_edges` take, a dict
+        What relates the categories: a file, what `Hierarchy.from_edges` takes, a dict
         that gives each node its parent or a list of them, or the row of each node's parent.
         Without one all categories of `fit` are siblings.
     embedding : HierarchyEmbedding or path, default=None
@@ -118,8 +118,8 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     dim : int, default=10
         The dimension, unless `embedding` has one.
     handle_unknown : {"error", "origin", "parent"}, default="error"
-        What a category without a place becomes: a ValueError; the origin, which is all zeros; or
-        the place of its nearest ancestor in `hierarchy`, else the origin. So do missing values.
+        What an unknown or missing category becomes: a ValueError; the origin, which is all zeros
+        (for "target", the mean); or its nearest embedded ancestor in `hierarchy`, else the origin.
     random_state : int, RandomState or None, default=0
         The seed of the training, or of the folds.
     method : {"train", "construct", "auto", "ancestors", "target"}, default="train"
@@ -197,9 +197,8 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
     def get_feature_names_out(self, input_features: Any = None) -> Any:
         """The columns' names, each with a dimension, a node or a class: "animal_0" …"""
         check_is_fitted(self, "_places")
-        ends = [f"_{i}" for i in range(self._places.shape[1])]
-        if self.method in _EXACT:
-            ends = self._ends
+        exact = self.method in _EXACT
+        ends = self._ends if exact else [f"_{i}" for i in range(self._places.shape[1])]
         names = _check_feature_names_in(self, input_features)
         return np.asarray([f"{name}{end}" for name in names for end in ends], dtype=object)
 

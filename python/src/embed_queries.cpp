@@ -81,9 +81,8 @@ void bind_neighbours(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         return out;
       },
       "name"_a, "k"_a = 10, nb::kw_only(), "labels"_a = false,
-      "The k nearest other nodes with their distances; all of them where there are fewer. These "
-      "are mostly "
-      "ancestors: `most_similar` finds siblings. With labels=True, ids print with their labels.");
+      "Up to k nearest other nodes with their distances. These are mostly ancestors: "
+      "`most_similar` finds siblings. With labels=True, ids print with their labels.");
   c.def(
       "nearest_many",
       [](const HierarchyEmbedding& e, const std::vector<NodeArgument>& names, std::int64_t k) {

@@ -301,7 +301,7 @@ void bind_hierarchy(nb::module_& m) {
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
           "folder or an archive are one hierarchy: edges are joined, and tables of ids and names "
           "give labels. In place of a path it takes a data frame, a dict of parents as from_edges "
-          "does, or nested dicts as in JSON.")
+          "does, a tree as a dict of lists of children, or nested dicts as in JSON.")
       .def_static("from_arrow", from_arrow, "source"_a, "child"_a = "child", "parent"_a = "parent",
                   "weight"_a = nb::none(),
                   "Columns, by name or number, of any object with __arrow_c_stream__. Names are "

@@ -183,6 +183,15 @@ bool is_document(nb::handle mapping) {
   return are_columns && has_parents;
 }
 
+// Whether a dict of lists, read as one of parents, gave a forest that is upside down.
+bool lists_children(nb::handle mapping, const Hierarchy& h) {
+  for (nb::handle value : mapping.attr("values")()) {
+    if (is_text(value) || !(value.is_none() || nb::hasattr(value, "__iter__"))) return false;
+  }
+  const auto leaves = h.leaves().size();
+  return h.edges().size() + leaves == h.nodes().size() && h.roots().size() > leaves;
+}
+
 // A data frame as its columns say; `source` may lack what its Arrow stream needs, as pandas does
 // without pyarrow, and a column of mixed objects has none.
 Hierarchy of_frame(nb::handle source, st::ReadOptions options) {
@@ -280,8 +289,10 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
 std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& options) {
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
   if (!is_mapping(source)) return {};
-  if (options.columns.empty() && !options.layout && !is_document(source))
-    return hierarchy_of(source, options.reverse);
+  if (options.columns.empty() && !options.layout && !is_document(source)) {
+    Hierarchy out = hierarchy_of(source, options.reverse);
+    return options.reverse || !lists_children(source, out) ? out : hierarchy_of(source, true);
+  }
   const nb::object dumps = nb::module_::import_("json").attr("dumps");
   const auto text = nb::cast<std::string>(dumps(nb::dict().type()(source)));
   const Unlock unlock;

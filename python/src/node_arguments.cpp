@@ -17,7 +17,7 @@ std::shared_ptr<const Hierarchy> hierarchy_in(nb::handle given) {
     return {std::shared_ptr<void>(), &nb::cast<const Hierarchy&>(given)};
   }
   const bool is_edge_list =
-      nb::isinstance<nb::list>(given) && nb::len(given) > 0 && nb::isinstance<nb::tuple>(given[0]);
+      nb::isinstance<nb::list>(given) && nb::len(given) > 0 && !is_one_node(given[0]);
   const char* reader = is_edge_list ? "from_edges" : "read";
   return std::make_shared<Hierarchy>(
       nb::cast<Hierarchy>(nb::type<Hierarchy>().attr(reader)(given)));

@@ -317,3 +317,29 @@ def test_wordnet_similarities_are_those_of_nltk(mammals):
     above = [(f"level {i + 1}", f"level {i}") for i in range(8)] + [("mammal.n.01", "level 8")]
     nouns = Hierarchy.from_edges(h.edges_by_name() + above)
     assert nouns.similarity("dog.n.01", "cat.n.01") == 0.8571428571428571
+
+
+def test_find_tolerates_a_typo_in_any_word():
+    h = Hierarchy.read({"Gaming laptops": "Shop", "Office chairs with arms": "Shop"})
+    assert h.find("labtops") == ["Gaming laptops"]
+    assert h.find("chiars") == ["Office chairs with arms"]
+
+
+def test_a_comparison_in_a_label_is_no_path():
+    h = Hierarchy.read({"age >= 50": "age", "age < 50": "age"})
+    assert h.path_text("age >= 50") == "age > age >= 50"
+
+
+def test_a_tree_may_be_a_dict_of_lists_of_children():
+    children = {"Shop": ["Phones", "Laptops"], "Phones": ["Android", "iOS"], "Laptops": []}
+    assert Hierarchy.read(children).path("iOS") == ["Shop", "Phones", "iOS"]
+    assert Hierarchy.from_edges(children).parents("Phones") == ["Android", "iOS"]
+    assert Hierarchy.read({"dog": ["mammal", "pet"], "cat": ["mammal"]}).leaves() == ["dog", "cat"]
+    assert not Hierarchy.read({"dog": ["mammal"]}).diff([["dog", "mammal"]])
+
+
+def test_the_most_similar_leaf_of_a_deep_dag():
+    depth = 20_000  # descending the chain from each ancestor would take minutes
+    chain = [(f"n{i + 1}", f"n{i}") for i in range(depth)]
+    h = Hierarchy.from_edges([*chain, ("leaf", "n1"), ("leaf", "side"), ("side", "n0")])
+    assert h.most_similar(f"n{depth}", among="leaves") == [("leaf", 4 / (4 + depth))]
