@@ -107,7 +107,7 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       },
       "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
       "A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... "
-      "format: 'csv' or 'tsv'; by default the extension selects it.");
+      "format: 'csv', 'tsv', 'parquet' or 'feather'; by default the extension selects it.");
   c.def(
       "export_vectors",
       [](const HierarchyEmbedding& e, GivenPath path, const std::string& engine) {

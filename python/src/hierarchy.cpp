@@ -47,7 +47,7 @@ Hierarchy from_csv(GivenPath path, std::optional<std::string> delimiter, Given<"
   const std::string file = path_of(path);
   const bool look = PyUnicode_Check(header.ptr()) != 0;
   if (look && nb::cast<std::string>(header) != "auto") {
-    st::fail(st::Errc::invalid_value, "from_csv", "header: got another string, expected 'auto'");
+    st::fail(st::Errc::invalid_value, "from_csv", "header must be True, False or 'auto'");
   }
   const bool find =
       columns.is(default_columns()) && look && !delimiter && !weight && comment == "#";
@@ -83,7 +83,7 @@ Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> 
   st::ReadOptions options;
   if (columns) {
     st::require(columns->size() > (layout ? 0 : 1), st::Errc::invalid_value, "read",
-                "columns: got fewer than two, expected those of child and parent");
+                "columns must name the child and the parent, or the columns of the layout");
     options.columns = std::move(*columns);
   }
   options.header = header;

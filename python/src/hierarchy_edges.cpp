@@ -150,7 +150,7 @@ class Edges {
     auto low = name_of(kName, where, child);
     if (!low) {
       st::fail(st::Errc::invalid_value, kName,
-               where + ": got no child, expected one (a root's parent may be None)");
+               where + ": the child is missing (only a root's parent may be None)");
     }
     edges_.push_back({std::move(*low), name_of(kName, where, parent).value_or(""), weight});
   }
@@ -242,7 +242,7 @@ Hierarchy of_graph(nb::handle graph, bool reverse) {
 std::string node_name(const char* op, nb::handle name) {
   auto out = name_of(op, "name", name);
   if (out) return std::move(*out);
-  st::fail(st::Errc::dtype, op, "name: got no value, expected a string or an integer");
+  st::fail(st::Errc::dtype, op, "the name is missing: pass a string or an integer");
 }
 
 std::optional<std::string> name_looked_for(nb::handle name) {

@@ -25,7 +25,8 @@ struct ExportArguments {
   const CLI::App* command = nullptr;
 };
 
-constexpr const char* kExportFormats = "{csv,tsv,word2vec,faiss,qdrant,milvus,pgvector,numpy}";
+constexpr const char* kExportFormats =
+    "{csv,tsv,parquet,feather,word2vec,faiss,qdrant,milvus,pgvector,numpy}";
 
 std::string export_format(const ExportArguments& a) {
   if (a.format) {
@@ -34,8 +35,10 @@ std::string export_format(const ExportArguments& a) {
     throw Failure(text("--for: got '", *a.format, "', expected one of ", kExportFormats));
   }
   constexpr std::pair<const char*, const char*> kByExtension[]{
-      {".npy", "numpy"},         {".csv", "csv"},     {".tsv .tab", "tsv"},
-      {".txt .vec", "word2vec"}, {".json", "milvus"}, {".jsonl", "qdrant"}};
+      {".npy", "numpy"},       {".csv", "csv"},
+      {".tsv .tab", "tsv"},    {".txt .vec", "word2vec"},
+      {".json", "milvus"},     {".jsonl", "qdrant"},
+      {".parquet", "parquet"}, {".feather .arrow", "feather"}};
   std::string all;
   for (const auto& [extensions, format] : kByExtension) {
     if (has_extension(a.out, extensions)) return format;
@@ -50,7 +53,7 @@ void export_text(const ExportArguments& a, const HierarchyEmbedding& embedding,
   if (format == "word2vec") {
     embedding.export_word2vec(a.out, a.space);
   } else {
-    export_table(embedding, a.out, format, a.guard_formulas);
+    export_table(embedding, a.out, format, a.guard_formulas && format.ends_with("sv"));
   }
   if (a.json) {
     print_json({{"out", absolute(a.out)}, {"format", format}, {"vectors", embedding.size()}});
@@ -66,7 +69,7 @@ int export_points(const ExportArguments& a) {
   if (format != "word2vec") warn_if_given(*a.command, "--space", text("for ", format));
   const HierarchyEmbedding embedding = load(a.embedding);
   const Patience until_written;
-  if (is_table || format == "word2vec") {
+  if (is_table || format == "parquet" || format == "feather" || format == "word2vec") {
     export_text(a, embedding, format);
     return kDone;
   }

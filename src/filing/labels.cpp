@@ -20,6 +20,15 @@ namespace spiraltorch::filing {
 
 namespace {
 
+// "C>T" and "c.76A>T" name substitutions.
+bool joins_letters(std::string_view label, std::size_t sign) {
+  const auto is_letter = [label](std::size_t i) {
+    return i < label.size() &&
+           ((label[i] & 0x80) != 0 || ((label[i] | ' ') >= 'a' && (label[i] | ' ') <= 'z'));
+  };
+  return is_letter(sign - 1) && is_letter(sign + 1) && !is_letter(sign - 2) && !is_letter(sign + 2);
+}
+
 // The place of a '>' that separates levels, or npos. That of "->", ">=", "<b>" and "age >50" is a
 // part of a name.
 std::size_t find_level_sign(std::string_view label) {
@@ -29,7 +38,7 @@ std::size_t find_level_sign(std::string_view label) {
     const bool compares =
         after == '=' || (after >= '0' && after <= '9' && (before < '0' || before > '9'));
     const bool is_arrow = before == '-' || before == '=' || before == '>' || after == '>';
-    if (label[i] == '>' && !compares && !is_arrow) return i;
+    if (label[i] == '>' && !compares && !is_arrow && !joins_letters(label, i)) return i;
   }
   return std::string_view::npos;
 }
@@ -226,11 +235,11 @@ void LabelReader::warn_of_labels() const {
   if (siblings[kTop].size() + 1 < tree_.size()) return;
   std::unordered_set<std::string_view> tops;
   for (const std::string& name : siblings[kTop]) {
-    const std::size_t slash = name.find('/');
+    const std::size_t slash = name.find_first_of("/>", 1);
     if (slash == std::string::npos || tops.insert({name.data(), slash}).second) continue;
-    return warn(
-        text(op_, ": labels such as '", shown(name),
-             "' are read as single names; if they are paths, pass separator='/' (--separator)"));
+    return warn(text(op_, ": labels such as '", shown(name),
+                     "' are read as single names; if they are paths, pass separator='", name[slash],
+                     "' (--separator)"));
   }
 }
 

@@ -100,7 +100,7 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
     if (columns_.features.empty()) columns_.features = model->feature_columns;
   }
   require(!columns_.text.empty() || !columns_.features.empty(), Errc::invalid_value, op,
-          "text: got no columns, expected the names of those to file by");
+          "text is empty: name the columns that hold the texts to classify");
   table_ = opened(op, path, columns_);
   const bool has_header = table_->format() != "JSON" && table_->names().empty();
   is_ahead_ = has_header ? next_with_value(*table_) : table_->next();

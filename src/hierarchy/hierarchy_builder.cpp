@@ -87,8 +87,7 @@ std::int32_t HierarchyBuilder::node(std::string_view name) {
               "', expected one without NULs"));
   }
   if (names_->size() == std::numeric_limits<std::int32_t>::max()) {
-    fail(Errc::invalid_value, op_,
-         text("nodes: got more than ", names_->size(), ", expected fewer"));
+    fail(Errc::invalid_value, op_, text("a hierarchy can have at most ", names_->size(), " nodes"));
   }
   return names_->add(name);
 }
@@ -139,7 +138,7 @@ void HierarchyBuilder::distinct_edge(std::int32_t child, std::int32_t parent, do
   }
   if (out_.edges_.size() == std::numeric_limits<std::uint32_t>::max()) {
     fail(Errc::invalid_value, op_,
-         text("edges: got more than ", out_.edges_.size(), ", expected fewer"));
+         text("a hierarchy can have at most ", out_.edges_.size(), " edges"));
   }
   grow_large(out_.edges_);
   out_.edges_.push_back({child, parent, weight});

@@ -184,8 +184,8 @@ HierarchySplit Hierarchy::split(double test, std::uint64_t seed, SplitPairs pair
     }
   }
   require(!out.test.edges_.empty(), Errc::invalid_value, "split",
-          "hierarchy: got no closure edge that may be held out, expected at least one whose ends "
-          "both have another (and that `pairs` allows)");
+          "no closure edge can be held out: both of its nodes must have another edge, and `pairs` "
+          "must allow it");
   for (Hierarchy* side : {&out.train, &out.test}) {
     side->names_ = names_;
     side->report_.nodes = len();

@@ -36,8 +36,8 @@ fs::path find_data_file(const std::optional<std::string>& path) {
     if (fs::is_regular_file(file)) return file;
   }
   fail(Errc::io, kName,
-       "database: got no data.noun in the usual locations, expected WordNet 3.0 (Debian and "
-       "Ubuntu: apt-get install wordnet-base) or a path to it");
+       "data.noun was not found in the usual locations: install WordNet 3.0 (Debian and Ubuntu: "
+       "apt-get install wordnet-base) or pass its path");
 }
 
 [[noreturn]] void bad_line(const LineReader& lines) {
@@ -109,10 +109,8 @@ class Senses {
     const auto last = offsets_.begin() + static_cast<std::ptrdiff_t>(id < 0 ? 0 : ends_[i]);
     const auto found = std::find(first, last, offset);
     if (found == last) {
-      throw FormatError(kName,
-                        text("index.noun: got no sense of '", shown(lemma), "' for synset ", offset,
-                             ", expected one (data.noun and index.noun of the same "
-                             "release)"));
+      throw FormatError(kName, text("index.noun has no sense of '", shown(lemma), "' for synset ",
+                                    offset, ": use data.noun and index.noun of the same release"));
     }
     const auto sense = found - first + 1;
     return text(lemma, ".n.", sense < 10 ? "0" : "", sense);
@@ -164,7 +162,7 @@ struct Synsets {
         std::adjacent_find(places.begin(), places.end(),
                            [](const auto& a, const auto& b) { return a.first == b.first; });
     if (same == places.end()) return;
-    throw FormatError(kName, text("synset ", same->first, ": got it twice, expected it once"));
+    throw FormatError(kName, text("synset ", same->first, " appears twice"));
   }
 
   [[nodiscard]] std::size_t hypernym(const Synset& of, std::uint32_t offset) const {

@@ -149,7 +149,7 @@ std::size_t named_file(const Archive& archive, const std::string& name) {
     ++count;
   }
   if (count == 1) return found;
-  archive.bytes().refuse(text("no file '", shown(name), "'"),
+  archive.bytes().refuse(text("the unknown file '", shown(name), "'"),
                          text("one of ", shown_names(names), " for part="));
 }
 

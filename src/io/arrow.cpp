@@ -63,7 +63,7 @@ bool ArrowTable::next_batch() {
     column.values.bind(array, needed);
     if (!column.entries) continue;
     if (array.dictionary == nullptr) {
-      column.values.refuse("got no dictionary in a batch, expected one");
+      column.values.refuse("a batch lacks the column's dictionary");
     }
     column.entries->bind(*array.dictionary, 0);
   }

@@ -34,8 +34,8 @@ ArrowOwned<ArrowSchema> batch_schema(const char* op, ArrowArrayStream* stream) {
   }
   const std::string_view format = schema->format == nullptr ? "" : schema->format;
   if (format != "+s") {
-    throw FormatError(
-        op, text("stream: got one of type '", format, "', expected record batches (struct, '+s')"));
+    throw FormatError(op, text("the stream has the type '", format,
+                               "', but must hold record batches (struct, '+s')"));
   }
   return schema;
 }

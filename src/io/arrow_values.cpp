@@ -144,7 +144,7 @@ void ArrowValues::bind(const ArrowArray& array, std::int64_t needed) {
     refuse("got nulls without a validity map, expected one");
   }
   first_ = buffer(1);
-  if (first_ == nullptr && array.length > 0) refuse("got no values, expected some");
+  if (first_ == nullptr && array.length > 0) refuse("the buffer of values is missing");
   text_ = expected == 3 && !views ? buffer(2) : nullptr;
   buffers_ = array.buffers;
   buffer_count_ = array.n_buffers;

@@ -249,7 +249,7 @@ bool JsonTokenizer::find_record() {
     if (in_list_ && c == ']') {
       in_list_ = needs_comma = false;
     } else if (needs_comma) {
-      if (c != ',') refuse_record("got no comma between the items of a list, expected one");
+      if (c != ',') refuse_record("a comma is missing between the items of a list");
       needs_comma = false;
     } else if (is_first && c == '[' && begins_list()) {
       in_list_ = true;

@@ -98,8 +98,8 @@ void LineReader::keep(std::string_view part) {
     cut_.append(part.substr(0, 100));
     line_ = cut_;
     const bool joined = count_ >= number_;
-    refuse(text(where(), ": got more than ", rules_.longest, " bytes, expected ",
-                joined ? "a closed quote before" : "a shorter line"));
+    refuse(text(where(), ": the line is longer than ", rules_.longest, " bytes",
+                joined ? "; a closing quote may be missing" : ""));
   }
   cut_.append(part);
 }

@@ -24,7 +24,7 @@ std::size_t named_sheet(const Archive& archive, const std::vector<SheetPart>& sh
   for (const SheetPart& sheet : sheets) {
     known += text(known.empty() ? "'" : ", '", shown(sheet.name), "'");
   }
-  archive.bytes().refuse(text("no sheet '", shown(name), "'"), "one of " + known);
+  archive.bytes().refuse(text("the unknown sheet '", shown(name), "'"), "one of " + known);
 }
 
 // What the only column of a sheet holds, a line a cell; nothing where there are several.

@@ -139,8 +139,8 @@ void replace_manifest(const Manifest& next) {
     listed.insert(next.name_of(file));
     if (system::facts_of(next.path_of(file))) continue;
     fail(Errc::io, "save",
-         text("folder '", next.folder, "': got no file of rank ", file.rank,
-              ", expected a folder that all ranks share"));
+         text("folder '", next.folder, "' lacks the file of rank ", file.rank,
+              ": use a folder that all ranks share"));
   }
   next.write();
   remove_shards(next.folder, [&](const std::string& name) { return !listed.contains(name); });
@@ -170,8 +170,8 @@ class ShardLoader {
 
  private:
   [[noreturn]] void refuse(std::string_view name) const {
-    throw FormatError("load", text("file '", from_.path(), "': got no row of '", shown(name),
-                                   "' in its place, expected the files of one save"));
+    throw FormatError("load", text("file '", from_.path(), "' lacks the row of '", shown(name),
+                                   "' in its place: all files must come from one save"));
   }
 
   void send(const ShardFile& file) {
@@ -182,9 +182,8 @@ class ShardLoader {
         (!by_name_ && std::size_t{file.first} + file.rows > nodes_.size()) ||
         part.epochs_done() != from_.epochs_done ||
         options_json(part.options()) != options_json(state_.options)) {
-      throw FormatError("load",
-                        text("file '", from_.path_of(file),
-                             "': got another embedding, expected the shard that is listed"));
+      throw FormatError("load", text("file '", from_.path_of(file),
+                                     "' holds another embedding than the shard that is listed"));
     }
     const auto stored = EmbeddingState::of(part, "load");
     const auto& [narrow, wide] = stored->table;
@@ -237,8 +236,8 @@ void check_unnormalized_save(const Manifest& from, std::int64_t nodes) {
   for (const ShardFile& file : from.files) extra += file.rows;
   if (from.is_normalized || extra < 0 || extra > kMostMarks) {
     fail(Errc::invalid_value, "load",
-         text("hierarchy: got other names or edges than '", from.folder,
-              "' was trained on, expected the same records in the same order"));
+         text("the hierarchy has other names or edges than '", from.folder,
+              "' was trained on: pass the same records in the same order"));
   }
   warn(text("[load] '", from.folder, "' was saved by an earlier version, and its edges cannot be ",
             "verified. Points are matched by name; rows without a node: ", extra));

@@ -62,7 +62,9 @@ def test_the_default_separator_has_any_spacing():
     assert classifier.classes == [("Food", "Fruit"), ("Food", "Fruit", "Figs")]
 
 
-@pytest.mark.parametrize("name", [">50K", "age >50", "a->b", "x>=y", "<b>old</b>", "AC/DC"])
+@pytest.mark.parametrize(
+    "name", [">50K", "age >50", "a->b", "x>=y", "<b>old</b>", "AC/DC", "c.76A>T"]
+)
 def test_a_sign_within_a_name_is_no_separator(name):
     assert fitted([name, "other"]).classes == [(name,), ("other",)]
 
@@ -70,6 +72,8 @@ def test_a_sign_within_a_name_is_no_separator(name):
 def test_suspicious_labels_warn():
     with pytest.warns(RuntimeWarning, match="separator='/'"):
         fitted(["Tools/Saws", "Tools/Drills"])
+    with pytest.warns(RuntimeWarning, match="separator='>'"):
+        assert fitted(["C>A", "C>T"]).classes == [("C>A",), ("C>T",)]
     with pytest.warns(RuntimeWarning, match="'Food' and 'FOOD'"):
         fitted(["Food > Figs", "FOOD > Nuts"])
     with pytest.warns(RuntimeWarning, match="column 'y'.*'Food' and 'FOOD'"):

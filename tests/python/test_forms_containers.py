@@ -352,7 +352,7 @@ def test_a_folder_without_tables_says_what_to_do(tmp_path):
     (tmp_path / "photos").mkdir()
     message = refused(tmp_path)
     assert "find" in message and "paths.txt" in message
-    assert "got no file 'a.csv', expected part=" in refused(tmp_path, part="a.csv")
+    assert "unknown file 'a.csv', expected part=" in refused(tmp_path, part="a.csv")
     (tmp_path / "animals.dat").write_text("dog,mammal\nmammal,animal\n")
     assert edges(Hierarchy.read(tmp_path, part="animals.dat")) == sorted(CHAIN)
 

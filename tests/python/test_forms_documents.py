@@ -190,3 +190,26 @@ def test_xml_keeps_its_codes(read):
     assert read("t.xml", f"<codes>{text}</codes>").edges_by_name() == [("E10", "IV")]
     partly = '<n name="Engines"><n id="E10" name="Boilers"/></n>'
     assert read("t.xml", f"<codes>{partly}</codes>").parents("E10") == ["Engines"]
+
+
+def test_a_list_of_terms_refers_to_its_narrower_terms(read):
+    kids = random_children(3)
+
+    def links(nodes):
+        return [{"name": f"n{n}", "uri": f"e:{n}"} for n in nodes] or None
+
+    terms = [
+        {**links([n])[0], "narrower": links(kids[n]), "broader": links(above(kids, n))}
+        for n in kids
+    ]
+    h = read("t.json", json.dumps(terms))
+    assert len(h) == len(kids)
+    assert labelled(h) == sorted((f"n{c}", f"n{p}") for p in kids for c in kids[p])
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["mammal\n  dog\n  cat\n", "- mammal\n  - dog\n  - cat\n", "mammal:\n\tdog:\n\tcat:\n"],
+)
+def test_an_outline_called_yaml_keeps_its_lines_apart(read, text):
+    assert labelled(read("t.yaml", text)) == PETS

@@ -52,6 +52,16 @@ def test_the_command_converts(tmp_path, form):
     assert (tmp_path / "c.csv").read_text() == "id,label,parent\n11,b,1\n12,c,1\n1,a,\n"
 
 
+def test_embeddings_are_exported(tmp_path, form):
+    embedding = Hierarchy.read({"id": [1, 2], "parent": [None, 1], "name": list("ab")}).embed(dim=2)
+    embedding.save(tmp_path / "e.safetensors")
+    for name in ("e.csv", f"e.{form}"):
+        assert _cli.main(["export", tmp_path / "e.safetensors", tmp_path / name]) == 0
+    text = pl.read_csv(tmp_path / "e.csv", schema_overrides={"id": pl.String})
+    assert text.columns == ["id", "label", "x0", "x1"]
+    assert READ[form](tmp_path / f"e.{form}").equals(text)
+
+
 def test_tables_equal_their_frames(tmp_path, form):
     frame = pl.DataFrame({"x": [0.5 * i for i in range(20)], "y": ["a", "b"] * 10})
     WRITE[form](frame, tmp_path / f"t.{form}")

@@ -79,7 +79,7 @@ def test_roots_and_floats():
 
 def test_what_does_not_fit():
     table = pa.table({"child": ["a", None], "parent": ["b", "c"], "x": [1.5, 2.5]})
-    with pytest.raises(st.FormatError, match=r"'child'.*got no name"):
+    with pytest.raises(st.FormatError, match=r"'child'.*got an empty name"):
         Hierarchy.from_arrow(table)
     with pytest.raises(st.FormatError, match=r"got the number 1.5, which is not whole"):
         Hierarchy.from_arrow(table, child="x")

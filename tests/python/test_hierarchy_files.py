@@ -92,7 +92,7 @@ def test_jsonl(tmp_path):
     h = Hierarchy.from_jsonl(path, child="a", parent="b", weight="n")
     assert h.nodes == ["x", "7", "é"]
     assert h.edges == [(0, 1, 2.5), (2, 0, 1.0)]
-    with pytest.raises(ValueError, match=r"line 1, '\{\"a\": \"x\".*got no key 'child'"):
+    with pytest.raises(ValueError, match=r"line 1, '\{\"a\": \"x\".*without the key 'child'"):
         Hierarchy.from_jsonl(path)
     path.write_text('{"child": "a", "parent": "b"}\n{"child": "a", parent: "b"}\n')
     with pytest.raises(ValueError, match=r"line 2, column 16: got a syntax error"):
@@ -117,10 +117,10 @@ HOSTILE = {
     "not UTF-8": (b"a\tb\nc\t\xe9\n", "line 2: got invalid UTF-8 at byte 6"),
     "columns": (b"a\tb\na\tb\tc\n", "line 2, 'a\tb\tc': got 3 columns, expected 2"),
     "UTF-16 cut off": ("a\tb\n".encode("utf-16")[:-1], "UTF-16"),
-    "one column": (b"a\nb\n", "got one column"),
-    "empty name": (b"a\tb\n\tb\n", "line 2, column 1: got no name"),
+    "one column": (b"a\nb\n", "has one column"),
+    "empty name": (b"a\tb\n\tb\n", "line 2, column 1: got an empty name"),
     "a self-edge": (b"a\ta\n", "no edges"),
-    "a long line": (b"a\tb\n" + b"x" * 2_000_000, "got more than 1048576 bytes"),
+    "a long line": (b"a\tb\n" + b"x" * 2_000_000, "longer than 1048576 bytes"),
 }
 
 
@@ -155,7 +155,7 @@ def test_an_endless_line_is_not_held(tmp_path):
             file.write(packer.compress(b"x" * 2**20))
         file.write(packer.flush())
     before = peak_rss()
-    with pytest.raises(ValueError, match="line 2, 'xxxx.*got more than 1048576 bytes"):
+    with pytest.raises(ValueError, match="line 2, 'xxxx.*longer than 1048576 bytes"):
         Hierarchy.read(path)
     assert peak_rss() - before < 32 * 2**20
 

@@ -161,6 +161,12 @@ def test_random_levels_keep_their_records(read):
         assert h.summary().endswith("columns not used: 'balance'")
 
 
+def test_pairs_of_digits_may_count_past_nine(read):
+    right = {f"{top}{n:02}": str(top) for top in range(11, 23) for n in range(1, 13)}
+    codes = sorted({*right, *right.values()})
+    assert parents(read([("code", "name"), *((c, f"Area {c}") for c in codes)])) == right
+
+
 def test_ranges_contain_their_codes(read):
     h = read("code,title\n11,a\n111,b\n31-33,c\n311,d\n3111,e\n332,f\n42,g\n423,h\n")
     assert parents(h) == {"111": "11", "311": "31-33", "3111": "311", "332": "31-33", "423": "42"}
@@ -289,6 +295,33 @@ def test_parents_first_with_a_shared_child_are_refused(read):
     assert read(table, reverse=True).roots() == ["top"]
 
 
+def test_children_with_many_parents_only_warn(read):
+    with pytest.warns(RuntimeWarning, match="upside down"):
+        h = read("a,p1\na,p2\na,p3\nb,p1\nb,p4\nb,p5\nb,p6\n")
+    assert ("b", "p1") in h.edges_by_name()
+
+
+@pytest.mark.parametrize("names", [["mouse", "  dog", "  eel"], ["mouse", " dog", " eel"]])
+def test_blanks_before_children_are_no_indentation(read, names):
+    h = read(zip(names, ["mammal", "mammal", "fish"]))
+    assert parents(h) == {"mouse": "mammal", "dog": "mammal", "eel": "fish"}
+
+
+def test_a_level_beside_parents_or_groups_is_no_depth(read):
+    h = read("supplier,tier,customer\nAcme,1,Ford\nBolt,2,Acme\nZip,1,Ford\nNut,2,Acme\n")
+    assert parents(h) == {"Acme": "Ford", "Bolt": "Acme", "Zip": "Ford", "Nut": "Acme"}
+    staff = [(f"{d} person {i}", n, d) for d in ("Sales", "IT") for i, n in enumerate("1222333")]
+    h = read([("name", "level", "department"), *staff])
+    assert parents(h) == {name: department for name, _, department in staff}
+
+
+def test_top_codes_may_end_in_a_zero(read):
+    h = read("wbs,task\n1.0,Plan\n1.1,Scope\n1.1.1,Draft\n2.0,Build\n2.1,Test\n")
+    assert parents(h) == {"1.1": "1.0", "1.1.1": "1.1", "2.1": "2.0"}
+    with pytest.raises(st.FormatError, match="no hierarchy was found"):
+        read("film,stars\nUp,4.0\nJaws,4.25\nBig,4.5\nHer,3.0\nAli,3.5\n")
+
+
 @pytest.mark.parametrize(
     ("table", "warning"),
     [
@@ -298,6 +331,11 @@ def test_parents_first_with_a_shared_child_are_refused(read):
         ("".join(f"p{i},q{min(i, 8)}\n" for i in range(10)), "flat forest"),
         ("5.1,3.5\n4.9,3.5\n4.7,3.2\n4.6,3.2\n", "measurements"),
         ("code,title\n1,a\n11,b\n12,c\n13,d\n14,e\n7,f\n", "such as '7'"),
+        ("code,title\n1,a\n1.1,b\n1.2,c\n1.1,d\n", "'1.1' has several titles"),
+        (
+            "section,group,title\nA,,a\nD1,,b\n,11,c\n,12,d\nB,,e\nD2,,f\n,21,g\n",
+            "2 of 4 roots have no children",
+        ),
         ("Things\n\nAnimal\n  dog\n  cat\nPlant\n  oak\n", "'Things'.*header"),
     ],
 )

@@ -196,7 +196,7 @@ def test_formulas_are_guarded_where_asked(tmp_path):
     tree.write(tmp_path / "t.json")
     subprocess.run([*command, tmp_path / "t.json", tmp_path / "c.csv"], check=True)
     assert cells(tmp_path / "c.csv", 0) == {"id", "r", *GUARDED.values()}
-    with pytest.raises(st.InvalidArgument, match="guard_formulas: got it for json"):
+    with pytest.raises(st.InvalidArgument, match="only to csv and tsv, not to json"):
         tree.write(tmp_path / "new.json", guard_formulas=True)
     assert not (tmp_path / "new.json").exists()
 

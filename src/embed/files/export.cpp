@@ -1,15 +1,19 @@
 // Exports an embedding as text: CSV or TSV with names and coordinates, and word2vec's format. Names
 // that a format cannot represent are refused or reported.
 #include <algorithm>
+#include <array>
+#include <numeric>
 #include <string_view>
 #include <unordered_set>
 
 #include "base/shown.hpp"
-#include "base/small_letters.hpp"
 #include "embed/files/write_records.hpp"
 #include "embed/state.hpp"
+#include "io/columnar.hpp"
 #include "io/csv_quoting.hpp"
+#include "io/formats.hpp"
 #include "io/number.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/safetensors.hpp"
@@ -53,9 +57,12 @@ class CoordinateText {
     cols_ = (wide_.size() + narrow_.size()) / e.names().size();
   }
   [[nodiscard]] std::size_t cols() const noexcept { return cols_; }
-  [[nodiscard]] std::string at(std::size_t row, std::size_t col) const {
-    const std::size_t i = row * cols_ + col;
-    return wide_.empty() ? to_text(narrow_[i]) : to_text(wide_[i]);
+  /// Appends a row's coordinates, each after a delimiter, and ends the line.
+  void add_line(std::string& out, std::size_t row, char delimiter) const {
+    for (std::size_t i = row * cols_; i < (row + 1) * cols_; ++i) {
+      (out += delimiter) += wide_.empty() ? to_text(narrow_[i]) : to_text(wide_[i]);
+    }
+    out += '\n';
   }
 
  private:
@@ -75,9 +82,7 @@ template <class NameOf>
 void write_lines(const char* op, const std::string& path, const CoordinateText& numbers,
                  const Lines& lines, const NameOf& name_of) {
   write_records(op, path, lines.first, lines.count, [&](std::string& out, std::size_t i) {
-    out += name_of(i);
-    for (std::size_t j = 0; j < numbers.cols(); ++j) (out += lines.delimiter) += numbers.at(i, j);
-    out += '\n';
+    numbers.add_line(out += name_of(i), i, lines.delimiter);
   });
 }
 
@@ -107,12 +112,15 @@ void check_table_cells(const std::vector<std::string>& cells, char delimiter) {
   }
 }
 
-char delimiter_for_table(const std::string& path, const std::optional<std::string>& format) {
-  const std::string name = small_letters(path);
-  if (!format) return name.ends_with(".tsv") || name.ends_with(".tab") ? '\t' : ',';
-  if (format == "csv" || format == "tsv") return format == "csv" ? ',' : '\t';
-  fail(Errc::invalid_value, "export_table",
-       text("format: got '", shown(*format), "', expected 'csv' or 'tsv'"));
+std::string table_format(const std::string& path, const std::optional<std::string>& format) {
+  if (format && !io::is_listed("csv tsv parquet feather", *format)) {
+    fail(Errc::invalid_value, "export_table",
+         text("format: got '", shown(*format), "', expected 'csv', 'tsv', 'parquet' or 'feather'"));
+  }
+  const std::string suffix = io::suffix_of(path);
+  if (format || suffix == ".parquet") return format.value_or("parquet");
+  if (io::is_listed(".feather .arrow", suffix)) return "feather";
+  return io::is_listed(".tsv .tab", suffix) ? "tsv" : "csv";
 }
 
 }  // namespace
@@ -120,7 +128,8 @@ char delimiter_for_table(const std::string& path, const std::optional<std::strin
 void export_table(const HierarchyEmbedding& embedding, const std::string& path,
                   const std::optional<std::string>& format, bool guard_formulas) {
   constexpr const char* kOp = "export_table";
-  const char delimiter = delimiter_for_table(path, format);
+  const std::string form = table_format(path, format);
+  const char delimiter = form == "tsv" ? '\t' : ',';
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddedNodes& nodes = *EmbeddingState::of(now, kOp)->nodes;
   for (const auto* texts : {&nodes.names, &nodes.labels}) check_table_cells(*texts, delimiter);
@@ -128,14 +137,22 @@ void export_table(const HierarchyEmbedding& embedding, const std::string& path,
   std::string header = nodes.labels.empty() ? "id" : text("id", delimiter, "label");
   for (std::size_t j = 0; j < numbers.cols(); ++j) header += text(delimiter, 'x', j);
   const Lines lines{header + '\n', nodes.names.size(), delimiter};
-  write_lines(kOp, path, numbers, lines, [&](std::size_t i) {
+  const auto name_of = [&](std::size_t i) {
     std::string cells = cell_of_name(nodes.names[i], guard_formulas);
     if (nodes.labels.empty()) return cells;
     const std::string& label = nodes.labels[i];
     cells += delimiter;
     return cells +
            cell_of_name(guard_formulas ? io::without_inner_formulas(label) : label, guard_formulas);
-  });
+  };
+  if (form == "csv" || form == "tsv") return write_lines(kOp, path, numbers, lines, name_of);
+  require(!guard_formulas, Errc::invalid_value, kOp, "guard_formulas applies only to csv and tsv");
+  std::string csv = lines.first;
+  for (std::size_t i = 0; i < lines.count; ++i) numbers.add_line(csv += name_of(i), i, delimiter);
+  ColumnarTable table{form, csv, std::vector<std::size_t>(numbers.cols())};
+  std::iota(table.numbers.begin(), table.numbers.end(), nodes.labels.empty() ? 1 : 2);
+  const std::string bytes = io::encode_columnar(kOp, table);
+  write_file(kOp, path, std::array{std::as_bytes(std::span(bytes))});
 }
 
 void HierarchyEmbedding::export_csv(const std::string& path, bool guard_formulas) const {

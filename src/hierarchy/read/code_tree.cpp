@@ -99,6 +99,10 @@ class CodeTreeFinder {
     }
     out_.is_padded = out_.is_padded && width > 1 && width <= kLongestPadded &&
                      std::ranges::any_of(keys_, [](string_view k) { return k.ends_with('0'); });
+    if (out_.is_padded || std::ranges::any_of(keys_, is_whole)) return;
+    for (string_view& key : keys_) {  // "2.0" above "2.1" and "2.1.1"
+      if (key.ends_with(".0") && is_whole(key.substr(0, key.size() - 2))) key.remove_suffix(2);
+    }
   }
 
   void index_keys() {
@@ -118,6 +122,8 @@ class CodeTreeFinder {
   // Counters go from 9 to 10. The digits of a classification do not, unless they use all ten
   // values, and then "0" has children.
   [[nodiscard]] bool is_serial() const {
+    const auto has = [this](std::size_t n) { return n < has_length_.size() && has_length_[n]; };
+    if (!has(1) && has(2) && !has(3) && has(4)) return false;  // two digits a level: "10", "1009"
     std::size_t tens = 0, carried = 0;
     for (const string_view key : keys_) {
       const std::size_t number = key.find_last_not_of(kCodeDigits) + 1;

@@ -130,9 +130,10 @@ Match reject_one_column(const Evidence& e) {
                             "else add a column of parents"));
   }
   const bool whole_lines = e.sample.delimiter() == 0 && e.sample.names().empty();
-  e.sample.refuse_file(
-      e.usable.empty() ? "no names" : text("one column, ", e.describe(e.usable[0])),
-      text("one of children and one of parents",
+  e.sample.fail_file(
+      text("the table has ",
+           e.usable.empty() ? "no names" : text("one column, ", e.describe(e.usable[0])),
+           ", but needs a column of children and one of parents",
            whole_lines ? " (set the delimiter with delimiter= or --delimiter)" : ""));
 }
 

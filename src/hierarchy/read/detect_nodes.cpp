@@ -28,6 +28,10 @@ std::optional<std::size_t> find_node_title(const Evidence& e, std::size_t id) {
   return next != titles.end() ? *next : titles.back();
 }
 
+bool has_other_text(const Evidence& e, std::size_t column) {
+  return e.any_column([&](std::size_t c) { return c != column && !e[c].numbers; });
+}
+
 // Whether another column holds this one's values, as a column of parents does.
 bool is_referred_to(const Evidence& e, std::size_t column) {
   return e.any_column([&](std::size_t c) {
@@ -91,8 +95,13 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
     const bool is_weak =
         tree.is_padded && (e.value(e.rows() - 1, c).size() < kShortestPadded ||
                            std::set(tree.parents.begin(), tree.parents.end()).size() < 3);
-    if (tree.direct <= most || (tree.is_padded && tree.is_serial)) continue;
-    if (certain && (is_weak || tree.direct < 2 * tree.doubtful.size())) continue;
+    if (tree.direct <= most || 10 * tree.direct < e[c].distinct ||
+        (tree.is_padded && tree.is_serial))
+      continue;
+    const bool is_fraction = e.is_measurement(c) && e.any_row([&](std::size_t r) {
+      return e.sample.value(e.skip + r, c).ends_with(".0");  // 4.5 is no kind of 4.0
+    });
+    if (certain && (is_weak || is_fraction || tree.direct < 2 * tree.doubtful.size())) continue;
     best = c;
     most = tree.direct;
   }
@@ -108,8 +117,8 @@ Match match_codes(const Evidence& e) {
   TableLayout out{.kind = TableLayout::Kind::codes, .child = *code};
   out.label = find_node_title(e, *code);
   // Without titles, codes beside a column of groups are a list of edges.
-  const bool groups = e.any_column([&](std::size_t c) { return c != *code && !e[c].numbers; });
-  if (!out.label && !e.options.layout && (groups || e.is_measurement(*code))) return {};
+  if (!out.label && !e.options.layout && (has_other_text(e, *code) || e.is_measurement(*code)))
+    return {};
   const std::vector<std::int32_t> doubtful = code_tree_of(e, *code).doubtful;
   if (e.maybe_header && !doubtful.empty() && doubtful[0] == 0 && !has_digit(e.value(0, *code))) {
     use_first_record_as_header(e, out);
@@ -131,14 +140,16 @@ Match match_depth_column(const Evidence& e) {
   const bool groups = std::ranges::any_of(e.levels, [&](auto c) {
     return !holds_titles(e, c) && !e[c].numbers && e.words[c].form != NameKind::id;
   });
-  if (groups && e.rows() < kFewestBesideGroups) return {};
+  // "Name, level, department" may be sorted by the last two.
+  if (groups && !e.options.layout && (e.rows() < kFewestBesideGroups || e.usable.size() == 3))
+    return {};
   const auto is_id = [&](std::size_t c) {
     return e.words[c].form == NameKind::id && 2 * e[c].distinct > e.rows();
   };
   Columns names = e.select_columns([&](std::size_t c) { return c != *depth && is_id(c); });
   if (names.empty()) names = e.select_columns([&](std::size_t c) { return holds_titles(e, c); });
   std::erase(names, *depth);
-  if (names.empty()) return {};
+  if (names.empty() || (!e.options.layout && is_referred_to(e, names[0]))) return {};
   TableLayout out{.kind = TableLayout::Kind::depth, .child = names[0], .depth = depth};
   out.label = is_id(names[0]) ? find_node_title(e, names[0]) : e.find_label(names[0]);
   return out;
@@ -148,13 +159,19 @@ Match match_indented_cells(const Evidence& e) {
   for (const std::size_t c : e.compared()) {
     if (!holds_titles(e, c) || e.options.reverse || e.sample.columns() < 2) continue;
     std::vector<std::size_t> indents;
+    std::set<std::size_t> widths;
     for (std::size_t r = 0; r < e.rows(); ++r) {
-      if (!e.value(r, c).empty()) indents.push_back(indent_of(e.sample.untrimmed(e.skip + r, c)));
+      if (e.value(r, c).empty()) continue;
+      indents.push_back(indent_of(e.sample.untrimmed(e.skip + r, c)));
+      widths.insert(indents.back() + e.value(r, c).size());
     }
     if (!is_preorder(indents) || is_referred_to(e, c)) continue;
-    // A few stray blanks are no indentation.
+    // A few stray blanks are no indentation. Beside a column that may hold the parents, neither
+    // are single blanks, nor those that align the names to the right.
     const auto top = static_cast<std::size_t>(std::ranges::count(indents, indents[0]));
-    if (2 * top > indents.size()) continue;
+    const bool is_padding = has_other_text(e, c) && !e.options.layout &&
+                            (widths.size() == 1 || std::ranges::max(indents) == 1);
+    if (2 * top > indents.size() || is_padding) continue;
     TableLayout out{.kind = TableLayout::Kind::depth, .child = c};
     const ColumnTitle first = parse_title(e.value(0, c));  // "Account, 2023, 2024"
     if (e.maybe_header && indents[1] == indents[0] && (first.known || first.is_generic)) {
@@ -187,10 +204,8 @@ Match match_stairs(const Evidence& e) {
     };
     if (std::any_of(last + 1, out.levels.rend(), is_new)) return {};
     depths.push_back(static_cast<std::size_t>(out.levels.rend() - last));
-    codes +=
-        has_digit(e.value(r, last->id)) && e.value(r, last->id).find(' ') == std::string_view::npos
-            ? 1
-            : 0;
+    const std::string_view code = e.value(r, last->id);
+    codes += has_digit(code) && code.find(' ') == std::string_view::npos ? 1 : 0;
     cells += static_cast<std::size_t>(std::ranges::count_if(out.levels, filled));
   }
   const bool are_codes = 2 * codes > e.rows();

@@ -206,7 +206,7 @@ std::optional<std::size_t> Evidence::find_paired_label(std::size_t id) const {
 }
 
 void Evidence::refuse_ambiguous(const std::string& got, const std::string& remedy) const {
-  sample.refuse_file(got, "to be told which: " + remedy);
+  sample.fail_file(text("the table is ambiguous, with ", got, ". To decide: ", remedy));
 }
 
 void Evidence::refuse_links(const Link& one, const Link& other) const {

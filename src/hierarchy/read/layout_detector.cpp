@@ -63,8 +63,8 @@ TableLayout detect_layout(const io::TableHead& sample, const ReadOptions& option
   if (options.reverse && !out.given) put_parents_first(out);
   if (!out.levels.empty() && !out.given && !out.label) complete_levels(evidence, out);
   if (!options.relations.empty() && !out.relation) {
-    sample.refuse_file(text("relation '", shown(options.relations[0]), "'"),
-                       "none: no column that is read names relations");
+    sample.fail_file(text("the relation '", shown(options.relations[0]),
+                          "' cannot be selected: no column that is read names relations"));
   }
   out.given_relations = options.relations;
   if (out.skip == 0) {  // else the rule has found a header

@@ -192,7 +192,7 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
   if (options.part) {
     const std::string file = system::text_of(folder / system::path_of(*options.part));
     if (!io::is_regular(file)) {
-      refuse_tables(path, text("no file '", shown(*options.part), "'"),
+      refuse_tables(path, text("the unknown file '", shown(*options.part), "'"),
                     "part= with the name of one");
     }
     ReadOptions rest = options;

@@ -43,7 +43,13 @@ void CodeRows::take(const io::Table& record) {
     return;
   }
   const std::int32_t code = builder_.node(node.first);
-  if (!node.second.empty()) builder_.names().set_label(code, node.second);
+  if (node.second.empty()) return;
+  builder_.names().set_label(code, node.second);
+  if (builder_.names().label(code) != node.second && builder_.report().warnings.empty()) {
+    builder_.report().warnings.push_back(text("the code '", shown(node.first),
+                                              "' has several titles, such as '", shown(node.second),
+                                              "', and is read as one node"));
+  }
 }
 
 HierarchyBuilder CodeRows::finish() {

@@ -35,6 +35,7 @@ struct Shape {
 
   [[nodiscard]] bool is_scattered() const { return nodes >= kSmall && 2 * roots > nodes; }
   [[nodiscard]] bool is_inverted() const { return is_scattered() && roots > leaves; }
+  [[nodiscard]] bool is_flat() const { return roots + leaves - isolated == nodes; }
 };
 [[nodiscard]] Shape shape_of(const HierarchyBuilder& builder);
 
@@ -43,6 +44,8 @@ struct Shape {
 void warn_of_unrelated_columns(HierarchyBuilder& builder);
 /// For outlines and paths: warns if the first name alone has no edge, as a header would.
 void warn_of_stray_root(HierarchyBuilder& builder);
+/// For staircases, whose first column may hold both sections and divisions.
+void warn_of_childless_roots(HierarchyBuilder& builder);
 
 /// Adds the warnings of a report: names that differ only in case, spacing or Unicode form, a
 /// hierarchy that looks upside down or torn apart.

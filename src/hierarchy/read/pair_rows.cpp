@@ -77,7 +77,7 @@ void PairRows::take(const io::Table& record) {
 }
 
 void PairRows::refuse_nameless(const io::Table& record) const {
-  constexpr std::string_view kGot = "no name", kExpected = "a child beside its parent";
+  constexpr std::string_view kGot = "an empty name", kExpected = "a child beside its parent";
   if (record.missing(layout_.child)) record.refuse(kGot, kExpected, layout_.child);
   record.refuse(Errc::invalid_value, kGot, kExpected, layout_.child);
 }
@@ -99,7 +99,9 @@ void PairRows::check_keys(const io::Table& record) const {
   for (const std::size_t column :
        {layout_.child, layout_.parents[0], layout_.weight.value_or(layout_.child)}) {
     if (record[column].kind != io::Cell::Kind::absent) continue;
-    record.refuse(spiraltorch::text("no key '", shown(record.names()[column]), "'"), "one");
+    record.refuse(
+        spiraltorch::text("a record without the key '", shown(record.names()[column]), "'"),
+        "it in every record");
   }
 }
 

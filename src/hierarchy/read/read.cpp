@@ -68,11 +68,13 @@ void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layo
                           layout.parents[0], ") to read them as they are"));
 }
 
-// Only the order of two columns said which has the children, and the result contradicts it.
+// Only the order of two columns said which has the children, and the other direction gives nearly a
+// tree of several levels. Items with many parents each, such as tags, only cause a warning.
 void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
                      const HierarchyBuilder& builder) {
   const read::Shape shape = read::shape_of(builder);
-  if (!shape.is_inverted()) return;
+  const bool is_nearly_tree = 4 * std::ssize(builder.edges()) <= 5 * (shape.nodes - shape.leaves);
+  if (!shape.is_inverted() || shape.is_flat() || !is_nearly_tree) return;
   sample.fail_file(text("with the children first, ", shape.roots, " of ", shape.nodes,
                         " nodes are roots, so the hierarchy seems upside down. Pass reverse=True "
                         "(--reverse) if the parents come first, else columns=(",
@@ -102,6 +104,7 @@ Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table&
   if (layout.kind == TableLayout::Kind::depth && layout.titles.empty() && !layout.depth) {
     read::warn_of_stray_root(builder);
   }
+  if (layout.fill_down && layout.label) read::warn_of_childless_roots(builder);
   builder.report().read_as = layout.text();
   report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
   read::add_warnings(builder);
@@ -171,7 +174,7 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const GivenCol
   const auto find = [&](const char* what, const ArrowEdgeColumn& column) {
     const auto* key = std::get_if<std::string>(&column);
     if (columns.every_key && key != nullptr && !io::has_titles(sample.names(), {key, 1})) {
-      sample.refuse(text("no key '", shown(*key), "'"), "one");
+      sample.refuse(text("a record without the key '", shown(*key), "'"), "it in every record");
     }
     return io::ColumnLookup{origin.op, sample.names(), sample.columns()}.find(what, column);
   };

@@ -184,19 +184,17 @@ Shape shape_of(const HierarchyBuilder& builder) {
 void warn_of_unrelated_columns(HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
   const NodeNames& names = builder.names();
-  const bool is_flat = shape.roots + shape.leaves - shape.isolated == shape.nodes;
+  const bool is_flat = shape.is_flat() && shape.nodes >= Shape::kSmall;
   const auto measures = std::ranges::count_if(builder.edges(), [&](const Edge& e) {
     const std::string &child = names[e.child], &parent = names[e.parent];
     return is_number(parent) && !child.starts_with(parent) &&
-           (!is_whole(parent) ||
-            (is_flat && shape.nodes >= Shape::kSmall && 5 * shape.roots > shape.nodes));
+           (!is_whole(parent) || (is_flat && 5 * shape.roots > shape.nodes));
   });
   if (2 * measures > std::ssize(builder.edges())) {
     builder.report().warnings.push_back(
         text("the parents are numbers such as ", shown(names[builder.edges()[0].parent]),
              ": this may be a table of measurements, and no hierarchy"));
-  } else if (is_flat && shape.nodes >= Shape::kSmall && 3 * shape.roots > shape.nodes &&
-             !shape.is_scattered()) {
+  } else if (is_flat && 3 * shape.roots > shape.nodes && !shape.is_scattered()) {
     builder.report().warnings.push_back(
         text("the result is a flat forest of ", shape.roots,
              " small trees: the columns may be ids and labels, and no hierarchy"));
@@ -209,6 +207,14 @@ void warn_of_stray_root(HierarchyBuilder& builder) {
   builder.report().warnings.push_back(
       text("the first name, '", shown(builder.names()[0]),
            "', is the only node without an edge: remove its line if it is a header"));
+}
+
+void warn_of_childless_roots(HierarchyBuilder& builder) {
+  const Shape shape = shape_of(builder);
+  if (shape.isolated < 2) return;
+  builder.report().warnings.push_back(
+      text(shape.isolated, " of ", shape.roots,
+           " roots have no children: their column may hold two levels"));
 }
 
 void add_warnings(HierarchyBuilder& builder) {

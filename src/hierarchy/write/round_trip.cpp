@@ -54,8 +54,8 @@ std::optional<std::string> find_table_fault(const Hierarchy& h, std::string_view
     if (same && sorted_edges(h, ids) == sorted_edges(back, {})) return {};
   } catch (const Error&) {  // reported below
   }
-  return "names: got some that are read as a header or make the table look like another format, "
-         "expected others, or another format, such as json";
+  return "some names would be read as a header or make the table look like another format: rename "
+         "them, or write another format, such as json";
 }
 
 std::optional<std::string> find_forest_fault(const Hierarchy& h) {

@@ -26,30 +26,27 @@ struct OutputFormat {
   std::string_view name;
   std::string_view suffixes;              ///< ".dot .gv", in small letters
   std::string (*text)(const Hierarchy&);  ///< null for tables
-  char delimiter = 0;                     ///< of tables
+  char delimiter = 0;                     ///< of tables of text
 };
 
-template <const std::string_view& kFormat>
-std::string columnar_bytes(const Hierarchy& h) {
+std::string columnar_bytes(const Hierarchy& h, std::string_view format) {
   const std::string csv = delimited_text(h, ',', false);
-  ColumnarTable table{kFormat, csv};
+  ColumnarTable table{format, csv};
   const std::string_view header = table.csv.substr(0, csv.find('\n'));
   if (is_weighted(h)) table.numbers = {at(std::ranges::count(header, ','))};  // the last column
   return io::encode_columnar(kWrite, table);
 }
-constexpr std::string_view kParquetName = "parquet", kFeatherName = "feather";
 
-constexpr std::array kOutputFormats{
-    OutputFormat{"csv", ".csv", nullptr, ','},
-    OutputFormat{"tsv", ".tsv .tab", nullptr, '\t'},
-    OutputFormat{"json", ".json", json_text},
-    OutputFormat{"jsontree", "", json_tree_text},
-    OutputFormat{"jsongraph", "", json_graph_text},
-    OutputFormat{"dot", ".dot .gv", dot_text},
-    OutputFormat{"graphml", ".graphml", graphml_text},
-    OutputFormat{"newick", ".nwk .newick .tree .tre", newick_text},
-    OutputFormat{kParquetName, ".parquet", columnar_bytes<kParquetName>},
-    OutputFormat{kFeatherName, ".feather .arrow", columnar_bytes<kFeatherName>}};
+constexpr std::array kOutputFormats{OutputFormat{"csv", ".csv", nullptr, ','},
+                                    OutputFormat{"tsv", ".tsv .tab", nullptr, '\t'},
+                                    OutputFormat{"json", ".json", json_text},
+                                    OutputFormat{"jsontree", "", json_tree_text},
+                                    OutputFormat{"jsongraph", "", json_graph_text},
+                                    OutputFormat{"dot", ".dot .gv", dot_text},
+                                    OutputFormat{"graphml", ".graphml", graphml_text},
+                                    OutputFormat{"newick", ".nwk .newick .tree .tre", newick_text},
+                                    OutputFormat{"parquet", ".parquet", nullptr},
+                                    OutputFormat{"feather", ".feather .arrow", nullptr}};
 
 const OutputFormat& find_format(const std::string& name) {
   std::vector<std::string> names;
@@ -85,8 +82,7 @@ const OutputFormat& choose_format(const std::string& path,
 void check_guard(const OutputFormat& form, bool guard_formulas) {
   if (!guard_formulas || form.delimiter != 0) return;
   fail(Errc::invalid_value, kWrite,
-       text("guard_formulas: got it for ", form.name,
-            ", expected csv or tsv, which spreadsheets open"));
+       text("guard_formulas applies only to csv and tsv, not to ", form.name));
 }
 
 std::string format_hierarchy(const Hierarchy& h, const OutputFormat& form, bool guard_formulas) {
@@ -100,7 +96,8 @@ std::string format_hierarchy(const Hierarchy& h, const OutputFormat& form, bool 
       if (one->find('\0') != std::string::npos) refuse_name(*one, "one without NULs");
     }
   }
-  return form.delimiter != 0 ? delimited_text(h, form.delimiter, guard_formulas) : form.text(h);
+  if (form.delimiter != 0) return delimited_text(h, form.delimiter, guard_formulas);
+  return form.text != nullptr ? form.text(h) : columnar_bytes(h, form.name);
 }
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -157,6 +158,22 @@ class JsonLdTable final : public RdfTable {
   std::string vocabulary_, base_;
 };
 
+// A thesaurus lists each term once. Its "narrower" and "broader" objects only refer to other terms.
+bool is_list_of_terms(const Json& list) {
+  const auto has_links = [](const Json& term, std::string_view key) {
+    const Json* links = term.find(key);
+    return links != nullptr && links->is_array() && !links->empty() && links->at(0).contains("uri");
+  };
+  const auto has_narrower = [&](const Json& term) { return has_links(term, "narrower"); };
+  bool refers_up = false;
+  for (const Json& term : list) {
+    if (has_narrower(term) && std::ranges::any_of(*term.find("narrower"), has_narrower))
+      return false;
+    refers_up = refers_up || has_links(term, "broader");
+  }
+  return refers_up;
+}
+
 }  // namespace
 
 // Objects with an "@id" or a context may be a plain tree or table too, so a term of RDF must
@@ -171,6 +188,7 @@ bool is_json_ld(std::string_view head) {
   const Json& first = beginning.is_array() && !beginning.empty() ? beginning.at(0) : beginning;
   const Json* label = first.find("prefLabel");
   if (first.contains("uri") && label != nullptr && label->is_object()) return true;  // JSKOS
+  if (beginning.is_array() && first.contains("uri") && is_list_of_terms(beginning)) return true;
   return (first.contains("@context") || first.contains("@id")) &&
          (has("broader\"") || has("narrower\"") || has("subClassOf\""));
 }

@@ -67,13 +67,23 @@ class YamlConverter {
     return documents == 1 ? std::move(json_) : '[' + json_ + ']';
   }
 
+  [[nodiscard]] bool parses() {
+    try {
+      (void)convert();
+      return true;
+    } catch (const FormatError&) {
+      return false;
+    }
+  }
   /// Whether the reading stopped only because the text ended.
   [[nodiscard]] bool is_cut() const {
     return parser_.error != YAML_NO_ERROR && parser_.eof != 0 && parser_.unread <= 1;
   }
   /// Whether some key has a scalar, so that keys are not just the names of nodes.
   [[nodiscard]] bool has_values() const { return has_values_; }
-  /// Whether such keys recur in nested mappings, or are most of all keys.
+  /// Whether some scalar without quotes spans several lines.
+  [[nodiscard]] bool joins_lines() const { return joins_lines_; }
+  /// Whether keys with scalars recur in nested mappings, or are most of all keys.
   [[nodiscard]] bool has_records() const {
     return fields_ > field_names_.size() || 2 * fields_ > keys_;
   }
@@ -89,6 +99,7 @@ class YamlConverter {
     yaml_event_delete(&event);
     const bool is_valid = yaml_parser_parse(&parser_, &event) != 0;
     at_ = is_valid ? event.start_mark.line : std::max(at_, parser_.problem_mark.line);
+    joins_lines_ = joins_lines_ || (is_valid && event.is_plain() && event.end_mark.line > at_);
     if (is_valid) return event.type;
     if (parser_.problem == nullptr) throw std::bad_alloc();
     refuse(text("invalid YAML: ", parser_.problem));
@@ -212,24 +223,33 @@ class YamlConverter {
   std::unordered_map<std::string, std::string> anchors_;
   std::size_t keys_ = 0, fields_ = 0;
   std::unordered_set<std::string> field_names_;
-  bool has_values_ = false;
+  bool has_values_ = false, joins_lines_ = false;
 };
+
+// Indented names without values are an outline if YAML would join them, or reject their tabs.
+bool is_plain_outline(const Opening& o, std::string_view source) {
+  if (o.options.format || !o.options.graphs || source.find(": ") != std::string_view::npos)
+    return false;
+  YamlConverter yaml(o.op, o.path, o.options.code, source);
+  const bool has_tabs = !yaml.parses() && source.find("\n\t") != std::string_view::npos;
+  return (has_tabs || yaml.joins_lines()) && is_outline(source.substr(0, 1 << 16));
+}
 
 }  // namespace
 
 bool is_yaml(std::string_view head) {
   const std::string no_path;
   YamlConverter yaml("read", no_path, Errc::io, head);
-  try {
-    (void)yaml.convert();
-  } catch (const FormatError&) {
-    if (!yaml.is_cut()) return false;
-  }
-  return yaml.has_records();
+  return (yaml.parses() || yaml.is_cut()) && yaml.has_records();
 }
 
 std::unique_ptr<Table> open_yaml(Opening o) {
-  const std::string source = all_bytes(*o.bytes);
+  std::string source = all_bytes(*o.bytes);
+  if (is_plain_outline(o, source)) {
+    o.bytes = std::make_unique<OwnedBytes>(std::move(source));
+    o.title = "an outline";
+    return open_outline(std::move(o));
+  }
   YamlConverter yaml(o.op, o.path, o.options.code, source);
   std::string json = yaml.convert();
   const Format& format = json_format(json, o.options.graphs);

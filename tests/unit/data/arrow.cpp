@@ -254,13 +254,15 @@ TEST_CASE("an Arrow stream: types and columns that are none, malformed arrays") 
   CHECK(dataset::from_arrow(&stream, named({"x"}), named({"y"})).iter().next());
 
   stream = arrow_stream::stream({"i", "x"}, {});
-  check_format("got one of type 'i'",
+  check_format("has the type 'i'",
                [&] { (void)dataset::from_arrow(&stream, named({"x"}), named({"x"})); });
   stream.release(&stream);
   check_format("expected 3 or more", [&] { (void)drawn({"i", "x"}, {rows(3, {x})}); });
   check_format("expected 3 or more", [&] { (void)drawn({"i", "x"}, {rows(2, {x}, 1)}); });
   check_format("3 buffers", [&] { (void)drawn({"i", "x"}, {rows(1, {{1, {"", "1234", "5"}}})}); });
-  check_format("got no values", [&] { (void)drawn({"i", "x"}, {rows(1, {{1, {"", ""}}})}); });
+  check_format("buffer of values is missing", [&] {
+    (void)drawn({"i", "x"}, {rows(1, {{1, {"", ""}}})});
+  });
   check_format("got 0 columns", [&] { (void)drawn({"i", "x"}, {rows(1, {})}); });
   check_format("got -1 rows", [&] { (void)drawn({"i", "x"}, {rows(-1, {x})}); });
   check_format("expected 6 or more", [&] {

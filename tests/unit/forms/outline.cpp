@@ -60,7 +60,7 @@ TEST_CASE("text within lists, and tags") {
   CHECK(edges("#metal\n  #thrash\n  #doom\n") == Edges{{"#thrash", "#metal"}, {"#doom", "#metal"}});
   CHECK(failure("Animals\n=======\n- dog\n").find("got a heading that is underlined") !=
         std::string::npos);
-  CHECK(failure("animal:\n  dog: barks\n  cat: meows\n").find("got one column") !=
+  CHECK(failure("animal:\n  dog: barks\n  cat: meows\n").find("has one column") !=
         std::string::npos);
 }
 

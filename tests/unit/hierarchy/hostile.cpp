@@ -129,7 +129,8 @@ TEST_CASE("JSON lines that are none") {
   bad(Errc::invalid_value, "got a number, expected an object", "1");
   bad(Errc::invalid_value, "got null, expected an object", "null");
   bad(Errc::invalid_value, "got a list, expected an object", "[1]");
-  bad(Errc::invalid_value, "got no key 'parent'", "{\"child\":\"a\",\"x\":{\"parent\":\"b\"}}");
+  bad(Errc::invalid_value, "without the key 'parent'",
+      "{\"child\":\"a\",\"x\":{\"parent\":\"b\"}}");
   bad(Errc::invalid_value, "column 'child': got a list or an object",
       "{\"child\":[\"a\"],\"parent\":\"b\"}");
   bad(Errc::invalid_value, "column 'child': got a list or an object",
@@ -142,7 +143,7 @@ TEST_CASE("JSON lines that are none") {
   CHECK(jsonl("{\"child\":100000000000000000001,\"parent\":\"b\"}\n").nodes().front() ==
         "100000000000000000001");
   bad(Errc::invalid_value, "a number beyond double", "{\"child\":1e999,\"parent\":\"b\"}");
-  bad(Errc::invalid_value, "line 2, column 'child': got no name",
+  bad(Errc::invalid_value, "line 2, column 'child': got an empty name",
       "{\"child\":\"\",\"parent\":\"b\"}");
   bad(Errc::invalid_value, "got a list, expected an object", std::string(100'000, '['));
   bad(Errc::invalid_value, "got nesting deeper than 512 levels",

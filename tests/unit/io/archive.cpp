@@ -51,7 +51,7 @@ TEST_CASE("part names a file of an archive") {
   CHECK(tables::rows(zip, part("nodes.csv")).size() == 5);
   CHECK(tables::rows(zip, part("README.txt")).size() == 1);
   check_says(tables::failure(zip, part("edges.csv")),
-             {"t: got no file 'edges.csv'", "'animals/nodes.csv', 'animals/names.csv'"});
+             {"t: got the unknown file 'edges.csv'", "'animals/nodes.csv', 'animals/names.csv'"});
 }
 
 TEST_CASE("several tables in an archive are named") {

@@ -68,7 +68,7 @@ TEST_CASE("malformed JSON names line and column") {
   check("{\"a\": 1}\n{\"a\": 1\n{\"a\": 1}\n", "line 2");
   check("{\"a\": 1}\n{\"a: 1}\n", "line 2, column");
   check("{\"a\": 1}\n3\n", "line 2, '3': got a number, expected an object");
-  check("[{\"a\": 1}\n {\"a\": 2}]", "line 2, column 2: got no comma");
+  check("[{\"a\": 1}\n {\"a\": 2}]", "line 2, column 2: a comma is missing");
   check("[{\"a\": 1}", "got the end within a list");
   check("{\n \"a\": 1,\n \"b\": x\n}", "line 3, column 7: got a syntax error");
   check("{\"a\": 1e999}", "a number beyond double");

@@ -75,8 +75,8 @@ TEST_CASE("a line has at most 1 MiB, and no more of it is read") {
   std::size_t given = 0;
   LineReader endless("test", "", std::make_unique<Endless>(given));
   const std::string message = failure(endless);
-  CHECK(message == "[test] line 1, '" + std::string(80, 'x') +
-                       "': got more than 1048576 bytes, expected a shorter line");
+  CHECK(message ==
+        "[test] line 1, '" + std::string(80, 'x') + "': the line is longer than 1048576 bytes");
   CHECK(given <= kLongest + (1 << 17));
 }
 
@@ -112,11 +112,10 @@ TEST_CASE("joined lines are one, and have their limit together") {
     CHECK(reader.join());
     CHECK(reader.line() == "ab\ncd\n");
     CHECK(reader.number() == 1);
-    CHECK_THROWS_WITH_AS(
-        (void)reader.join(),
-        "[test] x.csv, line 1, 'ab\\x0Acd\\x0A\\x0Aef': got more than 7 bytes, expected a "
-        "closed quote before",
-        FormatError);
+    CHECK_THROWS_WITH_AS((void)reader.join(),
+                         "[test] x.csv, line 1, 'ab\\x0Acd\\x0A\\x0Aef': the line is longer than 7 "
+                         "bytes; a closing quote may be missing",
+                         FormatError);
   }
   LineReader reader("test", "", pieces("ab\ncd"));
   CHECK(reader.next());

@@ -53,7 +53,7 @@ TEST_CASE("a sheet by its name, a hidden one too") {
   CHECK(tables::rows(bytes, sheet("More")) == Rows{{"x"}});
   CHECK(tables::rows(bytes, sheet("Old")) == Rows{{"y"}});
   CHECK(tables::failure(bytes, sheet("Tee")) ==
-        "[test] t: got no sheet 'Tee', expected one of 'Tree', 'More', 'Old'");
+        "[test] t: got the unknown sheet 'Tee', expected one of 'Tree', 'More', 'Old'");
 }
 
 TEST_CASE("prefixes, absolute targets, texts in runs, gaps, and a first sheet without a value") {
