@@ -131,5 +131,26 @@ class ColumnMatcher:
         return order
 
 
+def label_lists(labels: Any) -> Any:
+    """The labels of a multi-label classifier, with each text's collection as a JSON list."""
+    import json
+
+    def as_list(value: Any) -> Any:
+        return value.tolist() if hasattr(value, "tolist") else sorted(value)
+
+    def cell(row: Any) -> Any:
+        is_collection = hasattr(row, "__len__") and not isinstance(row, str | bytes)
+        return json.dumps(row, default=as_list) if is_collection else row
+
+    if _is_frame(labels) or isinstance(labels, str):
+        return labels
+    if getattr(labels, "ndim", 1) == 2 and getattr(labels.dtype, "kind", "O") in "biuf":
+        raise DTypeError(
+            "[fit] labels: an indicator matrix has no names; pass the labels of each text, "
+            "as MultiLabelBinarizer.inverse_transform gives them"
+        )
+    return map(cell, labels)
+
+
 def _shown(names: list[str], most: int = 8) -> str:
     return ", ".join(map(repr, names[:most])) + (" …" if len(names) > most else "")

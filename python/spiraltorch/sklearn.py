@@ -1,4 +1,4 @@
-"""Categories that form a hierarchy as features for scikit-learn's models."""
+"""For scikit-learn: hierarchical categories as features, a text classifier, and metrics."""
 
 # mypy: disable-error-code="import-untyped"
 
@@ -28,6 +28,17 @@ try:
     )
 
     from . import _tree_features
+    from ._sklearn_classifier import HierarchicalClassifier
+    from ._sklearn_metrics import (
+        hierarchical_f1,
+        hierarchical_f1_scorer,
+        hierarchical_precision,
+        hierarchical_precision_scorer,
+        hierarchical_recall,
+        hierarchical_recall_scorer,
+        tree_distance,
+        tree_distance_scorer,
+    )
 except ImportError as _error:
     raise ImportError(
         "[spiraltorch.sklearn] scikit-learn 1.6 or later: not found, install it: "
@@ -40,6 +51,19 @@ if TYPE_CHECKING:
     from .typing import Edges, FloatArray
 
     GivenHierarchy = _core.Hierarchy | str | os.PathLike[str] | Mapping[Any, Any] | Edges
+
+__all__ = [
+    "HierarchicalClassifier",
+    "HierarchyEncoder",
+    "hierarchical_f1",
+    "hierarchical_f1_scorer",
+    "hierarchical_precision",
+    "hierarchical_precision_scorer",
+    "hierarchical_recall",
+    "hierarchical_recall_scorer",
+    "tree_distance",
+    "tree_distance_scorer",
+]
 
 _UNKNOWN = ("error", "origin", "parent")
 _EXACT = ("ancestors", "target")  # methods without an embedding

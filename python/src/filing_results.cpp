@@ -21,7 +21,7 @@ namespace {
 
 void bind_answer(nb::module_& m) {
   using State = std::tuple<std::vector<std::string>, std::vector<double>, double, bool>;
-  using LabelledState = std::pair<State, std::vector<std::string>>;
+  using LabelledState = std::tuple<State, std::vector<std::string>, bool>;
   nb::class_<PathAnswer>(m, "PathAnswer", "Where a text belongs.")
       .def_prop_ro(
           "path",
@@ -45,15 +45,19 @@ void bind_answer(nb::module_& m) {
               "Of the class if `complete`, else of the last level; 0 without one.")
       .def_ro("complete", &PathAnswer::complete,
               "Whether the path names a class, and the threshold did not shorten it.")
+      .def_ro("calibrated", &PathAnswer::calibrated,
+              "False if too few texts were held out; confidences then only rank the classes.")
       .def("__repr__", &PathAnswer::repr)
       .def("__getstate__",
            [](const PathAnswer& a) {
-             return LabelledState({a.path, a.confidences, a.confidence, a.complete}, a.labels);
+             return LabelledState({a.path, a.confidences, a.confidence, a.complete}, a.labels,
+                                  a.calibrated);
            })
       .def("__setstate__",
            [](PathAnswer& self, const LabelledState& state) {
-             const auto& [path, confidences, confidence, complete] = state.first;
-             new (&self) PathAnswer{path, confidences, confidence, complete, state.second};
+             const auto& [path, confidences, confidence, complete] = std::get<0>(state);
+             new (&self) PathAnswer{path,     confidences,        confidence,
+                                    complete, std::get<1>(state), std::get<2>(state)};
            })
       .def("__setstate__", [](PathAnswer& self, const State& state) {  // older pickles
         const auto& [path, confidences, confidence, complete] = state;
@@ -97,8 +101,8 @@ void bind_answers(nb::module_& m) {
 }
 
 void bind_path_report(nb::module_& m) {
-  auto c = nb::class_<PathReport>(m, "PathReport",
-                                  "How well a PathClassifier files texts whose labels are known.");
+  auto c = nb::class_<PathReport>(
+      m, "PathReport", "How well a PathClassifier classifies texts whose labels are known.");
   c.def_ro("learnt", &PathReport::learnt, "Texts; 0 of `evaluate`.");
   c.def_ro("tested", &PathReport::tested, "The number of evaluated texts.");
   c.def_ro("skipped", &PathReport::skipped, "Rows without a label, or of weight 0.");
@@ -121,6 +125,10 @@ void bind_path_report(nb::module_& m) {
   c.def_ro("calibration_error", &PathReport::calibration_error,
            "How far confidence and accuracy are apart, on average over ten ranges of confidence.");
   c.def_ro("levels", &PathReport::levels, "Accuracy down to each level, of labels that reach it.");
+  c.def_ro("precision_at", &PathReport::precision_at,
+           "With several labels: precision at k = 1 to 10.");
+  c.def_ro("recall_at", &PathReport::recall_at, "With several labels: recall at k = 1 to 10.");
+  c.def_ro("f1", &PathReport::f1, "With several labels: the micro-averaged F1 at the threshold.");
   c.def_ro("labels", &PathReport::labels, "By id, the labels of the hierarchy's nodes.");
   const auto add_list = [&c](const char* name, const char* about) {
     c.def_prop_ro(

@@ -152,6 +152,8 @@ void bind_sentence_encoder(nb::module_& m) {
       .def_prop_ro("max_length", &SentenceEncoder::max_length, "The most tokens of a text.")
       .def_prop_ro("fingerprint", &SentenceEncoder::fingerprint,
                    "A checksum of weights, vocabulary and settings.")
+      .def(
+          "__deepcopy__", [](const SentenceEncoder& e, GivenMemo) { return e; }, "memo"_a)
       .def("__getstate__",
            [](const SentenceEncoder& e) {
              return State(e.name(), e.revision(), st::to_text(e.device()), e.curvature(),

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "command/parser.hpp"
+#include "spiraltorch/filing/options.hpp"
 
 /// One function a group of commands, which adds them to the parser.
 namespace spiraltorch::command {
@@ -18,6 +19,11 @@ void add_filing(Parser& parser);      // learn, label
 void add_semantic(Parser& parser);    // search, suggest, audit, match
 void add_system(Parser& parser);      // wordnet, devices, tune
 void add_completion(Parser& parser);  // completion
+
+/// Whether a file is a saved text classifier, and `eval` of one.
+[[nodiscard]] bool is_classifier(const std::string& path);
+int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
+                    bool json);
 
 /// All of them.
 inline void add_commands(Parser& parser) {

@@ -16,13 +16,22 @@ std::optional<SentenceEncoder> EncoderChoice::open() const {
   return SentenceEncoder(*model, {.device = resolve_device("--device", device.value_or("cpu"))});
 }
 
+SentenceEncoder EncoderChoice::on_device(const SentenceEncoder& encoder) const {
+  return SentenceEncoder(
+      encoder.name(),
+      {resolve_device("--device", device.value_or("cpu")),
+       encoder.revision().empty() ? std::nullopt : std::optional(encoder.revision())});
+}
+
 void add_encoder(CLI::App& command, EncoderChoice& into) {
   option(command, "--encoder", "[MODEL]",
          "use a sentence encoder: a folder, or a name such as the default, "
          "sentence-transformers/all-MiniLM-L6-v2",
-         into.model, word);
+         into.model, word)
+      ->group(kEncoding);
   option(command, "--device", "cpu|gpu|cuda|hip|wgpu|auto", "where the encoder runs (cpu)",
-         into.device, word);
+         into.device, word)
+      ->group(kEncoding);
 }
 
 std::vector<std::string> text_lines(const std::string& path) {

@@ -3,6 +3,7 @@
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
+#include "command/encoder.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
@@ -21,19 +22,21 @@
 namespace spiraltorch::command {
 namespace {
 
+constexpr std::string_view kClassifierMark = R"("format":"spiraltorch.filing/)";
 constexpr const char* kNewModel = "options of a new classifier";
 
 struct FilingArguments {
   std::string table{}, out{};
   PathColumns columns{};
   std::optional<int> threads{};
+  EncoderChoice encoder{};
   bool json = false;
 };
 
 struct LearnArguments : FilingArguments {
   PathClassifierOptions options{};
   PathFitOptions fit{};
-  std::optional<std::string> hierarchy{}, update{};
+  std::optional<std::string> hierarchy{}, update{}, unlabelled{};
   std::vector<std::string> reports{};
   const CLI::App* command = nullptr;
 };
@@ -43,13 +46,24 @@ struct LabelArguments : FilingArguments {
   PathLabelOptions options{};
 };
 
+bool has_table_extension(const std::string& path) {
+  return has_extension(
+      path, ".csv .tsv .tab .json .jsonl .ndjson .xlsx .parquet .feather .arrow .gz .zst .xz .zip");
+}
+
 void warn_of_unused_part(const FilingArguments& a) {
   if (a.columns.part && has_extension(a.table, ".csv .tsv .tab .txt .json .jsonl .ndjson")) {
     warn(text("--part is ignored for '", a.table, "': it is for workbooks and archives"));
   }
 }
 
-void check_learning(const LearnArguments& a) {
+void check_learning(LearnArguments& a) {
+  if (a.table.empty() && !a.hierarchy)
+    throw Usage("give a table of labelled texts, or --hierarchy");
+  if (a.table.empty()) {
+    for (const char* name : {"--label", "--weight", "--features"})
+      warn_if_given(*a.command, name, "without a table");
+  }
   for (const CLI::Option* given : a.command->get_options()) {
     if (a.update && given->get_group() == kNewModel && given->count() > 0) {
       throw Usage(given->get_name() +
@@ -58,6 +72,11 @@ void check_learning(const LearnArguments& a) {
   }
   for (const std::string& path : a.reports) check_out(path);
   if (a.fit.checkpoint) check_out(*a.fit.checkpoint);
+  if (a.out.empty()) {
+    const std::string input = a.table.empty() ? a.hierarchy.value_or("") : a.table;
+    if (input == "-" || a.update) throw Usage("--out is required");
+    a.out = default_out(input, ".classifier.safetensors", kClassifierMark);
+  }
   check_out(a.out);
   warn_of_unused_part(a);
   if (a.columns.text.size() == 1)
@@ -70,14 +89,27 @@ void check_learning(const LearnArguments& a) {
 int learn_table(LearnArguments& a) {
   check_learning(a);
   const ScopedThreadCount count(a.threads);
-  PathClassifier classifier =
-      a.update ? PathClassifier::load(*a.update) : PathClassifier(a.options);
+  a.options.encoder = a.encoder.open();
+  PathClassifier classifier = a.update ? PathClassifier::load(*a.update, false, a.options.encoder)
+                                       : PathClassifier(a.options);
+  if (a.unlabelled) {
+    const bool is_table = !a.columns.text.empty() && has_table_extension(*a.unlabelled);
+    if (!is_table && has_table_extension(*a.unlabelled) &&
+        !has_extension(*a.unlabelled, ".gz .zst .xz")) {
+      throw Usage("--unlabelled is a table: name its text columns with --text");
+    }
+    a.fit.unlabelled = PathClassifier::read_texts(
+        *a.unlabelled,
+        is_table ? a.columns : PathColumns{.encoding = a.columns.encoding, .lines = true});
+  }
   if (a.hierarchy) a.fit.hierarchy = read_hierarchy(*a.hierarchy, {});
   a.fit.update = a.update.has_value();
   const Patience until_saved;
   const PathReport report = [&] {
     const ProgressScope scope(shown_calls());
-    return classifier.fit_file(a.table, a.columns, a.fit);
+    if (!a.table.empty()) return classifier.fit_file(a.table, a.columns, a.fit);
+    a.fit.column_names.text = a.columns.text;
+    return classifier.fit({}, {}, a.fit);
   }();
   {
     const NoInterrupt whole;  // the checkpoint is gone
@@ -86,17 +118,77 @@ int learn_table(LearnArguments& a) {
   for (const std::string& path : a.reports) report.save(path);
   print(a.json ? report.json() : report.text());
   note(text("next: spiraltorch predict ", printable(path_word(a.out)),
-            " TABLE --threshold 0.9 -o labelled.csv\n"));
+            classifier.is_calibrated() && !classifier.threshold()
+                ? " TABLE --threshold 0.9 -o labelled.csv\n"
+                : " TABLE -o labelled.csv\n"));
+  return kDone;
+}
+
+// An argument that names no file and does not look like a file's name.
+bool is_text(const std::string& argument) {
+  const bool is_path =
+      argument.find_first_of("/\\") != argument.npos && argument.find(' ') == argument.npos;
+  return argument != "-" && !is_path && !has_table_extension(argument) &&
+         !has_extension(argument, ".txt") && !system::facts_of(argument);
+}
+
+PathClassifier open_classifier(const LabelArguments& a) {
+  PathClassifier out =
+      PathClassifier::load(a.model, false, a.encoder.model ? a.encoder.open() : std::nullopt);
+  if (const auto encoder = out.options().encoder; !a.encoder.model && a.encoder.device) {
+    if (!encoder) warn("--device is ignored: the classifier has no encoder");
+    if (encoder) out = PathClassifier::load(a.model, false, a.encoder.on_device(*encoder));
+  }
+  if (!out.is_calibrated())
+    note("The confidences are not calibrated: too few labelled texts were held out.\n");
+  return out;
+}
+
+int label_text(const LabelArguments& a) {
+  if (!a.out.empty() || a.columns.lines) {
+    throw Usage(text("cannot open '", shown(a.table),
+                     "': no such file. A text is classified without --out and --lines"));
+  }
+  const PathClassifier classifier = open_classifier(a);
+  const std::string separator = classifier.options().separator;
+  const PathQuestion question{a.options.sure};
+  const std::vector<PathAnswer> answers = a.options.top > 0 ? classifier.top(a.table, a.options.top)
+                                          : classifier.threshold()
+                                              ? classifier.predict_labels({a.table}, question)[0]
+                                              : std::vector{classifier.predict(a.table, question)};
+  Json all = Json::array(), words = Json::array();
+  std::string lines;
+  for (const PathAnswer& one : answers) {
+    all.push_back({{"path", one.path},
+                   {"labels", one.labels},
+                   {"confidence", one.confidence},
+                   {"confidences", one.confidences},
+                   {"complete", one.complete},
+                   {"calibrated", one.calibrated}});
+    lines += fixed(one.confidence, 3) + "  ";
+    for (const std::string& label : one.labels)
+      lines += printable(&label == one.labels.data() ? label : separator + label);
+    lines += one.complete ? "\n" : one.path.empty() ? "?\n" : separator + "?\n";
+  }
+  for (const auto& [word, loss] :
+       a.options.why > 0 ? classifier.why(a.table) : decltype(classifier.why("")){}) {
+    if (loss <= 0 || std::cmp_equal(words.size(), a.options.why)) break;
+    lines += (words.empty() ? "why: " : " ") + printable(word);
+    words.push_back(word);
+  }
+  a.json ? print_json({{"predictions", all}, {"why", words}})
+         : print(words.empty() ? lines : lines + '\n');
   return kDone;
 }
 
 int label_table(LabelArguments& a) {
+  if (is_text(a.table)) return label_text(a);
   const bool piped = a.out.empty() || a.out == "-";
   if (piped && a.json)
     throw Usage("--json requires --out, because otherwise the table is the output");
   warn_of_unused_part(a);
   const ScopedThreadCount count(a.threads);
-  const PathClassifier classifier = PathClassifier::load(a.model);
+  const PathClassifier classifier = open_classifier(a);
   a.options.columns = a.columns;
   if (piped) {
     const bool is_seen = system::is_terminal(system::kOutput);
@@ -120,12 +212,7 @@ int label_table(LabelArguments& a) {
   return kDone;
 }
 
-void add_table_of_texts(FileArguments& files, CLI::App& c, FilingArguments& a) {
-  files
-      .input(option(c, "table", "",
-                    "CSV, JSON, Parquet or a workbook, with a header; - is standard input", a.table,
-                    word))
-      ->required();
+void add_table_options(CLI::App& c, FilingArguments& a) {
   option(c, "--text", "COLUMNS", "the text columns, such as name,brand", a.columns.text, words);
   option(c, "--features", "COLUMNS",
          "numeric columns, or columns of number lists; e* matches all that start with e",
@@ -138,6 +225,7 @@ void add_table_of_texts(FileArguments& files, CLI::App& c, FilingArguments& a) {
   option(c, "--threads", "N", "the number of threads (all cores); the results do not depend on it",
          a.threads, threads);
   c.add_flag("--json", a.json, "print the results as JSON");
+  add_encoder(c, a.encoder);
 }
 
 void add_new_model(CLI::App& c, PathClassifierOptions& o) {
@@ -166,6 +254,9 @@ void add_new_model(CLI::App& c, PathClassifierOptions& o) {
                   o.head, word),
            option(c, "--ngrams", "N", "the maximum vocabulary size, in n-grams (1000000)", o.ngrams,
                   whole),
+           c.add_flag("--multilabel", o.multilabel, "a text may have several labels"),
+           option(c, "--label-separator", "TEXT", "between the labels of a cell (; or |)",
+                  o.label_separator, word),
            option(c, "--seed", "N", "the random seed (0)", o.seed, seed),
        }) {
     added->group(kNewModel);
@@ -176,18 +267,28 @@ void add_learn(Parser& parser) {
   const auto a = std::make_shared<LearnArguments>();
   CLI::App& c = parser.add("train", "train a hierarchical text classifier",
                            {"train shop.csv --text name,brand --label group,type -o m.safetensors",
-                            "train jobs.csv --text title --label path -o m.safetensors --json"},
+                            "train jobs.csv --text title --label path -o m.safetensors --json",
+                            "train --hierarchy taxonomy.csv --encoder -o m.safetensors",
+                            "train tags.txt --multilabel -o m.safetensors"},
                            [a] { return learn_table(*a); });
   a->command = &c;
   option(c, "--label", "COLUMNS", "the label columns: one for each level, or one with paths",
-         a->columns.label, words)
-      ->required();
+         a->columns.label, words);
   FileArguments& files = parser.files();
+  files.output(
+      option(c, "--out", "FILE", "the output file (the input's name with .classifier.safetensors)",
+             a->out, word),
+      kSafetensors);
+  files.input(option(
+      c, "table", "",
+      "CSV, JSON, Parquet or a workbook with a header, or fastText's format; - is standard input",
+      a->table, word));
+  add_table_options(c, *a);
   files
-      .output(option(c, "--out", "FILE", "the output file for the classifier", a->out, word),
-              kSafetensors)
-      ->required();
-  add_table_of_texts(files, c, *a);
+      .input(option(c, "--unlabelled", "FILE",
+                    "texts to adapt to: one on each line, or a table with the --text columns",
+                    a->unlabelled, word))
+      ->group(kEncoding);
   option(c, "--weight", "COLUMN", "the column of sample weights", a->columns.weight, word);
   files.input(option(c, "--hierarchy", "FILE", "the taxonomy whose nodes the labels name",
                      a->hierarchy, word));
@@ -211,9 +312,10 @@ void add_learn(Parser& parser) {
 
 void add_label(Parser& parser) {
   const auto a = std::make_shared<LabelArguments>();
-  CLI::App& c = parser.add("predict", "predict a category path for each row",
+  CLI::App& c = parser.add("predict", "predict a category path for a text or for each row",
                            {"predict m.safetensors new.csv --threshold 0.9 -o labelled.csv",
-                            "predict m.safetensors new.csv --text title --top 3 --why 2"},
+                            "predict m.safetensors new.csv --text title --top 3 --why 2",
+                            "predict m.safetensors \"cordless drill\""},
                            [a] { return label_table(*a); });
   FileArguments& files = parser.files();
   files.input(option(c, "model", "", "a classifier file", a->model, word))->required();
@@ -226,10 +328,28 @@ void add_label(Parser& parser) {
   option(c, "--why", "N", "add the N most influential words", a->options.why, whole);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "escape cells that spreadsheets would run as formulas, such as =1+1");
-  add_table_of_texts(files, c, *a);
+  files
+      .input(option(c, "table", "", "a table with a header, or a text; - is standard input",
+                    a->table, word))
+      ->required();
+  c.add_flag("--lines", a->columns.lines, "the file is no table, but has one text on each line");
+  add_table_options(c, *a);
 }
 
 }  // namespace
+
+bool is_classifier(const std::string& path) {
+  return is_embedding(path) && first_bytes(path).find(kClassifierMark) != std::string::npos;
+}
+
+int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
+                    bool json) {
+  if (table.empty()) throw Usage("give a file of labelled test texts after the classifier");
+  const ProgressScope scope(shown_calls());
+  const PathReport report = PathClassifier::load(model).evaluate_file(table, columns);
+  print(json ? report.json() : report.text());
+  return kDone;
+}
 
 void add_filing(Parser& parser) {
   add_learn(parser);

@@ -64,7 +64,11 @@ std::size_t round_of(const CLI::Option& option, std::string_view name) {
                                                     "--hierarchy", "--method",   "--no-hierarchy",
                                                     "--quiet",     "--threshold"};
   const bool is_released = name == "--hierarchy" && !is_flag(option);  // the classifier's
-  if (std::ranges::count(kFourth, name) > 0 && !is_released) return 3;
+  constexpr std::array<std::string_view, 3> kClassifiers{"--label-separator", "--lines",
+                                                         "--multilabel"};
+  const bool is_new = std::ranges::count(kClassifiers, name) > 0 ||
+                      option.get_group() == kEncoding || option.get_group() == kClassifying;
+  if (is_new || (std::ranges::count(kFourth, name) > 0 && !is_released)) return 3;
   if (std::ranges::count(kThird, name) > 0) return 2;
   const std::string& group = option.get_group();
   return group == kReading || group == kShown || name == "--report" ? 1 : 0;

@@ -18,6 +18,9 @@ namespace spiraltorch::command {
 inline constexpr const char* kReading = "input options";
 /// And those that say what a picture shows besides it.
 inline constexpr const char* kShown = "node attributes";
+/// Those of the sentence encoder, and those that `eval` takes for a classifier.
+inline constexpr const char* kEncoding = "sentence encoder";
+inline constexpr const char* kClassifying = "classifier options";
 
 class Parser {
  public:

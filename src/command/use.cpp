@@ -22,6 +22,7 @@ struct EvalArguments {
   bool per_depth = false;
   bool json = false;
   Reading reading{};
+  PathColumns columns{};
   const CLI::App* command = nullptr;
 };
 
@@ -38,7 +39,30 @@ void tell(const Evaluation& result, const Hierarchy& hierarchy, bool json) {
   print_json(report);
 }
 
+// Refuses the options that are for the other kind of model.
+void check_kind(const CLI::App& command, bool of_classifier) {
+  constexpr std::array<std::string_view, 7> kCommon{
+      "embedding", "edges", "--json", "--quiet", "--delimiter", "--encoding", "--part"};
+  for (const CLI::Option* given : command.get_options()) {
+    if (given->count() == 0 || std::ranges::count(kCommon, given->get_name()) > 0) continue;
+    if ((given->get_group() == kClassifying) == of_classifier) continue;
+    throw Usage(text(given->get_name(), " cannot be used with ",
+                     of_classifier ? "a classifier" : "an embedding"));
+  }
+}
+
 int eval(const EvalArguments& a) {
+  check_kind(*a.command, is_classifier(a.embedding));
+  if (is_classifier(a.embedding)) {
+    const ReadOptions& read = a.reading.options;
+    return eval_classifier(a.embedding, a.edges,
+                           {.text = a.columns.text,
+                            .label = a.columns.label,
+                            .delimiter = read.delimiter,
+                            .encoding = read.encoding,
+                            .part = read.part},
+                           a.json);
+  }
   if (a.distances && (a.per_depth || a.only_parents || !a.links.empty())) {
     throw Usage("--distances cannot be used with --links, --only-parents or --per-depth");
   }
@@ -84,16 +108,20 @@ int eval(const EvalArguments& a) {
 void add_use(Parser& parser) {
   const auto e = std::make_shared<EvalArguments>();
   CLI::App& eval_command = parser.add(
-      "eval", "evaluate reconstruction or link prediction",
-      {"eval tree.safetensors --per-depth", "eval tree.safetensors train.tsv --links test.tsv"},
+      "eval", "evaluate an embedding or a text classifier",
+      {"eval tree.safetensors --per-depth", "eval tree.safetensors train.tsv --links test.tsv",
+       "eval classifier.safetensors test.csv"},
       [e] { return eval(*e); });
   e->command = &eval_command;
   FileArguments& files = parser.files();
-  files.input(option(eval_command, "embedding", "", "an embedding file", e->embedding, word))
+  files
+      .input(
+          option(eval_command, "embedding", "", "an embedding or a classifier", e->embedding, word))
       ->required();
   files.input(option(eval_command, "edges", "",
-                     "the hierarchy (by default the stored one); - is standard input", e->edges,
-                     word));
+                     "the hierarchy, by default the stored one; for a classifier, the labelled "
+                     "test texts; - is standard input",
+                     e->edges, word));
   files.input(option(eval_command, "--links", "PATH",
                      "evaluate link prediction on these held-out edges", e->links, word));
   eval_command.add_flag("--distances", e->distances, "evaluate the distortion of path lengths");
@@ -102,6 +130,12 @@ void add_use(Parser& parser) {
   option(eval_command, "--sample", "N", "evaluate a random sample of N nodes", e->sample, whole);
   eval_command.add_flag("--per-depth", e->per_depth, "also print the scores for each depth");
   eval_command.add_flag("--json", e->json, "print the results as JSON");
+  option(eval_command, "--text", "COLUMNS", "the text columns (those of the training)",
+         e->columns.text, words)
+      ->group(kClassifying);
+  option(eval_command, "--label", "COLUMNS", "the label columns (those of the training)",
+         e->columns.label, words)
+      ->group(kClassifying);
   add_reading(parser, eval_command, e->reading);
 }
 

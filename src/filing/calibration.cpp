@@ -229,7 +229,7 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
       .tested = static_cast<std::int64_t>(corpus.held()),
       .classes = static_cast<std::int64_t>(model.tree.classes()),
       .untested_classes = std::count(is_untested.begin(), is_untested.end(), 1),
-      .from_names = static_cast<std::int64_t>(corpus.names()),
+      .from_names = corpus.classes_without_texts(),
       .unknown_labels = unknown};
   out.labels = tree.labels;
   metrics.report(out);

@@ -84,7 +84,7 @@ Item item_of(const char* op, const Model& model, const TextRow& row,
              const std::optional<Tensor>& features) {
   Item out{{row.cells.begin(), row.cells.end()}};
   FeatureRows(op, features, 1).put(0, out);
-  check_item(op, out, 0, model.vocabulary.columns(), model.vocabulary.features());
+  check_item(op, out, 0, model.columns_for(out), model.vocabulary.features());
   return out;
 }
 
@@ -96,11 +96,28 @@ Scorer scorer_of(const Model& model, const Item& item) {
 
 PathAnswer answer_of(const Model& model, const Guess& guess) {
   const std::vector<std::string> path = model.tree.path(guess.node);
-  return {path,
-          {guess.levels.begin(), guess.levels.end()},
-          guess.confidence,
-          guess.complete,
-          labelled_path(model.tree.labels, path)};
+  return {path,           {guess.levels.begin(), guess.levels.end()}, guess.confidence,
+          guess.complete, labelled_path(model.tree.labels, path),     model.calibrated_by > 0};
+}
+
+// Calls use(row, scorer, place) for each text.
+void score_texts(const char* op, const Model& model, const TextRows& texts,
+                 const std::optional<Tensor>& given,
+                 const std::function<void(std::size_t, Scorer&, std::size_t)>& use) {
+  const FeatureRows features(op, given, texts.size());
+  LongCall call(op, static_cast<std::int64_t>(texts.size()));
+  score_all(
+      model, texts.size(),
+      [&](std::size_t row, Item& item) {
+        texts.cells(row, item.cells);
+        features.put(row, item);
+        check_item(op, item, static_cast<std::int64_t>(row), model.columns_for(item),
+                   model.vocabulary.features());
+      },
+      [&](std::size_t row, Scorer& scorer, std::size_t place) {
+        use(row, scorer, place);
+        if (place == 0) call.advance(kTogether);
+      });
 }
 
 void check_options(const char* op, const PathClassifierOptions& o) {
@@ -120,6 +137,8 @@ void check_options(const char* op, const PathClassifierOptions& o) {
   check_count(op, "ngrams", o.ngrams, 1);
   for (const double weight : o.column_weights) check_range(op, "column_weights", weight, 1e-3, 1e3);
   check_range(op, "feature_weight", o.feature_weight, 1e-3, 1e3);
+  require(!find_invalid_utf8(o.label_separator), Errc::invalid_value, op,
+          "label_separator must be UTF-8");
   if (o.separator.empty() || find_invalid_utf8(o.separator)) {
     fail(Errc::invalid_value, op,
          text("separator: got '", shown(o.separator), "', expected a text such as ' > '"));
@@ -210,24 +229,53 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
   constexpr const char* kOp = "predict_many";
   const filing::Model& m = model(kOp);
   filing::check_range(kOp, "threshold", question.threshold.value_or(question.sure), 0.0, 1.0);
-  const filing::FeatureRows features(kOp, question.features, texts.size());
-  LongCall call(kOp, static_cast<std::int64_t>(texts.size()));
   filing::Answers all{model_, std::vector<filing::Guess>(texts.size())};
-  filing::score_all(
-      m, texts.size(),
-      [&](std::size_t row, filing::Item& item) {
-        texts.cells(row, item.cells);
-        features.put(row, item);
-        filing::check_item(kOp, item, static_cast<std::int64_t>(row), m.vocabulary.columns(),
-                           m.vocabulary.features());
-      },
-      [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
-        all.guesses[row] = scorer.best(place);
-        all.guesses[row].stop_at(m.tree, question.threshold.value_or(question.sure));
-        if (place == 0) call.advance(filing::kTogether);
-      });
+  filing::score_texts(kOp, m, texts, question.features,
+                      [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
+                        all.guesses[row] = scorer.best(place);
+                        all.guesses[row].stop_at(m.tree,
+                                                 question.threshold.value_or(question.sure));
+                      });
   PathAnswers out;
   out.all_ = std::make_shared<const filing::Answers>(std::move(all));
+  return out;
+}
+
+std::vector<std::vector<PathAnswer>> PathClassifier::predict_labels(
+    const TextRows& texts, const PathQuestion& question) const {
+  constexpr const char* kOp = "predict_labels";
+  const filing::Model& m = model(kOp);
+  require(m.multilabel, Errc::invalid_value, kOp,
+          "the classifier predicts one label: use predict or top, or train it with multilabel");
+  const double least = question.threshold.value_or(question.sure > 0 ? question.sure : m.threshold);
+  filing::check_range(kOp, "threshold", least, 0.0, 1.0);
+  std::vector<std::vector<PathAnswer>> out(texts.size());
+  filing::score_texts(kOp, m, texts, question.features,
+                      [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
+                        for (const filing::Guess& guess : filing::chosen_labels(
+                                 m, scorer.shares(place, filing::kMostLabels), least)) {
+                          out[row].push_back(filing::answer_of(m, guess));
+                        }
+                      });
+  return out;
+}
+
+Tensor PathClassifier::predict_proba(const TextRows& texts,
+                                     const std::optional<Tensor>& features) const {
+  const filing::Model& m = model("predict_proba");
+  std::vector<std::size_t> columns(m.tree.size());
+  std::exclusive_scan(m.tree.is_class.begin(), m.tree.is_class.end(), columns.begin(),
+                      std::size_t{0});
+  const std::size_t width = m.tree.classes();
+  require(texts.size() > 0, Errc::empty_input, "predict_proba", "texts must not be empty");
+  Tensor out =
+      Tensor::empty(static_cast<std::int64_t>(texts.size()), static_cast<std::int64_t>(width));
+  const std::span<float> all = out.writable_span();
+  filing::score_texts("predict_proba", m, texts, features,
+                      [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
+                        for (const filing::Guess& guess : scorer.top(place, width))
+                          all[row * width + columns[guess.node]] = guess.confidence;
+                      });
   return out;
 }
 
@@ -264,11 +312,24 @@ PathColumnNames PathClassifier::column_names() const {
 
 double PathClassifier::temperature() const { return is_fitted() ? model_->temperature : 1.0; }
 
+bool PathClassifier::is_calibrated() const noexcept {
+  return is_fitted() && model_->calibrated_by > 0;
+}
+
+std::optional<double> PathClassifier::threshold() const noexcept {
+  return is_fitted() && model_->multilabel ? std::optional<double>(model_->threshold)
+                                           : std::nullopt;
+}
+
 std::string PathClassifier::repr() const {
   if (!is_fitted()) return "PathClassifier(not fitted)";
-  return text("PathClassifier(classes=", model_->tree.classes(),
-              ", ngrams=", model_->vocabulary.ngrams, ", dim=", model_->dim, ", head='",
-              model_->head.flat ? "flat" : "tree", "')");
+  const std::string input =
+      options_.encoder
+          ? text("encoder='", options_.encoder->name(), is_calibrated() ? "'" : "', uncalibrated")
+          : text("ngrams=", model_->vocabulary.ngrams, ", dim=", model_->dim);
+  return text("PathClassifier(classes=", model_->tree.classes(), ", ", input, ", head='",
+              model_->head.flat ? "flat" : "tree",
+              model_->multilabel ? "', multilabel=True)" : "')");
 }
 
 }  // namespace spiraltorch

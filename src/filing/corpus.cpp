@@ -89,7 +89,8 @@ class Corpus::Packer final : public io::ByteSource {
       record_ += cell.substr(0, kLongestText);
     }
     for (const float feature : item_.features) pack(record_, feature);
-    facts.lot = lot();
+    // With an encoder a class's names are never held out. Only then do they have features.
+    facts.lot = facts.row < 0 && !item_.features.empty() ? std::numeric_limits<Lot>::max() : lot();
     facts.bytes = record_.size() - sizeof facts;
     std::memcpy(record_.data(), &facts, sizeof facts);
     corpus_.memory_ += record_;

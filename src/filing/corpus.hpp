@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -64,6 +65,9 @@ class Corpus {
   [[nodiscard]] const std::unordered_map<Node, ClassTexts>& classes() const { return classes_; }
   /// Items that are a class's name.
   [[nodiscard]] std::size_t names() const { return names_; }
+  [[nodiscard]] std::int64_t classes_without_texts() const {
+    return std::ranges::count_if(classes_, [](const auto& one) { return one.second.texts == 0; });
+  }
   [[nodiscard]] double mean_weight() const { return weight_ / static_cast<double>(size_); }
   [[nodiscard]] std::uint64_t checksum() const { return checksum_; }
 

@@ -33,10 +33,12 @@ std::string_view columnar_format(const std::string& path) {
 
 class Labeller {
  public:
-  Labeller(const Model& model, std::string_view separator, const PathLabelOptions& options,
-           char delimiter)
+  Labeller(const Model& model, const PathClassifierOptions& trained,
+           const PathLabelOptions& options, char delimiter)
       : model_(model),
-        separator_(separator),
+        separator_(trained.separator),
+        label_separator_(trained.label_separator.empty() ? std::string_view("; ")
+                                                         : trained.label_separator),
         options_(options),
         delimiter_(delimiter),
         depth_(*std::max_element(model.tree.depths.begin(), model.tree.depths.end())),
@@ -56,7 +58,7 @@ class Labeller {
     PathColumns columns = options_.columns;
     columns.label.clear();
     columns.weight.reset();
-    TableReader reader(kLabelFile, path, std::move(columns), &model_);
+    TableReader reader(kLabelFile, path, std::move(columns), &model_, TableReader::Labels::none);
     rows_ = 0;
     bool has_more = read_chunk(reader);
     width_ = reader.names().size();
@@ -90,7 +92,7 @@ class Labeller {
     for (std::size_t bytes = 0; records_.size() < kChunkRows && bytes < kChunkBytes;) {
       if (!reader.next(example)) return false;
       const bool is_empty = reader.is_empty_row();
-      check_item(kLabelFile, example.item, rows_++, model_.vocabulary.columns(),
+      check_item(kLabelFile, example.item, rows_++, model_.columns_for(example.item),
                  is_empty ? 0 : model_.vocabulary.features());
       const io::Table& record = reader.record();
       records_.add_row();
@@ -134,6 +136,8 @@ class Labeller {
     }
     if (options_.why > 0) own.emplace_back("why");
     if (!model_.tree.labels.empty()) own.emplace_back("path_labels");
+    if (model_.multilabel) own.emplace_back("labels");
+    if (marks_calibration()) own.emplace_back("calibrated");
     while (std::find_first_of(own.begin(), own.end(), given.begin(), given.end()) != own.end()) {
       for (std::string& name : own) name.insert(0, "new_");
     }
@@ -177,8 +181,25 @@ class Labeller {
     }
     if (!model_.tree.labels.empty())
       add(line, joined(labelled_path(model_.tree.labels, path), separator_));
+    if (model_.multilabel) add(line, label_list(scorer, place));
+    if (marks_calibration()) add(line, "false");
     line.back() = '\n';
     return line;
+  }
+
+  // The tables of single-label n-gram models keep their released columns.
+  [[nodiscard]] bool marks_calibration() const {
+    return model_.calibrated_by == 0 && (model_.encoder || model_.multilabel);
+  }
+
+  [[nodiscard]] std::string label_list(Scorer& scorer, std::size_t place) const {
+    const double threshold =
+        options_.threshold.value_or(options_.sure > 0 ? options_.sure : model_.threshold);
+    std::vector<std::string> labels;
+    for (const Guess& guess : chosen_labels(model_, scorer.shares(place, kMostLabels), threshold)) {
+      labels.push_back(joined(model_.tree.path(guess.node), separator_));
+    }
+    return joined(labels, label_separator_);
   }
 
   [[nodiscard]] std::string labelled() const {
@@ -192,7 +213,7 @@ class Labeller {
   }
 
   const Model& model_;
-  std::string_view separator_;
+  std::string_view separator_, label_separator_;
   const PathLabelOptions& options_;
   char delimiter_;
   std::size_t depth_, top_, width_ = 0;
@@ -219,15 +240,13 @@ namespace spiraltorch {
 std::int64_t PathClassifier::label_file(const std::string& path,
                                         const std::function<void(std::string_view)>& put,
                                         const PathLabelOptions& options) const {
-  return filing::Labeller(model(filing::kLabelFile), options_.separator, options, ',')
-      .run(path, put);
+  return filing::Labeller(model(filing::kLabelFile), options_, options, ',').run(path, put);
 }
 
 std::int64_t PathClassifier::label_file(const std::string& path, const std::string& out,
                                         const PathLabelOptions& options) const {
   using filing::kLabelFile;
-  filing::Labeller labeller(model(kLabelFile), options_.separator, options,
-                            filing::delimiter_for(out));
+  filing::Labeller labeller(model(kLabelFile), options_, options, filing::delimiter_for(out));
   std::error_code unknown;
   require(!std::filesystem::equivalent(system::path_of(path), system::path_of(out), unknown),
           Errc::invalid_value, kLabelFile,

@@ -5,6 +5,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
@@ -41,6 +42,40 @@ std::size_t find_level_sign(std::string_view label) {
     if (label[i] == '>' && !compares && !is_arrow && !joins_letters(label, i)) return i;
   }
   return std::string_view::npos;
+}
+
+bool is_list(std::string_view cell) { return cell.starts_with('[') && cell.ends_with(']'); }
+
+// The labels of a cell, each with its levels: a JSON list, one that Python printed, or a text.
+std::vector<std::vector<std::string>> listed_labels(std::string_view cell,
+                                                    std::string_view between) {
+  std::vector<std::vector<std::string>> out;
+  const auto name = [](const Json& one) {
+    return one.is_number_integer() ? one.dump() : one.string();
+  };
+  try {
+    for (const Json& label : is_list(cell) ? Json::parse(cell) : Json::array()) {
+      std::vector<std::string>& levels = out.emplace_back();
+      for (const Json& level : label.is_array() ? label : Json::array({label}))
+        levels.push_back(name(level));
+    }
+    if (is_list(cell)) return out;
+  } catch (const JsonError&) {
+    out.clear();
+  }
+  const bool is_printed = is_list(cell) && (cell[1] == '\'' || cell[1] == '"');
+  while (!cell.empty()) {
+    if (is_printed) cell.remove_prefix(std::min(cell.find_first_of("'\""), cell.size()));
+    if (cell.empty()) break;
+    const std::size_t begin = is_printed ? 1 : 0;
+    const std::size_t end = std::min(cell.size(), is_printed        ? cell.find(cell[0], 1)
+                                                  : between.empty() ? cell.find_first_of(";|")
+                                                                    : cell.find(between));
+    out.push_back({std::string(cell.substr(begin, end - begin))});
+    cell.remove_prefix(
+        std::min(cell.size(), end + (is_printed || between.empty() ? 1 : between.size())));
+  }
+  return out;
 }
 
 // The nodes that a label may mean. A '/' separates levels only where the hierarchy has that path.
@@ -232,6 +267,11 @@ void LabelReader::warn_of_labels() const {
     if (const auto warning = io::find_spellings(names, "classes"))
       return warn(text(op_, ": ", *warning));
   }
+  if (const auto list = std::ranges::find_if(siblings[kTop], is_list);
+      list != siblings[kTop].end()) {
+    return warn(text(op_, ": '", shown(*list),
+                     "' is read as one label; for lists, pass multilabel=True (--multilabel)"));
+  }
   if (siblings[kTop].size() + 1 < tree_.size()) return;
   std::unordered_set<std::string_view> tops;
   for (const std::string& name : siblings[kTop]) {
@@ -259,6 +299,24 @@ Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t 
   for (const std::string_view level : levels_)
     node = is_path ? descend(node, level) : child(node, level);
   return node;
+}
+
+std::vector<Node> LabelReader::nodes_of(std::span<const std::string_view> cells,
+                                        std::string_view between, std::int64_t row) {
+  std::vector<Node> all;
+  for (const std::string_view cell : cells) {
+    for (const auto& levels : listed_labels(io::trimmed(cell), between)) {
+      all.push_back(node_of(std::vector<std::string_view>(levels.begin(), levels.end()), row));
+    }
+  }
+  std::ranges::sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  std::unordered_set<Node> above{kTop};
+  for (Node node : all) {
+    while (above.insert(node = tree_.parents[node]).second) continue;
+  }
+  std::erase_if(all, [&](Node node) { return above.contains(node); });
+  return all;
 }
 
 Head::Head(const LabelTree& tree, bool is_flat)

@@ -55,6 +55,10 @@ class LabelReader {
   std::vector<std::pair<Node, std::string>> add(const Hierarchy& hierarchy);
   /// Empty levels are left out: kTop for a label without any.
   [[nodiscard]] Node node_of(std::span<const std::string_view> cells, std::int64_t row);
+  /// The nodes of cells that each hold a label or a list of labels, without those that are
+  /// ancestors of another. `between` separates the labels of a cell; empty: ';' or '|'.
+  [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
+                                           std::string_view between, std::int64_t row);
   /// Warns of labels that are spelled in two ways, and of paths that were not split.
   void warn_of_labels() const;
 

@@ -1,5 +1,8 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
+#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -11,6 +14,7 @@
 #include "filing/dense.hpp"
 #include "filing/labels.hpp"
 #include "filing/words.hpp"
+#include "semantic/centred_encoder.hpp"
 #include "spiraltorch/filing/options.hpp"
 
 namespace spiraltorch::filing {
@@ -57,6 +61,18 @@ struct StoredLayer {
   std::shared_ptr<const void> owner{};
 };
 
+/// The probability of a label, from its share of the softmax and the largest share.
+struct LabelOdds {
+  std::array<float, 3> weights{2.0F, 0.0F, 2.0F};
+
+  [[nodiscard]] static std::array<float, 3> inputs(float share, float largest) {
+    return {std::log(std::max(share, 1e-12F) / largest), std::log(largest), 1.0F};
+  }
+  [[nodiscard]] float operator()(const std::array<float, 3>& x) const {
+    return 1 / (1 + std::exp(-(weights[0] * x[0] + weights[1] * x[1] + weights[2] * x[2])));
+  }
+};
+
 /// An item's vector is a weighted sum of rows of `inputs`; a score is its product with a row of
 /// `outputs`. Nothing changes once a classifier has it.
 struct Model {
@@ -74,6 +90,23 @@ struct Model {
   std::int64_t texts = 0;          ///< learnt so far
   std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
 
+  std::optional<semantic::CentredEncoder> encoder{};  ///< takes the place of `inputs`
+  std::int64_t sentence_dim = 0;
+  bool multilabel = false;
+  LabelOdds odds{};
+  float threshold = 0.5F;
+
+  /// Sets what follows from the options alone.
+  void configure(const PathClassifierOptions& options) {
+    multilabel = options.multilabel;
+    if (options.encoder) encoder.emplace(*options.encoder);
+    sentence_dim = options.encoder ? options.encoder->dim().value_or(0) : 0;
+    dim = padded(static_cast<std::size_t>(encoder ? sentence_dim + 1 : options.dim));
+  }
+  /// How many columns of text an item must have; an encoder joins any number.
+  [[nodiscard]] std::size_t columns_for(const Item& item) const {
+    return encoder ? item.cells.size() : vocabulary.columns();
+  }
   /// Makes `panels` of `outputs`.
   void lay_panels() {
     if (!head.flat) return;

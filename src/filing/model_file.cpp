@@ -11,6 +11,8 @@ namespace spiraltorch::filing {
 namespace {
 
 constexpr const char* kModelFormat = "spiraltorch.filing/1";
+// With an encoder or several labels, which earlier releases would misread.
+constexpr const char* kSecondFormat = "spiraltorch.filing/2";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 
 template <class Options, class F>
@@ -47,11 +49,17 @@ void each_fact(AModel& m, F&& f) {
 SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Model* model) {
   SafetensorsMetadata out{
       {"format", kModelFormat}, {"options", options_text(options)}, {kSafetensorsChecksum, ""}};
+  if (options.encoder || options.multilabel) out["format"] = kSecondFormat;
+  if (options.encoder) semantic::record_encoder(*options.encoder, out);
   if (model == nullptr) return out;
   Json facts = Json::object();
   each_fact(*model, [&](const char* name, const auto& value) { facts.set(name, Json(value)); });
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
   if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
+  if (model->multilabel) {
+    facts.set("odds", model->odds.weights);
+    facts.set("threshold", model->threshold);
+  }
   out["model"] = facts.dump();
   return out;
 }
@@ -105,12 +113,15 @@ void read_vocabulary(const StoredArrays& stored, Vocabulary& v) {
 std::shared_ptr<const Model> read_model(const StoredArrays& stored,
                                         const PathClassifierOptions& options) {
   if (stored.note("model").empty()) return nullptr;
-  Model m{.dim = static_cast<std::size_t>(options.dim)};
+  Model m;
+  m.configure(options);
   try {
     const Json facts = Json::parse(stored.note("model"));
     each_fact(m, [&](const char* name, auto& value) { facts.at(name).get_to(value); });
     m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
     m.tree.labels = facts.value("labels", m.tree.labels);
+    m.odds.weights = facts.value("odds", m.odds.weights);
+    m.threshold = facts.value("threshold", m.threshold);
   } catch (const JsonError& e) {
     stored.need(false, e.what());
   }
@@ -120,12 +131,16 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   stored.need(
       m.damping >= 0.0F && m.damping <= 100.0F && m.held_share >= 0.0 && m.held_share <= 0.5,
       "a damping or a held-out fraction that no training gives");
+  stored.need(all_within({m.odds.weights.begin(), m.odds.weights.end()}, -1e3F, 1e3F) &&
+                  all_within({m.threshold}, 0.0F, 1.0F),
+              "label odds or a threshold that no training gives");
   stored.copy("learnt_lots", stored.view<Lot>("learnt_lots").size(), m.learnt_lots);
   read_tree(stored, m.tree);
   m.head = {m.tree, m.head.flat};
   Vocabulary& v = m.vocabulary;
   v.feature_weight = static_cast<float>(options.feature_weight);
   read_vocabulary(stored, v);
+  stored.need(!m.encoder || v.features() == 0, "features beside an encoder");
   const auto owner = stored.file.mapped != nullptr ? stored.file.mapped : stored.file.storage;
   m.inputs = {stored.view<Half>("inputs"), {}, owner};
   m.outputs = {stored.view<Half>("outputs"), {}, owner};
@@ -141,10 +156,13 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   return std::make_shared<const Model>(std::move(m));
 }
 
-PathClassifier with_stored_options(const StoredArrays& stored) {
+PathClassifier with_stored_options(const StoredArrays& stored,
+                                   std::optional<SentenceEncoder> encoder = {}) {
   const std::string format = stored.note("format");
   stored.need(format.starts_with("spiraltorch.filing/"), "another kind of file");
-  stored.need(format == kModelFormat, "a classifier that needs a later release");
+  stored.need(format == kModelFormat || format == kSecondFormat,
+              "a classifier that needs a later release");
+  encoder = semantic::recorded_encoder(stored.path, stored.file.metadata, std::move(encoder));
   PathClassifier out;
   try {
     const Json all = Json::parse(stored.note("options"));
@@ -152,6 +170,9 @@ PathClassifier with_stored_options(const StoredArrays& stored) {
     each_option(options, [&](const char* name, auto& value) { all.at(name).get_to(value); });
     if (all.contains("epochs")) options.epochs = all.at("epochs").get<std::int64_t>();
     if (all.contains("hold")) options.hold = all.at("hold").get<double>();
+    options.multilabel = all.value("multilabel", false);
+    options.label_separator = all.value<std::string>("label_separator", "");
+    options.encoder = std::move(encoder);
     out = PathClassifier(options);
   } catch (const JsonError& e) {
     stored.need(false, e.what());
@@ -168,6 +189,8 @@ std::string options_text(const PathClassifierOptions& options) {
   each_option(options, [&](const char* name, const auto& value) { out.set(name, Json(value)); });
   if (options.epochs) out.set("epochs", *options.epochs);
   if (options.hold) out.set("hold", *options.hold);
+  if (options.multilabel) out.set("multilabel", true);
+  if (!options.label_separator.empty()) out.set("label_separator", options.label_separator);
   return out.dump();
 }
 
@@ -189,10 +212,15 @@ std::vector<std::byte> PathClassifier::to_bytes() const {
 PathClassifier PathClassifier::load(const std::string& path) { return load(path, false); }
 
 PathClassifier PathClassifier::load(const std::string& path, bool mmap) {
+  return load(path, mmap, {});
+}
+
+PathClassifier PathClassifier::load(const std::string& path, bool mmap,
+                                    std::optional<SentenceEncoder> encoder) {
   const filing::StoredArrays stored{
       "load", path, filing::kAModel,
       mmap ? map_safetensors("load", path) : read_safetensors("load", path)};
-  PathClassifier out = filing::with_stored_options(stored);
+  PathClassifier out = filing::with_stored_options(stored, std::move(encoder));
   out.model_ = filing::read_model(stored, out.options_);
   return out;
 }

@@ -71,6 +71,14 @@ std::string summary_of(const PathReport& r) {
     out += ": too few held out to calibrate confidences";
   }
   if (r.tested == 0) return out + '\n';
+  if (r.f1) {
+    Lines lines{{"k", "precision", "recall"}};
+    for (const std::size_t k : {1U, 3U, 5U, 10U}) {
+      lines.push_back(
+          {text(k), decimals(r.precision_at.at(k - 1)), decimals(r.recall_at.at(k - 1))});
+    }
+    return text(out, "\nmicro-F1 ", decimals(r.f1), '\n', scope_of(r), section(lines, 0));
+  }
   out += text("\naccuracy ", decimals(r.accuracy), ", distance ", decimals(r.distance, 2),
               " edges, calibration error ", decimals(r.calibration_error), "\naccuracy by level");
   for (const double level : r.levels) out += ' ' + decimals(level);
@@ -193,6 +201,11 @@ std::string PathReport::json() const {
            {"suspects", listed(suspects, of_suspect)},
            {"nodes", listed(nodes, of_node)}};
   all.set("labels", Json(labels));
+  if (f1) {
+    all.set("precision_at", precision_at);
+    all.set("recall_at", recall_at);
+    all.set("f1", *f1);
+  }
   return all.dump({.spaced = true}) + '\n';
 }
 

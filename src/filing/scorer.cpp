@@ -4,12 +4,22 @@
 #include <array>
 #include <numeric>
 
+#include "filing/sentences.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::filing {
 namespace {
 
 constexpr std::size_t kMostTriedWords = 256;
+
+std::vector<Guess> with_probabilities(const Model& model, std::vector<Guess> shares) {
+  const float largest = shares[0].confidence;
+  for (Guess& guess : shares) {
+    guess.confidence = model.odds(LabelOdds::inputs(guess.confidence, largest));
+    for (float& level : guess.levels) level = model.odds(LabelOdds::inputs(level, largest));
+  }
+  return shares;
+}
 
 }  // namespace
 
@@ -20,6 +30,18 @@ void Guess::stop_at(const LabelTree& tree, double sure) {
   confidence = levels.empty() ? 0.0F : levels.back();
 }
 
+std::vector<Guess> chosen_labels(const Model& model, std::vector<Guess> shares, double threshold) {
+  std::vector<Guess> likely = with_probabilities(model, std::move(shares)), out;
+  std::erase_if(likely, [&](const Guess& guess) { return guess.confidence < threshold; });
+  for (const Guess& guess : likely) {
+    const auto is_below = [&](const Guess& other) {
+      return other.node != guess.node && model.tree.common(guess.node, other.node) == guess.node;
+    };
+    if (std::ranges::none_of(likely, is_below)) out.push_back(guess);
+  }
+  return out;
+}
+
 Scorer::Scorer(const Model& model) : model_(model), encoder_(model.vocabulary) {}
 
 void Scorer::take(std::span<const Item> items) {
@@ -27,11 +49,20 @@ void Scorer::take(std::span<const Item> items) {
   const float sharpness = 1.0F / model_.temperature;
   vectors_.resize(items.size() * dim);
   shares_.resize(model_.head.flat ? items.size() * stride : padded(model_.head.widest));
+  const Tensor sentences =
+      model_.encoder && items[0].features.empty() ? encode_items(model_, items) : Tensor();
   for (std::size_t i = 0; i < items.size(); ++i) {
     const std::span vector(&vectors_[i * dim], dim);
-    encoder_.encode(items[i], terms_);
-    kernels_.halves.sum(model_.inputs.rows.data(), dim, terms_, vector.data());
-    finish_vector(vector);
+    if (sentences.defined()) {
+      const auto width = static_cast<std::size_t>(model_.sentence_dim);
+      put_sentence(sentences.span().subspan(i * width, width), vector);
+    } else if (model_.encoder) {
+      put_sentence(items[i].features, vector);
+    } else {
+      encoder_.encode(items[i], terms_);
+      kernels_.halves.sum(model_.inputs.rows.data(), dim, terms_, vector.data());
+      finish_vector(vector);
+    }
     for (float& number : vector) number *= sharpness;
   }
   if (!model_.head.flat) return;
@@ -47,15 +78,15 @@ void Scorer::take(std::span<const Item> items) {
 
 Guess Scorer::flat_guess(std::size_t item, std::size_t row) const {
   const LabelTree& tree = model_.tree;
-  const float* shares = &shares_[item * model_.panels.stride()];
-  Guess out{model_.head.choices[row].node, shares[row]};
+  const float* row_shares = &shares_[item * model_.panels.stride()];
+  Guess out{model_.head.choices[row].node, row_shares[row]};
   out.levels.resize(tree.depths[out.node]);
-  float sum = shares[row];
+  float sum = row_shares[row];
   std::size_t begin = row, end = row + 1;
   for (Node node = out.node; node != kTop; node = tree.parents[node]) {
     const Head::Range range = model_.head.below[node];
-    while (begin > range.begin) sum += shares[--begin];
-    while (end < range.begin + range.size) sum += shares[end++];
+    while (begin > range.begin) sum += row_shares[--begin];
+    while (end < range.begin + range.size) sum += row_shares[end++];
     out.levels[tree.depths[node] - 1] = std::min(sum, 1.0F);
   }
   return out;
@@ -105,15 +136,20 @@ std::vector<Guess> Scorer::search(std::size_t item, std::size_t k) {
 }
 
 Guess Scorer::best(std::size_t item) {
+  if (model_.multilabel) return std::move(top(item, 1)[0]);
   return model_.head.flat ? flat_guess(item, best_rows_[item]) : std::move(search(item, 1)[0]);
 }
 
 std::vector<Guess> Scorer::top(std::size_t item, std::size_t k) {
+  return model_.multilabel ? with_probabilities(model_, shares(item, k)) : shares(item, k);
+}
+
+std::vector<Guess> Scorer::shares(std::size_t item, std::size_t k) {
   if (!model_.head.flat) return search(item, k);
-  const float* shares = &shares_[item * model_.panels.stride()];
+  const float* row_shares = &shares_[item * model_.panels.stride()];
   waiting_.clear();
   for (std::size_t row = 0; row < model_.head.choices.size(); ++row) {
-    waiting_.emplace_back(-shares[row], row);
+    waiting_.emplace_back(-row_shares[row], row);
   }
   std::vector<Guess> out(std::min(k, waiting_.size()));
   std::partial_sort(waiting_.begin(), waiting_.begin() + std::ssize(out), waiting_.end());
@@ -166,7 +202,7 @@ std::vector<std::pair<std::string, double>> deciding_words(const Model& model, c
   }
   Scorer scorer(model);
   scorer.take({&item, 1});
-  const Guess best = scorer.best(0);
+  const Guess best = model.multilabel ? scorer.shares(0, 1)[0] : scorer.best(0);
   Item without = item;
   for (auto& [word, loss] : out) {
     check_interrupt();

@@ -22,6 +22,13 @@ struct Guess {
   void stop_at(const LabelTree& tree, double sure);
 };
 
+inline constexpr std::size_t kMostLabels = 32;
+
+/// Of a multi-label model's `shares`, those whose probability reaches the threshold and that are no
+/// ancestor of another such one.
+[[nodiscard]] std::vector<Guess> chosen_labels(const Model& model, std::vector<Guess> shares,
+                                               double threshold);
+
 /// Asks a model about up to kTogether items at a time, on one thread.
 class Scorer {
  public:
@@ -31,6 +38,8 @@ class Scorer {
   void take(std::span<const Item> items);
   [[nodiscard]] Guess best(std::size_t item);
   [[nodiscard]] std::vector<Guess> top(std::size_t item, std::size_t k);
+  /// The same with the softmax's shares, which in a multi-label model are no probabilities yet.
+  [[nodiscard]] std::vector<Guess> shares(std::size_t item, std::size_t k);
   /// Of a class; 0 of other nodes, also of those that the model lacks.
   [[nodiscard]] float confidence(std::size_t item, Node node);
 

@@ -4,14 +4,16 @@
 #include <bit>
 #include <cmath>
 
+#include "filing/sentences.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::filing {
 namespace {
 
 // Chosen on the sets of bench/bench_filing.py.
-constexpr float kOutputRate = 0.25F;  // of the inputs' rate
-constexpr float kSoftFall = 3.0F;     // from a level's share of the target to the next one's
+constexpr float kOutputRate = 0.25F;    // of the inputs' rate
+constexpr float kSentenceRate = 0.75F;  // the same with an encoder
+constexpr float kSoftFall = 3.0F;       // from a level's share of the target to the next one's
 constexpr std::uint32_t kMostRelatives = 400;
 constexpr float kLeastGradient = 0.05F;  // that moves a row of the tree head, of an even share
 
@@ -103,11 +105,15 @@ void Stepper::look(std::size_t begin, std::size_t end, std::uint64_t seed) {
   for (std::size_t text = begin; text < end; ++text) {
     const std::span vector(&vectors_[text * dim_], dim_);
     batch_[text].unpack(desk.item);
-    desk.encoder.encode(desk.item, looks_[text].inputs,
-                        {static_cast<std::uint32_t>(options_.dropout * 0x1p32),
-                         static_cast<std::uint32_t>(hashed(seed, text))});
-    kernels_.floats.sum(layers_.inputs.rows.data(), dim_, looks_[text].inputs, vector.data());
-    finish_vector(vector);
+    if (model_.encoder) {
+      put_sentence(desk.item.features, vector);
+    } else {
+      desk.encoder.encode(desk.item, looks_[text].inputs,
+                          {static_cast<std::uint32_t>(options_.dropout * 0x1p32),
+                           static_cast<std::uint32_t>(hashed(seed, text))});
+      kernels_.floats.sum(layers_.inputs.rows.data(), dim_, looks_[text].inputs, vector.data());
+      finish_vector(vector);
+    }
     if (!model_.head.flat) tree_gradient(text, desk);
   }
   if (model_.head.flat) flat_gradients(begin, end);
@@ -129,7 +135,7 @@ void Stepper::move_rows(std::size_t owner, std::size_t owners, float rate) {
   Desk& desk = desks_[owner];
   const Descent inputs{layers_.inputs.rows.data(), layers_.inputs.squares.data(), dim_, rate};
   const Descent outputs{layers_.outputs.rows.data(), layers_.outputs.squares.data(), dim_,
-                        rate * kOutputRate};
+                        rate * (model_.encoder ? kSentenceRate : kOutputRate)};
   const auto owned = [&](std::span<const Term> terms) -> std::span<const Term> {
     if (owners == 1) return terms;
     desk.terms.resize(std::max(desk.terms.size(), terms.size()));

@@ -7,6 +7,7 @@
 
 #include "base/shown.hpp"
 #include "filing/columns.hpp"
+#include "filing/line_table.hpp"
 #include "io/bytes.hpp"
 #include "io/encoding.hpp"
 #include "io/formats.hpp"
@@ -70,38 +71,54 @@ bool is_one_column(std::string_view head, const std::vector<std::string>& texts)
 }
 
 std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
-                                  const PathColumns& columns) {
+                                  const PathColumns& columns, const std::vector<std::string>& texts,
+                                  bool is_predicting) {
   io::TableOptions options{.part = columns.part,
                            .delimiter = columns.delimiter,
                            .encoding = columns.encoding,
                            .comment = "",  // "#2 pencils"
-                           .of_samples = columns.label.empty(),
+                           .of_samples = is_predicting,
                            .longest = std::size_t{1} << 26,
                            .check_text = false};  // it would refuse NUL
   auto bytes = std::make_unique<io::Lookahead>(io::open_file(op, path));
   if (columns.part && !has_parts(op, *bytes)) {
     warn(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
   }
-  if (!options.delimiter && is_one_column(first_text(op, *bytes, columns), columns.text))
-    options.delimiter = '\t';
+  const std::string head = first_text(op, *bytes, columns);
+  const bool is_fasttext = columns.text.empty() && !columns.lines && has_fasttext_labels(head);
+  if (columns.lines || is_fasttext) {
+    return open_lines(
+        op, path, io::decoded(op, path, io::unpacked(op, path, std::move(bytes)), columns.encoding),
+        is_fasttext);
+  }
+  if (!options.delimiter && is_one_column(head, texts)) options.delimiter = '\t';
   return io::open_table(op, path, std::move(bytes), options);
 }
 
 }  // namespace
 
 TableReader::TableReader(const char* op, const std::string& path, PathColumns columns,
-                         const Model* model)
+                         const Model* model, Labels labels)
     : op_(op),
       columns_(std::move(columns)),
+      labels_wanted_(labels),
       call_("read", io::size_to_read(path), LongCall::Counts::bytes) {
+  const PathColumns given = columns_;
   if (model != nullptr) {
     match_inputs(model->text_columns, columns_.text);
+    if (columns_.label.empty() && !is_predicting()) columns_.label = model->label_columns;
     match_levels(model->label_columns, columns_.label);
     if (columns_.features.empty()) columns_.features = model->feature_columns;
   }
+  table_ = opened(op, path, given, columns_.text, is_predicting());
+  if (table_->format() == "text") {
+    if (given.text.empty()) columns_.text = {"text"};
+    if (given.label.empty() && !is_predicting()) columns_.label = {"label"};
+  }
+  require(is_predicting() || !columns_.label.empty(), Errc::invalid_value, op,
+          "label is required: name a column with paths, or one column for each level");
   require(!columns_.text.empty() || !columns_.features.empty(), Errc::invalid_value, op,
           "text is empty: name the columns that hold the texts to classify");
-  table_ = opened(op, path, columns_);
   const bool has_header = table_->format() != "JSON" && table_->names().empty();
   is_ahead_ = has_header ? next_with_value(*table_) : table_->next();
   if (is_ahead_ && has_header && table_->names().empty()) {
@@ -267,22 +284,55 @@ void TableReader::read_record(Example& out) const {
   put(labels_, out.label);
   for (const std::size_t place : labels_) {
     if ((*table_)[place].kind != io::Cell::Kind::nested) continue;
-    table_->refuse("a list or an object", "a label as a text, such as 'Tools > Saws'", place);
+    if (labels_wanted_ == Labels::several && table_->text(place).starts_with('[')) continue;
+    table_->refuse(
+        "a list or an object",
+        "a label as a text, such as 'Tools > Saws', or multilabel=True (--multilabel) for lists",
+        place);
   }
   out.item.features.clear();
   for (const std::size_t place : features_) add_features(place, out.item.features);
   for (const std::size_t place : weights_) out.weight = number(table_->text(place), place);
 }
 
+namespace {
+TableReader::Labels labels_of(const PathClassifierOptions& options) {
+  return options.multilabel ? TableReader::Labels::several : TableReader::Labels::one;
+}
+}  // namespace
+
 }  // namespace spiraltorch::filing
 
 namespace spiraltorch {
 
+TextRows PathClassifier::read_texts(const std::string& path, const PathColumns& columns) {
+  filing::TableReader reader("read_texts", path,
+                             {.text = columns.text,
+                              .delimiter = columns.delimiter,
+                              .encoding = columns.encoding,
+                              .part = columns.part,
+                              .lines = columns.lines},
+                             nullptr, filing::TableReader::Labels::none);
+  TextRows out;
+  for (filing::Example example; reader.next(example);) {
+    out.add_row();
+    for (const std::string_view cell : example.item.cells) out.add_cell(cell);
+  }
+  return out;
+}
+
+PathReport PathClassifier::evaluate_file(const std::string& path, const PathColumns& columns,
+                                         std::int64_t suspects) const {
+  constexpr const char* kOp = "evaluate_file";
+  filing::TableReader reader(kOp, path, columns, &model(kOp), filing::labels_of(options_));
+  const PathFitOptions given{.suspects = suspects};
+  return filing::evaluate(
+      {kOp, options_, given, &model(kOp), [&](filing::Example& out) { return reader.next(out); }});
+}
+
 PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& columns,
                                     const PathFitOptions& options) {
   constexpr const char* kOp = "fit_file";
-  require(!columns.label.empty(), Errc::invalid_value, kOp,
-          "label is required: name a column with paths, or one column for each level");
   require(!options.weights && !options.features, Errc::invalid_value, kOp,
           "weights, features: got numbers, expected the names of the table's columns");
   const PathColumnNames& ignored = options.column_names;
@@ -290,7 +340,7 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
     warn("fit_file: column_names has no effect: the table's columns have their own");
   }
   const filing::Model* before = options.update ? &model(kOp) : nullptr;
-  filing::TableReader reader(kOp, path, columns, before);
+  filing::TableReader reader(kOp, path, columns, before, filing::labels_of(options_));
   auto trained = filing::train(
       {kOp, options_, options, before, [&](filing::Example& out) { return reader.next(out); }});
   const PathColumns& read = reader.columns();

@@ -16,7 +16,10 @@ namespace spiraltorch::filing {
 class TableReader {
  public:
   /// Columns that `model` has learnt are the default, and keep its order.
-  TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model);
+  /// `labels` says how many a row has.
+  enum class Labels : std::uint8_t { none, one, several };
+  TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model,
+              Labels labels);
 
   /// False at the end. The example's texts hold until the next call.
   bool next(Example& out);
@@ -33,7 +36,7 @@ class TableReader {
   [[nodiscard]] std::vector<std::size_t> places_of(const char* what,
                                                    const std::vector<std::string>& wanted,
                                                    bool must_exist) const;
-  [[nodiscard]] bool is_predicting() const { return columns_.label.empty(); }
+  [[nodiscard]] bool is_predicting() const { return labels_wanted_ == Labels::none; }
   void read_record(Example& out) const;
   void count_lines();
   void warn_of_columns() const;
@@ -44,6 +47,7 @@ class TableReader {
 
   const char* op_;
   PathColumns columns_;
+  Labels labels_wanted_;
   LongCall call_;
   std::unique_ptr<io::Table> table_;
   std::vector<std::string> header_, patterns_;

@@ -10,6 +10,8 @@
 #include "filing/calibration.hpp"
 #include "filing/checkpoint.hpp"
 #include "filing/corpus.hpp"
+#include "filing/multilabel.hpp"
+#include "filing/sentences.hpp"
 #include "filing/step.hpp"
 #include "filing/vocabulary.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -26,8 +28,11 @@ constexpr std::size_t kMostFlatClasses = 5000;
 // Checks the user's rows and finds their nodes. Behind them come the names of leaves without texts.
 class Intake {
  public:
-  Intake(const Task& task, LabelTree& tree)
-      : task_(task), tree_(tree), labels_(task.op, tree, task.options.separator) {
+  Intake(const Task& task, LabelTree& tree, bool is_training)
+      : task_(task),
+        tree_(tree),
+        labels_(task.op, tree, task.options.separator),
+        is_training_(is_training) {
     check_count(task.op, "suspects", task.fit.suspects, 0);
     if (task.fit.hierarchy) leaves_ = labels_.add(*task.fit.hierarchy);
     if (task.before == nullptr) return;
@@ -35,13 +40,14 @@ class Intake {
     features = task.before->vocabulary.features();
   }
 
-  Corpus read() {
-    Corpus out(task_.op, [this](Item& item, Facts& facts) {
-      has_rows_ = has_rows_ && next_row(item, facts);
+  Corpus read(const Model& model) {
+    const Corpus::Next next = [this](Item& item, Facts& facts) {
+      if (has_rows_ && !next_row(item, facts)) end_rows();
       if (!has_rows_ && !next_leaf(item, facts)) return false;
       tree_.is_class[facts.label] = 1;
       return true;
-    });
+    };
+    Corpus out(task_.op, model.encoder ? with_sentences(model, next) : next);
     require(out.size() > 0, Errc::empty_input, task_.op,
             "no text has both a label and a weight above 0");
     labels_.warn_of_labels();
@@ -54,10 +60,16 @@ class Intake {
 
   std::size_t columns = 1, features = 0;
   std::int64_t skipped = 0;
+  [[nodiscard]] std::int64_t texts() const { return rows_ - skipped; }
   bool is_weighted = false;
 
  private:
   bool next_row(Item& item, Facts& facts) {
+    if (!pending_.empty()) {
+      item = example_.item;
+      facts = {.row = rows_ - 1, .weight = example_.weight, .label = next_label()};
+      return true;
+    }
     for (; task_.next(example_); ++skipped) {
       check_interrupt();
       const std::int64_t row = rows_++;
@@ -66,13 +78,21 @@ class Intake {
         features = item.features.size();
         columns = std::max<std::size_t>(item.cells.size(), features == 0 ? 1 : 0);
       }
-      check_item(task_.op, item, row, columns, features);
+      check_item(task_.op, item, row, task_.options.encoder ? item.cells.size() : columns,
+                 features);
+      require(features == 0 || !task_.options.encoder, Errc::invalid_value, task_.op,
+              "features cannot be combined with an encoder: leave one of them out");
       if (example_.weight == 0.0) continue;
       if (!(example_.weight > 0.0 && example_.weight <= 1e30)) {
         check_range(task_.op, text("weight of row ", row), example_.weight, 0.0, 1e30);
       }
+      if (task_.options.multilabel) {
+        pending_ = labels_.nodes_of(example_.label, task_.options.label_separator, row);
+      }
       facts = {
-          .row = row, .weight = example_.weight, .label = labels_.node_of(example_.label, row)};
+          .row = row,
+          .weight = example_.weight,
+          .label = task_.options.multilabel ? next_label() : labels_.node_of(example_.label, row)};
       if (facts.label == kTop) {
         if (unlabelled_++ == 0) first_unlabelled_ = row;
         continue;
@@ -84,20 +104,45 @@ class Intake {
     return false;
   }
 
+  // Of the present row's several ones.
+  Node next_label() {
+    const Node label = pending_.empty() ? kTop : pending_.back();
+    if (!pending_.empty()) pending_.pop_back();
+    return label;
+  }
+
+  // With an encoder, all new classes are described, with or without texts.
+  void end_rows() {
+    has_rows_ = false;
+    std::erase_if(leaves_, [this](const auto& leaf) { return tree_.is_class[leaf.first] != 0; });
+    if (!task_.options.encoder || !is_training_) return;
+    for (const auto& leaf : leaves_) tree_.is_class[leaf.first] = 1;
+    std::vector<Node> added;
+    for (Node node = 1; node < tree_.size(); ++node) {
+      const LabelTree* before = task_.before == nullptr ? nullptr : &task_.before->tree;
+      const bool is_old = before != nullptr && node < before->size() && before->is_class[node] != 0;
+      if (tree_.is_class[node] != 0 && !is_old) added.push_back(node);
+    }
+    leaves_ = class_texts(tree_, added, task_.fit.hierarchy);
+  }
+
   bool next_leaf(Item& item, Facts& facts) {
-    while (leaf_ < leaves_.size() && tree_.is_class[leaves_[leaf_].first] != 0) ++leaf_;
     if (leaf_ == leaves_.size()) return false;
-    item = {std::vector<std::string_view>(columns, leaves_[leaf_].second)};
+    item = {
+        std::vector<std::string_view>(task_.options.encoder ? 1 : columns, leaves_[leaf_].second)};
     facts = {.row = -1,
              .weight = mean_weight_ > 0.0 ? mean_weight_ : 1.0,
              .label = leaves_[leaf_].first};
+    ++leaf_;
     return true;
   }
 
   const Task& task_;
   LabelTree& tree_;
   LabelReader labels_;
+  bool is_training_;
   Example example_;
+  std::vector<Node> pending_;
   std::vector<std::pair<Node, std::string>> leaves_;
   std::size_t leaf_ = 0;
   std::int64_t rows_ = 0, unlabelled_ = 0, first_unlabelled_ = 0;
@@ -182,6 +227,8 @@ std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
 
 Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
   Layers layers = first_layers(task, model);
+  if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
+  if (model.encoder && corpus.names() == corpus.size()) return layers;
   const std::size_t texts = corpus.size() - corpus.held(),
                     all = texts * epochs_for(task, model.head, texts);
   const std::size_t resumed = checkpoint.resume(layers);
@@ -221,6 +268,8 @@ void warn_of_idle_options(const Task& task, const Model& model) {
   };
   idle(!task.fit.checkpoint && task.fit.checkpoint_seconds != PathFitOptions().checkpoint_seconds,
        "checkpoint_seconds", "without a checkpoint");
+  idle(task.fit.unlabelled.size() > 0 && task.before != nullptr, "unlabelled",
+       "on the classes of an update");
   if (task.before != nullptr) return;
   const PathClassifierOptions &given = task.options, usual;
   const std::size_t columns = model.vocabulary.columns();
@@ -230,6 +279,14 @@ void warn_of_idle_options(const Task& task, const Model& model) {
   idle(columns == 1 && !given.column_weights.empty(), "column_weights", "on a single text column");
   idle(model.vocabulary.features() == 0 && given.feature_weight != usual.feature_weight,
        "feature_weight", "without features");
+  const bool encodes = model.encoder.has_value();
+  idle(encodes && given.dim != usual.dim, "dim", "with an encoder");
+  idle(encodes && given.dropout != usual.dropout, "dropout", "with an encoder");
+  idle(encodes && given.ngrams != usual.ngrams, "ngrams", "with an encoder");
+  idle(encodes && columns > 1 && !given.column_weights.empty(), "column_weights",
+       "with an encoder");
+  idle(!given.multilabel && !given.label_separator.empty(), "label_separator",
+       "without multilabel");
   idle(columns == 0 && given.dropout != usual.dropout, "dropout", "without text columns");
   idle(columns == 0 && given.ngrams != usual.ngrams, "ngrams", "without text columns");
 }
@@ -246,6 +303,23 @@ void count_single_texts(const Corpus& corpus, PathReport& report) {
       static_cast<double>(texts) / static_cast<double>(corpus.size() - corpus.names());
 }
 
+PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& corpus,
+                     const Task& task) {
+  return model.multilabel
+             ? evaluate_labels(model, corpus)
+             : evaluate_model(model, tree, corpus, static_cast<std::size_t>(task.fit.suspects));
+}
+
+// With an encoder the output layer is all there is to train, and examples are often few. So it is
+// trained again, with the held-out texts.
+void train_on_all(const Task& task, Corpus& corpus, Model& model) {
+  corpus.hold_out(0.0, {});
+  const PathFitOptions without_file;
+  Checkpoint none(task.op, without_file, 0);
+  store_layers(descend(task, model, corpus, none), model);
+  model.learnt_lots = corpus.learnt_lots(model.held_share);
+}
+
 }  // namespace
 
 Trained train(const Task& task) {
@@ -253,19 +327,23 @@ Trained train(const Task& task) {
   check_range(task.op, "checkpoint_seconds", task.fit.checkpoint_seconds, 0.0, 1e9);
   const auto made = std::make_shared<Model>(task.before == nullptr ? Model() : *task.before);
   Model& model = *made;
-  Intake intake(task, model.tree);
-  Corpus corpus = intake.read();
+  require(task.fit.unlabelled.size() == 0 || (options.encoder && options.head != "tree"),
+          Errc::invalid_value, task.op,
+          "unlabelled texts need an encoder (--encoder) and the flat head");
+  if (task.before == nullptr) model.configure(options);
+  Intake intake(task, model.tree, true);
+  Corpus corpus = intake.read(model);
   hold_out(task, corpus, model);
   model.texts += static_cast<std::int64_t>(corpus.size() - corpus.held());
   if (task.before == nullptr) {
-    model.dim = static_cast<std::size_t>(options.dim);
-    model.head.flat =
-        options.head == "auto" ? model.tree.classes() <= kMostFlatClasses : options.head == "flat";
+    const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
+    model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
+    if (model.encoder && intake.texts() == 0) model.temperature = kZeroShotTemperature;
     model.vocabulary = first_vocabulary(task, intake, corpus);
   }
   model.head = {model.tree, model.head.flat};
   warn_of_idle_options(task, model);
-  add_ngrams(task.op, corpus, static_cast<std::size_t>(options.ngrams), model);
+  if (!model.encoder) add_ngrams(task.op, corpus, static_cast<std::size_t>(options.ngrams), model);
 
   const std::string settings = options_text(options);
   Checkpoint checkpoint(
@@ -273,23 +351,24 @@ Trained train(const Task& task) {
       checksum_of(std::as_bytes(std::span(settings)),
                   checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum())));
   store_layers(descend(task, model, corpus, checkpoint), model);
-  calibrate(corpus, model);
-  PathReport report =
-      evaluate_model(model, model.tree, corpus, static_cast<std::size_t>(task.fit.suspects));
+  model.multilabel ? calibrate_labels(corpus, model) : calibrate(corpus, model);
+  PathReport report = report_on(model, model.tree, corpus, task);
+  report.learnt = intake.texts() - report.tested;
+  report.from_names = corpus.classes_without_texts();
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
-  count_single_texts(corpus, report);
+  if (!model.encoder && !model.multilabel) count_single_texts(corpus, report);
+  if (model.encoder && corpus.held() > 0) train_on_all(task, corpus, model);
   checkpoint.remove();
   return {made, std::move(report)};
 }
 
 PathReport evaluate(const Task& task) {
   LabelTree tree = task.before->tree;
-  Intake intake(task, tree);
-  Corpus corpus = intake.read();
+  Intake intake(task, tree, false);
+  Corpus corpus = intake.read(*task.before);
   corpus.hold_out_all();
-  PathReport out =
-      evaluate_model(*task.before, tree, corpus, static_cast<std::size_t>(task.fit.suspects));
+  PathReport out = report_on(*task.before, tree, corpus, task);
   out.skipped = intake.skipped;
   return out;
 }

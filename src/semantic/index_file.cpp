@@ -59,9 +59,7 @@ void SemanticIndex::save(const std::string& path) const {
     const Tensor& dense = s.vectors.dense;
     entries.push_back(
         {"vectors", "F32", {dense.rows(), dense.cols()}, std::as_bytes(dense.span())});
-    metadata.insert({{"encoder", s.encoder->name()},
-                     {"encoder_revision", s.encoder->revision()},
-                     {"encoder_fingerprint", s.encoder->fingerprint()}});
+    semantic::record_encoder(*s.encoder, metadata);
   }
   write_safetensors("save", path, std::move(entries), metadata);
 }
@@ -80,18 +78,7 @@ SemanticIndex SemanticIndex::load(const std::string& path, std::optional<Sentenc
     throw FormatError("load",
                       text("'", path, "' is not a SemanticIndex, or one of a later release"));
   }
-  const std::string &name = file.metadata["encoder"], &revision = file.metadata["encoder_revision"];
-  if (!encoder && !name.empty()) {
-    encoder.emplace(name,
-                    SentenceEncoderOptions{.revision = revision.empty() ? std::nullopt
-                                                                        : std::optional(revision)});
-  }
-  if (encoder && encoder->fingerprint() != file.metadata["encoder_fingerprint"]) {
-    fail(Errc::invalid_value, "load",
-         text("'", path, "' was built with ",
-              name.empty() ? "n-grams alone" : text("another encoder ('", name, "')"),
-              ": leave the encoder out, or build the index again"));
-  }
+  encoder = semantic::recorded_encoder(path, file.metadata, std::move(encoder));
   try {
     const auto bytes = entry_named(file, "texts").bytes;
     const Json json = Json::parse({reinterpret_cast<const char*>(bytes.data()), bytes.size()});

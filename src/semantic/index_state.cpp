@@ -23,43 +23,19 @@ constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similari
 constexpr float kSearchPath = 0.2F;          // share of the path, which tells namesakes apart
 constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-probability
 
-// Some models give unrelated texts a cosine of 0.7 or more. Subtracting a part of their common
-// direction brings that to 0.2, the scale that rankers and thresholds are made for.
-std::vector<float> common_direction(const SentenceEncoder& encoder) {
-  Tensor unrelated =
-      encoder.encode({"garden tools", "quantum physics", "chocolate cake", "mortgage rates",
-                      "violin", "kidney disease", "football", "ancient Rome", "software testing",
-                      "winter coats", "volcano", "criminal law"});
-  semantic::normalize_rows(unrelated);
-  std::vector<float> mean = unrelated.mean(Axis::rows).data();
-  const auto n = static_cast<float>(unrelated.rows());
-  const float cosine = std::min((n * semantic::dot(mean, mean) - 1) / (n - 1), 0.99F);
-  const float part = cosine > 0.4F ? 1 - std::sqrt(0.25F * (1 - cosine) / cosine) : 0;
-  for (float& x : mean) x *= part;
-  return mean;
-}
-
 }  // namespace
 
 SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> model,
                             semantic::NodeTexts all, Tensor stored)
     : hierarchy(std::move(given)), encoder(std::move(model)), texts(std::move(all)) {
   (void)hierarchy.depth();  // refuses a cycle
-  if (encoder) common = common_direction(*encoder);
+  if (encoder) centred.emplace(*encoder);
   for (const std::string& one : texts.texts) weights.count(one);
   vectors = TextVectors(texts.texts, stored.defined() ? stored : encode(texts.texts), weights);
 }
 
 Tensor SemanticIndex::State::encode(List<std::string> given) const {
-  if (!encoder) return {};
-  Tensor out = encoder->encode(given);
-  const Rows rows(out);
-  for (std::int64_t i = 0; i < out.rows(); ++i) {
-    semantic::normalize(rows[i]);
-    semantic::add_scaled(rows[i], common, -1);
-    semantic::normalize(rows[i]);
-  }
-  return out;
+  return centred ? centred->encode(given) : Tensor();
 }
 
 TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::string> given,

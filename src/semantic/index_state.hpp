@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "base/lazy.hpp"
+#include "semantic/centred_encoder.hpp"
 #include "semantic/matching.hpp"
 #include "semantic/ranker.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
@@ -49,7 +50,7 @@ struct SemanticIndex::State {
   Hierarchy hierarchy;
   std::optional<SentenceEncoder> encoder;
   semantic::NodeTexts texts;
-  std::vector<float> common;  ///< what is subtracted from all of the encoder's vectors
+  std::optional<semantic::CentredEncoder> centred;
   semantic::NgramWeights weights;
   semantic::TextVectors vectors;  ///< of `texts`
   mutable Lazy<semantic::SparseIndex> text_index;

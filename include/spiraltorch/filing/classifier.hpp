@@ -30,6 +30,7 @@ struct SPIRALTORCH_API PathAnswer {
   double confidence = 0.0;  ///< of the class if `complete`, else of the last level; 0 without one
   bool complete = false;  ///< whether the path names a class, and the threshold did not shorten it
   std::vector<std::string> labels{};  ///< of the path's nodes; a node without one has its id
+  bool calibrated = true;  ///< false if too few texts were held out; confidences then only rank
 
   /// What printing shows.
   [[nodiscard]] std::string repr() const;
@@ -80,6 +81,13 @@ class SPIRALTORCH_API PathClassifier {
   /// The same for many texts, on all threads.
   [[nodiscard]] PathAnswers predict_many(const TextRows& texts,
                                          const PathQuestion& question = {}) const;
+  /// Of a multi-label classifier: for each text the classes, at most 32, whose confidence reaches
+  /// the question's threshold or else `threshold()`. None of them is an ancestor of another.
+  [[nodiscard]] std::vector<std::vector<PathAnswer>> predict_labels(
+      const TextRows& texts, const PathQuestion& question = {}) const;
+  /// A row for each text with the confidence of each of `classes()`.
+  [[nodiscard]] Tensor predict_proba(const TextRows& texts,
+                                     const std::optional<Tensor>& features = {}) const;
   /// The k most likely classes, the best first.
   [[nodiscard]] std::vector<PathAnswer> top(const TextRow& text, std::int64_t k = 5,
                                             const std::optional<Tensor>& features = {}) const;
@@ -91,6 +99,11 @@ class SPIRALTORCH_API PathClassifier {
   [[nodiscard]] PathReport evaluate(const TextRows& texts, const TextRows& labels,
                                     const std::optional<Tensor>& features = {},
                                     std::int64_t suspects = 20) const;
+  /// The same for a table, whose columns are by default those of the training.
+  [[nodiscard]] PathReport evaluate_file(const std::string& path, const PathColumns& columns = {},
+                                         std::int64_t suspects = 20) const;
+  /// The text columns of a table, or the lines of a file.
+  [[nodiscard]] static TextRows read_texts(const std::string& path, const PathColumns& columns);
   /// Copies a table of any size as CSV (TSV for a name that ends so), with columns for the
   /// predictions. Returns the number of rows.
   std::int64_t label_file(const std::string& path, const std::string& out,
@@ -109,6 +122,10 @@ class SPIRALTORCH_API PathClassifier {
   [[nodiscard]] PathColumnNames column_names() const;
   /// What scores are divided by, so that confidences fit the held-out texts.
   [[nodiscard]] double temperature() const;
+  /// Whether enough texts were held out to calibrate the confidences.
+  [[nodiscard]] bool is_calibrated() const noexcept;
+  /// Of a multi-label classifier: the confidence from which a label is predicted.
+  [[nodiscard]] std::optional<double> threshold() const noexcept;
   /// What printing shows.
   [[nodiscard]] std::string repr() const;
 
@@ -119,6 +136,10 @@ class SPIRALTORCH_API PathClassifier {
   [[nodiscard]] static PathClassifier load(const std::string& path);
   /// With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be
   /// replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process.
+  /// The encoder that the file records is opened unless it is given; another one is refused.
+  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap,
+                                           std::optional<SentenceEncoder> encoder);
+  /// The same with the recorded encoder.
   [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap);
   /// The file's bytes; of one that is not trained, its options.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;

@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "spiraltorch/filing/texts.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
+#include "spiraltorch/semantic/sentence_encoder.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch {
@@ -27,6 +29,12 @@ struct PathClassifierOptions {
   double feature_weight = 1.0;           ///< of all features together, beside the texts' 1
   std::string separator = " > ";         ///< between the levels of a label that is one string
   std::uint64_t seed = 0;
+  /// Represents texts by this model instead of n-grams, and uses the classes' names and definitions
+  /// as examples, so that few texts or none suffice.
+  std::optional<SentenceEncoder> encoder{};
+  /// A text may have several labels: one for each cell, or a list in a cell.
+  bool multilabel = false;
+  std::string label_separator{};  ///< between the labels of a cell; by default ';' or '|'
 };
 
 /// The names of the columns that a classifier was trained on, in its order. Empty: it had none.
@@ -48,6 +56,7 @@ struct PathFitOptions {
   std::int64_t suspects = 20;        ///< most labels that the report lists as looking wrong
   /// For `fit`: stored with the classifier, so that tables are later read by name.
   PathColumnNames column_names{};
+  TextRows unlabelled{};  ///< texts without labels, to which a classifier with an encoder adapts
 };
 
 /// What a prediction takes besides texts.
@@ -69,6 +78,8 @@ struct PathColumns {
   std::optional<char> delimiter{};        ///< of CSV; by default the first lines tell
   std::optional<std::string> encoding{};  ///< by default UTF-8
   std::optional<std::string> part{};      ///< a workbook's sheet, an archive's file
+  bool lines = false;                     ///< the file is no table, but has one text on each line
+};                                        ///< a workbook's sheet, an archive's file
 };
 
 /// What `label_file` reads and adds.

@@ -61,6 +61,11 @@ struct SPIRALTORCH_API PathReport {
   bool weighted_training = false;   ///< texts had unequal weights; the metrics are unweighted
   /// By id, the labels of the hierarchy's nodes. Paths consist of ids.
   std::map<std::string, std::string> labels{};
+  static constexpr std::size_t kLargestK = 10;
+  /// A multi-label classifier has these in place of the other scores. Element k − 1 is the fraction
+  /// of the k best classes that are labels, and the fraction of all labels that are among them.
+  std::vector<double> precision_at{}, recall_at{};
+  std::optional<double> f1{};  ///< micro-averaged, of the labels that reach the threshold
 
   /// For people.
   [[nodiscard]] std::string text() const;

@@ -1,0 +1,131 @@
+"""PathClassifier as a scikit-learn estimator."""
+
+# mypy: disable-error-code="import-untyped"
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from typing import Any
+
+import numpy as np
+from scipy.sparse import issparse
+from sklearn.base import BaseEstimator, ClassifierMixin
+from sklearn.utils import check_random_state
+from sklearn.utils.validation import check_is_fitted
+
+from ._core import Hierarchy, PathClassifier
+from ._sklearn_metrics import Path, paths_of
+
+
+def _key(path: Path) -> str:
+    """Equal for all spellings of a label that the classifier takes for one class."""
+    return re.sub(r"\s*>\s*", ">", unicodedata.normalize("NFC", ">".join(path)))
+
+
+def _texts(X: Any) -> Any:  # noqa: N803
+    if issparse(X) or getattr(getattr(X, "dtype", None), "kind", "O") == "f":
+        raise TypeError("HierarchicalClassifier takes raw texts: leave out the vectorizer")
+    return X
+
+
+class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[misc]
+    """A hierarchical text classifier; the parameters are those of `PathClassifier`.
+
+    `X` has a text, or a row of texts, for each sample. `y` has paths such as "Tools > Saws", or a
+    column for each level as in HiClass, with empty strings after a short path. `predict` returns
+    the same form. With `hierarchy`, labels name its nodes, and leaves without samples are classes
+    too. All samples are trained on; `hold` holds out a fraction to calibrate `predict_proba`.
+
+    `classes_` has a label for each column of `predict_proba`, and `classifier_` is the trained
+    `PathClassifier`.
+    """
+
+    def __init__(
+        self,
+        *,
+        encoder: Any = None,
+        hierarchy: Any = None,
+        dim: int = 64,
+        epochs: int | None = None,
+        lr: float = 0.2,
+        dropout: float = 0.5,
+        soft: float = 0.1,
+        head: str = "auto",
+        hold: float | None = 0.0,
+        ngrams: int = 1_000_000,
+        column_weights: list[float] | None = None,
+        separator: str = " > ",
+        random_state: Any = 0,
+    ) -> None:
+        self.encoder = encoder
+        self.hierarchy = hierarchy
+        self.dim = dim
+        self.epochs = epochs
+        self.lr = lr
+        self.dropout = dropout
+        self.soft = soft
+        self.head = head
+        self.hold = hold
+        self.ngrams = ngrams
+        self.column_weights = column_weights
+        self.separator = separator
+        self.random_state = random_state
+
+    def __sklearn_tags__(self) -> Any:
+        tags = super().__sklearn_tags__()
+        tags.input_tags.string = tags.input_tags.one_d_array = True
+        tags.target_tags.multi_output = True
+        return tags
+
+    def fit(self, X: Any, y: Any, sample_weight: Any = None) -> HierarchicalClassifier:  # noqa: N803
+        """Trains on texts and their labels."""
+        options = self.get_params(deep=False)
+        hierarchy, seed = options.pop("hierarchy"), options.pop("random_state")
+        if hierarchy is not None and not isinstance(hierarchy, Hierarchy):
+            hierarchy = Hierarchy.read(hierarchy)
+        if not isinstance(seed, int):
+            seed = int(check_random_state(seed).randint(2**31))
+        labels = y.to_numpy() if hasattr(y, "to_numpy") else y
+        paths = paths_of(labels, self.separator, hierarchy)
+        classifier = PathClassifier(**options, seed=seed)
+        given = paths if hierarchy is None else [path[-1:] for path in paths]
+        classifier.fit(_texts(X), given, weights=sample_weight, hierarchy=hierarchy)
+        self.classifier_, self.hierarchy_ = classifier, hierarchy
+        self._set_classes({_key(path): label for path, label in zip(paths, labels, strict=True)})
+        return self
+
+    def _set_classes(self, labels: dict[str, Any]) -> None:
+        """Each class as its label was given, or else as a path or a node's name."""
+        paths, first = self.classifier_.classes, next(iter(labels.values()), "")
+        has_levels = hasattr(first, "__len__") and not isinstance(first, str)
+        if has_levels:
+            rows = [list(labels.get(_key(path), path)) for path in paths]
+            width = max(map(len, rows))
+            outputs = np.array([row + [""] * (width - len(row)) for row in rows], dtype=object)
+            names = np.array([self.separator.join(path) for path in paths])
+        else:
+            outputs = names = np.array([labels.get(_key(path), path[-1]) for path in paths])
+        self._order = np.argsort(names)
+        self.classes_, self._outputs = names[self._order], outputs[self._order]
+        self._rows = {paths[column]: row for row, column in enumerate(self._order)}
+
+    def predict(self, X: Any) -> Any:  # noqa: N803
+        """The most likely label of each text, in the form of the training's `y`."""
+        check_is_fitted(self)
+        paths = self.classifier_.predict_many(_texts(X)).paths
+        return self._outputs[[self._rows[path] for path in paths]]
+
+    def predict_proba(self, X: Any) -> Any:  # noqa: N803
+        """A row for each text with the probability of each of `classes_`."""
+        check_is_fitted(self)
+        shares = self.classifier_.predict_proba(_texts(X)).numpy()[:, self._order].astype(float)
+        return shares / shares.sum(axis=1, keepdims=True)
+
+    def score(self, X: Any, y: Any, sample_weight: Any = None) -> float:  # noqa: N803
+        """The fraction of the texts whose whole path is predicted."""
+        check_is_fitted(self)
+        true = paths_of(y, self.separator, self.hierarchy_)
+        predicted = self.classifier_.predict_many(_texts(X)).paths
+        is_right = [_key(a) == _key(b) for a, b in zip(true, predicted, strict=True)]
+        return float(np.average(is_right, weights=sample_weight))

@@ -1,0 +1,105 @@
+"""Hierarchical metrics of any model's predictions (Kiritchenko et al. 2005)."""
+
+# mypy: disable-error-code="import-untyped"
+
+from __future__ import annotations
+
+from typing import Any
+
+from sklearn.metrics import make_scorer
+
+from ._core import Hierarchy
+
+Path = tuple[str, ...]
+
+
+def _name(value: Any) -> str:
+    """Empty for a missing value. A column with missing values holds the number 3 as 3.0."""
+    if value is None or type(value).__name__ == "NAType" or value != value:  # noqa: PLR0124
+        return ""
+    return str(int(value) if isinstance(value, float) and value.is_integer() else value).strip()
+
+
+def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:
+    """Labels as paths: of strings with separators, of rows of levels, or of a hierarchy's nodes."""
+    out = []
+    for label in y.to_numpy() if hasattr(y, "to_numpy") else y:
+        is_row = hasattr(label, "__len__") and not isinstance(label, str)
+        levels = label if is_row else _name(label).split(separator)
+        path = tuple(name for name in map(_name, levels) if name)
+        if hierarchy is not None and path:
+            whole = " > ".join(path)
+            path = tuple(hierarchy.path(whole if whole in hierarchy else path[-1]))
+        out.append(path)
+    return out
+
+
+def _pairs(y_true: Any, y_pred: Any, separator: str, hierarchy: Any) -> list[tuple[Path, Path]]:
+    true, predicted = (paths_of(y, separator, hierarchy) for y in (y_true, y_pred))
+    if len(true) != len(predicted) or not true:
+        raise ValueError(
+            f"y_true and y_pred need the same length above 0, not {len(true)} and {len(predicted)}"
+        )
+    return list(zip(true, predicted, strict=True))
+
+
+def _overlap(
+    y_true: Any,
+    y_pred: Any,
+    weights: tuple[float, float],
+    average: str = "micro",
+    namesakes: str = "same",
+    separator: str = " > ",
+    hierarchy: Hierarchy | None = None,
+) -> float:
+    """The shared nodes, divided by a weighted mean of the true and of the predicted ones."""
+    if average not in ("micro", "macro") or namesakes not in ("same", "different"):
+        raise ValueError("average is 'micro' or 'macro', and namesakes 'same' or 'different'")
+    counts = []
+    for pair in _pairs(y_true, y_pred, separator, hierarchy):
+        true, predicted = (
+            {path[: i + 1] if namesakes == "different" else name for i, name in enumerate(path)}
+            for path in pair
+        )
+        counts.append((len(true & predicted), weights[0] * len(true) + weights[1] * len(predicted)))
+    if average == "micro":
+        counts = [(sum(shared for shared, _ in counts), sum(size for _, size in counts))]
+    return sum(shared / size for shared, size in counts if size) / len(counts)
+
+
+def hierarchical_precision(y_true: Any, y_pred: Any, **options: Any) -> float:
+    """The fraction of the nodes on the predicted paths that are on the true ones.
+
+    Labels are strings with `separator` (" > "), rows of levels, or nodes of `hierarchy`.
+    `average` is "micro", or "macro" for the mean over samples. As in HiClass, equal names count as
+    one node; with `namesakes="different"`, only if their whole paths are equal.
+    """
+    return _overlap(y_true, y_pred, (0, 1), **options)
+
+
+def hierarchical_recall(y_true: Any, y_pred: Any, **options: Any) -> float:
+    """The fraction of the nodes on the true paths that are on the predicted ones.
+
+    The options are those of `hierarchical_precision`.
+    """
+    return _overlap(y_true, y_pred, (1, 0), **options)
+
+
+def hierarchical_f1(y_true: Any, y_pred: Any, **options: Any) -> float:
+    """The harmonic mean of `hierarchical_precision` and `hierarchical_recall`, with their options."""
+    return _overlap(y_true, y_pred, (0.5, 0.5), **options)
+
+
+def tree_distance(
+    y_true: Any, y_pred: Any, *, separator: str = " > ", hierarchy: Hierarchy | None = None
+) -> float:
+    """The mean number of edges between prediction and label; all top levels share one root."""
+    pairs = _pairs(y_true, y_pred, separator, hierarchy)
+    shared = sum(a[: i + 1] == b[: i + 1] for a, b in pairs for i in range(min(len(a), len(b))))
+    return (sum(len(a) + len(b) for a, b in pairs) - 2 * shared) / len(pairs)
+
+
+hierarchical_precision_scorer = make_scorer(hierarchical_precision)
+hierarchical_recall_scorer = make_scorer(hierarchical_recall)
+hierarchical_f1_scorer = make_scorer(hierarchical_f1)
+tree_distance_scorer = make_scorer(tree_distance, greater_is_better=False)

@@ -1,0 +1,33 @@
+#pragma once
+
+// A sentence encoder as indexes and classifiers use it, and its record in their files.
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/semantic/sentence_encoder.hpp"
+
+namespace spiraltorch::semantic {
+
+/// Gives unit vectors on one scale. Some models give unrelated texts a cosine of 0.7 or more;
+/// subtracting a part of their common direction brings that to 0.2.
+class CentredEncoder {
+ public:
+  explicit CentredEncoder(SentenceEncoder encoder);
+  [[nodiscard]] Tensor encode(List<std::string> texts) const;
+
+ private:
+  SentenceEncoder encoder_;
+  std::vector<float> common_;
+};
+
+void record_encoder(const SentenceEncoder& encoder, SafetensorsMetadata& metadata);
+/// The encoder that a file records, if any: `given`, or else it is opened. `invalid_value` if
+/// `given` is another one.
+[[nodiscard]] std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
+                                                              SafetensorsMetadata metadata,
+                                                              std::optional<SentenceEncoder> given);
+
+}  // namespace spiraltorch::semantic
