@@ -79,7 +79,6 @@ struct PathColumns {
   std::optional<std::string> encoding{};  ///< by default UTF-8
   std::optional<std::string> part{};      ///< a workbook's sheet, an archive's file
   bool lines = false;                     ///< the file is no table, but has one text on each line
-};                                        ///< a workbook's sheet, an archive's file
 };
 
 /// What `label_file` reads and adds.
