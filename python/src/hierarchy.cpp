@@ -75,11 +75,11 @@ using GivenPaths = Given<
     "spiraltorch.typing.Frame | collections.abc.Mapping[typing.Any, typing.Any]">;
 using Texts = std::variant<std::string, std::vector<std::string>>;
 
-Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
-               std::optional<bool> header, const std::optional<std::string>& delimiter,
-               std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
-               std::optional<std::string> format, std::optional<std::string> part, bool lengths,
-               std::optional<std::string> layout) {
+Hierarchy read_any(GivenPaths path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
+                   std::optional<bool> header, const std::optional<std::string>& delimiter,
+                   std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
+                   std::optional<std::string> format, std::optional<std::string> part, bool lengths,
+                   std::optional<std::string> layout) {
   st::ReadOptions options;
   if (columns) {
     st::require(columns->size() > (layout ? 0 : 1), st::Errc::invalid_value, "read",
@@ -96,7 +96,7 @@ Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> 
   options.part = std::move(part);
   options.lengths = lengths;
   options.layout = std::move(layout);
-  if (auto in_memory = read_object(path, options)) return std::move(*in_memory);
+  if (auto in_memory = read_object(path, options)) return warned(std::move(*in_memory));
   // Several files: a list of paths. A text is one, though it is a sequence.
   std::vector<std::string> files;
   if (nb::isinstance<nb::list>(path) || nb::isinstance<nb::tuple>(path)) {
@@ -104,8 +104,10 @@ Hierarchy read(nb::handle path, std::optional<std::vector<st::ArrowEdgeColumn>> 
   } else {
     files.push_back(path_of(path));
   }
-  const Unlock unlock;
-  return files.size() == 1 ? Hierarchy::read(files[0], options) : Hierarchy::read(files, options);
+  return warned([&] {
+    const Unlock unlock;
+    return files.size() == 1 ? Hierarchy::read(files[0], options) : Hierarchy::read(files, options);
+  }());
 }
 
 Hierarchy from_arrow(GivenArrowStream source, const st::ArrowEdgeColumn& child,
@@ -276,20 +278,10 @@ void bind_hierarchy(nb::module_& m) {
                   "JSON lines, or such a .gz: each an object with these keys. Names are strings or "
                   "integers.")
       .def_static(
-          "read",
-          [](GivenPaths path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
-             std::optional<bool> header, const std::optional<std::string>& delimiter,
-             std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
-             std::optional<std::string> format, std::optional<std::string> part, bool lengths,
-             std::optional<std::string> layout) {
-            return warned(read(path, std::move(columns), header, delimiter, std::move(encoding),
-                               reverse, std::move(relation), std::move(format), std::move(part),
-                               lengths, std::move(layout)));
-          },
-          "path"_a, "columns"_a = nb::none(), "header"_a = nb::none(), "delimiter"_a = nb::none(),
-          "encoding"_a = nb::none(), "reverse"_a = false, "relation"_a = nb::none(),
-          "format"_a = nb::none(), "part"_a = nb::none(), "lengths"_a = false,
-          "layout"_a = nb::none(),
+          "read", read_any, "path"_a, "columns"_a = nb::none(), "header"_a = nb::none(),
+          "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "reverse"_a = false,
+          "relation"_a = nb::none(), "format"_a = nb::none(), "part"_a = nb::none(),
+          "lengths"_a = false, "layout"_a = nb::none(),
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
           "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; "
           "compressed or not. The "

@@ -242,7 +242,7 @@ Hierarchy of_graph(nb::handle graph, bool reverse) {
 std::string node_name(const char* op, nb::handle name) {
   auto out = name_of(op, "name", name);
   if (out) return std::move(*out);
-  st::fail(st::Errc::dtype, op, "the name is missing: pass a string or an integer");
+  st::fail(st::Errc::dtype, op, "a name has no value: pass a string or an integer");
 }
 
 std::optional<std::string> name_looked_for(nb::handle name) {

@@ -301,7 +301,7 @@ def test_relations_of_a_table_are_read_by_name(tmp_path):
 def test_options_that_a_table_has_no_use_for_are_refused(tmp_path, option):
     table = "child,parent / dog,mammal / mammal,animal"
     assert len(read(tmp_path, table)) == 3
-    with pytest.raises(st.FormatError, match=f"got {option} 'part_of', expected none"):
+    with pytest.raises(st.FormatError, match=f"{option} 'part_of'(, expected none| cannot be)"):
         read(tmp_path, table, **{option: "part_of"})
 
 

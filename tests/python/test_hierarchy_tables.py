@@ -356,7 +356,7 @@ REFUSED = [
         "relations|columns=",
     ),
     ("an unquoted comma", "child,parent\nEel,Fish, bony\n", r"line 2.*3 columns"),
-    ("a child is missing", "child,parent\n,animal\n", "line 2.*no name"),
+    ("a child is missing", "child,parent\n,animal\n", "line 2.*empty name"),
     ("names alone", "dog\ncat\n", "one column"),
     ("more cells than titles", "child,parent\na,b,c\nd,e,f\n", r"line 2.*3 columns"),
 ]

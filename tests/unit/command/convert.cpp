@@ -14,9 +14,15 @@ TEST_CASE("convert offers the forms that the library writes") {
   const CLI::App* convert = find_command(parser.program(), "convert");
   REQUIRE(convert != nullptr);
   const std::vector<std::string> forms = listed_values(*convert->get_option("--to"));
-  CHECK(forms.size() == 8);
+  CHECK(forms.size() == 10);
   const auto tree = spiraltorch::Hierarchy::from_edges({{"dog", "mammal"}});
-  for (const std::string& form : forms) CHECK_FALSE(tree.write_text(form).empty());
+  for (const std::string& form : forms) {
+    if (form == "parquet" || form == "feather") {
+      CHECK_THROWS_WITH((void)tree.write_text(form), doctest::Contains("need the Python package"));
+    } else {
+      CHECK_FALSE(tree.write_text(form).empty());
+    }
+  }
   const std::vector<Candidate> found =
       complete(parser.program(), {"convert", "a.csv", "-", "--to", "gr"});
   REQUIRE(found.size() == 1);

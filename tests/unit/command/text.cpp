@@ -63,7 +63,8 @@ TEST_CASE("intervals, columns and delimiters of options") {
   CHECK(columns("2,0,Weight") == std::vector<Column>{std::int64_t{2}, std::int64_t{0}, "Weight"});
   CHECK(columns("Kingdom, Phylum ,Class,Order") ==
         std::vector<Column>{"Kingdom", "Phylum", "Class", "Order"});
-  for (const char* bad : {"", "id", "id,", ",id", "a, ,b", "-1,2"}) CHECK(refuses(columns, bad));
+  CHECK(columns("code") == std::vector<Column>{"code"});  // for --layout
+  for (const char* bad : {"", "id,", ",id", "a, ,b", "-1,2"}) CHECK(refuses(columns, bad));
   CHECK(words("is_a, part_of") == std::vector<std::string>{"is_a", "part_of"});
   for (const char* bad : {"", ",", "a,", "a, ,b"}) CHECK(refuses(words, bad));
   CHECK(delimiter("tab") == '\t');

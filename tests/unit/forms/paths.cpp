@@ -118,7 +118,7 @@ TEST_CASE("what only looks like paths") {
        {"AC/DC\nGuns N' Roses\nEarth/Wind\n", "> 10\n< 5\nmore\n", "N/A\nN/A\nN/A\n",
         "he/she\nand/or\nyes/no\n", "temperature > 10\ncold\nwarm\nhot\n"}) {
     CAPTURE(text);
-    CHECK(failure(text).find("expected") != std::string::npos);
+    CHECK(failure(text).find("needs a column of children") != std::string::npos);
   }
   // Tables, whatever their cells hold.
   CHECK(
