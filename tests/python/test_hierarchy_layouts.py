@@ -303,7 +303,7 @@ def test_children_with_many_parents_only_warn(read):
 
 @pytest.mark.parametrize("names", [["mouse", "  dog", "  eel"], ["mouse", " dog", " eel"]])
 def test_blanks_before_children_are_no_indentation(read, names):
-    h = read(zip(names, ["mammal", "mammal", "fish"]))
+    h = read(zip(names, ["mammal", "mammal", "fish"], strict=True))
     assert parents(h) == {"mouse": "mammal", "dog": "mammal", "eel": "fish"}
 
 

@@ -340,7 +340,10 @@ def read_database_file(engine, path):
     return [name for name, _ in rows], np.float32([vector for _, vector in rows])
 
 
-@pytest.mark.parametrize("engine", [e for e in listed("export", "--for") if e not in TEXT_WRITERS])
+TABLES = {*TEXT_WRITERS, "parquet", "feather"}  # the last two: test_forms_parquet.py
+
+
+@pytest.mark.parametrize("engine", [e for e in listed("export", "--for") if e not in TABLES])
 def test_vectors_for_a_database_read_back(engine, tmp_path):
     rng = random.Random(engine)
     for size in SIZES:
