@@ -1,0 +1,177 @@
+"""The text classifier with few examples, several labels, and beside HiClass.
+
+    bench_few_shot.py shots clinc150.tsv.gz       columns text, domain, intent and split
+    bench_few_shot.py products
+    bench_few_shot.py multilabel FOLDER           GoEmotions' train.tsv and test.tsv, and Debian's Packages
+    bench_few_shot.py hiclass clinc150.tsv.gz
+
+Needs scikit-learn, and fasttext-wheel and hiclass for their parts. Times are CPU seconds on one thread.
+"""
+
+# mypy: disable-error-code="import-untyped,import-not-found"
+
+import csv
+import gzip
+import random
+import re
+import sys
+import tempfile
+import time
+from collections import defaultdict
+from pathlib import Path
+
+import numpy as np
+from sklearn.feature_extraction.text import TfidfVectorizer
+from sklearn.linear_model import LogisticRegression
+from sklearn.pipeline import make_pipeline
+
+import spiraltorch as st
+from spiraltorch.classify import PathClassifier
+from spiraltorch.semantic import SentenceEncoder
+from spiraltorch.sklearn import HierarchicalClassifier, hierarchical_f1
+
+Examples = list[tuple[str, tuple[str, ...]]]  # texts with a path, or with several labels
+ROOT = Path(__file__).resolve().parents[1]
+
+
+def clinc(path: str) -> tuple[Examples, Examples]:
+    with gzip.open(path, "rt", encoding="utf-8") as file:
+        rows = list(csv.DictReader(file, delimiter="\t", quoting=csv.QUOTE_NONE))
+    train, test = (
+        [(r["text"], (r["domain"], r["intent"])) for r in rows if r["split"] == split]
+        for split in ("train", "test")
+    )
+    return list(train), list(test)
+
+
+def product_names() -> tuple[Examples, Examples]:
+    with open(ROOT / "examples" / "products.csv", encoding="utf-8") as file:
+        rows: Examples = [(row[0], tuple(row[1:])) for row in list(csv.reader(file))[1:]]
+    random.Random(0).shuffle(rows)
+    return rows[len(rows) // 4 :], rows[: len(rows) // 4]
+
+
+def few_shot(train: Examples, test: Examples, foreign: list[str]) -> None:
+    """The unbalanced texts follow Zipf's law over the classes, and a quarter are `foreign` ones."""
+    by_class, generator = defaultdict(list), random.Random(0)
+    for text, path in generator.sample(train, len(train)):
+        by_class[path].append((text, path))
+    paths = sorted({path for _, path in train + test})
+    edges = {(" > ".join(p[: i + 1]), " > ".join(p[:i])) for p in paths for i in range(1, len(p))}
+    hierarchy = st.Hierarchy.from_edges(sorted(edges))
+    unbalanced = [
+        text
+        for rank, own in enumerate(by_class.values(), 1)
+        for text, _ in own[: max(1, round(len(own) * min(1, 10 / rank)))]
+    ]
+    unbalanced += generator.sample(foreign, len(unbalanced) // 3)
+    settings: dict[str, tuple[Examples, list[str] | None]] = {
+        "0": ([], None),
+        "5": ([one for own in by_class.values() for one in own[:5]], None),
+        "all": (train, None),
+        "0, unlabelled": ([], [text for text, _ in train]),
+        "0, unlabelled, unbalanced": ([], unbalanced),
+    }
+    encoder = SentenceEncoder()
+    for name, (examples, unlabelled) in settings.items():
+        cells = []
+        for model in [encoder] if unlabelled else [None, encoder]:
+            classifier = PathClassifier(encoder=model, hold=None if model else 0)
+            texts, labels = [text for text, _ in examples], [path for _, path in examples]
+            classifier.fit(texts, labels, hierarchy=hierarchy, unlabelled=unlabelled)
+            report = classifier.evaluate([t for t, _ in test], [p for _, p in test], suspects=0)
+            cells.append(f"{'encoder' if model else 'n-grams'} {report.accuracy:.3f}")
+        print(f"{name} examples a class: {', '.join(cells)}", flush=True)
+
+
+def shots(path: str) -> None:
+    few_shot(*clinc(path), [text for text, _ in product_names()[0]])
+
+
+def products() -> None:
+    names = [node.split(".")[0] for node in st.Hierarchy.read(ROOT / "data/wordnet_mammals.tsv").nodes]
+    few_shot(*product_names(), names)
+
+
+def emotions(path: Path) -> Examples:
+    rows = (line.split("\t") for line in path.read_text(encoding="utf-8").splitlines())
+    return [(text, tuple(labels.split(","))) for text, labels, _ in rows]
+
+
+def debtags(path: Path) -> tuple[Examples, Examples]:
+    """A package's name and summary, and its tags. Packages of one source are on one side."""
+    sides: tuple[Examples, Examples] = ([], [])
+    for stanza in path.read_text(encoding="utf-8").replace("\n ", " ").split("\n\n"):
+        fields = dict(re.findall(r"^([\w-]+): (.*)$", stanza, flags=re.MULTILINE))
+        if "Tag" in fields:
+            source = fields.get("Source", fields["Package"]).split()[0]
+            text = f"{fields['Package']} {fields['Description']}"
+            tags = tuple(tag.strip() for tag in fields["Tag"].split(","))
+            sides[random.Random(source).random() < 0.2].append((text, tags))
+    return sides
+
+
+def multilabel(folder: str) -> None:
+    """fastText's one-vs-all in three settings, of which the first is that of its tutorial."""
+    import fasttext
+
+    sets = {
+        "GoEmotions": (emotions(Path(folder, "train.tsv")), emotions(Path(folder, "test.tsv"))),
+        "Debian tags": debtags(Path(folder, "Packages")),
+    }
+    for name, sides in sets.items():
+        with tempfile.TemporaryDirectory() as temporary:
+            train, test = (str(Path(temporary, side)) for side in ("train.txt", "test.txt"))
+            for file, examples in zip((train, test), sides, strict=True):
+                lines = (
+                    "".join(f"__label__{label} " for label in labels)
+                    + " ".join(re.findall(r"\w+|[^\w\s]", text.lower()))
+                    for text, labels in examples
+                )
+                Path(file).write_text("\n".join(lines) + "\n", encoding="utf-8")
+            print(f"{name}: {len(sides[0])} training and {len(sides[1])} test texts")
+            for epochs, rate in ((25, 0.5), (5, 0.5), (10, 0.1)):
+                start = time.process_time()
+                model = fasttext.train_supervised(
+                    train, lr=rate, epoch=epochs, wordNgrams=2, bucket=200_000, dim=50, loss="ova",
+                    thread=1, verbose=0,
+                )  # fmt: skip
+                seconds = time.process_time() - start
+                scores = f"P@1 {model.test(test, 1)[1]:.3f}, R@5 {model.test(test, 5)[2]:.3f}"
+                print(f"  fastText, {epochs} epochs at {rate}: {scores}, {seconds:.1f} s")
+            start, ours = time.process_time(), PathClassifier(multilabel=True)
+            ours.fit_file(train)
+            seconds, report = time.process_time() - start, ours.evaluate_file(test)
+            scores = f"P@1 {report.precision_at[0]:.3f}, R@5 {report.recall_at[4]:.3f}"
+            print(f"  ours: {scores}, micro-F1 {report.f1:.3f}, {seconds:.1f} s", flush=True)
+
+
+def hiclass(path: str) -> None:
+    """Fitting and predicting. HiClass has one logistic regression for each parent."""
+    from hiclass import LocalClassifierPerParentNode
+    from hiclass.metrics import f1
+
+    for name, sides in {"CLINC150": clinc(path), "products": product_names()}.items():
+        (x, y), (test, truth) = (([t for t, _ in s], np.array([p for _, p in s])) for s in sides)
+        models = {
+            f"HiClass, {what}": make_pipeline(
+                TfidfVectorizer(sublinear_tf=True, **options),
+                LocalClassifierPerParentNode(LogisticRegression(C=30, max_iter=1000)),
+            )
+            for what, options in {
+                "words": {"ngram_range": (1, 2)},
+                "characters": {"analyzer": "char_wb", "ngram_range": (3, 5)},
+            }.items()
+        }
+        for label, model in (models | {"ours": HierarchicalClassifier()}).items():
+            start = time.process_time()
+            predicted = model.fit(x, y).predict(test)
+            seconds, score = time.process_time() - start, hierarchical_f1(truth, predicted)
+            assert abs(score - f1(truth, predicted.astype(str))) < 1e-12
+            print(f"{name}, {label}: hierarchical F1 {score:.3f}, {seconds:.2f} s", flush=True)
+
+
+if __name__ == "__main__":
+    st.set_num_threads(1)
+    parts = {part.__name__: part for part in (shots, products, multilabel, hiclass)}
+    parts[sys.argv[1]](*sys.argv[2:])  # type: ignore[operator]
