@@ -15,7 +15,7 @@ from sklearn.utils import check_random_state
 from sklearn.utils.validation import check_is_fitted
 
 from ._core import Hierarchy, PathClassifier
-from ._sklearn_metrics import Path, paths_of
+from ._sklearn_metrics import Path, level_name, paths_of
 
 
 def _key(path: Path) -> str:
@@ -100,7 +100,8 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
         paths, first = self.classifier_.classes, next(iter(labels.values()), "")
         has_levels = hasattr(first, "__len__") and not isinstance(first, str)
         if has_levels:
-            rows = [list(labels.get(_key(path), path)) for path in paths]
+            given = (labels.get(_key(path), path) for path in paths)
+            rows = [[cell if level_name(cell) else "" for cell in row] for row in given]
             width = max(map(len, rows))
             outputs = np.array([row + [""] * (width - len(row)) for row in rows], dtype=object)
             names = np.array([self.separator.join(path) for path in paths])

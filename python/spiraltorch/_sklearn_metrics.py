@@ -13,7 +13,7 @@ from ._core import Hierarchy
 Path = tuple[str, ...]
 
 
-def _name(value: Any) -> str:
+def level_name(value: Any) -> str:
     """Empty for a missing value. A column with missing values holds the number 3 as 3.0."""
     if value is None or type(value).__name__ == "NAType" or value != value:  # noqa: PLR0124
         return ""
@@ -25,8 +25,8 @@ def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list
     out = []
     for label in y.to_numpy() if hasattr(y, "to_numpy") else y:
         is_row = hasattr(label, "__len__") and not isinstance(label, str)
-        levels = label if is_row else _name(label).split(separator)
-        path = tuple(name for name in map(_name, levels) if name)
+        levels = label if is_row else level_name(label).split(separator)
+        path = tuple(name for name in map(level_name, levels) if name)
         if hierarchy is not None and path:
             whole = " > ".join(path)
             path = tuple(hierarchy.path(whole if whole in hierarchy else path[-1]))

@@ -219,10 +219,11 @@ Layers first_layers(const Task& task, const Model& model) {
 }
 
 // Few texts get more epochs, for some hundred steps in all. So does the tree head, whose last
-// forks see few texts.
+// forks see few texts. With several labels an epoch sees a text once for each.
 std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
   if (task.options.epochs) return static_cast<std::size_t>(*task.options.epochs);
-  return std::clamp<std::size_t>(30000 / texts, head.flat ? 5 : 15, 50);
+  const std::size_t least = !head.flat ? 15 : task.options.multilabel && !task.options.encoder ? 2 : 5;
+  return std::clamp<std::size_t>(30000 / texts, least, 50);
 }
 
 Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
