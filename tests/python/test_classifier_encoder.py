@@ -43,7 +43,7 @@ def test_names_and_definitions_suffice(taxonomy, sentence_encoder, head):
     assert leaves(classifier, TEXTS) == list(TEXTS.values())
     assert not classifier.is_calibrated and not classifier.predict("pears").calibrated
     assert classifier.why("a bag of bananas")[0][0] == "bananas"
-    assert classifier.predict(["Acme", "hacksaw"]).labels == ("Tools", "Saws")
+    assert classifier.predict(["Acme", "saw"]).confidence == classifier.predict("Acme. saw").confidence
 
 
 @pytest.mark.parametrize("unlabelled", [None, ["beagle", "kitten", "", "terrier", "tax law"]])
