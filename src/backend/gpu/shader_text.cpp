@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "backend/gpu/wgsl.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::gpu {
@@ -49,6 +50,10 @@ std::string shader_text(std::span<const std::string_view> parts,
   std::string code;
   for (const Constant& c : constants) code += text("const ", c.name, ": u32 = ", c.value, "u;\n");
   for (const std::string_view part : parts) code.append(part).append("\n");
+  if (code.find("@compute") == std::string::npos) {
+    if (code.find("struct Thread ") == std::string::npos) code += wgsl::entry_thread;
+    code += wgsl::entry;
+  }
   for (const Constant& c : constants) {
     const std::string head = text("switch (", c.name, ") {");
     for (std::size_t at = 0; (at = code.find(head, at)) != std::string::npos;) {

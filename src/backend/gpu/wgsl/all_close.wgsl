@@ -53,10 +53,7 @@ fn is_close(x_bits: u32, y_bits: u32) -> bool {
   return sum_value(gap) <= 0.0;
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   for (var i = block * WG + lid; 4u * i < p.count; i += p.stride) {
     let x = a[i];

@@ -226,10 +226,7 @@ fn find(tile: u32) -> vec4<u32> {
   return vec4<u32>(start, offsets[low + 1u] - start, (tile - low - start / TILE) * TILE, 0u);
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lid: u32) {
   let job = group / (p.heads * p.tiles);  // a part of the gradient and a chunk of columns
   if (job >= select(select(3u * CHUNKS, 1u, PASS == 1u), CHUNKS, PASS == 0u)) { return; }
   if (lid == 0u) { found = find(group / p.heads % p.tiles); }

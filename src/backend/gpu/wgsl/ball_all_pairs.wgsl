@@ -53,10 +53,7 @@ fn store_distance(local_a: u32, local_b: u32, grown_squares: Pair) {
   store_number((first_a + local_a) * p.a_divisor + first_b + local_b, dist(pair));
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   let across = (p.a_divisor + ROWS - 1u) / ROWS;

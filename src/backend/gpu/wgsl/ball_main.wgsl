@@ -3,10 +3,7 @@
 const SHARED_ROWS: u32 = select(ROWS, 1u, LANES == 1u);
 var<workgroup> finished_rows: array<Finished, SHARED_ROWS>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   let local = tid / LANES;

@@ -28,10 +28,8 @@ fn entry(i: u32, j: u32, factor: vec2<f32>, power: i32) -> vec2<f32> {
   return p_mul_f(factor, p_power_of_two(p.shift - power) * x[i * p.cols + j]);
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let at = (wid.x + wid.y * num.x + wid.z * num.x * num.y) * WG + tid;
+fn run(group: u32, tid: u32) {
+  let at = group * WG + tid;
   if (at >= p.rows * p.cols) { return; }
   pair_zero = p.zero;
   let i = p.first + at / p.cols;

@@ -152,10 +152,7 @@ fn add_number(count: u32, k: u32, first: bool, sum: Pair) -> Pair {
 fn stored(a: Pair) -> vec2<f32> { return vec2<f32>(a.x, a.y); }
 fn loaded(a: vec2<f32>) -> Pair { return Pair(a.x, a.y); }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   let outer = p.first + group / p.blocks;

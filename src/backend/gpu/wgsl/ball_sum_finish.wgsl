@@ -10,10 +10,8 @@ struct Params {
 @group(0) @binding(1) var<storage, read_write> blocks: array<vec2<f32>>;
 @group(0) @binding(2) var<storage, read_write> out: array<vec2<f32>>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let at = (wid.x + wid.y * num.x + wid.z * num.x * num.y) * WG + tid;
+fn run(group: u32, tid: u32) {
+  let at = group * WG + tid;
   if (at >= p.count) { return; }
   pair_zero = p.zero;
   let first = (at / p.width) * p.blocks * p.width + at % p.width;

@@ -8,10 +8,8 @@ struct Params {
 @group(0) @binding(1) var<storage, read_write> source: array<vec4<u32>>;
 @group(0) @binding(2) var<storage, read_write> target_words: array<vec4<u32>>;
 
-@compute @workgroup_size(256)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lane: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+const WG: u32 = 256u;
+fn run(group: u32, lane: u32) {
   let at = group * 256u + lane;
   if (at < p.count) {
     target_words[p.to_first + at] = source[p.from_first + at];

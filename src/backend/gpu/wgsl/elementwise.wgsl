@@ -14,10 +14,8 @@ struct Params {
 @group(0) @binding(3) var<storage, read_write> c: array<f32>;
 @group(0) @binding(4) var<storage, read_write> result: array<f32>;
 
-@compute @workgroup_size(256)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lane: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+const WG: u32 = 256u;
+fn run(group: u32, lane: u32) {
   for (var k = 0u; k < 4u; k++) {
     let at = group * 1024u + k * 256u + lane;
     if (at < p.count) {

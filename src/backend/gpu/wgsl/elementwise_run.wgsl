@@ -25,10 +25,8 @@ fn load_b(at: u32) -> vec4<f32> {
   return select(y, y.xxxx, B_STEP == 0u);
 }
 
-@compute @workgroup_size(256)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lane: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+const WG: u32 = 256u;
+fn run(group: u32, lane: u32) {
   let at = group * 512u + lane;
   let next = at + 256u;
   if (next < p.count) {  // both loads are under way before either is used

@@ -65,10 +65,7 @@ fn put(item: u32, slot: u32, row: u32) {
   pairs[(item / p.batch) * p.block + number] = vec2<u32>(row, number);
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let item = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(item: u32, lid: u32) {
   if (item >= p.items) { return; }
   let id = order[p.first + item];
   var u = id;

@@ -10,10 +10,7 @@ struct Params {
 @group(0) @binding(1) var<storage, read_write> table: array<f32>;
 @group(0) @binding(2) var<storage, read_write> inverses: array<vec2<f32>>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lid: u32) {
   let v = group * WG + lid;
   if (group >= p.groups || v >= p.nodes) { return; }
   pair_zero = p.zero;

@@ -118,10 +118,7 @@ fn add_hits(lid: u32, count: u32) {
   workgroupBarrier();
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   let u = p.first + group;

@@ -117,10 +117,7 @@ fn mapped(map: Map, e: u32) -> vec2<f32> {
   return p_add(p_mul_f(map.on_x, here[e]), p_mul(map.on_g, sums[e]));
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   if (lid == 0u) { shared_rows = segments[p.segments_at]; }

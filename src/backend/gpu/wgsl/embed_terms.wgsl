@@ -140,10 +140,7 @@ fn weigh(lid: u32, at: u32, positives: u32, count: u32, top: f32, loss_at: u32) 
   return workgroup_sum(lid, part);
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let item = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(item: u32, lid: u32) {
   if (item >= p.items) { return; }
   pair_zero = p.zero;
   let drawn = p.drawn + item;

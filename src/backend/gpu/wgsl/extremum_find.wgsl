@@ -10,10 +10,7 @@ fn same(a: u32, b: u32) -> bool {
   return a == b || (m | n) == 0u;
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   for (var k = 0u; k < EACH; k++) {
     let i = block * (WG * EACH) + k * WG + lid;

@@ -5,10 +5,7 @@ struct Params { count: u32, limit: u32, blocks: u32, stride: u32, begin: u32 }
 @group(0) @binding(1) var<storage, read_write> x: array<vec4<u32>>;
 @group(0) @binding(2) var<storage, read_write> found: array<atomic<u32>>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   for (var i = block * WG + lid; 4u * i < p.count; i += p.stride) {
     let bad = (x[i] & vec4<u32>(0x7FFFFFFFu)) > vec4<u32>(p.limit);

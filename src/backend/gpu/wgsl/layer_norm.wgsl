@@ -161,10 +161,7 @@ fn put_results(at: Place, s: Slot, c: Centre, m: Moments) {
   if (p.has_products != 0u) { store(TO_PRODUCTS, at, s.number, s.g * normed); }
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let at = place_of(block, lid);
   let pivot = leading(at);

@@ -67,11 +67,7 @@ fn settle(at: Place, slot: u32, v: vec4<u32>, e: vec4<f32>, given: vec4<f32>, c:
   return sum;
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        thread: Thread) {
-  let lid = number_of(thread);
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let at = place_of(block, lid);
   let x0 = load(at, 0u);

@@ -30,11 +30,7 @@ fn term_at(i: u32, pair: vec2<f32>) -> f32 {
   return e.x;
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        thread: Thread) {
-  let lid = number_of(thread);
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   var sum = 0.0;
   for (var k = 0u; k < EACH; k += 4u) {

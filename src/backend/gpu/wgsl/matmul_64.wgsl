@@ -1,10 +1,8 @@
 // A workgroup computes a tile of 64×64, each of its 16×16 threads 4×4 elements in registers that
 // are named one by one: an array of them would be kept in memory. The next slices of the operands
 // are loaded while the present ones are multiplied. Comes after matmul_slices.
-@compute @workgroup_size(256)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lane: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+const WG: u32 = 256u;
+fn run(group: u32, lane: u32) {
   if (group >= p.pieces * p.tiles) {
     return;
   }

@@ -3,11 +3,7 @@
 @group(0) @binding(1) var<storage, read_write> a: array<f32>;
 @group(0) @binding(2) var<storage, read_write> b: array<f32>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        thread: Thread) {
-  let lane = number_of(thread);
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lane: u32) {
   if (group >= p.pieces * p.tiles) {
     return;
   }

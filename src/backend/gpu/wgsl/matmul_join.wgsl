@@ -5,10 +5,7 @@
 const DOWN: u32 = WG / ACROSS;
 var<workgroup> shares: array<f32, WG>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lane: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lane: u32) {
   let size = p.m * p.n;
   let at = group * ACROSS + lane % ACROSS;
   var sum = 0.0;

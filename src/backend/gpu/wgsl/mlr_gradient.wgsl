@@ -10,10 +10,7 @@
 @group(0) @binding(7) var<storage, read_write> by_time: array<f32>;  // or along the normal
 @group(0) @binding(8) var<storage, read_write> by_offset: array<f32>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = block_of(wid, num);
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let i = block * WG + lid;
   if (i >= p.count) { return; }

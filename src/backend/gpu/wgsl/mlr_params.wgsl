@@ -8,7 +8,3 @@ struct Params {
   zero: u32,   // 0
 }
 @group(0) @binding(0) var<uniform> p: Params;
-
-fn block_of(wid: vec3<u32>, num: vec3<u32>) -> u32 {
-  return wid.x + wid.y * num.x + wid.z * num.x * num.y;
-}

@@ -3,10 +3,7 @@
 @group(0) @binding(2) var<storage, read_write> lengths: array<f32>;
 @group(0) @binding(3) var<storage, read_write> units: array<f32>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = block_of(wid, num);
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let i = block * WG + lid;
   if (i >= p.count) { return; }

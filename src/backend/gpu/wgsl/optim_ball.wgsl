@@ -182,10 +182,7 @@ fn store(local: u32) {
 
 var<private> tid_lane: u32;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   tid_lane = tid % LANES;

@@ -33,10 +33,7 @@ fn step_entry(source: u32, at: u32) {
 
 var<workgroup> touched: array<u32, WG>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   if (LAZY == 0u) {
     let i = group * WG + tid;

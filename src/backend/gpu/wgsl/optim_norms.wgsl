@@ -1,8 +1,5 @@
 // |g|/λ of each row, into `second`. Needs optim_rows.wgsl.
-@compute @workgroup_size(WG)
-fn main(@builtin(local_invocation_index) tid: u32, @builtin(workgroup_id) wid: vec3<u32>,
-        @builtin(num_workgroups) num: vec3<u32>) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, tid: u32) {
   if (group >= p.groups) { return; }
   pair_zero = p.zero;
   let local = tid / LANES;

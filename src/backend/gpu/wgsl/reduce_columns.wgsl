@@ -23,10 +23,7 @@ fn down(col: u32, begin: u32, end: u32) -> Acc {
   return acc;
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let col = (block / p.splits) * TX + lid % TX;
   let split = block % p.splits;

@@ -1,10 +1,7 @@
 // A team of TEAM threads reduces one piece of a group; WG / TEAM pieces a workgroup.
 var<workgroup> shared_acc: array<Acc, WG>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let lane = lid % TEAM;
   let task = block * (WG / TEAM) + lid / TEAM;

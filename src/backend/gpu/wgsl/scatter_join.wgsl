@@ -23,10 +23,7 @@ fn last_piece(number: u32) -> u32 {
   return low;
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let number = block / p.tiles;
   if (lid == 0u) { last = last_piece(number); }

@@ -1,10 +1,7 @@
 // A thread sums one column of one piece of the sorted source rows, target by target.
 @group(0) @binding(4) var<storage, read_write> source: array<u32>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let number = (block * WG + lid) / p.cols;
   let col = (block * WG + lid) % p.cols;

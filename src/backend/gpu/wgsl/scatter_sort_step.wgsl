@@ -3,10 +3,7 @@ struct Params { count: u32, comparisons: u32, run: u32, flip: u32, blocks: u32 }
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(1) var<storage, read_write> pairs: array<vec2<u32>>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   for (var k = block * (WG * EACH) + lid; k < (block + 1u) * (WG * EACH); k += WG) {
     if (k >= p.comparisons) { return; }

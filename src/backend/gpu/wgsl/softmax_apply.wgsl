@@ -6,11 +6,7 @@ fn apply(at: Place, slot: u32, row: Row) {
   store(at, slot, finish(exponentials(x, row.top, slot), x, load_g(at, slot), row));
 }
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        thread: Thread) {
-  let lid = number_of(thread);
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let at = place_of(block, lid);
   let stats = whole[at.row];

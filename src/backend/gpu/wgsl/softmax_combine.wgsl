@@ -2,11 +2,7 @@
 @group(0) @binding(1) var<storage, read_write> pieces: array<Stats>;
 @group(0) @binding(2) var<storage, read_write> whole: array<Stats>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        thread: Thread) {
-  let lid = number_of(thread);
-  let row = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(row: u32, lid: u32) {
   if (row >= p.rows) { return; }
   var top = 0u;
   for (var i = lid; i < p.splits; i += WG) { top = max(top, pieces[row * p.splits + i].top); }

@@ -1,11 +1,7 @@
 // Maximum and sum of each piece of long rows.
 @group(0) @binding(OUT_AT) var<storage, read_write> stats: array<Stats>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        thread: Thread) {
-  let lid = number_of(thread);
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let at = place_of(block, lid);
   let x0 = load(at, 0u);

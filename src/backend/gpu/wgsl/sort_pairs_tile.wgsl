@@ -2,10 +2,7 @@
 // largest stride that stays in the tile. Constants: WG, TILE.
 var<workgroup> tile: array<vec2<u32>, TILE>;
 
-@compute @workgroup_size(WG)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let group = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+fn run(group: u32, lid: u32) {
   if (group >= p.groups) { return; }
   let base = group * TILE;
   for (var i = lid; i < TILE; i += WG) { tile[i] = pairs[base + i]; }

@@ -1,9 +1,6 @@
 // Maximum and sum over the teams of TEAM consecutive threads; every thread gets its team's result,
 // added up in a fixed order. Each of the two functions may be called once in a shader's run, by
 // all threads: the halves of the exchange areas alternate, so that one barrier a step is enough.
-struct Thread { @builtin(local_invocation_index) index: u32 }
-fn number_of(thread: Thread) -> u32 { return thread.index; }
-
 var<workgroup> exchange_keys: array<u32, 2u * WG>;
 var<workgroup> exchange_sums: array<vec2<f32>, 2u * WG>;
 

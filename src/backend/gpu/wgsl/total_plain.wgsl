@@ -1,7 +1,4 @@
 // Sum over a workgroup, right in thread 0: a tree in workgroup memory.
-struct Thread { @builtin(local_invocation_index) index: u32 }
-fn number_of(thread: Thread) -> u32 { return thread.index; }
-
 var<workgroup> parts: array<f32, WG>;
 
 fn total(x: f32, lane: u32) -> f32 {

@@ -10,10 +10,8 @@ struct Params {
 
 var<workgroup> tile: array<u32, 32u * 33u>;
 
-@compute @workgroup_size(256)
-fn main(@builtin(workgroup_id) wid: vec3<u32>, @builtin(num_workgroups) num: vec3<u32>,
-        @builtin(local_invocation_index) lid: u32) {
-  let block = wid.x + wid.y * num.x + wid.z * num.x * num.y;
+const WG: u32 = 256u;
+fn run(block: u32, lid: u32) {
   if (block >= p.blocks) { return; }
   let row0 = block / p.tiles_across * 32u;
   let col0 = block % p.tiles_across * 32u;
