@@ -298,16 +298,6 @@ const AffineTable kAffine{forward, backward, log_backward};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const AffineTable& affine_table() {
-  static const SimdVersion<AffineTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kAffine
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<AffineTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER affine_table
+#include "backend/cpu/simd/getter.inc"

@@ -232,16 +232,6 @@ const AttentionTable kAttention{forward, backward};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const AttentionTable& attention_table() {
-  static const SimdVersion<AttentionTable> versions[] = {
 #define SPIRALTORCH_SIMD_TABLE kAttention
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<AttentionTable>(versions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER attention_table
+#include "backend/cpu/simd/getter.inc"

@@ -520,16 +520,6 @@ const BallTable kBall{
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const BallTable& ball_table() {
-  static const SimdVersion<BallTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kBall
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<BallTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER ball_table
+#include "backend/cpu/simd/getter.inc"

@@ -340,16 +340,6 @@ const BallGradTable kBallGrad{
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const BallGradTable& ball_grad_table() {
-  static const SimdVersion<BallGradTable> versions[] = {
 #define SPIRALTORCH_SIMD_TABLE kBallGrad
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<BallGradTable>(versions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER ball_grad_table
+#include "backend/cpu/simd/getter.inc"

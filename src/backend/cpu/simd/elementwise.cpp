@@ -199,16 +199,6 @@ const ElementwiseTable kElementwise = kTable;
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const ElementwiseTable& elementwise_table() {
-  static const SimdVersion<ElementwiseTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kElementwise
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<ElementwiseTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER elementwise_table
+#include "backend/cpu/simd/getter.inc"

@@ -80,16 +80,6 @@ const EmbedTable kEmbed{terms, powers, weighted_rows};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const EmbedTable& embed_table() {
-  static const SimdVersion<EmbedTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kEmbed
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<EmbedTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER embed_table
+#include "backend/cpu/simd/getter.inc"

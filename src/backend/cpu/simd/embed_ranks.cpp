@@ -181,16 +181,6 @@ const EmbedRanksTable kEmbedRanks{screen,  orders32,  orders64, below32,
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const EmbedRanksTable& embed_ranks_table() {
-  static const SimdVersion<EmbedRanksTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kEmbedRanks
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<EmbedRanksTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER embed_ranks_table
+#include "backend/cpu/simd/getter.inc"

@@ -269,16 +269,6 @@ const GemmTable kGemm{kMr, kNr, tile, pack_a, pack_b};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const GemmTable& gemm_table() {
-  static const SimdVersion<GemmTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kGemm
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<GemmTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER gemm_table
+#include "backend/cpu/simd/getter.inc"

@@ -2,6 +2,7 @@
 
 #include <span>
 #include <string_view>
+#include <type_traits>
 
 // Which instruction set the kernels use. One binary carries a version of each kernel for every
 // level; the best one the machine has is chosen once, or the one SPIRALTORCH_SIMD names

@@ -151,16 +151,6 @@ const LorentzDistTable kLorentzDist{run_sheet};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const LorentzDistTable& lorentz_dist_table() {
-  static const SimdVersion<LorentzDistTable> versions[] = {
 #define SPIRALTORCH_SIMD_TABLE kLorentzDist
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<LorentzDistTable>(versions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER lorentz_dist_table
+#include "backend/cpu/simd/getter.inc"

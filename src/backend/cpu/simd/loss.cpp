@@ -141,16 +141,6 @@ const LossTable kLoss{squared_error, logistic, exp_shifted, softmax_less_target}
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const LossTable& loss_table() {
-  static const SimdVersion<LossTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kLoss
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<LossTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER loss_table
+#include "backend/cpu/simd/getter.inc"

@@ -261,16 +261,6 @@ const MlrTable kMlr{forward, backward};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const MlrTable& mlr_table() {
-  static const SimdVersion<MlrTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kMlr
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<MlrTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER mlr_table
+#include "backend/cpu/simd/getter.inc"

@@ -113,16 +113,6 @@ const NormTable kNorm{moments, apply, gradient, add_affine};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const NormTable& norm_table() {
-  static const SimdVersion<NormTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kNorm
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<NormTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER norm_table
+#include "backend/cpu/simd/getter.inc"

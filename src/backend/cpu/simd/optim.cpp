@@ -329,16 +329,6 @@ const OptimTable kOptim{flat_rows, ball, ball_squares, all_zero};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const OptimTable& optim_table() {
-  static const SimdVersion<OptimTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kOptim
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<OptimTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER optim_table
+#include "backend/cpu/simd/getter.inc"

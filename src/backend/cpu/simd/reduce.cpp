@@ -232,16 +232,6 @@ const ReduceTable kReduce{
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const ReduceTable& reduce_table() {
-  static const SimdVersion<ReduceTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kReduce
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<ReduceTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER reduce_table
+#include "backend/cpu/simd/getter.inc"

@@ -215,16 +215,6 @@ const SelectTable kSelect{kRowsAtOnce, best_by_lanes, argbest,     reservoir, be
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const SelectTable& select_table() {
-  static const SimdVersion<SelectTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kSelect
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<SelectTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER select_table
+#include "backend/cpu/simd/getter.inc"
