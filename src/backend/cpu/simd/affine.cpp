@@ -19,9 +19,6 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-// Working space of one thread, kept between calls.
-std::vector<float>& scratch() { return per_thread<std::vector<float>, struct Own>(); }
-
 // Turned rows t and g, and the result.
 struct Block {
   std::int64_t size;
@@ -34,9 +31,7 @@ struct Block {
 
 Block make_block(const AffineJob& job) {
   const std::int64_t size = block_rows(job.cols);
-  const auto floats = static_cast<std::size_t>(3 * size * job.cols);
-  if (scratch().size() < floats) scratch().resize(floats);
-  float* at = scratch().data();
+  float* at = panel_memory(3 * size * job.cols);
   return {size, 0, job.cols, at, at + size * job.cols, at + 2 * size * job.cols};
 }
 

@@ -1,12 +1,9 @@
 #include "backend/cpu/simd/ball.hpp"
 
 #include <algorithm>
-#include <utility>
-#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
-#include "base/per_thread.hpp"
 
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/ball.cpp"
@@ -425,19 +422,11 @@ void run_block(const BallJob& job, const Block b, std::int64_t first) {
   }
 }
 
-// Working space of one thread, kept between calls.
-std::vector<float>& scratch() { return per_thread<std::vector<float>, struct Own>(); }
-
-float* space(std::int64_t floats) {
-  if (std::cmp_less(scratch().size(), floats)) scratch().resize(static_cast<std::size_t>(floats));
-  return scratch().data();
-}
-
 template <class Op>
 void run_rows(const BallJob& job) {
   const std::int64_t block = block_rows(job.cols);
   const std::int64_t panel = job.cols * block;
-  float* memory = space(4 * panel);
+  float* memory = panel_memory(4 * panel);
   const auto row = [&job](std::size_t k, std::int64_t first) {
     return job.in[k] + first * job.stride[k];
   };
@@ -498,7 +487,7 @@ void dist_to_block(const float* x, const Block& y, const BallJob& whole, float* 
 
 void dist_matrix(const BallJob& job, std::int64_t other_rows) {
   const std::int64_t block = block_rows(job.cols);
-  float* memory = space(job.cols * block);
+  float* memory = panel_memory(job.cols * block);
   for (std::int64_t first = 0; first < other_rows; first += block) {
     const std::int64_t rows = std::min(block, other_rows - first);
     load_block(job.in[1] + first * job.cols, job.cols, rows, job.cols, memory, block);

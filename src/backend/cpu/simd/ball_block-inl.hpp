@@ -9,7 +9,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
+#include <vector>
 
+#include "base/per_thread.hpp"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
@@ -32,6 +35,13 @@ constexpr std::int64_t kMostBlockRows = 64;
 /// few where they are long, so that the block stays in the cache.
 HWY_INLINE std::int64_t block_rows(std::int64_t cols) {
   return cols <= 64 ? kMostBlockRows : std::max<std::int64_t>(8, 4096 / cols / 8 * 8);
+}
+
+/// This thread's memory for the panels of a block; valid until its next call.
+inline float* panel_memory(std::int64_t floats) {
+  auto& memory = per_thread<std::vector<float>, struct Panels>();
+  if (std::cmp_less(memory.size(), floats)) memory.resize(static_cast<std::size_t>(floats));
+  return memory.data();
 }
 
 HWY_INLINE W load_wide(const float* from) {

@@ -1,12 +1,9 @@
 #include "backend/cpu/simd/ball_grad.hpp"
 
 #include <algorithm>
-#include <utility>
-#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
-#include "base/per_thread.hpp"
 
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/ball_grad.cpp"
@@ -304,16 +301,11 @@ void differentiate(const BallGradJob& job, const Block& b, std::int64_t r, std::
   }
 }
 
-// Working space of one thread, kept between calls.
-std::vector<float>& panels() { return per_thread<std::vector<float>, struct Own>(); }
-
 template <class Op>
 void run(const BallGradJob& job) {
   const std::int64_t size = block_rows(job.cols);
   const std::int64_t panel = job.cols * size;
-  if (std::cmp_less(panels().size(), 3 * panel))
-    panels().resize(static_cast<std::size_t>(3 * panel));
-  float* memory = panels().data();
+  float* memory = panel_memory(3 * panel);
   for (std::int64_t first = 0; first < job.rows; first += size) {
     const std::int64_t rows = std::min(size, job.rows - first);
     const Block b{rows, size, job.cols, memory, memory + panel, memory + 2 * panel};

@@ -2,12 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <utility>
-#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
-#include "base/per_thread.hpp"
 
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/lorentz_dist.cpp"
@@ -113,17 +110,12 @@ void store_sheet(const float* from, std::int64_t size, std::int64_t rows, std::i
   for (std::int64_t i = 0; i < rows; ++i) to[i * cols] = 0.0F;
 }
 
-// Working space of one thread, kept between calls.
-std::vector<float>& sheet_space() { return per_thread<std::vector<float>, struct Own>(); }
-
 void run_sheet(const LorentzDistJob& job) {
   const std::int64_t space = job.cols - 1;
   const std::int64_t size = block_rows(space);
   const std::int64_t panel = space * size;
-  if (std::cmp_less(sheet_space().size(), 2 * panel)) {
-    sheet_space().resize(static_cast<std::size_t>(2 * panel));
-  }
-  const Sheet b{size, space, sheet_space().data(), sheet_space().data() + panel};
+  float* memory = panel_memory(2 * panel);
+  const Sheet b{size, space, memory, memory + panel};
   for (std::int64_t first = 0; first < job.rows; first += size) {
     const std::int64_t rows = std::min(size, job.rows - first);
     for (std::size_t k = 0; k < 2; ++k) {

@@ -9,6 +9,7 @@
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/loss.cpp"
 #include "hwy/foreach_target.h"
 // Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/ball_block-inl.hpp"
 #include "backend/cpu/simd/math-inl.hpp"
 #include "hwy/highway.h"
 
@@ -16,18 +17,7 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-namespace hn = hwy::HWY_NAMESPACE;
-#if HWY_TARGET == HWY_SCALAR
-using Wide = hn::ScalableTag<double>;
-#else
-using Wide = hn::Repartition<double, hn::ScalableTag<float>>;
-#endif
-using W = hn::Vec<Wide>;
-using Half = hn::Rebind<float, Wide>;
-constexpr std::int64_t kLanes = hn::MaxLanes(Wide());
-
-HWY_INLINE W widen(const float* x) { return hn::PromoteTo(Wide(), hn::LoadU(Half(), x)); }
-HWY_INLINE void narrow(W v, float* out) { hn::StoreU(hn::DemoteTo(Half(), v), Half(), out); }
+HWY_INLINE void narrow(W v, float* out) { hn::StoreU(hn::DemoteTo(Narrow(), v), Narrow(), out); }
 
 struct Evaluated {
   W term;
@@ -42,20 +32,20 @@ HWY_INLINE double run(const float* p, const float* t, std::int64_t n, double fac
   const W scale = hn::Set(d, factor);
   W sum = hn::Zero(d);
   std::int64_t i = 0;
-  for (; i + kLanes <= n; i += kLanes) {
-    const Evaluated at = f(widen(p + i), widen(t + i));
+  for (; i + kWideLanes <= n; i += kWideLanes) {
+    const Evaluated at = f(load_wide(p + i), load_wide(t + i));
     sum = hn::Add(sum, at.term);
     if (g != nullptr) narrow(hn::Mul(scale, at.slope), g + i);
   }
   double total = hn::GetLane(hn::SumOfLanes(d, sum));
   if (i == n) return total;
-  HWY_ALIGN float rest_p[kLanes] = {};
-  HWY_ALIGN float rest_t[kLanes] = {};
-  HWY_ALIGN float rest_g[kLanes];
-  HWY_ALIGN double terms[kLanes];
+  HWY_ALIGN float rest_p[kWideLanes] = {};
+  HWY_ALIGN float rest_t[kWideLanes] = {};
+  HWY_ALIGN float rest_g[kWideLanes];
+  HWY_ALIGN double terms[kWideLanes];
   std::copy(p + i, p + n, rest_p);
   std::copy(t + i, t + n, rest_t);
-  const Evaluated at = f(widen(rest_p), widen(rest_t));
+  const Evaluated at = f(load_wide(rest_p), load_wide(rest_t));
   hn::Store(at.term, d, terms);
   narrow(hn::Mul(scale, at.slope), rest_g);
   for (std::int64_t k = 0; k < n - i; ++k) total += terms[k];
@@ -105,17 +95,17 @@ double exp_shifted(const float* x, double shift, double* out, std::int64_t n) {
   const W s = hn::Set(d, shift);
   W sum = hn::Zero(d);
   std::int64_t i = 0;
-  for (; i + kLanes <= n; i += kLanes) {
-    const W e = safe_exp(d, hn::Sub(widen(x + i), s));
+  for (; i + kWideLanes <= n; i += kWideLanes) {
+    const W e = safe_exp(d, hn::Sub(load_wide(x + i), s));
     hn::StoreU(e, d, out + i);
     sum = hn::Add(sum, e);
   }
   double total = hn::GetLane(hn::SumOfLanes(d, sum));
   if (i == n) return total;
-  HWY_ALIGN float rest[kLanes] = {};
-  HWY_ALIGN double powers[kLanes];
+  HWY_ALIGN float rest[kWideLanes] = {};
+  HWY_ALIGN double powers[kWideLanes];
   std::copy(x + i, x + n, rest);
-  hn::Store(safe_exp(d, hn::Sub(widen(rest), s)), d, powers);
+  hn::Store(safe_exp(d, hn::Sub(load_wide(rest), s)), d, powers);
   for (std::int64_t k = 0; k < n - i; ++k) total += out[i + k] = powers[k];
   return total;
 }
@@ -126,8 +116,8 @@ void softmax_less_target(const double* e, double factor, const float* t, double 
   const W f = hn::Set(d, factor);
   const W s = hn::Set(d, scale);
   std::int64_t i = 0;
-  for (; i + kLanes <= n; i += kLanes) {
-    const W less = t == nullptr ? hn::Zero(d) : hn::Mul(s, widen(t + i));
+  for (; i + kWideLanes <= n; i += kWideLanes) {
+    const W less = t == nullptr ? hn::Zero(d) : hn::Mul(s, load_wide(t + i));
     narrow(hn::MulSub(f, hn::LoadU(d, e + i), less), g + i);
   }
   for (; i < n; ++i) {

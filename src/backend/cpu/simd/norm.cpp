@@ -8,19 +8,14 @@
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/norm.cpp"
 #include "hwy/foreach_target.h"
-// Highway's header follows foreach_target, which sets its target.
+// Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/ball_block-inl.hpp"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-namespace hn = hwy::HWY_NAMESPACE;
-#if HWY_TARGET == HWY_SCALAR
-using Wide = hn::ScalableTag<double>;
-#else
-using Wide = hn::Repartition<double, hn::ScalableTag<float>>;
-#endif
 using One = hn::CappedTag<double, 1>;
 
 // Calls f(d, i) for whole vectors, then for single elements.

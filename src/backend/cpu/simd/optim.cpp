@@ -2,12 +2,9 @@
 
 #include <algorithm>
 #include <cstring>
-#include <utility>
-#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
-#include "base/per_thread.hpp"
 
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/optim.cpp"
@@ -249,14 +246,6 @@ HWY_INLINE void step_rows(const OptimRule& k, const Block& b, std::int64_t r, Se
   store_next<with_m>(move<with_m>(k, p, b, r, px, base, to), decays, b, r);
 }
 
-// Working space of one thread, kept between calls.
-std::vector<float>& scratch() { return per_thread<std::vector<float>, struct Own>(); }
-
-float* space(std::int64_t floats) {
-  if (std::cmp_less(scratch().size(), floats)) scratch().resize(static_cast<std::size_t>(floats));
-  return scratch().data();
-}
-
 void load_numbers(const float* from, std::int64_t count, std::int64_t block, float* to) {
   std::copy(from, from + count, to);
   std::fill(to + count, to + block, 0.0F);
@@ -267,7 +256,7 @@ void ball_rows(const OptimRule& rule, const OptimRows& rows) {
   const std::int64_t cols = rows.cols;
   const std::int64_t block = block_rows(cols);
   const std::int64_t panel = cols * block;
-  float* memory = space(3 * panel + 2 * block);
+  float* memory = panel_memory(3 * panel + 2 * block);
   const Block b{memory, memory + panel, memory + 2 * panel, block, cols};
   float* second = memory + 3 * panel;
   float* most = rows.most != nullptr ? second + block : nullptr;
@@ -297,7 +286,7 @@ void ball(const OptimRule& rule, const OptimRows& rows) {
 double ball_squares(double kappa, double rim, const float* w, const float* g, std::int64_t count,
                     std::int64_t cols) {
   const std::int64_t block = block_rows(cols);
-  float* memory = space(2 * cols * block);
+  float* memory = panel_memory(2 * cols * block);
   const Block b{memory, memory + cols * block, nullptr, block, cols};
   Wides sum = 0.0;
   for (std::int64_t first = 0; first < count; first += block) {

@@ -10,6 +10,7 @@
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/reduce.cpp"
 #include "hwy/foreach_target.h"
 // Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/ball_block-inl.hpp"
 #include "backend/cpu/simd/math-inl.hpp"
 #include "hwy/highway.h"
 
@@ -17,20 +18,10 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-namespace hn = hwy::HWY_NAMESPACE;
 using D = hn::ScalableTag<float>;
 using V = hn::Vec<D>;
-#if HWY_TARGET == HWY_SCALAR
-using Wide = hn::ScalableTag<double>;
-#else
-using Wide = hn::Repartition<double, D>;
-#endif
-using W = hn::Vec<Wide>;
 
 // The double halves of a float vector are read as two half vectors: no shuffles needed.
-using Half = hn::Rebind<float, Wide>;
-
-HWY_INLINE W widen(const float* x) { return hn::PromoteTo(Wide(), hn::LoadU(Half(), x)); }
 
 // Sum of f over the run in double: four accumulators, then the rest one by one.
 template <class F, class G>
@@ -52,19 +43,21 @@ HWY_INLINE double accumulate(std::int64_t n, F f, G rest) {
 
 struct Value {
   const float* x;
-  HWY_INLINE W operator()(std::int64_t i) const { return widen(x + i); }
+  HWY_INLINE W operator()(std::int64_t i) const { return load_wide(x + i); }
 };
 struct Square {
   const float* x;
   HWY_INLINE W operator()(std::int64_t i) const {
-    const W v = widen(x + i);
+    const W v = load_wide(x + i);
     return hn::Mul(v, v);
   }
 };
 struct Product {
   const float* x;
   const float* y;
-  HWY_INLINE W operator()(std::int64_t i) const { return hn::Mul(widen(x + i), widen(y + i)); }
+  HWY_INLINE W operator()(std::int64_t i) const {
+    return hn::Mul(load_wide(x + i), load_wide(y + i));
+  }
 };
 
 double sum(const float* x, std::int64_t n) {
@@ -135,7 +128,7 @@ HWY_INLINE void add_each(std::int64_t n, double* sums, const float* x, F f, G re
   const auto lanes = static_cast<std::int64_t>(hn::Lanes(d));
   std::int64_t i = 0;
   for (; i + lanes <= n; i += lanes) {
-    hn::StoreU(f(widen(x + i), hn::LoadU(d, sums + i)), d, sums + i);
+    hn::StoreU(f(load_wide(x + i), hn::LoadU(d, sums + i)), d, sums + i);
   }
   for (; i < n; ++i) sums[i] += rest(static_cast<double>(x[i]));
 }
@@ -148,7 +141,7 @@ HWY_INLINE void add_band(const float* x, std::int64_t rows, std::int64_t stride,
   W s[vectors];
   for (std::int64_t v = 0; v < vectors; ++v) s[v] = hn::LoadU(d, sums + v * lanes);
   for (std::int64_t i = 0; i < rows; ++i, x += stride) {
-    for (std::int64_t v = 0; v < vectors; ++v) s[v] = hn::Add(s[v], widen(x + v * lanes));
+    for (std::int64_t v = 0; v < vectors; ++v) s[v] = hn::Add(s[v], load_wide(x + v * lanes));
   }
   for (std::int64_t v = 0; v < vectors; ++v) hn::StoreU(s[v], d, sums + v * lanes);
 }
