@@ -34,28 +34,17 @@ std::string to_json(const std::map<std::string, double>& numbers) {
   return out + "}";
 }
 
-// `key`: kManifolds or kRims.
-std::map<std::string, double> numbers_in(std::string_view op, const std::string& path,
-                                         const SafetensorsMetadata& metadata, const char* key) {
+// The JSON under a key of the metadata; empty without that key.
+template <class T>
+T json_in(std::string_view op, const std::string& path, const SafetensorsMetadata& metadata,
+          const char* key, const char* expected) {
   const auto found = metadata.find(key);
   if (found == metadata.end()) return {};
   try {
-    return Json::parse(found->second).get<std::map<std::string, double>>();
+    return Json::parse(found->second).get<T>();
   } catch (const JsonError& error) {
     throw FormatError(op, text("file '", path, "', metadata '", key, "': got ", error.what(),
-                               ", expected numbers by name"));
-  }
-}
-
-MetadataByPlace texts_in(std::string_view op, const std::string& path,
-                         const SafetensorsMetadata& metadata) {
-  const auto found = metadata.find(kModules);
-  if (found == metadata.end()) return {};
-  try {
-    return Json::parse(found->second).get<MetadataByPlace>();
-  } catch (const JsonError& error) {
-    throw FormatError(op, text("file '", path, "', metadata '", kModules, "': got ", error.what(),
-                               ", expected texts by module and key"));
+                               ", expected ", expected));
   }
 }
 
@@ -121,9 +110,12 @@ StateFile read_state_file(std::string_view op, const std::string& path, std::str
   expect("format_version", "1");
   expect("kind", kind);
   StateFile out;
-  out.manifolds = numbers_in(op, path, raw.metadata, kManifolds);
-  out.rims = numbers_in(op, path, raw.metadata, kRims);
-  out.modules = texts_in(op, path, raw.metadata);
+  out.manifolds =
+      json_in<std::map<std::string, double>>(op, path, raw.metadata, kManifolds, "numbers by name");
+  out.rims =
+      json_in<std::map<std::string, double>>(op, path, raw.metadata, kRims, "numbers by name");
+  out.modules =
+      json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
   for (const SafetensorsEntry& entry : raw.entries) {
     out.tensors.emplace_back(entry.name, tensor_of(op, entry, false));
   }
@@ -224,8 +216,14 @@ LoadReport Module::load(const std::string& path, bool strict, bool cast, std::st
   LoadReport left = compare_names("load", text("file '", path, "', names"), own,
                                   names_below("load", scope, names), strict);
   const NamedParameters named = named_parameters();
-  check_manifolds("load", numbers_in("load", path, raw.metadata, kManifolds), named, scope);
-  check_rims("load", numbers_in("load", path, raw.metadata, kRims), named, scope);
+  check_manifolds("load",
+                  json_in<std::map<std::string, double>>("load", path, raw.metadata, kManifolds,
+                                                         "numbers by name"),
+                  named, scope);
+  check_rims(
+      "load",
+      json_in<std::map<std::string, double>>("load", path, raw.metadata, kRims, "numbers by name"),
+      named, scope);
   const std::set<std::string, std::less<>> foreign(left.unexpected.begin(), left.unexpected.end());
   StateDict state;
   for (const SafetensorsEntry& entry : raw.entries) {
@@ -233,7 +231,8 @@ LoadReport Module::load(const std::string& path, bool strict, bool cast, std::st
     const std::string name = entry.name.substr(scope.size());
     if (!foreign.contains(name)) state.emplace_back(name, tensor_of("load", entry, cast));
   }
-  const MetadataByPlace texts = texts_in("load", path, raw.metadata);
+  const MetadataByPlace texts =
+      json_in<MetadataByPlace>("load", path, raw.metadata, kModules, "texts by module and key");
   if (!state.empty()) (void)load_state_dict(state, strict);
   set_metadata_of(*this, texts, prefix);
   return left;

@@ -33,6 +33,12 @@ Tensor unary(OpId op, const Tensor& x, Keep keep, Tensor (*gradient)(const Backw
                 [gradient](const BackwardContext& c) { return Gradients{gradient(c)}; });
 }
 
+// The gradient that a kernel computes from the saved tensor and the incoming gradient.
+template <OpId op>
+Tensor by_kernel(const BackwardContext& c) {
+  return run_like(op, c.saved[0], c.gradient);
+}
+
 }  // namespace
 
 Tensor zeros(Shape shape, DeviceId device) {
@@ -156,33 +162,23 @@ Tensor cos(const Tensor& x) {
 }
 
 Tensor tanh(const Tensor& x) {
-  return unary(OpId::tanh, x, Keep::result, [](const BackwardContext& c) {
-    return run_like(OpId::tanh_grad, c.saved[0], c.gradient);
-  });
+  return unary(OpId::tanh, x, Keep::result, by_kernel<OpId::tanh_grad>);
 }
 
 Tensor sigmoid(const Tensor& x) {
-  return unary(OpId::sigmoid, x, Keep::result, [](const BackwardContext& c) {
-    return run_like(OpId::sigmoid_grad, c.saved[0], c.gradient);
-  });
+  return unary(OpId::sigmoid, x, Keep::result, by_kernel<OpId::sigmoid_grad>);
 }
 
 Tensor relu(const Tensor& x) {
-  return unary(OpId::relu, x, Keep::input, [](const BackwardContext& c) {
-    return run_like(OpId::relu_grad, c.saved[0], c.gradient);
-  });
+  return unary(OpId::relu, x, Keep::input, by_kernel<OpId::relu_grad>);
 }
 
 Tensor gelu(const Tensor& x) {
-  return unary(OpId::gelu, x, Keep::input, [](const BackwardContext& c) {
-    return run_like(OpId::gelu_grad, c.saved[0], c.gradient);
-  });
+  return unary(OpId::gelu, x, Keep::input, by_kernel<OpId::gelu_grad>);
 }
 
 Tensor gelu_tanh(const Tensor& x) {
-  return unary(OpId::gelu_tanh, x, Keep::input, [](const BackwardContext& c) {
-    return run_like(OpId::gelu_tanh_grad, c.saved[0], c.gradient);
-  });
+  return unary(OpId::gelu_tanh, x, Keep::input, by_kernel<OpId::gelu_tanh_grad>);
 }
 
 Tensor sqrt(const Tensor& x) {
@@ -190,11 +186,7 @@ Tensor sqrt(const Tensor& x) {
                [](const BackwardContext& c) { return div(scale(c.gradient, 0.5), c.saved[0]); });
 }
 
-Tensor abs(const Tensor& x) {
-  return unary(OpId::abs, x, Keep::input, [](const BackwardContext& c) {
-    return run_like(OpId::abs_grad, c.saved[0], c.gradient);
-  });
-}
+Tensor abs(const Tensor& x) { return unary(OpId::abs, x, Keep::input, by_kernel<OpId::abs_grad>); }
 
 Tensor clamp(const Tensor& x, std::optional<double> min, std::optional<double> max) {
   require(min || max, Errc::invalid_value, "clamp", "min or max is required");

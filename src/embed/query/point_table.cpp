@@ -8,6 +8,7 @@
 #include "base/index.hpp"
 #include "construct/caps.hpp"
 #include "runtime/calls/embed.hpp"
+#include "search/tree.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/ops/reduce.hpp"
@@ -36,13 +37,6 @@ auto with_rows(const KernelOperand& table, F f) {
                                         : f(static_cast<const float*>(rows));
 }
 
-template <class T>
-double squared_norm(const T* x, std::int64_t dim) {
-  double sum = 0.0;
-  for (std::int64_t j = 0; j < dim; ++j) sum += static_cast<double>(x[j]) * x[j];
-  return sum;
-}
-
 // |x−y|²
 template <class X, class Y>
 double squared_distance(const X* x, const Y* y, std::int64_t dim) {
@@ -59,7 +53,7 @@ template <class X, class Y>
 double distance_of(const X* x, const Y* y, std::int64_t dim, bool flat) {
   const double square = squared_distance(x, y, dim);
   if (flat) return std::sqrt(square);
-  const double gaps = (1.0 - squared_norm(x, dim)) * (1.0 - squared_norm(y, dim));
+  const double gaps = (1.0 - search::square_of(x, dim)) * (1.0 - search::square_of(y, dim));
   return 2.0 * std::asinh(std::sqrt(square / gaps));
 }
 
@@ -121,7 +115,7 @@ std::vector<double> PointTable::lorentz() const {
   with_rows(table_, [&](const auto* x) {
     for (std::int64_t i = 0; i < table_.rows; ++i, x += dim) {
       check_interrupt();
-      const double square = squared_norm(x, dim);
+      const double square = search::square_of(x, dim);
       const double scale = radius_ / (1.0 - square);
       out.push_back((1.0 + square) * scale);
       for (std::int64_t j = 0; j < dim; ++j) {
@@ -149,9 +143,9 @@ std::vector<search::Hit> PointTable::scan(const search::Query& query) const {
   const std::int64_t dim = table_.cols;
   std::vector<double> from(query.point, query.point + dim);
   for (double& x : from) x *= flat_scale_;
-  const double own = squared_norm(from.data(), dim);
+  const double own = search::square_of(from.data(), dim);
   std::vector<search::Hit> hits = scan_rows(table_, [&](std::int64_t row, const auto* x) {
-    const double square = squared_norm(x, dim);
+    const double square = search::square_of(x, dim);
     if (row == query.skip || (query.inner && !(square < own))) return kRejected;
     const double order = squared_distance(from.data(), x, dim) / (1.0 - square);
     return order <= query.limit ? order : kRejected;
@@ -176,7 +170,7 @@ double PointTable::distance_from(std::vector<double> point, std::int64_t node) c
 
 double PointTable::norm(std::int64_t node) const {
   return with_rows(table_, [&](const auto* rows) {
-    return std::sqrt(squared_norm(rows + node * table_.cols, table_.cols));
+    return std::sqrt(search::square_of(rows + node * table_.cols, table_.cols));
   });
 }
 
@@ -191,7 +185,7 @@ std::vector<double> PointTable::radii() const {
   std::vector<double> out(static_cast<std::size_t>(table_.rows));
   with_rows(table_, [&](const auto* rows) {
     for (std::int64_t i = 0; i < table_.rows; ++i) {
-      const double square = squared_norm(rows + i * table_.cols, table_.cols);
+      const double square = search::square_of(rows + i * table_.cols, table_.cols);
       out[static_cast<std::size_t>(i)] = 2.0 * std::asinh(std::sqrt(square / (1.0 - square)));
     }
   });
@@ -202,7 +196,7 @@ std::vector<std::int64_t> PointTable::within(std::int64_t u,
                                              const std::vector<double>& limits) const {
   const std::int64_t dim = table_.cols;
   const std::vector<double> from = point(u);
-  const double gap = 1.0 - squared_norm(from.data(), dim);
+  const double gap = 1.0 - search::square_of(from.data(), dim);
   const auto hits = scan_rows(table_, [&](std::int64_t row, const auto* x) {
     const double square = squared_distance(from.data(), x, dim);
     return square <= gap * limits[at(row)] ? square : kRejected;
@@ -237,7 +231,7 @@ std::vector<float> rounded_points(std::span<const double> points, std::int64_t d
   const auto width = static_cast<std::size_t>(dim);
   for (std::size_t i = 0; i < points.size(); i += width) {
     check_interrupt();
-    const double square = squared_norm(points.data() + i, dim);
+    const double square = search::square_of(points.data() + i, dim);
     const double shrink = square > kWidestRim * kWidestRim ? kWidestRim / std::sqrt(square) : 1.0;
     for (std::size_t j = i; j < i + width; ++j) out[j] = static_cast<float>(points[j] * shrink);
   }
