@@ -2,8 +2,6 @@
 
 // Keywords that have a familiar name beside the released one: `random_state` for `seed`.
 
-#include <nanobind/stl/optional.h>
-
 #include <optional>
 #include <spiraltorch/base/text.hpp>
 

@@ -1,7 +1,6 @@
 #include "arrays.hpp"
 
 #include <nanobind/ndarray.h>
-#include <nanobind/stl/string.h>
 
 #include <atomic>
 #include <cmath>

@@ -1,6 +1,16 @@
 #pragma once
 
+// The conversions of standard types are the same in all bindings, as the one-definition rule asks.
 #include <nanobind/nanobind.h>
+#include <nanobind/stl/array.h>
+#include <nanobind/stl/optional.h>
+#include <nanobind/stl/pair.h>
+#include <nanobind/stl/shared_ptr.h>
+#include <nanobind/stl/string.h>
+#include <nanobind/stl/string_view.h>
+#include <nanobind/stl/tuple.h>
+#include <nanobind/stl/variant.h>
+#include <nanobind/stl/vector.h>
 
 #include <chrono>
 #include <cstdint>
@@ -13,6 +23,7 @@
 namespace spiraltorch {}
 namespace nb = nanobind;
 namespace st = spiraltorch;
+using namespace nb::literals;
 
 // One function a topic, called in module.cpp.
 void bind_errors(nb::module_& m);
@@ -127,3 +138,10 @@ struct nanobind::detail::type_caster<double> {
 
 /// For functions that compute and touch no Python object.
 using Unlocked = nb::call_guard<Unlock>;
+
+/// What `answer` gives, computed without the interpreter's lock.
+template <class Answer>
+auto unlocked(const Answer& answer) {
+  const Unlock unlock;
+  return answer();
+}

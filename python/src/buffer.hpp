@@ -81,3 +81,30 @@ template <class Handle>
 void release_buffer(PyObject*, Py_buffer* view) {
   delete static_cast<ExportedBuffer<Handle>*>(view->internal);
 }
+
+/// The memory of a tensor that must be on the host.
+inline void* host_memory(const st::Buffer& buffer) {
+  void* data = st::host_view(buffer);
+  st::require(data != nullptr, st::Errc::device, "exchange",
+              "the tensor is on a GPU: copy it to the host with tolist() or data()");
+  return data;
+}
+
+/// NumPy's `__array_interface__` of a C-contiguous matrix in host memory.
+inline AnyDict interface_of(const st::Buffer& buffer, st::Shape shape, const char* type,
+                            bool read_only) {
+  nb::dict d;
+  d["shape"] = nb::make_tuple(shape.rows, shape.cols);
+  d["typestr"] = type;
+  d["data"] = nb::make_tuple(reinterpret_cast<std::uintptr_t>(host_memory(buffer)), read_only);
+  d["strides"] = nb::none();
+  d["version"] = 3;
+  return d;
+}
+
+/// The slots of a class that exports by `get`, which passes a `Handle` to export_buffer.
+template <class Handle, int (*get)(PyObject*, Py_buffer*, int)>
+inline PyType_Slot buffer_slots[] = {
+    {Py_bf_getbuffer, reinterpret_cast<void*>(get)},
+    {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<Handle>)},
+    {0, nullptr}};

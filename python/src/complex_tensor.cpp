@@ -1,10 +1,5 @@
 #include <nanobind/ndarray.h>
 #include <nanobind/stl/complex.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/tuple.h>
-#include <nanobind/stl/vector.h>
 
 #include <complex>
 #include <cstring>
@@ -21,7 +16,6 @@
 #include "numpy_calls.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::ComplexTensor;
 using Complex = std::complex<float>;
 
@@ -104,30 +98,17 @@ void set(ComplexTensor& z, Given<"int | slice | tuple[int | slice, int | slice]"
   z.assign(rows.slice, cols.slice, *operand);
 }
 
-void* host_data(const ComplexTensor& z) {
-  void* data = st::host_view(*z.storage().buffer());
-  st::require(data != nullptr, st::Errc::device, "exchange",
-              "the tensor is on a GPU: copy it to the host with tolist() or data()");
-  return data;
-}
-
 nb::object export_array(const ComplexTensor& z) {
   const nb::capsule owner(new ComplexTensor(z),
                           [](void* p) noexcept { delete static_cast<ComplexTensor*>(p); });
-  void* data = host_data(z);
+  void* data = host_memory(*z.storage().buffer());
   const std::size_t shape[]{static_cast<std::size_t>(z.rows()), static_cast<std::size_t>(z.cols())};
   return nb::cast(
       nb::ndarray<nb::array_api, Complex>(static_cast<Complex*>(data), 2, shape, owner));
 }
 
 AnyDict array_interface(const ComplexTensor& z) {
-  nb::dict d;
-  d["shape"] = nb::make_tuple(z.rows(), z.cols());
-  d["typestr"] = "<c8";
-  d["data"] = nb::make_tuple(reinterpret_cast<std::uintptr_t>(host_data(z)), false);
-  d["strides"] = nb::none();
-  d["version"] = 3;
-  return d;
+  return interface_of(*z.storage().buffer(), z.shape(), "<c8", false);
 }
 
 using State = std::tuple<std::int64_t, std::int64_t, nb::bytes>;
@@ -192,11 +173,6 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
   return export_buffer(self, view, flags, z,
                        {data, z.rows(), z.cols(), sizeof(Complex), format, false});
 }
-
-PyType_Slot slots[] = {
-    {Py_bf_getbuffer, reinterpret_cast<void*>(get_buffer)},
-    {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<ComplexTensor>)},
-    {0, nullptr}};
 
 void bind_exchange(nb::class_<ComplexTensor>& c) {
   c.def_static(
@@ -300,7 +276,7 @@ void bind_arithmetic(nb::class_<ComplexTensor>& c) {
 
 void bind_complex_tensor(nb::module_& m) {
   auto c = nb::class_<ComplexTensor>(
-      m, "ComplexTensor", nb::type_slots(slots),
+      m, "ComplexTensor", nb::type_slots(buffer_slots<ComplexTensor, get_buffer>),
       "A two-dimensional, row-major complex64 matrix; not differentiable.");
   c.def("__init__", construct, "rows"_a, "cols"_a, "data"_a = nb::none(), nb::kw_only(),
         "device"_a = nb::none(), "Zeros, or rows·cols complex numbers or (re, im) pairs.");

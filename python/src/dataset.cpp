@@ -1,10 +1,5 @@
 #include "dataset.hpp"
 
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/tuple.h>
-
 #include <memory>
 #include <set>
 #include <spiraltorch/base/error.hpp>
@@ -19,7 +14,6 @@
 #include "rank.hpp"
 #include "train_rows.hpp"
 
-using namespace nb::literals;
 using st::DataLoader;
 using st::Sample;
 using st::Tensor;
@@ -42,11 +36,7 @@ class PyDataIterator {
   }
 
   nb::typed<nb::tuple, Tensor, nb::ellipsis> next() {
-    std::optional<st::Batch> batch;
-    {
-      const Unlock unlock;
-      batch = batches_->next();
-    }
+    auto batch = unlocked([this] { return batches_->next(); });
     if (!batch) throw nb::stop_iteration();
     if (!batch->weight) return nb::make_tuple(std::move(batch->input), std::move(batch->target));
     return nb::make_tuple(std::move(batch->input), std::move(batch->target),
@@ -156,10 +146,7 @@ using AnyList = nb::typed<nb::list, nb::any>;
 using LoaderState = std::tuple<std::string, bool, AnyList, AnyList>;
 
 LoaderState loader_state(const PyDataLoader& d) {
-  const st::DataLoader::Parts parts = [&d] {
-    const Unlock unlock;
-    return d.loader.parts();
-  }();
+  const st::DataLoader::Parts parts = unlocked([&d] { return d.loader.parts(); });
   nb::list samples;
   for (const Sample& s : parts.samples) {
     samples.append(s.weight ? nb::make_tuple(s.input, s.target, *s.weight)
@@ -186,11 +173,7 @@ void set_loader_state(PyDataLoader& self, const LoaderState& state) {
 }
 
 std::int64_t length(const PyDataLoader& d) {
-  std::optional<std::int64_t> samples;
-  {
-    const Unlock unlock;
-    samples = d.loader.len();
-  }
+  const auto samples = unlocked([&] { return d.loader.len(); });
   if (!samples) throw nb::type_error("[len] the source has no length");
   return *samples;
 }
@@ -252,10 +235,7 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
          std::optional<bool> stratify) {
         const double part = number("holdout", share);
         const std::uint64_t value = word("holdout", "seed", seed);
-        auto parts = [&] {
-          const Unlock unlock;
-          return d.loader.holdout(part, value, stratify);
-        }();
+        auto parts = unlocked([&] { return d.loader.holdout(part, value, stratify); });
         return std::pair(with(d, std::move(parts.first)), with(d, std::move(parts.second)));
       },
       "share"_a, "seed"_a = 0, "stratify"_a = nb::none(),

@@ -6,8 +6,6 @@
 #include "arrow_stream.hpp"
 #include "dataset.hpp"
 
-using namespace nb::literals;
-
 namespace {
 
 // An iterator's batches are gone once drawn, though it may export further, empty streams.
@@ -39,11 +37,7 @@ PyDataLoader from_arrow(GivenArrowStream source, GivenColumns inputs, GivenColum
     }
     *out = export_arrow_stream("from_arrow", object);
   };
-  const auto make = [&] {
-    const Unlock unlock;
-    return st::dataset::from_arrow(std::move(open), x, y);
-  };
-  return {make(), {called}};
+  return {unlocked([&] { return st::dataset::from_arrow(std::move(open), x, y); }), {called}};
 }
 
 }  // namespace

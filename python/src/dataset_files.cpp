@@ -1,6 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/data/sources.hpp>
@@ -9,9 +6,9 @@
 #include <vector>
 
 #include "dataset.hpp"
+#include "objects.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 using st::dataset::BadRows;
 using st::dataset::Column;
@@ -66,14 +63,7 @@ std::optional<std::vector<Tensor>> targets_of(nb::handle targets) {
 
 std::string text_of(nb::handle text) {
   if (!PyUnicode_Check(text.ptr())) throw nb::type_error("[from_text] texts: expected a str each");
-  Py_ssize_t size = 0;
-  const char* bytes = PyUnicode_AsUTF8AndSize(text.ptr(), &size);
-  if (bytes == nullptr) {
-    PyErr_Clear();
-    st::fail(st::Errc::invalid_value, "from_text",
-             "text: got invalid Unicode (a lone surrogate), expected code points");
-  }
-  return {bytes, static_cast<std::size_t>(size)};
+  return utf8_bytes("from_text", "text", text);
 }
 
 using GivenTextsOrFile = Given<"spiraltorch.typing.AnyPath | collections.abc.Iterable[str]">;

@@ -1,9 +1,4 @@
 #include <nanobind/stl/map.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
 
 #include <map>
 #include <spiraltorch/base/error.hpp>
@@ -18,7 +13,6 @@
 #include "rank.hpp"
 #include "table_rows.hpp"
 
-using namespace nb::literals;
 using st::dataset::ColumnKind;
 using st::dataset::EncodedColumn;
 using st::dataset::EncodedTarget;

@@ -1,16 +1,11 @@
 #include "device.hpp"
 
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-
 #include <cstdint>
 #include <optional>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/runtime/probe.hpp>
 #include <string>
 #include <vector>
-
-using namespace nb::literals;
 
 namespace {
 
@@ -19,10 +14,7 @@ nb::object or_none(const std::string& text) { return text.empty() ? nb::none() :
 nb::object or_none(std::int64_t number) { return number == 0 ? nb::none() : nb::cast(number); }
 
 AnyDict describe_device(const std::optional<std::string>& device) {
-  return caps_dict([&] {
-    const Unlock unlock;
-    return st::describe_device(device.value_or("auto"));
-  }());
+  return caps_dict(unlocked([&] { return st::describe_device(device.value_or("auto")); }));
 }
 
 nb::typed<nb::list, AnyDict> devices() {
@@ -40,10 +32,7 @@ nb::typed<nb::list, AnyDict> devices() {
 }
 
 AnyDict hip_probe() {
-  const st::HipProbe probe = [] {
-    const Unlock unlock;
-    return st::hip_probe();
-  }();
+  const st::HipProbe probe = unlocked([] { return st::hip_probe(); });
   nb::list found;
   for (const st::HipDevice& device : probe.devices) {
     nb::dict d;

@@ -1,15 +1,10 @@
 #include "dist.hpp"
 
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-
 #include <list>
 #include <spiraltorch/train/trainer.hpp>
 
 #include "embed.hpp"
 
-using namespace nb::literals;
 using st::distributed::AboveBand;
 using st::distributed::Communicator;
 using st::distributed::Traffic;

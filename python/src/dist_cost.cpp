@@ -1,13 +1,9 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/dist/cost.hpp>
 
 #include "dist.hpp"
 #include "embed.hpp"
 
-using namespace nb::literals;
 using st::distributed::Cluster;
 using st::distributed::Cost;
 using st::distributed::Workload;

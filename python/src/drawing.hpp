@@ -1,7 +1,5 @@
 #pragma once
 
-#include <nanobind/stl/string.h>
-
 #include <string>
 
 #include "arrays.hpp"
@@ -9,9 +7,10 @@
 
 /// Binds `svg` and `view`, and has notebooks show the image.
 template <class T, class... Bases>
-void def_drawing(nb::class_<T, Bases...>& c, const char* doc) {
+void def_drawing(nb::class_<T, Bases...>& c, const char* doc,
+                 const char* view_doc = "Writes the image of svg() to a file.") {
   c.def("svg", &T::svg, doc).def("_repr_svg_", &T::svg);
   c.def(
       "view", [](const T& self, GivenPath path) { self.view(path_of(path)); }, nb::arg("path"),
-      "Writes the image of svg() to a file.");
+      view_doc);
 }

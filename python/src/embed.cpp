@@ -2,11 +2,6 @@
 
 #include <nanobind/stl/function.h>
 #include <nanobind/stl/map.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
 
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/progress.hpp>
@@ -20,8 +15,8 @@
 #include "embed_view.hpp"
 #include "hierarchy_edges.hpp"
 #include "progress_end.hpp"
+#include "stored.hpp"
 
-using namespace nb::literals;
 using st::Hierarchy;
 using st::HierarchyEmbedding;
 
@@ -220,14 +215,7 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
       "path"_a, "index"_a = false, nb::kw_only(), "hierarchy"_a = true,
       "safetensors with names, model, training state and the hierarchy's edges, which "
       "hierarchy=False leaves out; with index=True also what search.Index needs.");
-  c.def_static(
-      "load",
-      [](GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        return HierarchyEmbedding::load(file);
-      },
-      "path"_a, "Reads what save wrote.");
+  def_load(c, "Reads what save wrote.");
   c.def(
       "export_csv",
       [](const HierarchyEmbedding& e, GivenPath path, bool guard_formulas) {

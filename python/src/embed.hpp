@@ -1,7 +1,5 @@
 #pragma once
 
-#include <nanobind/stl/tuple.h>
-
 #include <spiraltorch/embed/embedding.hpp>
 #include <tuple>
 

@@ -1,13 +1,9 @@
 // `Hierarchy.embed`, the one-call entry to embeddings, and the search for an exact dimension.
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
 
 #include <spiraltorch/embed/construction.hpp>
 #include <spiraltorch/embed/detail.hpp>
 
 #include "embed.hpp"
-
-using namespace nb::literals;
 
 namespace {
 

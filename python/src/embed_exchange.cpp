@@ -5,7 +5,6 @@
 #include "buffer.hpp"
 #include "embed.hpp"
 
-using namespace nb::literals;
 using st::HierarchyEmbedding;
 
 namespace {
@@ -29,10 +28,6 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
     return refuse_buffer(view, error.what());
   }
 }
-
-PyType_Slot slots[] = {{Py_bf_getbuffer, reinterpret_cast<void*>(get_buffer)},
-                       {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<Values>)},
-                       {0, nullptr}};
 
 // NumPy takes an object whose buffer fails for a sequence, and finds nothing in it.
 nb::object array_of(nb::handle self, const nb::args&, const nb::kwargs& options) {
@@ -62,7 +57,7 @@ nb::object twin_of(nb::handle self, const nb::object& attributes) {
 
 }  // namespace
 
-nb::type_slots embedding_slots() { return nb::type_slots(slots); }
+nb::type_slots embedding_slots() { return nb::type_slots(buffer_slots<Values, get_buffer>); }
 
 void bind_embed_exchange(nb::class_<HierarchyEmbedding>& c) {
   c.def("__array__", array_of,
@@ -86,11 +81,7 @@ void bind_embed_exchange(nb::class_<HierarchyEmbedding>& c) {
       "is not trained.");
   c.def("__getstate__", [](nb::handle self) -> AnyTuple {
     const HierarchyEmbedding& e = embedding_of(self);
-    std::vector<std::byte> bytes;
-    {
-      const Unlock unlock;
-      bytes = e.to_bytes();
-    }
+    const auto bytes = unlocked([&] { return e.to_bytes(); });
     return nb::make_tuple(nb::bytes(bytes.data(), bytes.size()), attributes_of(self));
   });
   c.def("__setstate__", [](nb::handle self, const std::tuple<nb::bytes, AnyDict>& state) {

@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/embed/embedding.hpp>
@@ -11,7 +6,6 @@
 #include "hierarchy_edges.hpp"
 #include "spiraltorch/base/text.hpp"
 
-using namespace nb::literals;
 using st::EmbeddingGuess;
 using st::Hierarchy;
 using st::HierarchyEmbedding;

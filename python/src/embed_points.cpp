@@ -1,7 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/embed/vectors.hpp>
@@ -11,7 +7,6 @@
 #include "objects.hpp"
 #include "point_rows.hpp"
 
-using namespace nb::literals;
 using st::HierarchyEmbedding;
 
 // Points from elsewhere, and points for vector databases.

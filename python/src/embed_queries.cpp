@@ -1,27 +1,12 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/nn/embedding.hpp>
 
 #include "arrays.hpp"
 #include "embed.hpp"
 #include "hierarchy_edges.hpp"
 
-using namespace nb::literals;
 using st::HierarchyEmbedding;
 
 namespace {
-
-// What `answer` gives, computed without the interpreter's lock.
-template <class Answer>
-auto unlocked(const Answer& answer) {
-  const Unlock unlock;
-  return answer();
-}
 
 void bind_evaluation(nb::class_<HierarchyEmbedding>& c) {
   using Sample = std::optional<std::int64_t>;

@@ -1,13 +1,8 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/embed/report.hpp>
 
 #include "embed.hpp"
 
-using namespace nb::literals;
 using st::Hierarchy;
 using st::HierarchyEmbedding;
 

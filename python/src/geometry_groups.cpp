@@ -7,7 +7,6 @@
 #include "arrays.hpp"
 #include "geometry_parts.hpp"
 
-using namespace nb::literals;
 using st::PoincareBall;
 using st::Tensor;
 

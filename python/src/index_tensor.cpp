@@ -1,8 +1,4 @@
 #include <nanobind/ndarray.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/tuple.h>
-#include <nanobind/stl/vector.h>
 
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -17,19 +13,11 @@
 #include "numpy_calls.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::IndexTensor;
 
 namespace {
 
 bool is_narrow(const IndexTensor& t) { return t.type() == st::ElementType::i32; }
-
-void* host_data(const IndexTensor& t) {
-  void* data = st::host_view(*t.buffer());
-  st::require(data != nullptr, st::Errc::device, "exchange",
-              "the tensor is on a GPU: copy it to the host with tolist() or data()");
-  return data;
-}
 
 int get_buffer(PyObject* self, Py_buffer* view, int flags) {
   const auto* found = constructed<IndexTensor>(self, view);
@@ -45,14 +33,10 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
       {data, t.rows(), t.cols(), is_narrow(t) ? 4 : 8, is_narrow(t) ? narrow : wide, true});
 }
 
-PyType_Slot slots[] = {{Py_bf_getbuffer, reinterpret_cast<void*>(get_buffer)},
-                       {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<IndexTensor>)},
-                       {0, nullptr}};
-
 // A copy: gradients trust the indices, and some consumers write what is marked as read-only.
 template <class T>
 nb::object dlpack_of(const IndexTensor& t, const nb::dict& options) {
-  const auto* from = static_cast<const T*>(host_data(t));
+  const auto* from = static_cast<const T*>(host_memory(*t.buffer()));
   auto* values = new std::vector<T>(from, from + t.size());
   const nb::capsule owner(values, [](void* p) noexcept { delete static_cast<std::vector<T>*>(p); });
   const std::size_t shape[]{static_cast<std::size_t>(t.rows()), static_cast<std::size_t>(t.cols())};
@@ -72,13 +56,7 @@ nb::object to_dlpack(const IndexTensor& t, const nb::kwargs& options) {
 }
 
 AnyDict array_interface(const IndexTensor& t) {
-  nb::dict d;
-  d["shape"] = nb::make_tuple(t.rows(), t.cols());
-  d["typestr"] = is_narrow(t) ? "<i4" : "<i8";
-  d["data"] = nb::make_tuple(reinterpret_cast<std::uintptr_t>(host_data(t)), true);
-  d["strides"] = nb::none();
-  d["version"] = 3;
-  return d;
+  return interface_of(*t.buffer(), t.shape(), is_narrow(t) ? "<i4" : "<i8", true);
 }
 
 std::int64_t get_item(const IndexTensor& t, const std::pair<std::int64_t, std::int64_t>& key) {
@@ -101,7 +79,7 @@ void bind_index_tensor(nb::module_& m) {
   nb::class_<IndexTensor> c(m, "IndexTensor",
                             "A two-dimensional, row-major matrix of integers: columns found by "
                             "rank selection, counts.",
-                            nb::type_slots(slots));
+                            nb::type_slots(buffer_slots<IndexTensor, get_buffer>));
   c.def_prop_ro("rows", &IndexTensor::rows, "Number of rows.");
   c.def_prop_ro("cols", &IndexTensor::cols, "Number of columns.");
   c.def_prop_ro(
@@ -144,7 +122,7 @@ void bind_index_tensor(nb::module_& m) {
   c.def("__repr__", &IndexTensor::repr);
   c.def("__dlpack__", to_dlpack, nb::sig(kToDLPack));
   c.def("__dlpack_device__", [](const IndexTensor& t) {
-    (void)host_data(t);
+    (void)host_memory(*t.buffer());
     return std::pair(1, 0);  // kDLCPU
   });
   c.def_prop_ro("__array_interface__", array_interface);

@@ -1,8 +1,6 @@
 #include "masks.hpp"
 
 #include <nanobind/ndarray.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/tuple.h>
 
 #include <algorithm>
 #include <spiraltorch/base/error.hpp>
@@ -20,7 +18,6 @@
 #include "rank.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::Mask;
 using st::Tensor;
 
@@ -35,10 +32,6 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
                        {const_cast<std::uint8_t*>(mask->span().data()), mask->rows(), mask->cols(),
                         1, format, true});
 }
-
-PyType_Slot slots[] = {{Py_bf_getbuffer, reinterpret_cast<void*>(get_buffer)},
-                       {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<Mask>)},
-                       {0, nullptr}};
 
 nb::typed<nb::list, nb::typed<nb::list, bool>> lists_of(const Mask& mask) {
   nb::list out;
@@ -64,7 +57,7 @@ void set_mask_state(Mask& self, const MaskState& state) {
 }
 
 void bind_mask(nb::module_& m) {
-  nb::class_<Mask> c(m, "Mask", nb::type_slots(slots),
+  nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, get_buffer>),
                      "A two-dimensional matrix of truth values: what a comparison of tensors "
                      "finds.\n\n"
                      ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[[1.0, 3.0]]");

@@ -1,9 +1,6 @@
 #include "metrics.hpp"
 
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
 #include <nanobind/stl/unique_ptr.h>
-#include <nanobind/stl/vector.h>
 #include <nanobind/trampoline.h>
 
 #include <spiraltorch/base/error.hpp>
@@ -14,17 +11,13 @@
 
 #include "arrays.hpp"
 #include "dataset.hpp"
+#include "objects.hpp"
 #include "train_rows.hpp"
 
-using namespace nb::literals;
 using st::Metric;
 using st::Tensor;
 
 namespace {
-
-std::string metric_class_of(nb::handle object) {
-  return nb::cast<std::string>(nb::handle(object.type()).attr("__name__"));
-}
 
 // A Metric of Python's, and what keeps it alive, for C++ threads.
 class HeldMetric final : public Metric {
@@ -57,7 +50,7 @@ class PyMetric final : public Metric {
     const Lock lock;
     return nb::cast<std::string>(nb_trampoline.base().attr("name"));
   }
-  [[nodiscard]] std::string class_name() const { return metric_class_of(nb_trampoline.base()); }
+  [[nodiscard]] std::string class_name() const { return ::class_name(nb_trampoline.base()); }
   [[nodiscard]] bool higher_is_better() const override {
     const Lock lock;
     return static_cast<bool>(nb::bool_(nb_trampoline.base().attr("higher_is_better")));
@@ -167,7 +160,7 @@ std::shared_ptr<const Metric> metric_from(nb::handle object) {
   }
   const bool is_class = PyType_Check(object.ptr()) != 0;
   if (is_class || PyCallable_Check(object.ptr()) == 0) {
-    throw nb::type_error(st::text("[metrics] metric: got a ", metric_class_of(object),
+    throw nb::type_error(st::text("[metrics] metric: got a ", class_name(object),
                                   ", expected a name, a Metric",
                                   is_class ? " (an object of the class, not the class itself)" : "",
                                   " or a callable of (prediction, target)")
@@ -175,7 +168,7 @@ std::shared_ptr<const Metric> metric_from(nb::handle object) {
   }
   const std::string name = nb::hasattr(object, "__name__")
                                ? nb::cast<std::string>(object.attr("__name__"))
-                               : metric_class_of(object);
+                               : class_name(object);
   const bool higher = !nb::hasattr(object, "higher_is_better") ||
                       static_cast<bool>(nb::bool_(object.attr("higher_is_better")));
   const auto function = std::static_pointer_cast<nb::object>(keep_alive(nb::borrow(object)));

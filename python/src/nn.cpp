@@ -1,12 +1,6 @@
 #include "nn.hpp"
 
 #include <nanobind/stl/map.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/variant.h>
-#include <nanobind/stl/vector.h>
 #include <nanobind/trampoline.h>
 
 #include <algorithm>
@@ -16,8 +10,9 @@
 
 #include "arrays.hpp"
 #include "nn_collections.hpp"
+#include "objects.hpp"
+#include "stored.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 using st::nn::LoadReport;
 using st::nn::Module;
@@ -84,7 +79,7 @@ class PyModule final : public Module {
  protected:
   [[nodiscard]] std::string type_name() const override {
     const Lock lock;
-    return nb::cast<std::string>(nb::handle(nb_trampoline.base().type()).attr("__name__"));
+    return class_name(nb_trampoline.base());
   }
 };
 
@@ -296,14 +291,7 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("load_state_dict", load_state, "state"_a, "strict"_a = true, nb::kw_only(), "prefix"_a = "",
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
-  c.def(
-      "save",
-      [](const Module& module, GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        module.save(file);
-      },
-      "path"_a, "Writes parameters, buffers and metadata as safetensors, atomically.");
+  def_save(c, "Writes parameters, buffers and metadata as safetensors, atomically.");
   c.def(
       "load",
       [](Module& module, GivenPath path, bool strict, bool cast, const std::string& prefix) {

@@ -1,14 +1,10 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/nn/learnable_ball.hpp>
 #include <spiraltorch/nn/poincare_batch_norm.hpp>
 #include <spiraltorch/nn/poincare_fc.hpp>
 
+#include "manifold.hpp"
 #include "nn.hpp"
-#include "scalars.hpp"
 
-using namespace nb::literals;
 using st::nn::LearnableBall;
 using st::nn::Module;
 using st::nn::PoincareBatchNorm;
@@ -17,18 +13,19 @@ using st::nn::PoincareFC;
 namespace {
 
 void bind_learnable_ball(nb::module_& m) {
-  nb::class_<LearnableBall, Module>(
+  nb::class_<LearnableBall, Module> c(
       m, "LearnableBall", nb::is_final(),
       "A Poincaré ball whose curvature is trained. Its operations are PoincareBall's, with "
       "gradients "
       "by the curvature too; called as a layer it is expmap0.\n\n"
-      "from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.")
-      .def(
-          "__init__",
-          [](LearnableBall* self, double curvature, std::string name) {
-            construct_layer(self, curvature, std::move(name));
-          },
-          "curvature"_a = -1.0, "name"_a = "ball")
+      "from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.");
+  def_geodesics(c, "Exponential map at the origin.");
+  c.def(
+       "__init__",
+       [](LearnableBall* self, double curvature, std::string name) {
+         construct_layer(self, curvature, std::move(name));
+       },
+       "curvature"_a = -1.0, "name"_a = "ball")
       .def_prop_ro("log_curvature", &LearnableBall::log_curvature,
                    "The parameter p of the curvature -exp(p).")
       .def("curvature", &LearnableBall::curvature, Unlocked(), "(1, 1): as it is now, tracked.")
@@ -37,24 +34,8 @@ void bind_learnable_ball(nb::module_& m) {
       .def("from_unit", &LearnableBall::from_unit, "x"_a, Unlocked(), "And back.")
       .def("project", &LearnableBall::project, "x"_a, Unlocked(),
            "x, or its radial projection to the boundary.")
-      .def("expmap0", &LearnableBall::expmap0, "v"_a, Unlocked(), "Exponential map at the origin.")
-      .def("logmap0", &LearnableBall::logmap0, "y"_a, Unlocked(), "Its inverse.")
-      .def("expmap", &LearnableBall::expmap, "x"_a, "v"_a, Unlocked(), "Exponential map at x.")
-      .def("logmap", &LearnableBall::logmap, "x"_a, "y"_a, Unlocked(),
-           "The tangent vector at x whose exponential is y.")
-      .def("mobius_add", &LearnableBall::mobius_add, "x"_a, "y"_a, Unlocked(), "x ⊕ y.")
-      .def(
-          "geodesic",
-          [](const LearnableBall& ball, const st::Tensor& x, const st::Tensor& y, GivenOperand t) {
-            const st::Scalars at = scalars_of("geodesic", t);
-            const Unlock unlock;
-            return ball.geodesic(x, y, at);
-          },
-          "x"_a, "y"_a, "t"_a, "The point at t of the geodesic from x (0) to y (1).")
-      .def("dist", &LearnableBall::dist, "x"_a, "y"_a, "squared"_a = false, Unlocked(),
-           "(r, 1) geodesic distances.")
-      .def("dist_matrix", &LearnableBall::dist_matrix, "x"_a, "y"_a = nb::none(), Unlocked(),
-           "(r, s) distances of all pairs of rows; without y of x to itself.");
+
+      .def("mobius_add", &LearnableBall::mobius_add, "x"_a, "y"_a, Unlocked(), "x ⊕ y.");
 }
 
 }  // namespace

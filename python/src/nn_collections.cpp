@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "objects.hpp"
+
 using st::nn::Module;
 using st::nn::Parameter;
 
@@ -39,10 +41,10 @@ class Search {
       int left = kLooked;
       const char* found = left_out(value, left);
       if (found == nullptr) continue;
-      const auto type = nb::cast<std::string>(nb::str(object.type().attr("__name__")));
+      const auto type = class_name(object);
       const std::string message =
           st::text("attribute '", nb::cast<std::string>(nb::str(name)), "': got a ",
-                   nb::cast<std::string>(nb::str(value.type().attr("__name__"))), " with ", found,
+                   class_name(value), " with ", found,
                    " that would be neither trained nor saved, expected nn.ModuleList "
                    "or an attribute for each");
       // Who trains and saves such parts by hand may go on.

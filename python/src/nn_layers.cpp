@@ -1,7 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/nn/activation.hpp>
@@ -16,7 +12,6 @@
 #include "numpy_calls.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::nn::Module;
 using st::nn::ModulePtr;
 
@@ -76,14 +71,9 @@ template <class List>
 nb::object item(const List& list, nb::handle key) {
   const auto layers = modules_in(list);
   if (!PySlice_Check(key.ptr())) return nb::cast(layers[place_of(list, key)]);
-  Py_ssize_t start = 0;
-  Py_ssize_t stop = 0;
-  Py_ssize_t step = 0;
-  if (PySlice_Unpack(key.ptr(), &start, &stop, &step) != 0) nb::raise_python_error();
-  const auto length = static_cast<Py_ssize_t>(layers.size());
-  const Py_ssize_t count = PySlice_AdjustIndices(length, &start, &stop, step);
+  const auto [start, stop, step, count] = nb::borrow<nb::slice>(key).compute(layers.size());
   auto part = std::make_shared<List>();
-  for (Py_ssize_t i = 0; i < count; ++i) {
+  for (Py_ssize_t i = 0; std::cmp_less(i, count); ++i) {
     part->append(layers[static_cast<std::size_t>(start + i * step)]);
   }
   return nb::cast(part);
@@ -130,9 +120,7 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
           },
           "key"_a, "layer"_a)
       .def("__iter__", [](const List& list) -> nb::typed<nb::iterator, Module> {
-        nb::list layers;
-        for (const auto& layer : modules_in(list)) layers.append(layer);
-        return nb::iter(layers);
+        return nb::iter(nb::cast(modules_in(list)));
       });
 }
 

@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <optional>
 #include <spiraltorch/nn/hyperbolic_loss.hpp>
 #include <spiraltorch/nn/loss.hpp>
@@ -12,7 +7,6 @@
 #include "nn.hpp"
 #include "train_rows.hpp"
 
-using namespace nb::literals;
 using st::nn::Loss;
 
 namespace {

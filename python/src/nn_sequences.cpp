@@ -1,14 +1,9 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/nn/transformer.hpp>
 #include <vector>
 
 #include "nn.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 using st::nn::Module;
 using st::nn::ModulePtr;

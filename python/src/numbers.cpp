@@ -1,5 +1,4 @@
 #include <nanobind/stl/complex.h>
-#include <nanobind/stl/string.h>
 
 #include <cmath>
 #include <complex>

@@ -16,13 +16,24 @@
   st::fail(st::Errc::dtype, op, st::text("elements: got ", got, ", expected real numbers"));
 }
 
-[[noreturn]] inline void fail_type(const char* op, nb::handle object, const char* expected) {
+[[noreturn]] inline void fail_type(const char* op, nb::handle object, const char* expected,
+                                   const char* what = "argument") {
   throw nb::type_error(
-      st::text("[", op, "] argument: got ", class_name(object), ", expected ", expected).c_str());
+      st::text("[", op, "] ", what, ": got ", class_name(object), ", expected ", expected).c_str());
 }
 
 /// Whether it is a list of something, and no text.
 [[nodiscard]] inline bool is_sequence(nb::handle object) {
   return PySequence_Check(object.ptr()) != 0 && !PyUnicode_Check(object.ptr()) &&
          !PyBytes_Check(object.ptr()) && !PyDict_Check(object.ptr());
+}
+
+/// The UTF-8 of a str; `what` names it in the error for a lone surrogate.
+[[nodiscard]] inline std::string utf8_bytes(const char* op, const char* what, nb::handle text) {
+  Py_ssize_t size = 0;
+  const char* bytes = PyUnicode_AsUTF8AndSize(text.ptr(), &size);
+  if (bytes != nullptr) return {bytes, static_cast<std::size_t>(size)};
+  PyErr_Clear();
+  st::fail(st::Errc::invalid_value, op,
+           st::text(what, ": got invalid Unicode (a lone surrogate), expected code points"));
 }

@@ -1,5 +1,3 @@
-#include <nanobind/stl/string.h>
-
 #include <exception>
 #include <memory>
 #include <optional>

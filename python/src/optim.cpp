@@ -1,10 +1,6 @@
 #include "optim.hpp"
 
 #include <nanobind/stl/map.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
 #include <nanobind/trampoline.h>
 
 #include <algorithm>
@@ -19,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-using namespace nb::literals;
 using st::nn::Parameter;
 using st::optim::Optimizer;
 using st::optim::ParamGroup;
@@ -208,10 +203,7 @@ nb::typed<nb::list, GroupView> groups(const std::shared_ptr<Optimizer>& optimize
 }
 
 AnyDict state_of(const Optimizer& optimizer) {
-  const auto state = [&] {
-    const Unlock unlock;
-    return optimizer.state();
-  }();
+  const auto state = unlocked([&] { return optimizer.state(); });
   nb::dict out;
   out["step"] = state.step;
   out["learning_rates"] = nb::cast(state.learning_rates);

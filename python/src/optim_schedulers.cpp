@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -13,7 +8,6 @@
 #include "dataset.hpp"
 #include "optim.hpp"
 
-using namespace nb::literals;
 using st::optim::Interval;
 using st::optim::Optimizer;
 using st::optim::Scheduler;

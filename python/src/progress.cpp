@@ -1,6 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string_view.h>
-
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -11,7 +8,6 @@
 
 #include "arrays.hpp"
 
-using namespace nb::literals;
 using st::CallProgress;
 
 namespace {

@@ -1,11 +1,5 @@
 #include "rank.hpp"
 
-#include <nanobind/stl/array.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
-
 #include <algorithm>
 #include <memory>
 #include <spiraltorch/base/error.hpp>
@@ -16,21 +10,11 @@
 #include <utility>
 #include <vector>
 
-using namespace nb::literals;
+#include "objects.hpp"
+
 using st::Tensor;
 
 namespace {
-
-std::string class_name(nb::handle object) {
-  return nb::cast<std::string>(
-      nb::handle(reinterpret_cast<PyObject*>(Py_TYPE(object.ptr()))).attr("__name__"));
-}
-
-[[noreturn]] void fail_type(const char* op, const char* what, nb::handle got,
-                            const char* expected) {
-  throw nb::type_error(
-      st::text("[", op, "] ", what, ": got ", class_name(got), ", expected ", expected).c_str());
-}
 
 // A tensor of float32, or an array; other tensors are `dtype`, other objects a TypeError.
 Tensor tensor_of(const char* op, nb::handle object) {
@@ -42,11 +26,11 @@ Tensor tensor_of(const char* op, nb::handle object) {
              st::text("tensor: got ", class_name(object), ", expected a float32 Tensor"));
   }
   if (auto array = try_tensor_like(object)) return *std::move(array);
-  fail_type(op, "tensor", object, "a Tensor or an array");
+  fail_type(op, object, "a Tensor or an array", "tensor");
 }
 
 st::RankKind kind_of(const char* op, nb::handle kind) {
-  if (!PyUnicode_Check(kind.ptr())) fail_type(op, "kind", kind, "a string");
+  if (!PyUnicode_Check(kind.ptr())) fail_type(op, kind, "a string", "kind");
   return st::parse_rank_kind(op, nb::cast<std::string>(kind));
 }
 
@@ -61,11 +45,11 @@ st::RankOptions options_of(const char* op, const Options& o) {
   out.sorted = o.sorted;
   out.nan = st::parse_nan_policy(op, o.nan);
   if (!o.device.is_none()) {
-    if (!PyUnicode_Check(o.device.ptr())) fail_type(op, "device", o.device, "a string");
+    if (!PyUnicode_Check(o.device.ptr())) fail_type(op, o.device, "a string", "device");
     out.device = nb::cast<std::string>(o.device);
   }
   if (!o.plan.is_none()) {
-    if (!nb::isinstance<PyRankPlan>(o.plan)) fail_type(op, "plan", o.plan, "a RankPlan");
+    if (!nb::isinstance<PyRankPlan>(o.plan)) fail_type(op, o.plan, "a RankPlan", "plan");
     out.plan = nb::cast<const PyRankPlan&>(o.plan).plan;
   }
   return out;
@@ -144,10 +128,7 @@ void bind_selection(nb::module_& m) {
         const Tensor x = tensor_of("compact_range", tensor);
         const double lo = number("compact_range", low);
         const double hi = number("compact_range", high);
-        st::CompactResult out = [&] {
-          const Unlock unlock;
-          return st::compact_range(x, lo, hi);
-        }();
+        st::CompactResult out = unlocked([&] { return st::compact_range(x, lo, hi); });
         return nb::make_tuple(std::move(out.values), std::move(out.indices), std::move(out.counts));
       },
       "tensor"_a, "low"_a, "high"_a,
@@ -160,10 +141,7 @@ void bind_selection(nb::module_& m) {
         const Tensor g = tensor_of("band_split", gradient);
         const std::int64_t a = integer("band_split", "above", above);
         const std::int64_t b = integer("band_split", "beneath", beneath);
-        const st::BandSplit split = [&] {
-          const Unlock unlock;
-          return st::band_split(g, a, b, tolerance);
-        }();
+        const st::BandSplit split = unlocked([&] { return st::band_split(g, a, b, tolerance); });
         std::string bands;
         for (const st::Band band : split.bands) bands += "AHB"[static_cast<std::size_t>(band)];
         return nb::make_tuple(bands, nb::make_tuple(split.sums[0], split.sums[1], split.sums[2]));
@@ -195,7 +173,7 @@ std::optional<char> character(const char* op, const char* what,
 }
 
 std::int64_t integer(const char* op, const char* what, nb::handle object) {
-  if (PyIndex_Check(object.ptr()) == 0) fail_type(op, what, object, "an integer");
+  if (PyIndex_Check(object.ptr()) == 0) fail_type(op, object, "an integer", what);
   const nb::object number = nb::steal(PyNumber_Index(object.ptr()));
   if (!number.is_valid()) nb::raise_python_error();
   int overflow = 0;

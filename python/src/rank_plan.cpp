@@ -1,9 +1,3 @@
-#include <nanobind/stl/array.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
-
 #include <array>
 #include <functional>
 #include <new>
@@ -12,8 +6,6 @@
 #include <string>
 
 #include "rank.hpp"
-
-using namespace nb::literals;
 
 namespace {
 

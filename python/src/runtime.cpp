@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -19,8 +14,6 @@
 
 #include "bind.hpp"
 #include "rank.hpp"
-
-using namespace nb::literals;
 
 namespace {
 

@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <cstddef>
 #include <span>
 #include <spiraltorch/base/error.hpp>
@@ -15,8 +10,8 @@
 #include "hierarchy_edges.hpp"
 #include "masks.hpp"
 #include "point_rows.hpp"
+#include "stored.hpp"
 
-using namespace nb::literals;
 using st::search::Among;
 using st::search::Index;
 
@@ -138,30 +133,13 @@ Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Po
 }
 
 void bind_files(nb::class_<Index>& c) {
-  c.def(
-      "save",
-      [](const Index& index, GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        index.save(file);
-      },
-      "path"_a, "safetensors with the points, their names and the tree.");
-  c.def_static(
-      "load",
-      [](GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        return Index::load(file);
-      },
-      "path"_a,
+  def_save(c, "safetensors with the points, their names and the tree.");
+  def_load(
+      c,
       "Maps what save wrote, or an embedding that was saved with index=True: processes share the "
       "memory.");
   c.def("__getstate__", [](const Index& index) {
-    std::vector<std::byte> bytes;
-    {
-      const Unlock unlock;
-      bytes = index.to_bytes();
-    }
+    const auto bytes = unlocked([&] { return index.to_bytes(); });
     return nb::bytes(bytes.data(), bytes.size());
   });
   c.def("__setstate__", [](Index& self, const nb::bytes& state) {

@@ -1,8 +1,4 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
 #include <nanobind/stl/unique_ptr.h>
-#include <nanobind/stl/vector.h>
 
 #include <memory>
 #include <spiraltorch/base/error.hpp>
@@ -14,7 +10,6 @@
 #include "rank.hpp"
 #include "train.hpp"
 
-using namespace nb::literals;
 using st::SpiralSession;
 using st::Tensor;
 using Builder = st::SpiralSessionBuilder;
@@ -180,10 +175,7 @@ void bind_session(nb::module_& m) {
   c.def(
       "device_caps",
       [](const SpiralSession& s) -> AnyDict {
-        return caps_dict([&] {
-          const Unlock unlock;
-          return s.device_caps();
-        }());
+        return caps_dict(unlocked([&] { return s.device_caps(); }));
       },
       "The properties of the device in use, as describe_device returns them.");
   c.def(

@@ -1,11 +1,3 @@
-#include <nanobind/stl/array.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/tuple.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/nn/zspace_projector.hpp>
 #include <spiraltorch/sot/plan.hpp>
 #include <string>
@@ -15,7 +7,6 @@
 #include "drawing.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::MacroSummary;
 using st::SoT3DPlan;
 using st::SoT3DStep;

@@ -1,7 +1,5 @@
 #include "table_rows.hpp"
 
-#include <nanobind/stl/string.h>
-
 #include <cmath>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
@@ -13,6 +11,7 @@
 
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "objects.hpp"
 
 using st::dataset::ColumnBatch;
 using Texts = std::vector<std::string>;
@@ -24,12 +23,7 @@ constexpr std::size_t kBetweenSignals = 65536;  // cells
 std::string utf8_of(const char* op, nb::handle value) {
   const nb::object text =
       PyUnicode_Check(value.ptr()) ? nb::borrow(value) : nb::object(nb::str(value));
-  Py_ssize_t size = 0;
-  const char* bytes = PyUnicode_AsUTF8AndSize(text.ptr(), &size);
-  if (bytes != nullptr) return {bytes, static_cast<std::size_t>(size)};
-  PyErr_Clear();
-  st::fail(st::Errc::invalid_value, op,
-           "rows: got invalid Unicode (a lone surrogate), expected code points");
+  return utf8_bytes(op, "rows", text);
 }
 
 struct TypedCell {

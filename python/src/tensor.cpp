@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <cmath>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -19,7 +14,6 @@
 #include "numpy_calls.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 
 namespace {
@@ -40,7 +34,7 @@ void construct(NewTensor self, std::int64_t rows, std::int64_t cols, GivenNumber
   new (self.place) Tensor(rows, cols, std::span<const double>(values), options);
 }
 
-Tensor imported(nb::handle object, nb::handle copy, bool requires_grad,
+Tensor imported(GivenArray object, Given<"bool"> copy, bool requires_grad,
                 const std::optional<std::string>& device) {
   Tensor out = import_array(object, copy_policy(copy));
   out = out.to(tensor_options(requires_grad, device).device);
@@ -77,6 +71,19 @@ std::vector<std::vector<double>> rows_of(nb::handle rows) {
   return out;
 }
 
+// A static function that makes a tensor of `Arguments`, which have `names`, and of the options.
+template <auto make, class... Arguments>
+void def_factory(nb::class_<Tensor>& c, const char* name, const char* doc, const auto&... names) {
+  c.def_static(
+      name,
+      [](Arguments... arguments, bool requires_grad, const std::optional<std::string>& device) {
+        const auto options = tensor_options(requires_grad, device);
+        const Unlock unlock;
+        return make(arguments..., options);
+      },
+      names..., nb::kw_only(), "requires_grad"_a = false, "device"_a = nb::none(), doc);
+}
+
 void bind_constructors(nb::class_<Tensor>& c) {
   c.def("__init__", construct, "rows"_a, "cols"_a, "data"_a = nb::none(), nb::kw_only(),
         "requires_grad"_a = false, "device"_a = nb::none(),
@@ -84,64 +91,19 @@ void bind_constructors(nb::class_<Tensor>& c) {
   c.def("__init__", construct_from, "data"_a, nb::kw_only(), "copy"_a = nb::none(),
         "requires_grad"_a = false, "device"_a = nb::none(),
         "An array or a list of rows, as from_array has it.");
-  c.def_static(
-      "zeros",
-      [](std::int64_t r, std::int64_t k, bool g, const std::optional<std::string>& d) {
-        const auto options = tensor_options(g, d);
-        const Unlock unlock;
-        return Tensor::zeros(r, k, options);
-      },
-      "rows"_a, "cols"_a, nb::kw_only(), "requires_grad"_a = false, "device"_a = nb::none(),
-      "Zeros.");
-  c.def_static(
-      "ones",
-      [](std::int64_t r, std::int64_t k, bool g, const std::optional<std::string>& d) {
-        const auto options = tensor_options(g, d);
-        const Unlock unlock;
-        return Tensor::ones(r, k, options);
-      },
-      "rows"_a, "cols"_a, nb::kw_only(), "requires_grad"_a = false, "device"_a = nb::none(),
-      "Ones.");
-  c.def_static(
-      "full",
-      [](std::int64_t r, std::int64_t k, double v, bool g, const std::optional<std::string>& d) {
-        const auto options = tensor_options(g, d);
-        const Unlock unlock;
-        return Tensor::full(r, k, v, options);
-      },
-      "rows"_a, "cols"_a, "value"_a, nb::kw_only(), "requires_grad"_a = false,
-      "device"_a = nb::none(), "One value everywhere.");
-  c.def_static(
-      "eye",
-      [](std::int64_t n, std::optional<std::int64_t> k, bool g,
-         const std::optional<std::string>& d) {
-        const auto options = tensor_options(g, d);
-        const Unlock unlock;
-        return Tensor::eye(n, k, options);
-      },
-      "n"_a, "cols"_a = nb::none(), nb::kw_only(), "requires_grad"_a = false,
-      "device"_a = nb::none(), "Ones on the diagonal of an (n, cols) tensor; cols defaults to n.");
-  c.def_static(
-      "rand",
-      [](std::int64_t r, std::int64_t k, std::optional<std::uint64_t> s, bool g,
-         const std::optional<std::string>& d) {
-        const auto options = tensor_options(g, d);
-        const Unlock unlock;
-        return Tensor::rand(r, k, s, options);
-      },
-      "rows"_a, "cols"_a, "seed"_a = nb::none(), nb::kw_only(), "requires_grad"_a = false,
-      "device"_a = nb::none(),
-      "Uniform on [0, 1); without a seed from the process-wide generator.");
-  c.def_static(
-      "randn",
-      [](std::int64_t r, std::int64_t k, std::optional<std::uint64_t> s, bool g,
-         const std::optional<std::string>& d) {
-        const auto options = tensor_options(g, d);
-        const Unlock unlock;
-        return Tensor::randn(r, k, s, options);
-      },
-      "rows"_a, "cols"_a, "seed"_a = nb::none(), nb::kw_only(), "requires_grad"_a = false,
-      "device"_a = nb::none(), "Standard normal; without a seed from the process-wide generator.");
+  def_factory<&Tensor::zeros, std::int64_t, std::int64_t>(c, "zeros", "Zeros.", "rows"_a, "cols"_a);
+  def_factory<&Tensor::ones, std::int64_t, std::int64_t>(c, "ones", "Ones.", "rows"_a, "cols"_a);
+  def_factory<&Tensor::full, std::int64_t, std::int64_t, double>(c, "full", "One value everywhere.",
+                                                                 "rows"_a, "cols"_a, "value"_a);
+  def_factory<&Tensor::eye, std::int64_t, std::optional<std::int64_t>>(
+      c, "eye", "Ones on the diagonal of an (n, cols) tensor; cols defaults to n.", "n"_a,
+      "cols"_a = nb::none());
+  def_factory<&Tensor::rand, std::int64_t, std::int64_t, std::optional<std::uint64_t>>(
+      c, "rand", "Uniform on [0, 1); without a seed from the process-wide generator.", "rows"_a,
+      "cols"_a, "seed"_a = nb::none());
+  def_factory<&Tensor::randn, std::int64_t, std::int64_t, std::optional<std::uint64_t>>(
+      c, "randn", "Standard normal; without a seed from the process-wide generator.", "rows"_a,
+      "cols"_a, "seed"_a = nb::none());
   c.def_static(
       "from_rows",
       [](Given<"spiraltorch.typing.Rows"> rows, bool g, const std::optional<std::string>& d) {
@@ -150,12 +112,8 @@ void bind_constructors(nb::class_<Tensor>& c) {
       "rows"_a, nb::kw_only(), "requires_grad"_a = false, "device"_a = nb::none(),
       "A sequence of equally long sequences of numbers.");
   c.def_static(
-      "from_array",
-      [](GivenArray object, Given<"bool"> copy, bool g, const std::optional<std::string>& d) {
-        return imported(object, copy, g, d);
-      },
-      "obj"_a, "copy"_a = nb::none(), nb::kw_only(), "requires_grad"_a = false,
-      "device"_a = nb::none(),
+      "from_array", imported, "obj"_a, "copy"_a = nb::none(), nb::kw_only(),
+      "requires_grad"_a = false, "device"_a = nb::none(),
       "An array by DLPack, array interface or buffer protocol, or a sequence. Aligned, "
       "C-contiguous, writable float32 is shared; copy=True always copies, copy=False never.");
   c.def_static(
@@ -311,10 +269,7 @@ nb::object binary(const Tensor& self, nb::handle other, F f, const char* reflect
     operand = try_any_operand(other, self);
   }
   if (!operand) return not_implemented();
-  auto out = [&] {
-    const Unlock unlock;
-    return f(self, *operand);
-  }();
+  auto out = unlocked([&] { return f(self, *operand); });
   return nb::cast(std::move(out));
 }
 

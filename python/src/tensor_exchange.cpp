@@ -1,7 +1,3 @@
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/tuple.h>
-
 #include <cstring>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
@@ -14,9 +10,9 @@
 #include "arrays.hpp"
 #include "buffer.hpp"
 #include "numpy_calls.hpp"
+#include "stored.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 
 namespace {
@@ -25,13 +21,6 @@ constexpr int kHostDevice = 1;  // DLPack's number
 
 // Tracked tensors, and storage that a live graph will read, are shared read-only.
 bool is_frozen(const Tensor& t) { return t.requires_grad() || t.is_kept_by_graph(); }
-
-float* host_data(const Tensor& t) {
-  void* data = st::host_view(*t.buffer());
-  st::require(data != nullptr, st::Errc::device, "exchange",
-              "the tensor is on a GPU: copy it to the host with tolist() or data()");
-  return static_cast<float*>(data);
-}
 
 // What a consumer holds. Graphs keep copies of what it may write.
 struct Export {
@@ -57,10 +46,6 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
   return export_buffer(self, view, flags, Export(t, !frozen),
                        {data, t.rows(), t.cols(), sizeof(float), format, frozen});
 }
-
-PyType_Slot slots[] = {{Py_bf_getbuffer, reinterpret_cast<void*>(get_buffer)},
-                       {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<Export>)},
-                       {0, nullptr}};
 
 // For one consumer, who renames it; whoever holds the last one else gives the tensor back.
 template <class Managed>
@@ -94,13 +79,7 @@ nb::object to_dlpack(const Tensor& t, nb::kwargs options) {
 AnyDict array_interface(const Tensor& t) {
   // Nothing tells when its consumer lets go.
   if (!is_frozen(t)) st::detail::add_outside_writer(t);
-  nb::dict d;
-  d["shape"] = nb::make_tuple(t.rows(), t.cols());
-  d["typestr"] = "<f4";
-  d["data"] = nb::make_tuple(reinterpret_cast<std::uintptr_t>(host_data(t)), is_frozen(t));
-  d["strides"] = nb::none();
-  d["version"] = 3;
-  return d;
+  return interface_of(*t.buffer(), t.shape(), "<f4", is_frozen(t));
 }
 
 // Pickled: shape, little-endian float32 bytes and, for leaves, requires_grad.
@@ -127,12 +106,12 @@ void set_state(NewTensor self, const State& state) {
 
 }  // namespace
 
-nb::type_slots tensor_slots() { return nb::type_slots(slots); }
+nb::type_slots tensor_slots() { return nb::type_slots(buffer_slots<Export, get_buffer>); }
 
 void bind_tensor_exchange(nb::class_<Tensor>& c) {
   c.def("__dlpack__", to_dlpack, nb::sig(kToDLPack));
   c.def("__dlpack_device__", [](const Tensor& t) {
-    (void)host_data(t);
+    (void)host_memory(*t.buffer());
     return std::pair(kHostDevice, 0);
   });
   c.def_prop_ro("__array_interface__", array_interface);
@@ -144,24 +123,12 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
   def_array(c, "Float32Array",
             "A NumPy array that shares the memory, read-only if the tensor is tracked; a copy if "
             "it is on a GPU.");
-  c.def(
-      "save",
-      [](const Tensor& t, GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        t.save(file);
-      },
-      "path"_a,
+  def_save(
+      c,
       "Writes a safetensors file that holds the elements as 'tensor', replaced whole or not at "
       "all.");
-  c.def_static(
-      "load",
-      [](GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        return Tensor::load(file);
-      },
-      "path"_a,
+  def_load(
+      c,
       "The tensor of such a file, or of any that holds one matrix; other number types are rounded "
       "to float32.");
   c.def("__getstate__", get_state);

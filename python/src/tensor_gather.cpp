@@ -8,7 +8,6 @@
 #include "rank.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::IndexTensor;
 using st::Tensor;
 

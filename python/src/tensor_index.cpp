@@ -1,5 +1,3 @@
-#include <nanobind/stl/optional.h>
-
 #include <limits>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -14,7 +12,6 @@
 #include "masks.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::IndexTensor;
 using st::Tensor;
 
@@ -160,10 +157,7 @@ void assign(Tensor& t, const ListKey& key, const Tensor& given) {
 nb::object get(const Tensor& t, nb::handle key) {
   if (has_list(key)) {
     const ListKey list = read_list_key(key, t.shape());
-    auto out = [&] {
-      const Unlock unlock;
-      return select(t, list);
-    }();
+    auto out = unlocked([&] { return select(t, list); });
     return nb::cast(std::move(out));
   }
   const auto [rows, cols] = read_key(key, t.shape());

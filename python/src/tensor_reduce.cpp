@@ -1,5 +1,3 @@
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/reduce.hpp>
@@ -10,7 +8,6 @@
 #include "numpy_calls.hpp"
 #include "tensor_parts.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 
 namespace {

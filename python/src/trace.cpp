@@ -1,9 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/nn/module.hpp>
 #include <spiraltorch/sot/plan.hpp>
 #include <spiraltorch/zspace/differential_trace.hpp>
@@ -11,7 +5,6 @@
 #include "arrays.hpp"
 #include "spiraltorch/base/text.hpp"
 
-using namespace nb::literals;
 using st::DifferentialResonance;
 using st::Tensor;
 using Trace = st::SpiralDifferentialTrace;

@@ -1,9 +1,5 @@
 #include "train.hpp"
 
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <string>
 
@@ -12,7 +8,6 @@
 #include "metrics.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::EpochStats;
 using st::EvalStats;
 using st::ModuleTrainer;

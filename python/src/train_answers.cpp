@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <span>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -16,11 +11,11 @@
 
 #include "arrays.hpp"
 #include "dataset.hpp"
+#include "drawing.hpp"
 #include "lists.hpp"
 #include "train.hpp"
 #include "train_rows.hpp"
 
-using namespace nb::literals;
 using st::ConfusionMatrix;
 using st::LearningCurve;
 using st::ModuleTrainer;
@@ -46,10 +41,7 @@ st::Scores scores_of(const std::string& name) {
 // (label, probability) pairs; without names the class' number is the label.
 Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& prediction,
                                                          std::int64_t count) {
-  const auto all = [&] {
-    const Unlock unlock;
-    return prediction.top(count);
-  }();
+  const auto all = unlocked([&] { return prediction.top(count); });
   nb::list out;
   for (const auto& row : all) {
     nb::list choices;
@@ -174,9 +166,10 @@ ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets) {
 }
 
 void bind_confusion(nb::module_& m) {
-  nb::class_<ConfusionMatrix>(m, "ConfusionMatrix",
-                              "How many rows of each class were taken for which.")
-      .def_prop_ro("names", &ConfusionMatrix::names, "Of the classes.")
+  nb::class_<ConfusionMatrix> c(m, "ConfusionMatrix",
+                                "How many rows of each class were taken for which.");
+  def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
+  c.def_prop_ro("names", &ConfusionMatrix::names, "Of the classes.")
       .def_prop_ro("rows", &ConfusionMatrix::rows, "How many rows were compared.")
       .def_prop_ro("counts", &ConfusionMatrix::counts, "`counts[true class][predicted class]`.")
       .def_prop_ro("weighted", &ConfusionMatrix::weighted,
@@ -202,11 +195,7 @@ void bind_confusion(nb::module_& m) {
             return out;
           },
           "count"_a = 10, "(truth, taken for, rows) of different classes, most rows first.")
-      .def("svg", &ConfusionMatrix::svg, "The plot as SVG.")
-      .def(
-          "view", [](const ConfusionMatrix& matrix, GivenPath path) { matrix.view(path_of(path)); },
-          "path"_a, "Writes it as an SVG file.")
-      .def("_repr_svg_", &ConfusionMatrix::svg)
+
       .def("__str__", &ConfusionMatrix::text)
       .def("__repr__", &ConfusionMatrix::text);
   m.def("confusion_matrix", confusion, "prediction"_a, "targets"_a,
@@ -215,9 +204,10 @@ void bind_confusion(nb::module_& m) {
 }
 
 void bind_curve(nb::module_& m) {
-  nb::class_<LearningCurve>(m, "LearningCurve",
-                            "How the loss and each metric of a fit went, the best epoch marked.")
-      .def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The marked one, or None.")
+  nb::class_<LearningCurve> c(m, "LearningCurve",
+                              "How the loss and each metric of a fit went, the best epoch marked.");
+  def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
+  c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The marked one, or None.")
       .def_prop_ro(
           "series",
           [](const LearningCurve& curve) -> Result<"dict[str, tuple[list[float], list[float]]]"> {
@@ -228,11 +218,7 @@ void bind_curve(nb::module_& m) {
             return out;
           },
           "(training, validation) by name, a number an epoch; NaN where there is none.")
-      .def("svg", &LearningCurve::svg, "The plot as SVG.")
-      .def(
-          "view", [](const LearningCurve& curve, GivenPath path) { curve.view(path_of(path)); },
-          "path"_a, "Writes it as an SVG file.")
-      .def("_repr_svg_", &LearningCurve::svg)
+
       .def("__str__", &LearningCurve::text)
       .def("__repr__", &LearningCurve::text);
   m.def("learning_curve", st::learning_curve, "history"_a, "The learning curve of a fit.");

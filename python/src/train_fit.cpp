@@ -1,9 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <algorithm>
 #include <iterator>
 #include <memory>
@@ -19,7 +13,6 @@
 #include "rank.hpp"
 #include "train.hpp"
 
-using namespace nb::literals;
 using st::FitState;
 using st::History;
 using st::ModuleTrainer;

@@ -1,14 +1,9 @@
-#include <nanobind/stl/array.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-
 #include <string>
 
 #include "arrays.hpp"
 #include "rank.hpp"
 #include "train.hpp"
 
-using namespace nb::literals;
 using st::BandEnergy;
 using st::RoundtableSchedule;
 using st::Tensor;
@@ -107,10 +102,7 @@ void bind_roundtable(nb::module_& m) {
       "split",
       [](const RoundtableSchedule& s,
          const Tensor& gradient) -> nb::typed<nb::tuple, Tensor, Tensor, Tensor> {
-        const auto parts = [&] {
-          const Unlock unlock;
-          return s.split(gradient);
-        }();
+        const auto parts = unlocked([&] { return s.split(gradient); });
         return nb::make_tuple(parts[0], parts[1], parts[2]);
       },
       "gradient"_a, "(above, here, beneath) of the gradient's shape; they add up to it exactly.");

@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/train/fit_table.hpp>
@@ -20,7 +15,6 @@
 #include "train.hpp"
 #include "train_rows.hpp"
 
-using namespace nb::literals;
 using st::FitTableOptions;
 using st::Prediction;
 using st::TableFit;

@@ -1,12 +1,8 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/geometry/wrapped_normal.hpp>
 
 #include "geometry_parts.hpp"
 #include "scalars.hpp"
 
-using namespace nb::literals;
 using st::PoincareBall;
 using st::Tensor;
 using st::WrappedNormal;

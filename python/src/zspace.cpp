@@ -1,11 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/tuple.h>
-#include <nanobind/stl/variant.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/zspace/hypergrad.hpp>
@@ -14,8 +6,8 @@
 
 #include "arrays.hpp"
 #include "drawing.hpp"
+#include "objects.hpp"
 
-using namespace nb::literals;
 using st::Tensor;
 
 namespace {
@@ -25,14 +17,7 @@ std::string utf8(const char* op, nb::handle text) {
   if (!PyUnicode_Check(text.ptr())) {
     throw nb::type_error(st::text("[", op, "] text: expected a str").c_str());
   }
-  Py_ssize_t size = 0;
-  const char* bytes = PyUnicode_AsUTF8AndSize(text.ptr(), &size);
-  if (bytes == nullptr) {
-    PyErr_Clear();
-    st::fail(st::Errc::invalid_value, op,
-             "text: got invalid Unicode (a lone surrogate), expected code points");
-  }
-  return {bytes, static_cast<std::size_t>(size)};
+  return utf8_bytes(op, "text", text);
 }
 
 void bind_topos(nb::module_& m) {
