@@ -1,17 +1,9 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/shared_ptr.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
-
 #include <spiraltorch/nn/embedding.hpp>
 
 #include "arrays.hpp"
 #include "embed.hpp"
 #include "node_arguments.hpp"
 
-using namespace nb::literals;
 using st::HierarchyEmbedding;
 
 namespace {

@@ -8,19 +8,14 @@
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/norm.cpp"
 #include "hwy/foreach_target.h"
-// Highway's header follows foreach_target, which sets its target.
+// Highway's headers follow foreach_target, which sets their target.
+#include "backend/cpu/simd/ball_block-inl.hpp"
 #include "hwy/highway.h"
 
 HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-namespace hn = hwy::HWY_NAMESPACE;
-#if HWY_TARGET == HWY_SCALAR
-using Wide = hn::ScalableTag<double>;
-#else
-using Wide = hn::Repartition<double, hn::ScalableTag<float>>;
-#endif
 using One = hn::CappedTag<double, 1>;
 
 // Calls f(d, i) for whole vectors, then for single elements.
@@ -113,16 +108,6 @@ const NormTable kNorm{moments, apply, gradient, add_affine};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 
-#if HWY_ONCE
-namespace spiraltorch::cpu {
-
-const NormTable& norm_table() {
-  static const SimdVersion<NormTable> kVersions[] = {
 #define SPIRALTORCH_SIMD_TABLE kNorm
-#include "backend/cpu/simd/versions.inc"
-  };
-  return pick_version<NormTable>(kVersions);
-}
-
-}  // namespace spiraltorch::cpu
-#endif
+#define SPIRALTORCH_SIMD_GETTER norm_table
+#include "backend/cpu/simd/getter.inc"
