@@ -22,6 +22,7 @@ using GivenTextList = Given<"collections.abc.Iterable[str] | str">;
 using GivenPairs = Given<
     "collections.abc.Mapping[typing.Any, typing.Any] | collections.abc.Iterable[typing.Any] | "
     "spiraltorch.typing.AnyPath | None">;
+using MappingItems = Result<"collections.abc.ItemsView[str, list[tuple[str, float]]]">;
 
 nb::object semantic_module() { return nb::module_::import_("spiraltorch.semantic"); }
 
@@ -35,12 +36,10 @@ std::string download(const std::string& name, const std::string& revision,
 }
 
 std::vector<std::string> texts_in(const char* op, nb::handle texts) {
+  st::require(!nb::hasattr(texts, "columns"), st::Errc::dtype, op,
+              "got a table: pass the column that has the texts");
   std::vector<std::string> out;
-  for (const char* method : {"to_list", "to_pylist"}) {
-    if (nb::hasattr(texts, method)) return texts_in(op, texts.attr(method)());
-  }
-  for (const nb::handle one :
-       nb::isinstance<nb::str>(texts) ? nb::list(nb::make_tuple(texts)) : nb::list(texts)) {
+  for (const nb::handle one : elements_of(texts)) {
     if (nb::try_cast(one, out.emplace_back())) continue;
     st::fail(nb::isinstance<nb::str>(one) ? st::Errc::invalid_value : st::Errc::dtype, op,
              st::text("text ", out.size() - 1, " is not a string of valid Unicode"));
@@ -68,19 +67,31 @@ AnyResult rankings(const SemanticIndex& index, GivenTextList texts, std::int64_t
   return {nb::isinstance<nb::str>(texts) ? nb::object(out[0]) : nb::object(out)};
 }
 
+bool is_path(nb::handle given) {
+  return nb::isinstance<nb::str>(given) || nb::hasattr(given, "__fspath__");
+}
+
 SemanticIndex index_like(const SemanticIndex& index, nb::handle other) {
   if (nb::isinstance<SemanticIndex>(other)) return nb::cast<SemanticIndex>(other);
+  if (is_path(other) && SemanticIndex::is_saved(path_of(other))) {
+    return unlocked(
+        [&, file = path_of(other)] { return SemanticIndex::load(file, index.encoder()); });
+  }
   return unlocked([&, h = hierarchy_in(other)] { return SemanticIndex(*h, index.encoder()); });
 }
 
 st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const SemanticIndex& target) {
   st::NodePairs out;
   if (given.is_none()) return out;
-  if (nb::isinstance<nb::str>(given) || nb::hasattr(given, "__fspath__")) {
+  if (is_path(given)) {
     return HierarchyMapping::read_pairs(path_of(given), source.hierarchy(), target.hierarchy());
   }
-  for (const nb::handle pair :
-       nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given)) {
+  nb::object pairs = nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given);
+  if (nb::hasattr(given, "columns")) {
+    pairs = nb::module_::import_("builtins")
+                .attr("zip")(elements_of(given["source"]), elements_of(given["target"]));
+  }
+  for (const nb::handle pair : pairs) {
     const auto names = names_in("match", pair);
     st::require(names.size() == 2, st::Errc::invalid_value, "match",
                 "confirmed must be a dict, pairs of a node and its counterpart, or a file");
@@ -122,8 +133,7 @@ void bind_sentence_encoder(nb::module_& m) {
   nb::class_<SentenceEncoder, st::TextEncoder>(
       m, "SentenceEncoder",
       "A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece vocabulary. "
-      "It "
-      "takes a folder, or a name that is downloaded once through huggingface_hub.")
+      "It takes a folder, or a name that is downloaded once through huggingface_hub.")
       .def(
           "__init__",
           [](SentenceEncoder* self, GivenPath model, const std::optional<std::string>& device,
@@ -185,11 +195,23 @@ void bind_mapping(nb::module_& m) {
             return scored(mapping.target, mapping.matches[row]);
           },
           "node"_a)
+      .def(
+          "__contains__",
+          [](const HierarchyMapping& mapping, const NodeArgument& node) {
+            return mapping.source.contains(node.text("match"));
+          },
+          "node"_a)
       .def("__len__", [](const HierarchyMapping& mapping) { return mapping.matches.size(); })
       .def(
           "__iter__",
           [keys](const HierarchyMapping& mapping) { return NameIterator(nb::iter(keys(mapping))); })
       .def("keys", keys, "The nodes of the source hierarchy.")
+      .def(
+          "items",
+          [](nb::pointer_and_handle<HierarchyMapping> self) {
+            return MappingItems{nb::module_::import_("collections.abc").attr("ItemsView")(self.h)};
+          },
+          "Each node with its ranked counterparts.")
       .def(
           "write",
           [](const HierarchyMapping& mapping, GivenPath path,
@@ -198,8 +220,7 @@ void bind_mapping(nb::module_& m) {
           },
           "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
           "Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from "
-          "the "
-          "extension, which for SSSOM is .sssom.tsv.")
+          "the extension, which for SSSOM is .sssom.tsv.")
       .def("__repr__", [](const HierarchyMapping& mapping) {
         return st::text("HierarchyMapping(", mapping.source.size(), " nodes to ",
                         mapping.target.size(), ")");
@@ -261,8 +282,8 @@ void bind_tasks(nb::class_<SemanticIndex>& c) {
       },
       "other"_a, "k"_a = 1, "confirmed"_a = nb::none(),
       "For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, "
-      "pairs "
-      "or a file) are taken as given and guide their relatives. Scores are not probabilities.");
+      "pairs, or a file or DataFrame with the columns source and target) are taken as given and "
+      "guide their relatives. Scores are not probabilities.");
 }
 
 }  // namespace
@@ -285,10 +306,8 @@ void bind_semantic(nb::module_& m) {
   nb::class_<SemanticIndex> c(
       m, "SemanticIndex",
       "Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms "
-      "and "
-      "definitions. `encoder` is a SentenceEncoder, a model's name or folder, or True for the "
-      "default "
-      "model. Without one only spelling is compared: 'couch' does not find 'sofa'.");
+      "and definitions. `encoder` is a SentenceEncoder, a model's name or folder, or True for the "
+      "default model. Without one only spelling is compared: 'couch' does not find 'sofa'.");
   c.def(
       "__init__",
       [](SemanticIndex* self, GivenHierarchy hierarchy, GivenEncoder encoder) {

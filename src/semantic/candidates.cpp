@@ -103,9 +103,9 @@ class CandidateFinder::Query {
     if (tree_[0].children == 1) rough_[0] = kExcluded;  // the only root stays the only one
     out.candidates = best_positions(rough_, kCandidates);
     std::erase_if(out.candidates, [&](std::int32_t v) { return rough_[at(v)] == kExcluded; });
-    const std::int32_t parent = tree_[hidden_].parent;
-    out.parent_added = hidden_ > 0 && std::ranges::count(out.candidates, parent) == 0;
-    if (out.parent_added) out.candidates.back() = parent;
+    out.parent = tree_[hidden_].parent;
+    out.parent_added = hidden_ > 0 && std::ranges::count(out.candidates, out.parent) == 0;
+    if (out.parent_added) out.candidates.back() = out.parent;
     return out;
   }
 
@@ -244,17 +244,16 @@ Shortlists CandidateFinder::shortlists(const TextVectors& queries,
   return out;
 }
 
-void CandidateFinder::each_block(
-    const TextVectors& queries, std::span<const std::int32_t> hidden,
-    const std::function<void(std::int64_t, const Shortlists&)>& take) const {
+void CandidateFinder::each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
+                                 const std::function<void(const Shortlists&)>& take) const {
   const LongCall call("rank parents", queries.size());
   const std::int64_t block = block_rows(space_.tree.size());
   for (std::int64_t first = 0; first < queries.size(); first += block) {
     check_interrupt();
     std::vector<std::int32_t> rows(at(std::min(block, queries.size() - first)));
     std::iota(rows.begin(), rows.end(), static_cast<std::int32_t>(first));
-    take(first, shortlists(queries.select(rows),
-                           hidden.empty() ? hidden : hidden.subspan(at(first), rows.size())));
+    take(shortlists(queries.select(rows),
+                    hidden.empty() ? hidden : hidden.subspan(at(first), rows.size())));
     LongCall::step(std::ssize(rows));
   }
 }

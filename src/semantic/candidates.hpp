@@ -20,7 +20,8 @@ struct Shortlists {
     std::vector<std::int32_t> candidates;  ///< positions, by a rough score; at most kCandidates
     /// Of a hidden node: whether its parent was added in place of the last candidate.
     bool parent_added = false;
-    std::int32_t twin = 0;  ///< of a hidden node: the most similar node off its path, or 0
+    std::int32_t parent = 0;  ///< of a hidden node
+    std::int32_t twin = 0;    ///< of a hidden node: the most similar node off its path, or 0
     float twin_similarity = 0;
   };
   std::vector<Query> queries;
@@ -32,10 +33,10 @@ class CandidateFinder {
   explicit CandidateFinder(TreeSpace space);
   [[nodiscard]] const TreeSpace& space() const noexcept { return space_; }
 
-  /// Calls take(first query, shortlists) for each block of queries. If `hidden` is not empty, query
-  /// i is the name of the node at hidden[i], whose subtree is left out.
+  /// Calls `take` for each block of queries, in order. If `hidden` is not empty, query i stands
+  /// for the node at hidden[i], whose subtree is left out.
   void each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
-                  const std::function<void(std::int64_t, const Shortlists&)>& take) const;
+                  const std::function<void(const Shortlists&)>& take) const;
   /// The cosine between a node and the sum of its parent and siblings.
   [[nodiscard]] float family_similarity(std::int32_t v) const;
 

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
+#include <numeric>
 
+#include "hierarchy/node_graph.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -141,7 +142,7 @@ std::vector<RankedPositions> SemanticIndex::State::rank_parents(
     const semantic::Ranker& by, const TextVectors& queries,
     std::span<const std::int32_t> hidden) const {
   std::vector<RankedPositions> out;
-  finder().each_block(queries, hidden, [&](std::int64_t, const semantic::Shortlists& block) {
+  finder().each_block(queries, hidden, [&](const semantic::Shortlists& block) {
     const Tensor logs = by.log_probabilities(block);
     for (std::int64_t i = 0; i < logs.rows(); ++i) {
       const auto& query = block.queries[at(i)];
@@ -160,35 +161,33 @@ std::vector<semantic::Audited> SemanticIndex::State::audit(
     const semantic::CandidateFinder& in) const {
   const semantic::Tree& tree = in.space().tree;
   const auto shipped = semantic::Ranker::pretrained(encoder.has_value());
-  std::vector<std::int32_t> nodes;
-  for (std::int32_t v = 1; v < tree.size(); ++v) {
-    if (tree[v].depth > 1) nodes.push_back(v);
-  }
-  std::vector<semantic::Audited> out;
-  if (nodes.empty()) return out;
+  const std::int32_t first_node = tree[0].children == 1 ? 2 : 1;  // a sole root has no alternative
+  std::vector<std::int32_t> nodes(at(tree.size() - first_node));
+  std::iota(nodes.begin(), nodes.end(), first_node);
   const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
-  std::set<std::pair<std::int32_t, std::int32_t>> further;  // edges outside the spanning tree
-  for (const Edge& e : hierarchy.edges()) {
-    if (e.parent != parents[at(e.child)]) further.emplace(e.child, e.parent);
-  }
-  in.each_block(
-      semantic::names_at(tree, vectors, nodes), nodes,
-      [&](std::int64_t first, const semantic::Shortlists& block) {
-        const Tensor logs = shipped.log_probabilities(block);
-        for (std::int64_t i = 0; i < logs.rows(); ++i) {
-          const std::int32_t v = nodes[at(first + i)];
-          const auto& query = block.queries[at(i)];
-          std::pair<float, std::int32_t> present{-HUGE_VALF, 0}, other = present;
-          for (std::size_t c = 0; c < query.candidates.size(); ++c) {
-            const std::int32_t u = query.candidates[c];
-            auto& best =
-                u == tree[v].parent || further.contains({tree[v].id, tree[u].id}) ? present : other;
-            best = std::max(best, {Rows(logs)[i][c], u});
-          }
-          out.push_back({v, other.second, -present.first - kFamilyWeight * in.family_similarity(v),
-                         present.first >= other.first, query.twin, query.twin_similarity});
-        }
-      });
+  const NodeGraph& graph = acyclic_graph_of("audit", hierarchy);
+  std::vector<semantic::Audited> out;
+  const auto judge = [&](const semantic::Shortlists::Query& query, std::span<const float> logs) {
+    const std::int32_t v = nodes[out.size()], id = tree[v].id;
+    std::pair<float, std::int32_t> present{-HUGE_VALF, 0}, other = present;
+    for (std::size_t c = 0; c < query.candidates.size(); ++c) {
+      const std::int32_t u = query.candidates[c], above = tree[u].id;
+      const bool is_further =
+          above != parents[at(id)] && std::ranges::count(graph.parents.row(id), above) > 0;
+      if (u == tree[v].parent || is_further) {
+        present = std::max(present, {logs[c], u});
+      } else if (logs[c] > other.first && (u == 0 || !graph.is_ancestor(id, above))) {
+        other = {logs[c], u};  // a descendant through a further parent would close a cycle
+      }
+    }
+    out.push_back({v, other.second, -present.first - kFamilyWeight * in.family_similarity(v),
+                   tree[v].depth == 1 || present.first >= other.first, query.twin,
+                   query.twin_similarity});
+  };
+  in.each_block(in.space().nodes.select(nodes), nodes, [&](const semantic::Shortlists& block) {
+    const Tensor logs = shipped.log_probabilities(block);
+    for (std::int64_t i = 0; i < logs.rows(); ++i) judge(block.queries[at(i)], Rows(logs)[i]);
+  });
   std::ranges::stable_sort(out, std::greater{}, &semantic::Audited::suspicion);
   return out;
 }

@@ -14,7 +14,7 @@ namespace semantic {
 struct Audited {
   std::int32_t node, better_parent;
   float suspicion;
-  bool fits;  ///< one of its parents is ranked first
+  bool fits;  ///< it is a root, or one of its parents is ranked first
   std::int32_t twin;
   float twin_similarity;
 };
@@ -41,7 +41,7 @@ struct SemanticIndex::State {
   [[nodiscard]] std::vector<semantic::RankedPositions> rank_parents(
       const semantic::Ranker& by, const semantic::TextVectors& queries,
       std::span<const std::int32_t> hidden) const;
-  /// All nodes below the roots, most suspect first.
+  /// Most suspect first. Each node is compared with its synonyms and definitions.
   [[nodiscard]] std::vector<semantic::Audited> audit(const semantic::CandidateFinder& in) const;
   [[nodiscard]] const semantic::CandidateFinder& finder() const;
   [[nodiscard]] std::string name_of(std::int32_t id) const;

@@ -46,10 +46,7 @@ bool is_model_name(std::string_view name) {
 }
 
 std::string whole_file(const std::string& path) {
-  const auto source = io::open_file(kEncoderOp, path);
-  std::string out;
-  for (auto piece = source->next(); !piece.empty(); piece = source->next()) out += piece;
-  return out;
+  return io::all_bytes(*io::open_file(kEncoderOp, path));
 }
 
 }  // namespace

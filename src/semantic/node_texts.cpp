@@ -4,7 +4,7 @@
 
 #include "base/index.hpp"
 #include "hierarchy/node_lookup.hpp"
-#include "io/table_head.hpp"
+#include "hierarchy/read/cell_name.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::semantic {
@@ -12,7 +12,6 @@ namespace {
 
 bool is_lower(char c) { return c >= 'a' && c <= 'z'; }
 bool is_upper(char c) { return c >= 'A' && c <= 'Z'; }
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 bool has_letter(std::string_view text) {
   return std::ranges::any_of(text,
@@ -38,7 +37,7 @@ std::string readable_name(std::string_view name) {
   }
   const std::size_t size = name.size();
   if (size > 5 && name[size - 5] == '.' && is_lower(name[size - 4]) && name[size - 3] == '.' &&
-      is_digit(name[size - 2]) && is_digit(name[size - 1])) {
+      read::is_digit(name[size - 2]) && read::is_digit(name[size - 1])) {
     name.remove_suffix(5);  // WordNet's sense
   }
   std::string out;

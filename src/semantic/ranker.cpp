@@ -43,21 +43,18 @@ TextVectors names_at(const Tree& tree, const TextVectors& names,
 // A parent that had to be added to the list would teach that outliers win.
 void RankerExamples::add(const CandidateFinder& finder, const TextVectors& names,
                          std::span<const std::int32_t> leaves) {
-  if (leaves.empty()) return;
-  const Tree& tree = finder.space().tree;
-  finder.each_block(
-      names_at(tree, names, leaves), leaves, [&](std::int64_t first, const Shortlists& block) {
-        const Rows rows(block.features);
-        for (std::int64_t i = 0; i < std::ssize(block.queries); ++i) {
-          const Shortlists::Query& query = block.queries[at(i)];
-          if (query.parent_added) continue;
-          const auto parent =
-              std::ranges::find(query.candidates, tree[leaves[at(first + i)]].parent);
-          features.insert(features.end(), rows[i].begin(), rows[i].end());
-          sizes.push_back(static_cast<std::int32_t>(query.candidates.size()));
-          parents.push_back(static_cast<std::int32_t>(parent - query.candidates.begin()));
-        }
-      });
+  const TextVectors queries = names_at(finder.space().tree, names, leaves);
+  finder.each_block(queries, leaves, [&](const Shortlists& block) {
+    const Rows rows(block.features);
+    for (std::int64_t i = 0; i < std::ssize(block.queries); ++i) {
+      const Shortlists::Query& query = block.queries[at(i)];
+      if (query.parent_added) continue;
+      const auto parent = std::ranges::find(query.candidates, query.parent);
+      features.insert(features.end(), rows[i].begin(), rows[i].end());
+      sizes.push_back(static_cast<std::int32_t>(query.candidates.size()));
+      parents.push_back(static_cast<std::int32_t>(parent - query.candidates.begin()));
+    }
+  });
 }
 
 Ranker Ranker::pretrained(bool with_encoder) {

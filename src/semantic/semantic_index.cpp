@@ -72,11 +72,16 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
           {name(a.node), name(tree[a.node].parent), name(a.better_parent), a.suspicion});
     }
     const auto [first, second] = std::minmax(a.node, a.twin);
-    if (a.twin_similarity < kDuplicateNames || !listed.emplace(first, second).second) continue;
+    // Different definitions must not hide equal names.
+    const bool is_namesake =
+        a.twin > 0 && s.texts.texts[at(tree[first].id)] == s.texts.texts[at(tree[second].id)];
+    const double similarity = is_namesake ? 1 : a.twin_similarity;
+    if (similarity < kDuplicateNames || !listed.emplace(first, second).second) continue;
     // Namesakes in distant branches are often intended.
-    const float location = semantic::dot(routes[tree[first].parent], routes[tree[second].parent]);
+    const std::int32_t one = tree[first].parent, other = tree[second].parent;
+    const float location = one == other ? 1 : semantic::dot(routes[one], routes[other]);
     out.duplicates.push_back(
-        {name(first), name(second), std::min(0.75 * a.twin_similarity + 0.25 * location, 1.0)});
+        {name(first), name(second), std::min(0.75 * similarity + 0.25 * location, 1.0)});
   }
   std::ranges::stable_sort(out.duplicates, std::greater{}, &DuplicateNodes::score);
   out.duplicates.resize(std::min(out.duplicates.size(), at(k)));

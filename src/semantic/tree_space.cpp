@@ -6,8 +6,8 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// The weight of all synonyms and definitions of a node together, beside that of its name.
-constexpr float kFurtherWeight = 1.0F;
+// The weight of a node's synonyms and definitions together, relative to its name. Tuned on WordNet.
+constexpr float kFurtherWeight = 0.6F;
 
 SparseVector combined(const TextVectors& vectors, std::int32_t name,
                       const std::vector<std::int32_t>& further) {

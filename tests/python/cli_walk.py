@@ -90,6 +90,7 @@ def make_files(folder):
         "notes.csv": "id,note,size\n" + "".join(f"n{i},about {i},{i + 1}\n" for i in range(40)),
         "shop.csv": "name,group,type,price,count\n"
         + "".join(",".join(map(str, row)) + "\n" for row in shop),
+        "pairs.csv": "source,target\nn1,n2\nn2,n1\n",
         "kinds.csv": table_of((b, a) for a, b in kinds),
         "index.noun": "dog n 1 1 @ 1 0 00000002\nthing n 1 0 1 0 00000001\n",
         "data.noun": "00000001 03 n 01 thing 0 000 | all\n"

@@ -33,6 +33,7 @@ OUT = {"--out": "o.safetensors"}
 WITH = {"--with": "names.csv"}
 TREE = {"embedding": "tree.csv", **WITH}
 QUERY = {**E, "name": "n5", "--edges": "tree.csv", **WITH}
+INDEX = {"file": "tree.csv", "--save": "o.safetensors", **WITH}
 
 # A valid call with every argument that names a file. Those that do not exist yet are outputs.
 CALLS = {
@@ -57,6 +58,9 @@ CALLS = {
         "--checkpoint": "c.safetensors",
     },
     "predict": {"model": "model.safetensors", "table": "shop.csv", "--out": "o.csv"},
+    **dict.fromkeys(["search", "suggest"], INDEX | {"text": "node", "--from": "names.csv"}),
+    "audit": INDEX | {"--view": "o.html"},
+    "match": INDEX | {"other": "grown.csv", "--confirmed": "pairs.csv", "--out": "o.csv"},
     "wordnet": {"--database": "data.noun", "--out": "o.tsv"},
     "devices": {},
     "tune": {},
@@ -65,10 +69,10 @@ CALLS = {
 
 # The inputs that a command is there to update, by its --out.
 UPDATED = {"embed": "--resume", "extend": "embedding", "train": "--update"}
-POSITIONAL_TEXTS = {"name", "other", "shell"}
+POSITIONAL_TEXTS = {"name", "other", "shell", "text"}
 # Names of values in --help that stand for no file.
 VALUES = {"N", "X", "X,Y", "TEXT", "NAME", "NAME[,NAME]", "NODE", "COLUMN", "COLUMNS", "SECONDS"}
-VALUES |= {"CHAR", "CHARACTER", "CHILD,PARENT[,WEIGHT]", ""}
+VALUES |= {"CHAR", "CHARACTER", "CHILD,PARENT[,WEIGHT]", "[MODEL]", ""}
 
 
 def file_arguments(command):
@@ -76,6 +80,7 @@ def file_arguments(command):
         names[-1]
         for names, value in arguments(command)
         if (names[0][0] != "-" and names[0] not in POSITIONAL_TEXTS)
+        or (command, *names) == ("match", "other")
         or (value not in VALUES and "|" not in value and "{" not in value)
     ]
 

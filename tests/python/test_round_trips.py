@@ -101,6 +101,7 @@ MAKERS = [
     lambda rng, n: WAVES.encode_wave(" ".join(names_of(rng, 30))),
     lambda rng, n: core.Index(tensor_of(rng, n), names_of(rng, n)),
     lambda rng, n: core.Index(embedding_of(rng, n)),
+    lambda rng, n: core.SemanticIndex(hierarchy_of(rng, n)),
     lambda rng, n: st.dataset.from_tensors(tensor_of(rng, n), tensor_of(rng, n)).shuffle(1),
     lambda rng, n: st.fit_table(rows_of(rng, n), "kind", epochs=1).model,
     lambda rng, n: classifier_of(rng, 200).predict("a b"),
@@ -178,6 +179,8 @@ def facts(thing):
             seen[method] = value.tobytes() if isinstance(value, np.ndarray) else facts(value)
     if isinstance(thing, core.Index):
         seen["nearest"] = [thing.nearest(thing.name(row), 3) for row in range(0, len(thing), 37)]
+    if isinstance(thing, core.SemanticIndex):
+        seen["found"] = thing.search(thing.hierarchy.nodes[:5])
     if isinstance(thing, core.PathClassifier) and thing.is_fitted:
         seen["predicted"] = facts(list(thing.predict_many(ODD)))
     if isinstance(thing, core.DataLoader):
@@ -219,10 +222,11 @@ def test_every_class_that_is_stored_has_an_example():
 @pytest.mark.parametrize("size", SIZES)
 def test_what_is_pickled_or_saved_loads_again(size, tmp_path):
     for thing in objects(size):
-        if not is_pickled(type(thing)):
+        if not is_pickled(type(thing)) and not hasattr(thing, "load"):
             continue
         before = facts(thing)
-        assert facts(pickle.loads(pickle.dumps(thing))) == before, type(thing)
+        if is_pickled(type(thing)):
+            assert facts(pickle.loads(pickle.dumps(thing))) == before, type(thing)
         if hasattr(thing, "save"):
             thing.save(tmp_path / "file")
             after = facts(loaded(thing, tmp_path / "file"))
@@ -268,7 +272,7 @@ def test_every_writer_is_read_back():
         for name in vars(kind)
         if name.startswith(("write", "export"))
     }
-    assert writers == {"Hierarchy.write", "Hierarchy.write_tsv"} | {
+    assert writers == {"Hierarchy.write", "Hierarchy.write_tsv", "HierarchyMapping.write"} | {
         f"HierarchyEmbedding.export_{what}" for what in ("csv", "table", "word2vec", "vectors")
     }
 

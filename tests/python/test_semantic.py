@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 import numpy as np
+import pandas as pd
 import pytest
 from cli_walk import run
 from safetensors.numpy import load_file, save_file
@@ -70,12 +71,19 @@ def test_without_an_encoder_the_score_is_the_tfidf_cosine():
 
 
 def test_names_are_read_as_words_and_synonyms_count(tmp_path):
-    edges = [("http://x.org/o#RedWine", "hunting_dog.n.01"), ("hunting_dog.n.01 > Pups", "hunting_dog.n.01")]
+    edges = [
+        ("http://x.org/o#RedWine", "hunting_dog.n.01"),
+        ("hunting_dog.n.01 > Pups", "hunting_dog.n.01"),
+    ]
     index = SemanticIndex(st.Hierarchy.from_edges(edges))
-    for query, node in {"red wine": edges[0][0], "hunting dog": edges[0][1], "pups": edges[1][0]}.items():
+    for query, node in {
+        "red wine": edges[0][0],
+        "hunting dog": edges[0][1],
+        "pups": edges[1][0],
+    }.items():
         assert index.search(query, 1) == [(node, pytest.approx(1))]
     (tmp_path / "o.obo").write_text(
-        '[Term]\nid: X:1\nname: organ\n\n[Term]\nid: X:2\nname: heart\nis_a: X:1\nalt_id: X:3\n'
+        "[Term]\nid: X:1\nname: organ\n\n[Term]\nid: X:2\nname: heart\nis_a: X:1\nalt_id: X:3\n"
         'synonym: "cardiac pump" EXACT []\n\n[Term]\nid: X:4\nname: lung\nis_a: X:1\n'
     )
     index = SemanticIndex(tmp_path / "o.obo")
@@ -125,14 +133,19 @@ def test_suggested_parents(shop):
 
 
 @pytest.mark.parametrize("with_encoder", [False, True])
-def test_the_ranker_beats_the_nearest_class_and_its_estimate_holds(products, sentence_encoder, with_encoder):
+def test_the_ranker_beats_the_nearest_class_and_its_estimate_holds(
+    products, sentence_encoder, with_encoder
+):
     classes, leaves = products
     held = dict(list(leaves.items())[:200])
     known = classes | dict(list(leaves.items())[200:])
     index = SemanticIndex(tree(known), sentence_encoder if with_encoder else None)
     top = [names(r)[0] for r in index.suggest_parents(list(held))]
     accuracy = np.mean([a == b for a, b in zip(top, held.values(), strict=True)])
-    cosine = sentence_encoder.encode(list(held)).numpy() @ sentence_encoder.encode(list(classes)).numpy().T
+    cosine = (
+        sentence_encoder.encode(list(held)).numpy()
+        @ sentence_encoder.encode(list(classes)).numpy().T
+    )
     assert accuracy > np.mean(np.array(list(classes))[cosine.argmax(1)] == list(held.values()))
     assert index.evaluate_suggestions()["top1"] == pytest.approx(accuracy, abs=0.15)
 
@@ -148,6 +161,41 @@ def test_an_audit_finds_a_misplaced_node_and_a_duplicate(sentence_encoder, tmp_p
 def test_a_second_parent_is_no_better_parent(sentence_encoder):
     h = st.Hierarchy.from_edges([("Bananas", "Computers"), *PARENTS.items()])
     assert "Bananas" not in [s.node for s in SemanticIndex(h, sentence_encoder).audit().suspects]
+
+
+def test_a_descendant_through_a_second_parent_is_no_better_parent():
+    edges = [("red apple", "tools"), ("saws", "tools"), ("red apples", "food"), ("milk", "food")]
+    edges += [(f"red apple {kind}", "red apples") for kind in ("pie", "juice", "jam")]
+    first = SemanticIndex(st.Hierarchy.from_edges(edges)).audit().suspects
+    assert ("red apple", "tools", "red apples") in [s[:3] for s in first]
+    h = st.Hierarchy.from_edges([*edges, ("red apples", "red apple")])
+    for node, _, better, _ in SemanticIndex(h).audit().suspects:
+        assert better not in h.descendants(node)
+
+
+def defined(tmp_path, rows):
+    pd.DataFrame(rows, columns=["id", "parent_id", "name", "definition"]).to_csv(
+        tmp_path / "d.csv", index=False
+    )
+    return st.Hierarchy.read(tmp_path / "d.csv")
+
+
+def test_an_audit_reads_the_definition_of_a_rare_word(sentence_encoder, tmp_path):
+    rows = [
+        (name, parent, name, "") for name, parent in (dict.fromkeys(SHOP, "") | PARENTS).items()
+    ]
+    h = defined(tmp_path, [*rows, ("x", "Computers", "Zorvik", "a soft cheese made of cow's milk")])
+    assert SemanticIndex(h, sentence_encoder).audit(1).suspects[0][:3] == (
+        "x",
+        "Computers",
+        "Dairy",
+    )
+
+
+def test_duplicates_among_roots_and_with_different_definitions(tmp_path):
+    rows = [("a", "", "Lamps", "they give light"), ("b", "", "Lamps", "for reading in bed")]
+    rows += [("c", "", "Food", ""), ("d", "c", "Milk", "")]
+    assert SemanticIndex(defined(tmp_path, rows)).audit().duplicates == [("a", "b", 1)]
 
 
 def test_the_audit_estimates_its_recall(products, sentence_encoder):
@@ -172,6 +220,25 @@ def test_matching_uses_meaning_and_structure(shop):
     assert best["Butter"] == "Dairy products"  # it has no equal
 
 
+def test_a_mapping_reads_like_a_dict():
+    h = st.Hierarchy.read(
+        pd.DataFrame({"id": [1, 2], "parent_id": [None, 1], "name": ["Food", "Milk"]})
+    )
+    mapping = SemanticIndex(h).match(h)
+    assert dict(mapping.items()) == dict(mapping) and len(mapping.items()) == 2
+    assert "Milk" in mapping and 2 in mapping and "Tea" not in mapping
+
+
+def test_tables_and_saved_indexes_as_arguments(shop, tmp_path):
+    table = pd.DataFrame({"note": "", "target": ["Milk", "Desks"], "source": ["Sofas", "Apples"]})
+    shop.save(tmp_path / "i.safetensors")
+    mapping = shop.match(tmp_path / "i.safetensors", confirmed=table)
+    assert (mapping["Sofas"], mapping["Apples"]) == ([("Milk", 1)], [("Desks", 1)])
+    assert [names(r) for r in shop.search(table["target"], 1)] == [["Milk"], ["Desks"]]
+    with pytest.raises(st.DTypeError, match="pass the column"):
+        shop.search(table)
+
+
 def test_confirmed_pairs_guide_their_relatives():
     ours = SemanticIndex(tree({"a > Other": "a", "b > Other": "b"}))
     theirs = tree({"x > Other": "x", "y > Other": "y"})
@@ -186,8 +253,12 @@ def test_confirmed_pairs_guide_their_relatives():
 @pytest.mark.parametrize("seed", range(10))
 def test_a_random_hierarchy_matches_its_shuffled_copy(seed):
     r = random.Random(seed)
-    words = [f"{''.join(r.choices('abcdefghij', k=7))}{i}" for i in range(r.choice([2, 3, 10, 150]))]
-    edges = [(w, r.choice(words[max(0, i - r.choice([1, 200])) : i])) for i, w in enumerate(words) if i]
+    words = [
+        f"{''.join(r.choices('abcdefghij', k=7))}{i}" for i in range(r.choice([2, 3, 10, 150]))
+    ]
+    edges = [
+        (w, r.choice(words[max(0, i - r.choice([1, 200])) : i])) for i, w in enumerate(words) if i
+    ]
     index = SemanticIndex(st.Hierarchy.from_edges(edges))
     mapping = index.match(st.Hierarchy.from_edges(r.sample(edges, len(edges))), k=3)
     assert all(names(mapping[word])[0] == word for word in words)
@@ -197,7 +268,12 @@ def test_a_random_hierarchy_matches_its_shuffled_copy(seed):
         assert np.isfinite(score) and better not in [node, *index.hierarchy.descendants(node)]
 
 
-ODD = {'a, "b"': "=root", "GO:0000001": "=root", "http://x.org/o#Wine": "=root", "tab\té #": "=root"}
+ODD = {
+    'a, "b"': "=root",
+    "GO:0000001": "=root",
+    "http://x.org/o#Wine": "=root",
+    "tab\té #": "=root",
+}
 
 
 @pytest.mark.parametrize("name", ["m.csv", "m.tsv", "m.sssom.tsv"])
@@ -215,14 +291,60 @@ def test_mapping_files_read_back_as_confirmed(tmp_path, name):
     assert "'=root" in path.read_text()
 
 
+OBO = "http://purl.obolibrary.org/obo/"
+IRIS = {"GO:0000001": f"{OBO}GO_0000001", "NCIT:C123": f"{OBO}NCIT_C123"}
+IRIS["http://x.org/o#Café"] = "http://x.org/o#Caf%c3%a9"
+IRIS |= {iri: iri for iri in (
+    "http://x.org/o#Wine", "http://x.org/Paris_(France)", "http://x.org/a%20b/",
+    "http://www.w3.org/2002/07/owl#Thing", f"{OBO}HP_0000118",
+)}  # fmt: skip
+
+
+def sssom_rows(path):
+    lines = path.read_text(encoding="utf-8").splitlines()
+    bases = json.loads("{" + ",".join(line[1:] for line in lines if line.startswith("#  ")) + "}")
+    return bases, list(csv.DictReader((line for line in lines if line[0] != "#"), delimiter="\t"))
+
+
+def test_compact_uris_expand_to_the_iris_of_the_nodes(tmp_path):
+    h = tree(dict.fromkeys(IRIS, "root"))
+    SemanticIndex(h).match(h, confirmed={name: name for name in IRIS}).write(
+        tmp_path / "m.sssom.tsv"
+    )
+    bases, rows = sssom_rows(tmp_path / "m.sssom.tsv")
+    assert len(set(bases.values())) == len(bases)  # SSSOM's tools refuse two prefixes for one base
+    assert bases["owl"] == "http://www.w3.org/2002/07/owl#"  # and any other for a built-in one
+    for side in ("subject", "object"):
+        ids = {row[f"{side}_label"]: row[f"{side}_id"].split(":", 1) for row in rows}
+        assert {name: bases[ids[name][0]] + ids[name][1] for name in IRIS} == IRIS
+
+
+def test_a_counterpart_of_the_same_name_is_not_broader(tmp_path):
+    ours = SemanticIndex(tree({"Chairs": "Seating", "Stools": "Seating"}))
+    pairs = dict.fromkeys(ours.hierarchy.nodes, "chairs")
+    ours.match(tree({"chairs": "home"}), confirmed=pairs).write(tmp_path / "m.sssom.tsv")
+    found = {
+        row["subject_label"]: row["predicate_id"] for row in sssom_rows(tmp_path / "m.sssom.tsv")[1]
+    }
+    assert (found["Chairs"], found["Stools"]) == ("skos:closeMatch", "skos:broadMatch")
+
+
 @pytest.mark.tier("ontologies")
 def test_sssom_validates_mapping_files(tmp_path):
     pytest.importorskip("sssom")
     path = tmp_path / "m.sssom.tsv"
-    SemanticIndex(tree(ODD)).match(tree(ODD | PARENTS), k=2, confirmed={"=root": "Food"}).write(path)
+    ours = ODD | dict.fromkeys(IRIS, "=root")
+    SemanticIndex(tree(ours)).match(tree(ours | PARENTS), k=2, confirmed={"=root": "Food"}).write(
+        path
+    )
     program = "from sssom.cli import main; main()"
-    done = subprocess.run([sys.executable, "-c", program, "validate", path], capture_output=True, text=True, check=False)
-    assert done.returncode == 0 and "WARNING" not in done.stderr, done.stderr
+    done = subprocess.run(
+        [sys.executable, "-c", program, "validate", path],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert (done.returncode, done.stderr) == (0, "")  # it only reports the rows that it drops
 
 
 @pytest.mark.parametrize("with_encoder", [False, True])
@@ -286,11 +408,23 @@ def test_commands(tmp_path, monkeypatch, shop):
     assert done.out.endswith("  Furniture > Seating > Sofas\n")
     (tmp_path / "new.txt").write_text("\ufeffYogurt\r\n\r\nPears\r\n")
     lines = run("suggest", "i.safetensors", "--from", "new.txt", "--json").out.splitlines()
-    assert [json.loads(line)["results"][0]["path"] for line in lines] == ["Food > Dairy", "Food > Fruit"]
+    assert [json.loads(line)["results"][0]["path"] for line in lines] == [
+        "Food > Dairy",
+        "Food > Fruit",
+    ]
     audit = json.loads(run("audit", "i.safetensors", "--json", "--eval").out)
     assert [s["node"]["name"] for s in audit["suspects"]] == [s.node for s in shop.audit().suspects]
     assert run("match", "i.safetensors", "other.csv", "-o", "m.csv").code == 0
     assert "Sofas,Sofas,Couches,Couches,1," in (tmp_path / "m.csv").read_text()
-    done = run("match", "shop.csv", "other.csv", "--encoder", shop.encoder.name, "--confirmed", "m.csv", "--eval")
+    done = run(
+        "match",
+        "shop.csv",
+        "other.csv",
+        "--encoder",
+        shop.encoder.name,
+        "--confirmed",
+        "m.csv",
+        "--eval",
+    )
     assert f"on {len(shop.hierarchy)} held-out queries" in done.out
     assert run("search", "shop.csv").code == 2

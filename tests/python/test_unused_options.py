@@ -118,6 +118,7 @@ EMBED = {"edges": "tree.csv", "--out": "o", **QUICK}
 TRAIN = {"table": "shop.csv", "--text": "name", "--label": "group,type", "--out": "o"}
 TREE = {"embedding": "tree.csv"}
 QUERIES = [{**E, "name": "n5"}, {**E, "name": "n5", "--edges": "tree.csv"}]
+MATCH = {"file": "tree.csv", "other": "grown.csv"}
 
 # Valid calls, one for each mode of a command.
 CALLS = {
@@ -154,6 +155,9 @@ CALLS = {
         TRAIN | {"--features": "price"},
     ],
     "predict": [{"model": "model.safetensors", "table": "shop.csv", "--out": "o.csv"}],
+    **dict.fromkeys(["search", "suggest"], [{"file": "tree.csv", "text": "n1"}]),
+    "audit": [{"file": "tree.csv"}, {"file": "e.safetensors"}],
+    "match": [MATCH, MATCH | {"--out": "o.csv", "--confirmed": "pairs.csv"}],
     "wordnet": [{"--database": ".", "--out": "o.tsv"}],
     "devices": [{}],
     "completion": [{"shell": "bash"}],
@@ -176,6 +180,8 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--subtree": "dog.n.01", "--checkpoint-seconds": "5", "--space": "_", "--suspects": "-1",
     "--before": "links.csv", "--database": "absent",
     "--pairs": "links.csv", "--among": "leaves", "--view": "o.html",
+    "--save": "i.safetensors", "--from": "names.csv", "--confirmed": "pairs.csv",
+    "--encoder": "./absent", ("match", "--to"): "sssom",
     ("similar", "--method"): "path", ("similarity", "--method"): "path",
     ("embed", "--objective"): "papers", ("train", "--dim"): "32",
 }  # fmt: skip

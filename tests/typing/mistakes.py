@@ -44,7 +44,6 @@ embed.Hierarchy.from_edges([1, 2])  # wrong
 embed.HierarchyEmbedding(dims=2)  # wrong
 embed.HierarchyEmbedding(dim="2")  # wrong
 embedding = embed.HierarchyEmbedding(dim=2)
-embedding.fit([("dog", "mammal")])  # wrong
 embedding.fit(animals, progress=3)  # wrong
 embedding.nearest(["dog"])  # wrong
 name: str = embedding.nearest("dog")[0]  # wrong
