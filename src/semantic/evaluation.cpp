@@ -82,9 +82,8 @@ RankingScores SemanticIndex::evaluate_suggestions(std::uint64_t seed) const {
   RankingScores sums;
   for (std::size_t i = 0; i < held.size(); ++i) {
     const std::vector<std::string> parents = hierarchy().parents(s.name_of(tree[held[i]].id));
-    count_query(sums, found[i], [&](std::int32_t v) {
-      return std::ranges::count(parents, s.name_of(tree[v].id)) > 0;
-    });
+    count_query(sums, found[i],
+                [&](std::int32_t id) { return std::ranges::count(parents, s.name_of(id)) > 0; });
   }
   return means_of(sums);
 }

@@ -15,7 +15,7 @@
 namespace spiraltorch {
 namespace {
 
-using semantic::RankedPositions;
+using semantic::RankedIds;
 using semantic::Rows;
 using semantic::TextVectors;
 
@@ -86,12 +86,12 @@ std::string SemanticIndex::State::name_of(std::int32_t id) const {
   return id < 0 ? std::string() : hierarchy.nodes()[at(id)];
 }
 
-std::vector<RankedPositions> SemanticIndex::State::search(const TextVectors& queries,
-                                                          std::int64_t rows, std::size_t k) const {
+std::vector<RankedIds> SemanticIndex::State::search(const TextVectors& queries, std::int64_t rows,
+                                                    std::size_t k) const {
   const auto& index = text_index.get([this] { return semantic::SparseIndex(vectors.sparse); });
   const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
   const float ngrams = encoder ? kSearchNgrams : 1;
-  std::vector<RankedPositions> out(at(queries.size()));
+  std::vector<RankedIds> out(at(queries.size()));
   const std::int64_t block = semantic::block_rows(vectors.size());
   for (std::int64_t first = 0; first < queries.size(); first += block) {
     check_interrupt();
@@ -138,18 +138,19 @@ semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> 
   return semantic::Ranker::pretrained(encoder.has_value()).refined(examples);
 }
 
-std::vector<RankedPositions> SemanticIndex::State::rank_parents(
+std::vector<RankedIds> SemanticIndex::State::rank_parents(
     const semantic::Ranker& by, const TextVectors& queries,
     std::span<const std::int32_t> hidden) const {
-  std::vector<RankedPositions> out;
+  std::vector<RankedIds> out;
   finder().each_block(queries, hidden, [&](const semantic::Shortlists& block) {
     const Tensor logs = by.log_probabilities(block);
     for (std::int64_t i = 0; i < logs.rows(); ++i) {
       const auto& query = block.queries[at(i)];
       const auto row = Rows(logs)[i].first(query.candidates.size() - (query.parent_added ? 1 : 0));
-      RankedPositions& ranked = out.emplace_back();
+      RankedIds& ranked = out.emplace_back();
       for (const std::int32_t c : semantic::best_positions(row, row.size())) {
-        ranked.emplace_back(query.candidates[at(c)], std::exp(row[at(c)]));
+        ranked.emplace_back(finder().space().tree[query.candidates[at(c)]].id,
+                            std::exp(row[at(c)]));
       }
     }
   });

@@ -31,14 +31,13 @@ struct SemanticIndex::State {
   /// Checks a user's texts and k.
   [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given,
                                               std::int64_t k) const;
-  /// Ids of nodes, by the first `rows` of `vectors`.
-  [[nodiscard]] std::vector<semantic::RankedPositions> search(const semantic::TextVectors& queries,
-                                                              std::int64_t rows,
-                                                              std::size_t k) const;
+  /// By the first `rows` of `vectors`.
+  [[nodiscard]] std::vector<semantic::RankedIds> search(const semantic::TextVectors& queries,
+                                                        std::int64_t rows, std::size_t k) const;
   /// Positions of the leaves that can be hidden, shuffled.
   [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
   [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves) const;
-  [[nodiscard]] std::vector<semantic::RankedPositions> rank_parents(
+  [[nodiscard]] std::vector<semantic::RankedIds> rank_parents(
       const semantic::Ranker& by, const semantic::TextVectors& queries,
       std::span<const std::int32_t> hidden) const;
   /// Most suspect first. Each node is compared with its synonyms and definitions.

@@ -22,6 +22,8 @@ constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found 
 constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
 constexpr int kRounds = 3;
 
+using RankedPositions = RankedIds;  // the same, by positions in a tree
+
 // The unit sum of a node's route and its subtree.
 Tensor surroundings(const TreeSpace& space) {
   Tensor out = space.nodes.dense.clone();
@@ -271,12 +273,13 @@ class MatchModel {
 
 }  // namespace
 
-std::vector<RankedPositions> match_trees(const TreeSpace& source, const TreeSpace& target,
-                                         const std::vector<std::int32_t>& confirmed) {
+std::vector<RankedIds> match_trees(const TreeSpace& source, const TreeSpace& target,
+                                   const std::vector<std::int32_t>& confirmed) {
   const MatchModel model(source, target, confirmed);
-  std::vector<RankedPositions> out(at(source.tree.size()));
-  for (std::int32_t v = 1; v < source.tree.size(); ++v) {
-    out[at(v)] = confirmed[at(v)] > 0 ? RankedPositions{{confirmed[at(v)], 1}} : model.ranking(v);
+  std::vector<RankedIds> out;
+  for (const std::int32_t v : source.tree.position) {
+    out.push_back(confirmed[at(v)] > 0 ? RankedIds{{confirmed[at(v)], 1}} : model.ranking(v));
+    for (auto& [node, score] : out.back()) node = target.tree[node].id;
   }
   return out;
 }

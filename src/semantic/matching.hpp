@@ -10,13 +10,12 @@
 
 namespace spiraltorch::semantic {
 
-/// Positions with their scores, best first.
-using RankedPositions = std::vector<std::pair<std::int32_t, double>>;
+/// Ids of nodes with their scores, best first.
+using RankedIds = std::vector<std::pair<std::int32_t, double>>;
 
-/// For each source position, the target's by their posterior. `confirmed` has the given counterpart
-/// of each source position, or 0.
-[[nodiscard]] std::vector<RankedPositions> match_trees(const TreeSpace& source,
-                                                       const TreeSpace& target,
-                                                       const std::vector<std::int32_t>& confirmed);
+/// For each id of the source, the target's by their posterior. `confirmed` has the given
+/// counterpart of each source position, or 0.
+[[nodiscard]] std::vector<RankedIds> match_trees(const TreeSpace& source, const TreeSpace& target,
+                                                 const std::vector<std::int32_t>& confirmed);
 
 }  // namespace spiraltorch::semantic

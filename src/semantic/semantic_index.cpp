@@ -12,6 +12,19 @@ namespace {
 
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 
+// The first k of each ranking. The id -1, the top level, gets the empty name.
+std::vector<RankedNodes> named(const Hierarchy& hierarchy,
+                               const std::vector<semantic::RankedIds>& rankings, std::int64_t k) {
+  std::vector<RankedNodes> out;
+  for (const semantic::RankedIds& ranking : rankings) {
+    RankedNodes& nodes = out.emplace_back();
+    for (const auto& [id, score] : std::span(ranking).first(std::min(at(k), ranking.size()))) {
+      nodes.emplace_back(id < 0 ? "" : hierarchy.nodes()[at(id)], score);
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 SemanticIndex::SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder) {
@@ -34,12 +47,7 @@ std::string SemanticIndex::repr() const {
 std::vector<RankedNodes> SemanticIndex::search(List<std::string> texts, std::int64_t k) const {
   const State& s = *state_;
   const semantic::TextVectors queries = s.queries("search", {texts.begin(), texts.end()}, k);
-  std::vector<RankedNodes> out;
-  for (const auto& found : s.search(queries, s.vectors.size(), at(k))) {
-    RankedNodes& nodes = out.emplace_back();
-    for (const auto& [id, score] : found) nodes.emplace_back(s.name_of(id), score);
-  }
-  return out;
+  return named(hierarchy(), s.search(queries, s.vectors.size(), at(k)), k);
 }
 
 std::vector<RankedNodes> SemanticIndex::suggest_parents(List<std::string> names,
@@ -48,14 +56,7 @@ std::vector<RankedNodes> SemanticIndex::suggest_parents(List<std::string> names,
   const semantic::TextVectors queries =
       s.queries("suggest_parents", {names.begin(), names.end()}, k);
   const semantic::Ranker& ranker = s.ranker.get([&s] { return s.refined_on(s.leaves(0)); });
-  const semantic::Tree& tree = s.finder().space().tree;
-  std::vector<RankedNodes> out;
-  for (auto& found : s.rank_parents(ranker, queries, {})) {
-    found.resize(std::min(found.size(), at(k)));
-    RankedNodes& nodes = out.emplace_back();
-    for (const auto& [v, score] : found) nodes.emplace_back(s.name_of(tree[v].id), score);
-  }
-  return out;
+  return named(hierarchy(), s.rank_parents(ranker, queries, {}), k);
 }
 
 HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
@@ -130,15 +131,8 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other, std::int64_t k
          text("'", shown(from), "' has two confirmed counterparts: keep one of them"));
   }
   const auto ranked = semantic::match_trees(source, target, given);
-  HierarchyMapping out{hierarchy(), other.hierarchy(), {}, {}};
-  for (const std::int32_t v : source.tree.position) {
-    RankedNodes& nodes = out.matches.emplace_back();
-    for (const auto& [y, score] :
-         std::span(ranked[at(v)]).first(std::min(at(k), ranked[at(v)].size()))) {
-      nodes.emplace_back(other.state_->name_of(target.tree[y].id), score);
-    }
-    out.confirmed.push_back(given[at(v)] > 0);
-  }
+  HierarchyMapping out{hierarchy(), other.hierarchy(), named(other.hierarchy(), ranked, k), {}};
+  for (const std::int32_t v : source.tree.position) out.confirmed.push_back(given[at(v)] > 0);
   return out;
 }
 
