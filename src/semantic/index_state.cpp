@@ -2,8 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
-#include <set>
+#include <numeric>
 
+#include "hierarchy/node_graph.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -14,7 +15,7 @@
 namespace spiraltorch {
 namespace {
 
-using semantic::RankedPositions;
+using semantic::RankedIds;
 using semantic::Rows;
 using semantic::TextVectors;
 
@@ -61,12 +62,12 @@ std::string SemanticIndex::State::name_of(std::int32_t id) const {
   return id < 0 ? std::string() : hierarchy.nodes()[at(id)];
 }
 
-std::vector<RankedPositions> SemanticIndex::State::search(const TextVectors& queries,
-                                                          std::int64_t rows, std::size_t k) const {
+std::vector<RankedIds> SemanticIndex::State::search(const TextVectors& queries, std::int64_t rows,
+                                                    std::size_t k) const {
   const auto& index = text_index.get([this] { return semantic::SparseIndex(vectors.sparse); });
   const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
   const float ngrams = encoder ? kSearchNgrams : 1;
-  std::vector<RankedPositions> out(at(queries.size()));
+  std::vector<RankedIds> out(at(queries.size()));
   const std::int64_t block = semantic::block_rows(vectors.size());
   for (std::int64_t first = 0; first < queries.size(); first += block) {
     check_interrupt();
@@ -113,18 +114,19 @@ semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> 
   return semantic::Ranker::pretrained(encoder.has_value()).refined(examples);
 }
 
-std::vector<RankedPositions> SemanticIndex::State::rank_parents(
+std::vector<RankedIds> SemanticIndex::State::rank_parents(
     const semantic::Ranker& by, const TextVectors& queries,
     std::span<const std::int32_t> hidden) const {
-  std::vector<RankedPositions> out;
-  finder().each_block(queries, hidden, [&](std::int64_t, const semantic::Shortlists& block) {
+  std::vector<RankedIds> out;
+  finder().each_block(queries, hidden, [&](const semantic::Shortlists& block) {
     const Tensor logs = by.log_probabilities(block);
     for (std::int64_t i = 0; i < logs.rows(); ++i) {
       const auto& query = block.queries[at(i)];
       const auto row = Rows(logs)[i].first(query.candidates.size() - (query.parent_added ? 1 : 0));
-      RankedPositions& ranked = out.emplace_back();
+      RankedIds& ranked = out.emplace_back();
       for (const std::int32_t c : semantic::best_positions(row, row.size())) {
-        ranked.emplace_back(query.candidates[at(c)], std::exp(row[at(c)]));
+        ranked.emplace_back(finder().space().tree[query.candidates[at(c)]].id,
+                            std::exp(row[at(c)]));
       }
     }
   });
@@ -136,35 +138,33 @@ std::vector<semantic::Audited> SemanticIndex::State::audit(
     const semantic::CandidateFinder& in) const {
   const semantic::Tree& tree = in.space().tree;
   const auto shipped = semantic::Ranker::pretrained(encoder.has_value());
-  std::vector<std::int32_t> nodes;
-  for (std::int32_t v = 1; v < tree.size(); ++v) {
-    if (tree[v].depth > 1) nodes.push_back(v);
-  }
-  std::vector<semantic::Audited> out;
-  if (nodes.empty()) return out;
+  const std::int32_t first_node = tree[0].children == 1 ? 2 : 1;  // a sole root has no alternative
+  std::vector<std::int32_t> nodes(at(tree.size() - first_node));
+  std::iota(nodes.begin(), nodes.end(), first_node);
   const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
-  std::set<std::pair<std::int32_t, std::int32_t>> further;  // edges outside the spanning tree
-  for (const Edge& e : hierarchy.edges()) {
-    if (e.parent != parents[at(e.child)]) further.emplace(e.child, e.parent);
-  }
-  in.each_block(
-      semantic::names_at(tree, vectors, nodes), nodes,
-      [&](std::int64_t first, const semantic::Shortlists& block) {
-        const Tensor logs = shipped.log_probabilities(block);
-        for (std::int64_t i = 0; i < logs.rows(); ++i) {
-          const std::int32_t v = nodes[at(first + i)];
-          const auto& query = block.queries[at(i)];
-          std::pair<float, std::int32_t> present{-HUGE_VALF, 0}, other = present;
-          for (std::size_t c = 0; c < query.candidates.size(); ++c) {
-            const std::int32_t u = query.candidates[c];
-            auto& best =
-                u == tree[v].parent || further.contains({tree[v].id, tree[u].id}) ? present : other;
-            best = std::max(best, {Rows(logs)[i][c], u});
-          }
-          out.push_back({v, other.second, -present.first - kFamilyWeight * in.family_similarity(v),
-                         present.first >= other.first, query.twin, query.twin_similarity});
-        }
-      });
+  const NodeGraph& graph = acyclic_graph_of("audit", hierarchy);
+  std::vector<semantic::Audited> out;
+  const auto judge = [&](const semantic::Shortlists::Query& query, std::span<const float> logs) {
+    const std::int32_t v = nodes[out.size()], id = tree[v].id;
+    std::pair<float, std::int32_t> present{-HUGE_VALF, 0}, other = present;
+    for (std::size_t c = 0; c < query.candidates.size(); ++c) {
+      const std::int32_t u = query.candidates[c], above = tree[u].id;
+      const bool is_further =
+          above != parents[at(id)] && std::ranges::count(graph.parents.row(id), above) > 0;
+      if (u == tree[v].parent || is_further) {
+        present = std::max(present, {logs[c], u});
+      } else if (logs[c] > other.first && (u == 0 || !graph.is_ancestor(id, above))) {
+        other = {logs[c], u};  // a descendant through a further parent would close a cycle
+      }
+    }
+    out.push_back({v, other.second, -present.first - kFamilyWeight * in.family_similarity(v),
+                   tree[v].depth == 1 || present.first >= other.first, query.twin,
+                   query.twin_similarity});
+  };
+  in.each_block(in.space().nodes.select(nodes), nodes, [&](const semantic::Shortlists& block) {
+    const Tensor logs = shipped.log_probabilities(block);
+    for (std::int64_t i = 0; i < logs.rows(); ++i) judge(block.queries[at(i)], Rows(logs)[i]);
+  });
   std::ranges::stable_sort(out, std::greater{}, &semantic::Audited::suspicion);
   return out;
 }
