@@ -12,6 +12,7 @@ Needs scikit-learn, and fasttext-wheel and hiclass for their parts. Times are CP
 
 import csv
 import gzip
+import itertools
 import random
 import re
 import sys
@@ -65,23 +66,28 @@ def few_shot(train: Examples, test: Examples, foreign: list[str]) -> None:
         for text, _ in own[: max(1, round(len(own) * min(1, 10 / rank)))]
     ]
     unbalanced += generator.sample(foreign, len(unbalanced) // 3)
-    settings: dict[str, tuple[Examples, list[str] | None]] = {
-        "0": ([], None),
-        "5": ([one for own in by_class.values() for one in own[:5]], None),
-        "all": (train, None),
-        "0, unlabelled": ([], [text for text, _ in train]),
-        "0, unlabelled, unbalanced": ([], unbalanced),
+    draws = [
+        [one for own in by_class.values() for one in generator.sample(own, min(5, len(own)))]
+        for _ in range(5)
+    ]
+    settings: dict[str, tuple[list[Examples], list[str] | None]] = {
+        "0 examples a class": ([[]], None),
+        "5, mean of five draws": (draws, None),
+        "all": ([train], None),
+        "0, unlabelled texts": ([[]], [text for text, _ in train]),
+        "0, unbalanced unlabelled texts": ([[]], unbalanced),
     }
     encoder = SentenceEncoder()
-    for name, (examples, unlabelled) in settings.items():
-        cells = []
-        for model in [encoder] if unlabelled else [None, encoder]:
+    for name, (samples, unlabelled) in settings.items():
+        scores = defaultdict(list)
+        for model, examples in itertools.product([encoder] if unlabelled else [None, encoder], samples):
             classifier = PathClassifier(encoder=model, hold=None if model else 0)
             texts, labels = [text for text, _ in examples], [path for _, path in examples]
             classifier.fit(texts, labels, hierarchy=hierarchy, unlabelled=unlabelled)
             report = classifier.evaluate([t for t, _ in test], [p for _, p in test], suspects=0)
-            cells.append(f"{'encoder' if model else 'n-grams'} {report.accuracy:.3f}")
-        print(f"{name} examples a class: {', '.join(cells)}", flush=True)
+            scores["encoder" if model else "n-grams"].append(report.accuracy or 0.0)
+        cells = (f"{key} {np.mean(values):.3f}" for key, values in scores.items())
+        print(f"{name}: {', '.join(cells)}", flush=True)
 
 
 def shots(path: str) -> None:

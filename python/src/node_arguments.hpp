@@ -35,10 +35,3 @@ template <class T>
   const char* format = sizeof(T) == 1 ? "?" : std::is_integral_v<T> ? "i" : "d";
   return array_like(a, b, nb::bytes(values.data(), values.size() * sizeof(T)), format);
 }
-
-/// What `answer` gives, computed without the interpreter's lock.
-template <class Answer>
-auto unlocked(const Answer& answer) {
-  const Unlock unlock;
-  return answer();
-}

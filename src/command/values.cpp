@@ -111,7 +111,7 @@ Interval interval(const std::string& text) {
 
 std::vector<Column> columns(const std::string& text) {
   constexpr std::string_view kExpected =
-      "child,parent or child,parent,weight or one column a level, by name or number";
+      "child,parent or child,parent,weight or one column per level, by name or number";
   std::vector<Column> out;
   for (const std::string& column : parts(text, kExpected)) {
     std::int64_t number = 0;

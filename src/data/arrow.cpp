@@ -35,7 +35,7 @@ Columns columns_of(ArrowArrayStream* stream, std::span<const Column> inputs,
   Columns out;
   const auto add = [&](std::span<const Column> wanted, const char* what, std::int64_t& width) {
     require(!wanted.empty(), Errc::empty_input, kFromArrow,
-            text(what, ": got no column, expected at least one"));
+            text(what, " must name at least one column"));
     for (const Column& column : wanted) {
       const std::int64_t index = place_of(*schema, column, what);
       out.all.emplace_back(*schema->children[index], index);
@@ -86,8 +86,7 @@ class ArrowStream final : public SampleStream {
         gave_ = true;
       } else {
         require(!gave_, Errc::invalid_value, kFromArrow,
-                "source: got an empty stream after one with rows, expected a new stream each "
-                "epoch");
+                "the source's stream is used up: return a new stream for each epoch");
       }
       return false;
     }

@@ -135,7 +135,7 @@ class CsvSource final : public data::RecordSource {
 
   [[nodiscard]] Places places_of(std::span<const Column> wanted, const char* what) const {
     require(!wanted.empty(), Errc::empty_input, kName,
-            text(what, ": got no column, expected at least one"));
+            text(what, " must name at least one column"));
     Places out;
     for (const Column& column : wanted) out.push_back(place_of(column, what));
     return out;
@@ -198,7 +198,7 @@ DataLoader dataset::from_csv(const std::string& path, const Columns& inputs, con
           "delimiter: got a quote or line end, expected another character");
   const char decimal = options.decimal.value_or('.');
   require(decimal == '.' || decimal == ',', Errc::invalid_value, kName,
-          "decimal: got another character, expected '.' or ','");
+          "decimal must be '.' or ','");
   return DataLoader(std::make_shared<CsvSource>(
       std::make_shared<io::StoredText>(kName, path, options.encoding), inputs, targets, options));
 }

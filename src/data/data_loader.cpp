@@ -22,7 +22,7 @@ void at_least(const char* op, const char* what, std::int64_t got, std::int64_t l
 
 void check_sized(const char* op, const Plan& plan, const char* hint) {
   if (!plan.source->sized()) {
-    fail(Errc::invalid_value, op, text("source: got one without a length, expected ", hint));
+    fail(Errc::invalid_value, op, text("the source has no length; this needs ", hint));
   }
 }
 

@@ -59,7 +59,7 @@ std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
   if (without != samples.end()) {
     fail(Errc::shape_mismatch, "batch",
          text("weight ", without - samples.begin(),
-              " of the batch: got none, expected one, as others have"));
+              " of the batch is missing, although other samples have one"));
   }
   return joined(samples, "weight",
                 [](const Sample& sample) -> const Tensor& { return *sample.weight; });

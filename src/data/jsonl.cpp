@@ -60,7 +60,7 @@ class JsonPass final : public data::RecordPass {
   // A number, a list (one row) or a list of equal rows.
   [[nodiscard]] Tensor tensor(const Json& record, const Key& key) const {
     const Json* value = found(record, key.name);
-    if (value == nullptr) bad(text("got no key '", key.name, "', expected one"));
+    if (value == nullptr) bad(text("the key '", key.name, "' is missing"));
     std::vector<float> out;
     if (!value->is_array()) {
       add(*value, key, out);

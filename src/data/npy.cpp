@@ -50,7 +50,7 @@ class Array {
     }
     map_ = system::MappedFile(file_.descriptor(), length_);
     if (map_.data() == nullptr) {
-      fail(Errc::io, kName, text("file: got no memory map of '", path, "', expected one"));
+      fail(Errc::io, kName, text("cannot memory-map '", path, "'"));
     }
   }
 
@@ -100,7 +100,7 @@ class Array {
     using Copied = system::MappedFile::Copied;
     const Copied copied = map_.copy(ranges, to.data());
     if (copied == Copied::cut || (copied == Copied::not_offered && !read(ranges, to.data()))) {
-      bad(file_, "got fewer bytes than when it was opened, expected a file that stays as it is");
+      bad(file_, "the file became shorter after it was opened");
     }
   }
 

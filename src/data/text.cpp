@@ -26,8 +26,7 @@ class TextSource final : public SampleSource {
       : texts_(std::move(texts)), encoder_(encoder.clone()), targets_(std::move(targets)) {
     std::int64_t longest = 1;
     for (std::size_t i = 0; i < texts_.size(); ++i) {
-      require(!texts_[i].empty(), Errc::empty_input, kName,
-              text("text ", i, ": got none, expected at least one character"));
+      require(!texts_[i].empty(), Errc::empty_input, kName, text("text ", i, " is empty"));
       longest = std::max<std::int64_t>(longest, std::ssize(decode_utf8(kName, texts_[i])));
     }
     width_ = width.value_or(encoder_->dim().value_or(2 * longest));
@@ -144,8 +143,7 @@ DataLoader dataset::from_text_file(const std::string& path, const TextEncoder& e
                                    std::optional<std::vector<Tensor>> targets) {
   if (!width) width = encoder.dim();
   if (!width) {
-    fail(Errc::invalid_value, kName,
-         text("width: got none, expected one for a file and ", encoder.repr()));
+    fail(Errc::invalid_value, kName, text("width is required for a file with ", encoder.repr()));
   }
   check_width(*width);
   return DataLoader(std::make_shared<TextFileSource>(

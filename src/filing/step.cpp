@@ -65,7 +65,8 @@ void Stepper::flat_gradients(std::size_t begin, std::size_t end) {
   for (std::size_t text = begin; text < end; ++text) {
     float* gradient = &score_gradients_[text * stride];
     const Node label = batch_[text].facts.label;
-    float own = weight_of(text), share = own * static_cast<float>(options_.soft);
+    float own = weight_of(text),
+          share = model_.encoder ? 0 : own * static_cast<float>(options_.soft);
     kernels_.softmax(gradient, classes, own);
     for (Node node = head.below[label].size > 1 ? label : parents[label];; node = parents[node]) {
       const Head::Range range = head.below[node];

@@ -222,7 +222,9 @@ Layers first_layers(const Task& task, const Model& model) {
 // forks see few texts. With several labels an epoch sees a text once for each.
 std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
   if (task.options.epochs) return static_cast<std::size_t>(*task.options.epochs);
-  const std::size_t least = !head.flat ? 15 : task.options.multilabel && !task.options.encoder ? 2 : 5;
+  const std::size_t least = !head.flat                                         ? 15
+                            : task.options.multilabel && !task.options.encoder ? 2
+                                                                               : 5;
   return std::clamp<std::size_t>(30000 / texts, least, 50);
 }
 
@@ -281,6 +283,8 @@ void warn_of_idle_options(const Task& task, const Model& model) {
   idle(model.vocabulary.features() == 0 && given.feature_weight != usual.feature_weight,
        "feature_weight", "without features");
   const bool encodes = model.encoder.has_value();
+  idle(encodes && given.soft != usual.soft && has_soft_targets(model.head), "soft",
+       "with an encoder");
   idle(encodes && given.dim != usual.dim, "dim", "with an encoder");
   idle(encodes && given.dropout != usual.dropout, "dropout", "with an encoder");
   idle(encodes && given.ngrams != usual.ngrams, "ngrams", "with an encoder");

@@ -42,9 +42,9 @@ SPIRALTORCH_API VectorGuide export_vectors(const HierarchyEmbedding& embedding,
                                            const std::string& path, const std::string& engine);
 
 /// Writes a table with a header: `id`, `label` if the nodes have labels, and the coordinates `x0`,
-/// `x1`, … as `export_csv` has them. `format` is "csv" or "tsv"; by default "tsv" for a path that
-/// ends in .tsv or .tab, else "csv". `HierarchyEmbedding::read_points` reads it. `invalid_value`
-/// for another format; `io`.
+/// `x1`, … as `export_csv` has them. `format` is "csv", "tsv", "parquet" or "feather"; by default
+/// that of the extension, else "csv". `HierarchyEmbedding::read_points` reads CSV and TSV.
+/// `invalid_value` for another format; `io`.
 SPIRALTORCH_API void export_table(const HierarchyEmbedding& embedding, const std::string& path,
                                   const std::optional<std::string>& format = {},
                                   bool guard_formulas = false);

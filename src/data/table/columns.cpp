@@ -323,7 +323,7 @@ FoundColumn Finder::target(std::size_t place) const {
   const ColumnProfile& look = looks_[place];
   if (look.filled() == 0) {
     fail(Errc::empty_input, rows_.op(),
-         text("target: got no value in column '", shown(out.name), "', expected some"));
+         text("the target column '", shown(out.name), "' has no values"));
   }
   const auto kind = choices_.kinds.find(out.name);
   bool classes = false;

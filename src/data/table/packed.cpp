@@ -231,7 +231,7 @@ RecordStore::RecordStore(const char* op, Packer& packer, std::size_t in_memory)
   rows_ = static_cast<std::int64_t>(bytes / record_);
   map_ = system::MappedFile(file_->descriptor(), bytes);
   if (map_.data() == nullptr) {
-    fail(Errc::io, op, text("got no memory map of ", bytes, " bytes, expected one"));
+    fail(Errc::io, op, text("cannot memory-map ", bytes, " bytes"));
   }
   data_ = map_.data();
 }

@@ -202,8 +202,8 @@ std::shared_ptr<const TableEncoding::State> learn_encoding(const Table::State& s
   out->count();
   if (out->width == 0) {
     fail(Errc::empty_input, kName,
-         text("got no column beside '", shown(state.target.name),
-              "' that differs from row to row, expected at least one input"));
+         text("there is no input: all columns beside '", shown(state.target.name),
+              "' are constant or unusable"));
   }
   return out;
 }

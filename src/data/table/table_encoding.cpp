@@ -250,7 +250,7 @@ Tensor TableEncoding::encode(const std::string& path,
 
 TableEncoding TableEncoding::with_decimal(char mark) const {
   require(mark == '.' || mark == ',', Errc::invalid_value, table::kEncode,
-          "decimal: got another character, expected '.' or ','");
+          "decimal must be '.' or ','");
   auto out = std::make_shared<State>(*state_);
   for (table::LearntColumn& column : out->learnt) {
     if (column.form.kind != ColumnKind::number && !column.form.by_value) continue;

@@ -79,7 +79,7 @@ Hierarchy with_new_edges(const EmbeddingState& former, const Hierarchy& more,
 }
 
 void check_new_name(std::string_view op, const EmbeddedNodes& nodes, const std::string& name) {
-  require(!name.empty(), Errc::invalid_value, op, "name: got an empty one, expected a name");
+  require(!name.empty(), Errc::invalid_value, op, "the name is empty");
   (void)HierarchyBuilder(op).node(name);  // refuses what is no text
   const bool is_known = nodes.table->find(name) >= 0;
   const bool is_ascii = std::ranges::all_of(name, [](char c) { return (c & 0x80) == 0; });

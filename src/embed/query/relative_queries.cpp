@@ -25,7 +25,7 @@ void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hiera
   for (const std::string& name : guess.of) {
     if (hierarchy.contains(name)) continue;
     fail(Errc::out_of_range, function,
-         text("hierarchy: got one without '", shown(name), "', expected that of the embedding"));
+         text("the hierarchy lacks '", shown(name), "': pass that of the embedding"));
   }
   const NodeIds truth =
       query != nullptr ? hierarchy.indices((hierarchy.*query)(guess.of.front()))

@@ -15,7 +15,7 @@ class TrainingLock {
  public:
   TrainingLock(std::atomic<bool>& taken, std::string_view op) : taken_(taken) {
     require(!taken_.exchange(true), Errc::invalid_value, op,
-            "embedding: got one in training, expected one at rest (a copy can be fitted now)");
+            "the embedding is being trained: wait for that, or fit a copy");
   }
   ~TrainingLock() { taken_.store(false); }
   TrainingLock(const TrainingLock&) = delete;

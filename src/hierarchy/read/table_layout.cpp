@@ -46,7 +46,7 @@ std::string TableLayout::text() const {
   if (kind == Kind::lines) return "names with the line of their parent";
   std::string out;
   if (kind == Kind::levels) {
-    out = "one column a level: ";
+    out = "one column per level: ";
     for (const Level& level : levels) {
       out += (&level == levels.data() ? "" : ", ") + name(level.id);
     }

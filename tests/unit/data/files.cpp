@@ -173,7 +173,7 @@ TEST_CASE("objects, one a line") {
   };
   check_malformed(with("{\"a\": 1,}"), "bad.jsonl, line 2, column 9");
   check_malformed(with("[1]"), "line 2, column 1: got array");
-  check_malformed(with("{}"), "got no key 'a'");
+  check_malformed(with("{}"), "the key 'a' is missing");
   check_malformed(with("{\"a\": []}"), "empty list");
   check_malformed(with("{\"a\": [[1], [1, 2]]}"), "unequal rows");
   check_malformed(with("{\"a\": [1, null]}"), "got null");

@@ -84,7 +84,7 @@ TEST_CASE("bad weights name their row") {
   // Some with and some without.
   const auto mixed = dataset::from_vec({{x, x, x}, {x, x}}).batched(2);
   CHECK_THROWS_WITH((void)mixed.iter().next(),
-                    doctest::Contains("weight 1 of the batch: got none"));
+                    doctest::Contains("weight 1 of the batch is missing"));
   const TemporaryFolder folder;
   const std::vector<Column> first{std::int64_t{0}};
   const auto table =
