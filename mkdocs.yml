@@ -47,7 +47,9 @@ nav:
       - construction.md
       - queries.md
       - updating.md
+      - semantic.md
       - text-classification.md
+      - few-shot.md
       - tabular.md
       - integrations.md
       - gpu.md
@@ -58,6 +60,7 @@ nav:
   - Benchmarks:
       - benchmarks/README.md
       - benchmarks/embeddings.md
+      - benchmarks/semantic.md
       - benchmarks/classification.md
       - benchmarks/cpu.md
       - benchmarks/gpu.md
