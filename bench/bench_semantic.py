@@ -142,7 +142,12 @@ def audit(folder: Path, encoder: SentenceEncoder) -> None:
             edges = [(row["id"], row["parent"]) for row in changed if row["parent"]]
             random.Random(0).shuffle(edges)  # ties
             listed = {
-                key: [c for _, c in sorted(((s[at[c], at[p]], c) for c, p in edges), key=lambda x: x[0])[:top]]
+                key: [
+                    c
+                    for _, c in sorted(
+                        ((s[at[c], at[p]], c) for c, p in edges), key=lambda x: x[0]
+                    )[:top]
+                ]
                 for key, s in similarities.items()
             }
             for key, model in (("index without encoder", None), ("index", encoder)):

@@ -143,7 +143,7 @@ void resolve_curies(NodePairs& pairs, std::string NodePairs::value_type::*member
 std::string HierarchyMapping::format_of(const std::string& path,
                                         const std::optional<std::string>& format) {
   const std::string lower = small_letters(path);
-  const std::string chosen =
+  std::string chosen =
       format.value_or(lower.ends_with(".sssom.tsv") ? "sssom" : lower.substr(lower.rfind('.') + 1));
   if (chosen == "csv" || chosen == "tsv" || chosen == "sssom") return chosen;
   fail(Errc::invalid_value, "write",

@@ -180,8 +180,8 @@ class MatchModel {
     std::vector<std::int32_t> out = similarity_.most_similar[at(v)];
     out.push_back(confirmed_[at(v)]);
     const auto add_best = [&](const std::vector<std::int32_t>& nodes, std::size_t count) {
-      std::vector<float> scores;
-      for (const std::int32_t y : nodes) scores.push_back(similarity_(v, y));
+      std::vector<float> scores(nodes.size());
+      std::ranges::transform(nodes, scores.begin(), [&](auto y) { return similarity_(v, y); });
       for (const std::int32_t i : best_positions(scores, count)) out.push_back(nodes[at(i)]);
     };
     const RankedPositions above = ranking(source_[v].parent);

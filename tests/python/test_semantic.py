@@ -18,10 +18,16 @@ import spiraltorch as st
 from spiraltorch.semantic import SemanticIndex
 
 SHOP = {
-    "Furniture": {"Seating": ["Sofas", "Armchairs", "Stools"], "Tables": ["Desks", "Dining tables", "Coffee tables"]},
+    "Furniture": {
+        "Seating": ["Sofas", "Armchairs", "Stools"],
+        "Tables": ["Desks", "Dining tables", "Coffee tables"],
+    },
     "Food": {"Fruit": ["Apples", "Bananas", "Cherries"], "Dairy": ["Milk", "Butter", "Cheese"]},
-    "Electronics": {"Computers": ["Laptops", "Desktops", "Tablets"], "Audio": ["Headphones", "Speakers", "Microphones"]},
-}  # fmt: skip
+    "Electronics": {
+        "Computers": ["Laptops", "Desktops", "Tablets"],
+        "Audio": ["Headphones", "Speakers", "Microphones"],
+    },
+}
 PARENTS = {group: top for top, groups in SHOP.items() for group in groups}
 PARENTS |= {leaf: group for groups in SHOP.values() for group in groups for leaf in groups[group]}
 
@@ -94,12 +100,14 @@ def test_names_are_read_as_words_and_synonyms_count(tmp_path):
 SKOS = "http://www.w3.org/2004/02/skos/core#"
 DEFINED = {
     "t.csv": "id,parent_id,name,Description\n1,,organ,\n2,1.0,heart,It pumps blood\n3,1.0,lung,\n",
-    "t.json": '[{"id": "1"}, {"id": "2", "name": "heart", "parent": "1", "definition": "It pumps blood"}]',
+    "t.json": '[{"id": "1"}, {"id": "2", "name": "heart", "parent": "1",'
+    '"definition": "It pumps blood"}]',
     "t.obo": '[Term]\nid: 1\n\n[Term]\nid: 2\nname: heart\ndef: "It pumps blood" [X:1]\nis_a: 1\n',
     "t.ttl": f'@prefix s: <{SKOS}> . <x:2> s:broader <x:1>; s:prefLabel "heart";'
     's:definition "Es pumpt"@de, "It pumps blood"@en, "Il pompe"@fr .',
-    "o.json": '{"graphs": [{"nodes": [{"id": "1"}, {"id": "2", "lbl": "heart", "meta": {"definition":'
-    '{"val": "It pumps blood"}}}], "edges": [{"sub": "2", "pred": "is_a", "obj": "1"}]}]}',
+    "o.json": '{"graphs": [{"nodes": [{"id": "1"}, {"id": "2", "lbl": "heart", "meta":'
+    '{"definition": {"val": "It pumps blood"}}}],'
+    '"edges": [{"sub": "2", "pred": "is_a", "obj": "1"}]}]}',
 }
 
 
@@ -208,7 +216,8 @@ def test_the_audit_estimates_its_recall(products, sentence_encoder):
 OTHER = {
     "Chairs and couches": "Home furnishings", "Couches": "Chairs and couches",
     "Produce": "Groceries", "Dairy products": "Groceries", "Cheeses": "Dairy products",
-    "PCs": "Consumer electronics", "Notebook computers": "PCs", "Sound equipment": "Consumer electronics",
+    "PCs": "Consumer electronics", "Notebook computers": "PCs",
+    "Sound equipment": "Consumer electronics",
 }  # fmt: skip
 
 

@@ -36,7 +36,8 @@ def mixed_texts(count):
         (0x1E00, 0x2C00), (0x3000, 0x3100), (0x4E00, 0xA000), (0xAC00, 0xD7A4), (0xF900, 0x10000),
         (0x1F300, 0x1FB00), (0x10000, 0x30000), (0xE0000, 0xE0200),
     ]  # fmt: skip
-    words = "Laptop naïve İstanbul STRAẞE ΟΔΟΣ don't [MASK] [mask] [[UNK]] ##ing e\u0301 👩‍🔬".split()
+    words = ["Laptop", "naïve", "İstanbul", "STRAẞE", "ΟΔΟΣ", "don't", "[MASK]", "[mask]"]
+    words += ["[[UNK]]", "##ing", "e\u0301", "👩\u200d🔬"]
     words += ["a" * 100, "a" * 101, "é" * 100, "antidisestablishmentarianism", "\u200b", "\ufffd"]
 
     def word():
@@ -109,20 +110,37 @@ DISTILLED = {
 def tiny_model(path, vocabulary, distilled=False, dtype=np.float32, **config):
     """Writes a random model with vocab.txt alone, and returns its weights by BERT's names."""
     r, size = np.random.default_rng(0), len(vocabulary.read_text().split("\n")) - 1
-    shapes = {f"embeddings.{k}_embeddings.weight": (n, 8) for k, n in (("word", size), ("position", 40), ("token_type", 2))}
+    shapes = {
+        f"embeddings.{k}_embeddings.weight": (n, 8)
+        for k, n in (("word", size), ("position", 40), ("token_type", 2))
+    }
     parts = {"embeddings.LayerNorm": (8,)}
     for at in ("encoder.layer.0.", "encoder.layer.1."):
-        parts |= {f"{at}attention.{k}": (8, 8) for k in ("self.query", "self.key", "self.value", "output.dense")}
+        parts |= {
+            f"{at}attention.{k}": (8, 8)
+            for k in ("self.query", "self.key", "self.value", "output.dense")
+        }
         parts |= {f"{at}intermediate.dense": (12, 8), f"{at}output.dense": (8, 12)}
         parts |= {f"{at}attention.output.LayerNorm": (8,), f"{at}output.LayerNorm": (8,)}
     for name, shape in parts.items():
         shapes |= {f"{name}.weight": shape, f"{name}.bias": shape[:1]}
     weights = {name: r.normal(0, 0.5, shape).astype(dtype) for name, shape in shapes.items()}
     stored = dict(weights)
-    sizes = {"hidden_size": 8, "num_attention_heads": 2, "num_hidden_layers": 2, "intermediate_size": 12}
+    sizes = {
+        "hidden_size": 8,
+        "num_attention_heads": 2,
+        "num_hidden_layers": 2,
+        "intermediate_size": 12,
+    }
     if distilled:
         weights["embeddings.token_type_embeddings.weight"] = np.zeros((2, 8))
-        sizes = {"dim": 8, "n_heads": 2, "n_layers": 2, "hidden_dim": 12, "model_type": "distilbert"}
+        sizes = {
+            "dim": 8,
+            "n_heads": 2,
+            "n_layers": 2,
+            "hidden_dim": 12,
+            "model_type": "distilbert",
+        }
         for old, new in DISTILLED.items():
             stored = {name.replace(old, new): value for name, value in stored.items()}
         stored = {f"distilbert.{name}": value for name, value in stored.items()}
@@ -159,7 +177,9 @@ def test_tokenizer_settings(tmp_path, folder, lowercase, strip):
     tiny_model(tmp_path, folder / "vocab.txt")
     settings = {"do_lower_case": lowercase, "strip_accents": strip}
     (tmp_path / "tokenizer_config.json").write_text(json.dumps(settings))
-    theirs = BertWordPieceTokenizer(str(folder / "vocab.txt"), lowercase=lowercase, strip_accents=strip)
+    theirs = BertWordPieceTokenizer(
+        str(folder / "vocab.txt"), lowercase=lowercase, strip_accents=strip
+    )
     theirs.enable_truncation(40)
     ours = SentenceEncoder(tmp_path)
     for text in mixed_texts(500):
@@ -214,13 +234,19 @@ def test_downloads_happen_once_and_weights_come_last(tmp_path, folder, monkeypat
     monkeypatch.setitem(sys.modules, "huggingface_hub", None)
     with pytest.raises(OSError, match="install huggingface_hub"):
         SentenceEncoder("acme/tiny")
-    monkeypatch.setitem(sys.modules, "huggingface_hub", types.SimpleNamespace(snapshot_download=download))
+    monkeypatch.setitem(
+        sys.modules, "huggingface_hub", types.SimpleNamespace(snapshot_download=download)
+    )
     with pytest.raises(st.Unsupported):
         SentenceEncoder("acme/tiny", revision="t5")
     assert SentenceEncoder("acme/tiny").revision == "abc"
     SentenceEncoder("acme/tiny", revision="abc")
     small = ["*.json", "vocab.txt"]
-    assert [call[1:] for call in calls] == [("t5", small), ("main", small), ("abc", ["model.safetensors"])]
+    assert [call[1:] for call in calls] == [
+        ("t5", small),
+        ("main", small),
+        ("abc", ["model.safetensors"]),
+    ]
 
 
 def test_it_is_a_text_encoder(sentence_encoder):
@@ -228,7 +254,9 @@ def test_it_is_a_text_encoder(sentence_encoder):
     points = sentence_encoder.encode_rows(TEXTS).numpy()
     np.testing.assert_allclose(points, np.tanh(1) * vectors, atol=1e-6)
     cut = vectors[:1, :16] / np.linalg.norm(vectors[0, :16])
-    np.testing.assert_allclose(sentence_encoder.encode_z_space("laptop", 16).numpy(), np.tanh(1) * cut, atol=1e-6)
+    np.testing.assert_allclose(
+        sentence_encoder.encode_z_space("laptop", 16).numpy(), np.tanh(1) * cut, atol=1e-6
+    )
     projector = st.nn.ZSpaceProjector(st.OpenTopos(-1.0, 1e-6, 1e4, 64, 4096), sentence_encoder)
     np.testing.assert_allclose(projector.encode_text("laptop").numpy(), points[:1], atol=1e-6)
 
