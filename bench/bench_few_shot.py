@@ -80,7 +80,9 @@ def few_shot(train: Examples, test: Examples, foreign: list[str]) -> None:
     encoder = SentenceEncoder()
     for name, (samples, unlabelled) in settings.items():
         scores = defaultdict(list)
-        for model, examples in itertools.product([encoder] if unlabelled else [None, encoder], samples):
+        for model, examples in itertools.product(
+            [encoder] if unlabelled else [None, encoder], samples
+        ):
             classifier = PathClassifier(encoder=model, hold=None if model else 0)
             texts, labels = [text for text, _ in examples], [path for _, path in examples]
             classifier.fit(texts, labels, hierarchy=hierarchy, unlabelled=unlabelled)
@@ -95,7 +97,9 @@ def shots(path: str) -> None:
 
 
 def products() -> None:
-    names = [node.split(".")[0] for node in st.Hierarchy.read(ROOT / "data/wordnet_mammals.tsv").nodes]
+    names = [
+        node.split(".")[0] for node in st.Hierarchy.read(ROOT / "data/wordnet_mammals.tsv").nodes
+    ]
     few_shot(*product_names(), names)
 
 

@@ -135,7 +135,16 @@ def main() -> None:
     warnings.filterwarnings("ignore", ".*left out, because the target")
     print(f"Python {platform.python_version()}, scikit-learn {sklearn.__version__},", end=" ")
     print(f"spiraltorch {st.__version__}, {platform.machine()}\n")
-    columns = ["table", "rows", "columns", "classes", "majority", "logistic", "boosting", "fit_table"]
+    columns = [
+        "table",
+        "rows",
+        "columns",
+        "classes",
+        "majority",
+        "logistic",
+        "boosting",
+        "fit_table",
+    ]
     print("| " + " | ".join([*columns, "s, logistic", "s, fit_table"]) + " |")
     print("|---|" + "--:|" * 9)
     near = total = 0

@@ -2,6 +2,7 @@
 
 from collections.abc import (
     Callable,
+    ItemsView,
     Iterable,
     Iterator,
     Mapping,
@@ -810,25 +811,10 @@ class PoincareBall:
 
     def __init__(self, curvature: float = -1.0, rim: float = 0.99999) -> None: ...
 
-    def curvature(self) -> float:
-        """The curvature."""
-
-    def radius(self) -> float:
-        """1/√κ."""
-
     def rim(self) -> float:
         """The largest √κ‖x‖ of a point."""
 
-    def __repr__(self) -> str: ...
-
-    def __eq__(self, other: object, /) -> bool: ...
-
-    def __hash__(self) -> int: ...
-
     def __reduce__(self) -> tuple[Any, ...]: ...
-
-    def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """x, or its radial projection to the boundary."""
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
         """Exponential map at the origin: tanh(√κ‖v‖)/(√κ‖v‖)·v."""
@@ -836,26 +822,11 @@ class PoincareBall:
     def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
         """Its inverse."""
 
-    def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """x ⊕ y."""
-
-    def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """t ⊗ x; t a number or an (r, 1) tensor."""
-
-    def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """exp_0(log_0(x)·m), m of shape (c, q)."""
-
     def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """Exponential map at x."""
 
     def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """The tangent vector at x whose exponential is y."""
-
-    def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """The rotation gyr[a, b]v."""
-
-    def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """v carried along the geodesic from x to y."""
 
     def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
         """The point at t of the geodesic from x (0) to y (1)."""
@@ -866,20 +837,50 @@ class PoincareBall:
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
         """(r, s) distances of all pairs of rows; without y of x to itself."""
 
-    def product_dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> float:
-        """Distance in the product of balls, one a row, as a number in double."""
+    def curvature(self) -> float:
+        """The curvature."""
 
-    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """(r, 1): 2/(1 - κ‖x‖²)."""
+    def radius(self) -> float:
+        """1/√κ."""
+
+    def __repr__(self) -> str: ...
+
+    def __eq__(self, other: object, /) -> bool: ...
+
+    def __hash__(self) -> int: ...
+
+    def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """v carried along the geodesic from x to y."""
 
     def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
         """Riemannian gradient of a Euclidean differential."""
+
+    def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """t ⊗ x; t a number or an (r, 1) tensor."""
 
     def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
         """(1, c) normalised Lorentz centroid."""
 
     def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
         """(1, c) minimiser of the weighted squared distances."""
+
+    def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """x, or its radial projection to the boundary."""
+
+    def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
+        """x ⊕ y."""
+
+    def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """exp_0(log_0(x)·m), m of shape (c, q)."""
+
+    def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """The rotation gyr[a, b]v."""
+
+    def product_dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> float:
+        """Distance in the product of balls, one a row, as a number in double."""
+
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """(r, 1): 2/(1 - κ‖x‖²)."""
 
     def to_lorentz(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """(r, c + 1) points of the hyperboloid, time first."""
@@ -943,28 +944,7 @@ class Lorentz:
 
     def __init__(self, curvature: float = -1.0) -> None: ...
 
-    def curvature(self) -> float:
-        """The curvature."""
-
-    def radius(self) -> float:
-        """1/√κ."""
-
-    def __repr__(self) -> str: ...
-
-    def __eq__(self, other: object, /) -> bool: ...
-
-    def __hash__(self) -> int: ...
-
     def __reduce__(self) -> tuple[Any, ...]: ...
-
-    def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """X with its time recomputed; beyond radius 40/√κ scaled back."""
-
-    def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """A column of zeros before t."""
-
-    def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
-        """t without its time column."""
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
         """Exponential map at the origin."""
@@ -978,11 +958,50 @@ class Lorentz:
     def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """The tangent vector at x whose exponential is y."""
 
+    def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """The point at t of the geodesic from x (0) to y (1)."""
+
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+        """(r, 1) geodesic distances."""
+
+    def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
+        """(r, s) distances of all pairs of rows; without y of x to itself."""
+
+    def curvature(self) -> float:
+        """The curvature."""
+
+    def radius(self) -> float:
+        """1/√κ."""
+
+    def __repr__(self) -> str: ...
+
+    def __eq__(self, other: object, /) -> bool: ...
+
+    def __hash__(self) -> int: ...
+
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """v carried along the geodesic from x to y."""
 
-    def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
+    def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
+        """Riemannian gradient of a Euclidean differential."""
+
+    def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """t ⊗ x of the ball's points; t a number or an (r, 1) tensor."""
+
+    def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
+        """(1, c + 1) normalised centroid."""
+
+    def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
+        """(1, c + 1) minimiser of the weighted squared distances."""
+
+    def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """X with its time recomputed; beyond radius 40/√κ scaled back."""
+
+    def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
+        """A column of zeros before t."""
+
+    def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
+        """t without its time column."""
 
     def from_poincare(self, p: spiraltorch.typing.TensorLike) -> Tensor:
         """Points of the ball, as points of the hyperboloid."""
@@ -999,32 +1018,14 @@ class Lorentz:
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """x ⊕ y of the ball's points."""
 
-    def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """t ⊗ x of the ball's points; t a number or an (r, 1) tensor."""
-
     def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
         """exp_0(log_0(x)·m) of the ball's points, m of shape (c, q)."""
 
     def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """The rotation gyr[a, b]v of the ball's points."""
 
-    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
-        """(r, 1) geodesic distances."""
-
-    def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """(r, s) distances of all pairs of rows; without y of x to itself."""
-
     def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """(r, 1): 1 + √κx₀, that of the ball's point."""
-
-    def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
-        """Riemannian gradient of a Euclidean differential."""
-
-    def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
-        """(1, c + 1) normalised centroid."""
-
-    def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
-        """(1, c + 1) minimiser of the weighted squared distances."""
 
 class OpenTopos:
     """A numeric guard: bounds on values, sizes and depth."""
@@ -2131,6 +2132,27 @@ class LearnableBall(Module):
 
     def __init__(self, curvature: float = -1.0, name: str = 'ball') -> None: ...
 
+    def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """Exponential map at the origin."""
+
+    def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
+        """Its inverse."""
+
+    def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """Exponential map at x."""
+
+    def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
+        """The tangent vector at x whose exponential is y."""
+
+    def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """The point at t of the geodesic from x (0) to y (1)."""
+
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+        """(r, 1) geodesic distances."""
+
+    def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
+        """(r, s) distances of all pairs of rows; without y of x to itself."""
+
     @property
     def log_curvature(self) -> Parameter:
         """The parameter p of the curvature -exp(p)."""
@@ -2147,29 +2169,8 @@ class LearnableBall(Module):
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """x, or its radial projection to the boundary."""
 
-    def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at the origin."""
-
-    def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """Its inverse."""
-
-    def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at x."""
-
-    def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
-        """The tangent vector at x whose exponential is y."""
-
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """x ⊕ y."""
-
-    def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
-        """The point at t of the geodesic from x (0) to y (1)."""
-
-    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
-        """(r, 1) geodesic distances."""
-
-    def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
-        """(r, s) distances of all pairs of rows; without y of x to itself."""
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -3658,6 +3659,12 @@ def predict(module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
 class ConfusionMatrix:
     """How many rows of each class were taken for which."""
 
+    def svg(self) -> str:
+        """The plot as SVG."""
+
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+        """Writes it as an SVG file."""
+
     @property
     def names(self) -> list[str]:
         """Of the classes."""
@@ -3695,12 +3702,6 @@ class ConfusionMatrix:
     def most_confused(self, count: int = 10) -> list[tuple[str, str, int]]:
         """(truth, taken for, rows) of different classes, most rows first."""
 
-    def svg(self) -> str:
-        """The plot as SVG."""
-
-    def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes it as an SVG file."""
-
     def __str__(self) -> str: ...
 
     def __repr__(self) -> str: ...
@@ -3713,6 +3714,12 @@ def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLi
 class LearningCurve:
     """How the loss and each metric of a fit went, the best epoch marked."""
 
+    def svg(self) -> str:
+        """The plot as SVG."""
+
+    def view(self, path: spiraltorch.typing.AnyPath) -> None:
+        """Writes it as an SVG file."""
+
     @property
     def best_epoch(self) -> int | None:
         """The marked one, or None."""
@@ -3722,12 +3729,6 @@ class LearningCurve:
         """
         (training, validation) by name, a number an epoch; NaN where there is none.
         """
-
-    def svg(self) -> str:
-        """The plot as SVG."""
-
-    def view(self, path: spiraltorch.typing.AnyPath) -> None:
-        """Writes it as an SVG file."""
 
     def __str__(self) -> str: ...
 
@@ -4030,7 +4031,7 @@ class Hierarchy:
     @staticmethod
     def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any], columns: Sequence[int | str] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None) -> Hierarchy:
         """
-        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, or nested dicts as in JSON.
+        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
         """
 
     @staticmethod
@@ -4483,7 +4484,7 @@ class HierarchyEmbedding:
     @overload
     def nearest(self, name: str | int, k: int = 10, *, labels: bool = False) -> list[tuple[str, float]]:
         """
-        The k nearest other nodes with their distances; all of them where there are fewer. These are mostly ancestors: `most_similar` finds siblings. With labels=True, ids print with their labels.
+        Up to k nearest other nodes with their distances. These are mostly ancestors: `most_similar` finds siblings. With labels=True, ids print with their labels.
         """
 
     def nearest_many(self, names: Sequence[str | int], k: int = 10) -> EmbeddingNeighbours:
@@ -4581,7 +4582,7 @@ class HierarchyEmbedding:
 
     def export_table(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
-        A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... format: 'csv' or 'tsv'; by default the extension selects it.
+        A table with a header: id, label if the nodes have labels, and the coordinates x0, x1, ... format: 'csv', 'tsv', 'parquet' or 'feather'; by default the extension selects it.
         """
 
     def export_vectors(self, path: spiraltorch.typing.AnyPath, for_: str = 'numpy') -> VectorGuide:
@@ -5575,6 +5576,8 @@ class SentenceEncoder(TextEncoder):
     def fingerprint(self) -> str:
         """A checksum of weights, vocabulary and settings."""
 
+    def __deepcopy__(self, memo: dict[int, Any]) -> SentenceEncoder: ...
+
     def __getstate__(self) -> tuple[str, str, str, float, str]: ...
 
     def __setstate__(self, arg: tuple[str, str, str, float, str], /) -> None: ...
@@ -5586,12 +5589,17 @@ class HierarchyMapping:
 
     def __getitem__(self, node: str | int) -> list[tuple[str, float]]: ...
 
+    def __contains__(self, node: str | int) -> bool: ...
+
     def __len__(self) -> int: ...
 
     def __iter__(self) -> Iterator[str]: ...
 
     def keys(self) -> list[str]:
         """The nodes of the source hierarchy."""
+
+    def items(self) -> ItemsView[str, list[tuple[str, float]]]:
+        """Each node with its ranked counterparts."""
 
     def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
@@ -5624,7 +5632,7 @@ class SemanticIndex:
 
     def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None) -> HierarchyMapping:
         """
-        For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, pairs or a file) are taken as given and guide their relatives. Scores are not probabilities.
+        For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, pairs, or a file or DataFrame with the columns source and target) are taken as given and guide their relatives. Scores are not probabilities.
         """
 
     def evaluate_search(self, seed: int = 0) -> dict[str, Any]:
@@ -5689,12 +5697,18 @@ class PathAnswer:
     def complete(self) -> bool:
         """Whether the path names a class, and the threshold did not shorten it."""
 
+    @property
+    def calibrated(self) -> bool:
+        """
+        False if too few texts were held out; confidences then only rank the classes.
+        """
+
     def __repr__(self) -> str: ...
 
-    def __getstate__(self) -> tuple[tuple[list[str], list[float], float, bool], list[str]]: ...
+    def __getstate__(self) -> tuple[tuple[list[str], list[float], float, bool], list[str], bool]: ...
 
     @overload
-    def __setstate__(self, arg: tuple[tuple[Sequence[str], Sequence[float], float, bool], Sequence[str]], /) -> None: ...
+    def __setstate__(self, arg: tuple[tuple[Sequence[str], Sequence[float], float, bool], Sequence[str], bool], /) -> None: ...
 
     @overload
     def __setstate__(self, arg: tuple[Sequence[str], Sequence[float], float, bool], /) -> None: ...
@@ -5723,7 +5737,7 @@ class PathAnswers:
     def __repr__(self) -> str: ...
 
 class PathReport:
-    """How well a PathClassifier files texts whose labels are known."""
+    """How well a PathClassifier classifies texts whose labels are known."""
 
     @property
     def learnt(self) -> int:
@@ -5786,6 +5800,18 @@ class PathReport:
         """Accuracy down to each level, of labels that reach it."""
 
     @property
+    def precision_at(self) -> list[float]:
+        """With several labels: precision at k = 1 to 10."""
+
+    @property
+    def recall_at(self) -> list[float]:
+        """With several labels: recall at k = 1 to 10."""
+
+    @property
+    def f1(self) -> float | None:
+        """With several labels: the micro-averaged F1 at the threshold."""
+
+    @property
     def labels(self) -> dict[str, str]:
         """By id, the labels of the hierarchy's nodes."""
 
@@ -5830,7 +5856,7 @@ class PathClassifier:
     A hierarchical text classifier: trains on labelled texts, and predicts a path in a taxonomy with a confidence for each level.
     """
 
-    def __init__(self, *, dim: int = 64, epochs: int | None = None, lr: float = 0.2, dropout: float = 0.5, soft: float = 0.1, head: str = 'auto', hold: float | None = None, ngrams: int = 1000000, column_weights: Sequence[float] | None = None, feature_weight: float = 1.0, separator: str = ' > ', seed: int = 0, random_state: int | None = None) -> None:
+    def __init__(self, *, dim: int = 64, epochs: int | None = None, lr: float = 0.2, dropout: float = 0.5, soft: float = 0.1, head: str = 'auto', hold: float | None = None, ngrams: int = 1000000, column_weights: Sequence[float] | None = None, feature_weight: float = 1.0, separator: str = ' > ', seed: int = 0, random_state: int | None = None, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None, multilabel: bool = False, label_separator: str = '') -> None:
         """
         Creates an untrained classifier.
 
@@ -5846,6 +5872,9 @@ class PathClassifier:
         - `feature_weight`: the weight of all features, relative to the texts.
         - `separator`: between the levels of a label that is one string.
         - `random_state`, or `seed`: the random seed.
+        - `encoder`: a SentenceEncoder, a model's name or folder, or True for the default model. It replaces the n-grams, and needs few examples or none.
+        - `multilabel`: a text may have several labels.
+        - `label_separator`: between the labels of one string; by default ';' or '|'.
         """
 
     @property
@@ -5872,24 +5901,40 @@ class PathClassifier:
         What scores are divided by, so that confidences fit the held-out texts.
         """
 
+    @property
+    def is_calibrated(self) -> bool:
+        """Whether enough texts were held out to calibrate the confidences."""
+
+    @property
+    def threshold(self) -> float | None:
+        """
+        Of a multi-label classifier: the confidence from which a label is predicted.
+        """
+
     def __repr__(self) -> str: ...
 
-    def fit(self, texts: Iterable[str | int | None | Sequence[str | int | None]], labels: Iterable[str | int | None | Sequence[str | int | None]], *, weights: spiraltorch.typing.Numbers | None = None, features: spiraltorch.typing.TensorLike | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20) -> PathReport:
+    def fit(self, texts: Iterable[str | int | None | Sequence[str | int | None]] | None = None, labels: Iterable[Any] | None = None, *, weights: spiraltorch.typing.Numbers | None = None, features: spiraltorch.typing.TensorLike | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None) -> PathReport:
         """
         Trains the classifier, and returns a report on held-out texts. A failure leaves it unchanged.
 
         - `texts`: strings, or rows with one for each column; a data frame too, whose columns are later matched by name.
-        - `labels`: the names of each path's levels, or one string with separators.
+        - `labels`: the names of each path's levels, or one string with separators. With `multilabel`, a list of such labels for each text.
         - `weights`, `features`: a number, and a row of numbers, for each text.
         - `hierarchy`: labels name its nodes by id, label or path; a leaf without texts is trained on its name.
         - `update`: continues the training, with new words and classes.
         - `checkpoint`: a checkpoint file; if it exists, the training resumes from it.
         - `suspects`: the maximum number of suspected label errors in the report.
+        - `unlabelled`: texts without labels, to which a classifier with an encoder adapts.
         """
 
-    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str], label: str | Sequence[str], *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20) -> PathReport:
+    def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, suspects: int = 20) -> PathReport:
         """
-        `fit` from a table with a header, which may be larger than memory. `text`, `label`, `features` and `weight` name its columns.
+        `evaluate` on a table, whose columns are by default those of the training.
+        """
+
+    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None) -> PathReport:
+        """
+        `fit` from a table with a header, which may be larger than memory. `text`, `label`, `features` and `weight` name its columns. A file in fastText's format needs none.
         """
 
     def predict(self, text: str | Sequence[str | None] | Mapping[str, Any], *, threshold: float | None = None, sure: float = 0.0, features: spiraltorch.typing.TensorLike | None = None) -> PathAnswer:
@@ -5903,26 +5948,34 @@ class PathClassifier:
     def top(self, text: str | Sequence[str | None] | Mapping[str, Any], k: int = 5, *, features: spiraltorch.typing.TensorLike | None = None) -> list[PathAnswer]:
         """The k most likely classes, the best first."""
 
+    def predict_labels(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, threshold: float | None = None, features: spiraltorch.typing.TensorLike | None = None) -> list[list[PathAnswer]]:
+        """
+        Of a multi-label classifier: for each text the classes whose confidence reaches the threshold, by default the model's. None of them is an ancestor of another.
+        """
+
+    def predict_proba(self, texts: Iterable[str | int | None | Sequence[str | int | None]], *, features: spiraltorch.typing.TensorLike | None = None) -> Tensor:
+        """A row for each text with the confidence of each of `classes`."""
+
     def why(self, text: str | Sequence[str | None] | Mapping[str, Any], *, features: spiraltorch.typing.TensorLike | None = None) -> list[tuple[str, float]]:
         """
         The most influential words, the strongest first: each with what the predicted class loses in confidence without it.
         """
 
-    def evaluate(self, texts: Iterable[str | int | None | Sequence[str | int | None]], labels: Iterable[str | int | None | Sequence[str | int | None]], *, features: spiraltorch.typing.TensorLike | None = None, suspects: int = 20) -> PathReport:
+    def evaluate(self, texts: Iterable[str | int | None | Sequence[str | int | None]], labels: Iterable[Any], *, features: spiraltorch.typing.TensorLike | None = None, suspects: int = 20) -> PathReport:
         """Compares predictions with labels, and returns a report."""
 
-    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | Sequence[str] | None = None, features: str | Sequence[str] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None) -> int:
+    def label_file(self, path: spiraltorch.typing.AnyPath, out: spiraltorch.typing.AnyPath, *, threshold: float | None = None, sure: float = 0.0, top: int = 0, why: int = 0, guard_formulas: bool = False, text: str | Sequence[str] | None = None, features: str | Sequence[str] | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, lines: bool = False) -> int:
         """
-        Copies a table as CSV, TSV, Parquet or Feather, with columns for the predictions, for the `top` best classes and for `why` words. `text` and `features` are by default the columns of `fit_file`. Returns the number of rows.
+        Copies a table as CSV, TSV, Parquet or Feather, with columns for the predictions, for the `top` best classes and for `why` words. `text` and `features` are by default the columns of `fit_file`. With `lines` the file has one text on each line. Returns the number of rows.
         """
 
     def save(self, path: spiraltorch.typing.AnyPath) -> None:
         """Writes safetensors, with vectors in half precision."""
 
     @staticmethod
-    def load(path: spiraltorch.typing.AnyPath, *, mmap: bool = False) -> PathClassifier:
+    def load(path: spiraltorch.typing.AnyPath, *, mmap: bool = False, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None) -> PathClassifier:
         """
-        Reads what `save` wrote. With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process.
+        Reads what `save` wrote. With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process. The recorded `encoder` is opened unless it is given.
         """
 
     def __getstate__(self) -> bytes: ...

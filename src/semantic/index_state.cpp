@@ -27,7 +27,7 @@ constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-p
 }  // namespace
 
 SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> model,
-                            semantic::NodeTexts all, Tensor stored)
+                            semantic::NodeTexts all, const Tensor& stored)
     : hierarchy(std::move(given)), encoder(std::move(model)), texts(std::move(all)) {
   (void)hierarchy.depth();  // refuses a cycle
   if (encoder) centred.emplace(*encoder);

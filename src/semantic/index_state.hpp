@@ -25,7 +25,7 @@ struct Audited {
 struct SemanticIndex::State {
   /// `stored` are the encoded texts of a file; undefined: they are encoded now.
   State(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder, semantic::NodeTexts texts,
-        Tensor stored);
+        const Tensor& stored);
 
   /// Unit vectors of the encoder; undefined without one.
   [[nodiscard]] Tensor encode(List<std::string> given) const;

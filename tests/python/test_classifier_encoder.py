@@ -21,7 +21,12 @@ TAXONOMY = (
     "id,parent_id,name,description\n1,,Food,\n2,1,Fruit,\n3,1,Dairy,\n4,,Tools,\n5,4,Saws,\n"
     "6,4,Class 6,Things that drive nails into wood\n"
 )
-TEXTS = {"ripe bananas": "Fruit", "cheddar cheese": "Dairy", "hacksaw": "Saws", "claw hammer": "Class 6"}
+TEXTS = {
+    "ripe bananas": "Fruit",
+    "cheddar cheese": "Dairy",
+    "hacksaw": "Saws",
+    "claw hammer": "Class 6",
+}
 
 
 @pytest.fixture
@@ -43,7 +48,9 @@ def test_names_and_definitions_suffice(taxonomy, sentence_encoder, head):
     assert leaves(classifier, TEXTS) == list(TEXTS.values())
     assert not classifier.is_calibrated and not classifier.predict("pears").calibrated
     assert classifier.why("a bag of bananas")[0][0] == "bananas"
-    assert classifier.predict(["Acme", "saw"]).confidence == classifier.predict("Acme. saw").confidence
+    assert (
+        classifier.predict(["Acme", "saw"]).confidence == classifier.predict("Acme. saw").confidence
+    )
 
 
 @pytest.mark.parametrize("unlabelled", [None, ["beagle", "kitten", "", "terrier", "tax law"]])
@@ -76,7 +83,10 @@ def products(root):
 
 
 def test_examples_help_and_calibrate(products, sentence_encoder):
-    (texts, labels), test = zip(*products[:400], strict=True), list(zip(*products[400:], strict=True))
+    (texts, labels), test = (
+        zip(*products[:400], strict=True),
+        list(zip(*products[400:], strict=True)),
+    )
     hierarchy = st.Hierarchy.from_edges([(label, "all") for label in sorted(set(labels))])
     zero, trained = (PathClassifier(encoder=sentence_encoder) for _ in range(2))
     zero.fit(hierarchy=hierarchy)
@@ -143,17 +153,26 @@ def test_several_labels_and_their_scores(head):
     predicted = [[" > ".join(answer.path) for answer in own] for own in answers]
     binarizer = MultiLabelBinarizer(classes=[" > ".join(path) for path in classifier.classes])
     truth = binarizer.fit_transform(labels)
-    assert report.f1 == pytest.approx(f1_score(truth, binarizer.transform(predicted), average="micro"))
+    assert report.f1 == pytest.approx(
+        f1_score(truth, binarizer.transform(predicted), average="micro")
+    )
     assert report.f1 > 0.9
     scores = classifier.predict_proba(texts).numpy()
-    hits = np.take_along_axis(truth, np.argsort(-scores, axis=1, kind="stable"), 1).sum(0).cumsum()[:10]
+    hits = (
+        np.take_along_axis(truth, np.argsort(-scores, axis=1, kind="stable"), 1)
+        .sum(0)
+        .cumsum()[:10]
+    )
     np.testing.assert_allclose(report.precision_at, hits / np.arange(1, 11) / 500, atol=0.005)
     np.testing.assert_allclose(report.recall_at, hits / truth.sum(), atol=0.005)
     assert scores.sum() == pytest.approx(truth.sum(), rel=0.1)  # they are probabilities
     for answer in (answer for own in answers for answer in own):
         assert answer.confidences[0] >= answer.confidences[1] >= classifier.threshold
     same = pickle.loads(pickle.dumps(classifier))
-    assert (same.threshold, same.predict_proba(texts).tolist()) == (classifier.threshold, scores.tolist())
+    assert (same.threshold, same.predict_proba(texts).tolist()) == (
+        classifier.threshold,
+        scores.tolist(),
+    )
 
 
 def test_an_ancestor_is_implied_by_its_descendant():
@@ -165,7 +184,7 @@ def test_an_ancestor_is_implied_by_its_descendant():
 
 
 LISTS = {
-    "t.csv": 'text,label\nred car,red; car\nred bus,red|bus\n',
+    "t.csv": "text,label\nred car,red; car\nred bus,red|bus\n",
     "json.csv": 'text,label\nred car,"[""red"", ""car""]"\nred bus,"[""red"", [""bus""]]"\n',
     "printed.csv": "text,label\nred car,\"['red', 'car']\"\nred bus,\"['red', 'bus']\"\n",
     "t.jsonl": '{"text": "red car", "label": ["red", "car"]}\n{"text": "red bus", "label": ["red", "bus"]}\n',
@@ -193,7 +212,10 @@ def test_the_second_format_opens(root, sentence_encoder):
 
 def test_from_a_taxonomy_to_an_ngram_model(taxonomy, tmp_path, sentence_encoder):
     (tmp_path / "raw.txt").write_text("ripe bananas\n\ncheddar cheese, aged\nhacksaw\n")
-    assert run("train", "--hierarchy", "taxonomy.csv", "--encoder", "--unlabelled", "raw.txt").code == 0
+    assert (
+        run("train", "--hierarchy", "taxonomy.csv", "--encoder", "--unlabelled", "raw.txt").code
+        == 0
+    )
     model = "taxonomy.classifier.safetensors"
     done = run("predict", model, "a bunch of grapes")
     assert done.out.endswith("  Food > Fruit\n") and "not calibrated" in done.err
@@ -204,10 +226,21 @@ def test_from_a_taxonomy_to_an_ngram_model(taxonomy, tmp_path, sentence_encoder)
         rows = list(csv.DictReader(file))
     assert [row["text"] for row in rows] == ["ripe bananas", "", "cheddar cheese, aged", "hacksaw"]
     assert (rows[2]["path_labels"], rows[2]["calibrated"]) == ("Food > Dairy", "false")
-    train = ["train", "labelled.csv", "--text", "text", "--label", "path", "--hierarchy", "taxonomy.csv"]
+    train = [
+        "train",
+        "labelled.csv",
+        "--text",
+        "text",
+        "--label",
+        "path",
+        "--hierarchy",
+        "taxonomy.csv",
+    ]
     assert run(*train, "-o", "fast.safetensors").code == 0
     (tmp_path / "test.csv").write_text("title,kind\nhacksaw,Saws\nripe bananas,Dairy\n")
-    done = run("eval", "fast.safetensors", "test.csv", "--text", "title", "--label", "kind", "--json")
+    done = run(
+        "eval", "fast.safetensors", "test.csv", "--text", "title", "--label", "kind", "--json"
+    )
     assert json.loads(done.out)["accuracy"] == 0.5
     assert "no such file" in run("predict", model, "absent.csv").err
     assert run("eval", "fast.safetensors", "test.csv", "--per-depth").code == 2
@@ -219,6 +252,8 @@ def test_fasttext_files_on_the_command_line(tmp_path, monkeypatch):
     assert "--multilabel" in run("train", "t.txt").err
     assert run("train", "t.txt", "--multilabel", "-o", "m.safetensors").code == 0
     assert "micro-F1 1.000" in run("eval", "m.safetensors", "t.txt").out
-    assert {line.split()[1] for line in run("predict", "m.safetensors", "red car").out.splitlines()} == {"red", "car"}
+    assert {
+        line.split()[1] for line in run("predict", "m.safetensors", "red car").out.splitlines()
+    } == {"red", "car"}
     rows = list(csv.DictReader(run("predict", "m.safetensors", "t.txt").out.splitlines()))
     assert [set(row["labels"].split("; ")) for row in rows] == [{"red", "car"}, {"bus"}]

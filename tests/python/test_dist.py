@@ -113,9 +113,7 @@ def test_every_rank_passes_its_tests(mpi, count):
 @pytest.mark.parametrize(("case", "victim"), [("training", 0), ("training", 1), ("embedding", 1)])
 def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, case, victim):
     for error in fail(launcher, count, case, victim):
-        assert re.match(
-            rf"\[(fit|checkpoint)\] rank {victim} closed its connection", error["text"]
-        )
+        assert re.match(rf"\[(fit|checkpoint)\] rank {victim} closed its connection", error["text"])
     assert time.time() < float((tmp_path / "moment").read_text()) + 10
     if case == "training":
         check_checkpoint(tmp_path)

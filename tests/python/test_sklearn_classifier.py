@@ -49,7 +49,10 @@ def test_the_tools_of_scikit_learn(form):
     y = FORMS[form]
     pipeline = make_pipeline(FunctionTransformer(np.char.lower), HierarchicalClassifier())
     search = GridSearchCV(
-        pipeline, {"hierarchicalclassifier__dim": [32, 64]}, scoring=ours.hierarchical_f1_scorer, cv=3
+        pipeline,
+        {"hierarchicalclassifier__dim": [32, 64]},
+        scoring=ours.hierarchical_f1_scorer,
+        cv=3,
     ).fit(np.array(X), y)
     assert search.best_score_ == 1
     for scoring, best in ((None, 1), (ours.tree_distance_scorer, 0)):
@@ -59,7 +62,9 @@ def test_the_tools_of_scikit_learn(form):
 
 def test_a_hierarchy_and_an_encoder(sentence_encoder):
     edges = [("saws", "tools"), ("axes", "tools"), ("tea", "food"), ("cheese", "food")]
-    model = HierarchicalClassifier(encoder=sentence_encoder, hierarchy=st.Hierarchy.from_edges(edges))
+    model = HierarchicalClassifier(
+        encoder=sentence_encoder, hierarchy=st.Hierarchy.from_edges(edges)
+    )
     model = clone(model).fit(["hacksaw", "hatchet", "earl grey"], ["saws", "axes", "tea"])
     assert list(model.classes_) == ["axes", "cheese", "saws", "tea"]
     assert list(model.predict(["cheddar", "chainsaw"])) == ["cheese", "saws"]
@@ -86,7 +91,9 @@ def test_metrics_equal_those_of_hiclass(metric, average):
     expected = getattr(hiclass, metric)(true, predicted, average=average)
     measure = getattr(ours, f"hierarchical_{metric}")
     assert measure(true, predicted, average=average) == pytest.approx(expected)
-    assert measure(["/".join(row) for row in true], predicted, average=average, separator="/") == pytest.approx(expected)
+    assert measure(
+        ["/".join(row) for row in true], predicted, average=average, separator="/"
+    ) == pytest.approx(expected)
 
 
 def test_namesakes_and_distances():
