@@ -2,10 +2,11 @@
 
     bench_few_shot.py shots clinc150.tsv.gz       columns text, domain, intent and split
     bench_few_shot.py products
-    bench_few_shot.py multilabel FOLDER           GoEmotions' train.tsv and test.tsv, and Debian's Packages
+    bench_few_shot.py multilabel FOLDER           GoEmotions' {train,test}.tsv, Debian's Packages
     bench_few_shot.py hiclass clinc150.tsv.gz
 
-Needs scikit-learn, and fasttext-wheel and hiclass for their parts. Times are CPU seconds on one thread.
+Needs scikit-learn, and fasttext-wheel and hiclass for their parts.
+Times are CPU seconds on one thread.
 """
 
 # mypy: disable-error-code="import-untyped,import-not-found"

@@ -187,7 +187,8 @@ LISTS = {
     "t.csv": "text,label\nred car,red; car\nred bus,red|bus\n",
     "json.csv": 'text,label\nred car,"[""red"", ""car""]"\nred bus,"[""red"", [""bus""]]"\n',
     "printed.csv": "text,label\nred car,\"['red', 'car']\"\nred bus,\"['red', 'bus']\"\n",
-    "t.jsonl": '{"text": "red car", "label": ["red", "car"]}\n{"text": "red bus", "label": ["red", "bus"]}\n',
+    "t.jsonl": '{"text": "red car", "label": ["red", "car"]}\n'
+    '{"text": "red bus", "label": ["red", "bus"]}\n',
     "t.txt": "__label__red __label__car red car\r\n\nred bus __label__red\t__label__bus\n",
 }
 

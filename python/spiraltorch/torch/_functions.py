@@ -25,7 +25,8 @@ def checked(name: str, x: Any) -> torch.Tensor:
         raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
     if torch._C._functorch.peek_interpreter_stack() is not None:
         raise Unsupported(
-            f"[{name}] torch.func transformations are not supported: call this with whole batches, and use backward() for gradients"
+            f"[{name}] torch.func transformations are not supported: call this "
+            "with whole batches, and use backward() for gradients"
         )
     if x.layout is not torch.strided:
         raise InvalidArgument(

@@ -49,7 +49,8 @@ class _Riemannian(torch.optim.Optimizer):
             if getattr(manifold, "name", "") != "Euclidean":
                 self.param_groups.pop()
                 raise TypeError(
-                    f"[{type(self).__name__}] a parameter on {manifold} belongs to another library: use a spiraltorch.torch.ManifoldParameter"
+                    f"[{type(self).__name__}] a parameter on {manifold} belongs to another "
+                    "library: use a spiraltorch.torch.ManifoldParameter"
                 )
 
     def _move(self, group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> None:
