@@ -22,6 +22,7 @@ import spiraltorch.torch as hyperbolic
 
 SHAPES = ((32, 10), (1_000, 10), (10_000, 10), (100_000, 10), (10_000, 100))
 OPERATIONS = ("dist", "expmap", "logmap", "mobius_add")
+HYPERBOLOID_OPERATIONS = ("dist", "expmap", "logmap", "expmap0", "logmap0", "transp")
 
 
 def step(operation: Callable[..., Any], operands: list[Any]) -> None:
@@ -49,7 +50,10 @@ def operands_of(name: str, shape: tuple[int, int], sheet: Any) -> list[Any]:
     x, y = (torch.randn(shape) * 0.3 / shape[1] ** 0.5 for _ in range(2))
     if sheet is not None:
         x, y = sheet.from_poincare(x), sheet.from_poincare(y)
-        y = sheet.logmap(x, y) if name == "expmap" else y
+        v = sheet.logmap(x, y)
+        special = {"expmap": [x, v], "expmap0": [sheet.logmap0(x)], "logmap0": [x]}
+        chosen = [x, y, v] if name == "transp" else special.get(name, [x, y])
+        return [operand.requires_grad_() for operand in chosen]
     return [x.requires_grad_(), y.requires_grad_()]
 
 
@@ -57,7 +61,7 @@ def rows(hyperboloid: bool, rounds: int) -> Iterator[str]:
     peer, ours = geoopt.PoincareBall(c=1.0), hyperbolic.PoincareBall(-1.0)
     if hyperboloid:
         peer, ours = geoopt.Lorentz(k=1.0), hyperbolic.Lorentz(-1.0)
-    for name in OPERATIONS[:3] if hyperboloid else OPERATIONS:
+    for name in HYPERBOLOID_OPERATIONS if hyperboloid else OPERATIONS:
         for shape in SHAPES:
             operands = operands_of(name, shape, ours if hyperboloid else None)
             runs = [partial(step, getattr(space, name), operands) for space in (peer, ours)]

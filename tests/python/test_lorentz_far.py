@@ -45,7 +45,7 @@ def issue_cases(rng, radius):
     }
 
 
-@pytest.mark.parametrize("radius", [8, 10, 12, 13.8, 15, 17, 18, 20, 30, 38])
+@pytest.mark.parametrize("radius", [3.9, 8, 10, 12, 13.8, 15, 17, 18, 20, 30, 38])
 def test_far_points_lose_nothing(radius):
     rng = random.Random(radius)
     cases = [issue_cases(rng, radius) for _ in range(200)]
@@ -56,7 +56,7 @@ def test_far_points_lose_nothing(radius):
 @pytest.mark.parametrize("name", exact.OPERANDS)
 def test_values_and_gradients_agree_with_the_definitions(name):
     rng = random.Random(name)
-    for radius in (1, 12, 20, 30):
+    for radius in (1, 3.9, 9.9, 12, 20, 30):
         for space in (1, 3):
             cases = [exact.random_operands(rng, name, radius, space) for _ in range(10)]
             result, operands = call(name, zip(*cases, strict=True))

@@ -44,7 +44,8 @@ spiraltorch_kernels(ranks simd/embed_ranks.cpp)
 spiraltorch_kernels(rows simd/mlr.cpp simd/norm.cpp simd/loss.cpp)
 spiraltorch_kernels(elements simd/elementwise.cpp simd/reduce.cpp simd/affine.cpp)
 spiraltorch_kernels(selection simd/select.cpp)
-spiraltorch_kernels(slopes simd/ball_grad.cpp simd/lorentz_dist.cpp)
+spiraltorch_kernels(slopes simd/ball_grad.cpp)
+spiraltorch_kernels(hyperboloid simd/lorentz_rows.cpp)
 # Ranks and neighbours are those of unfused arithmetic on every machine.
 set_source_files_properties(embed_nearest.cpp embed_ranks.cpp TARGET_DIRECTORY spiraltorch PROPERTIES
   COMPILE_OPTIONS -ffp-contract=off SPIRALTORCH_APART ON)

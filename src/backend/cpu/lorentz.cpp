@@ -9,12 +9,13 @@
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/lorentz_plane_row.hpp"
 #include "backend/cpu/lorentz_stage.hpp"
-#include "backend/cpu/simd/lorentz_dist.hpp"
+#include "backend/cpu/simd/lorentz_rows.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Row-wise operations of the hyperboloid and their gradients. Those of one row are one stage over
 // the columns of space, beside which time stands; those of two are in lorentz_plane.hpp.
+// Both compute only the rows that the SIMD kernel leaves.
 namespace spiraltorch::cpu {
 namespace {
 
@@ -149,108 +150,77 @@ void with_row(const LorentzInfo& info, std::int64_t space, double kappa, F work)
 
 std::size_t role_of(char role) { return std::string_view("abvt").find(role); }
 
-Operands operands_of(const LorentzInfo& info, const KernelArgs& args) {
-  Operands out;
+LorentzJob job_of(LorentzOp op, double kappa, const KernelArgs& args) {
+  LorentzJob job{.op = op, .kappa = kappa, .cols = args.in[0].cols};
+  for (std::size_t k = 0; k < lorentz_info(op).roles.size(); ++k) {
+    job.in[k] = data<const float>(args.in[k]);
+    job.stride[k] = args.in[k].row_stride;
+  }
+  return job;
+}
+
+// Rows [begin, end) by the SIMD kernel, and those that it leaves one at a time.
+void run_range(const LorentzJob& job, std::int64_t begin, std::int64_t end) {
+  std::vector<std::uint8_t> left(static_cast<std::size_t>(end - begin), 1);
+  lorentz_table().run(job, begin, end, left.data());
+  if (std::find(left.begin(), left.end(), 1) == left.end()) return;
+  const LorentzInfo& info = lorentz_info(job.op);
+  const std::int64_t space = lorentz_space(info, job.cols);
+  Operands in;
   for (std::size_t k = 0; k < info.roles.size(); ++k) {
-    out[role_of(info.roles[k])] = {data<const float>(args.in[k]), args.in[k].row_stride};
+    in[role_of(info.roles[k])] = {job.in[k], job.stride[k], job.by[k]};
   }
-  return out;
+  with_row(info, space, job.kappa, [&](auto& row) {
+    for (std::int64_t i = begin; i < end; ++i) {
+      if (left[static_cast<std::size_t>(i - begin)] == 0) continue;
+      if (job.value == nullptr) {
+        row.gradient(i, in, job.g + i * job.g_stride);
+      } else {
+        row.value(i, in, job.value + i * lorentz_result_cols(info, space));
+      }
+    }
+  });
 }
 
-std::int64_t grain_of(std::int64_t cols) { return std::max<std::int64_t>(1, 8192 / (cols + 32)); }
-
-bool is_distance(LorentzOp op) { return op == LorentzOp::dist || op == LorentzOp::squared_dist; }
-
-// Rows [begin, end) of distances, or of their gradients where `g` is given, by the SIMD kernel.
-// Says which rows it leaves.
-std::vector<std::uint8_t> run_distances(const KernelArgs& args, LorentzOp op, double kappa,
-                                        const Operands& in, const KernelOperand* g,
-                                        std::int64_t begin, std::int64_t end) {
-  std::vector<std::uint8_t> left(static_cast<std::size_t>(end - begin));
-  LorentzDistJob job{.left = left.data(),
-                     .rows = end - begin,
-                     .cols = args.in[0].cols,
-                     .kappa = kappa,
-                     .squared = op == LorentzOp::squared_dist};
-  for (std::size_t k = 0; k < 2; ++k) {
-    job.in[k] = in[k].data + begin * in[k].stride;
-    job.stride[k] = in[k].stride;
-    if (in[k].gradient != nullptr) job.by[k] = in[k].gradient + begin * job.cols;
-  }
-  if (g == nullptr) {
-    job.value = data<float>(args.out[0]) + begin;
-  } else {
-    job.g = data<const float>(*g) + begin * g->row_stride;
-    job.g_stride = g->row_stride;
-  }
-  lorentz_dist_table().run(job);
-  return left;
-}
-
-// Calls row(i) for those of [begin, end) that a SIMD kernel left; without one `left` is empty.
-template <class F>
-void each_left(const std::vector<std::uint8_t>& left, std::int64_t begin, std::int64_t end, F row) {
-  for (std::int64_t i = begin; i < end; ++i) {
-    if (left.empty() || left[static_cast<std::size_t>(i - begin)] != 0) row(i);
-  }
+void run_job(const LorentzJob& job, std::int64_t rows) {
+  const std::int64_t grain = std::max<std::int64_t>(8, 32768 / (job.cols + 32));
+  parallel_for(rows, grain,
+               [&](std::int64_t begin, std::int64_t end) { run_range(job, begin, end); });
 }
 
 void lorentz_rows(const KernelArgs& args) {
   const auto call = read_call<LorentzRowsCall>(args);
-  const LorentzInfo& info = lorentz_info(call.op);
-  const Operands in = operands_of(info, args);
-  const std::int64_t space = lorentz_space(info, args.in[0].cols);
-  const KernelOperand& out = args.out[0];
-  parallel_for(out.rows, grain_of(space), [&](std::int64_t begin, std::int64_t end) {
-    std::vector<std::uint8_t> left;
-    if (is_distance(call.op)) {
-      left = run_distances(args, call.op, call.kappa, in, nullptr, begin, end);
-      if (std::find(left.begin(), left.end(), 1) == left.end()) return;
-    }
-    with_row(info, space, call.kappa, [&](auto& row) {
-      each_left(left, begin, end,
-                [&](std::int64_t i) { row.value(i, in, data<float>(out) + i * out.cols); });
-    });
-  });
+  LorentzJob job = job_of(call.op, call.kappa, args);
+  job.value = data<float>(args.out[0]);
+  run_job(job, args.out[0].rows);
 }
 
 void lorentz_rows_grad(const KernelArgs& args) {
   const auto call = read_call<LorentzRowsGradCall>(args);
-  const LorentzInfo& info = lorentz_info(call.op);
-  Operands in = operands_of(info, args);
-  for (std::size_t k = 0, next = 0; k < info.roles.size(); ++k) {
-    if ((call.wanted >> k & 1) == 0) continue;
-    in[role_of(info.roles[k])].gradient = data<float>(args.out[next++]);
+  LorentzJob job = job_of(call.op, call.kappa, args);
+  const std::size_t operands = lorentz_info(call.op).roles.size();
+  for (std::size_t k = 0, next = 0; k < operands; ++k) {
+    if ((call.wanted >> k & 1) != 0) job.by[k] = data<float>(args.out[next++]);
   }
-  const std::int64_t space = lorentz_space(info, args.in[0].cols);
-  const KernelOperand& g = args.in[info.roles.size()];
-  parallel_for(g.rows, grain_of(space), [&](std::int64_t begin, std::int64_t end) {
-    std::vector<std::uint8_t> left;
-    if (is_distance(call.op)) {
-      left = run_distances(args, call.op, call.kappa, in, &g, begin, end);
-      if (std::find(left.begin(), left.end(), 1) == left.end()) return;
-    }
-    with_row(info, space, call.kappa, [&](auto& row) {
-      each_left(left, begin, end, [&](std::int64_t i) {
-        row.gradient(i, in, data<const float>(g) + i * g.row_stride);
-      });
-    });
-  });
+  const KernelOperand& g = args.in[operands];
+  job.g = data<const float>(g);
+  job.g_stride = g.row_stride;
+  run_job(job, g.rows);
 }
 
 void lorentz_dist_matrix(const KernelArgs& args) {
-  const LorentzInfo& info = lorentz_info(LorentzOp::dist);
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.in[1];
   parallel_for(x.rows, 1, [&](std::int64_t begin, std::int64_t end) {
-    lorentz::PlaneRow row(info, x.cols - 1, args.scalars[0]);
     for (std::int64_t i = begin; i < end; ++i) {
       check_interrupt();
-      const Operands in{Operand{data<const float>(x) + i * x.cols, 0},
-                        Operand{data<const float>(y), y.cols}};
-      for (std::int64_t j = 0; j < y.rows; ++j) {
-        row.value(j, in, data<float>(args.out[0]) + i * y.rows + j);
-      }
+      run_range({.op = LorentzOp::dist,
+                 .kappa = args.scalars[0],
+                 .cols = x.cols,
+                 .in = {data<const float>(x) + i * x.cols, data<const float>(y)},
+                 .stride = {0, y.cols},
+                 .value = data<float>(args.out[0]) + i * y.rows},
+                0, y.rows);
     }
   });
 }
