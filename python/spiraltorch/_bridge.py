@@ -53,6 +53,24 @@ OPERATIONS = {
 }
 
 
+def result_shape(name: str, operands: Sequence[Any]) -> tuple[int, int]:
+    rows, width = operands[0].shape
+    for x in operands[1:]:
+        rows = x.shape[0] if rows == 1 else rows  # one row is repeated
+    if name == "gyromidpoint":
+        return 1, width
+    if name == "mobius_scalar":
+        return rows, operands[1].shape[1]
+    if name == "mobius_matvec":  # the hyperboloid's time is beside the matrix
+        matrix, x = operands
+        return x.shape[0], width + x.shape[1] - matrix.shape[0]
+    if name == "dist_matrix":
+        return operands[0].shape[0], operands[1].shape[0]
+    if OPERATIONS[name].is_number:
+        return rows, 1
+    return rows, width + {"from_poincare": 1, "to_lorentz": 1, "to_poincare": -1}.get(name, 0)
+
+
 def run(space: Space, name: str, operands: Sequence[Tensor]) -> Tensor:
     if name == "squared_dist":
         x, y = operands

@@ -26,22 +26,6 @@ def _space(kind: str, curvature: Any) -> _bridge.Space:
     return space
 
 
-def _result_shape(name: str, operands: tuple[Any, ...]) -> tuple[int, int]:
-    rows, width = max(x.shape[0] for x in operands), operands[0].shape[1]
-    if name == "gyromidpoint":
-        return 1, width
-    if name == "mobius_scalar":
-        return rows, operands[1].shape[1]
-    if name == "mobius_matvec":  # the hyperboloid's time is beside the matrix
-        matrix, x = operands
-        return x.shape[0], width + x.shape[1] - matrix.shape[0]
-    if name == "dist_matrix":
-        return operands[0].shape[0], operands[1].shape[0]
-    if _bridge.OPERATIONS[name].is_number:
-        return rows, 1
-    return rows, width + {"from_poincare": 1, "to_lorentz": 1, "to_poincare": -1}.get(name, 0)
-
-
 def _described(shape: tuple[int, ...]) -> Any:
     return jax.ShapeDtypeStruct(shape, np.float32)
 
@@ -52,7 +36,7 @@ def _apply(kind: str, name: str, curvature: Any, *operands: Any) -> Any:
         arrays = [_core.Tensor.from_array(_on_host(x)) for x in operands]
         return np.asarray(_bridge.run(_space(kind, curvature), name, arrays))
 
-    shape = _described(_result_shape(name, operands))
+    shape = _described(_bridge.result_shape(name, operands))
     return jax.pure_callback(value, shape, curvature, *operands, vmap_method="sequential")
 
 

@@ -323,6 +323,44 @@ def test_compiled_functions_leave_the_ball_as_it_is(backend):
         assert torch.allclose(a.grad, b.grad, atol=1e-4)
 
 
+@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@pytest.mark.parametrize("kind", [PoincareBall, hyperbolic.Lorentz])
+@pytest.mark.parametrize("learnable", [False, True])
+def test_a_compiled_model_is_one_graph(kind, learnable):
+    space = kind(-KAPPA, learnable=learnable)
+    matrix = points(4, 3 if kind is PoincareBall else 2, seed=2)
+
+    def loss(v, w):
+        x, y = space.expmap0(v), space.expmap0(w)
+        moved = space.mobius_matvec(matrix, space.geodesic(x, y[0], 0.3))
+        return space.dist_matrix(moved).sum() + space.dist(space.gyromidpoint(x), y).sum()
+
+    torch.compiler.reset()
+    compiled = torch.compile(loss, backend="aot_eager", fullgraph=True)
+    for rows in (6, 9):  # the second size makes the shapes dynamic
+        v, w = tracked(points(rows)), points(rows, seed=1)
+        results = [f(*v, w) for f in (loss, compiled)]
+        eager, own = (torch.autograd.grad(r, [*v, *space.parameters()]) for r in results)
+        torch.testing.assert_close((results[1], own), (results[0], eager))
+
+
+@pytest.mark.parametrize("dtype", [torch.float16, torch.bfloat16])
+def test_half_precision_is_computed_in_float32(dtype):
+    ball = PoincareBall(-1.0)
+    x, y = tracked(points().to(dtype), points(seed=1).to(dtype))
+    found, exact = ball.dist(x, y), exact_dist(x, y, 1.0)
+    assert found.dtype is torch.float32 and torch.allclose(found.double(), exact, atol=1e-6)
+    torch.testing.assert_close(*(torch.autograd.grad(d.sum(), x) for d in (found, exact)))
+    assert torch.equal(ball.inner(x, y), ball.inner(x.float(), y.float()))
+    layer, centre = torch.nn.Linear(3, 3), ManifoldParameter(torch.zeros(3), ball)
+    with torch.autocast("cpu", dtype=dtype):
+        v = layer(points())
+        distances = ball.dist(ball.expmap0(v), centre)
+    assert v.dtype is dtype and torch.allclose(distances, 2 * v.float().norm(dim=1), atol=1e-5)
+    distances.sum().backward()
+    assert layer.weight.grad.any() and centre.grad.any()
+
+
 def test_gradients_are_pytorchs_own_matter():
     """Whether this library records is another question."""
     x, y = tracked(points(), points())

@@ -13,17 +13,20 @@ from .. import _bridge
 from .._core import DeviceError, DTypeError, InvalidArgument, Tensor, Unsupported
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Sequence
 
     Space = _bridge.Space
     SpaceAt = Callable[[torch.Tensor | None], Space]
 
+HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
+
 
 def checked(name: str, x: Any) -> torch.Tensor:
-    """One clear sentence for what the core cannot take."""
+    """x in float32, or one clear sentence for what the core cannot take."""
     if not isinstance(x, torch.Tensor):
         raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
-    if torch._C._functorch.peek_interpreter_stack() is not None:
+    is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
+    if not is_compiling and torch._C._functorch.peek_interpreter_stack() is not None:
         raise Unsupported(
             f"[{name}] operand: got one inside a transformation of torch.func, expected a plain "
             "tensor: call this with whole batches, and use backward() for gradients"
@@ -33,6 +36,8 @@ def checked(name: str, x: Any) -> torch.Tensor:
             f"[{name}] operand: got one with the layout {x.layout}, expected a dense tensor "
             "(x.to_dense())"
         )
+    if x.dtype in (torch.float16, torch.bfloat16):
+        x = x.float()
     if x.dtype is not torch.float32:
         raise DTypeError(
             f"[{name}] operand: got {x.dtype}, expected torch.float32 (x.float()): rows are "
@@ -92,36 +97,37 @@ class _Apply(torch.autograd.Function):
         space = space_at(curvature)  # here, since a traced function calls nothing else again
         ctx.call = space, name, curvature  # not saved: `space` has its value, should it change
         ctx.save_for_backward(*operands)
-        result = _evaluate(space, name, operands)
+        result = evaluate(space, name, operands)
         return result.clone() if torch.jit.is_tracing() else result
 
     @staticmethod
     def backward(ctx: Any, arriving: torch.Tensor) -> Any:
         space, name, curvature = ctx.call
         operands = ctx.saved_tensors
-        wanted = ctx.needs_input_grad
+        wanted = ctx.needs_input_grad[2:]
         _refuse_tangents(name, "gradient", arriving)
 
         def make() -> tuple[torch.Tensor | None, ...]:
-            found, slope = _bridge.gradients(
-                space,
-                name,
-                [_matrix(x) for x in operands],
-                _matrix(arriving),
-                wanted[3:],
-                wanted[2],
-            )
-            by_curvature = torch.full_like(curvature, slope) if wanted[2] else None
-            return by_curvature, *(None if g is None else _in_torch(g) for g in found)
+            return gradients(space, name, (curvature, *operands), wanted, arriving)
 
         if torch.is_grad_enabled():
             return None, None, *_Gradients.apply(make, arriving, curvature, *operands)
         return None, None, *make()
 
 
-def _evaluate(space: Space, name: str, operands: tuple[torch.Tensor, ...]) -> torch.Tensor:
+def evaluate(space: Space, name: str, operands: Sequence[torch.Tensor]) -> torch.Tensor:
     found = _bridge.run(space, name, [Tensor.from_array(_matrix(x)) for x in operands])
     return _in_torch(found)
+
+
+def gradients(
+    space: Space, name: str, inputs: Sequence[Any], wanted: Sequence[bool], arriving: torch.Tensor
+) -> tuple[torch.Tensor | None, ...]:
+    """By the inputs, which are the curvature and the operands; None where not wanted."""
+    arrays = [_matrix(x) for x in inputs[1:]]
+    found, slope = _bridge.gradients(space, name, arrays, _matrix(arriving), wanted[1:], wanted[0])
+    by_curvature = torch.full_like(inputs[0], slope) if wanted[0] else None
+    return by_curvature, *(None if g is None else _in_torch(g) for g in found)
 
 
 def apply(
@@ -134,7 +140,7 @@ def apply(
         _refuse_tangents(name, "curvature", curvature)
         tracked = tracked or curvature.requires_grad
     if not (tracked and torch.is_grad_enabled()) and not torch.jit.is_tracing():
-        return _evaluate(space_at(curvature), name, operands)
+        return evaluate(space_at(curvature), name, operands)
     result: torch.Tensor = _Apply.apply(space_at, name, curvature, *operands)
     return result
 

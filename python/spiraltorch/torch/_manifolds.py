@@ -10,13 +10,17 @@ from typing import Any, ClassVar
 import torch
 
 from .. import _core
-from ._functions import apply, checked, rows_of
+from ._functions import HAS_CUSTOM_OPS, apply, checked, rows_of
+
+if HAS_CUSTOM_OPS:
+    from ._compiled import geometry
 
 _LEAST_NORM = 1e-15  # of a vector that still has a direction
 
 
 class Manifold(torch.nn.Module):
-    """Points along the last axis of float32 tensors; the other axes are broadcast.
+    """Points along the last axis of tensors; the other axes are broadcast. Results are float32,
+    also for operands in half precision.
 
     `curvature` is a negative number, or a tensor of one, through which gradients go too. With
     `learnable=True` the manifold has a parameter of its own, whose curvature stays negative.
@@ -27,6 +31,7 @@ class Manifold(torch.nn.Module):
     name: ClassVar[str] = ""
     ndim: ClassVar[int] = 1
     reversible: ClassVar[bool] = False
+    _rim: float | None = None  # of a ball
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
         super().__init__()
@@ -62,6 +67,10 @@ class Manifold(torch.nn.Module):
     def _run(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         """An operation on matrices."""
         curvature = self.curvature
+        if HAS_CUSTOM_OPS and torch.compiler.is_compiling():
+            value = torch.as_tensor(curvature, dtype=torch.float64)
+            result: torch.Tensor = geometry(name, self._rim, value, list(operands))
+            return result
         tensor = curvature if isinstance(curvature, torch.Tensor) else None
         return apply(self._space_at, name, tensor, operands)
 
@@ -139,7 +148,7 @@ class Manifold(torch.nn.Module):
 
     def gyromidpoint(self, x: torch.Tensor, weights: torch.Tensor | None = None) -> torch.Tensor:
         """The centroid of the rows of x, weighted by a number each."""
-        checked("gyromidpoint", x)
+        x = checked("gyromidpoint", x)
         if weights is None:
             weights = x.new_ones(x.shape[0])
         return self._run("gyromidpoint", x, checked("gyromidpoint", weights).reshape(-1, 1))[0]
@@ -200,6 +209,11 @@ class Manifold(torch.nn.Module):
         return f"{curvature.item() if isinstance(curvature, torch.Tensor) else curvature:g}"
 
 
+def _product(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:
+    """u·v, or u², of each coordinate, in at least float32."""
+    return u.to(torch.promote_types(u.dtype, torch.float32)) * (u if v is None else v)
+
+
 def _column(t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
     """A number for all rows, or one for each, as an operand beside x."""
     if not isinstance(t, torch.Tensor):
@@ -222,7 +236,7 @@ class PoincareBall(Manifold):
         learnable: bool = False,
         rim: float = _core.PoincareBall().rim(),
     ) -> None:
-        self._rim = rim
+        self._rim: float = rim
         super().__init__(curvature, learnable=learnable)
 
     def _make_space(self, curvature: float) -> _core.PoincareBall:
@@ -245,7 +259,7 @@ class PoincareBall(Manifold):
         keepdim: bool = False,
     ) -> torch.Tensor:
         """λ²⟨u, v⟩."""
-        product = (u * (u if v is None else v)).sum(-1, keepdim=keepdim)
+        product = _product(u, v).sum(-1, keepdim=keepdim)
         return self.conformal_factor(x, keepdim=keepdim) ** 2 * product
 
     def proju(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
@@ -281,7 +295,7 @@ class Lorentz(Manifold):
         keepdim: bool = False,
     ) -> torch.Tensor:
         """The space's ⟨u, v⟩ less the product of the times."""
-        product = u * (u if v is None else v)
+        product = _product(u, v)
         return product[..., 1:].sum(-1, keepdim=keepdim) - (
             product[..., :1] if keepdim else product[..., 0]
         )

@@ -24,7 +24,8 @@ class _Riemannian(torch.optim.Optimizer):
         for group in self.param_groups:
             for parameter in group["params"]:
                 if isinstance(parameter, ManifoldParameter) and parameter.grad is not None:
-                    held.append((group, parameter, checked("step", parameter.grad)))
+                    checked("step", parameter.grad)
+                    held.append((group, parameter, parameter.grad))
         for _, parameter, _ in held:
             parameter.grad = None
         flat = super().step.__func__  # type: ignore[attr-defined,unused-ignore]

@@ -1,0 +1,65 @@
+"""The core's geometry as custom operations, which `torch.compile` keeps in one graph. Eager calls
+bypass them, because their dispatch costs more than a small operation."""
+
+# mypy: disable-error-code="import-not-found, misc, untyped-decorator"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+
+from .. import _bridge, _core
+from ._functions import evaluate, gradients
+
+
+def _space(rim: float | None, curvature: torch.Tensor) -> _bridge.Space:
+    value = curvature.item()
+    return _core.Lorentz(value) if rim is None else _core.PoincareBall(value, rim)
+
+
+@torch.library.custom_op("spiraltorch::geometry", mutates_args=())
+def geometry(
+    name: str, rim: float | None, curvature: torch.Tensor, operands: list[torch.Tensor]
+) -> torch.Tensor:
+    """An operation of the ball with this rim, or without one of the hyperboloid."""
+    return evaluate(_space(rim, curvature), name, operands)
+
+
+@torch.library.custom_op("spiraltorch::geometry_backward", mutates_args=())
+def _geometry_backward(
+    name: str,
+    rim: float | None,
+    inputs: list[torch.Tensor],
+    wanted: list[bool],
+    arriving: torch.Tensor,
+) -> list[torch.Tensor]:
+    """The wanted gradients by the inputs: the curvature and the operands."""
+    found = gradients(_space(rim, inputs[0]), name, inputs, wanted, arriving)
+    return [gradient for gradient in found if gradient is not None]
+
+
+@geometry.register_fake
+def _empty_result(name: str, rim: Any, curvature: Any, operands: Any) -> Any:
+    return operands[0].new_empty(_bridge.result_shape(name, operands))
+
+
+@_geometry_backward.register_fake
+def _empty_gradients(name: str, rim: Any, inputs: Any, wanted: Any, arriving: Any) -> Any:
+    return [x.new_empty(x.shape) for x, is_wanted in zip(inputs, wanted, strict=True) if is_wanted]
+
+
+def _save(ctx: Any, inputs: Any, output: Any) -> None:
+    ctx.name, ctx.rim, curvature, operands = inputs
+    ctx.wanted = [x.requires_grad for x in (curvature, *operands)]
+    ctx.save_for_backward(curvature, *operands)
+
+
+def _backward(ctx: Any, arriving: torch.Tensor) -> Any:
+    inputs = list(ctx.saved_tensors)
+    found = iter(_geometry_backward(ctx.name, ctx.rim, inputs, ctx.wanted, arriving))
+    by_curvature, *by_operands = (next(found) if is_wanted else None for is_wanted in ctx.wanted)
+    return None, None, by_curvature, by_operands
+
+
+geometry.register_autograd(_backward, setup_context=_save)
