@@ -95,7 +95,7 @@ const EmbeddedNodes& HierarchyEmbedding::Current::lend() const noexcept {
 
 HierarchyEmbedding::HierarchyEmbedding(EmbeddingOptions options) : options_(std::move(options)) {
   if (options_.method.empty()) options_.method = EmbeddingMethod::train;
-  check_embedding_options(options_);
+  options_ = checked_with_fallback(std::move(options_));
 }
 
 std::int64_t HierarchyEmbedding::epochs_done() const noexcept {

@@ -133,7 +133,7 @@ HierarchyEmbedding embed_hierarchy(const Hierarchy& hierarchy, EmbeddingOptions 
 std::optional<std::int64_t> smallest_exact_dim(const Hierarchy& hierarchy,
                                                EmbeddingOptions options) {
   constexpr const char* kOp = "smallest_exact_dim";
-  check_embedding_options(options);
+  options = checked_with_fallback(std::move(options));
   require(hierarchy.size() > 0, Errc::empty_input, kOp, "the hierarchy has no nodes");
   const NodeRows parents = rows_of_parents(hierarchy);
   const std::vector<std::int32_t> order = canonical_order(kOp, hierarchy, parents);

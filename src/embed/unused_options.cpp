@@ -9,6 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/embed/detail.hpp"
+#include "spiraltorch/runtime/backend.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -83,6 +84,10 @@ void warn_of_unused_options(std::string_view op, const EmbeddingOptions& o) {
 
 void warn_of_unused_device(std::string_view op, const EmbeddingOptions& o, DeviceId used) {
   if (o.goal != "distances" || !used.is_cpu() || o.device == "auto") return;
+  if (is_strict() && !o.device.starts_with("cpu")) {
+    fail(Errc::unsupported, op,
+         text("the goal 'distances' cannot train on '", o.device, "' here: use the device 'cpu'"));
+  }
   warn_if_set(op,
               text("with the goal 'distances', which cannot train on '", o.device,
                    "' here: the CPU is used"),

@@ -181,10 +181,7 @@ def test_any_rate_stays_in_the_ball(objective, lr):
 @pytest.mark.parametrize(
     "options",
     [
-        {"device": "wgpu", "mode": "pools"},
-        {"device": "wgpu", "mode": "hogwild"},
-        {"device": "wgpu", "objective": "focused"},
-        {"device": "wgpu", "dtype": "float64"},
+        {"device": "wgpu", "mode": "batch", "objective": "focused"},
         {"mode": "batch", "manifold": "euclidean"},
         {"mode": "batch", "loss_power": 2.0},
         {"mode": "batch", "local_negatives": 4},

@@ -77,6 +77,31 @@ def test_a_device_that_distances_cannot_use():
         trained({"goal": "distances", "device": "wgpu"})
 
 
+@pytest.mark.parametrize(
+    "options",
+    [
+        {"device": "wgpu", "objective": "focused"},
+        {"device": "wgpu", "dtype": "float64"},
+        {"device": "wgpu", "manifold": "euclidean"},
+        {"device": "wgpu", "goal": "parent"},
+        {"device": "wgpu", "mode": "pools"},
+        {"device": "cuda", "mode": "tiles"},
+        {"device": "wgpu", "goal": "distances"},
+    ],
+    ids=str,
+)
+def test_an_option_that_a_device_lacks_runs_on_the_cpu_unless_strict(options):
+    with pytest.warns(RuntimeWarning, match="CPU") as caught:
+        points = trained(options)
+    assert len(caught) == 1 and points == trained(options | {"device": "cpu"})
+    st.set_strict(True)
+    try:
+        with pytest.raises(st.Unsupported):
+            trained(options)
+    finally:
+        st.set_strict(False)
+
+
 @pytest.fixture(scope="module")
 def files(tmp_path_factory):
     folder = make_files(tmp_path_factory.mktemp("files"))

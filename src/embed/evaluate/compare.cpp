@@ -10,6 +10,7 @@
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
+#include "embed/train/schedule.hpp"
 #include "hierarchy/ancestors.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -165,7 +166,7 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
 
 bool is_supported(const EmbeddingOptions& model, const ComparedSetting& setting) {
   try {
-    (void)HierarchyEmbedding(apply_setting(model, setting));
+    check_embedding_options(apply_setting(model, setting));
   } catch (const Error& e) {
     if (e.code() == Errc::unsupported) return false;
     throw;

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 #include "embed/goal.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 
@@ -341,6 +343,21 @@ void check_embedding_options(const EmbeddingOptions& o) {
   check_goal(o);
   check_parent(o);
   if (o.goal != "distances") check_together(o);
+}
+
+EmbeddingOptions checked_with_fallback(EmbeddingOptions options) {
+  try {
+    check_embedding_options(options);
+  } catch (const Error& e) {
+    if (e.code() != Errc::unsupported || is_strict()) throw;
+    if (!constructs(options) && options.method == EmbeddingMethod::automatic) {
+      options.method = EmbeddingMethod::train;  // which naming a GPU has implied
+    }
+    const std::string device = std::exchange(options.device, "cpu");
+    check_embedding_options(options);
+    warn_once(text("device '", device, "' lacks an option, so the CPU trains instead: ", e.what()));
+  }
+  return options;
 }
 
 }  // namespace spiraltorch

@@ -62,6 +62,9 @@ struct Schedule {
 
 /// Throws unless every option is in its range and the options go together.
 void check_embedding_options(const EmbeddingOptions& options);
+/// The same check, except that options which only their device lacks move to the CPU with one
+/// warning, unless `is_strict()`.
+[[nodiscard]] EmbeddingOptions checked_with_fallback(EmbeddingOptions options);
 
 /// A spanning forest of the links: each node below its ancestor with the most ancestors.
 struct Forest {

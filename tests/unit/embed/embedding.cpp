@@ -327,10 +327,6 @@ TEST_CASE("options are checked") {
     check_error(Errc::unsupported, batch([](auto& o) { o.loss_power = 2.0; }));
     check_error(Errc::unsupported, batch([](auto& o) { o.local_negatives = 5; }));
   }
-  check_error(Errc::unsupported, with([](auto& o) {
-                o.device = "wgpu";
-                o.mode = "pools";
-              }));
   check_error(Errc::invalid_value, with([](auto& o) {
                 o.manifold = "euclidean";
                 o.curvature = -2.0;
