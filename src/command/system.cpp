@@ -2,7 +2,9 @@
 #include <optional>
 
 #include "base/shown.hpp"
+#include "command/built_in.hpp"
 #include "command/commands.hpp"
+#include "command/device_check.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
@@ -87,27 +89,74 @@ Json facts_of(const DeviceCaps& caps) {
           {"error", or_null(caps.error)}};
 }
 
+std::string device_line(const DeviceCaps& caps) {
+  std::string facts = caps.arch.empty() ? "" : caps.arch + ", ";
+  facts += text(caps.compute_units, caps.device.is_cpu() ? " cores" : " units");
+  if (caps.memory_bytes > 0) {
+    facts += text(", ", fixed(static_cast<double>(caps.memory_bytes) / (1 << 30), 0), " GiB");
+  }
+  return text(left(to_text(caps.device), 8), ' ', caps.name, "  ", facts, '\n');
+}
+
+Json backend_names() {
+  Json names = Json::array();
+  for (const BackendInfo& backend : backends()) names.push_back(backend.name);
+  return names;
+}
+
 int devices(bool json) {
-  const std::vector<DeviceCaps> found = devices_here();
-  if (json) {
-    Json names = Json::array(), all = Json::array();
-    for (const BackendInfo& backend : backends()) names.push_back(backend.name);
-    for (const DeviceCaps& caps : found) all.push_back(facts_of(caps));
-    print_json({{"backends", names}, {"devices", all}});
-    return kDone;
+  Json all = Json::array();
+  for (const DeviceCaps& caps : devices_here()) {
+    json ? (void)all.push_back(facts_of(caps)) : print(device_line(caps));
   }
-  std::string lines;
-  for (const DeviceCaps& caps : found) {
-    std::string facts = caps.arch.empty() ? "" : caps.arch + ", ";
-    facts += text(caps.compute_units, caps.device.is_cpu() ? " cores" : " units");
-    if (caps.memory_bytes > 0) {
-      facts += text(", ", fixed(static_cast<double>(caps.memory_bytes) / (1 << 30), 0), " GiB");
-    }
-    lines += text(left(to_text(caps.device), 8), ' ', caps.name, "  ", facts, '\n');
-  }
-  print(lines);
+  if (json) print_json({{"backends", backend_names()}, {"devices", all}});
   return kDone;
 }
+
+// Text is printed device by device, so that a driver's crash leaves the report up to there.
+int check_devices(bool json) {
+  const auto say = [json](const auto&... parts) {
+    if (!json) print(text(parts...));
+  };
+  Json all = Json::array(), unavailable = Json::object();
+  bool passed = true;
+  say("SpiralTorch ", built_in::kVersion, '\n');
+  for (const DeviceCaps& caps : devices_here()) {
+    say('\n', device_line(caps));
+    if (!caps.driver.empty()) say("  ", left("driver", 16), caps.driver, '\n');
+    for (const LibraryStatus& library : caps.libraries) {
+      say("  ", left(library.name, 15), ' ', library.text, '\n');
+    }
+    Json facts = facts_of(caps), checks = Json::array();
+    for (const auto& [name, ok, detail] : check_device(caps.device)) {
+      say("  ", left(name, 16), ok ? "ok      " : "FAILED  ", detail, '\n');
+      checks.push_back({{"name", name}, {"passed", ok}, {"detail", detail}});
+      passed = passed && ok;
+    }
+    facts.set("checks", checks);
+    all.push_back(facts);
+  }
+  say('\n');
+  for (const BackendInfo& backend : backends()) {
+    const DeviceStatus status = device_status({backend.type, 0});
+    if (status.available) continue;
+    say(backend.name, " is not available: ", status.reason, '\n');
+    unavailable.set(std::string(backend.name), status.reason);
+  }
+  say(passed ? "All checks passed.\n" : "Some checks FAILED.\n");
+  if (json) {
+    print_json({{"version", built_in::kVersion},
+                {"backends", backend_names()},
+                {"devices", all},
+                {"unavailable", unavailable},
+                {"passed", passed}});
+  }
+  return passed ? kDone : kFailed;
+}
+
+struct DevicesArguments {
+  bool check = false, json = false;
+};
 
 struct TuneArguments {
   TuneOptions options{};
@@ -150,10 +199,12 @@ void add_system(Parser& parser) {
       ->required();
   wordnet_command.add_flag("--json", w->json, kJson);
 
-  const auto json = std::make_shared<bool>(false);
-  parser
-      .add("devices", "list the available devices", {"devices"}, [json] { return devices(*json); })
-      .add_flag("--json", *json, kJson);
+  const auto d = std::make_shared<DevicesArguments>();
+  CLI::App& devices_command =
+      parser.add("devices", "list the available devices", {"devices", "devices --check"},
+                 [d] { return d->check ? check_devices(d->json) : devices(d->json); });
+  devices_command.add_flag("--check", d->check, "test each device and print a report");
+  devices_command.add_flag("--json", d->json, kJson);
 
   const auto t = std::make_shared<TuneArguments>();
   CLI::App& tune_command =
