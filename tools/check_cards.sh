@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # CUDA and HIP without a card: every operation on an emulated AMD card, and every kernel's text through
-# hipRTC and NVRTC. Needs the build of test.sh; installs Debian's HIP runtime and PyPI's NVRTC.
+# hipRTC and NVRTC. Needs the build of test.sh; installs Debian's HIP runtime, conda-forge's (by
+# micromamba) and PyPI's NVRTC 11, 12 and 13.
 #
 # On a machine with a card, this runs every operation there and compares it with the CPU:
 #   SPIRALTORCH_LONG_TESTS=1 SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 build/dev/tests/unit/gpu/unit_gpu
@@ -10,6 +11,8 @@ cd "$(dirname "$0")/.."
 . tools/setup.sh
 ensure_packages libamdhip64-5 libhiprtc-builtins5
 ensure_venv build/cards nvidia-cuda-nvrtc==13.5.79
+ensure_venv build/cuda12 nvidia-cuda-nvrtc-cu12==12.9.86
+[ -e build/rocm/lib/libhiprtc.so.6 ] || micromamba create -y -q -p "$PWD/build/rocm" -c conda-forge hip-runtime-amd=6.3.3
 ensure_venv build/old_cards nvidia-cuda-nvrtc-cu11==11.7.99
 
 export SPIRALTORCH_LONG_TESTS=1
@@ -22,6 +25,7 @@ FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTO
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
 check=(build/cards/bin/python tools/check_kernels.py "$texts")
 "${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cards)"
+"${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda12)"
 "${check[@]}" --nvrtc "$(nvrtc_of build/old_cards)" --every 15  # the oldest that serves
 
 # Kernels that use warps run on NVIDIA's cards alone, from sm_80 on.
@@ -32,6 +36,6 @@ FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_CARD_UNITS=5 SPIRALTORCH_LIB_
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 \
   SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake \
   build/dev/tests/unit/gpu/unit_gpu -tc='*rank: native*,ball: tiles in*,ball: *by the formula'
-for compilers in build/cards build/old_cards; do
+for compilers in build/cards build/cuda12 build/old_cards; do
   "${check[@]}" --nvrtc "$(nvrtc_of $compilers)" --oldest 80
 done

@@ -132,6 +132,7 @@ check_gpu() {
   prepare
   build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
   cpp_tier gpu
+  python_tier gpu
   tools/check_cards.sh
 }
 

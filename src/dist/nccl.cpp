@@ -158,7 +158,9 @@ std::string nccl_absence(DeviceType type) {
   if (!library.error().empty()) return library.error();
   int version = 0;
   library.call("ncclGetVersion", &version);
-  return version >= kOldestNccl ? "" : text("version ", version, " is older than 2.27");
+  if (version >= kOldestNccl) return "";
+  return text("version ", version, " is older than 2.27",
+              type == DeviceType::hip ? ", which comes with ROCm 7.1" : "");
 }
 
 std::string nccl_id(DeviceId device) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/environment.hpp"
 #include "system/file.hpp"
@@ -103,17 +104,21 @@ std::vector<std::string> library_candidates(std::string_view name) {
   return out;
 }
 
-Library open_library(std::string_view name) {
+Library open_fitting_library(std::string_view name, const LibraryObjection& objection) {
   const std::vector<std::string> candidates = library_candidates(name);
-  std::string reason;
+  std::string reason, rejection;
   for (const std::string& candidate : candidates) {
     if (candidates.size() > 1 && is_absent_file(candidate)) continue;
     Library library = try_open(name, candidate);
-    if (library) return library;
+    const std::string misfit = library && objection ? objection(library) : "";
+    if (library && misfit.empty()) return library;
     // The first reason stands: it is that of a file which is there, or of the newest soname.
     if (reason.empty()) reason = library.error;
+    if (rejection.empty()) rejection = misfit;
   }
-  return {nullptr, {}, reason};
+  return {nullptr, {}, rejection.empty() ? reason : rejection};
 }
+
+Library open_library(std::string_view name) { return open_fitting_library(name, {}); }
 
 }  // namespace spiraltorch

@@ -1,5 +1,6 @@
 #include "spiraltorch/runtime/probe.hpp"
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <limits>
@@ -130,8 +131,12 @@ int device_count(DeviceType type) {
 
 DeviceCaps describe_device(DeviceId device) {
   DeviceCaps caps = describe_only(device);
-  const std::vector<LibraryStatus> vendors = vendor_libraries(device.type);
-  caps.libraries.insert(caps.libraries.begin(), vendors.begin(), vendors.end());
+  std::vector<LibraryStatus> all = vendor_libraries(device.type);
+  for (const LibraryStatus& used : caps.libraries) {  // of several versions, the back end's choice
+    const auto listed = std::ranges::find(all, used.name, &LibraryStatus::name);
+    (listed == all.end() ? all.emplace_back() : *listed) = used;
+  }
+  caps.libraries = std::move(all);
   return caps;
 }
 
@@ -148,7 +153,10 @@ std::vector<DeviceId> available_devices() {
   std::vector<DeviceId> out;
   for (const DeviceType type :
        {DeviceType::cpu, DeviceType::wgpu, DeviceType::cuda, DeviceType::hip}) {
-    for (int i = 0, count = device_count(type); i < count; ++i) out.push_back({type, i});
+    for (int i = 0, count = device_count(type); i < count; ++i) {
+      const DeviceId device{type, i};
+      if (find_backend(type) == nullptr || device_status(device).available) out.push_back(device);
+    }
   }
   return out;
 }

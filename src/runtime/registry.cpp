@@ -3,6 +3,7 @@
 #include <string>
 
 #include "runtime/cpu_fallback.hpp"
+#include "runtime/device_fit.hpp"
 #include "runtime/empty_operands.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -133,7 +134,9 @@ DeviceStatus device_status(DeviceId device) {
   if (device.index >= count) {
     return {false, text("no device ", device.index, ", ", count, " present")};
   }
-  return {true, {}};
+  const auto obstacle = offer_of<DeviceObstacle>(device.type);
+  const std::string reason = obstacle == nullptr ? "" : obstacle(device);
+  return {reason.empty(), reason};
 }
 
 void set_strict(bool strict) { strict_slot().store(strict); }

@@ -21,21 +21,18 @@ int one_number(const Library& library, const char* symbol) {
   return call != nullptr && call(&version) == 0 ? version : 0;
 }
 
-std::string two_numbers(const Library& library, const char* symbol) {
-  const auto call = library.function<int (*)(int*, int*)>(symbol);
-  int major = 0;
-  int minor = 0;
-  if (call == nullptr || call(&major, &minor) != 0) return {};
-  return text(major, '.', minor);
-}
-
 std::string cuda_version(const Library& library) {
   const int version = one_number(library, "cuDriverGetVersion");
   return version == 0 ? std::string() : text(version / 1000, '.', version % 1000 / 10);
 }
 
-std::string nvrtc_version(const Library& library) { return two_numbers(library, "nvrtcVersion"); }
-std::string hiprtc_version(const Library& library) { return two_numbers(library, "hiprtcVersion"); }
+std::string nvrtc_version(const Library& library) {
+  const auto call = library.function<int (*)(int*, int*)>("nvrtcVersion");
+  int major = 0;
+  int minor = 0;
+  if (call == nullptr || call(&major, &minor) != 0) return {};
+  return text(major, '.', minor);
+}
 
 std::string cublas_version(const Library& library) {
   const auto call = library.function<std::size_t (*)()>("cublasLtGetVersion");
@@ -76,13 +73,13 @@ LibraryStatus status(std::string name, ReadVersion read) {
   return {std::move(name), true, read(library)};
 }
 
-// Older ROCm has hipRTC's functions inside the runtime's library.
+// Older ROCm has hipRTC's functions inside the runtime's library. hiprtcVersion says 9.0 in every
+// release, so the version is the runtime's.
 LibraryStatus hiprtc_status() {
-  LibraryStatus own = status("libhiprtc", hiprtc_version);
-  if (own.usable) return own;
+  const Library own = open_library("libhiprtc");
   const Library runtime = open_library("libamdhip64");
-  if (runtime.find("hiprtcVersion") == nullptr) return own;
-  return {"libhiprtc", true, hiprtc_version(runtime)};
+  if (!own && runtime.find("hiprtcVersion") == nullptr) return {"libhiprtc", false, own.error};
+  return {"libhiprtc", true, hip_version(runtime)};
 }
 
 }  // namespace

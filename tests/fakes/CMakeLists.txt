@@ -6,7 +6,9 @@ function(fake_card name)
   target_compile_options(${name} PRIVATE -Wno-maybe-uninitialized)  # getcontext fills what it is given
 endfunction()
 fake_card(fake_cuda)
+fake_card(fake_cuda12 FAKE_NVRTC=12)
 fake_card(fake_hip FAKE_HIP)
+file(GENERATE OUTPUT rocblas/library/TensileLibrary_lazy_gfx90a.dat CONTENT "")
 fake_card(fake_hip_no_count FAKE_HIP FAKE_HIP_NO_COUNT)
 
 if(NOT wgpu IN_LIST SPIRALTORCH_BACKENDS)

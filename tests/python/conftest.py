@@ -71,6 +71,7 @@ def installed_wheel():
 
 BUILT_FAKES = {  # by the folder of their sources and their definitions
     "card": "cuda",
+    "card -DFAKE_NVRTC=12": "cuda12",
     "card -DFAKE_HIP": "hip",
     "card -DFAKE_HIP -DFAKE_HIP_NO_COUNT": "hip_no_count",
     "wgpu": "wgpu",

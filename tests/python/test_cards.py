@@ -3,9 +3,13 @@
 import json
 import math
 import os
+import subprocess
+import sys
 
 import pytest
 from conftest import build_card, run_program
+
+import spiraltorch as st
 
 VARIABLES = {"cuda": ("CUDA", "NVRTC", "CUBLASLT"), "hip": ("AMDHIP64", "HIPRTC", "ROCBLAS")}
 ABSENT = {
@@ -22,6 +26,8 @@ def card(request, root, tmp_path_factory):
     library = folder / f"lib{request.param}.so"
     flags = ["-DFAKE_HIP"] if request.param == "hip" else []
     build_card(root, library, *flags)
+    (folder / "rocblas" / "library").mkdir(parents=True)
+    (folder / "rocblas" / "library" / "TensileLibrary_lazy_gfx90a.dat").touch()
     own = {f"SPIRALTORCH_LIB_{name}": str(library) for name in VARIABLES[request.param]}
     return request.param, ABSENT | own | {"SPIRALTORCH_CACHE_DIR": str(folder / "cache")}
 
@@ -192,3 +198,83 @@ def test_a_missing_compiler_says_what_to_install(card):
     missing = {"SPIRALTORCH_LIB_NVRTC": "/nonexistent/libnvrtc.so"}
     error = run(card, "print(json.dumps(st.describe_device(device)['error']))", **missing)
     assert "/nonexistent/libnvrtc.so" in error and "pip install nvidia-cuda-nvrtc" in error
+
+
+@pytest.mark.parametrize(
+    "driver, arch, reason",
+    [
+        ("12040", "86", "too new for the driver, which supports CUDA 12; pip install {}-cu12"),
+        ("13000", "70", "does not support sm_70; pip install {}-cu12"),
+        ("11080", "80", "which supports CUDA 11; pip install {}-cu11"),
+    ],
+)
+def test_auto_skips_a_gpu_that_the_compiler_does_not_fit(cuda, driver, arch, reason):
+    program = """
+with st.SpiralSession(device="auto"):
+    chosen = st.Tensor.ones(1, 1).device
+print(json.dumps([chosen, [one["device"] for one in st.devices()], st.describe_device(device)]))
+"""
+    chosen, listed, caps = run(cuda, program, FAKE_CARD_DRIVER=driver, FAKE_CARD_ARCH=arch)
+    assert chosen != "cuda" and "cuda" not in listed and not caps["available"]
+    assert caps["error"].endswith(reason.format("nvidia-cuda-nvrtc"))
+
+
+def test_each_gpu_gets_the_first_compiler_that_fits(cuda, root, tmp_path):
+    (tmp_path / "lib64").mkdir()
+    (tmp_path / "lib64" / "libnvrtc.so.13").symlink_to(cuda[1]["SPIRALTORCH_LIB_NVRTC"])
+    build_card(root, tmp_path / "lib64" / "libnvrtc.so.12", "-DFAKE_NVRTC=12")
+    program = """
+print(json.dumps({one["device"]: one["libraries"]["libnvrtc"]
+                  for one in st.devices() if one["backend"] == "cuda"}))
+"""
+    two = {"FAKE_CARD_DEVICES": "2", "FAKE_CARD_ARCH": "61"}
+    assert run(cuda, program, **two) == {"cuda:1": "13.0"}
+    both = {"SPIRALTORCH_LIB_NVRTC": "", "CUDA_HOME": str(tmp_path)}
+    assert run(cuda, program, **two, **both) == {"cuda": "12.0", "cuda:1": "13.0"}
+    assert run(cuda, program, FAKE_CARD_DRIVER="12080", **both) == {"cuda": "12.0"}
+
+
+def test_rocblas_is_not_called_without_kernels_for_the_gpu(card, tmp_path):
+    if card[0] != "hip":
+        pytest.skip("rocBLAS is HIP's")
+    program = """
+x = st.Tensor.ones(170, 170, device=device)
+try:
+    print((x @ x).tolist()[0][0])
+except st.DeviceError as error:
+    print(json.dumps(error.call))
+"""
+    env = {"FAKE_CARD_FAIL": "rocblas_sgemm:13"}
+    assert run(card, program, **env) == "rocblas_sgemm"
+    (tmp_path / "TensileLibrary_lazy_gfx1030.dat").touch()
+    assert run(card, program, ROCBLAS_TENSILE_LIBPATH=str(tmp_path), **env) == 170
+
+
+def check_devices(env, *flags):
+    command = [sys.executable, "-m", "spiraltorch", "devices", "--check", *flags]
+    env = os.environ | env | {"SPIRALTORCH_WGPU_SOFTWARE": "0"}
+    return subprocess.run(command, capture_output=True, text=True, check=False, env=env)
+
+
+def test_the_device_check_passes_on_the_cpu_and_says_what_is_missing():
+    done = check_devices(ABSENT)
+    assert done.returncode == 0 and done.stdout.endswith("All checks passed.\n"), done.stdout
+    assert st.__version__ in done.stdout and "cuda is not available: libcuda" in done.stdout
+
+
+@pytest.mark.tier("gpu")
+def test_the_device_check_passes_on_a_gpu(card):
+    report = json.loads(check_devices(card[1], "--json").stdout)
+    assert report["passed"] and card[0] in [one["device"] for one in report["devices"]], report
+
+
+def test_the_device_check_reports_every_failure(card):
+    fails = {"FAKE_CARD_FAIL": "nvrtcCompileProgram:6,hiprtcCompileProgram:6"}
+    done = check_devices(card[1] | fails | {"SPIRALTORCH_CACHE_DIR": ""}, "--json")
+    report = json.loads(done.stdout)
+    checks = {one["device"]: one["checks"] for one in report["devices"]}
+    assert done.returncode == 1 and not report["passed"]
+    assert all(one["passed"] for one in checks["cpu"])
+    failed = {one["name"]: one["detail"] for one in checks[card[0]] if not one["passed"]}
+    assert set(failed) == {one["name"] for one in checks["cpu"]} - {"large product"}  # by BLAS
+    assert "does not compile" in failed["softmax"]

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <string>
 
 namespace spiraltorch::rtc {
 
@@ -44,6 +45,7 @@ class Blas {
 
 /// Null where the library is absent or does not start.
 [[nodiscard]] std::unique_ptr<Blas> open_cublas(void* stream);
-[[nodiscard]] std::unique_ptr<Blas> open_rocblas(void* stream);
+/// Null also where it has no kernels for the architecture.
+[[nodiscard]] std::unique_ptr<Blas> open_rocblas(void* stream, const std::string& arch);
 
 }  // namespace spiraltorch::rtc

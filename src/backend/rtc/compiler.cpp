@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <type_traits>
+#include <utility>
 
 #include "base/per_process.hpp"
+#include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::rtc {
@@ -21,45 +24,64 @@ int number_of(std::string_view arch) {
 
 namespace {
 
-Library library_of(DeviceType type) {
-  if (type != DeviceType::hip) return open_library("libnvrtc");
-  Library own = open_library("libhiprtc");
-  if (own) return own;
-  Library runtime = open_library("libamdhip64");  // older ROCm has the functions in there
-  return runtime.find("hiprtcVersion") != nullptr ? runtime : own;
+constexpr std::pair kOldestNvrtc{11, 7};  // the first with __grid_constant__
+
+// CUDA 13 begins at sm_75, and CUDA 12 at sm_50.
+const char* nvrtc_package(int arch, int driver_major) {
+  if (driver_major >= 13 && arch >= 75) return "nvidia-cuda-nvrtc";
+  return driver_major >= 12 && arch >= 50 ? "nvidia-cuda-nvrtc-cu12" : "nvidia-cuda-nvrtc-cu11";
 }
 
 }  // namespace
 
-Compiler::Compiler(DeviceType type) : type_(type), library_(library_of(type)) {
-  if (library_) {
-    load();
-  } else {
-    error_ = type == DeviceType::hip
-                 ? text("libhiprtc: ", library_.error)
-                 : text("libnvrtc: ", library_.error, "; pip install nvidia-cuda-nvrtc has it");
-  }
-}
-
-const Compiler* Compiler::find(DeviceType type, std::string& reason) {
+const Compiler* Compiler::find(const Platform& platform, DeviceId device, std::string& reason) {
   struct Found {
     ForkMutex mutex;
-    std::unique_ptr<Compiler> cuda, hip;
+    std::map<std::pair<DeviceType, int>, std::unique_ptr<Compiler>> by_device;
   };
   static auto& all = *new Found;
   const std::lock_guard lock(all.mutex);
-  std::unique_ptr<Compiler>& known = type == DeviceType::hip ? all.hip : all.cuda;
+  std::unique_ptr<Compiler>& known = all.by_device[{device.type, device.index}];
   if (known != nullptr) return known.get();
-  auto opened = std::make_unique<Compiler>(type);
-  if (!opened->error_.empty()) {
-    reason = opened->error_;
+  const std::string arch = platform.describe(device.index).arch;
+  if (number_of(arch) == 0) {
+    reason = "the driver does not name the GPU's architecture; install a newer driver";
     return nullptr;
   }
-  known = std::move(opened);
+  int driver = 0;
+  (void)platform.calls().driver_version(&driver);
+  const int driver_major = driver / 1000;
+  const auto objection = [&](const Library& library) {
+    return Compiler(device.type, library).misfit(arch, driver_major);
+  };
+  const bool is_hip = device.type == DeviceType::hip;
+  Library library = open_fitting_library(is_hip ? "libhiprtc" : "libnvrtc", objection);
+  if (!library && is_hip) {  // older ROCm has the functions in the runtime
+    if (Library runtime = open_fitting_library("libamdhip64", objection)) library = runtime;
+  }
+  if (library) {
+    known = std::make_unique<Compiler>(device.type, std::move(library));
+  } else if (is_hip) {
+    reason = text("libhiprtc: ", library.error, "; install ROCm's package hip-runtime-amd");
+  } else {
+    reason = text("libnvrtc: ", library.error, "; pip install ",
+                  nvrtc_package(number_of(arch), driver_major));
+  }
   return known.get();
 }
 
-void Compiler::load() {
+// A driver loads the code of compilers up to its own major version.
+std::string Compiler::misfit(const std::string& arch, int driver_major) const {
+  if (!error_.empty() || type_ == DeviceType::hip) return error_;
+  const std::string name = text("NVRTC ", version());
+  if (std::pair(major_, minor_) < kOldestNvrtc) return text(name, " is older than 11.7");
+  if (major_ > driver_major) {
+    return text(name, " is too new for the driver, which supports CUDA ", driver_major);
+  }
+  return target(arch).empty() ? text(name, " does not support ", arch) : "";
+}
+
+Compiler::Compiler(DeviceType type, Library library) : type_(type), library_(std::move(library)) {
   const bool is_hip = type_ == DeviceType::hip;
   const std::string prefix = is_hip ? "hiprtc" : "nvrtc";
   const auto take = [&](auto& function, const std::string& name) {
@@ -80,9 +102,7 @@ void Compiler::load() {
   take(calls_.destroy, "DestroyProgram");
   take(calls_.error_text, "GetErrorString");
   if (!error_.empty()) return;
-  int major = 0, minor = 0;
-  calls_.version(&major, &minor);
-  version_ = text(is_hip ? "hipRTC " : "NVRTC ", major, '.', minor);
+  calls_.version(&major_, &minor_);
   // Fused, a*b - b*a is no longer 0: kernels say fma where they want it.
   options_ = {"--std=c++17", is_hip ? "-ffp-contract=off" : "--fmad=false", "-w"};
   if (is_hip) return;
@@ -94,8 +114,10 @@ void Compiler::load() {
   if (list(known_.data()) != 0) known_.clear();
 }
 
+std::string Compiler::version() const { return text(major_, '.', minor_); }
+
 std::string Compiler::key() const {
-  std::string out = version_;
+  std::string out = text(type_ == DeviceType::hip ? "hipRTC " : "NVRTC ", version());
   for (const char* option : options_) out.append(" ").append(option);
   return out;
 }
@@ -124,16 +146,7 @@ std::string Compiler::read(void* program, int (*size)(void*, std::size_t*),
 Compiler::Result Compiler::compile(const std::string& name, const std::string& code,
                                    const std::string& arch) const {
   Result out;
-  if (arch.empty()) {
-    out.log = "the driver does not name the GPU's architecture, expected a newer driver";
-    return out;
-  }
   const std::string to = target(arch);
-  if (to.empty()) {
-    out.log = text(version_, " knows no ", arch, ", expected a GPU from sm_",
-                   *std::min_element(known_.begin(), known_.end()), " on, or an older NVRTC");
-    return out;
-  }
   void* program = nullptr;
   if (const int failed = calls_.create(&program, code.c_str(), name.c_str(), 0, nullptr, nullptr);
       failed != 0) {

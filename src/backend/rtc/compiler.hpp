@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "backend/rtc/calls.hpp"
+#include "backend/rtc/platform.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/runtime/library.hpp"
 
@@ -16,10 +17,14 @@ namespace spiraltorch::rtc {
 /// NVRTC or hipRTC, opened at run time.
 class Compiler {
  public:
-  explicit Compiler(DeviceType type);
-  /// Opened at the first use and kept; while there is none, null and the reason.
-  [[nodiscard]] static const Compiler* find(DeviceType type, std::string& reason);
+  Compiler(DeviceType type, Library library);
+  /// The first installed one that fits a device and its driver, cached. Without one, null and the
+  /// reason, which names the package to install.
+  [[nodiscard]] static const Compiler* find(const Platform& platform, DeviceId device,
+                                            std::string& reason);
 
+  /// "13.0".
+  [[nodiscard]] std::string version() const;
   /// Version and options: part of what names a kept kernel.
   [[nodiscard]] std::string key() const;
 
@@ -34,7 +39,7 @@ class Compiler {
                                const std::string& arch) const;
 
  private:
-  void load();
+  [[nodiscard]] std::string misfit(const std::string& arch, int driver_major) const;
   [[nodiscard]] std::string target(const std::string& arch) const;
   [[nodiscard]] std::string read(void* program, int (*size)(void*, std::size_t*),
                                  int (*text)(void*, char*)) const;
@@ -42,9 +47,9 @@ class Compiler {
   DeviceType type_;
   Library library_;
   CompilerCalls calls_;
-  std::vector<int> known_;            ///< architectures of NVRTC: 75, 80, …
-  std::string error_;                 ///< why it cannot be used; empty where it can
-  std::string version_;               ///< "NVRTC 13.0"
+  std::vector<int> known_;  ///< architectures of NVRTC: 75, 80, …
+  std::string error_;       ///< why it cannot be used; empty where it can
+  int major_ = 0, minor_ = 0;
   std::vector<const char*> options_;  ///< for every card
 };
 

@@ -114,11 +114,11 @@ Device& Device::get(DeviceId id, std::string_view op) {
 std::unique_ptr<Device> Device::open(DeviceId id, std::string_view op) {
   std::string reason;
   const Platform* platform = Platform::find(id.type, reason);
-  const Compiler* compiler = platform == nullptr ? nullptr : Compiler::find(id.type, reason);
-  if (compiler != nullptr && id.index >= platform->count()) {
+  if (platform != nullptr && id.index >= platform->count()) {
     reason = text(platform->count(), " present");
   }
-  if (!reason.empty()) {
+  const Compiler* compiler = reason.empty() ? Compiler::find(*platform, id, reason) : nullptr;
+  if (compiler == nullptr) {
     fail(Errc::device, op, text("device: got ", to_text(id), " (", reason, "), expected a GPU"));
   }
   return std::unique_ptr<Device>(new Device(id, *platform, *compiler, op));
@@ -312,7 +312,9 @@ bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::C
 bool Device::multiply(Gemm product) {
   if (!uses_native_) return false;
   const Turn turn(*this, "matmul");
-  if (!blas_) blas_ = id_.type == DeviceType::hip ? open_rocblas(stream_) : open_cublas(stream_);
+  if (!blas_) {
+    blas_ = id_.type == DeviceType::hip ? open_rocblas(stream_, caps_.arch) : open_cublas(stream_);
+  }
   if (*blas_ == nullptr) return false;
   Blas& blas = **blas_;
   std::optional<gpu::Scratch> workspace;

@@ -5,6 +5,7 @@
 #include "backend/rtc/native.hpp"
 #include "backend/rtc/own_kernels.hpp"
 #include "runtime/calls/embed.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 
 // embed_ranks and embed_nearest on CUDA and HIP, whose double numbers decide what float32 leaves
 // open.
@@ -21,6 +22,8 @@ constexpr std::int64_t kQueryThreads = 64;
 constexpr std::int64_t kRowThreads = 256;
 constexpr std::int64_t kHitThreads = 32;
 constexpr std::uint64_t kPart = 8192;  // nodes that a workgroup compares with
+// Of one launch, about 12 ms on an H200. A GPU with a display may be reset after 2 s.
+constexpr std::uint64_t kMostProducts = std::uint64_t{1} << 37U;
 
 // A table with what ranks_points.cuh finds of it.
 struct RankedTable {
@@ -54,9 +57,16 @@ void rank_all(const KernelArgs& args) {
   gpu::Task found(device, kHits, {{"WG", kHitThreads}, dim, width});
   found.bind(table).bind(args.in[1]).bind(args.in[2]).bind(gaps).bind(most);
   found.bind(hits).bind(counts).bind(limits).u(nodes).u(room).run(nodes);
-  gpu::Task screen(device, kScreen, {threads, dim, width});
-  screen.bind(table).bind(args.in[1]).bind(rows).bind(gaps).bind(hits).bind(counts).bind(limits);
-  screen.u(nodes).u(groups).u(kPart).run(groups * gpu::ceil_div(nodes, kPart));
+  const std::uint64_t all = groups * gpu::ceil_div(nodes, kPart);
+  const std::uint64_t products = kPart * static_cast<std::uint64_t>(kRowThreads * (table.cols + 1));
+  const auto slice = std::min<std::uint64_t>(kMostProducts / products, device.limits().max_groups);
+  for (std::uint64_t first = 0; first < all; first += slice) {
+    if (first > 0) device.synchronize();  // else an interrupt would find all slices enqueued
+    check_interrupt();
+    gpu::Task screen(device, kScreen, {threads, dim, width});
+    screen.bind(table).bind(args.in[1]).bind(rows).bind(gaps).bind(hits).bind(counts).bind(limits);
+    screen.u(nodes).u(groups).u(kPart).u(first).run(std::min(slice, all - first));
+  }
   gpu::Task finish(device, kFinish, {threads, dim, width});
   finish.bind(table).bind(args.in[1]).bind(args.in[2]).bind(gaps).bind(hits).bind(counts);
   finish.bind(args.out[0]).bind(args.out[1]).u(nodes).u(args.in[1].rows - 1).run(groups);

@@ -6,6 +6,12 @@ using f32 = float;
 #ifndef DEVICE
 #define DEVICE __device__ __forceinline__
 #endif
+// From Clang 18 on, the initialiser of a constant outside any function is host code.
+#ifdef __HIPCC_RTC__
+#define CONSTEXPR __host__ DEVICE constexpr
+#else
+#define CONSTEXPR DEVICE constexpr
+#endif
 #ifndef LARGE
 #define LARGE __device__ __noinline__
 #endif
@@ -31,11 +37,11 @@ using Plain = typename Same<T>::type;  // is not deduced
 template <class T, u32 N>
 struct array {
   T values[N];
-  DEVICE constexpr T& operator[](u32 i) { return values[i]; }
-  DEVICE constexpr const T& operator[](u32 i) const { return values[i]; }
+  CONSTEXPR T& operator[](u32 i) { return values[i]; }
+  CONSTEXPR const T& operator[](u32 i) const { return values[i]; }
 };
 template <class T, class... More>
-DEVICE constexpr array<T, 1 + sizeof...(More)> array_of(T first, More... more) {
+CONSTEXPR array<T, 1 + sizeof...(More)> array_of(T first, More... more) {
   return {{first, more...}};
 }
 
@@ -43,10 +49,10 @@ template <class T>
 struct alignas(2 * sizeof(T)) vec2 {
   T x, y;
   vec2() = default;
-  DEVICE constexpr explicit vec2(T s) : x(s), y(s) {}
-  DEVICE constexpr vec2(T a, T b) : x(a), y(b) {}
+  CONSTEXPR explicit vec2(T s) : x(s), y(s) {}
+  CONSTEXPR vec2(T a, T b) : x(a), y(b) {}
   template <class U>
-  DEVICE constexpr explicit vec2(const vec2<U>& o) : x(T(o.x)), y(T(o.y)) {}
+  CONSTEXPR explicit vec2(const vec2<U>& o) : x(T(o.x)), y(T(o.y)) {}
   DEVICE T& operator[](u32 i) { return (&x)[i]; }
   DEVICE const T& operator[](u32 i) const { return (&x)[i]; }
   DEVICE vec2 xx_() const { return {x, x}; }
@@ -58,10 +64,10 @@ template <class T>
 struct vec3 {
   T x, y, z;
   vec3() = default;
-  DEVICE constexpr explicit vec3(T s) : x(s), y(s), z(s) {}
-  DEVICE constexpr vec3(T a, T b, T c) : x(a), y(b), z(c) {}
-  DEVICE constexpr vec3(vec2<T> a, T b) : x(a.x), y(a.y), z(b) {}
-  DEVICE constexpr vec3(T a, vec2<T> b) : x(a), y(b.x), z(b.y) {}
+  CONSTEXPR explicit vec3(T s) : x(s), y(s), z(s) {}
+  CONSTEXPR vec3(T a, T b, T c) : x(a), y(b), z(c) {}
+  CONSTEXPR vec3(vec2<T> a, T b) : x(a.x), y(a.y), z(b) {}
+  CONSTEXPR vec3(T a, vec2<T> b) : x(a), y(b.x), z(b.y) {}
   DEVICE T& operator[](u32 i) { return (&x)[i]; }
   DEVICE const T& operator[](u32 i) const { return (&x)[i]; }
   DEVICE vec2<T> xy_() const { return {x, y}; }
@@ -72,13 +78,13 @@ template <class T>
 struct alignas(4 * sizeof(T)) vec4 {
   T x, y, z, w;
   vec4() = default;
-  DEVICE constexpr explicit vec4(T s) : x(s), y(s), z(s), w(s) {}
-  DEVICE constexpr vec4(T a, T b, T c, T d) : x(a), y(b), z(c), w(d) {}
-  DEVICE constexpr vec4(vec2<T> a, vec2<T> b) : x(a.x), y(a.y), z(b.x), w(b.y) {}
-  DEVICE constexpr vec4(vec2<T> a, T b, T c) : x(a.x), y(a.y), z(b), w(c) {}
-  DEVICE constexpr vec4(vec3<T> a, T b) : x(a.x), y(a.y), z(a.z), w(b) {}
+  CONSTEXPR explicit vec4(T s) : x(s), y(s), z(s), w(s) {}
+  CONSTEXPR vec4(T a, T b, T c, T d) : x(a), y(b), z(c), w(d) {}
+  CONSTEXPR vec4(vec2<T> a, vec2<T> b) : x(a.x), y(a.y), z(b.x), w(b.y) {}
+  CONSTEXPR vec4(vec2<T> a, T b, T c) : x(a.x), y(a.y), z(b), w(c) {}
+  CONSTEXPR vec4(vec3<T> a, T b) : x(a.x), y(a.y), z(a.z), w(b) {}
   template <class U>
-  DEVICE constexpr explicit vec4(const vec4<U>& o) : x(T(o.x)), y(T(o.y)), z(T(o.z)), w(T(o.w)) {}
+  CONSTEXPR explicit vec4(const vec4<U>& o) : x(T(o.x)), y(T(o.y)), z(T(o.z)), w(T(o.w)) {}
   DEVICE T& operator[](u32 i) { return (&x)[i]; }
   DEVICE const T& operator[](u32 i) const { return (&x)[i]; }
   DEVICE vec4 xxxx_() const { return vec4(x); }
@@ -102,11 +108,11 @@ using vec4u = vec4<u32>;
 // f of each element.
 #define EACH(name, result, head, a2, a3, a4)                         \
   template <class T>                                                 \
-  DEVICE constexpr vec2<result> name head(vec2) { return {a2}; }     \
+  CONSTEXPR vec2<result> name head(vec2) { return {a2}; }            \
   template <class T>                                                 \
-  DEVICE constexpr vec3<result> name head(vec3) { return {a3}; }     \
+  CONSTEXPR vec3<result> name head(vec3) { return {a3}; }            \
   template <class T>                                                 \
-  DEVICE constexpr vec4<result> name head(vec4) { return {a4}; }
+  CONSTEXPR vec4<result> name head(vec4) { return {a4}; }
 #define TWO_VECTORS(v) (v<T> a, v<T> b)
 #define NUMBER_RIGHT(v) (v<T> a, Plain<T> b)
 #define NUMBER_LEFT(v) (Plain<T> a, v<T> b)
@@ -122,7 +128,7 @@ using vec4u = vec4<u32>;
        T(a op b.x) COMMA T(a op b.y) COMMA T(a op b.z),                                       \
        T(a op b.x) COMMA T(a op b.y) COMMA T(a op b.z) COMMA T(a op b.w))                     \
   template <class V, class W>                                                                 \
-  DEVICE constexpr auto operator op##=(V& a, W b)->decltype(a = a op b) {                     \
+  CONSTEXPR auto operator op##=(V& a, W b)->decltype(a = a op b) {                            \
     return a = a op b;                                                                        \
   }
 ARITHMETIC(+)
@@ -160,15 +166,15 @@ SIGN(-)
 SIGN(~)
 SIGN(!)
 
-DEVICE constexpr bool any(vec2<bool> v) { return v.x || v.y; }
-DEVICE constexpr bool any(vec3<bool> v) { return v.x || v.y || v.z; }
-DEVICE constexpr bool any(vec4<bool> v) { return v.x || v.y || v.z || v.w; }
-DEVICE constexpr bool all(vec2<bool> v) { return v.x && v.y; }
-DEVICE constexpr bool all(vec3<bool> v) { return v.x && v.y && v.z; }
-DEVICE constexpr bool all(vec4<bool> v) { return v.x && v.y && v.z && v.w; }
+CONSTEXPR bool any(vec2<bool> v) { return v.x || v.y; }
+CONSTEXPR bool any(vec3<bool> v) { return v.x || v.y || v.z; }
+CONSTEXPR bool any(vec4<bool> v) { return v.x || v.y || v.z || v.w; }
+CONSTEXPR bool all(vec2<bool> v) { return v.x && v.y; }
+CONSTEXPR bool all(vec3<bool> v) { return v.x && v.y && v.z; }
+CONSTEXPR bool all(vec4<bool> v) { return v.x && v.y && v.z && v.w; }
 
 template <class T>
-DEVICE constexpr T select(T f, Plain<T> t, bool c) {
+CONSTEXPR T select(T f, Plain<T> t, bool c) {
   return c ? t : f;
 }
 #define CHOICE(v) (v<T> f, Plain<v<T>> t, v<bool> c)

@@ -1,6 +1,10 @@
 // Matrix products by rocBLAS, always in float32. Numbers are those of rocblas-types.h.
+#include <filesystem>
+
 #include "backend/rtc/blas.hpp"
 #include "spiraltorch/runtime/library.hpp"
+#include "system/environment.hpp"
+#include "system/file.hpp"
 
 namespace spiraltorch::rtc {
 namespace {
@@ -38,11 +42,28 @@ class Rocblas final : public Blas {
   void* handle_ = nullptr;
 };
 
+// rocBLAS aborts the process on an architecture for which it has no file, such as
+// rocblas/library/TensileLibrary_lazy_gfx90a.dat. Debian has a version's folder in between.
+bool has_kernels_for(const Library& library, const std::string& arch) {
+  namespace fs = std::filesystem;
+  const std::string named = system::variable("ROCBLAS_TENSILE_LIBPATH").value_or("");
+  const fs::path folder = named.empty() ? system::path_of(library.path).parent_path() / "rocblas"
+                                        : system::path_of(named);
+  std::error_code error;
+  fs::recursive_directory_iterator file(folder, fs::directory_options::follow_directory_symlink,
+                                        error);
+  for (; !error && file != fs::recursive_directory_iterator(); file.increment(error)) {
+    if (system::text_of(file->path().stem()).ends_with(arch)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
-std::unique_ptr<Blas> open_rocblas(void* stream) {
+std::unique_ptr<Blas> open_rocblas(void* stream, const std::string& arch) {
+  const Library library = open_library("librocblas");
   auto blas = std::make_unique<Rocblas>();
-  if (!blas->start(open_library("librocblas"), stream)) return nullptr;
+  if (!library || !has_kernels_for(library, arch) || !blas->start(library, stream)) return nullptr;
   return blas;
 }
 

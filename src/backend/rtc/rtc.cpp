@@ -5,6 +5,7 @@
 #include "backend/rtc/device.hpp"
 #include "backend/rtc/own_kernels.hpp"
 #include "rank/native_layout.hpp"
+#include "runtime/device_fit.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch {
@@ -14,29 +15,27 @@ gpu::Block& block(const void* native) {
   return *static_cast<gpu::Block*>(const_cast<void*>(native));
 }
 
-// Null with the reason where a platform cannot compute.
-const rtc::Platform* usable(DeviceType type, std::string& reason) {
-  const rtc::Platform* platform = rtc::Platform::find(type, reason);
-  return platform != nullptr && rtc::Compiler::find(type, reason) == nullptr ? nullptr : platform;
-}
-
 int device_count(DeviceType type) {
   std::string ignored;
-  const rtc::Platform* platform = usable(type, ignored);
+  const rtc::Platform* platform = rtc::Platform::find(type, ignored);
   return platform == nullptr ? 0 : platform->count();
 }
 
-std::string unavailable_reason(DeviceType type) {
+std::string obstacle(DeviceId id) {
   std::string reason;
-  (void)usable(type, reason);
+  const rtc::Platform* platform = rtc::Platform::find(id.type, reason);
+  if (platform != nullptr) (void)rtc::Compiler::find(*platform, id, reason);
   return reason;
 }
 
 DeviceCaps describe(DeviceId id) {
   std::string reason;
-  const rtc::Platform* platform = usable(id.type, reason);
-  if (platform == nullptr) fail(Errc::device, "describe_device", reason);
+  const rtc::Platform* platform = rtc::Platform::find(id.type, reason);
+  const auto* compiler = platform == nullptr ? nullptr : rtc::Compiler::find(*platform, id, reason);
+  if (compiler == nullptr) fail(Errc::device, "describe_device", reason);
   DeviceCaps caps = platform->describe(id.index);
+  if (id.type == DeviceType::cuda)
+    caps.libraries.push_back({"libnvrtc", true, compiler->version()});
   caps.binding_bytes = static_cast<std::int64_t>(rtc::largest_buffer(caps));
   if (!rtc::allows_native()) {
     caps.libraries.push_back({ranking::kNativeKernels, false, "off: SPIRALTORCH_NATIVE_KERNELS=0"});
@@ -47,7 +46,10 @@ DeviceCaps describe(DeviceId id) {
 template <DeviceType kType>
 constexpr Driver kDriver{
     .device_count = [] { return device_count(kType); },
-    .unavailable_reason = [] { return unavailable_reason(kType); },
+    .unavailable_reason =
+        [] {
+          return obstacle({kType, 0});
+        },
     .describe =
         [](int index) {
           return describe({kType, index});
@@ -105,6 +107,7 @@ BackendInfo backend(std::string_view name) {
   if (kType == DeviceType::cuda) rtc::offer_dense_steps(kType);
   rtc::offer_distance_epoch(kType);
   rtc::offer_side_stream(kType);
+  offer_of<DeviceObstacle>(kType) = obstacle;
   return {kType, name, &kernels(), &kDriver<kType>};
 }
 

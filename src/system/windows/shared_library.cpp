@@ -44,6 +44,27 @@ std::string path_of_module(HMODULE module) {
   return narrow(path);
 }
 
+// NVRTC opens this library later and by its bare name, and a wheel's folder is on no search path.
+void open_nvrtc_builtins(const std::filesystem::path& library) {
+  if (!library.filename().wstring().starts_with(L"nvrtc64_")) return;
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(library.parent_path(), error)) {
+    const std::filesystem::path& file = entry.path();
+    if (file.filename().wstring().starts_with(L"nvrtc-builtins64_")) (void)open_file(file);
+  }
+}
+
+// The name has the major and the minor version: hiprtc0702.dll.
+std::vector<std::string> hiprtc_files() {
+  std::vector<std::string> files;
+  for (char major = '7'; major >= '5'; --major) {
+    for (char minor = '9'; minor >= '0'; --minor) {
+      files.push_back(std::string("hiprtc0") + major + '0' + minor + ".dll");
+    }
+  }
+  return files;
+}
+
 }  // namespace
 
 // A name alone is looked for where Windows keeps its own and in PATH, but never in the folder where
@@ -60,6 +81,8 @@ void* open_library(const std::string& path, std::string& error) {
   if (module == nullptr) {
     const std::string reason = last_error();
     error = path + ": " + reason;
+  } else {
+    open_nvrtc_builtins(path_of(path_of_module(module)));
   }
   return module;
 }
@@ -89,9 +112,7 @@ std::vector<std::string> library_files(std::string_view name) {
       {"libnvrtc", {"nvrtc64_130_0.dll", "nvrtc64_120_0.dll", "nvrtc64_112_0.dll"}},
       {"libcublasLt", {"cublasLt64_13.dll", "cublasLt64_12.dll", "cublasLt64_11.dll"}},
       {"libamdhip64", {"amdhip64_7.dll", "amdhip64_6.dll", "amdhip64.dll"}},
-      {"libhiprtc",
-       {"hiprtc0701.dll", "hiprtc0700.dll", "hiprtc0604.dll", "hiprtc0602.dll", "hiprtc0601.dll",
-        "hiprtc0507.dll", "hiprtc0505.dll"}},
+      {"libhiprtc", hiprtc_files()},
       {"librocblas", {"rocblas.dll"}},
       {"libwgpu_native", {"wgpu_native-release.dll", "wgpu_native.dll"}},
   };

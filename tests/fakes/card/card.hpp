@@ -9,8 +9,9 @@
 //   FAKE_CARD_DEVICES   how many there are (1); CUDA_VISIBLE_DEVICES or HIP_VISIBLE_DEVICES choose
 //   FAKE_CARD_MEMORY    bytes of a device's memory
 //   FAKE_CARD_UNITS     its multiprocessors (104)
-//   FAKE_CARD_ARCH      CUDA: the architecture, such as 75; HIP: what ROCm 5 names it (nothing)
-//   FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
+//   FAKE_CARD_ARCH      CUDA: the first one's architecture (90); HIP: what ROCm 5 names it
+//   (nothing) FAKE_CARD_DRIVER    the driver's version (13000); -DFAKE_NVRTC=12 makes an older
+//   compiler FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
 //                       from the third on; "ncclLater" is the asynchronous error
 //   FAKE_CARD_NCCL      NCCL's version (22705)
 //   FAKE_CARD_TEXTS     a folder that takes the kernels' texts

@@ -12,6 +12,10 @@
 
 #include "card.hpp"
 
+#ifndef FAKE_NVRTC
+#define FAKE_NVRTC 13
+#endif
+
 namespace {
 
 constexpr const char* kShim =
@@ -53,8 +57,8 @@ void note(const Program& made) {
 }  // namespace
 
 CALL NAMED(nvrtcVersion, hiprtcVersion)(int* major, int* minor) {
-  *major = NAMED(13, 6);
-  *minor = NAMED(0, 3);
+  *major = NAMED(FAKE_NVRTC, 9);
+  *minor = 0;
   return fake::failure(__func__);
 }
 
@@ -118,7 +122,7 @@ CALL nvrtcGetNumSupportedArchs(int* count) {
   return 0;
 }
 CALL nvrtcGetSupportedArchs(int* known) {
-  known[0] = 75;
+  known[0] = FAKE_NVRTC >= 13 ? 75 : 61;
   known[1] = 80;
   known[2] = 90;
   return 0;

@@ -150,8 +150,9 @@ CALL NAMED(cuDeviceTotalMem_v2, hipDeviceTotalMem)(std::size_t* bytes, int) {
 }
 
 // By CUdevice_attribute or hipDeviceAttribute_t.
-CALL NAMED(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribute, int) {
-  const int arch = static_cast<int>(number("FAKE_CARD_ARCH", 90));
+CALL NAMED(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribute, int device) {
+  const int first = static_cast<int>(number("FAKE_CARD_ARCH", 90));
+  const int arch = device == 0 ? first : 90;
   switch (attribute) {
     case NAMED(38, 19):  // cache
       *value = 8 << 20;
@@ -181,7 +182,7 @@ CALL NAMED(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribut
 }
 
 CALL NAMED(cuDriverGetVersion, hipDriverGetVersion)(int* version) {
-  *version = NAMED(13000, 60241134);
+  *version = static_cast<int>(number("FAKE_CARD_DRIVER", NAMED(13000, 60241134)));
   return failure(__func__);
 }
 

@@ -216,6 +216,10 @@ TEST_CASE("embed_ranks") {
   check(300, 5, 150, 0.95);
   check(1200, 3, 600, 0.95);
   check(257, 64, -1, 0.99999);
+  if (kCard.type == spiraltorch::DeviceType::wgpu) return;
+  auto limits = spiraltorch::gpu::Device::get(kCard, "test").limits();
+  limits.max_groups = 12;  // the comparisons of 13 workgroups take two launches
+  with_limits(limits, [&] { check(3073, 3, -1, 0.95); });
 }
 
 TEST_CASE("embed_ranks: nodes left out") {

@@ -80,9 +80,7 @@ TEST_CASE("process: a card that the compiler does not know" * doctest::skip()) {
   const Card fake;
   setenv("FAKE_CARD_ARCH", "50", 1);
   if (card().type == DeviceType::hip) return;
-  const Tensor x = Tensor::ones(2, 3).to(card());
-  check_fails(Errc::device, {"[add]", "sm_50", "sm_75"}, [&] { (void)x.add(x); });
-  CHECK(x.to(DeviceId{}).data() == std::vector<float>(6, 1));
+  check_absent("NVRTC 13.0 does not support sm_50; pip install nvidia-cuda-nvrtc-cu12");
 }
 
 TEST_CASE("process: a driver that does not name the architecture" * doctest::skip()) {
@@ -90,11 +88,9 @@ TEST_CASE("process: a driver that does not name the architecture" * doctest::ski
   if (card().type == DeviceType::cuda) return;
   const std::string newer = "hipGetDevicePropertiesR0600:1";  // ROCm 5 has the older one alone
   fake.fail(newer);
+  check_absent("does not name the GPU's architecture");
   setenv("FAKE_CARD_ARCH", "gfx906:sramecc+:xnack-", 1);
   CHECK(describe_device(card()).arch == "gfx906");
-  unsetenv("FAKE_CARD_ARCH");
-  const Tensor x = Tensor::ones(2, 3).to(card());
-  check_fails(Errc::device, {"[add]", "architecture"}, [&] { (void)x.add(x); });
 }
 
 TEST_CASE("process: a card newer than the compiler" * doctest::skip()) {

@@ -228,7 +228,7 @@ TEST_CASE("process: a described HIP device" * doctest::skip()) {
   REQUIRE(caps.libraries.size() == 4);
   CHECK(caps.libraries[0].text == "6.3.42131");
   CHECK(caps.libraries[1].usable);  // hipRTC's symbols inside the runtime, as in older ROCm
-  CHECK(caps.libraries[1].text == "6.3");
+  CHECK(caps.libraries[1].text == "6.3.42131");
   CHECK(caps.libraries[3].text == "2.27.5");
   CHECK(available_devices().back() == DeviceId{DeviceType::hip, 1});
   const DeviceCaps beyond = describe_device("hip:2");
@@ -241,7 +241,7 @@ TEST_CASE("process: a HIP runtime with failing calls" * doctest::skip()) {
   use_hip(env, SPIRALTORCH_FAKE_HIP);
   env.set("FAKE_CARD_FAIL",
           "hipDeviceGetAttribute:1,hipDeviceTotalMem:1,hipDriverGetVersion:1,"
-          "hipRuntimeGetVersion:1,hipGetDevicePropertiesR0600:1");
+          "hipRuntimeGetVersion:1");
   const DeviceCaps caps = describe_device("hip");
   const DeviceCaps expected = template_caps({DeviceType::hip, 0});
   CHECK(caps.available);
@@ -252,7 +252,7 @@ TEST_CASE("process: a HIP runtime with failing calls" * doctest::skip()) {
   CHECK(caps.compute_units == expected.compute_units);
   CHECK(caps.memory_bytes == 0);
   CHECK(caps.driver.empty());
-  CHECK(caps.arch.empty());
+  CHECK(caps.arch == "gfx90a");
 }
 
 TEST_CASE("SPIRALTORCH_DEVICE says what auto means, and nothing else") {

@@ -13,7 +13,7 @@ extern "C" __global__ void __launch_bounds__(WG)
   i32* counts = static_cast<i32*>(arguments.bindings[5]);
   const f32* limits = static_cast<const f32*>(arguments.bindings[6]);
   const u32 nodes = arguments.words[0], groups = arguments.words[1], part = arguments.words[2];
-  const u32 group = workgroup();
+  const u32 group = arguments.words[3] + workgroup();
   const u32 node = group % groups * WG + threadIdx.x;
   const u32 begin = group / groups * part, end = min(nodes, begin + part);
   const bool asks = node < nodes && offsets[node] < offsets[node + 1];
