@@ -139,17 +139,20 @@ def label_lists(labels: Any) -> Any:
         return value.tolist() if hasattr(value, "tolist") else sorted(value)
 
     def cell(row: Any) -> Any:
-        is_collection = hasattr(row, "__len__") and not isinstance(row, str | bytes)
+        is_collection = hasattr(row, "__len__") and not isinstance(row, str | bytes | dict)
         return json.dumps(row, default=as_list) if is_collection else row
 
-    if _is_frame(labels) or isinstance(labels, str):
-        return labels
-    if getattr(labels, "ndim", 1) == 2 and getattr(labels.dtype, "kind", "O") in "biuf":
+    is_matrix = getattr(labels, "ndim", 1) == 2
+    if is_matrix and hasattr(labels, "isin"):  # pandas, whose numbers may be ids
+        is_indicator = labels.shape[1] > 1 and labels.isin([0, 1]).all(axis=None)
+    else:
+        is_indicator = is_matrix and getattr(labels.dtype, "kind", "O") in "biuf"
+    if is_indicator:
         raise DTypeError(
             "[fit] labels: an indicator matrix has no names; pass the labels of each text, "
             "as MultiLabelBinarizer.inverse_transform gives them"
         )
-    return map(cell, labels)
+    return labels if _is_frame(labels) or isinstance(labels, str) else map(cell, labels)
 
 
 def _shown(names: list[str], most: int = 8) -> str:

@@ -17,6 +17,8 @@ from sklearn.utils.validation import check_is_fitted
 from ._core import Hierarchy, PathClassifier
 from ._sklearn_metrics import Path, level_name, paths_of
 
+_ID = r"0|[1-9][0-9]{0,17}"  # of a node that is also a number
+
 
 def _key(path: Path) -> str:
     """Equal for all spellings of a label that the classifier takes for one class."""
@@ -97,6 +99,7 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
 
     def _set_classes(self, labels: dict[str, Any]) -> None:
         """Each class as its label was given, or else as a path or a node's name."""
+        labels.pop("", None)  # missing ones
         paths, first = self.classifier_.classes, next(iter(labels.values()), "")
         has_levels = hasattr(first, "__len__") and not isinstance(first, str)
         if has_levels:
@@ -107,6 +110,10 @@ class HierarchicalClassifier(ClassifierMixin, BaseEstimator):  # type: ignore[mi
             names = np.array([self.separator.join(path) for path in paths])
         else:
             outputs = names = np.array([labels.get(_key(path), path[-1]) for path in paths])
+            if isinstance(first, int | np.integer) and all(
+                re.fullmatch(_ID, path[-1]) for path in paths
+            ):
+                outputs = names = np.array([int(path[-1]) for path in paths])
         self._order = np.argsort(names)
         self.classes_, self._outputs = names[self._order], outputs[self._order]
         self._rows = {paths[column]: row for row, column in enumerate(self._order)}

@@ -352,7 +352,8 @@ void bind_label_file(Class& c) {
                                       .lines = lines};
         return asked(self, [&](auto& copy) {
           return copy.label_file(
-              from, to, {threshold_of(threshold, sure), top, why, guard_formulas, columns});
+              from, to,
+              {threshold_of(threshold, sure), top, why, guard_formulas, columns, threshold});
         });
       },
       "path"_a, "out"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0, "top"_a = 0,

@@ -31,6 +31,7 @@ struct FilingArguments {
   std::optional<int> threads{};
   EncoderChoice encoder{};
   bool json = false;
+  const CLI::App* command = nullptr;
 };
 
 struct LearnArguments : FilingArguments {
@@ -38,7 +39,6 @@ struct LearnArguments : FilingArguments {
   PathFitOptions fit{};
   std::optional<std::string> hierarchy{}, update{}, unlabelled{};
   std::vector<std::string> reports{};
-  const CLI::App* command = nullptr;
 };
 
 struct LabelArguments : FilingArguments {
@@ -46,9 +46,10 @@ struct LabelArguments : FilingArguments {
   PathLabelOptions options{};
 };
 
-bool has_table_extension(const std::string& path) {
-  return has_extension(
-      path, ".csv .tsv .tab .json .jsonl .ndjson .xlsx .parquet .feather .arrow .gz .zst .xz .zip");
+bool has_table_extension(std::string path) {
+  if (has_extension(path, ".gz .zst .xz")) path.resize(path.rfind('.'));
+  return has_extension(path,
+                       ".csv .tsv .tab .json .jsonl .ndjson .xlsx .parquet .feather .arrow .zip");
 }
 
 void warn_of_unused_part(const FilingArguments& a) {
@@ -93,11 +94,9 @@ int learn_table(LearnArguments& a) {
   PathClassifier classifier = a.update ? PathClassifier::load(*a.update, false, a.options.encoder)
                                        : PathClassifier(a.options);
   if (a.unlabelled) {
-    const bool is_table = !a.columns.text.empty() && has_table_extension(*a.unlabelled);
-    if (!is_table && has_table_extension(*a.unlabelled) &&
-        !has_extension(*a.unlabelled, ".gz .zst .xz")) {
+    const bool is_table = has_table_extension(*a.unlabelled);
+    if (is_table && a.columns.text.empty())
       throw Usage("--unlabelled is a table: name its text columns with --text");
-    }
     a.fit.unlabelled = PathClassifier::read_texts(
         *a.unlabelled,
         is_table ? a.columns : PathColumns{.encoding = a.columns.encoding, .lines = true});
@@ -129,7 +128,7 @@ bool is_text(const std::string& argument) {
   const bool is_path =
       argument.find_first_of("/\\") != argument.npos && argument.find(' ') == argument.npos;
   return argument != "-" && !is_path && !has_table_extension(argument) &&
-         !has_extension(argument, ".txt") && !system::facts_of(argument);
+         !has_extension(argument, ".txt .gz .zst .xz") && !system::facts_of(argument);
 }
 
 PathClassifier open_classifier(const LabelArguments& a) {
@@ -149,13 +148,17 @@ int label_text(const LabelArguments& a) {
     throw Usage(text("cannot open '", shown(a.table),
                      "': no such file. A text is classified without --out and --lines"));
   }
+  for (const char* name :
+       {"--text", "--features", "--delimiter", "--encoding", "--part", "--guard-formulas"})
+    warn_if_given(*a.command, name, "without a table");
+  if (a.options.top != 0) warn_if_given(*a.command, "--threshold", "for a text with --top");
   const PathClassifier classifier = open_classifier(a);
   const std::string separator = classifier.options().separator;
-  const PathQuestion question{a.options.sure};
-  const std::vector<PathAnswer> answers = a.options.top > 0 ? classifier.top(a.table, a.options.top)
-                                          : classifier.threshold()
-                                              ? classifier.predict_labels({a.table}, question)[0]
-                                              : std::vector{classifier.predict(a.table, question)};
+  const PathQuestion question{.threshold = a.options.threshold};
+  const std::vector<PathAnswer> answers =
+      a.options.top != 0       ? classifier.top(a.table, a.options.top)
+      : classifier.threshold() ? classifier.predict_labels({a.table}, question)[0]
+                               : std::vector{classifier.predict(a.table, question)};
   Json all = Json::array(), words = Json::array();
   std::string lines;
   for (const PathAnswer& one : answers) {
@@ -182,12 +185,12 @@ int label_text(const LabelArguments& a) {
 }
 
 int label_table(LabelArguments& a) {
+  const ScopedThreadCount count(a.threads);
   if (is_text(a.table)) return label_text(a);
   const bool piped = a.out.empty() || a.out == "-";
   if (piped && a.json)
     throw Usage("--json requires --out, because otherwise the table is the output");
   warn_of_unused_part(a);
-  const ScopedThreadCount count(a.threads);
   const PathClassifier classifier = open_classifier(a);
   a.options.columns = a.columns;
   if (piped) {
@@ -317,13 +320,14 @@ void add_label(Parser& parser) {
                             "predict m.safetensors new.csv --text title --top 3 --why 2",
                             "predict m.safetensors \"cordless drill\""},
                            [a] { return label_table(*a); });
+  a->command = &c;
   FileArguments& files = parser.files();
   files.input(option(c, "model", "", "a classifier file", a->model, word))->required();
   files.output(option(c, "--out", "FILE",
                       "a .csv, .tsv, .parquet or .feather; standard output by default", a->out,
                       word));
   option(c, "--threshold", "X", "stop a path before the first level whose confidence is below X",
-         a->options.sure, real);
+         a->options.threshold, real);
   option(c, "--top", "N", "add the N most likely classes", a->options.top, whole);
   option(c, "--why", "N", "add the N most influential words", a->options.why, whole);
   c.add_flag("--guard-formulas", a->options.guard_formulas,

@@ -46,34 +46,52 @@ std::size_t find_level_sign(std::string_view label) {
 
 bool is_list(std::string_view cell) { return cell.starts_with('[') && cell.ends_with(']'); }
 
-// The labels of a cell, each with its levels: a JSON list, one that Python printed, or a text.
-std::vector<std::vector<std::string>> listed_labels(std::string_view cell,
-                                                    std::string_view between) {
-  std::vector<std::vector<std::string>> out;
-  const auto name = [](const Json& one) {
-    return one.is_number_integer() ? one.dump() : one.string();
-  };
+using LabelList = std::vector<std::vector<std::string>>;  // each label with its levels
+
+// A column with missing values holds the number 3 as 3.0.
+std::string level_name(const Json& level) {
+  if (level.is_null()) return {};
+  if (!level.is_number() && !level.is_boolean()) return level.string();
+  std::string out = level.dump();
+  if (out.ends_with(".0")) out.resize(out.size() - 2);
+  return out;
+}
+
+// Of a JSON list, or of strings as Python and NumPy print them. Nothing for another cell.
+std::optional<LabelList> parsed_list(std::string_view cell) {
+  if (!is_list(cell)) return {};
+  LabelList out;
   try {
-    for (const Json& label : is_list(cell) ? Json::parse(cell) : Json::array()) {
+    for (const Json& label : Json::parse(cell)) {
       std::vector<std::string>& levels = out.emplace_back();
       for (const Json& level : label.is_array() ? label : Json::array({label}))
-        levels.push_back(name(level));
+        levels.push_back(level_name(level));
     }
-    if (is_list(cell)) return out;
+    return out;
   } catch (const JsonError&) {
     out.clear();
   }
-  const bool is_printed = is_list(cell) && (cell[1] == '\'' || cell[1] == '"');
+  for (std::size_t at = 1; (at = cell.find_first_not_of(", \r\n", at)) + 1 < cell.size();) {
+    const bool is_quoted = cell[at] == '\'' || cell[at] == '"';
+    const std::size_t end = is_quoted ? cell.find(cell[at], at + 1) : cell.find_first_of(", ]", at);
+    const std::string_view word = cell.substr(at, end - at);
+    if (end == cell.npos || !(is_quoted || word == "None" || word == "nan" || word == "NaN"))
+      return {};
+    if (is_quoted) out.push_back({std::string(word.substr(1))});
+    at = end + (is_quoted ? 1 : 0);
+  }
+  return out;
+}
+
+LabelList listed_labels(std::string_view cell, std::string_view between) {
+  if (auto list = parsed_list(cell)) return std::move(*list);
+  LabelList out;
   while (!cell.empty()) {
-    if (is_printed) cell.remove_prefix(std::min(cell.find_first_of("'\""), cell.size()));
-    if (cell.empty()) break;
-    const std::size_t begin = is_printed ? 1 : 0;
-    const std::size_t end = std::min(cell.size(), is_printed        ? cell.find(cell[0], 1)
-                                                  : between.empty() ? cell.find_first_of(";|")
-                                                                    : cell.find(between));
-    out.push_back({std::string(cell.substr(begin, end - begin))});
+    const auto label =
+        cell.substr(0, between.empty() ? cell.find_first_of(";|") : cell.find(between));
+    out.push_back({std::string(label)});
     cell.remove_prefix(
-        std::min(cell.size(), end + (is_printed || between.empty() ? 1 : between.size())));
+        std::min(cell.size(), label.size() + std::max<std::size_t>(between.size(), 1)));
   }
   return out;
 }
@@ -270,7 +288,8 @@ void LabelReader::warn_of_labels() const {
   if (const auto list = std::ranges::find_if(siblings[kTop], is_list);
       list != siblings[kTop].end()) {
     return warn(text(op_, ": '", shown(*list),
-                     "' is read as one label; for lists, pass multilabel=True (--multilabel)"));
+                     "' is read as one label; for lists, pass multilabel=True (--multilabel) and "
+                     "write them as JSON"));
   }
   if (siblings[kTop].size() + 1 < tree_.size()) return;
   std::unordered_set<std::string_view> tops;

@@ -55,6 +55,7 @@ class LineTable final : public io::Table {
 bool has_fasttext_labels(std::string_view head) {
   if (head.starts_with(io::kByteOrderMark)) head.remove_prefix(io::kByteOrderMark.size());
   const std::string_view line = head.substr(0, head.find_first_of("\r\n"));
+  if (line.starts_with('{') || line.starts_with("[{")) return false;  // JSON
   const std::size_t at = line.find(kLabelPrefix);
   return at == 0 || (at != line.npos && (line[at - 1] == ' ' || line[at - 1] == '\t'));
 }

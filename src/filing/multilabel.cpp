@@ -84,6 +84,7 @@ void calibrate_labels(const Corpus& corpus, Model& model) {
   model.odds = {};
   fit_odds(candidates, model.odds);
   std::vector<std::pair<float, bool>> ranked;
+  ranked.reserve(candidates.size());
   for (const auto& [inputs, is_true] : candidates) ranked.emplace_back(model.odds(inputs), is_true);
   std::ranges::sort(ranked, std::greater{});
   double hits = 0, best = 0;

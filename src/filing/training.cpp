@@ -318,7 +318,7 @@ PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& co
 // With an encoder the output layer is all there is to train, and examples are often few. So it is
 // trained again, with the held-out texts.
 void train_on_all(const Task& task, Corpus& corpus, Model& model) {
-  corpus.hold_out(0.0, {});
+  corpus.hold_out(0.0, model.learnt_lots);
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
   store_layers(descend(task, model, corpus, none), model);

@@ -1,11 +1,13 @@
 """The text classifier with a sentence encoder, with several labels, and on the command line."""
 
 import csv
+import gzip
 import json
 import pickle
 import random
 
 import numpy as np
+import pandas as pd
 import pytest
 from cli_walk import run
 from scipy.special import softmax
@@ -187,7 +189,8 @@ LISTS = {
     "t.csv": "text,label\nred car,red; car\nred bus,red|bus\n",
     "json.csv": 'text,label\nred car,"[""red"", ""car""]"\nred bus,"[""red"", [""bus""]]"\n',
     "printed.csv": "text,label\nred car,\"['red', 'car']\"\nred bus,\"['red', 'bus']\"\n",
-    "t.jsonl": '{"text": "red car", "label": ["red", "car"]}\n{"text": "red bus", "label": ["red", "bus"]}\n',
+    "t.jsonl": '{"text": "red car", "label": ["red", "car"]}\n'
+    '{"text": "red bus", "label": ["red", "bus"]}\n',
     "t.txt": "__label__red __label__car red car\r\n\nred bus __label__red\t__label__bus\n",
 }
 
@@ -257,3 +260,78 @@ def test_fasttext_files_on_the_command_line(tmp_path, monkeypatch):
     } == {"red", "car"}
     rows = list(csv.DictReader(run("predict", "m.safetensors", "t.txt").out.splitlines()))
     assert [set(row["labels"].split("; ")) for row in rows] == [{"red", "car"}, {"bus"}]
+
+
+@pytest.mark.filterwarnings("error")
+@pytest.mark.parametrize(
+    ("labels", "classes"),
+    [
+        ([1.0, 2.5, None], [("1",), ("2.5",)]),
+        ([["a", "b"], ["c", None]], [("a", "b"), ("c",)]),
+        (["a", float("nan")], [("a",)]),
+        ("""['a' "b's", None]""", [("a",), ("b's",)]),
+        ({"colour": "red", "fibre": "wool; silk"}, [("red",), ("wool",), ("silk",)]),
+    ],
+)
+def test_label_lists_with_numbers_and_missing_values(labels, classes):
+    classifier = PathClassifier(multilabel=True)
+    classifier.fit(["x"], [labels])
+    assert classifier.classes == classes
+
+
+@pytest.mark.parametrize("cell", ["['a', 3]", "['a', ['b', 'c']]", '["a", {"b": 1}]', "['a]"])
+def test_no_list_is_read_in_part(cell):
+    classifier = PathClassifier(multilabel=True)
+    with pytest.warns(RuntimeWarning, match="is read as one label"):
+        classifier.fit(["x"], [cell])
+    assert classifier.classes == [(cell,)]
+
+
+def test_a_frame_of_indicators_is_refused():
+    classifier = PathClassifier(multilabel=True)
+    with pytest.raises(TypeError, match="indicator matrix"):
+        classifier.fit(["x", "y"], pd.DataFrame({"red": [1, 0], "wool": [1, 1]}))
+    classifier.fit(["x", "y"], pd.DataFrame({"first": [1, 0], "second": [7, 1]}))
+    assert sorted(classifier.classes) == [("0",), ("1",), ("7",)]
+
+
+def test_a_threshold_of_zero_gives_all_labels(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    classifier = PathClassifier(multilabel=True)
+    classifier.fit(["red", "blue"], [["a"], ["b"]])
+    classifier.save("m")
+    (tmp_path / "t.jsonl").write_text('{"text": "red __label__x"}\n')
+    classifier.label_file("t.jsonl", "out.csv", threshold=0, text="text")
+    (tmp_path / "t.csv").write_text("text,label\nred,a\nblue,b\n")
+    assert (
+        run("train", "t.csv", "--text", "text", "--label", "label", "--multilabel", "-o", "m").code
+        == 0
+    )
+    printed = run("predict", "m", "t.jsonl", "--threshold", 0).out
+    assert printed == (tmp_path / "out.csv").read_text()  # and JSON is not fastText's format
+    assert next(csv.DictReader(printed.splitlines()))["labels"] == "a; b"
+    assert run("predict", "m", "red", "--threshold", 0).out.split()[1::2] == ["a", "b"]
+
+
+def test_compressed_unlabelled_texts(taxonomy, tmp_path, sentence_encoder):
+    (tmp_path / "raw.txt.gz").write_bytes(gzip.compress(b"pears\n"))
+    (tmp_path / "raw.csv.gz").write_bytes(gzip.compress(b"name,id\npears,1\n"))
+    train = ["train", "--hierarchy", "taxonomy.csv", "--encoder", "--unlabelled"]
+    assert "--text" in run(*train, "raw.csv.gz").err
+    for kind in ("txt", "csv"):
+        assert run(*train, f"raw.{kind}.gz", "--text", "name", "-o", kind).code == 0
+    assert (tmp_path / "txt").read_bytes() == (tmp_path / "csv").read_bytes()
+
+
+def test_updates_with_an_encoder_hold_out_no_earlier_text(sentence_encoder):
+    classifier = PathClassifier(encoder=sentence_encoder, hold=0.3, epochs=1)
+    first, second = ([f"{word} {i}" for i in range(20)] for word in ("saw", "tea"))
+    assert classifier.fit(first, ["a", "b"] * 10).tested > 0
+    assert classifier.fit(second, ["a", "b"] * 10, update=True).tested > 0
+    assert classifier.fit(first, ["a", "b"] * 10, update=True).tested == 0
+
+
+def test_a_flat_list_of_classes(sentence_encoder):
+    classifier, names = PathClassifier(encoder=sentence_encoder), ["sports", "politics", "cooking"]
+    classifier.fit(names, names)
+    assert leaves(classifier, ["football", "election", "pasta"]) == names

@@ -150,6 +150,10 @@ CALLS = {
     "top": lambda c, x, y, f: [a.confidence for a in c.top(one_row(x), features=one_row(f))],
     "why": lambda c, x, y, f: c.why(one_row(x), features=one_row(f)),
     "predict_many": lambda c, x, y, f: c.predict_many(x, features=f).confidences,
+    "predict_proba": lambda c, x, y, f: c.predict_proba(x, features=f).tolist(),
+    "predict_labels": lambda c, x, y, f: [
+        [a.confidence for a in row] for row in c.predict_labels(x, features=f)
+    ],
     "evaluate": lambda c, x, y, f: c.evaluate(x, y, features=f).json(),
     "fit": lambda c, x, y, f: fitted(c, x, y, features=f),
 }
@@ -164,7 +168,7 @@ def test_columns_with_names_are_matched_by_name(method, form):
 
     def result(convert, text, label, features):
         given = (convert(only(table, names)) for names in (text, label, features))
-        return CALLS[method](trained(table, make), *given)
+        return CALLS[method](trained(table, make, multilabel=method == "predict_labels"), *given)
 
     expected = result(PLAIN_FORMS["tuples"], TEXT, LABEL, FEATURES)
     assert result(make, TEXT[::-1], LABEL[::-1], FEATURES[::-1]) == expected
@@ -248,6 +252,8 @@ OTHER_VALUES = {
     "separator": "/",
     "seed": 5,
     "random_state": 5,
+    "multilabel": True,
+    "label_separator": ",",
 }
 MODES = {
     "everything": (TEXT, LABEL, FEATURES),
@@ -271,7 +277,7 @@ def test_a_constructor_option_has_an_effect_or_warns(tmp_path, head, mode):
 
     usual, warned = result()
     assert all("pass separator='/'" in one for one in warned)
-    for name in set(inspect.signature(PathClassifier).parameters) - {"head"}:
+    for name in set(inspect.signature(PathClassifier).parameters) - {"head", "encoder"}:
         value = OTHER_VALUES[name][: len(text)] if name == "column_weights" else OTHER_VALUES[name]
         if value == []:
             continue
@@ -306,6 +312,8 @@ def test_an_option_for_files_has_an_effect_or_warns(tmp_path, suffix):
         "why": 1,
         "guard_formulas": True,
         "text": ["formula", "brand"],
+        "unlabelled": ["aaa"],
+        "lines": True,
     }
 
     def fit_file(**options):
@@ -342,7 +350,8 @@ def test_rows_without_a_label_are_left_out_with_a_warning(tmp_path, head):
         lambda suffix=suffix: classifier.fit_file(written(tmp_path, suffix, table), "name", LABEL)
         for suffix in WRITERS
     ]
-    assert methods_with("label", "labels") == ["evaluate", "fit", "fit_file"]
+    calls += [lambda: classifier.evaluate_file(written(tmp_path, "csv", table))]
+    assert methods_with("label", "labels") == ["evaluate", "evaluate_file", "fit", "fit_file"]
     for call in calls:
         with pytest.warns(RuntimeWarning, match=r"without a label: 2 \(the first is row 5"):
             report = call()
@@ -422,4 +431,5 @@ def test_a_report_states_what_it_measured(head):
     assert "weighted" not in later.text() + classifier.fit(texts, labels, weights=[2] * 325).text()
     for one in (report, later):
         members = {name for name in dir(one) if name[0] != "_" and not callable(getattr(one, name))}
+        members -= {"f1", "precision_at", "recall_at"}  # of several labels
         assert json.loads(one.json()) == {name: getattr(one, name) for name in members}

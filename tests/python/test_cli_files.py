@@ -55,7 +55,7 @@ CALLS = {
     "train": {
         "table": "shop.csv", "--text": "name", "--label": "type", "--hierarchy": "kinds.csv",
         "--update": "model.safetensors", "--out": "o.safetensors", "--report": "o.txt",
-        "--checkpoint": "c.safetensors",
+        "--checkpoint": "c.safetensors", "--unlabelled": "raw.txt",
     },
     "predict": {"model": "model.safetensors", "table": "shop.csv", "--out": "o.csv"},
     **dict.fromkeys(["search", "suggest"], INDEX | {"text": "node", "--from": "names.csv"}),
@@ -87,7 +87,9 @@ def file_arguments(command):
 
 @pytest.fixture(scope="module")
 def files(tmp_path_factory):
-    return make_files(tmp_path_factory.mktemp("files"))
+    folder = make_files(tmp_path_factory.mktemp("files"))
+    (folder / "raw.txt").touch()  # with texts it would need an encoder
+    return folder
 
 
 @pytest.fixture(autouse=True)

@@ -104,3 +104,16 @@ def test_namesakes_and_distances():
     h = st.Hierarchy.from_edges([("dog", "mammal"), ("cat", "mammal"), ("mammal", "animal")])
     assert ours.tree_distance(["dog"], ["cat"], hierarchy=h) == h.distance("dog", "cat")
     assert ours.hierarchical_precision(["dog"], ["cat"], hierarchy=h) == 2 / 3
+
+
+def test_integer_ids_stay_integers_beside_leaves_without_samples(root):
+    model = HierarchicalClassifier(hierarchy=root / "examples/shop.csv")
+    model.fit(["oak chair", "oak table"], [11, 12])
+    assert model.classes_.tolist() == [11, 12, 13, 22, 24]
+    assert model.predict(["oak table"]).tolist() == [12]
+
+
+def test_the_first_row_of_levels_may_be_missing():
+    with pytest.warns(RuntimeWarning, match="without a label"):
+        model = HierarchicalClassifier().fit(["pin", *X], [None, *LEVELS])
+    assert model.predict(X[:4]).tolist() == LEVELS[:4]

@@ -133,7 +133,7 @@ CALLS = {
     "eval": [
         {**E, "edges": "tree.csv"} | mode
         for mode in ({}, {"--distances": None}, {"--links": "links.csv"})
-    ],
+    ] + [{"embedding": "model.safetensors", "edges": "shop.csv"}],
     "nearest": QUERIES[:1],
     **dict.fromkeys(["parents", "ancestors", "children", "descendants"], QUERIES),
     **dict.fromkeys(["siblings", "path", "similar"], [QUERIES[0], TREE | {"name": "n5"}]),
@@ -154,7 +154,10 @@ CALLS = {
         TRAIN | {"--label": "type", "--hierarchy": "kinds.csv", "--update": "model.safetensors"},
         TRAIN | {"--features": "price"},
     ],
-    "predict": [{"model": "model.safetensors", "table": "shop.csv", "--out": "o.csv"}],
+    "predict": [
+        {"model": "model.safetensors", "table": "shop.csv", "--out": "o.csv"},
+        {"model": "model.safetensors", "table": "saw tea"},
+    ],
     **dict.fromkeys(["search", "suggest"], [{"file": "tree.csv", "text": "n1"}]),
     "audit": [{"file": "tree.csv"}, {"file": "e.safetensors"}],
     "match": [MATCH, MATCH | {"--out": "o.csv", "--confirmed": "pairs.csv"}],
@@ -181,7 +184,8 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--before": "links.csv", "--database": "absent",
     "--pairs": "links.csv", "--among": "leaves", "--view": "o.html",
     "--save": "i.safetensors", "--from": "names.csv", "--confirmed": "pairs.csv",
-    "--encoder": "./absent", ("match", "--to"): "sssom",
+    "--encoder": "./absent", "--unlabelled": "index.noun", "--label-separator": ",",
+    ("match", "--to"): "sssom",
     ("similar", "--method"): "path", ("similarity", "--method"): "path",
     ("embed", "--objective"): "papers", ("train", "--dim"): "32",
 }  # fmt: skip
@@ -241,6 +245,6 @@ def test_options_of_a_command(command, files):
             continue
         given = VALUES.get((command, name), VALUES[name]) if value else None
         other, said = outcome(command, call | {name: given}, files)
-        if other == result and "ignored" not in said:
+        if other == result and not re.search("ignored|has no effect", said):
             idle.append(f"{name} in {words_of(command, call)}")
     assert not idle, "\n".join(idle)

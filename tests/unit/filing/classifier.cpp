@@ -3,6 +3,7 @@
 #include <doctest/doctest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <random>
 
@@ -155,4 +156,22 @@ TEST_CASE("what does not fit is refused") {
   check_error(Errc::invalid_value, [&] { (void)model.predict("a", {.sure = 90}); });
   check_error(Errc::shape_mismatch, [&] { (void)model.why("a", Tensor::ones(1, 2)); });
   check_error(Errc::out_of_range, [&] { (void)model.predict_many({"a"})[1]; });
+}
+
+TEST_CASE("a text gets several labels, and a file of them is evaluated") {
+  const TemporaryFolder folder;
+  PathClassifier model({.multilabel = true});
+  model.fit({"red scarf", "blue hat"}, {"Colour > Red; Scarves; Colour", "Hats"});
+  const auto labels = model.predict_labels({"red scarf", "blue hat"});
+  REQUIRE(labels.size() == 2);
+  CHECK(labels[0].size() == 2);  // Red implies Colour
+  REQUIRE(labels[1].size() == 1);
+  CHECK(labels[1][0].path == Names{"Hats"});
+  CHECK(model.predict_labels({"blue hat"}, {.threshold = 0.0})[0].size() == 3);
+
+  std::ofstream(folder.file("test.txt")) << "__label__Hats __label__Scarves blue hat\n";
+  const PathReport report = model.evaluate_file(folder.file("test.txt"));
+  CHECK(report.precision_at[0] == 1);
+  CHECK(report.recall_at[0] == 0.5);
+  CHECK(report.f1 == Approx(2.0 / 3));
 }
