@@ -86,10 +86,7 @@ def hierarchical_recall(y_true: Any, y_pred: Any, **options: Any) -> float:
 
 
 def hierarchical_f1(y_true: Any, y_pred: Any, **options: Any) -> float:
-    """The harmonic mean of `hierarchical_precision` and `hierarchical_recall`.
-
-    The options are those of `hierarchical_precision`.
-    """
+    """The harmonic mean of `hierarchical_precision` and `hierarchical_recall`; same options."""
     return _overlap(y_true, y_pred, (0.5, 0.5), **options)
 
 

@@ -228,13 +228,13 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
                                          const PathQuestion& question) const {
   constexpr const char* kOp = "predict_many";
   const filing::Model& m = model(kOp);
-  filing::check_range(kOp, "threshold", question.threshold.value_or(question.sure), 0.0, 1.0);
+  const double least = question.threshold.value_or(question.sure);
+  filing::check_range(kOp, "threshold", least, 0.0, 1.0);
   filing::Answers all{model_, std::vector<filing::Guess>(texts.size())};
   filing::score_texts(kOp, m, texts, question.features,
                       [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
                         all.guesses[row] = scorer.best(place);
-                        all.guesses[row].stop_at(m.tree,
-                                                 question.threshold.value_or(question.sure));
+                        all.guesses[row].stop_at(m.tree, least);
                       });
   PathAnswers out;
   out.all_ = std::make_shared<const filing::Answers>(std::move(all));

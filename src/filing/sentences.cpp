@@ -136,10 +136,7 @@ std::vector<std::pair<Node, std::string>> class_texts(const LabelTree& tree,
                                                       const std::vector<Node>& classes,
                                                       const std::optional<Hierarchy>& hierarchy) {
   const auto name = [&](Node node) {
-    std::string_view label = tree.labels.contains(tree.names[node])
-                                 ? tree.labels.at(tree.names[node])
-                                 : tree.names[node];
-    return semantic::readable_name(label);
+    return semantic::readable_name(labelled_path(tree.labels, {tree.names[node]})[0]);
   };
   std::vector<std::pair<Node, std::string>> out;
   for (const Node node : classes) {

@@ -95,6 +95,10 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
   return io::open_table(op, path, std::move(bytes), options);
 }
 
+TableReader::Labels labels_of(const PathClassifierOptions& options) {
+  return options.multilabel ? TableReader::Labels::several : TableReader::Labels::one;
+}
+
 }  // namespace
 
 TableReader::TableReader(const char* op, const std::string& path, PathColumns columns,
@@ -294,12 +298,6 @@ void TableReader::read_record(Example& out) const {
   for (const std::size_t place : features_) add_features(place, out.item.features);
   for (const std::size_t place : weights_) out.weight = number(table_->text(place), place);
 }
-
-namespace {
-TableReader::Labels labels_of(const PathClassifierOptions& options) {
-  return options.multilabel ? TableReader::Labels::several : TableReader::Labels::one;
-}
-}  // namespace
 
 }  // namespace spiraltorch::filing
 
