@@ -270,8 +270,8 @@ RankPlan replace(const RankPlan& plan, const DeviceCaps& caps, const PlanOverrid
   const RankProblem& q = plan->problem;
   if (plan->fingerprint != fingerprint(caps)) {
     fail(Errc::invalid_value, "replace",
-         text("the device is ", fingerprint(caps), ", but the plan was made for ",
-              plan->fingerprint));
+         text("capabilities: they describe the device ", fingerprint(caps),
+              ", but the plan was made for ", plan->fingerprint));
   }
   RankPlanFields p = start(q, caps, plan->requested_device);
   p.rejected = plan->rejected;

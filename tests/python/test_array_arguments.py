@@ -299,8 +299,8 @@ for name in ("forward", "__call__", "backward", "weighted"):
 FILED = {"texts": ["saw"] * 3, "labels": ["a", "b", "c"]}
 
 
-def classifier():
-    out = st.filing.PathClassifier()
+def classifier(**options):
+    out = st.filing.PathClassifier(**options)
     out.fit(**FILED, features=X)
     return out
 
@@ -310,6 +310,10 @@ CASES["PathClassifier.fit"] = Case(
 )
 CASES["PathClassifier.evaluate"] = Case(classifier, {"features": Y}, FILED)
 CASES["PathClassifier.predict_many"] = Case(classifier, {"features": Y}, {"texts": FILED["texts"]})
+CASES["PathClassifier.predict_proba"] = CASES["PathClassifier.predict_many"]
+CASES["PathClassifier.predict_labels"] = Case(
+    lambda: classifier(multilabel=True), {"features": Y}, {"texts": FILED["texts"]}
+)
 for name in ("predict", "top", "why"):
     CASES[f"PathClassifier.{name}"] = Case(classifier, {"features": P}, {"text": "saw"})
 

@@ -137,7 +137,7 @@ def test_errors():
     for columns in ("w", 1, -1):
         with pytest.raises(IndexError):
             dataset.from_arrow(table, columns, "v")
-    with pytest.raises(ValueError, match="no column"):
+    with pytest.raises(ValueError, match="at least one column"):
         dataset.from_arrow(table, [], "v")
     with pytest.raises(TypeError, match="__arrow_c_stream__"):
         dataset.from_arrow([1, 2], 0, 0)

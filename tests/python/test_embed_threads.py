@@ -107,7 +107,7 @@ def test_one_fit_at_a_time():
 
     def meanwhile(p):
         for train in (e.fit, e.resume):
-            with pytest.raises(ValueError, match="in training") as caught:
+            with pytest.raises(ValueError, match="being trained") as caught:
                 together(lambda train=train: train(h))
             errors.append(caught.value.code)
         assert copy.copy(e).fit(h)

@@ -23,7 +23,7 @@ def test_reductions(none):
     assert math.isnan(none.mean().item())
     assert none.sum(1).tolist() == [[0]] and none.sum(0).shape() == (1, 0)
     for f in (none.max, none.min):
-        with pytest.raises(st.InvalidArgument, match="expected at least one element"):
+        with pytest.raises(st.InvalidArgument, match="needs at least one element"):
             f()
 
 

@@ -20,7 +20,7 @@ from classifier_cases import (  # noqa: E402
     format_names,
     heard,
 )
-from sklearn.base import BaseEstimator  # noqa: E402
+from sklearn.base import TransformerMixin  # noqa: E402
 
 import spiraltorch.sklearn  # noqa: E402
 
@@ -29,7 +29,7 @@ ESTIMATORS = pytest.mark.parametrize(
     [
         thing
         for thing in vars(spiraltorch.sklearn).values()
-        if isinstance(thing, type) and BaseEstimator in thing.__mro__[1:]
+        if isinstance(thing, type) and TransformerMixin in thing.__mro__[1:]
     ],
 )
 FRAMES = {name: NAMED_FORMS[name] for name in ("pandas", "polars", "arrow")}

@@ -43,7 +43,7 @@ def test_weights():
     ("groups", "said"),
     [
         ([0, 1], "got 2, expected 6"),
-        ([0, 0, 1, 1, 3, 3], "none of number 2"),
+        ([0, 0, 1, 1, 3, 3], "group 2 is empty"),
         ([0, 0, 0, 0, 0, 0.5], "row 5: got 0.5"),
         ([0, 0, 0, 0, 0, float("nan")], "row 5: got nan"),
         ([0, 0, 0, 0, 0, -1], "row 5: got -1"),

@@ -32,7 +32,7 @@ PROGRAMS = {
             try:
                 for _ in st.dataset.from_npy(f.name, f.name).batched(1000):
                     os.truncate(f.name, 4096)
-            except st.FormatError as error: print("a file that stays as it is" in str(error))
+            except st.FormatError as error: print("the file became shorter" in str(error))
     """,
     "a trainer in several threads": """
         from concurrent.futures import ThreadPoolExecutor

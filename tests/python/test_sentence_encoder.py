@@ -1,6 +1,7 @@
 """SentenceEncoder against Hugging Face's tokenizers and against BERT written out in NumPy."""
 
 import json
+import os
 import pickle
 import random
 import shutil
@@ -284,7 +285,7 @@ def test_bad_texts(sentence_encoder):
         sentence_encoder.encode([])
 
 
-@pytest.mark.tier("lengths")
+@pytest.mark.skipif(not os.environ.get("SPIRALTORCH_LONG_TESTS"), reason="a million texts")
 def test_every_character_is_tokenized_alike(sentence_encoder, folder):
     theirs = Tokenizer.from_file(str(folder / "tokenizer.json"))
     theirs.no_padding()

@@ -207,7 +207,7 @@ def test_random_tables_read_as_pandas_reads_them(write):
         ("x,y\n1,0\n2,1\n", {"kinds": {"z": "text"}}, "got column 'z'"),
         ("x,y\n1,0\n2,1\n", {"kinds": {"x": "color"}}, "got 'color'"),
         ("x,y\n1,0\n2,1\n", {"task": "guess"}, "got 'guess'"),
-        ("x,y\n1,0\n2,1\n", {"skip": ["x"]}, "no column beside 'y'"),
+        ("x,y\n1,0\n2,1\n", {"skip": ["x"]}, "all columns beside 'y'"),
         ("x,y\n1,0\n2,1,3\n", {}, "line 3: got 3 columns, expected 2"),
         ("x,y\n1,0\nabc1,1\n", {"kinds": {"x": "number"}}, "line 3, column 'x': got 'abc1'"),
         ("x,y\n" + "1,1\n2,2\n3,3\n" * 2, {}, 'task="classes"'),

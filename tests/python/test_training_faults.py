@@ -76,7 +76,7 @@ def test_the_optimizer_of_a_former_network_is_refused(table):
     before = values(again)
     with pytest.raises(ValueError, match=r"'linear::weight'.*created again"):
         fit(again, trainer, loader(table))
-    with pytest.raises(ValueError, match=r"\[train_epoch\] optimizer"):
+    with pytest.raises(ValueError, match=r"\[train_epoch\] the optimizer lacks"):
         trainer.train_epoch(again, nn.CrossEntropy(), loader(table))
     assert values(again) == before
 

@@ -91,6 +91,8 @@ def complaint(error: BaseException) -> str:
         return "" if says else "an error that names nothing"
     if isinstance(error, pickle.PicklingError) and "<lambda>" in text:
         return ""  # the program's own function
+    if isinstance(error, ImportError) and "pip install" in text:
+        return ""  # an optional package
     if isinstance(error, PLAIN_ERRORS) or re.search(FOREIGN, text):
         return ""
     return f"a bare {type(error).__name__}"

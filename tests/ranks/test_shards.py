@@ -144,7 +144,7 @@ def test_files_as_they_are_written(folder, texts, options):
     ("texts", "message"),
     [
         ({"1": "child,parent\nx,a\na,b\n", "2": "b,a\n"}, "a cycle through '[ab]'"),
-        ({"1": "child,parent\na,b\n", "2": "c,b\n,b\n"}, "line 2.*no name.*on rank 1"),
+        ({"1": "child,parent\na,b\n", "2": "c,b\n,b\n"}, "line 2.*an empty name.*on rank 1"),
         ({"1": "foo,bar\na,b\nc,b\n", "2": "foo,bar\nb,r\n"}, "header=True"),
         ({"1": "n8,n9\nn1,n2\nn3,n2\n", "2": "n2,n0\n"}, "header"),
         ({"1": "child,parent\na,b\n", "2": "Parent,Child\nr,b\n"}, "2: first.*'Parent', 'Child'"),

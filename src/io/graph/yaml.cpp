@@ -238,6 +238,10 @@ bool is_plain_outline(const Opening& o, std::string_view source) {
 }  // namespace
 
 bool is_yaml(std::string_view head) {
+  // Records have keys. Without one the parser would read a whole table as one scalar.
+  if (head.find(": ") == head.npos && head.find(":\n") == head.npos &&
+      head.find(":\r") == head.npos)
+    return false;
   const std::string no_path;
   YamlConverter yaml("read", no_path, Errc::io, head);
   return (yaml.parses() || yaml.is_cut()) && yaml.has_records();

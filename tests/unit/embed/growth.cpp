@@ -331,7 +331,7 @@ TEST_CASE("what cannot be added is refused, and changes nothing") {
   CHECK(points_of(e) == before);
   std::int64_t refused = 0;
   e.fit(*e.hierarchy(), [&](const EmbeddingProgress&) {
-    check_fails(Errc::invalid_value, {"in training"}, [&] { e.add("x", {"dog"}); });
+    check_fails(Errc::invalid_value, {"being trained"}, [&] { e.add("x", {"dog"}); });
     ++refused;
     return false;
   });

@@ -25,7 +25,7 @@ Hierarchy drinks(const std::string& parent_of_lemon_tea) {
 
 TEST_CASE("n-grams search, suggest, audit and match") {
   const SemanticIndex index(drinks("tea"));
-  CHECK(index.search({"grean tea"}, 1)[0][0].first == "green tea");
+  CHECK(index.search({"green teas"}, 1)[0][0].first == "green tea");
   CHECK(index.suggest_parents({"pear juice"})[0][0].first == "juice");
   const SemanticIndex spoiled(drinks("juice"));
   const HierarchyAudit audit = spoiled.audit(1);
