@@ -164,15 +164,17 @@ def hiclass(path: str) -> None:
 
     for name, sides in {"CLINC150": clinc(path), "products": product_names()}.items():
         (x, y), (test, truth) = (([t for t, _ in s], np.array([p for _, p in s])) for s in sides)
+        vectorizers = {
+            "words": TfidfVectorizer(sublinear_tf=True, ngram_range=(1, 2)),
+            "characters": TfidfVectorizer(
+                sublinear_tf=True, analyzer="char_wb", ngram_range=(3, 5)
+            ),
+        }
         models = {
             f"HiClass, {what}": make_pipeline(
-                TfidfVectorizer(sublinear_tf=True, **options),
-                LocalClassifierPerParentNode(LogisticRegression(C=30, max_iter=1000)),
+                vectorizer, LocalClassifierPerParentNode(LogisticRegression(C=30, max_iter=1000))
             )
-            for what, options in {
-                "words": {"ngram_range": (1, 2)},
-                "characters": {"analyzer": "char_wb", "ngram_range": (3, 5)},
-            }.items()
+            for what, vectorizer in vectorizers.items()
         }
         for label, model in (models | {"ours": HierarchicalClassifier()}).items():
             start = time.process_time()
@@ -185,4 +187,4 @@ def hiclass(path: str) -> None:
 if __name__ == "__main__":
     st.set_num_threads(1)
     parts = {part.__name__: part for part in (shots, products, multilabel, hiclass)}
-    parts[sys.argv[1]](*sys.argv[2:])  # type: ignore[operator]
+    parts[sys.argv[1]](*sys.argv[2:])
