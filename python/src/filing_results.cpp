@@ -100,6 +100,20 @@ void bind_answers(nb::module_& m) {
       .def("__repr__", &PathAnswers::repr);
 }
 
+void bind_scores(nb::class_<PathReport>& c) {
+  c.def_ro("accuracy", &PathReport::accuracy,
+           "The fraction of the texts whose whole path is correct.");
+  c.def_ro("distance", &PathReport::distance,
+           "The mean number of edges between prediction and label.");
+  c.def_ro("calibration_error", &PathReport::calibration_error,
+           "How far confidence and accuracy are apart, on average over ten ranges of confidence.");
+  c.def_ro("levels", &PathReport::levels, "Accuracy down to each level, of labels that reach it.");
+  c.def_ro("precision_at", &PathReport::precision_at,
+           "With several labels: precision at k = 1 to 10.");
+  c.def_ro("recall_at", &PathReport::recall_at, "With several labels: recall at k = 1 to 10.");
+  c.def_ro("f1", &PathReport::f1, "With several labels: the micro-averaged F1 at the threshold.");
+}
+
 void bind_path_report(nb::module_& m) {
   auto c = nb::class_<PathReport>(
       m, "PathReport", "How well a PathClassifier classifies texts whose labels are known.");
@@ -118,17 +132,7 @@ void bind_path_report(nb::module_& m) {
            "Tested texts whose label is no class; they count as errors.");
   c.def_ro("weighted_training", &PathReport::weighted_training,
            "Whether texts had unequal weights; the metrics are unweighted.");
-  c.def_ro("accuracy", &PathReport::accuracy,
-           "The fraction of the texts whose whole path is correct.");
-  c.def_ro("distance", &PathReport::distance,
-           "The mean number of edges between prediction and label.");
-  c.def_ro("calibration_error", &PathReport::calibration_error,
-           "How far confidence and accuracy are apart, on average over ten ranges of confidence.");
-  c.def_ro("levels", &PathReport::levels, "Accuracy down to each level, of labels that reach it.");
-  c.def_ro("precision_at", &PathReport::precision_at,
-           "With several labels: precision at k = 1 to 10.");
-  c.def_ro("recall_at", &PathReport::recall_at, "With several labels: recall at k = 1 to 10.");
-  c.def_ro("f1", &PathReport::f1, "With several labels: the micro-averaged F1 at the threshold.");
+  bind_scores(c);
   c.def_ro("labels", &PathReport::labels, "By id, the labels of the hierarchy's nodes.");
   const auto add_list = [&c](const char* name, const char* about) {
     c.def_prop_ro(
