@@ -9,6 +9,7 @@
 
 #include "arrays.hpp"
 #include "node_arguments.hpp"
+#include "stored.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -322,12 +323,7 @@ void bind_semantic(nb::module_& m) {
   c.def_prop_ro("hierarchy", &SemanticIndex::hierarchy, "The hierarchy.");
   c.def_prop_ro(
       "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
-  c.def(
-      "save",
-      [](const SemanticIndex& x, GivenPath path) {
-        unlocked([&, file = path_of(path)] { x.save(file); });
-      },
-      "path"_a, "Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.");
+  def_save(c, "Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.");
   c.def_static(
       "load",
       [](GivenPath path, GivenEncoder encoder) {
