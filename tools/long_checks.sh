@@ -26,7 +26,7 @@ threads    ^src/(runtime|data|dist)/[^/]*$|^src/base/(per_|interrupt)|^src/embed
 fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
-lengths    ^src/(system|backend/cpu|embed|train|data|filing)/|^src/base/atomic_file|^examples/
+lengths    ^src/(system|backend/cpu|embed|train|data|filing|semantic)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
 mutations  ^tools/check_tests'
 
