@@ -267,7 +267,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// Follows a hierarchy that has changed since. New nodes get points by their links, in
   /// milliseconds each; all others keep theirs bit for bit, unless `refine` says otherwise. Nodes
   /// are matched by id, or by path and then label. Nodes that the hierarchy lacks are removed. A
-  /// node that got or lost an ancestor which both hierarchies have is placed anew; an embedding
+  /// node that got or lost an ancestor which both hierarchies have gets a new point; an embedding
   /// without `hierarchy` takes this one for the former. Rows follow the hierarchy's nodes.
   /// `resume`'s epochs stay as they are. Errors leave all as it was.
   ///
