@@ -43,8 +43,8 @@ AREAS = {
     "filing": Area("filing", "classifier* filing*"),
     "command": Area("command", "cli* unused_options"),
     "dist": Area("dist", "dist dist_*"),
-    "gpu": Area("gpu rtc wgpu", "cards wgpu*"),
-    "bridges": Area("", "encoder_rules jax sklearn* torch"),
+    "gpu": Area("gpu rtc wgpu", "cards gpu_exchange wgpu*"),
+    "bridges": Area("", "encoder_rules jax sklearn* torch*"),
     "random": Area("", "random_programs round_trips", "tests/fuzz"),
     "docs": Area(
         "",

@@ -19,5 +19,5 @@ fi
 export PIP_ROOT_USER_ACTION=ignore # the environment is ours alone
 ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
-"$python" -m pytest -q -rs tests/python/test_{torch,jax,exchange,everyday_gradients,foreign_arrays}.py \
+"$python" -m pytest -q -rs tests/python/test_{torch*,jax,exchange,everyday_gradients,foreign_arrays}.py \
   tests/python/test_dist.py::test_torchrun_starts_ranks_of_cards

@@ -80,6 +80,7 @@
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/runtime/precision.hpp"
 #include "spiraltorch/runtime/probe.hpp"
+#include "spiraltorch/runtime/stream.hpp"
 #include "spiraltorch/search/index.hpp"
 #include "spiraltorch/search/sharded.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"

@@ -53,6 +53,11 @@ OPERATIONS = {
 }
 
 
+def space_of(rim: float | None, curvature: float) -> Space:
+    """The ball with this rim, or without one the hyperboloid."""
+    return Lorentz(curvature) if rim is None else PoincareBall(curvature, rim)
+
+
 def result_shape(name: str, operands: Sequence[Any]) -> tuple[int, int]:
     rows, width = operands[0].shape
     for x in operands[1:]:
@@ -82,17 +87,15 @@ def run(space: Space, name: str, operands: Sequence[Tensor]) -> Tensor:
 def gradients(
     space: Space,
     name: str,
-    arrays: Sequence[Any],
-    arriving: Any,
+    operands: Sequence[Tensor],
+    gradient: Tensor,
     wanted: Sequence[bool],
     by_curvature: bool,
 ) -> tuple[list[Tensor | None], float]:
     """The gradients by the operands, and the one by the curvature; 0 where it is not wanted."""
-    operands = [Tensor.from_array(array) for array in arrays]
     for operand, is_wanted in zip(operands, wanted, strict=True):
         if is_wanted or by_curvature:
             operand.requires_grad_()
-    gradient = Tensor.from_array(arriving)
     before = is_grad_enabled()
     _set_grad_enabled(True)  # the other library decides: ours may be off
     try:

@@ -51,9 +51,9 @@ def _backward(kind: str, name: str, saved: Any, arriving: Any) -> Any:
 @functools.partial(jax.custom_vjp, nondiff_argnums=(0, 1))
 def _gradients(kind: str, name: str, arriving: Any, curvature: Any, *operands: Any) -> Any:
     def value(arriving: Any, curvature: Any, *operands: Any) -> Any:
-        arrays = [_on_host(x) for x in operands]
+        *arrays, by_result = (_core.Tensor.from_array(_on_host(x)) for x in (*operands, arriving))
         found, slope = _bridge.gradients(
-            _space(kind, curvature), name, arrays, _on_host(arriving), [True] * len(arrays), True
+            _space(kind, curvature), name, arrays, by_result, [True] * len(arrays), True
         )
         return np.float32(slope), *(np.asarray(gradient) for gradient in found)
 

@@ -5,7 +5,7 @@ spiraltorch_sources(_core
   "arrays.cpp numbers.cpp operands.cpp embed.cpp errors.cpp index_tensor.cpp lorentz.cpp tensor_index.cpp"
   "masks.cpp tensor_reduce.cpp"
   "dataset_arrow.cpp dataset_files.cpp nn.cpp nn_layers.cpp tensor.cpp zspace.cpp"
-  "device.cpp embed_queries.cpp embed_view.cpp nn_losses.cpp session.cpp tensor_exchange.cpp"
+  "device.cpp embed_queries.cpp embed_view.cpp nn_losses.cpp session.cpp tensor_exchange.cpp dlpack.cpp"
   "columnar.cpp command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
   "embed_exchange.cpp embed_report.cpp module.cpp optim_schedulers.cpp trace.cpp train_inputs.cpp"
   "train_copies.cpp train_roundtable.cpp"

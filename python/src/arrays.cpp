@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "array_values.hpp"
+#include "dlpack.hpp"
 #include "objects.hpp"
 
 using st::ArrayView;
@@ -24,30 +25,13 @@ namespace {
 using Array = nb::ndarray<>;
 using ReadOnly = nb::ndarray<nb::ro>;
 
-template <class Any>
-ArrayView view_of(const char* op, const Any& array) {
-  const std::size_t axes = array.ndim();
-  if (axes > 2) {
-    st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
-  }
+ArrayView view_of(const char* op, const ReadOnly& array) {
   if (array.device_type() != nb::device::cpu::value) {
     st::fail(st::Errc::device, op,
              st::text("the array is on DLPack device type ", array.device_type(),
                       ": copy it to the CPU first"));
   }
-  const nb::dlpack::dtype dtype = array.dtype();
-  const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);
-  if (!type) {
-    fail_dtype(op, st::text("DLPack type code ", dtype.code, " of ", dtype.bits, " bits"));
-  }
-  const auto bytes = static_cast<std::int64_t>(array.itemsize());
-  const auto side = [&](std::size_t axis) { return static_cast<std::int64_t>(array.shape(axis)); };
-  return {array.data(),
-          *type,
-          axes == 2 ? side(0) : 1,
-          axes >= 1 ? side(axes - 1) : 1,
-          axes == 2 ? array.stride(0) * bytes : 0,
-          axes >= 1 ? array.stride(axes - 1) * bytes : bytes};
+  return layout_of(op, array);
 }
 
 // Long copies let other threads run, and can be interrupted.
@@ -212,6 +196,9 @@ std::optional<ReadOnly> try_read(const char* op, nb::handle object) {
     return {};
   }
   if (foreign) check_untracked(op, object);
+  const bool is_own_on_gpu =
+      nb::inst_check(object) && array.device_type() != nb::device::cpu::value;
+  if (is_own_on_gpu) return {};  // read as a sequence
   return array;
 }
 
@@ -229,7 +216,7 @@ st::Tensor taken(const ArrayView& view, Owner&& owner, CopyPolicy copy) {
 std::optional<st::Tensor> try_array(nb::handle object, CopyPolicy copy) {
   Array array;
   if (copy != CopyPolicy::always && nb::try_cast(object, array, false)) {
-    ArrayView view = view_of("from_array", array);
+    ArrayView view = view_of("from_array", ReadOnly(array));
     view.writable = true;
     view.writable = view.is_shareable() && is_writable(object);
     return taken(view, array, copy);
@@ -257,6 +244,26 @@ st::Tensor from_sequence(nb::handle object) {
 }
 
 }  // namespace
+
+ArrayView layout_of(const char* op, const ReadOnly& array) {
+  const std::size_t axes = array.ndim();
+  if (axes > 2) {
+    st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
+  }
+  const nb::dlpack::dtype dtype = array.dtype();
+  const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);
+  if (!type) {
+    fail_dtype(op, st::text("DLPack type code ", dtype.code, " of ", dtype.bits, " bits"));
+  }
+  const auto bytes = static_cast<std::int64_t>(array.itemsize());
+  const auto side = [&](std::size_t axis) { return static_cast<std::int64_t>(array.shape(axis)); };
+  return {array.data(),
+          *type,
+          axes == 2 ? side(0) : 1,
+          axes >= 1 ? side(axes - 1) : 1,
+          axes == 2 ? array.stride(0) * bytes : 0,
+          axes >= 1 ? array.stride(axes - 1) * bytes : bytes};
+}
 
 bool is_dual(nb::handle object) {
   if (PyFloat_CheckExact(object.ptr()) != 0 || PyLong_CheckExact(object.ptr()) != 0) return false;
@@ -292,7 +299,12 @@ CopyPolicy copy_policy(nb::handle copy) {
   return nb::cast<bool>(copy) ? CopyPolicy::always : CopyPolicy::never;
 }
 
-st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack) {
+st::Tensor import_placed(nb::handle object, bool only_read) {
+  const st::Tensor x = import_array(object, CopyPolicy::if_needed, false, only_read);
+  return x.device().is_cpu() ? x.to(st::default_device()) : x;
+}
+
+st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack, bool only_read) {
   if (only_dlpack && !nb::hasattr(object, "__dlpack__")) {
     fail_type("from_dlpack", object, "an object with __dlpack__");
   }
@@ -307,6 +319,7 @@ st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack) {
     check_untracked("from_array", object);
     if (const nb::object values = written_out(object, copy)) return import_array(values, copy);
   }
+  if (auto found = try_gpu_array(object, copy, only_read)) return *std::move(found);
   if (auto found = try_array(object, copy)) return *std::move(found);
   if (const auto found = try_interface("from_array", object)) {
     return taken(found->view, nb::borrow(object), copy);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <nanobind/ndarray.h>
+
 #include <complex>
 #include <cstddef>
 #include <cstdint>
@@ -34,9 +36,16 @@ template <class Owner>
 using st::CopyPolicy;
 [[nodiscard]] CopyPolicy copy_policy(nb::handle copy);
 
+/// The type, shape and strides of an array on any device; read-only.
+[[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
+
 /// Any array, buffer or (nested) sequence: 0-D → (1,1), 1-D → (1,n). `only_dlpack` refuses the
-/// rest.
-[[nodiscard]] st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack = false);
+/// rest. `only_read`: the caller neither changes nor retains it, so an immutable GPU array is
+/// shared.
+[[nodiscard]] st::Tensor import_array(nb::handle object, CopyPolicy copy, bool only_dlpack = false,
+                                      bool only_read = false);
+/// An argument where a tensor is expected: on its GPU if it has one, else on the default device.
+[[nodiscard]] st::Tensor import_placed(nb::handle object, bool only_read = false);
 
 /// Exactly `count` numbers from a sequence or buffer, row-major; `length_mismatch` otherwise.
 [[nodiscard]] std::vector<double> numbers(const char* op, nb::handle object,

@@ -1,5 +1,3 @@
-#include <nanobind/ndarray.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/runtime/backend.hpp>
@@ -9,6 +7,7 @@
 #include <vector>
 
 #include "buffer.hpp"
+#include "dlpack.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
 #include "rank.hpp"
@@ -31,28 +30,6 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
   return export_buffer(
       self, view, flags, t,
       {data, t.rows(), t.cols(), is_narrow(t) ? 4 : 8, is_narrow(t) ? narrow : wide, true});
-}
-
-// A copy: gradients trust the indices, and some consumers write what is marked as read-only.
-template <class T>
-nb::object dlpack_of(const IndexTensor& t, const nb::dict& options) {
-  const auto* from = static_cast<const T*>(host_memory(*t.buffer()));
-  auto* values = new std::vector<T>(from, from + t.size());
-  const nb::capsule owner(values, [](void* p) noexcept { delete static_cast<std::vector<T>*>(p); });
-  const std::size_t shape[]{static_cast<std::size_t>(t.rows()), static_cast<std::size_t>(t.cols())};
-  nb::object array = nb::cast(nb::ndarray<nb::array_api, T>(values->data(), 2, shape, owner));
-  return array.attr("__dlpack__")(**options);
-}
-
-nb::object to_dlpack(const IndexTensor& t, const nb::kwargs& options) {
-  nb::dict forwarded;
-  for (const char* name : {"max_version", "dl_device"}) {
-    if (options.contains(name) && !nb::object(options[name]).is_none()) {
-      forwarded[name] = options[name];
-    }
-  }
-  return is_narrow(t) ? dlpack_of<std::int32_t>(t, forwarded)
-                      : dlpack_of<std::int64_t>(t, forwarded);
 }
 
 AnyDict array_interface(const IndexTensor& t) {
@@ -120,11 +97,7 @@ void bind_index_tensor(nb::module_& m) {
       },
       "device"_a, "The same tensor on a device.");
   c.def("__repr__", &IndexTensor::repr);
-  c.def("__dlpack__", to_dlpack, nb::sig(kToDLPack));
-  c.def("__dlpack_device__", [](const IndexTensor& t) {
-    (void)host_memory(*t.buffer());
-    return std::pair(1, 0);  // kDLCPU
-  });
+  def_dlpack(c);
   c.def_prop_ro("__array_interface__", array_interface);
   def_array(c, "IntArray",
             "A read-only NumPy array that shares the memory; a copy if the tensor is on a GPU.");

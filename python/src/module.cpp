@@ -1,6 +1,7 @@
 #include "bind.hpp"
 #include "columnar.hpp"
 #include "dist.hpp"
+#include "dlpack.hpp"
 #include "filing.hpp"
 
 NB_MODULE(_core, m) {
@@ -11,6 +12,7 @@ NB_MODULE(_core, m) {
   bind_progress(m);
   bind_device(m);
   bind_tensor(m);
+  bind_bridge_call(m);
   bind_complex_tensor(m);
   bind_geometry(m);
   bind_lorentz(m);

@@ -4,6 +4,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/autograd.hpp>
+#include <spiraltorch/tensor/detail.hpp>
 #include <string>
 #include <utility>
 #include <vector>
@@ -92,7 +93,7 @@ bool is_array_like(nb::handle object) {
 std::optional<st::Tensor> try_tensor_like(nb::handle object) {
   if (const st::Tensor* tensor = tensor_in(object)) return *tensor;
   if (!is_array_like(object)) return {};
-  return import_array(object, CopyPolicy::if_needed).to(st::default_device());
+  return import_placed(object);
 }
 
 std::optional<st::Tensor> try_any_operand(nb::handle object, const st::Tensor& beside) {
@@ -107,7 +108,7 @@ std::unique_ptr<ImportedTensor> import_argument(nb::handle object) noexcept {
     try {
       if (!is_array_like(object)) return nullptr;
       found->source = object;
-      found->tensor = import_array(object, CopyPolicy::if_needed).to(st::default_device());
+      found->tensor = import_placed(object);
     } catch (...) {
       found->error = std::current_exception();
     }
@@ -120,7 +121,12 @@ std::unique_ptr<ImportedTensor> import_argument(nb::handle object) noexcept {
 st::Tensor& changed_argument(ImportedTensor& argument) {
   if (argument.error != nullptr) std::rethrow_exception(argument.error);
   try {
-    argument.tensor = import_array(argument.source, CopyPolicy::never);
+    const bool is_gpu_copy =
+        !argument.tensor.device().is_cpu() && argument.tensor.impl()->storage->writers.load() == 0;
+    st::Tensor shared = import_array(argument.source, CopyPolicy::never);
+    st::require(shared.device().is_cpu() || !is_gpu_copy, st::Errc::no_copy, "argument",
+                "the array is immutable");
+    argument.tensor = std::move(shared);
   } catch (const st::Error& error) {
     if (error.code() != st::Errc::no_copy) throw;
     st::fail(st::Errc::no_copy, "argument",

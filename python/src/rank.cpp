@@ -25,7 +25,7 @@ Tensor tensor_of(const char* op, nb::handle object) {
     st::fail(st::Errc::dtype, op,
              st::text("tensor: got ", class_name(object), ", expected a float32 Tensor"));
   }
-  if (auto array = try_tensor_like(object)) return *std::move(array);
+  if (is_array_like(object)) return import_placed(object, true);
   fail_type(op, object, "a Tensor or an array", "tensor");
 }
 

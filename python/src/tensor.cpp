@@ -37,7 +37,7 @@ void construct(NewTensor self, std::int64_t rows, std::int64_t cols, GivenNumber
 Tensor imported(GivenArray object, Given<"bool"> copy, bool requires_grad,
                 const std::optional<std::string>& device) {
   Tensor out = import_array(object, copy_policy(copy));
-  out = out.to(tensor_options(requires_grad, device).device);
+  if (device || out.device().is_cpu()) out = out.to(new_device("Tensor", device));
   if (!requires_grad) return out;
   if (!out.is_leaf()) out = out.detach();
   out.requires_grad_();
@@ -111,11 +111,11 @@ void bind_constructors(nb::class_<Tensor>& c) {
       },
       "rows"_a, nb::kw_only(), "requires_grad"_a = false, "device"_a = nb::none(),
       "A sequence of equally long sequences of numbers.");
-  c.def_static(
-      "from_array", imported, "obj"_a, "copy"_a = nb::none(), nb::kw_only(),
-      "requires_grad"_a = false, "device"_a = nb::none(),
-      "An array by DLPack, array interface or buffer protocol, or a sequence. Aligned, "
-      "C-contiguous, writable float32 is shared; copy=True always copies, copy=False never.");
+  c.def_static("from_array", imported, "obj"_a, "copy"_a = nb::none(), nb::kw_only(),
+               "requires_grad"_a = false, "device"_a = nb::none(),
+               "An array by DLPack, array interface or buffer protocol, or a sequence. Aligned, "
+               "C-contiguous, writable float32 is shared; copy=True always copies, copy=False "
+               "never. An array on a CUDA or HIP device stays there unless `device` is given.");
   c.def_static(
       "from_dlpack",
       [](Given<"spiraltorch.typing.SupportsDLPack"> object) {

@@ -4,11 +4,11 @@
 #include <spiraltorch/tensor/detail.hpp>
 #include <spiraltorch/tensor/exchange.hpp>
 #include <spiraltorch/tensor/tensor.hpp>
-#include <string_view>
 #include <tuple>
 
 #include "arrays.hpp"
 #include "buffer.hpp"
+#include "dlpack.hpp"
 #include "numpy_calls.hpp"
 #include "stored.hpp"
 #include "tensor_parts.hpp"
@@ -16,8 +16,6 @@
 using st::Tensor;
 
 namespace {
-
-constexpr int kHostDevice = 1;  // DLPack's number
 
 // Tracked tensors, and storage that a live graph will read, are shared read-only.
 bool is_frozen(const Tensor& t) { return t.requires_grad() || t.is_kept_by_graph(); }
@@ -45,35 +43,6 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
   static char format[] = "f";
   return export_buffer(self, view, flags, Export(t, !frozen),
                        {data, t.rows(), t.cols(), sizeof(float), format, frozen});
-}
-
-// For one consumer, who renames it; whoever holds the last one else gives the tensor back.
-template <class Managed>
-nb::object capsule_of(Managed* array, const char* name) {
-  nb::object out = nb::steal(PyCapsule_New(array, name, [](PyObject* capsule) {
-    const char* given = PyCapsule_GetName(capsule);
-    if (std::string_view(given).starts_with("used_")) return;
-    st::release_dlpack(static_cast<Managed*>(PyCapsule_GetPointer(capsule, given)));
-  }));
-  if (out.is_valid()) return out;
-  st::release_dlpack(array);
-  nb::raise_python_error();
-}
-
-nb::object to_dlpack(const Tensor& t, nb::kwargs options) {
-  const auto option = [&](const char* name) {
-    return options.contains(name) ? nb::object(options[name]) : nb::none();
-  };
-  const CopyPolicy copy = copy_policy(option("copy"));
-  const nb::object device = option("dl_device");
-  if (!device.is_none() && !device.equal(nb::make_tuple(kHostDevice, 0))) {
-    throw nb::buffer_error("[__dlpack__] dl_device must be the CPU");
-  }
-  const nb::object version = option("max_version");
-  if (!version.is_none() && nb::cast<std::pair<int, int>>(version).first >= 1) {
-    return capsule_of(st::to_dlpack(t, copy), "dltensor_versioned");
-  }
-  return capsule_of(st::to_dlpack_unversioned(t, copy), "dltensor");
 }
 
 AnyDict array_interface(const Tensor& t) {
@@ -109,11 +78,7 @@ void set_state(NewTensor self, const State& state) {
 nb::type_slots tensor_slots() { return nb::type_slots(buffer_slots<Export, get_buffer>); }
 
 void bind_tensor_exchange(nb::class_<Tensor>& c) {
-  c.def("__dlpack__", to_dlpack, nb::sig(kToDLPack));
-  c.def("__dlpack_device__", [](const Tensor& t) {
-    (void)host_memory(*t.buffer());
-    return std::pair(kHostDevice, 0);
-  });
+  def_dlpack(c);
   c.def_prop_ro("__array_interface__", array_interface);
   c.def_prop_ro(
       "dtype", [](const Tensor&) -> Result<"spiraltorch.typing.Float32Type"> {

@@ -7,9 +7,9 @@ configure_file(builtin_backends.inc.in builtin_backends.inc @ONLY)
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/runtime)
 target_sources(spiraltorch
   PRIVATE buffer.cpp cpu_fallback.cpp empty_operands.cpp hip_runtime.cpp library.cpp parallel.cpp precision.cpp
-          probe.cpp registry.cpp vendor_libraries.cpp
+          probe.cpp registry.cpp stream.cpp vendor_libraries.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/backend.hpp ${inc}/buffer.hpp ${inc}/kernel.hpp ${inc}/library.hpp
                ${inc}/lorentz_op.hpp ${inc}/op_id.hpp ${inc}/parallel.hpp
-               ${inc}/precision.hpp ${inc}/probe.hpp)
+               ${inc}/precision.hpp ${inc}/probe.hpp ${inc}/stream.hpp)
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

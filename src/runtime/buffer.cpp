@@ -30,7 +30,10 @@ Buffer::~Buffer() {
 }
 
 std::shared_ptr<Buffer> Buffer::allocate(DeviceId device, std::size_t bytes) {
-  void* native = driver_of(device).allocate(device.index, bytes);
+  return adopt_native(device, driver_of(device).allocate(device.index, bytes), bytes);
+}
+
+std::shared_ptr<Buffer> Buffer::adopt_native(DeviceId device, void* native, std::size_t bytes) {
   return std::make_shared<Buffer>(Key{}, device, native, bytes, nullptr);
 }
 

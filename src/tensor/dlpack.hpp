@@ -16,7 +16,7 @@ struct DLPackVersion {
   std::uint32_t minor;
 };
 
-enum DLDeviceType : std::int32_t { kDLCPU = 1 };
+enum DLDeviceType : std::int32_t { kDLCPU = 1, kDLCUDA = 2, kDLROCM = 10 };
 
 struct DLDevice {
   DLDeviceType device_type;

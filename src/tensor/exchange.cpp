@@ -6,17 +6,20 @@
 #include <optional>
 #include <utility>
 
+#include "runtime/sharing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/stream.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 #include "tensor/dlpack.hpp"
 
 namespace spiraltorch {
 namespace {
 
-ArrayView view_of(const DLTensor& t, bool writable) {
+Tensor imported(const DLTensor& t, bool writable, std::shared_ptr<void> owner, CopyPolicy copy) {
   constexpr const char* kOp = "from_dlpack";
-  if (t.device.device_type != kDLCPU) {
+  const auto device = device_of_dlpack(t.device.device_type, t.device.device_id);
+  if (!device) {
     fail(Errc::device, kOp,
          text("the array is on DLPack device type ", static_cast<int>(t.device.device_type),
               ": copy it to the CPU first"));
@@ -39,7 +42,19 @@ ArrayView view_of(const DLTensor& t, bool writable) {
     if (t.ndim == 2) out.row_stride = t.strides[0] * byte_size(*type);
   }
   out.writable = writable;
-  return out;
+  return adopt_array(out, *device, std::move(owner), copy);
+}
+
+ForeignLayout layout_of(const ArrayView& array) {
+  const std::int64_t size = byte_size(array.type);
+  const auto address = reinterpret_cast<std::intptr_t>(array.data);
+  require(address != 0 && (address | array.row_stride | array.col_stride) % size == 0,
+          Errc::invalid_value, "adopt_array",
+          "the address and the strides of a GPU array must be multiples of its element size");
+  const int bits = static_cast<int>(8 * size);
+  int code = kDLInt;
+  while (number_type(code, bits) != array.type) ++code;
+  return {code, bits, {array.rows, array.cols}, array.row_stride / size, array.col_stride / size};
 }
 
 template <class Managed>
@@ -56,7 +71,7 @@ std::shared_ptr<Managed> owned(Managed* array) {
 // What a consumer holds. Graphs keep copies of what it may write.
 template <class Managed>
 struct Export {
-  Tensor tensor;
+  std::shared_ptr<Buffer> buffer;
   std::optional<detail::OutsideWriter> writer{};
   std::array<std::int64_t, 2> shape{};
   std::array<std::int64_t, 2> strides{};
@@ -64,28 +79,40 @@ struct Export {
 };
 
 template <class Managed>
-Managed* exported(const Tensor& x, bool read_only) {
-  void* data = host_view(*x.buffer());
-  if (data == nullptr) {
-    fail(Errc::device, "to_dlpack",
-         text("the tensor is on ", to_text(x.device()), ": move it to the CPU with to({})"));
-  }
-  auto out = std::make_unique<Export<Managed>>(Export<Managed>{.tensor = x});
-  if (!read_only) out->writer.emplace(x);
-  out->shape = {x.rows(), x.cols()};
-  out->strides = {x.cols(), 1};
+Export<Managed>* exported(const std::shared_ptr<Buffer>& buffer, Shape shape, DLDataType type) {
+  const DeviceId device = buffer->device();
+  const auto [device_type, index] = dlpack_device(device);
+  if (!device.is_cpu()) sharing_of("to_dlpack", device).mark_exported(*buffer);
+  auto out = std::make_unique<Export<Managed>>(Export<Managed>{.buffer = buffer});
+  out->shape = {shape.rows, shape.cols};
+  out->strides = {shape.cols, 1};
   DLTensor& t = out->managed.dl_tensor;
-  t.data = data;
-  t.device = {kDLCPU, 0};
+  t.data = address_of(*buffer);
+  t.device = {static_cast<DLDeviceType>(device_type), index};
   t.ndim = 2;
-  t.dtype = {kDLFloat, 32, 1};
+  t.dtype = type;
   t.shape = out->shape.data();
   t.strides = out->strides.data();
   out->managed.manager_ctx = out.get();
   out->managed.deleter = [](Managed* self) {
     delete static_cast<Export<Managed>*>(self->manager_ctx);
   };
+  return out.release();
+}
+
+template <class Managed>
+Managed* exported(const Tensor& x, bool read_only) {
+  std::unique_ptr<Export<Managed>> out(exported<Managed>(x.buffer(), x.shape(), {kDLFloat, 32, 1}));
+  if (!read_only) out->writer.emplace(x);
   return &out.release()->managed;
+}
+
+template <class Managed>
+Managed* exported(const IndexTensor& x) {
+  const auto copy = Buffer::allocate(x.device(), x.buffer()->bytes());
+  copy_bytes(*x.buffer(), 0, *copy, 0, copy->bytes());
+  const auto bits = static_cast<std::uint8_t>(8 * size_of(x.type()));
+  return &exported<Managed>(copy, x.shape(), {kDLInt, bits, 1})->managed;
 }
 
 // Tracked tensors, and storage that a live graph will read, are shared read-only.
@@ -118,6 +145,47 @@ std::optional<NumberType> number_type(int dlpack_code, int bits, int lanes) noex
   }
 }
 
+std::pair<int, int> dlpack_device(DeviceId device) {
+  if (device.is_cpu()) return {kDLCPU, 0};
+  if (device.type == DeviceType::cuda) return {kDLCUDA, device.index};
+  if (device.type == DeviceType::hip) return {kDLROCM, device.index};
+  fail(Errc::device, "to_dlpack",
+       text("the tensor is on ", to_text(device),
+            ", which cannot share memory: move it to the CPU"));
+}
+
+std::optional<DeviceId> device_of_dlpack(int type, int index) noexcept {
+  if (type == kDLCPU) return DeviceId{};
+  if (index < 0 || (type != kDLCUDA && type != kDLROCM)) return {};
+  return DeviceId{type == kDLCUDA ? DeviceType::cuda : DeviceType::hip, index};
+}
+
+Tensor adopt_array(const ArrayView& array, DeviceId device, std::shared_ptr<void> owner,
+                   CopyPolicy copy) {
+  if (device.is_cpu()) return adopt_array(array, std::move(owner), copy);
+  const Sharing& sharing = sharing_of("adopt_array", device);
+  if (array.rows * array.cols == 0) return Tensor::empty(array.rows, array.cols, device);
+  const ForeignLayout layout = layout_of(array);
+  constexpr std::uintptr_t kWidestLoad = 16;
+  const bool shares = copy != CopyPolicy::always && array.is_shareable() &&
+                      reinterpret_cast<std::uintptr_t>(array.data) % kWidestLoad == 0;
+  require(shares || copy != CopyPolicy::never, Errc::no_copy, "adopt_array",
+          "sharing GPU memory needs a contiguous, writable float32 array aligned to 16 bytes");
+  const auto bytes = static_cast<std::size_t>(layout.shape.size() * byte_size(array.type));
+  const auto buffer = sharing.borrow(device, {owner, const_cast<void*>(array.data)}, bytes);
+  if (!shares) {
+    Tensor out = Tensor::empty(array.rows, array.cols, device);
+    sharing.convert(*buffer, layout, *out.buffer());
+    return out;
+  }
+  auto impl = std::make_shared<detail::TensorImpl>();
+  impl->shape = layout.shape;
+  impl->storage = std::make_shared<detail::Storage>();
+  impl->storage->buffer = buffer;
+  impl->storage->writers = 1;  // whoever gave the memory
+  return Tensor(std::move(impl));
+}
+
 Tensor from_dlpack(DLManagedTensorVersioned* array, CopyPolicy copy) {
   const auto owner = owned(array);
   if (array->version.major != 1) {  // the rest may lie elsewhere then
@@ -125,12 +193,12 @@ Tensor from_dlpack(DLManagedTensorVersioned* array, CopyPolicy copy) {
          text("version: got ", array->version.major, ".", array->version.minor, ", expected 1"));
   }
   const bool writable = (array->flags & DLPACK_FLAG_BITMASK_READ_ONLY) == 0;
-  return adopt_array(view_of(array->dl_tensor, writable), owner, copy);
+  return imported(array->dl_tensor, writable, owner, copy);
 }
 
 Tensor from_dlpack(DLManagedTensor* array, CopyPolicy copy) {
   const auto owner = owned(array);
-  return adopt_array(view_of(array->dl_tensor, copy == CopyPolicy::never), owner, copy);
+  return imported(array->dl_tensor, copy == CopyPolicy::never, owner, copy);
 }
 
 DLManagedTensorVersioned* to_dlpack(const Tensor& x, CopyPolicy copy) {
@@ -155,6 +223,17 @@ DLManagedTensor* to_dlpack_unversioned(const Tensor& x, CopyPolicy copy) {
           "this consumer has no read-only arrays, and the tensor is tracked or saved by a live "
           "graph: pass detach().clone()");
   return exported<DLManagedTensor>(copies ? x.detach().clone() : x, false);
+}
+
+DLManagedTensorVersioned* to_dlpack(const IndexTensor& x) {
+  auto* out = exported<DLManagedTensorVersioned>(x);
+  out->version = {1, 0};
+  out->flags = DLPACK_FLAG_BITMASK_IS_COPIED;
+  return out;
+}
+
+DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x) {
+  return exported<DLManagedTensor>(x);
 }
 
 void release_dlpack(DLManagedTensorVersioned* array) noexcept { release(array); }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/per_process.hpp"
+#include "spiraltorch/runtime/stream.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -18,7 +19,7 @@ struct Ranges {
 };
 
 std::pair<std::uintptr_t, std::uintptr_t> range_of(const Tensor& x) {
-  const auto begin = reinterpret_cast<std::uintptr_t>(host_view(*x.buffer()));
+  const auto begin = reinterpret_cast<std::uintptr_t>(address_of(*x.buffer()));
   return {begin, begin + static_cast<std::uintptr_t>(x.size()) * sizeof(float)};
 }
 

@@ -1,6 +1,7 @@
 # Stand-ins for vendors' run-time libraries, opened by tests.
 function(fake_card name)
-  add_library(${name} MODULE card/blas.cpp card/collectives.cpp card/compiler.cpp card/driver.cpp card/threads.cpp)
+  add_library(${name} MODULE card/blas.cpp card/collectives.cpp card/compiler.cpp card/driver.cpp
+    card/streams.cpp card/threads.cpp)
   target_compile_features(${name} PRIVATE cxx_std_20)
   target_compile_definitions(${name} PRIVATE ${ARGN})
   target_compile_options(${name} PRIVATE -Wno-maybe-uninitialized)  # getcontext fills what it is given

@@ -107,10 +107,8 @@ def test_a_curvature_of_a_model():
 def test_what_is_refused():
     ball = PoincareBall(-1.0)
     x = points().requires_grad_()
-    with pytest.raises(
-        st.DTypeError, match=r"\[dist\] operand: got torch.float64, expected torch.fl"
-    ):
-        ball.dist(x.double(), x.double())
+    with pytest.raises(st.DTypeError, match=r"\[dist\] operand: got torch.int64, expected a float"):
+        ball.dist(x.long(), x)
     with pytest.raises(TypeError, match=r"\[dist\] operand: got ndarray, expected a torch.Tensor"):
         ball.dist(np.zeros((1, 2)), x)
     (slope,) = torch.autograd.grad(ball.dist(x, points(seed=1)).sum(), x, create_graph=True)

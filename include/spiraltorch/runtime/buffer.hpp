@@ -24,6 +24,9 @@ class SPIRALTORCH_API Buffer {
   /// Wraps host memory that `owner` keeps alive: zero-copy import.
   [[nodiscard]] static std::shared_ptr<Buffer> adopt_host(void* data, std::size_t bytes,
                                                           std::shared_ptr<void> owner);
+  /// Takes over a handle that the device's back end has made, and releases it there.
+  [[nodiscard]] static std::shared_ptr<Buffer> adopt_native(DeviceId device, void* native,
+                                                            std::size_t bytes);
   ~Buffer();
   Buffer(const Buffer&) = delete;
   Buffer& operator=(const Buffer&) = delete;

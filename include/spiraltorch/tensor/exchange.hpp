@@ -7,8 +7,10 @@
 #include <optional>
 #include <span>
 #include <type_traits>
+#include <utility>
 
 #include "spiraltorch/base/api.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 /// Of the DLPack format, as its header `dlpack.h` defines them; this library does not need that.
@@ -109,9 +111,22 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 [[nodiscard]] SPIRALTORCH_API Tensor adopt_array(const ArrayView& array,
                                                  std::shared_ptr<void> owner,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
+/// The same for an array in the memory of `device`: the CPU, CUDA or HIP. On a GPU the array must
+/// be ready on the default stream, or on that of a `StreamScope`. It is shared only if it is
+/// aligned to 16 bytes, and else converted on the GPU. `owner` is held until the work on the array
+/// has ended.
+[[nodiscard]] SPIRALTORCH_API Tensor adopt_array(const ArrayView& array, DeviceId device,
+                                                 std::shared_ptr<void> owner,
+                                                 CopyPolicy copy = CopyPolicy::if_needed);
+
+/// DLPack's type and number of a device. Throws `device` for WebGPU.
+[[nodiscard]] SPIRALTORCH_API std::pair<int, int> dlpack_device(DeviceId device);
+/// The reverse; nothing for a type other than the CPU, CUDA and ROCm.
+[[nodiscard]] SPIRALTORCH_API std::optional<DeviceId> device_of_dlpack(int type,
+                                                                       int index) noexcept;
 
 /// The tensor of a DLPack producer, shared or copied as `adopt_array` has it. Its deleter is called
-/// once nobody needs it, also where this throws: `device` unless it lies in the host's memory,
+/// once nobody needs it, also where this throws: `device` unless it is on the CPU, CUDA or HIP,
 /// `invalid_shape` for more than two axes, `dtype`, `unsupported` for another major version.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensorVersioned* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
@@ -122,14 +137,19 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 
 /// For a DLPack consumer, who calls its deleter; on any thread. The elements are shared, those of a
 /// tracked tensor as read-only ones. What a live graph needs is copied, because some consumers
-/// write all the same; with `never` that is `no_copy`. `device` unless they lie in the host's
-/// memory.
+/// write all the same; with `never` that is `no_copy`. `device` on WebGPU. With CUDA and HIP the
+/// elements are ready on the default stream: call `make_stream_wait` afterwards for another one.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
 /// The same as before DLPack 1.0, which has no word for read-only elements: `graph` for a tensor
 /// that is tracked or that a live graph needs, unless `copy` is `always`.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
+/// A copy of the indices on their device: gradients trust them, and some consumers write what is
+/// marked as read-only.
+[[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(const IndexTensor& x);
+/// The same as before DLPack 1.0.
+[[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x);
 
 /// Calls the deleter of one that no consumer took.
 SPIRALTORCH_API void release_dlpack(DLManagedTensorVersioned* array) noexcept;

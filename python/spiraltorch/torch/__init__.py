@@ -10,11 +10,13 @@ except ImportError as error:
     ) from error
 
 from .._core import _expect_leaks  # type: ignore[attr-defined]
+from . import geoopt
 from ._embedding import HyperbolicEmbedding, embedding_module
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._optim import RiemannianAdam, RiemannianSGD
 from ._parameters import ManifoldParameter
 from ._state import state_from_torch, state_to_torch
+from ._topk import topk
 
 __all__ = [
     "HyperbolicEmbedding",
@@ -25,8 +27,10 @@ __all__ = [
     "RiemannianAdam",
     "RiemannianSGD",
     "embedding_module",
+    "geoopt",
     "state_from_torch",
     "state_to_torch",
+    "topk",
 ]
 
 _expect_leaks()  # PyTorch keeps graphs that live when the interpreter ends, and what they hold

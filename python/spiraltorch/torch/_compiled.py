@@ -9,33 +9,30 @@ from typing import Any
 
 import torch
 
-from .. import _bridge, _core
+from .. import _bridge
 from ._functions import evaluate, gradients
-
-
-def _space(rim: float | None, curvature: torch.Tensor) -> _bridge.Space:
-    value = curvature.item()
-    return _core.Lorentz(value) if rim is None else _core.PoincareBall(value, rim)
 
 
 @torch.library.custom_op("spiraltorch::geometry", mutates_args=())
 def geometry(
-    name: str, rim: float | None, curvature: torch.Tensor, operands: list[torch.Tensor]
+    name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]
 ) -> torch.Tensor:
     """An operation of the ball with this rim, or without one of the hyperboloid."""
-    return evaluate(_space(rim, curvature), name, operands)
+    return evaluate(_bridge.space_of(rim, curvature), name, operands)
 
 
 @torch.library.custom_op("spiraltorch::geometry_backward", mutates_args=())
 def _geometry_backward(
     name: str,
     rim: float | None,
-    inputs: list[torch.Tensor],
+    curvature: float,
+    operands: list[torch.Tensor],
     wanted: list[bool],
     arriving: torch.Tensor,
 ) -> list[torch.Tensor]:
-    """The wanted gradients by the inputs: the curvature and the operands."""
-    found = gradients(_space(rim, inputs[0]), name, inputs, wanted, arriving)
+    """The wanted gradients by the operands."""
+    space = _bridge.space_of(rim, curvature)
+    found = gradients(space, name, (None, *operands), (False, *wanted), arriving)
     return [gradient for gradient in found if gradient is not None]
 
 
@@ -45,21 +42,21 @@ def _empty_result(name: str, rim: Any, curvature: Any, operands: Any) -> Any:
 
 
 @_geometry_backward.register_fake
-def _empty_gradients(name: str, rim: Any, inputs: Any, wanted: Any, arriving: Any) -> Any:
-    return [x.new_empty(x.shape) for x, is_wanted in zip(inputs, wanted, strict=True) if is_wanted]
+def _empty_gradients(
+    name: str, rim: Any, curvature: Any, operands: Any, wanted: Any, arriving: Any
+) -> Any:
+    return [x.new_empty(x.shape) for x, is_wanted in zip(operands, wanted, strict=True) if is_wanted]
 
 
 def _save(ctx: Any, inputs: Any, output: Any) -> None:
-    ctx.name, ctx.rim, curvature, operands = inputs
-    ctx.wanted = [x.requires_grad for x in (curvature, *operands)]
-    ctx.save_for_backward(curvature, *operands)
+    *ctx.call, operands = inputs
+    ctx.wanted = [x.requires_grad for x in operands]
+    ctx.save_for_backward(*operands)
 
 
 def _backward(ctx: Any, arriving: torch.Tensor) -> Any:
-    inputs = list(ctx.saved_tensors)
-    found = iter(_geometry_backward(ctx.name, ctx.rim, inputs, ctx.wanted, arriving))
-    by_curvature, *by_operands = (next(found) if is_wanted else None for is_wanted in ctx.wanted)
-    return None, None, by_curvature, by_operands
+    found = iter(_geometry_backward(*ctx.call, list(ctx.saved_tensors), ctx.wanted, arriving))
+    return None, None, None, [next(found) if is_wanted else None for is_wanted in ctx.wanted]
 
 
 geometry.register_autograd(_backward, setup_context=_save)

@@ -11,6 +11,7 @@ from torch.autograd import forward_ad
 
 from .. import _bridge
 from .._core import DeviceError, DTypeError, InvalidArgument, Tensor, Unsupported
+from ._native import call
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -22,7 +23,7 @@ HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
 
 
 def checked(name: str, x: Any) -> torch.Tensor:
-    """x in float32, or one clear sentence for what the core cannot take."""
+    """x in float32 or float64, or one clear sentence for what the core cannot take."""
     if not isinstance(x, torch.Tensor):
         raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
     is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
@@ -37,14 +38,24 @@ def checked(name: str, x: Any) -> torch.Tensor:
         )
     if x.dtype in (torch.float16, torch.bfloat16):
         x = x.float()
-    if x.dtype is not torch.float32:
+    if x.dtype is not torch.float32 and x.dtype is not torch.float64:
         raise DTypeError(
-            f"[{name}] operand: got {x.dtype}, expected torch.float32 (x.float()): rows are "
-            "evaluated in double and rounded once"
+            f"[{name}] operand: got {x.dtype}, expected a floating-point tensor (x.float())"
         )
-    if x.device.type != "cpu":
-        raise DeviceError(f"[{name}] the tensor is on {x.device}: move it to the CPU (x.cpu())")
+    if not (x.is_cpu or x.is_cuda):
+        raise DeviceError(
+            f"[{name}] the tensor is on {x.device}: move it to the CPU (x.cpu()) or to CUDA"
+        )
     return x
+
+
+def is_transformed(x: torch.Tensor) -> bool:
+    """Whether `torch.func`, forward mode or tracing follows x, which the core would escape."""
+    return (
+        torch._C._functorch.peek_interpreter_stack() is not None
+        or forward_ad.unpack_dual(x).tangent is not None
+        or torch._C._is_tracing()
+    )
 
 
 def _refuse_tangents(name: str, what: str, *tensors: torch.Tensor) -> None:
@@ -55,18 +66,6 @@ def _refuse_tangents(name: str, what: str, *tensors: torch.Tensor) -> None:
                 f"[{name}] {what}: got a dual tensor of forward mode, expected one without a "
                 "tangent: use backward() for gradients, or detach() it"
             )
-
-
-def _matrix(x: torch.Tensor) -> Any:
-    """The same memory as rows, without a history. Both ways it crosses as a bare capsule, which
-    spares small operations PyTorch's questions about devices and streams."""
-    if x.is_neg() or x._is_zerotensor():  # flags in place of values, which a capsule loses
-        x = x.clone()
-    return torch.to_dlpack(x.detach().contiguous())
-
-
-def _in_torch(x: Tensor) -> torch.Tensor:
-    return torch.from_dlpack(Tensor.__dlpack__(x))  # torch.compile loses a bound method's x
 
 
 class _Gradients(torch.autograd.Function):
@@ -115,18 +114,23 @@ class _Apply(torch.autograd.Function):
 
 
 def evaluate(space: Space, name: str, operands: Sequence[torch.Tensor]) -> torch.Tensor:
-    found = _bridge.run(space, name, [Tensor.from_array(_matrix(x)) for x in operands])
-    return _in_torch(found)
+    result: torch.Tensor = call(lambda own: (_bridge.run(space, name, own),), operands)[0]
+    return result
 
 
 def gradients(
     space: Space, name: str, inputs: Sequence[Any], wanted: Sequence[bool], arriving: torch.Tensor
 ) -> tuple[torch.Tensor | None, ...]:
     """By the inputs, which are the curvature and the operands; None where not wanted."""
-    arrays = [_matrix(x) for x in inputs[1:]]
-    found, slope = _bridge.gradients(space, name, arrays, _matrix(arriving), wanted[1:], wanted[0])
-    by_curvature = torch.full_like(inputs[0], slope) if wanted[0] else None
-    return by_curvature, *(None if g is None else _in_torch(g) for g in found)
+    slope = 0.0
+
+    def run(own: list[Tensor]) -> list[Tensor | None]:
+        nonlocal slope
+        found, slope = _bridge.gradients(space, name, own[:-1], own[-1], wanted[1:], wanted[0])
+        return found
+
+    by_operands = call(run, (*inputs[1:], arriving))
+    return torch.full_like(inputs[0], slope) if wanted[0] else None, *by_operands
 
 
 def apply(

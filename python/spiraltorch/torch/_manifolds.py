@@ -5,12 +5,16 @@
 from __future__ import annotations
 
 import math
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 import torch
 
-from .. import _core
+from .. import _bridge, _core
+from . import _formulas
 from ._functions import HAS_CUSTOM_OPS, apply, checked, rows_of
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
 
 if HAS_CUSTOM_OPS:
     from ._compiled import geometry
@@ -19,8 +23,8 @@ _LEAST_NORM = 1e-15  # of a vector that still has a direction
 
 
 class Manifold(torch.nn.Module):
-    """Points along the last axis of tensors; the other axes are broadcast. Results are float32,
-    also for operands in half precision.
+    """Points along the last axis of tensors; the other axes are broadcast. Results are float64
+    if an operand is, and else float32, also for operands in half precision.
 
     `curvature` is a negative number, or a tensor of one, through which gradients go too. With
     `learnable=True` the manifold has a parameter of its own, whose curvature stays negative.
@@ -41,15 +45,12 @@ class Manifold(torch.nn.Module):
                 f"{tuple(curvature.shape)}, expected one number"
             )
         value = curvature.item() if isinstance(curvature, torch.Tensor) else float(curvature)
-        self._space, self._value = self._make_space(value), value
+        self._space, self._value = _bridge.space_of(self._rim, value), value
         self.given_curvature: torch.Tensor | None = None
         if learnable:
             self.log_curvature = torch.nn.Parameter(torch.tensor(math.log(-value)))
         elif isinstance(curvature, torch.Tensor):
             self.given_curvature = curvature
-
-    def _make_space(self, curvature: float) -> Any:
-        raise NotImplementedError
 
     @property
     def curvature(self) -> float | torch.Tensor:
@@ -61,18 +62,40 @@ class Manifold(torch.nn.Module):
     def _space_at(self, curvature: torch.Tensor | None) -> Any:
         """The core's manifold, for the present value of a curvature that is a tensor."""
         if curvature is not None and (value := curvature.item()) != self._value:
-            self._space, self._value = self._make_space(value), value
+            self._space, self._value = _bridge.space_of(self._rim, value), value
         return self._space
+
+    def _rim_in(self, dtype: torch.dtype) -> float | None:
+        return self._rim
 
     def _run(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         """An operation on matrices."""
-        curvature = self.curvature
-        if HAS_CUSTOM_OPS and torch.compiler.is_compiling():
-            value = torch.as_tensor(curvature, dtype=torch.float64)
-            result: torch.Tensor = geometry(name, self._rim, value, list(operands))
-            return result
-        tensor = curvature if isinstance(curvature, torch.Tensor) else None
-        return apply(self._space_at, name, tensor, operands)
+        first, curvature = operands[0], self.curvature
+        is_double = False
+        for x in operands:
+            is_double = is_double or x.dtype is torch.float64
+            if x.device != first.device:
+                raise _core.DeviceError(
+                    f"[{name}] operands: got tensors on {first.device} and {x.device}, expected "
+                    "one device"
+                )
+        if is_double or (first.is_cuda and name == "gyromidpoint"):  # the core reads its weights
+            dtype = torch.float64 if is_double else torch.float32
+            _formulas.check(name, operands, time=self._rim is None)
+            formula = getattr(_formulas.space(self._rim_in(dtype)), name)
+            return _rescaled(formula, name, curvature, [x.double() for x in operands]).to(dtype)
+        is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
+        if not isinstance(curvature, torch.Tensor):
+            if is_compiling:
+                return geometry(name, self._rim, curvature, list(operands))
+            return apply(self._space_at, name, None, operands)
+        # Reading the curvature would break a compiled graph, or wait for the GPU.
+        if is_compiling:
+            return _rescaled(lambda *x: geometry(name, self._rim, -1.0, list(x)), name, curvature, operands)
+        if first.is_cuda:
+            unit = _bridge.space_of(self._rim, -1.0)
+            return _rescaled(lambda *x: apply(lambda _: unit, name, None, x), name, curvature, operands)
+        return apply(self._space_at, name, curvature, operands)
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         """An operation that gives a row for each row."""
@@ -126,7 +149,7 @@ class Manifold(torch.nn.Module):
 
     def geodesic(self, x: torch.Tensor, y: torch.Tensor, t: float | torch.Tensor) -> torch.Tensor:
         """The point at t of the geodesic from x (0) to y (1)."""
-        return self._rows("geodesic", x, y, _column(t, x))
+        return self._rows("geodesic", x, y, _column("geodesic", t, x))
 
     def conformal_factor(self, x: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
         """The length of a vector at x, divided by that of its coordinates in the ball."""
@@ -138,7 +161,7 @@ class Manifold(torch.nn.Module):
 
     def mobius_scalar(self, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
         """t ⊗ x."""
-        return self._rows("mobius_scalar", _column(t, x), x)
+        return self._rows("mobius_scalar", _column("mobius_scalar", t, x), x)
 
     def mobius_matvec(self, m: torch.Tensor, x: torch.Tensor) -> torch.Tensor:
         """m ⊗ x for a matrix m (outputs, inputs), as torch.nn.Linear has it."""
@@ -189,13 +212,13 @@ class Manifold(torch.nn.Module):
 
     def retr(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
         """`expmap`, which is exact."""
-        return self.expmap(x, u)
+        return self._rows("expmap", x, u)
 
     def expmap_transp(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor
     ) -> tuple[torch.Tensor, torch.Tensor]:
         """The point that u leads to, and v carried there."""
-        y = self.expmap(x, u)
+        y = self.retr(x, u)
         return y, self.parallel_transport(x, y, v)
 
     def retr_transp(
@@ -209,15 +232,37 @@ class Manifold(torch.nn.Module):
         return f"{curvature.item() if isinstance(curvature, torch.Tensor) else curvature:g}"
 
 
+def _rescaled(
+    at_unit: Callable[..., torch.Tensor],
+    name: str,
+    curvature: float | torch.Tensor,
+    operands: Sequence[torch.Tensor],
+) -> torch.Tensor:
+    """An operation at any curvature from the one at −1, by a change of the unit of length."""
+    if isinstance(curvature, torch.Tensor):
+        curvature = curvature.reshape(()).to(operands[0].dtype)
+    elif curvature == -1.0:
+        return at_unit(*operands)
+    unit, operation = (-curvature) ** 0.5, _bridge.OPERATIONS[name]
+    powers = zip(operands, operation.operands, strict=True)
+    result = at_unit(*(x * unit if power else x for x, power in powers))
+    for _ in range(operation.result):
+        result = result / unit
+    return result
+
+
 def _product(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:
     """u·v, or u², of each coordinate, in at least float32."""
     return u.to(torch.promote_types(u.dtype, torch.float32)) * (u if v is None else v)
 
 
-def _column(t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
+def _column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
     """A number for all rows, or one for each, as an operand beside x."""
+    x = checked(name, x)
     if not isinstance(t, torch.Tensor):
-        return torch.full((1,), float(t), dtype=torch.float32, device="cpu")
+        return x.new_full((1,), float(t))
+    if t.ndim == 0 and t.is_cpu:  # PyTorch takes it beside tensors of any device
+        t = t.to(x.device, non_blocking=True)
     return t.unsqueeze(-1) if t.ndim == x.ndim - 1 or t.ndim == 0 else t
 
 
@@ -238,9 +283,6 @@ class PoincareBall(Manifold):
     ) -> None:
         self._rim: float = rim
         super().__init__(curvature, learnable=learnable)
-
-    def _make_space(self, curvature: float) -> _core.PoincareBall:
-        return _core.PoincareBall(curvature, self._rim)
 
     def gyration(self, a: torch.Tensor, b: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
         """The rotation gyr[a, b]v."""
@@ -274,9 +316,6 @@ class Lorentz(Manifold):
     """
 
     name: ClassVar[str] = "Lorentz"
-
-    def _make_space(self, curvature: float) -> _core.Lorentz:
-        return _core.Lorentz(curvature)
 
     def from_poincare(self, p: torch.Tensor) -> torch.Tensor:
         """Points of the ball, as points of the hyperboloid."""

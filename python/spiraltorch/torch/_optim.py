@@ -76,7 +76,7 @@ class RiemannianSGD(_Riemannian, torch.optim.SGD):
         direction = _rising(group, x, gradient)
         momentum, state = group["momentum"], self.state[x]
         if not momentum:
-            x.copy_(x.manifold.expmap(x, -group["lr"] * direction))
+            x.copy_(x.manifold.retr(x, -group["lr"] * direction))
             return
         before = state.get("momentum_buffer")
         moving = (
@@ -98,7 +98,7 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
     def _move(self, group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> None:
         rising, state = _rising(group, x, gradient), self.state[x]
         if not state:
-            state["step"] = torch.zeros(())
+            state["step"] = torch.zeros((), device="cpu")
             state["exp_avg"] = torch.zeros_like(rising)
             state["exp_avg_sq"] = torch.zeros_like(rising[..., :1])
         state["step"] += 1

@@ -58,7 +58,9 @@ struct Block {
   Slab* slab = nullptr;
   std::uint64_t offset = 0;  ///< within the slab; a multiple of 256
   std::uint64_t last_batch =
-      0;  ///< the last batch of work that uses it, where work goes in batches
+      0;                     ///< the last batch of work that uses it, where work goes in batches
+  bool is_borrowed = false;  ///< lies in another library's memory, not in the pool
+  bool is_exported = false;  ///< another library may use it
 };
 
 /// A range of a block as a kernel sees it.

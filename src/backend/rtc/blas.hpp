@@ -20,12 +20,13 @@ struct Gemm {
   const void* b = nullptr;
   void* c = nullptr;
   void* workspace = nullptr;
+  void* stream = nullptr;
 
   [[nodiscard]] std::int32_t rows_of_a() const noexcept { return trans_a ? k : m; }
   [[nodiscard]] std::int32_t rows_of_b() const noexcept { return trans_b ? n : k; }
 };
 
-/// A vendor's matrix products on one stream. All calls stand within the card's lock and context.
+/// A vendor's matrix products. All calls stand within the card's lock and context.
 class Blas {
  public:
   Blas() = default;
@@ -44,8 +45,8 @@ class Blas {
 };
 
 /// Null where the library is absent or does not start.
-[[nodiscard]] std::unique_ptr<Blas> open_cublas(void* stream);
+[[nodiscard]] std::unique_ptr<Blas> open_cublas();
 /// Null also where it has no kernels for the architecture.
-[[nodiscard]] std::unique_ptr<Blas> open_rocblas(void* stream, const std::string& arch);
+[[nodiscard]] std::unique_ptr<Blas> open_rocblas(const std::string& arch);
 
 }  // namespace spiraltorch::rtc

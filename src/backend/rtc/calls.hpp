@@ -16,11 +16,14 @@ struct Calls {
   int (*driver_version)(int* version) = nullptr;
   int (*create_stream)(void** stream, unsigned flags) = nullptr;
   int (*wait)(void* stream) = nullptr;
+  int (*wait_device)() = nullptr;  ///< for all streams
   int (*query)(void* stream) = nullptr;
   int (*destroy_stream)(void* stream) = nullptr;
   int (*create_event)(void** event, unsigned flags) = nullptr;
   int (*record)(void* event, void* stream) = nullptr;
   int (*follow)(void* stream, void* event, unsigned flags) = nullptr;
+  int (*query_event)(void* event) = nullptr;
+  int (*wait_event)(void* event) = nullptr;
   int (*destroy_event)(void* event) = nullptr;
   int (*allocate)(void** memory, std::size_t bytes) = nullptr;
   int (*release)(void* memory) = nullptr;

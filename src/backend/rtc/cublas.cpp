@@ -11,8 +11,6 @@ namespace {
 
 class CublasLt final : public Blas {
  public:
-  explicit CublasLt(void* stream) : stream_(stream) {}
-
   bool start(const Library& library) {
     const auto take = [&]<class Function>(Function& function, const char* name) {
       function = library.function<Function>(name);
@@ -44,10 +42,10 @@ class CublasLt final : public Blas {
     if (!way.exists) return {};
     const float alpha = 1.0F;
     const float beta = product.accumulate ? 1.0F : 0.0F;
-    const int status =
-        multiply_(handle_, way.operation.get(), &alpha, product.a, way.a.get(), product.b,
-                  way.b.get(), &beta, product.c, way.c.get(), product.c, way.c.get(),
-                  way.choice.algorithm.data(), product.workspace, way.choice.workspace, stream_);
+    const int status = multiply_(handle_, way.operation.get(), &alpha, product.a, way.a.get(),
+                                 product.b, way.b.get(), &beta, product.c, way.c.get(), product.c,
+                                 way.c.get(), way.choice.algorithm.data(), product.workspace,
+                                 way.choice.workspace, product.stream);
     return {status == 0, status, "cublasLtMatmul"};
   }
 
@@ -116,7 +114,6 @@ class CublasLt final : public Blas {
                    const void* b, void* b_layout, const void* beta, const void* c, void* c_layout,
                    void* d, void* d_layout, const void* algorithm, void* workspace,
                    std::size_t bytes, void* stream) = nullptr;
-  void* stream_;
   void* handle_ = nullptr;
   void* preference_ = nullptr;
   std::map<std::tuple<std::int32_t, std::int32_t, std::int32_t, bool, bool, bool>, Way> ways_;
@@ -124,8 +121,8 @@ class CublasLt final : public Blas {
 
 }  // namespace
 
-std::unique_ptr<Blas> open_cublas(void* stream) {
-  auto blas = std::make_unique<CublasLt>(stream);
+std::unique_ptr<Blas> open_cublas() {
+  auto blas = std::make_unique<CublasLt>();
   if (!blas->start(open_library("libcublasLt"))) return nullptr;
   return blas;
 }

@@ -69,19 +69,11 @@ Arguments arguments_of(std::span<const gpu::Binding> bindings, std::span<const s
 
 }  // namespace
 
-// A call's lock on the card, and the thread within its context.
-class Device::Turn {
- public:
-  Turn(Device& device, std::string_view op) : lock_(device.mutex_) {
-    device.check_health(op);
-    in_.emplace(device.platform_, device.context_);
-    if (in_->failed() != 0) device.refuse(op, "enter", in_->failed());
-  }
-
- private:
-  std::lock_guard<std::recursive_mutex> lock_;
-  std::optional<InContext> in_;
-};
+Device::Turn::Turn(Device& device, std::string_view op) : lock_(device.mutex_) {
+  device.check_health(op);
+  in_.emplace(device.platform_, device.context_);
+  if (in_->failed() != 0) device.refuse(op, "enter", in_->failed());
+}
 
 bool allows_native() { return system::variable("SPIRALTORCH_NATIVE_KERNELS") != "0"; }
 
@@ -130,9 +122,6 @@ Device::Device(DeviceId id, const Platform& platform, const Compiler& compiler, 
   has_warps_ = id.type == DeviceType::cuda && number_of(caps_.arch) >= 80;
   uses_native_ = allows_native();
   check(op, "open", platform_.open(id.index, &context_));
-  const Turn turn(*this, op);
-  constexpr unsigned kBesideOthers = 1;  // does not wait for the default stream
-  check(op, "create_stream", platform_.calls().create_stream(&stream_, kBesideOthers));
   limits_.max_workgroup = static_cast<std::uint32_t>(caps_.max_workgroup);
   limits_.shared_bytes = static_cast<std::uint32_t>(std::min(caps_.shared_bytes, kSharedBytes));
   limits_.binding_bytes = limits_.buffer_bytes = largest_buffer(caps_);
@@ -152,7 +141,10 @@ void Device::check_health(std::string_view op) const {
 
 void Device::check(std::string_view op, std::string_view call, int code) {
   if (code == 0) return;
-  if (stream_ != nullptr && platform_.calls().wait(stream_) != 0) {
+  // Waiting is itself an error while a graph is captured, with a code from this one on.
+  constexpr int kFirstOfCapture = 900, kLastOfCapture = 908;
+  const int waited = pool_ == nullptr ? 0 : platform_.calls().wait(stream());
+  if (waited != 0 && (waited < kFirstOfCapture || waited > kLastOfCapture)) {
     lost_ = platform_.failure(call, code, id_);
     check_health(op);
   }
@@ -176,41 +168,61 @@ void* Device::obtain(std::uint64_t bytes, std::string& reason) {
   return nullptr;
 }
 
-void Device::wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream_)); }
+void* Device::stream() const noexcept {
+  const StreamScope* scope = StreamScope::current(id_);
+  return scope == nullptr ? nullptr : scope->stream();
+}
+
+void Device::wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream())); }
 
 // Work may still use what goes.
 void Device::shed(std::uint64_t most) {
   for (void* memory : pool_->shed(most, 0)) platform_.calls().release(memory);
 }
 
+void Device::check_size(std::string_view op, std::uint64_t bytes) const {
+  if (bytes <= limits_.buffer_bytes) return;
+  fail(Errc::out_of_memory, op,
+       text("bytes on ", to_text(id_), ": got ", bytes, ", expected at most ", limits_.buffer_bytes,
+            ", the largest buffer"));
+}
+
 gpu::Block* Device::allocate(std::uint64_t bytes) {
-  const Turn turn(*this, "allocate");
-  const auto refuse = [&](const std::string& reason) {
-    fail(Errc::out_of_memory, "allocate",
-         text("bytes on ", to_text(id_), ": got ", bytes, ", expected ", reason));
-  };
-  if (bytes > limits_.buffer_bytes) {
-    refuse(text("at most ", limits_.buffer_bytes, ", the largest buffer"));
+  check_size("allocate", bytes);
+  if (const StreamScope* scope = StreamScope::current(id_)) {
+    return borrow(scope->allocate(std::max<std::uint64_t>(bytes, 1)), bytes);
   }
+  const Turn turn(*this, "allocate");
+  if (exported_bytes_ > kMostDeferredBytes) reclaim_exported();
   std::string reason;
   const std::uint64_t held = pool_->held();
   gpu::Block* block = pool_->allocate(bytes, reason);
   if (block == nullptr) {
     wait("allocate");
+    reclaim_exported();
     shed(0);
     block = pool_->allocate(bytes, reason);
   } else if (pool_->held() > held && pool_->held() > pool_->allowed()) {
     wait("allocate");
     shed(pool_->allowed());
   }
-  if (block == nullptr) refuse(text("less than what is free (", reason, ')'));
-  return block;
+  if (block != nullptr) return block;
+  fail(Errc::out_of_memory, "allocate",
+       text("bytes on ", to_text(id_), ": got ", bytes, ", expected less than what is free (",
+            reason, ')'));
 }
 
 void Device::release(gpu::Block* block) noexcept {
   if (process_ != system::process_id()) return;
+  if (block->is_borrowed)
+    return give_back(std::unique_ptr<Borrowed>(static_cast<Borrowed*>(block)));
   const std::lock_guard lock(mutex_);
-  pool_->release(block);
+  if (!block->is_exported) return pool_->release(block);
+  try {
+    exported_.push_back(block);
+    exported_bytes_ += block->capacity;
+  } catch (...) {  // no memory for the list: the block stays unused
+  }
 }
 
 void Device::upload(gpu::Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes) {
@@ -221,26 +233,33 @@ void Device::upload(gpu::Block& to, std::uint64_t offset, const void* from, std:
     staging_.assign(first, first + bytes);
     from = staging_.data();
   }
-  check("upload", "upload", platform_.calls().upload(address(to, offset), from, bytes, stream_));
+  check("upload", "upload", platform_.calls().upload(address(to, offset), from, bytes, stream()));
   if (!is_staged) wait("upload");
 }
 
 void Device::download(const gpu::Block& from, std::uint64_t offset, void* to, std::uint64_t bytes) {
   const Turn turn(*this, "download");
   check("download", "download",
-        platform_.calls().download(to, address(from, offset), bytes, stream_));
+        platform_.calls().download(to, address(from, offset), bytes, stream()));
   wait("download");
 }
 
 void Device::synchronize() {
-  const Turn turn(*this, "synchronize");
-  wait("synchronize");
+  {
+    const Turn turn(*this, "synchronize");
+    wait("synchronize");
+  }
+  return_finished();
 }
 
 void Device::free_unused() {
-  const Turn turn(*this, "free_unused_memory");
-  wait("free_unused_memory");
-  shed(0);
+  {
+    const Turn turn(*this, "free_unused_memory");
+    check("free_unused_memory", "wait", platform_.calls().wait(nullptr));
+    reclaim_exported();
+    shed(0);
+  }
+  return_finished();
 }
 
 std::string Device::code_of(std::string_view name, const std::string& text_of_kernel) {
@@ -289,7 +308,7 @@ void Device::dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> 
   void* given[] = {&arguments};
   check(shader.name, "run",
         platform_.calls().run(found.function, groups[0], groups[1], groups[2], found.threads, 1, 1,
-                              0, stream_, given, nullptr));
+                              0, stream(), given, nullptr));
 }
 
 bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
@@ -303,25 +322,30 @@ bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::C
   Arguments arguments = arguments_of(bindings, params);
   void* given[] = {&arguments};
   const int code = run(found.function, static_cast<unsigned>(workgroups), 1, 1, found.threads, 1, 1,
-                       0, stream_, given);
+                       0, stream(), given);
   if (code == kTooLarge || code == kNotSupported) return false;
   check(shader.name, "run_together", code);
   return true;
 }
 
 bool Device::multiply(Gemm product) {
-  if (!uses_native_) return false;
+  // cuBLASLt chooses kernels for operands aligned to 256 bytes, which borrowed ones need not be.
+  const auto place = [](const void* p) { return reinterpret_cast<std::uintptr_t>(p); };
+  if (!uses_native_ || (place(product.a) | place(product.b) | place(product.c)) % 256 != 0) {
+    return false;
+  }
+  std::size_t bytes = 0;
+  {
+    const Turn turn(*this, "matmul");
+    if (!blas_) blas_ = id_.type == DeviceType::hip ? open_rocblas(caps_.arch) : open_cublas();
+    if (*blas_ == nullptr) return false;
+    bytes = (*blas_)->workspace_for(product);
+  }
+  std::optional<gpu::Scratch> workspace;  // outside the lock: a scope's allocator may take Python's
+  if (bytes > 0) product.workspace = address(workspace.emplace(*this, bytes).block(), 0);
+  product.stream = stream();
   const Turn turn(*this, "matmul");
-  if (!blas_) {
-    blas_ = id_.type == DeviceType::hip ? open_rocblas(stream_, caps_.arch) : open_cublas(stream_);
-  }
-  if (*blas_ == nullptr) return false;
-  Blas& blas = **blas_;
-  std::optional<gpu::Scratch> workspace;
-  if (const std::size_t bytes = blas.workspace_for(product); bytes > 0) {
-    product.workspace = address(workspace.emplace(*this, bytes).block(), 0);
-  }
-  const Blas::Outcome outcome = blas.multiply(product);
+  const Blas::Outcome outcome = (*blas_)->multiply(product);
   if (outcome.status == 0) return outcome.is_enqueued;
   wait("matmul");  // tells of a lost card
   const DriverFailure failure{outcome.call, outcome.status, {}, id_};

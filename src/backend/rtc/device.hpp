@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <list>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -16,6 +17,7 @@
 #include "backend/rtc/blas.hpp"
 #include "backend/rtc/compiler.hpp"
 #include "backend/rtc/platform.hpp"
+#include "spiraltorch/runtime/stream.hpp"
 
 namespace spiraltorch::rtc {
 
@@ -30,8 +32,8 @@ namespace spiraltorch::rtc {
   return static_cast<std::byte*>(block.slab->memory) + block.offset + offset;
 }
 
-/// A card under CUDA or HIP: one stream, its memory and its kernels. Opened at the first use and
-/// kept until the process ends.
+/// A GPU under CUDA or HIP: its memory and its kernels. Work goes to the default stream, or to that
+/// of a `StreamScope`. Opened at the first use and kept until the process ends.
 class Device final : public gpu::Device {
  public:
   /// Throws `device` where there is none, and after a fork.
@@ -65,9 +67,31 @@ class Device final : public gpu::Device {
   /// Enqueues a product by the vendor's library. False without one that serves it.
   [[nodiscard]] bool multiply(Gemm product);
 
+  /// A block in the memory that `memory` points to and keeps alive.
+  [[nodiscard]] gpu::Block* borrow(std::shared_ptr<void> memory, std::uint64_t bytes);
+  void mark_exported(gpu::Block& block);
+  /// Makes another stream wait for the work enqueued so far.
+  void make_wait(void* other);
+
  private:
   friend class SecondStream;
-  class Turn;
+  /// A call's lock on the GPU, and the thread within its context.
+  class Turn {
+   public:
+    Turn(Device& device, std::string_view op);
+
+   private:
+    std::lock_guard<std::recursive_mutex> lock_;
+    std::optional<InContext> in_;
+  };
+  struct Borrowed : gpu::Block {
+    gpu::Slab own_slab;
+    std::shared_ptr<void> owner;
+    bool is_stream_ordered = false;  ///< its owner reuses it only after the stream's work
+    void* event = nullptr;           ///< after its release: the end of the work on it
+  };
+  /// Released shared memory beyond which the host waits for the GPU.
+  static constexpr std::uint64_t kMostDeferredBytes = std::uint64_t{256} << 20U;
   struct Kernel {
     void* function = nullptr;
     std::uint32_t threads = 0;
@@ -78,6 +102,11 @@ class Device final : public gpu::Device {
   Kernel make_kernel(const gpu::Shader& shader, std::span<const gpu::Constant> constants);
   [[nodiscard]] std::string code_of(std::string_view name, const std::string& text);
   void* obtain(std::uint64_t bytes, std::string& reason);
+  [[nodiscard]] void* stream() const noexcept;
+  void check_size(std::string_view op, std::uint64_t bytes) const;
+  void give_back(std::unique_ptr<Borrowed> block) noexcept;
+  void return_finished();   ///< without its lock: hands borrowed blocks back to their owners
+  void reclaim_exported();  ///< within its lock: waits for all streams, and reuses the blocks
   void wait(std::string_view op);
   void shed(std::uint64_t most);
   /// Throws what a call has met. A card whose stream fails as well is lost for good.
@@ -94,8 +123,12 @@ class Device final : public gpu::Device {
   int process_;
   std::recursive_mutex mutex_;
   void* context_ = nullptr;
-  void* stream_ = nullptr;
+  void* event_ = nullptr;  ///< of `make_wait`
   std::unique_ptr<gpu::Pool> pool_;
+  std::list<std::unique_ptr<Borrowed>> returning_;  ///< released, oldest first
+  std::uint64_t returning_bytes_ = 0;
+  std::vector<gpu::Block*> exported_;  ///< released, but other streams may still use them
+  std::uint64_t exported_bytes_ = 0;
   std::optional<std::unique_ptr<Blas>> blas_;  ///< once it was looked for
   std::vector<std::byte> staging_;
   std::optional<DriverFailure> lost_;  ///< why the card cannot be used any more

@@ -11,6 +11,7 @@ void register_gradient_norm(KernelTable& table);
 void register_products(KernelTable& table);
 void offer_distance_epoch(DeviceType type);
 void offer_dense_steps(DeviceType type);
+void offer_sharing(DeviceType type);
 void offer_side_stream(DeviceType type);
 void register_rank(KernelTable& table);
 

@@ -96,11 +96,14 @@ void Platform::load() {
   take("driver_version", calls_.driver_version);
   take("create_stream", calls_.create_stream);
   take("wait", calls_.wait);
+  take("wait_device", calls_.wait_device);
   take("query", calls_.query);
   take("destroy_stream", calls_.destroy_stream);
   take("create_event", calls_.create_event);
   take("record", calls_.record);
   take("follow", calls_.follow);
+  take("query_event", calls_.query_event);
+  take("wait_event", calls_.wait_event);
   take("destroy_event", calls_.destroy_event);
   take("allocate", calls_.allocate);
   take("release", calls_.release);

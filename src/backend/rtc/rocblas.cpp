@@ -11,19 +11,21 @@ namespace {
 
 class Rocblas final : public Blas {
  public:
-  bool start(const Library& library, void* stream) {
+  bool start(const Library& library) {
     const auto create = library.function<int (*)(void**)>("rocblas_create_handle");
-    const auto set_stream = library.function<int (*)(void*, void*)>("rocblas_set_stream");
+    set_stream_ = library.function<decltype(set_stream_)>("rocblas_set_stream");
     const auto set_atomics = library.function<int (*)(void*, int)>("rocblas_set_atomics_mode");
     multiply_ = library.function<decltype(multiply_)>("rocblas_sgemm");
-    return create != nullptr && set_stream != nullptr && set_atomics != nullptr &&
-           multiply_ != nullptr && create(&handle_) == 0 && set_stream(handle_, stream) == 0 &&
-           set_atomics(handle_, kNoAtomics) == 0;
+    return create != nullptr && set_stream_ != nullptr && set_atomics != nullptr &&
+           multiply_ != nullptr && create(&handle_) == 0 && set_atomics(handle_, kNoAtomics) == 0;
   }
 
   std::size_t workspace_for(const Gemm& /*product*/) override { return 0; }
 
   Outcome multiply(const Gemm& p) override {
+    if (const int status = set_stream_(handle_, p.stream); status != 0) {
+      return {false, status, "rocblas_set_stream"};
+    }
     const float alpha = 1.0F;
     const float beta = p.accumulate ? 1.0F : 0.0F;
     const int status =
@@ -39,6 +41,7 @@ class Rocblas final : public Blas {
   int (*multiply_)(void* handle, int trans_a, int trans_b, int m, int n, int k, const float* alpha,
                    const void* a, int a_stride, const void* b, int b_stride, const float* beta,
                    void* c, int c_stride) = nullptr;
+  int (*set_stream_)(void* handle, void* stream) = nullptr;
   void* handle_ = nullptr;
 };
 
@@ -60,10 +63,10 @@ bool has_kernels_for(const Library& library, const std::string& arch) {
 
 }  // namespace
 
-std::unique_ptr<Blas> open_rocblas(void* stream, const std::string& arch) {
+std::unique_ptr<Blas> open_rocblas(const std::string& arch) {
   const Library library = open_library("librocblas");
   auto blas = std::make_unique<Rocblas>();
-  if (!library || !has_kernels_for(library, arch) || !blas->start(library, stream)) return nullptr;
+  if (!library || !has_kernels_for(library, arch) || !blas->start(library)) return nullptr;
   return blas;
 }
 

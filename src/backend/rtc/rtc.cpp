@@ -106,6 +106,7 @@ BackendInfo backend(std::string_view name) {
   });
   if (kType == DeviceType::cuda) rtc::offer_dense_steps(kType);
   rtc::offer_distance_epoch(kType);
+  rtc::offer_sharing(kType);
   rtc::offer_side_stream(kType);
   offer_of<DeviceObstacle>(kType) = obstacle;
   return {kType, name, &kernels(), &kDriver<kType>};

@@ -25,7 +25,7 @@ class SecondStream final : public SideStream {
 
   void follow() override {
     enter([this](void* stream) {
-      check("record", calls_.record(event_, device_.stream_));
+      check("record", calls_.record(event_, device_.stream()));
       check("follow", calls_.follow(stream, event_, 0));
     });
   }

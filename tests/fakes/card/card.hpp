@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 
 // A card without a card: driver, compiler, BLAS and NCCL of CUDA in one library, or with -DFAKE_HIP
 // those of HIP. Kernels run on the host. A use that a real driver forbids ends the process with a
@@ -13,6 +14,7 @@
 //   (nothing) FAKE_CARD_DRIVER    the driver's version (13000); -DFAKE_NVRTC=12 makes an older
 //   compiler FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
 //                       from the third on; "ncclLater" is the asynchronous error
+//   FAKE_CARD_LATE      if set, kernels and copies run only when somebody waits for their stream
 //   FAKE_CARD_NCCL      NCCL's version (22705)
 //   FAKE_CARD_TEXTS     a folder that takes the kernels' texts
 //   FAKE_CARD_COMPILED  a file that takes a line for every kernel compiled
@@ -28,7 +30,12 @@ namespace fake {
 /// What FAKE_CARD_FAIL says of a call.
 int failure(const char* call);
 [[noreturn]] void forbidden(const char* what);
-/// Ends the process unless the thread may enqueue work on these bytes.
+/// Ends the process unless the thread has a context.
+void need_device();
+void enqueue(void* stream, std::function<void()> work);
+/// Runs the stream's pending work.
+void wait(void* stream);
+/// Ends the process unless the thread may enqueue work on these bytes, and waits for the stream.
 void check_use(void* stream, const void* at, std::size_t bytes);
 
 /// Lets the collectives on the stream go on; returns whether all are done.

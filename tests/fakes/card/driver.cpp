@@ -51,6 +51,7 @@ void forbidden(const char* what) {
 
 using fake::failure;
 using fake::forbidden;
+using fake::need_device;
 
 namespace {
 
@@ -94,9 +95,6 @@ int device_now() {
   if (!entered.empty()) return entered.back();
   return NAMED(kNone, 0);
 }
-void need_device() {
-  if (device_now() == kNone) forbidden("a call without a context");
-}
 
 void check_range(const void* at, std::size_t bytes, const char* what) {
   const std::lock_guard lock(memory_mutex);
@@ -105,17 +103,14 @@ void check_range(const void* at, std::size_t bytes, const char* what) {
   if (found == memory.begin() || (--found)->first + found->second < first + bytes) forbidden(what);
 }
 
-char stream_memory;
-
-void check_stream(void* stream) {
-  if (stream != &stream_memory) forbidden("a stream that was not created");
-}
-
 }  // namespace
 
+void fake::need_device() {
+  if (device_now() == kNone) forbidden("a call without a context");
+}
+
 void fake::check_use(void* stream, const void* at, std::size_t bytes) {
-  need_device();
-  check_stream(stream);
+  wait(stream);
   check_range(at, bytes, "a library's work on memory that is not the device's");
 }
 
@@ -186,55 +181,6 @@ CALL NAMED(cuDriverGetVersion, hipDriverGetVersion)(int* version) {
   return failure(__func__);
 }
 
-CALL NAMED(cuStreamCreate, hipStreamCreateWithFlags)(void** stream, unsigned) {
-  need_device();
-  const int failed = failure(__func__);
-  if (failed == 0) *stream = &stream_memory;
-  return failed;
-}
-
-CALL NAMED(cuStreamSynchronize, hipStreamSynchronize)(void* stream) {
-  need_device();
-  check_stream(stream);
-  return failure(__func__);
-}
-
-CALL NAMED(cuStreamQuery, hipStreamQuery)(void* stream) {
-  need_device();
-  check_stream(stream);
-  if (!fake::run_collectives()) return 600;  // …_ERROR_NOT_READY
-  return failure(__func__);
-}
-
-CALL NAMED(cuStreamDestroy_v2, hipStreamDestroy)(void* stream) {
-  need_device();
-  check_stream(stream);
-  return failure(__func__);
-}
-
-CALL NAMED(cuEventCreate, hipEventCreateWithFlags)(void** event, unsigned) {
-  need_device();
-  *event = &stream_memory;
-  return failure(__func__);
-}
-
-CALL NAMED(cuEventRecord, hipEventRecord)(void*, void* stream) {
-  need_device();
-  check_stream(stream);
-  return failure(__func__);
-}
-
-CALL NAMED(cuStreamWaitEvent, hipStreamWaitEvent)(void* stream, void*, unsigned) {
-  need_device();
-  check_stream(stream);
-  return failure(__func__);
-}
-
-CALL NAMED(cuEventDestroy_v2, hipEventDestroy)(void*) {
-  need_device();
-  return failure(__func__);
-}
-
 CALL NAMED(cuMemAlloc_v2, hipMalloc)(void** out, std::size_t bytes) {
   need_device();
   if (const int failed = failure(__func__)) return failed;
@@ -261,17 +207,22 @@ CALL NAMED(cuMemFree_v2, hipFree)(void* at) {
 
 CALL NAMED(cuMemcpyHtoDAsync_v2, hipMemcpyHtoDAsync)(void* to, const void* from, std::size_t bytes,
                                                      void* stream) {
-  need_device();
-  check_stream(stream);
   check_range(to, bytes, "a copy to memory that is not the device's");
-  std::memcpy(to, from, bytes);
+  fake::enqueue(stream, [to, staged = std::string(static_cast<const char*>(from), bytes)] {
+    std::memcpy(to, staged.data(), staged.size());
+  });
+  return failure(__func__);
+}
+
+CALL NAMED(cuMemcpyDtoDAsync_v2, hipMemcpyDtoDAsync)(void* to, const void* from, std::size_t bytes,
+                                                     void* stream) {
+  fake::enqueue(stream, [=] { std::memcpy(to, from, bytes); });
   return failure(__func__);
 }
 
 CALL NAMED(cuMemcpyDtoHAsync_v2, hipMemcpyDtoHAsync)(void* to, const void* from, std::size_t bytes,
                                                      void* stream) {
-  need_device();
-  check_stream(stream);
+  fake::wait(stream);
   check_range(from, bytes, "a copy from memory that is not the device's");
   std::memcpy(to, from, bytes);
   return failure(__func__);
@@ -310,7 +261,6 @@ CALL NAMED(cuLaunchKernel, hipModuleLaunchKernel)(void* function, unsigned x, un
                                                   unsigned threads_z, unsigned, void* stream,
                                                   void** arguments, void**) {
   need_device();
-  check_stream(stream);
   if (const int failed = failure(__func__)) return failed;
   if (function == nullptr) forbidden("a launch of no function");
   if (x == 0 || y == 0 || z == 0 || y > 65535 || z > 65535 || x > 2147483647) {
@@ -324,7 +274,9 @@ CALL NAMED(cuLaunchKernel, hipModuleLaunchKernel)(void* function, unsigned x, un
     if (binding != nullptr)
       check_range(binding, 1, "a kernel over memory that is not the device's");
   }
-  fake::run(*static_cast<const fake::Kernel*>(function), given, {x, y, z}, threads, false);
+  fake::enqueue(stream, [=] {
+    fake::run(*static_cast<const fake::Kernel*>(function), given, {x, y, z}, threads, false);
+  });
   return 0;
 }
 
@@ -365,8 +317,7 @@ extern "C" __attribute__((visibility("default"))) const char* hipGetErrorName(in
 #else
 CALL cuLaunchCooperativeKernel(void* function, unsigned x, unsigned y, unsigned z, unsigned threads,
                                unsigned, unsigned, unsigned, void* stream, void** arguments) {
-  need_device();
-  check_stream(stream);
+  fake::wait(stream);
   if (const int failed = failure(__func__)) return failed;
   if (static_cast<int>(x * y * z) > multiprocessors()) forbidden("more blocks than run at once");
   fake::run(*static_cast<const fake::Kernel*>(function),

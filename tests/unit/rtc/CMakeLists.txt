@@ -1,5 +1,5 @@
 # CUDA and HIP on emulated cards. Each case has a card in a state of its own, and so a process.
-spiraltorch_test(unit_rtc unit SOURCES "errors.cpp kept_kernels.cpp translate.cpp" products.cpp)
+spiraltorch_test(unit_rtc unit SOURCES "errors.cpp kept_kernels.cpp translate.cpp" "products.cpp sharing.cpp")
 target_compile_definitions(unit_rtc PRIVATE
   SPIRALTORCH_FAKE_CUDA="$<TARGET_FILE:fake_cuda>" SPIRALTORCH_FAKE_HIP="$<TARGET_FILE:fake_hip>")
 add_dependencies(unit_rtc fake_cuda fake_hip)
@@ -13,7 +13,8 @@ foreach(process IN ITEMS
     "native kernels are turned off"
     "a second process compiles nothing" "another driver compiles anew"
     "a damaged file is compiled anew" "a folder that cannot be written"
-    "products by the vendor" "products without the vendor" "a product that fails")
+    "products by the vendor" "products without the vendor" "a product that fails"
+    "memory of another library")
   string(REPLACE " " "_" name ${process})
   foreach(vendor IN ITEMS cuda hip)
     spiraltorch_case(unit_rtc.${name}.${vendor} unit unit_rtc -ns "-tc=process: ${process}")

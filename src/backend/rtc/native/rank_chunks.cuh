@@ -2,12 +2,13 @@
 constexpr u32 kLoads = ITEMS / 4;  // that a lane has in flight
 
 // A row is read in aligned quads of four elements. The first and the last may hold elements of
-// other rows, or the padding at a buffer's end. Chunks count from the first quad.
+// other rows. Chunks count from the first quad.
 struct Row {
   const float4* quads;
   u32 lead;  // elements of the first quad before the row
   u32 cols;
   u32 last_quad;
+  u32 tail;        // elements of the last quad that lie within the matrix
   u32 quad_shift;  // log₂ of a chunk's quads
 
   DEVICE Row(const Selection& s, u32 row) : cols(s.cols), quad_shift(s.chunk_shift - 2) {
@@ -15,12 +16,19 @@ struct Row {
     quads = reinterpret_cast<const float4*>(s.x) + first / 4;
     lead = first % 4;
     last_quad = (lead + cols - 1) / 4;
+    const u64 left = static_cast<u64>(s.rows) * cols - 4 * (first / 4 + last_quad);
+    tail = left < 4 ? static_cast<u32>(left) : 4;
   }
 
   DEVICE u32 chunks() const { return (last_quad >> quad_shift) + 1; }
   // Columns before the row wrap around, so `< cols` tests both ends.
   DEVICE u32 first_column(u32 quad) const { return 4 * quad - lead; }
-  DEVICE float4 load(u32 quad) const { return __ldg(quads + min(quad, last_quad)); }
+  // Another library's memory has no padding behind the matrix.
+  DEVICE float4 load(u32 quad) const {
+    if (tail == 4 || quad < last_quad) return __ldg(quads + min(quad, last_quad));
+    const f32* last = reinterpret_cast<const f32*>(quads + last_quad);
+    return {last[0], last[min(1U, tail - 1)], last[tail - 1], last[0]};
+  }
 };
 
 constexpr u32 kSweep = 32 * kLoads;  // quads

@@ -1,0 +1,239 @@
+"""The core's geometry at curvature −1 in PyTorch's own operations, for float64.
+
+Operands are matrices whose rows are broadcast. Sources: Ungar (2005); Ganea, Bécigneul, Hofmann
+(2018); Nickel, Kiela (2018).
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import math
+from typing import TYPE_CHECKING
+
+import torch
+from torch import Tensor
+
+from .._core import InvalidArgument, PoincareBall
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+_FARTHEST = math.sinh(40.0)  # the spatial norm at which the core's hyperboloid ends
+_DEFAULT_RIM = PoincareBall().rim()
+_LEAST_NORM = 1e-15  # below it tanh(n)/n and its like are 1
+
+
+def _dot(a: Tensor, b: Tensor) -> Tensor:
+    return (a * b).sum(-1, keepdim=True)
+
+
+def _norm(x: Tensor) -> Tensor:
+    norm: Tensor = torch.linalg.vector_norm(x, dim=-1, keepdim=True)
+    return norm
+
+
+def _clipped(x: Tensor, most: float) -> Tensor:
+    return x * (most / _norm(x).clamp_min(most))
+
+
+def _gap(x: Tensor) -> Tensor:
+    return 1 - _dot(x, x)
+
+
+def _add(x: Tensor, y: Tensor) -> Tensor:
+    """x ⊕ y, without cancellation where y is close to −x."""
+    both = x + y
+    square = _dot(both, both)
+    return (_gap(x) * both + square * x) / (_gap(x) * _gap(y) + square)
+
+
+def _gyration(a: Tensor, b: Tensor, v: Tensor) -> Tensor:
+    ab, av, bv = _dot(a, b), _dot(a, v), _dot(b, v)
+    of_a, of_b = bv * (1 + 2 * ab) - av * _dot(b, b), -av - bv * _dot(a, a)
+    return v + 2 * (of_a * a + of_b * b) / (_gap(a) * _gap(b) + _dot(a + b, a + b))
+
+
+class _Space:
+    """Both models compute distances from coordinates in the ball and their gaps 1 − ‖x‖²."""
+
+    def _in_ball(self, x: Tensor) -> tuple[Tensor, Tensor]:
+        raise NotImplementedError
+
+    def expmap(self, x: Tensor, v: Tensor) -> Tensor:
+        raise NotImplementedError
+
+    def logmap(self, x: Tensor, y: Tensor) -> Tensor:
+        raise NotImplementedError
+
+    def _sinh_of_half_dist(self, x: Tensor, y: Tensor) -> Tensor:
+        (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
+        return _norm(p - q) / (of_p * of_q).sqrt()
+
+    def dist(self, x: Tensor, y: Tensor) -> Tensor:
+        return 2 * self._sinh_of_half_dist(x, y).asinh()
+
+    def squared_dist(self, x: Tensor, y: Tensor) -> Tensor:
+        return self.dist(x, y) ** 2
+
+    def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
+        (p, of_p), (q, of_q) = self._in_ball(x), self._in_ball(y)
+        chords = torch.cdist(p, q, compute_mode="donot_use_mm_for_euclid_dist")
+        return 2 * (chords / (of_p * of_q.mT).sqrt()).asinh()
+
+    def conformal_factor(self, x: Tensor) -> Tensor:
+        return 2 / self._in_ball(x)[1]
+
+    def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
+        return self.expmap(x, t * self.logmap(x, y))
+
+
+class Ball(_Space):
+    def __init__(self, rim: float) -> None:
+        self.rim = rim
+
+    def project(self, x: Tensor) -> Tensor:
+        return _clipped(x, self.rim)
+
+    def _in_ball(self, x: Tensor) -> tuple[Tensor, Tensor]:
+        x = self.project(x)
+        return x, _gap(x)
+
+    def expmap0(self, v: Tensor) -> Tensor:
+        norm = _norm(v).clamp_min(_LEAST_NORM)
+        return self.project(norm.tanh() / norm * v)
+
+    def logmap0(self, y: Tensor) -> Tensor:
+        y = self.project(y)
+        norm = _norm(y).clamp_min(_LEAST_NORM)
+        return norm.atanh() / norm * y
+
+    def expmap(self, x: Tensor, v: Tensor) -> Tensor:
+        x, norm = self.project(x), _norm(v).clamp_min(_LEAST_NORM)
+        return self.project(_add(x, (norm / _gap(x)).tanh() / norm * v))
+
+    def logmap(self, x: Tensor, y: Tensor) -> Tensor:
+        sinh = self._sinh_of_half_dist(x, y).clamp_min(_LEAST_NORM)
+        x, y = self.project(x), self.project(y)
+        return _gap(x) * sinh.asinh() * (1 + sinh**2).sqrt() / sinh * _add(-x, y)
+
+    def mobius_add(self, x: Tensor, y: Tensor) -> Tensor:
+        return self.project(_add(self.project(x), self.project(y)))
+
+    def mobius_scalar(self, t: Tensor, x: Tensor) -> Tensor:
+        return self.expmap0(t * self.logmap0(x))
+
+    def mobius_matvec(self, m: Tensor, x: Tensor) -> Tensor:
+        return self.expmap0(self.logmap0(x) @ m)
+
+    def gyration(self, a: Tensor, b: Tensor, v: Tensor) -> Tensor:
+        return _gyration(self.project(a), self.project(b), v)
+
+    def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
+        x, y = self.project(x), self.project(y)
+        return _gap(y) / _gap(x) * _gyration(y, -x, v)
+
+    def egrad2rgrad(self, x: Tensor, g: Tensor) -> Tensor:
+        return g / self.conformal_factor(x) ** 2
+
+    def gyromidpoint(self, x: Tensor, weights: Tensor) -> Tensor:
+        factor = self.conformal_factor(x)
+        twice = (weights * factor * self.project(x)).sum(0) / (weights * (factor - 1)).sum(0)
+        return self.project(twice / (1 + _gap(twice).sqrt()))[None]
+
+    def to_lorentz(self, x: Tensor) -> Tensor:
+        return _point(self.conformal_factor(x) * self.project(x))
+
+
+def _point(space: Tensor) -> Tensor:
+    """The point of the hyperboloid with these spatial coordinates."""
+    space = _clipped(space, _FARTHEST)
+    return torch.cat(((1 + _dot(space, space)).sqrt(), space), -1)
+
+
+def _tangent(x: Tensor, space: Tensor) -> Tensor:
+    """The tangent vector at the point x with these spatial coordinates."""
+    return torch.cat((_dot(x[:, 1:], space) / x[:, :1], space), -1)
+
+
+class Hyperboloid(_Space):
+    ball = Ball(_DEFAULT_RIM)
+
+    def project(self, x: Tensor) -> Tensor:
+        return _point(x[:, 1:])
+
+    def _in_ball(self, x: Tensor) -> tuple[Tensor, Tensor]:
+        x = self.project(x)
+        return x[:, 1:] / (1 + x[:, :1]), 2 / (1 + x[:, :1])
+
+    def to_poincare(self, x: Tensor) -> Tensor:
+        return self._in_ball(x)[0]
+
+    def from_poincare(self, p: Tensor) -> Tensor:
+        return self.ball.to_lorentz(p)
+
+    def expmap0(self, v: Tensor) -> Tensor:
+        return self.expmap(v.new_zeros(1, v.shape[1]), v)
+
+    def logmap0(self, y: Tensor) -> Tensor:
+        return self.logmap(y.new_zeros(1, y.shape[1]), y)
+
+    def expmap(self, x: Tensor, v: Tensor) -> Tensor:
+        x, space = self.project(x), v[:, 1:]
+        at_origin = space - _dot(x[:, 1:], space) / x[:, :1] * self.to_poincare(x)
+        norm = _norm(at_origin).clamp_min(_LEAST_NORM)
+        reach = norm.clamp_max(100.0)  # beyond the hyperboloid's end from any point, yet finite
+        return _point(reach.cosh() * x[:, 1:] + reach.sinh() / norm * space)
+
+    def logmap(self, x: Tensor, y: Tensor) -> Tensor:
+        sinh = self._sinh_of_half_dist(x, y).clamp_min(_LEAST_NORM)
+        x, y = self.project(x), self.project(y)
+        toward = (y - x - 2 * sinh**2 * x)[:, 1:]
+        return _tangent(x, sinh.asinh() / (sinh * (1 + sinh**2).sqrt()) * toward)
+
+    def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
+        sinh = self._sinh_of_half_dist(x, y)
+        x, y = self.project(x), self.project(y)
+        step = y - x
+        product = _dot(step[:, 1:] - step[:, :1] * x[:, 1:] / x[:, :1], v[:, 1:])
+        return _tangent(y, (v + product / (2 + 2 * sinh**2) * (x + y))[:, 1:])
+
+    def egrad2rgrad(self, x: Tensor, g: Tensor) -> Tensor:
+        x = self.project(x)
+        return _tangent(x, (g + _dot(x, g) * x)[:, 1:])
+
+    def mobius_add(self, x: Tensor, y: Tensor) -> Tensor:
+        return self.from_poincare(self.ball.mobius_add(self.to_poincare(x), self.to_poincare(y)))
+
+    def mobius_scalar(self, t: Tensor, x: Tensor) -> Tensor:
+        return self.from_poincare(self.ball.mobius_scalar(t, self.to_poincare(x)))
+
+    def mobius_matvec(self, m: Tensor, x: Tensor) -> Tensor:
+        return self.from_poincare(self.ball.mobius_matvec(m, self.to_poincare(x)))
+
+    def gyromidpoint(self, x: Tensor, weights: Tensor) -> Tensor:
+        return self.from_poincare(self.ball.gyromidpoint(self.to_poincare(x), weights))
+
+
+def space(rim: float | None) -> Ball | Hyperboloid:
+    """The ball with this rim, or without one the hyperboloid."""
+    return Hyperboloid() if rim is None else Ball(rim)
+
+
+def check(name: str, operands: Sequence[Tensor], time: bool) -> None:
+    """Refuses the operands that the core refuses, where PyTorch would broadcast them."""
+    first, last = operands[0], operands[-1]
+    fits = all(x.ndim == 2 for x in operands)
+    if fits and name == "mobius_matvec":
+        fits = first.shape[0] + time == last.shape[1]
+    elif fits:
+        number = {"geodesic": 2, "gyromidpoint": 1, "mobius_scalar": 0}.get(name)
+        width = (last if number == 0 else first).shape[1]
+        fits = all(x.shape[1] == (1 if i == number else width) for i, x in enumerate(operands))
+        fits = fits and width >= 1 + (time and name != "from_poincare")
+    if not fits or (name == "gyromidpoint" and not 0 < first.shape[0] == last.shape[0]):
+        shapes = ", ".join(str(tuple(x.shape)) for x in operands)
+        raise InvalidArgument(f"[{name}] operands: got shapes {shapes}, which do not fit")
+    is_readable = name == "gyromidpoint" and last.is_cpu and not torch.compiler.is_compiling()
+    if is_readable and not (last.min() >= 0 and 0 < last.sum() < math.inf):
+        raise InvalidArgument("[gyromidpoint] weights must be finite, not negative and not all 0")

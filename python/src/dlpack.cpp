@@ -1,0 +1,214 @@
+// Python's side of DLPack: capsules, and the protocol's rules for streams.
+#include "dlpack.hpp"
+
+#include <nanobind/ndarray.h>
+
+#include <algorithm>
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/runtime/stream.hpp>
+#include <spiraltorch/tensor/detail.hpp>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "arrays.hpp"
+
+namespace {
+
+// The protocol's numbers of streams. Others are handles.
+constexpr std::intptr_t kNoOrdering = -1;
+std::intptr_t default_stream(st::DeviceId device) {
+  return device.type == st::DeviceType::cuda ? 1 : 0;
+}
+
+void* as_pointer(std::intptr_t handle) {
+  return reinterpret_cast<void*>(handle);  // NOLINT(performance-no-int-to-ptr)
+}
+
+// For one consumer, who renames it; whoever holds the last one else gives the tensor back.
+template <class Managed>
+nb::object capsule_of(Managed* array, const char* name) {
+  nb::object out = nb::steal(PyCapsule_New(array, name, [](PyObject* capsule) {
+    const char* given = PyCapsule_GetName(capsule);
+    if (std::string_view(given).starts_with("used_")) return;
+    st::release_dlpack(static_cast<Managed*>(PyCapsule_GetPointer(capsule, given)));
+  }));
+  if (out.is_valid()) return out;
+  st::release_dlpack(array);
+  nb::raise_python_error();
+}
+
+nb::object option(const nb::kwargs& options, const char* name) {
+  return options.contains(name) ? nb::object(options[name]) : nb::none();
+}
+
+void order_consumer(st::DeviceId device, nb::handle stream) {
+  if (device.is_cpu() || stream.is_none()) return;
+  std::intptr_t handle = 0;
+  if (!nb::try_cast(stream, handle) || handle < kNoOrdering) {
+    throw nb::type_error(
+        "[__dlpack__] stream must be None, -1 or the handle of a stream as an int");
+  }
+  if (handle == kNoOrdering || handle == default_stream(device)) return;
+  st::make_stream_wait(device, as_pointer(handle));
+}
+
+template <class Matrix, class... Policy>
+nb::object exported(Matrix x, const nb::kwargs& options, Policy... copy) {
+  const nb::object wanted = option(options, "dl_device");
+  const auto is_wanted = [&](st::DeviceId id) { return wanted.equal(nb::cast(dlpack_device(id))); };
+  if (!wanted.is_none() && !x.device().is_cpu() && is_wanted({}) &&
+      copy_policy(option(options, "copy")) != CopyPolicy::never) {
+    x = x.to(st::DeviceId{});
+  }
+  if (!wanted.is_none() && !is_wanted(x.device())) {
+    throw nb::buffer_error(
+        "[__dlpack__] dl_device must be the CPU, which may need a copy, or the "
+        "tensor's own device");
+  }
+  const nb::object version = option(options, "max_version");
+  nb::object out = !version.is_none() && nb::cast<std::pair<int, int>>(version).first >= 1
+                       ? capsule_of(st::to_dlpack(x, copy...), "dltensor_versioned")
+                       : capsule_of(st::to_dlpack_unversioned(x, copy...), "dltensor");
+  order_consumer(x.device(), option(options, "stream"));
+  return out;
+}
+
+std::optional<st::DeviceId> gpu_of(nb::handle object) {
+  if (!nb::hasattr(object.type(), "__dlpack_device__")) return {};
+  try {
+    const nb::object pair = object.attr("__dlpack_device__")();
+    const auto device =
+        st::device_of_dlpack(nb::cast<int>(nb::int_(pair[0])), nb::cast<int>(nb::int_(pair[1])));
+    return device && !device->is_cpu() ? device : std::nullopt;
+  } catch (const nb::python_error& error) {
+    if (!error.matches(PyExc_Exception)) throw;
+    return {};  // such as an array on several devices: other protocols may read it
+  }
+}
+
+nb::object capsule_for_default_stream(nb::handle object, st::DeviceId device) {
+  const nb::object method = object.attr("__dlpack__");
+  try {
+    return method("stream"_a = default_stream(device), "max_version"_a = nb::make_tuple(1, 0));
+  } catch (const nb::python_error& error) {
+    if (!error.matches(PyExc_TypeError)) throw;
+  }
+  return method("stream"_a = default_stream(device));
+}
+
+using AnyArray = nb::ndarray<nb::ro>;
+
+st::Tensor adopted(const AnyArray& array, bool writable, CopyPolicy copy) {
+  const auto device = st::device_of_dlpack(array.device_type(), array.device_id());
+  st::require(device.has_value(), st::Errc::device, "from_array",
+              "the array is not on the CPU or a CUDA or HIP device: copy it to the CPU first");
+  st::ArrayView view = layout_of("from_array", array);
+  view.writable = writable;
+  return st::adopt_array(view, *device, keep_alive(array), copy);
+}
+
+AnyArray opened(nb::handle capsule) {
+  AnyArray array;
+  if (!nb::try_cast(capsule, array, false)) {
+    throw nb::type_error("[from_array] __dlpack__ did not return a DLPack capsule of numbers");
+  }
+  return array;
+}
+
+// An operand of the other library's own graph, which guards it against changes.
+st::Tensor guarded_operand(const AnyArray& array) {
+  st::Tensor x = adopted(array, true, CopyPolicy::if_needed);
+  x.impl()->storage->writers = 0;
+  return x;
+}
+
+// Flat float32 tensors of PyTorch as the memory of a StreamScope.
+class TorchMemory {
+ public:
+  explicit TorchMemory(nb::handle empty) : empty_(empty) {}
+
+  std::shared_ptr<void> allocate(std::size_t bytes) {
+    const Lock lock;
+    const nb::object tensor = empty_((bytes + sizeof(float) - 1) / sizeof(float));
+    void* address = as_pointer(nb::cast<std::intptr_t>(tensor.attr("data_ptr")()));
+    made_.emplace_back(address, tensor);
+    return {keep_alive(tensor), address};
+  }
+
+  /// The tensor in which a live result lies, with its shape. Unlike a view, it may be changed in
+  /// place after a custom function has returned it.
+  template <class Matrix>
+  [[nodiscard]] nb::object tensor_of(const Matrix& x) const {
+    const void* address = st::address_of(*x.buffer());
+    const auto found = std::find_if(made_.rbegin(), made_.rend(),
+                                    [address](const auto& one) { return one.first == address; });
+    st::require(found != made_.rend(), st::Errc::internal, "torch", "a result is not PyTorch's");
+    return found->second.attr("resize_")(x.rows(), x.cols());
+  }
+
+ private:
+  nb::handle empty_;
+  std::vector<std::pair<void*, nb::handle>> made_;  // an address may be used again
+};
+
+nb::object bridge_call(const nb::callable& function, const nb::list& capsules, std::intptr_t stream,
+                       nb::handle empty) {
+  std::vector<AnyArray> arrays;
+  for (const nb::handle capsule : capsules) arrays.push_back(opened(capsule));
+  TorchMemory memory(empty);
+  std::optional<st::StreamScope> scope;
+  if (!empty.is_none()) {
+    const AnyArray& first = arrays.at(0);
+    scope.emplace(st::device_of_dlpack(first.device_type(), first.device_id()).value(),
+                  as_pointer(stream),
+                  [&memory](std::size_t bytes) { return memory.allocate(bytes); });
+  }
+  nb::list operands;
+  for (const AnyArray& array : arrays) operands.append(guarded_operand(array));
+  const nb::object results = function(operands);
+  nb::list out;
+  for (const nb::handle result : results) {
+    const auto convert = [&](const auto& x) {
+      return scope ? memory.tensor_of(x) : capsule_of(st::to_dlpack_unversioned(x), "dltensor");
+    };
+    if (const st::Tensor* x = tensor_in(result)) {
+      out.append(convert(x->detach()));
+    } else {
+      out.append(result.is_none() ? nb::none() : convert(nb::cast<const st::IndexTensor&>(result)));
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::optional<st::Tensor> try_gpu_array(nb::handle object, CopyPolicy copy, bool only_read) {
+  const auto device = gpu_of(object);
+  if (!device) return {};
+  const nb::object capsule = capsule_for_default_stream(object, *device);
+  // Before DLPack 1.0 a capsule cannot say that it is read-only. PyTorch's never are, and
+  // copy=False takes the responsibility.
+  bool writable = only_read;
+  if (PyCapsule_IsValid(capsule.ptr(), "dltensor_versioned") == 0) {
+    writable = only_read || copy == CopyPolicy::never || nb::hasattr(object, "data_ptr");
+  } else if (nb::ndarray<> array; nb::try_cast(capsule, array, false)) {
+    return adopted(AnyArray(array), true, copy);
+  }
+  return adopted(opened(capsule), writable, copy);
+}
+
+nb::object dlpack_capsule(const st::Tensor& x, const nb::kwargs& options) {
+  return exported(x, options, copy_policy(option(options, "copy")));
+}
+
+nb::object dlpack_capsule(const st::IndexTensor& x, const nb::kwargs& options) {
+  return exported(x, options);
+}
+
+void bind_bridge_call(nb::module_& m) {
+  // Calls `function` with a list of tensors that share the capsules' memory. On a GPU it runs on
+  // `stream` and its results are tensors made by `empty(count)`; on the CPU they are capsules.
+  m.def("_bridge_call", bridge_call, "function"_a, "capsules"_a, "stream"_a = 0,
+        "empty"_a = nb::none());
+}

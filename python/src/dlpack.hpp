@@ -1,0 +1,24 @@
+#pragma once
+
+#include <optional>
+#include <spiraltorch/tensor/exchange.hpp>
+
+#include "bind.hpp"
+
+/// An array of another library on a CUDA or HIP device, ordered after the work on its library's
+/// current stream; nothing for other objects. With `only_read` immutable arrays are shared too.
+[[nodiscard]] std::optional<st::Tensor> try_gpu_array(nb::handle object, st::CopyPolicy copy,
+                                                      bool only_read = false);
+
+/// `__dlpack__` of a tensor, with the protocol's keyword arguments.
+[[nodiscard]] nb::object dlpack_capsule(const st::Tensor& x, const nb::kwargs& options);
+[[nodiscard]] nb::object dlpack_capsule(const st::IndexTensor& x, const nb::kwargs& options);
+
+template <class Matrix>
+void def_dlpack(nb::class_<Matrix>& c) {
+  c.def("__dlpack__", nb::overload_cast<const Matrix&, const nb::kwargs&>(dlpack_capsule),
+        nb::sig(kToDLPack));
+  c.def("__dlpack_device__", [](const Matrix& x) { return st::dlpack_device(x.device()); });
+}
+
+void bind_bridge_call(nb::module_& m);

@@ -1,0 +1,140 @@
+"""DLPack with another library on emulated CUDA and HIP, whose streams run as late as they may."""
+
+import pathlib
+
+from test_cards import card, run  # noqa: F401
+
+
+def check(card, program):  # noqa: F811
+    folder = str(pathlib.Path(__file__).parent)
+    head = f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
+    assert run(card, f"{head}{program}\nprint(1)", FAKE_CARD_LATE="1") == 1
+
+
+def test_memory_is_shared_both_ways(card):  # noqa: F811
+    check(
+        card,
+        """
+x = on_device(np.float32([[1, 5, 3], [4, 2, 6]]))
+ours = st.Tensor.from_dlpack(Array(x))
+assert (ours.device, ours.__dlpack_device__()) == (device, DEVICE)
+assert address_in(ours.__dlpack__()) == x.ctypes.data
+ours.fill_(2.0)
+assert ours.sum().item() == 12 and x.sum() == 12
+assert st.Tensor(Array(x), device="cpu").device == "cpu"
+assert np.from_dlpack(ours, device="cpu").tolist() == x.tolist()
+with pytest.raises(BufferError, match="dl_device"):
+    ours.__dlpack__(dl_device=(1, 0), copy=False)
+with pytest.raises(TypeError, match="stream must be"):
+    ours.__dlpack__(stream="default")
+
+frozen = x.view()
+frozen.flags.writeable = False
+for immutable in (Array(x, versioned=False), Array(frozen)):
+    copy = st.Tensor(immutable)
+    copy.fill_(0.0)
+    assert copy.sum().item() == 0 and x.sum() == 12
+    with pytest.raises(ValueError, match="can't be changed in place"):
+        st.Tensor.fill_(immutable, 0.0)
+assert address_in(st.Tensor(Array(x, versioned=False), copy=False).__dlpack__()) == x.ctypes.data
+for unfit in (frozen, x.T, x[1:]):
+    with pytest.raises(ValueError, match="aligned to 16 bytes"):
+        st.Tensor(Array(unfit), copy=False)
+""",
+    )
+
+
+def test_other_types_and_layouts_are_converted(card):  # noqa: F811
+    check(
+        card,
+        """
+values = np.random.default_rng(0).integers(-100, 100, (5, 7))
+for dtype in ("float32", "float64", "int8", "uint16", "int64", "bool"):
+    x = on_device(values.astype(dtype))
+    for view in (x, x.T, x[::-2, 1:], x[1], x[:0]):
+        assert np.array_equal(st.Tensor(Array(view)).numpy(), np.atleast_2d(view).astype("float32"))
+bits = on_device(np.arange(2**16, dtype="uint16"))
+for array, expected in (
+    (Array(bits.view("float16")), bits.view("float16")),
+    (Array(bits, type_code=4), (bits.astype("uint32") << 16).view("float32")),
+):
+    assert np.array_equal(st.Tensor(array).numpy()[0], expected, equal_nan=True)
+""",
+    )
+
+
+def test_streams_are_ordered_and_memory_may_be_freed_early(card):  # noqa: F811
+    check(
+        card,
+        """
+values = np.random.default_rng(0).permutation(3 * 67).reshape(3, 67).astype("float32")
+producer, consumer = Stream(), Stream()
+source, x = on_device(values), on_device(0 * values)
+producer.copy(x.ctypes.data, source.ctypes.data, x.nbytes)
+view = x.view()
+freed = weakref.finalize(view, x.fill, -1)  # its library reuses it at once
+best = st.topk(Array(view, producer), 2)
+del view
+assert freed.alive
+
+found = [on_device(np.zeros((3, 2), dtype)) for dtype in ("float32", "int32")]
+for part, to in zip(best, found):
+    consumer.copy(to.ctypes.data, address_in(part.__dlpack__(stream=consumer.handle.value)), 24)
+assert not producer.is_idle()  # the host has not waited
+del best, part
+assert [st.Tensor.full(3, 2, -1.0, device=device) for _ in range(8)][-1].sum().item() == -6
+consumer.wait()
+assert np.array_equal(found[0], -np.sort(-values)[:, :2])
+assert np.array_equal(found[1], np.argsort(-values)[:, :2])
+
+late = on_device(np.zeros((3, 2), "float32"))
+consumer.copy(late.ctypes.data, address_in(st.Tensor.ones(3, 2, device=device).__dlpack__(stream=consumer.handle.value)), 24)
+consumer.wait()
+assert late.sum() == 6
+st.free_unused_memory(device)
+assert not freed.alive
+""",
+    )
+
+
+def test_released_exports_are_reused_when_memory_runs_out(card):  # noqa: F811
+    program = """
+for _ in range(40):
+    st.Tensor(np.ones((512, 1024), "float32"), device=device).__dlpack__()
+print(1)
+"""
+    assert run(card, f"import numpy as np{program}", FAKE_CARD_MEMORY=str(2**24)) == 1
+
+
+def test_the_bridge_uses_the_callers_stream_and_memory(card):  # noqa: F811
+    check(
+        card,
+        """
+from spiraltorch import _bridge, _core
+
+class Flat:
+    def __init__(self, count):
+        self.values = on_device(np.zeros(count, "float32"))
+    def data_ptr(self):
+        return self.values.ctypes.data
+    def resize_(self, *shape):
+        return self.values.reshape(shape)
+
+def gradient(own):
+    return _bridge.gradients(st.PoincareBall(), "dist", own[:2], own[2], [True, False], False)[0]
+
+stream = Stream()
+arrays = [on_device(np.float32(rows)) for rows in ([[0.3, 0.4], [0, 0.6]], [[0, 0]], [[1], [1]])]
+by_x, by_y = _core._bridge_call(gradient, [Array(x).__dlpack__() for x in arrays], stream.handle.value, Flat)
+st.Tensor.ones(1, 1, device=device).item()
+assert by_y is None and not by_x.any()
+stream.wait()
+assert np.allclose(by_x, [[0.6 * 2 / 0.75, 0.8 * 2 / 0.75], [0, 2 / 0.64]])  # of 2 artanh|x|
+
+def full(count):
+    raise MemoryError("the other library's")
+with pytest.raises(MemoryError, match="the other library's"):
+    _core._bridge_call(gradient, [Array(x).__dlpack__() for x in arrays], 0, full)
+assert st.Tensor.ones(2, 2, device=device).sum().item() == 4
+""",
+    )

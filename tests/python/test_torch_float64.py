@@ -1,0 +1,105 @@
+"""spiraltorch.torch in float64, and its top-k selection."""
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch_cases import CASES, outcome  # noqa: E402
+
+import spiraltorch.torch as hyperbolic  # noqa: E402
+
+
+@pytest.mark.parametrize(("kind", "name"), CASES)
+def test_the_formulas_and_the_kernels_agree(kind, name):
+    """In values, and in gradients by the operands and the curvature."""
+    double, single = (outcome(kind, name, t, learnable=True) for t in (torch.float64, torch.float32))
+    torch.testing.assert_close(double, single, rtol=1e-4, atol=2e-5)
+
+
+@pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
+def test_no_precision_is_lost(kind):
+    """Geodesics have unit speed, transport is an isometry, and logmap inverts expmap."""
+    torch.manual_seed(0)
+    space = kind(-0.7)
+    x, y = (space.expmap0(torch.randn(50, 4, dtype=torch.float64) / 2) for _ in "xy")
+    v, distance = space.logmap(x, y), space.dist(x, y)
+    for found, expected in (
+        (space.expmap(x, v), y),
+        (space.norm(x, v), distance),
+        (space.parallel_transport(x, y, v), -space.logmap(y, x)),
+        (space.dist(x, space.geodesic(x, y, 0.1)), 0.1 * distance),
+        (space.dist(x, space.expmap(x, 1e-9 * v)) * 1e3, distance * 1e-6),
+    ):
+        torch.testing.assert_close(found, expected, rtol=1e-11, atol=1e-11)
+
+
+@pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
+def test_gradients_at_the_origin_and_at_coincident_points(kind):
+    space = kind()
+    for call in (space.expmap0, space.logmap0, lambda x: space.logmap(x.detach(), x),
+                 lambda x: space.dist(x, x.detach()), space.dist_matrix):
+        found = []
+        for dtype in (torch.float64, torch.float32):
+            x = torch.zeros(2, 3, dtype=dtype, requires_grad=True)
+            found.append(torch.autograd.grad(call(x).sum(), x)[0].float())
+        torch.testing.assert_close(*found)
+
+
+def test_a_float64_parameter_is_trained_in_float64():
+    ball = hyperbolic.PoincareBall()
+    goal = torch.tensor([0.3, 1 / 3], dtype=torch.float64)
+    x = hyperbolic.ManifoldParameter(torch.zeros(2, dtype=torch.float64), ball)
+    optimizer = hyperbolic.RiemannianSGD([x], lr=0.25)
+    for _ in range(60):
+        optimizer.zero_grad()
+        ball.dist(x, goal, squared=True).backward()
+        optimizer.step()
+    assert (x - goal).abs().max() < 1e-14
+
+
+def test_float64_refuses_what_float32_refuses():
+    ball, sheet = hyperbolic.PoincareBall(), hyperbolic.Lorentz()
+    for dtype in (torch.float32, torch.float64):
+        x = torch.full((4, 3), 0.1, dtype=dtype)
+        for call in (
+            lambda x=x: ball.dist(x, x[:, :1]),
+            lambda x=x: ball.mobius_scalar(x, x),
+            lambda x=x: ball.mobius_matvec(x[:, :2], x),
+            lambda x=x: sheet.mobius_matvec(x, x),
+            lambda x=x: sheet.project(x[:, :1]),
+            lambda x=x: ball.dist_matrix(x[None]),
+            lambda x=x: ball.gyromidpoint(x, -x[:, 0]),
+            lambda x=x: ball.gyromidpoint(x, x[:1, 0]),
+        ):
+            with pytest.raises(st.InvalidArgument):
+                call()
+
+
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float16, torch.float64, torch.int64])
+@pytest.mark.parametrize("dim", [-1, 0, 1])
+@pytest.mark.parametrize("largest", [True, False])
+def test_topk_equals_pytorchs(dtype, dim, largest):
+    x = torch.from_numpy(np.random.default_rng(0).permutation(4 * 5 * 60)).reshape(4, 5, 60).to(dtype)
+    if dtype.is_floating_point:
+        x[1, 2, 3] = torch.nan
+    for view, k in ((x, 3), (x[1], 3), (x[1].mT, 3), (x, 0)):
+        found, expected = (f(view, k, dim, largest) for f in (hyperbolic.topk, torch.topk))
+        torch.testing.assert_close(tuple(found), tuple(expected), rtol=0, atol=0, equal_nan=True)
+
+
+@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+def test_topk_has_gradients_and_compiles():
+    x = torch.randn(3, 4, 20, requires_grad=True)
+
+    def loss(x, select=hyperbolic.topk):
+        return select(x, 2, dim=1).values.square().sum()
+
+    expected = torch.autograd.grad(loss(x, torch.topk), x)
+    for function in (loss, torch.compile(loss, backend="aot_eager", fullgraph=True)):
+        torch.testing.assert_close(torch.autograd.grad(function(x), x), expected)
+    torch.testing.assert_close(torch.func.grad(loss)(x), expected[0])
+    with pytest.raises(ValueError, match="k: got 21, expected 0 to 20"):
+        hyperbolic.topk(x, 21)
