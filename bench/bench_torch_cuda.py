@@ -96,7 +96,9 @@ def geoopt(_: argparse.Namespace) -> None:
             times.append(milliseconds(step))
             cells.append(f"{times[-1]:.2f} | {losses[0].item():.4f} → {losses[-1].item():.4f}")
         kind = "learned" if learnable else "fixed"
-        print(f"| {rows:,} | {kind} | {' | '.join(cells)} | {times[0] / times[1]:.1f} |", flush=True)
+        print(
+            f"| {rows:,} | {kind} | {' | '.join(cells)} | {times[0] / times[1]:.1f} |", flush=True
+        )
 
 
 def texts_per_second(encode: Callable[[list[str]], Any], texts: list[str]) -> float:

@@ -222,7 +222,7 @@ class Tensor:
     @staticmethod
     def from_array(obj: spiraltorch.typing.ArrayLike, copy: bool | None = None, *, requires_grad: bool = False, device: str | None = None) -> Tensor:
         """
-        An array by DLPack, array interface or buffer protocol, or a sequence. Aligned, C-contiguous, writable float32 is shared; copy=True always copies, copy=False never.
+        An array by DLPack, array interface or buffer protocol, or a sequence. Aligned, C-contiguous, writable float32 is shared; copy=True always copies, copy=False never. An array on a CUDA or HIP device stays there unless `device` is given.
         """
 
     @staticmethod

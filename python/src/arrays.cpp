@@ -14,7 +14,6 @@
 #include <utility>
 
 #include "array_values.hpp"
-#include "dlpack.hpp"
 #include "objects.hpp"
 
 using st::ArrayView;

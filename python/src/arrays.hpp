@@ -39,6 +39,11 @@ using st::CopyPolicy;
 /// The type, shape and strides of an array on any device; read-only.
 [[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
 
+/// An array of another library on a CUDA or HIP device, ordered after the work on its library's
+/// current stream; nothing for other objects. With `only_read` immutable arrays are shared too.
+[[nodiscard]] std::optional<st::Tensor> try_gpu_array(nb::handle object, st::CopyPolicy copy,
+                                                      bool only_read = false);
+
 /// Any array, buffer or (nested) sequence: 0-D → (1,1), 1-D → (1,n). `only_dlpack` refuses the
 /// rest. `only_read`: the caller neither changes nor retains it, so an immutable GPU array is
 /// shared.

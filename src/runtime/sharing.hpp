@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "runtime/offer.hpp"
 #include "spiraltorch/base/shape.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 

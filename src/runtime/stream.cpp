@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "runtime/offer.hpp"
 #include "runtime/sharing.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -35,7 +35,14 @@ class Stream:
 
     def copy(self, to, source, size):
         """Enqueues a copy between addresses."""
-        call("cuMemcpyDtoDAsync_v2", "hipMemcpyDtoDAsync", c_void_p(to), c_void_p(source), c_size_t(size), self.handle)
+        call(
+            "cuMemcpyDtoDAsync_v2",
+            "hipMemcpyDtoDAsync",
+            c_void_p(to),
+            c_void_p(source),
+            c_size_t(size),
+            self.handle,
+        )
 
 
 def on_device(values):

@@ -7,7 +7,9 @@ from test_cards import card, run  # noqa: F401
 
 def check(card, program):  # noqa: F811
     folder = str(pathlib.Path(__file__).parent)
-    head = f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
+    head = (
+        f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
+    )
     assert run(card, f"{head}{program}\nprint(1)", FAKE_CARD_LATE="1") == 1
 
 
@@ -35,7 +37,7 @@ for immutable in (Array(x, versioned=False), Array(frozen)):
     copy.fill_(0.0)
     assert copy.sum().item() == 0 and x.sum() == 12
     with pytest.raises(ValueError, match="can't be changed in place"):
-        st.Tensor.fill_(immutable, 0.0)
+        st.OpenTopos(-1.0).saturate_tensor(immutable)
 assert address_in(st.Tensor(Array(x, versioned=False), copy=False).__dlpack__()) == x.ctypes.data
 for unfit in (frozen, x.T, x[1:]):
     with pytest.raises(ValueError, match="aligned to 16 bytes"):
@@ -88,7 +90,8 @@ assert np.array_equal(found[0], -np.sort(-values)[:, :2])
 assert np.array_equal(found[1], np.argsort(-values)[:, :2])
 
 late = on_device(np.zeros((3, 2), "float32"))
-consumer.copy(late.ctypes.data, address_in(st.Tensor.ones(3, 2, device=device).__dlpack__(stream=consumer.handle.value)), 24)
+ones = st.Tensor.ones(3, 2, device=device).__dlpack__(stream=consumer.handle.value)
+consumer.copy(late.ctypes.data, address_in(ones), 24)
 consumer.wait()
 assert late.sum() == 6
 st.free_unused_memory(device)
@@ -125,7 +128,8 @@ def gradient(own):
 
 stream = Stream()
 arrays = [on_device(np.float32(rows)) for rows in ([[0.3, 0.4], [0, 0.6]], [[0, 0]], [[1], [1]])]
-by_x, by_y = _core._bridge_call(gradient, [Array(x).__dlpack__() for x in arrays], stream.handle.value, Flat)
+capsules = [Array(x).__dlpack__() for x in arrays]
+by_x, by_y = _core._bridge_call(gradient, capsules, stream.handle.value, Flat)
 st.Tensor.ones(1, 1, device=device).item()
 assert by_y is None and not by_x.any()
 stream.wait()

@@ -34,7 +34,9 @@ def test_pytorch_shares_memory_both_ways():
     assert np.array_equal(np.from_dlpack(own, device="cpu"), np.full((2, 3), 3))
 
 
-@pytest.mark.parametrize("dtype", "float16 bfloat16 float32 float64 int8 int64 uint8 bool".split())
+@pytest.mark.parametrize(
+    "dtype", ["float16", "bfloat16", "float32", "float64", "int8", "int64", "uint8", "bool"]
+)
 def test_other_types_and_layouts_are_converted_on_the_gpu(dtype):
     x = (torch.randn(33, 70, device="cuda") * 40).to(getattr(torch, dtype))
     for view in (x, x.mT, x[1:, 3::2], x[3], x[:1].expand(4, -1), x[:0]):

@@ -15,7 +15,9 @@ import spiraltorch.torch as hyperbolic  # noqa: E402
 @pytest.mark.parametrize(("kind", "name"), CASES)
 def test_the_formulas_and_the_kernels_agree(kind, name):
     """In values, and in gradients by the operands and the curvature."""
-    double, single = (outcome(kind, name, t, learnable=True) for t in (torch.float64, torch.float32))
+    double, single = (
+        outcome(kind, name, t, learnable=True) for t in (torch.float64, torch.float32)
+    )
     torch.testing.assert_close(double, single, rtol=1e-4, atol=2e-5)
 
 
@@ -39,8 +41,13 @@ def test_no_precision_is_lost(kind):
 @pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
 def test_gradients_at_the_origin_and_at_coincident_points(kind):
     space = kind()
-    for call in (space.expmap0, space.logmap0, lambda x: space.logmap(x.detach(), x),
-                 lambda x: space.dist(x, x.detach()), space.dist_matrix):
+    for call in (
+        space.expmap0,
+        space.logmap0,
+        lambda x: space.logmap(x.detach(), x),
+        lambda x: space.dist(x, x.detach()),
+        space.dist_matrix,
+    ):
         found = []
         for dtype in (torch.float64, torch.float32):
             x = torch.zeros(2, 3, dtype=dtype, requires_grad=True)
@@ -82,7 +89,11 @@ def test_float64_refuses_what_float32_refuses():
 @pytest.mark.parametrize("dim", [-1, 0, 1])
 @pytest.mark.parametrize("largest", [True, False])
 def test_topk_equals_pytorchs(dtype, dim, largest):
-    x = torch.from_numpy(np.random.default_rng(0).permutation(4 * 5 * 60)).reshape(4, 5, 60).to(dtype)
+    x = (
+        torch.from_numpy(np.random.default_rng(0).permutation(4 * 5 * 60))
+        .reshape(4, 5, 60)
+        .to(dtype)
+    )
     if dtype.is_floating_point:
         x[1, 2, 3] = torch.nan
     for view, k in ((x, 3), (x[1], 3), (x[1].mT, 3), (x, 0)):

@@ -35,8 +35,17 @@ def operands_of(kind, name, rows=7):
     cols = 3 if kind == "PoincareBall" else 4
     u, w, p = (torch.randn(rows, n, generator=generator) * 0.4 for n in (cols, cols, 3))
     x, y = space.expmap0(u), space.expmap0(w)
-    named = {"x": x, "y": y, "u": u, "p": p / 2, "v": space.logmap(x, y.flip(1) if cols == 3 else y.flip(0))}
-    named |= {"t": torch.rand(rows, generator=generator), "m": torch.randn(2, 3, generator=generator)}
+    named = {
+        "x": x,
+        "y": y,
+        "u": u,
+        "p": p / 2,
+        "v": space.logmap(x, y.flip(1) if cols == 3 else y.flip(0)),
+    }
+    named |= {
+        "t": torch.rand(rows, generator=generator),
+        "m": torch.randn(2, 3, generator=generator),
+    }
     return [named[role] for role in (COMMON | OWN[kind])[name]]
 
 

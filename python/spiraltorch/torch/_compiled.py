@@ -45,7 +45,9 @@ def _empty_result(name: str, rim: Any, curvature: Any, operands: Any) -> Any:
 def _empty_gradients(
     name: str, rim: Any, curvature: Any, operands: Any, wanted: Any, arriving: Any
 ) -> Any:
-    return [x.new_empty(x.shape) for x, is_wanted in zip(operands, wanted, strict=True) if is_wanted]
+    return [
+        x.new_empty(x.shape) for x, is_wanted in zip(operands, wanted, strict=True) if is_wanted
+    ]
 
 
 def _save(ctx: Any, inputs: Any, output: Any) -> None:

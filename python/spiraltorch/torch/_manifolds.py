@@ -91,10 +91,14 @@ class Manifold(torch.nn.Module):
             return apply(self._space_at, name, None, operands)
         # Reading the curvature would break a compiled graph, or wait for the GPU.
         if is_compiling:
-            return _rescaled(lambda *x: geometry(name, self._rim, -1.0, list(x)), name, curvature, operands)
+            return _rescaled(
+                lambda *x: geometry(name, self._rim, -1.0, list(x)), name, curvature, operands
+            )
         if first.is_cuda:
             unit = _bridge.space_of(self._rim, -1.0)
-            return _rescaled(lambda *x: apply(lambda _: unit, name, None, x), name, curvature, operands)
+            return _rescaled(
+                lambda *x: apply(lambda _: unit, name, None, x), name, curvature, operands
+            )
         return apply(self._space_at, name, curvature, operands)
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:

@@ -37,7 +37,9 @@ def call(
     indices arrive as the bits of float32."""
     capsules = [_capsule(x) for x in matrices]
     if not matrices[0].is_cuda:
-        return [None if x is None else torch.from_dlpack(x) for x in _bridge_call(function, capsules)]
+        return [
+            None if x is None else torch.from_dlpack(x) for x in _bridge_call(function, capsules)
+        ]
     device = matrices[0].device
     stream = torch._C._cuda_getCurrentRawStream(device.index)
     results: list[Any] = _bridge_call(function, capsules, stream, _allocator(device))

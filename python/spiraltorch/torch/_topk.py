@@ -15,7 +15,9 @@ from ._native import call
 _EXACT_IN_FLOAT32 = (torch.float32, torch.float16, torch.bfloat16)
 
 
-def _select(x: torch.Tensor, k: int, largest: bool, ordered: bool) -> tuple[torch.Tensor, torch.Tensor]:
+def _select(
+    x: torch.Tensor, k: int, largest: bool, ordered: bool
+) -> tuple[torch.Tensor, torch.Tensor]:
     """The values in float32 and the columns in int64, of each row of a matrix."""
     select = _core.topk if largest else _core.bottomk
 

@@ -160,7 +160,16 @@ class PoincareBall(_Common, _manifolds.PoincareBall):
         twice = (weight * factor * xs).sum(axes, keepdim=keepdim) / total
         return twice / (1 + (1 + self.curvature * twice.square().sum(-1, keepdim=True)).sqrt())
 
-    def dist2plane(self, x: Tensor, p: Tensor, a: Tensor, *, keepdim: bool = False, signed: bool = False, scaled: bool = False) -> Tensor:
+    def dist2plane(
+        self,
+        x: Tensor,
+        p: Tensor,
+        a: Tensor,
+        *,
+        keepdim: bool = False,
+        signed: bool = False,
+        scaled: bool = False,
+    ) -> Tensor:
         """The distance from x to the hyperplane through p with the normal a (Ganea et al. 2018)."""
         c, step, length = -self.curvature, x - p, a.norm(dim=-1).clamp_min(1e-15)
         along = (step * a).sum(-1)

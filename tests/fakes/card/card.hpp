@@ -15,6 +15,7 @@
 //   compiler FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
 //                       from the third on; "ncclLater" is the asynchronous error
 //   FAKE_CARD_LATE      if set, kernels and copies run only when somebody waits for their stream
+//   FAKE_CARD_UNIFIED   if set, all of the host's memory counts as the device's
 //   FAKE_CARD_NCCL      NCCL's version (22705)
 //   FAKE_CARD_TEXTS     a folder that takes the kernels' texts
 //   FAKE_CARD_COMPILED  a file that takes a line for every kernel compiled

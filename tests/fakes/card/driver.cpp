@@ -97,6 +97,7 @@ int device_now() {
 }
 
 void check_range(const void* at, std::size_t bytes, const char* what) {
+  if (std::getenv("FAKE_CARD_UNIFIED") != nullptr) return;
   const std::lock_guard lock(memory_mutex);
   const auto first = reinterpret_cast<std::uintptr_t>(at);
   auto found = memory.upper_bound(first);

@@ -159,8 +159,7 @@ TEST_CASE("process: a call that fails once" * doctest::skip()) {
 TEST_CASE("process: a card that is full when it is opened" * doctest::skip()) {
   Card fake;
   fake.fail("cuDevicePrimaryCtxRetain:2,hipSetDevice:2");
-  check_fails(Errc::out_of_memory, {"(2)"},
-              [] { (void)Tensor::ones(2, 3).to(card()); });
+  check_fails(Errc::out_of_memory, {"(2)"}, [] { (void)Tensor::ones(2, 3).to(card()); });
   fake.fail("");
   CHECK(doubled(Tensor::ones(2, 3).to(card())) == std::vector<float>(6, 2));
 }

@@ -27,7 +27,8 @@ TEST_CASE("process: memory of another library" * doctest::skip()) {
   const Tensor arena = Tensor::zeros(1, 64).to(card());
   {
     const StreamScope scope(card(), nullptr, [&arena](std::size_t bytes) {
-      return std::shared_ptr<void>(arena.buffer(), bytes > 256 ? nullptr : address_of(*arena.buffer()));
+      return std::shared_ptr<void>(arena.buffer(),
+                                   bytes > 256 ? nullptr : address_of(*arena.buffer()));
     });
     (void)shared.add(shared);
     check_fails(Errc::out_of_memory, {"StreamScope"}, [] { (void)Tensor::empty(9, 9, card()); });
