@@ -8,6 +8,7 @@ divided by ours.
 # mypy: disable-error-code="import-not-found, misc"
 
 import argparse
+import math
 import statistics
 import time
 from collections.abc import Callable, Iterator
@@ -16,19 +17,22 @@ from typing import Any
 
 import geoopt
 import torch
+from geoopt.manifolds.lorentz.math import lorentz_to_poincare, poincare_to_lorentz
 
 import spiraltorch as st
 import spiraltorch.torch as hyperbolic
 
 SHAPES = ((32, 10), (1_000, 10), (10_000, 10), (100_000, 10), (10_000, 100))
-OPERATIONS = ("dist", "expmap", "logmap", "mobius_add")
-HYPERBOLOID_OPERATIONS = ("dist", "expmap", "logmap", "expmap0", "logmap0", "transp")
+# A name, geoopt's function, ours, and the operands.
+Step = tuple[str, Callable[..., Any], Callable[..., Any], list[Any]]
 
 
 def step(operation: Callable[..., Any], operands: list[Any]) -> None:
     for operand in operands:
         operand.grad = None
-    operation(*operands).sum().backward()
+    result = operation(*operands)
+    if result.requires_grad:
+        result.sum().backward()
 
 
 def medians(*runs: Callable[[], None], repeats: int, rounds: int) -> list[float]:
@@ -44,29 +48,48 @@ def medians(*runs: Callable[[], None], repeats: int, rounds: int) -> list[float]
     return [statistics.median(own) * 1e6 for own in times]
 
 
-def operands_of(name: str, shape: tuple[int, int], sheet: Any) -> list[Any]:
-    """Two points, or one and a vector there; of the ball, or of the hyperboloid `sheet`."""
-    torch.manual_seed(0)
-    x, y = (torch.randn(shape) * 0.3 / shape[1] ** 0.5 for _ in range(2))
-    if sheet is not None:
-        x, y = sheet.from_poincare(x), sheet.from_poincare(y)
-        v = sheet.logmap(x, y)
-        special = {"expmap": [x, v], "expmap0": [sheet.logmap0(x)], "logmap0": [x]}
-        chosen = [x, y, v] if name == "transp" else special.get(name, [x, y])
-        return [operand.requires_grad_() for operand in chosen]
-    return [x.requires_grad_(), y.requires_grad_()]
-
-
-def rows(hyperboloid: bool, rounds: int) -> Iterator[str]:
+def ball_steps(shape: tuple[int, int]) -> Iterator[Step]:
     peer, ours = geoopt.PoincareBall(c=1.0), hyperbolic.PoincareBall(-1.0)
-    if hyperboloid:
-        peer, ours = geoopt.Lorentz(k=1.0), hyperbolic.Lorentz(-1.0)
-    for name in HYPERBOLOID_OPERATIONS if hyperboloid else OPERATIONS:
-        for shape in SHAPES:
-            operands = operands_of(name, shape, ours if hyperboloid else None)
-            runs = [partial(step, getattr(space, name), operands) for space in (peer, ours)]
+    x, y = (torch.randn(shape) * 0.3 / shape[1] ** 0.5 for _ in range(2))
+    for name in ("dist", "expmap", "logmap", "mobius_add"):
+        yield name, getattr(peer, name), getattr(ours, name), [x, y]
+
+
+def hyperboloid_steps(shape: tuple[int, int], radius: float) -> Iterator[Step]:
+    """Points lie at `radius` from the origin, in random directions."""
+    peer, ours = geoopt.Lorentz(k=1.0), hyperbolic.Lorentz(-1.0)
+    directions = torch.nn.functional.normalize(torch.randn(2, *shape), dim=-1)
+    u, w = torch.nn.functional.pad(radius * directions, (1, 0))
+    x, y = ours.expmap0(u), ours.expmap0(w)
+    v = ours.logmap(x, y) / (2 * radius)
+    for name, operands in {
+        "dist": [x, y],
+        "expmap": [x, v],
+        "logmap": [x, y],
+        "expmap0": [u],
+        "logmap0": [x],
+        "transp": [x, y, v],
+        "projx": [x],
+    }.items():
+        yield name, getattr(peer, name), getattr(ours, name), operands
+    # geoopt's egrad2rgrad changes its operand in place, which autograd forbids for a leaf.
+    yield "egrad2rgrad", lambda a, g: peer.egrad2rgrad(a, g.clone()), ours.egrad2rgrad, [x, w]
+    yield "to_poincare", partial(lorentz_to_poincare, k=peer.k), ours.to_poincare, [x]
+    p = ours.to_poincare(x)
+    yield "from_poincare", partial(poincare_to_lorentz, k=peer.k), ours.from_poincare, [p]
+    side = math.isqrt(shape[0])  # as many pairs as the other steps have rows
+    yield "dist_matrix", lambda a, b: peer.dist(a[:, None], b), ours.dist_matrix, [x[:side], y[:side]]
+
+
+def rows(options: argparse.Namespace) -> Iterator[str]:
+    for shape in SHAPES:
+        torch.manual_seed(0)
+        steps = hyperboloid_steps(shape, options.radius) if options.hyperboloid else ball_steps(shape)
+        for name, peer, ours, tensors in steps:
+            operands = [x.clone().requires_grad_(not options.forward) for x in tensors]
+            runs = [partial(step, operation, operands) for operation in (peer, ours)]
             repeats = max(1, min(200, 100_000 // shape[0]))
-            theirs, mine = medians(*runs, repeats=repeats, rounds=rounds)
+            theirs, mine = medians(*runs, repeats=repeats, rounds=options.rounds)
             times = f"{theirs:.0f} | {mine:.0f} | {theirs / mine:.1f}"
             yield f"| {name} | {shape[0]} × {shape[1]} | {times} |"
 
@@ -76,12 +99,14 @@ def main() -> None:
     parser.add_argument("--threads", type=int, default=1)
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--hyperboloid", action="store_true", help="instead of the ball")
+    parser.add_argument("--radius", type=float, default=1.0, help="of the hyperboloid's points")
+    parser.add_argument("--forward", action="store_true", help="without the backward pass")
     options = parser.parse_args()
     torch.set_num_threads(options.threads)
     st.set_num_threads(options.threads)
     print(f"PyTorch {torch.__version__}, geoopt {geoopt.__version__}, {options.threads} thread(s)")
     print("| step | points | geoopt, µs | ours, µs | x |\n|---|---|---|---|---|")
-    for row in rows(options.hyperboloid, options.rounds):
+    for row in rows(options):
         print(row, flush=True)
 
 

@@ -20,9 +20,6 @@ target_sources(spiraltorch PRIVATE
   gather.cpp
   linear.cpp
   lorentz.cpp
-  lorentz_coefficients.cpp
-  lorentz_plane.cpp
-  lorentz_plane_row.cpp
   loss.cpp
   matmul.cpp
   mlr.cpp
@@ -35,7 +32,7 @@ target_sources(spiraltorch PRIVATE
   softmax.cpp
   simd/level.cpp
   simd/machine_level.cpp)
-spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp lorentz.cpp lorentz_plane.cpp mlr.cpp optim.cpp reduce.cpp)
+spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp reduce.cpp)
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)

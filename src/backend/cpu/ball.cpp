@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
 
 #include "backend/cpu/ball_mean.hpp"
 #include "backend/cpu/cpu.hpp"
@@ -137,31 +136,6 @@ void frechet(const KernelArgs& args) {
                  [](double v) { return static_cast<float>(v); });
 }
 
-void to_lorentz(const KernelArgs& args) {
-  const KernelOperand& x = args.in[0];
-  const auto ball = read_call<BallSpace>(args);
-  const double root = std::sqrt(ball.kappa);
-  auto* out = data<float>(args.out[0]);
-  parallel_for(x.rows, row_grain(x.cols), [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t i = begin; i < end; ++i) {
-      const float* row = data<const float>(x) + i * x.cols;
-      float* to = out + i * (x.cols + 1);
-      double squares = 0.0;
-      for (std::int64_t j = 0; j < x.cols; ++j) squares += static_cast<double>(row[j]) * row[j];
-      if (!std::isfinite(squares)) {
-        std::fill(to, to + x.cols + 1, std::numeric_limits<float>::quiet_NaN());
-        continue;
-      }
-      const double p = ball_clamp_factor(root * std::sqrt(squares), ball.rim);
-      const double n = ball.kappa * squares * p * p;
-      to[0] = static_cast<float>((1.0 + n) / (root * (1.0 - n)));
-      for (std::int64_t j = 0; j < x.cols; ++j) {
-        to[j + 1] = static_cast<float>(2.0 * p * row[j] / (1.0 - n));
-      }
-    }
-  });
-}
-
 }  // namespace
 
 void register_ball(KernelTable& table) {
@@ -182,7 +156,6 @@ void register_ball(KernelTable& table) {
   set_kernel(table, OpId::ball_geodesic, geodesic);
   set_kernel(table, OpId::ball_gyromidpoint, gyromidpoint);
   set_kernel(table, OpId::ball_frechet_mean, frechet);
-  set_kernel(table, OpId::ball_to_lorentz, to_lorentz);
   set_kernel(table, OpId::ball_sgd_step, sgd_step);
 }
 

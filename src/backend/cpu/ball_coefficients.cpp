@@ -132,11 +132,6 @@ Combination egrad2rgrad(const Products& p) {
   return {0.0, 0.0, 0.25 * c * c, 0.0};
 }
 
-Combination lorentz(const Products& p) {
-  const Dual c = std::sqrt(p.kappa) * gap(p, p.aa);
-  return {Dual(2.0) / gap(p, p.aa), 0.0, 0.0, (Dual(1.0) + p.kappa * p.aa) / c};
-}
-
 Combination weighted(const Products& p) {
   const Dual by = p.t / gap(p, p.aa);
   return {2.0 * by, 0.0, 0.0, by * (Dual(1.0) + p.kappa * p.aa)};

@@ -17,7 +17,7 @@ namespace spiraltorch::cpu {
 namespace {
 
 enum Role : std::size_t { kA, kB, kV, kT, kNone };
-enum class Result : std::uint8_t { row, number, both };
+enum class Result : std::uint8_t { row, number };
 
 // How an operation is made of stages.
 struct Plan {
@@ -90,10 +90,6 @@ Plan plan_of(OpId op, bool squared) {
       plan.roles = {kA, kB, kT};
       plan.adds = plan.clamps = true;
       return plan;
-    case OpId::ball_to_lorentz:
-      plan = unary(c::lorentz, kFirst, false);
-      plan.result = Result::both;
-      return plan;
     default:  // project
       return unary(c::identity, kFirst, false);
   }
@@ -163,17 +159,16 @@ class RowGradient {
     const auto gradient = [&](Role k) { return has(k) ? gradients_[k].data() : nullptr; };
     stage_.evaluate(plan_.f, {row(kA), row(kB), row(kV), t_}, ball_.kappa);
     StageGradients into{gradient(kA), gradient(kB), gradient(kV), 0.0};
-    const double g_number = plan_.result == Result::row ? 0.0 : *g++;
     if (plan_.result == Result::number) {
-      stage_.pull_back(nullptr, g_number, into);
+      stage_.pull_back(nullptr, *g, into);
     } else {
       for (std::size_t j = 0; j < width(); ++j) g_[j] = g[j];
-      pull_back_row(g_number, into);
+      pull_back_row(into);
     }
     t_gradient_ = into.t;
   }
 
-  void pull_back_row(double g_number, StageGradients& into) {
+  void pull_back_row(StageGradients& into) {
     if (plan_.adds) {
       stage_.value(step_.data());
       sum_.evaluate(coefficients::mobius_sum, {rows_[kA].data(), step_.data()}, ball_.kappa);
@@ -184,11 +179,11 @@ class RowGradient {
       const double factor = clamp_row(out_.data(), cols_, ball_);
       clamp_gradient(out_.data(), factor, cols_, g_.data());
     }
-    if (!plan_.adds) return stage_.pull_back(g_.data(), g_number, into);
+    if (!plan_.adds) return stage_.pull_back(g_.data(), 0.0, into);
     std::fill(step_gradient_.begin(), step_gradient_.end(), 0.0);
     StageGradients outer{into.a, step_gradient_.data()};
     sum_.pull_back(g_.data(), 0.0, outer);
-    stage_.pull_back(step_gradient_.data(), g_number, into);
+    stage_.pull_back(step_gradient_.data(), 0.0, into);
   }
 
   void store(std::int64_t i, const std::array<Input, 3>& inputs, bool finite) const {
@@ -271,6 +266,7 @@ std::vector<std::uint8_t> run_fast(BallGradOp op, const BallGradCall& call,
 
 void ball_grad(const KernelArgs& args) {
   const auto call = read_call<BallGradCall>(args);
+  if (call.op == OpId::ball_to_lorentz) return ball_to_lorentz_grad(args);
   const std::size_t operands = args.in.size() - 1;
   const KernelOperand& g = args.in[operands];
   std::array<Input, 3> inputs;

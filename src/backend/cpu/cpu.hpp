@@ -42,6 +42,9 @@ template <class T>
 /// out (cols) = the sums of x's columns, in double, rounded once.
 void sum_columns(const KernelOperand& x, const float* data, float* out);
 
+/// `ball_grad` of `ball_to_lorentz`, which the hyperboloid's kernel computes.
+void ball_to_lorentz_grad(const KernelArgs& args);
+
 /// Work below this many elements is not worth waking a thread (about 50 µs of it).
 inline constexpr std::int64_t kParallelGrain = 32768;
 

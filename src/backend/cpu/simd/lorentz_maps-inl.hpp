@@ -1,5 +1,5 @@
-// The coefficients of the hyperboloid's operations for κ = 1, with their derivatives in forward
-// mode. Per-target include guard, as Highway's headers.
+// The hyperboloid's operations and their gradients in the plane of their rows, for κ = 1.
+// Per-target include guard, as Highway's headers.
 #if defined(SPIRALTORCH_SIMD_LORENTZ_MAPS_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SIMD_LORENTZ_MAPS_INL
 #undef SPIRALTORCH_SIMD_LORENTZ_MAPS_INL
@@ -8,186 +8,365 @@
 #endif
 
 #include <array>
-#include <cstddef>
 
-#include "backend/cpu/simd/ball_math-inl.hpp"
-#include "spiraltorch/runtime/lorentz_op.hpp"
+#include "backend/cpu/simd/lorentz_plane-inl.hpp"
+#include "backend/cpu/simd/lorentz_rows.hpp"
 
 HWY_BEFORE_NAMESPACE();
-namespace spiraltorch::cpu::HWY_NAMESPACE {
+namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz {
 
-/// A number for each row, and its derivatives by N inputs.
-template <std::size_t N>
-struct Jet {
-  W value;
-  std::array<W, N> by;
+/// A result, or the gradient by an operand. Its space is a sum over the unit rows along and across
+/// x's ray, the point y, and what the vector v and the result's gradient g have outside the plane.
+struct Mix {
+  Flat flat{};
+  W time = zero();  ///< or the number, if there is no space
+  W y = zero();
+  W v = zero();
+  W g = zero();
+};
 
-  /// Input number k; a constant for k ≥ N.
-  static HWY_INLINE Jet input(W x, std::size_t k = N) {
-    Jet out{x, {}};
-    for (std::size_t i = 0; i < N; ++i) out.by[i] = set(i == k ? 1.0 : 0.0);
-    return out;
-  }
-  /// A function of this number, from its value and derivative.
-  [[nodiscard]] HWY_INLINE Jet chain(W x, W slope) const {
-    Jet out{x, {}};
-    for (std::size_t i = 0; i < N; ++i) out.by[i] = slope * by[i];
-    return out;
-  }
-  /// The same for a function of this number and b.
-  [[nodiscard]] HWY_INLINE Jet chain(W x, W slope, const Jet& b, W b_slope) const {
-    Jet out{x, {}};
-    for (std::size_t i = 0; i < N; ++i) out.by[i] = hn::MulAdd(slope, by[i], b_slope * b.by[i]);
-    return out;
-  }
+/// By each operand, in order.
+using Gradients = std::array<Mix, 3>;
 
-  HWY_INLINE Jet operator+(double c) const { return {value + set(c), by}; }
-  HWY_INLINE Jet operator*(double c) const { return chain(value * set(c), set(c)); }
-  HWY_INLINE Jet operator+(const Jet& b) const {
-    return chain(value + b.value, set(1.0), b, set(1.0));
-  }
-  HWY_INLINE Jet operator-(const Jet& b) const {
-    return chain(value - b.value, set(1.0), b, set(-1.0));
-  }
-  HWY_INLINE Jet operator*(const Jet& b) const { return chain(value * b.value, b.value, b, value); }
-  HWY_INLINE Jet operator/(const Jet& b) const {
-    const W inverse = set(1.0) / b.value, quotient = value * inverse;
-    return chain(quotient, inverse, b, hn::Neg(quotient * inverse));
-  }
+HWY_INLINE Gradients gradients_of(const Mix& first, const Mix& second = {}, const Mix& third = {}) {
+  return {first, second, third};
+}
 
-  /// √(1 + n): the time of a point of squared length n.
-  [[nodiscard]] HWY_INLINE Jet time() const {
-    const W root = hn::Sqrt(set(1.0) + value);
-    return chain(root, set(0.5) / root);
+HWY_INLINE Flat vector_of(const PlaneInput& in) { return {in.v.along / in.x.cosh, in.v.across}; }
+
+HWY_INLINE Mix tangent_at(const Radius& x, const Flat& v) {
+  return {{v.along * x.cosh, v.across}, v.along * x.sinh};
+}
+
+HWY_INLINE Mix value_of(const Place& end) {
+  return {scaled(end.at, end.radius.clamp),
+          pick(end.radius.is_inside(), end.radius.cosh, set(kMargin))};
+}
+
+/// A tangent vector at x as a gradient by a vector's columns of space; `g` as in Mix.
+HWY_INLINE Mix by_vector(const Radius& x, const Flat& c, W g) {
+  return {.flat = {c.along / x.cosh, c.across}, .g = g};
+}
+/// The same by the point's columns of space.
+HWY_INLINE Mix by_point(const Radius& x, const Flat& c, W g = zero(), W v = zero()) {
+  return {.flat = {pick(x.is_inside(), c.along / x.cosh, zero()), x.clamp * c.across},
+          .v = x.clamp * v,
+          .g = x.clamp * g};
+}
+/// The same at y, whose frame is turned.
+HWY_INLINE Mix by_other(const PlaneInput& in, const Flat& c, W g = zero(), W v = zero()) {
+  Mix row = by_point(in.y, c, g, v);
+  row.flat = turned_back(row.flat, in.ray);
+  return row;
+}
+
+/// exp(v) at the origin, v being the first row.
+inline Place expmap0(const PlaneInput& in) {
+  const Arc arc = arc_of(hn::Min(in.length, set(kLongest)));
+  return {{arc.sinh}, {arc.sinh, 1.0 + arc.grown, margin_factor(arc.sinh)}};
+}
+
+inline Gradients expmap0_gradients(const PlaneInput& in) {
+  const Place end = expmap0(in);
+  const Flat g = arriving(end, in);
+  return gradients_of({{g.along, g.across * ratio(end.radius.sinh, in.length, set(1.0))}});
+}
+
+/// exp_x(v).
+struct Step {
+  Flat v, to;
+  W length;
+  Arc arc;  ///< as far as it is followed
+  Place end;
+};
+
+inline Step step_of(const PlaneInput& in) {
+  const Flat v = vector_of(in);
+  const W length = length_of(v);
+  const Flat to{ratio(v.along, length, zero()), ratio(v.across, length, zero())};
+  const Arc arc = arc_of(hn::Min(length, set(kLongest)));
+  return {v, to, length, arc, place_of(reached(in.x, to, arc))};
+}
+
+inline Gradients expmap_gradients(const PlaneInput& in) {
+  const auto [v, to, length, arc, end] = step_of(in);
+  const Flat here = turned_back(arriving(end, in), frames_apart(in.x, end.radius, end.ray()));
+  const Mask is_long = length > arc.n;
+  const W stay = pick(is_long, zero(), set(1.0));
+  const W spread = pick(is_long, arc.sinh / length, arc.excess());
+  const Flat by_v = stretched(here, to, stay, spread);
+  const Flat by_x = stretched(here, to, set(1.0), arc.grown);
+  const Flat lean = scaled(v, in.x.tanh() * by_v.along);
+  return gradients_of(by_point(in.x, {by_x.along - lean.along, by_x.across - lean.across},
+                               end.radius.clamp * (1.0 + arc.grown)),
+                      by_vector(in.x, by_v, end.radius.clamp * (stay + spread)));
+}
+
+/// The point of a geodesic at t: (sinh((1−t)d)·x + sinh(td)·y)/sinh d.
+struct Between {
+  Segment line;
+  Arc whole, from_x, to_y;  ///< as far as it is followed
+  W on_x, on_y;
+  Mask inside;  ///< 0 ≤ t ≤ 1
+  Place end;
+};
+
+inline Between between(const PlaneInput& in) {
+  const Segment line = segment_of(in);
+  const Arc whole = line.arc();
+  const W n = hn::Clamp(in.t * whole.n, set(-kLongest), set(kLongest));
+  const Arc from_x = arc_of(n), to_y = arc_of(whole.n - n);
+  const W on_x = ratio(to_y.sinh, line.sinh, 1.0 - in.t),
+          on_y = ratio(from_x.sinh, line.sinh, in.t);
+  const Mask inside = hn::Not(hn::Or(in.t<zero(), in.t> set(1.0)));
+  const W y = on_y * in.y.sinh, way = hn::CopySign(set(1.0), n);
+  // Beyond the ends the sum cancels.
+  const Flat beyond =
+      reached(in.x, scaled(line.at_x, way), {way * n, way * from_x.sinh, from_x.grown});
+  const Flat at = pick(inside, {on_x * in.x.sinh + y * in.ray.cos, y * in.ray.sin}, beyond);
+  return {line, whole, from_x, to_y, on_x, on_y, inside, place_of(at)};
+}
+
+inline Mix geodesic(const PlaneInput& in) {
+  const Between at = between(in);
+  const Mask is_sum = hn::And(at.inside, at.end.radius.is_inside());
+  const Mix out = value_of(at.end);
+  return {pick(is_sum, {at.on_x * in.x.sinh}, out.flat), out.time, pick(is_sum, at.on_y, zero())};
+}
+
+/// The gradient by one end of a geodesic. The point moves with that end by `share` along the
+/// geodesic's direction `to`, and by `weight` = sinh(part)/sinh d across it.
+inline Flat by_end(const Between& at, const Flat& g, const Flat& to, W share, W weight,
+                   const Arc& part) {
+  const W whole = at.whole.excess(), more = share * (part.excess() - whole) / (1.0 + whole);
+  const Mask is_long = hn::Abs(at.from_x.n) == set(kLongest);  // the margin, wherever on it
+  return pick(at.inside, narrowed(g, to, weight, more),
+              stretched(g, to, pick(is_long, zero(), share), pick(is_long, weight, more)));
+}
+
+inline Gradients geodesic_gradients(const PlaneInput& in) {
+  const Between at = between(in);
+  const Radius& end = at.end.radius;
+  const Angle ray = at.end.ray();
+  const Flat seen = turned({ray.cos, ray.sin}, in.ray);  // from y's ray
+  const W sin =
+      pick(end.sinh < set(1.0), seen.across, -at.on_x * in.x.sinh * in.ray.sin / end.sinh);
+  const Flat there = arriving(at.end, in);
+  const Flat at_x = turned_back(there, frames_apart(in.x, end, ray));
+  const Flat at_y = turned_back(there, frames_apart(in.y, end, {seen.along, sin}));
+  const Flat by_x = by_end(at, at_x, at.line.at_x, 1.0 - in.t, at.on_x, at.to_y);
+  const Flat by_y = by_end(at, at_y, at.line.at_y, in.t, at.on_y, at.from_x);
+  const W by_t = at.whole.n * dot(at_x, at.line.at_x);
+  return gradients_of(by_point(in.x, by_x, end.clamp * at.on_x),
+                      by_other(in, by_y, end.clamp * at.on_y),
+                      {.time = pick(hn::Abs(at.from_x.n) < set(kLongest), by_t, zero())});
+}
+
+inline Mix logmap(const PlaneInput& in) {
+  const Segment line = segment_of(in);
+  return tangent_at(in.x, scaled(line.at_x, line.arc().n));
+}
+
+inline Gradients logmap_gradients(const PlaneInput& in) {
+  const Segment line = segment_of(in);
+  const Covector here = covector_of(in.x, in.g_time, in.g);
+  const Arc arc = line.arc();
+  const W whole = arc.excess();
+  const W shrink = 1.0 / (1.0 + whole);          // d/sinh d
+  const W wider = (arc.grown - whole) * shrink;  // d·coth d − 1
+  const Flat by_x = stretched(here.flat, line.at_x, set(-1.0), -wider);
+  const Flat lift = scaled(line.at_x, here.normal * arc.n);
+  const Flat there = turned(here.flat, frames_apart(in.x, in.y, in.ray));
+  return gradients_of(
+      by_point(in.x, {by_x.along + lift.along, by_x.across + lift.across}, -1.0 - wider),
+      by_other(in, narrowed(there, line.at_y, shrink, -whole * shrink), shrink));
+}
+
+inline Mix distance(const PlaneInput& in, bool squared) {
+  const W d = segment_of(in).arc().n;
+  return {.time = squared ? d * d : d};
+}
+
+inline Gradients distance_gradients(const PlaneInput& in, bool squared) {
+  const Segment line = segment_of(in);
+  const W g = squared ? 2.0 * in.g_time * line.arc().n : in.g_time;
+  return gradients_of(by_point(in.x, scaled(line.at_x, -g)), by_other(in, scaled(line.at_y, g)));
+}
+
+inline Mix transport(const PlaneInput& in) {
+  const Flat there = turned(vector_of(in), frames_apart(in.x, in.y, in.ray));
+  const W time = there.along * in.y.sinh;
+  // The part along y's ray grows by cosh ρ: by 1 over the unit rows, by the rest over y.
+  return {.flat = turned_back(there, in.ray),
+          .time = time,
+          .y = time / (1.0 + in.y.cosh),
+          .v = set(1.0)};
+}
+
+inline Gradients transport_gradients(const PlaneInput& in) {
+  const Segment line = segment_of(in);
+  const Angle apart = frames_apart(in.x, in.y, in.ray);
+  const Flat v = vector_of(in), w = turned(v, apart), g = turned(in.g, in.ray);
+  const Covector there = covector_of(in.y, in.g_time, g);
+  const Flat here = turned_back(there.flat, apart);
+  // A moved end sweeps a triangle, by whose area the vector turns. Across the rays that all but
+  // undoes what the moved frame does, so both are one factor there.
+  const W turn = line.half_tanh();
+  const Flat to = scaled(line.at_x, set(-1.0));
+  const W lean = here.along * pick(in.x.sinh < set(1.0), turn * to.along - in.x.tanh(),
+                                   1.0 / (in.x.exp() * in.x.cosh) - line.less_than_one(to));
+  const W rise = (in.g_time + g.along) * in.y.sinh * line.less_than_one(line.at_y) +
+                 (in.g_time - g.along * turn * line.at_y.along) / in.y.exp();
+  const Flat by_x{turn * swept(here, v, line.at_x).along - in.x.tanh() * here.along * v.along,
+                  turn * line.at_x.along * v.along * here.across + lean * v.across};
+  const Flat by_y{turn * swept(there.flat, w, line.at_y).along + there.normal * w.along,
+                  turn * line.at_y.along * w.along * there.flat.across + rise * w.across};
+  return gradients_of(
+      by_point(in.x, by_x, turn * dot(line.at_x, v), lean - turn * line.at_x.across * here.across),
+      by_other(in, by_y, turn * dot(line.at_y, w),
+               rise - turn * line.at_y.across * there.flat.across),
+      by_vector(in.x, here, set(1.0)));
+}
+
+/// Of H + ⟨X,H⟩X for H = (−t, v).
+inline Gradients egrad2rgrad_gradients(const PlaneInput& in) {
+  const Covector h = covector_of(in.x, in.t, in.v), c = covector_of(in.x, in.g_time, in.g);
+  const Flat by_x{c.normal * h.flat.along + h.normal * c.flat.along,
+                  c.normal * h.flat.across + h.normal * c.flat.across};
+  Mix by_v = tangent_at(in.x, c.flat);
+  by_v.g = set(1.0);
+  return gradients_of(by_point(in.x, by_x, h.normal), by_v);
+}
+
+inline Mix to_poincare(const PlaneInput& in) {
+  const W length = in.x.sinh / (1.0 + in.x.cosh);
+  return {{length * clamp_factor(length, kBallMax)}};
+}
+
+inline Gradients to_poincare_gradients(const PlaneInput& in) {
+  const W size = 1.0 / (1.0 + in.x.cosh),
+          clamp = clamp_factor(in.x.sinh / (1.0 + in.x.cosh), kBallMax);
+  const Flat g{pick(clamp == set(1.0), in.g.along, zero()), clamp * in.g.across};
+  return gradients_of(by_point(in.x, scaled(g, size)));
+}
+
+/// In the ball a vector is its components in its point's frame, divided by 1 + cosh ρ.
+inline Gradients to_poincare_tangent_gradients(const PlaneInput& in) {
+  const Flat v = vector_of(in);
+  const W size = 1.0 / (1.0 + in.x.cosh), half_tanh = in.x.sinh * size, tanh = in.x.tanh();
+  const Flat by_x{-tanh * in.g.along * v.along - half_tanh * dot(v, in.g),
+                  -tanh * size * in.g.along * v.across - half_tanh * v.along * in.g.across};
+  return gradients_of(by_point(in.x, scaled(by_x, size), -size * half_tanh * v.along),
+                      by_vector(in.x, scaled(in.g, size), size));
+}
+
+/// The first row as a point p of the ball, with its conformal factor λ.
+struct BallPoint {
+  W clamp, length, factor;
+
+  /// A vector at p, carried to the hyperboloid: (λ²⟨p,v⟩, λv + λ²⟨p,v⟩p).
+  [[nodiscard]] HWY_INLINE Mix carried(const Flat& v) const {
+    const W time = factor * factor * length * v.along;
+    return {{factor * v.along + time * length, factor * v.across}, time};
   }
-  /// sinh(√n)/√n and cosh √n by their series, to 13 digits for n ≤ 64.
-  [[nodiscard]] HWY_INLINE std::array<Jet, 2> sinh_ratio_and_cosh() const {
-    static constexpr auto kSeries = [] {
-      std::array<double, 20> terms{1.0};
-      for (std::size_t k = 1; k < terms.size(); ++k) {
-        terms[k] = terms[k - 1] / static_cast<double>(2 * k * (2 * k + 1));
-      }
-      return terms;
-    }();
-    W sum = set(0.0), slope = sum;
-    for (std::size_t k = kSeries.size(); k-- > 0;) {
-      slope = hn::MulAdd(slope, value, sum);
-      sum = hn::MulAdd(sum, value, set(kSeries[k]));
+  /// The gradient by that vector.
+  [[nodiscard]] HWY_INLINE Flat pulled(const PlaneInput& in) const {
+    const W normal = in.g_time + length * in.g.along;
+    return scaled({in.g.along + factor * length * normal, in.g.across}, factor);
+  }
+  /// A gradient by p as one by the row.
+  [[nodiscard]] HWY_INLINE Mix by_row(const Flat& c, W g = zero()) const {
+    return {.flat = {pick(clamp == set(1.0), c.along, zero()), clamp * c.across}, .g = clamp * g};
+  }
+};
+
+HWY_INLINE BallPoint ball_point(const PlaneInput& in, double rim) {
+  const W clamp = clamp_factor(in.length, rim), length = clamp * in.length;
+  return {clamp, length, 2.0 / ((1.0 - length) * (1.0 + length))};
+}
+
+inline Gradients from_poincare_tangent_gradients(const PlaneInput& in, const BallPoint& p) {
+  const W normal = in.g_time + p.length * in.g.along, outwards = p.length * in.v.along;
+  const W radial = p.length * (dot(in.g, in.v) + 2.0 * p.factor * outwards * normal);
+  const Flat by_p{normal * in.v.along + outwards * in.g.along + radial,
+                  normal * in.v.across + outwards * in.g.across};
+  const W square = p.factor * p.factor;
+  return gradients_of(p.by_row(scaled(by_p, square), square * outwards),
+                      {.flat = p.pulled(in), .g = p.factor});
+}
+
+inline Mix value(const LorentzJob& job, const PlaneInput& in) {
+  switch (job.info.op) {
+    case LorentzOp::project: {
+      if (job.info.timed) return {{in.x.sinh}, in.x.cosh};
+      const BallPoint p = ball_point(in, job.rim);
+      return {{p.factor * p.length}, p.factor - set(1.0)};
     }
-    return {chain(sum, slope), chain(hn::MulAdd(value + value, slope, sum), set(0.5) * sum)};
+    case LorentzOp::expmap0:
+      return value_of(expmap0(in));
+    case LorentzOp::logmap0:
+      return {{asinh_of(in.x.sinh)}};
+    case LorentzOp::expmap:
+      return value_of(step_of(in).end);
+    case LorentzOp::logmap:
+      return logmap(in);
+    case LorentzOp::parallel_transport:
+      return transport(in);
+    case LorentzOp::conformal_factor:
+      return {.time = 1.0 + in.x.cosh};
+    case LorentzOp::egrad2rgrad:
+      return tangent_at(in.x, covector_of(in.x, in.t, in.v).flat);
+    case LorentzOp::geodesic:
+      return geodesic(in);
+    case LorentzOp::to_poincare:
+      return to_poincare(in);
+    case LorentzOp::to_poincare_tangent:
+      return {scaled(vector_of(in), 1.0 / (1.0 + in.x.cosh))};
+    case LorentzOp::from_poincare_tangent:
+      return ball_point(in, job.rim).carried(in.v);
+    default:
+      return distance(in, job.info.op == LorentzOp::squared_dist);
   }
-  [[nodiscard]] HWY_INLINE Jet sinh_ratio() const { return sinh_ratio_and_cosh()[0]; }
-  /// asinh(√n)/√n.
-  [[nodiscard]] HWY_INLINE Jet asinh_ratio() const {
-    const W root = hn::Sqrt(value), x = ratio(asinh_of(root), root, set(1.0));
-    const W slope = (set(1.0) / hn::Sqrt(set(1.0) + value) - x) / (value + value);
-    const W series = hn::MulAdd(value, set(3.0 / 20), set(-1.0 / 6));
-    return chain(x, hn::IfThenElse(value < set(1e-5), series, slope));
-  }
-};
-
-/// A result is Σ on[k]·row[k] in space, and `number` is its time or the result itself. The rows
-/// are the point a, then s = b − a if there is a second point, then the vector v.
-template <std::size_t K, std::size_t N>
-struct Combined {
-  std::array<Jet<N>, K> on;
-  Jet<N> number;
-  W size;  ///< the row is accurate if this is at most 1
-};
-
-// Squared lengths sinh²ρ up to which float32 results are accurate. Distances lose e^2ρ of double's
-// precision, and maps between two points up to e^4ρ.
-constexpr double kFarDistance = 1.2e8;  // ρ = 10
-constexpr double kFarMap = 745.0;       // ρ = 4
-
-// Two points, from the products aa, as and ss.
-template <std::size_t N>
-struct Chord {
-  Jet<N> x0, y0;
-  Jet<N> delta;  ///< y₀ − x₀
-  Jet<N> m;      ///< sinh² of half the distance
-  W farthest;
-
-  HWY_INLINE Chord(const Jet<N>& aa, const Jet<N>& as, const Jet<N>& ss)
-      : x0(aa.time()),
-        y0((aa + (as * 2 + ss)).time()),
-        delta((as * 2 + ss) / (x0 + y0)),
-        m((ss - delta * delta) * 0.25),
-        farthest(hn::Max(aa.value, aa.value + (as * 2 + ss).value)) {
-    m.value = hn::Max(m.value, set(0.0));
-  }
-};
-
-/// Of one row, from its square.
-template <std::size_t N>
-HWY_INLINE Combined<1, N> combine(LorentzOp op, const std::array<Jet<N>, 2>& products) {
-  const Jet<N>& aa = products[0];
-  const Jet<N> zero = Jet<N>::input(set(0.0)), one = zero + 1;
-  const W size = aa.value * set(1 / kFarDistance);
-  if (op == LorentzOp::expmap0) {
-    const auto both = aa.sinh_ratio_and_cosh();
-    return {{both[0]}, both[1], aa.value * set(1.0 / 64)};
-  }
-  if (op == LorentzOp::logmap0) return {{aa.asinh_ratio()}, zero, size};
-  if (op == LorentzOp::to_poincare) return {{one / (aa.time() + 1)}, zero, size};
-  if (op == LorentzOp::conformal_factor) return {{zero}, aa.time() + 1, size};
-  return {{one}, aa.time(), size};
 }
 
-/// Of two rows, from their three products and t: a geodesic's parameter, or a gradient's time.
-template <std::size_t N>
-HWY_INLINE Combined<2, N> combine(LorentzOp op, const std::array<Jet<N>, 4>& products) {
-  const auto& [aa, as, ss, t] = products;  // av and vv, if the second row is a vector
-  const Jet<N> zero = Jet<N>::input(set(0.0));
-  if (op == LorentzOp::expmap || op == LorentzOp::egrad2rgrad) {
-    const Jet<N> x0 = aa.time();
-    const W size = aa.value * set(1 / kFarMap);
-    if (op == LorentzOp::egrad2rgrad) {
-      const Jet<N> normal = x0 * t + as;
-      return {{normal, zero + 1}, normal * x0 - t, size};
+inline Gradients gradients(const LorentzJob& job, const PlaneInput& in) {
+  switch (job.info.op) {
+    case LorentzOp::project: {
+      if (job.info.timed)
+        return gradients_of(by_point(in.x, covector_of(in.x, in.g_time, in.g).flat));
+      const BallPoint p = ball_point(in, job.rim);
+      return gradients_of(p.by_row(p.pulled(in)));
     }
-    const Jet<N> v0 = as / x0, squared = ss - v0 * v0;
-    const auto [on_v, on_x] = squared.sinh_ratio_and_cosh();
-    return {{on_x, on_v}, on_x * x0 + on_v * v0, hn::Max(size, squared.value * set(1.0 / 16))};
+    case LorentzOp::expmap0:
+      return expmap0_gradients(in);
+    case LorentzOp::logmap0: {
+      const W shrink = ratio(asinh_of(in.x.sinh), in.x.sinh, set(1.0));
+      return gradients_of(by_point(in.x, {in.g.along, shrink * in.g.across}));
+    }
+    case LorentzOp::expmap:
+      return expmap_gradients(in);
+    case LorentzOp::logmap:
+      return logmap_gradients(in);
+    case LorentzOp::parallel_transport:
+      return transport_gradients(in);
+    case LorentzOp::conformal_factor:
+      return gradients_of(by_point(in.x, {in.g_time * in.x.sinh}));
+    case LorentzOp::egrad2rgrad:
+      return egrad2rgrad_gradients(in);
+    case LorentzOp::geodesic:
+      return geodesic_gradients(in);
+    case LorentzOp::to_poincare:
+      return to_poincare_gradients(in);
+    case LorentzOp::to_poincare_tangent:
+      return to_poincare_tangent_gradients(in);
+    case LorentzOp::from_poincare_tangent:
+      return from_poincare_tangent_gradients(in, ball_point(in, job.rim));
+    default:
+      return distance_gradients(in, job.info.op == LorentzOp::squared_dist);
   }
-  const Chord<N> c(aa, as, ss);
-  if (op == LorentzOp::dist) {
-    const W root = hn::Sqrt(c.m.value);
-    const W slope = ratio(set(1.0), root * hn::Sqrt(set(1.0) + c.m.value), set(0.0));
-    return {{zero, zero},
-            c.m.chain(set(2.0) * asinh_of(root), slope),
-            c.farthest * set(1 / kFarDistance)};
-  }
-  const Jet<N> arc = c.m.asinh_ratio();
-  const W size = c.farthest * set(1 / kFarMap);
-  if (op == LorentzOp::logmap) {
-    const Jet<N> on_s = arc / c.m.time(), on_x = on_s * c.m * -2;
-    return {{on_x, on_s}, on_x * c.x0 + on_s * c.delta, size};
-  }
-  const Jet<N> squared = c.m * arc * arc * 4;
-  if (op == LorentzOp::squared_dist) {
-    return {{zero, zero}, squared, c.farthest * set(1 / kFarDistance)};
-  }
-  const Jet<N> rest = t * -1 + 1, whole = squared.sinh_ratio();
-  const Jet<N> on_x = rest * (rest * rest * squared).sinh_ratio() / whole;
-  const Jet<N> on_y = t * (t * t * squared).sinh_ratio() / whole;
-  return {{on_x + on_y, on_y},
-          on_x * c.x0 + on_y * c.y0,
-          hn::Max(size, hn::Max(t.value, rest.value))};  // beyond the ends the sum cancels
 }
 
-/// Parallel transport, v + ⟨y, v⟩(x + y)/(1 + cosh d).
-template <std::size_t N>
-HWY_INLINE Combined<3, N> combine(LorentzOp /*op*/, const std::array<Jet<N>, 7>& products) {
-  const auto& [aa, as, ss, av, sv, vv, t] = products;
-  const Chord<N> c(aa, as, ss);
-  const Jet<N> v0 = av / c.x0, on_sum = (sv - c.delta * v0) / (c.m * 2 + 2);
-  return {{on_sum * 2, on_sum, Jet<N>::input(set(1.0))},
-          v0 + on_sum * (c.x0 + c.y0),
-          c.farthest * set(1 / kFarMap)};
-}
-
-}  // namespace spiraltorch::cpu::HWY_NAMESPACE
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz
 HWY_AFTER_NAMESPACE();
 
 #endif

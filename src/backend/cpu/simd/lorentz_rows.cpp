@@ -14,204 +14,352 @@
 #include "backend/cpu/simd/lorentz_maps-inl.hpp"
 #include "hwy/highway.h"
 
+// The rows of an operation are x, its other operands, and the gradient by its result. Each row r
+// after x is reduced to a = p·r − r_p·x, where p is x's largest coordinate (the pivot) and r_p is
+// r's in that column. Products of two float32 are exact in double, so a multiple of x gives exactly
+// 0: towards the origin a rounding error across the ray would grow by e^2ρ. And since a is 0 in the
+// pivot's column, it is never nearly parallel to x, so its inner products do not cancel.
 HWY_BEFORE_NAMESPACE();
-namespace spiraltorch::cpu::HWY_NAMESPACE {
+namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz {
 namespace {
 
-HWY_INLINE void store_narrow(W x, float* to) {
-  hn::StoreU(hn::DemoteTo(Narrow(), x), Narrow(), to);
+constexpr std::size_t kMostRows = 4;
+constexpr std::int64_t kLongRow = 24;    // columns from which transposing costs more than it saves
+constexpr std::int64_t kLongBlock = 16;  // such rows in a block
+
+// A number for each row of a block.
+template <class T>
+using Column = std::array<T, kMostBlockRows>;
+// Of x, of each reduced row, and last of the second row itself.
+using Coefficients = std::array<Column<double>, kMostRows + 1>;
+
+HWY_INLINE W load(const Column<double>& from, std::int64_t i) {
+  return hn::LoadU(Wide(), from.data() + i);
+}
+HWY_INLINE void store(W x, Column<double>& to, std::int64_t i) {
+  hn::StoreU(x, Wide(), to.data() + i);
 }
 
-// The place of the product of rows i and k.
-constexpr std::size_t product_index(std::size_t i, std::size_t k) {
-  return std::max(i, k) * (std::max(i, k) + 1) / 2 + std::min(i, k);
-}
+// What the steps pass on for a block of rows.
+struct alignas(64) Block {
+  std::array<Column<float>, kMostRows> pivot;         // p, then each r_p
+  std::array<Column<double>, kMostRows> with_x;       // ⟨x, x⟩, then each ⟨x, a⟩
+  std::array<Column<double>, kMostRows> with_second;  // products of the first a with each a
+  Column<double> t, g_time;
+  std::array<Coefficients, 3> on;  // of each output
+  std::array<Column<double>, 3> time;
+};
 
-// Works through transposed blocks of K operand rows. Results take the operands' places.
-template <std::size_t K, bool kBackward>
-class Sheet {
- public:
-  explicit Sheet(const LorentzJob& job)
-      : job_(job),
-        info_(lorentz_info(job.op)),
-        size_(block_rows(job.cols)),
-        panel_(job.cols * size_),
-        result_cols_(lorentz_result_cols(info_, job.cols - 1)),
-        result_offset_(info_.result == LorentzResult::ball ? size_ : 0),
-        has_difference_(info_.roles.starts_with("ab")),
-        root_(std::sqrt(job.kappa)),
-        unit_(job.op == LorentzOp::conformal_factor ? 1.0
-              : job.op == LorentzOp::squared_dist   ? 1 / job.kappa
-                                                    : 1 / root_),
-        memory_(panel_memory(4 * panel_)) {}
+// Rows that are `stride` apart.
+struct Strided {
+  const float* data = nullptr;
+  std::int64_t stride = 0;
+};
 
-  void run(std::int64_t begin, std::int64_t end, std::uint8_t* left) const {
-    for (std::int64_t first = begin; first < end; first += size_) {
-      const std::int64_t rows = std::min(size_, end - first);
-      for (std::size_t k = 0; k < info_.roles.size(); ++k) {
-        load_block(job_.in[k] + first * job_.stride[k], job_.stride[k], rows, cols_of(k), panel(k),
-                   size_);
-      }
-      if constexpr (kBackward) {
-        load_block(job_.g + first * job_.g_stride, job_.g_stride, rows, result_cols_,
-                   panel(kGradient) + result_offset_, size_);
-      }
-      for (std::int64_t r = 0; r < rows; r += kWideLanes) {
-        HWY_ALIGN double sizes[kWideLanes];
-        hn::Store(compute(r), Wide(), sizes);
-        for (std::int64_t i = 0; i < std::min(kWideLanes, rows - r); ++i) {
-          left[first - begin + r + i] = sizes[i] <= 1 ? 0 : 1;
+// The passes over the columns of R rows. With kLong a vector holds several columns of one row, and
+// the first vector overlaps the second. Otherwise it holds one column of several transposed rows.
+template <std::size_t R, bool kLong>
+struct Passes {
+  using Rows = std::array<W, R>;
+
+  std::array<Strided, kMostRows> from;
+  std::int64_t rows, space;
+
+  // Where the second vector of a row begins, how far apart the others are, and where they end.
+  [[nodiscard]] HWY_INLINE std::array<std::int64_t, 3> walk(std::int64_t lanes) const {
+    if constexpr (kLong) return {(space - 1) % lanes + 1, lanes, space};
+    return {kMostBlockRows, kMostBlockRows, space * kMostBlockRows};
+  }
+  [[nodiscard]] HWY_INLINE const float* row(std::size_t k, std::int64_t i) const {
+    return from[k].data + (kLong ? i * from[k].stride : i);
+  }
+  [[nodiscard]] HWY_INLINE Rows pivots(const Block& block, std::int64_t i) const {
+    Rows out;
+    for (std::size_t k = 0; k < R; ++k) {
+      const float* p = block.pivot[k].data() + i;
+      out[k] = kLong ? set(*p) : load_wide(p);
+    }
+    return out;
+  }
+  [[nodiscard]] HWY_INLINE Rows reduced(const Rows& p, std::int64_t i, std::int64_t at) const {
+    Rows a;
+    a[0] = load_wide(row(0, i) + at);
+    for (std::size_t k = 1; k < R; ++k) {
+      a[k] = hn::NegMulAdd(p[k], a[0], p[0] * load_wide(row(k, i) + at));
+    }
+    return a;
+  }
+  static HWY_INLINE void store_sum(W sum, Column<double>& to, std::int64_t i) {
+    if constexpr (!kLong) return store(sum, to, i);
+    to[static_cast<std::size_t>(i)] = hn::GetLane(hn::SumOfLanes(Wide(), sum));
+  }
+
+  void find_pivots(Block& block) const {
+    const hn::ScalableTag<float> d;
+    constexpr auto kLanes = static_cast<std::int64_t>(hn::MaxLanes(d));
+    const auto [second, step, end] = walk(kLanes);
+    for (std::int64_t i = 0; i < rows; i += kLong ? 1 : kLanes) {
+      auto largest = hn::Zero(d);
+      std::array<decltype(largest), R> found;
+      for (std::size_t k = 0; k < R; ++k) found[k] = hn::Set(d, k == 0 ? 1.0F : 0.0F);  // of x = 0
+      for (std::int64_t at = 0, next = second; at < end; at = next, next += step) {
+        const auto size = hn::Abs(hn::LoadU(d, row(0, i) + at));
+        const auto is_larger = size > largest;
+        largest = hn::Max(size, largest);
+        for (std::size_t k = 0; k < R; ++k) {
+          found[k] = hn::IfThenElse(is_larger, hn::LoadU(d, row(k, i) + at), found[k]);
         }
       }
-      if (!kBackward) store(panel(0) + result_offset_, result_cols_, first, rows, job_.value);
-      for (std::size_t k = 0; k < job_.by.size(); ++k) {
-        if (job_.by[k] != nullptr) store(panel(k), cols_of(k), first, rows, job_.by[k]);
+      if constexpr (kLong) {
+        const auto lane = hn::FindFirstTrue(d, largest == hn::MaxOfLanes(d, largest));
+        const auto index =
+            hn::Set(hn::RebindToSigned<decltype(d)>(), lane < 0 ? 0 : static_cast<int>(lane));
+        for (auto& p : found) p = hn::TableLookupLanes(p, hn::IndicesFromVec(d, index));
+      }
+      for (std::size_t k = 0; k < R; ++k) hn::StoreU(found[k], d, block.pivot[k].data() + i);
+    }
+  }
+
+  void multiply(Block& block) const {
+    if constexpr (R > 1) find_pivots(block);
+    const auto [second, step, end] = walk(kWideLanes);
+    const Mask is_new = hn::FirstN(Wide(), static_cast<std::size_t>(second));
+    for (std::int64_t i = 0; i < rows; i += kLong ? 1 : kWideLanes) {
+      const Rows p = pivots(block, i);
+      Rows a = reduced(p, i, 0), with_x, with_second;
+      for (std::size_t k = 0; k < R; ++k) {
+        if constexpr (kLong) a[k] = hn::IfThenElseZero(is_new, a[k]);
+        with_x[k] = a[0] * a[k];
+        if (k > 0) with_second[k] = a[1] * a[k];
+      }
+      for (std::int64_t at = second; at < end; at += step) {
+        a = reduced(p, i, at);
+        for (std::size_t k = 0; k < R; ++k) with_x[k] = hn::MulAdd(a[0], a[k], with_x[k]);
+        for (std::size_t k = 1; k < R; ++k) with_second[k] = hn::MulAdd(a[1], a[k], with_second[k]);
+      }
+      for (std::size_t k = 0; k < R; ++k) store_sum(with_x[k], block.with_x[k], i);
+      for (std::size_t k = 1; k < R; ++k) store_sum(with_second[k], block.with_second[k], i);
+    }
+  }
+
+  void combine(const Block& block, const Coefficients& on, float* out, std::int64_t stride) const {
+    const auto [second, step, end] = walk(kWideLanes);
+    const Passes self = *this;  // stores could alias the members
+    for (std::int64_t i = 0; i < self.rows; i += kLong ? 1 : kWideLanes) {
+      const Rows p = pivots(block, i);
+      std::array<W, R + 1> c;
+      for (std::size_t k = 0; k <= R; ++k) {
+        c[k] = kLong ? set(on[k][static_cast<std::size_t>(i)]) : load(on[k], i);
+      }
+      float* to = out + (kLong ? i * stride : i);
+      for (std::int64_t at = 0, next = second; at < end; at = next, next += step) {
+        const Rows a = self.reduced(p, i, at);
+        W sum = c[0] * a[0];
+        for (std::size_t k = 1; k < R; ++k) sum = hn::MulAdd(c[k], a[k], sum);
+        if constexpr (R > 1) sum = hn::MulAdd(c[R], load_wide(self.row(1, i) + at), sum);
+        hn::StoreU(hn::DemoteTo(Narrow(), sum), Narrow(), to + at);
       }
     }
+  }
+};
+
+// Computes coefficients from the inner products of R rows, in the plane of the first two.
+template <std::size_t R>
+class Plane {
+ public:
+  // Of the rows from i on.
+  HWY_INLINE Plane(const Block& block, std::int64_t i)
+      : i_(i),
+        squares_(load(block.with_x[0], i)),
+        length_(hn::Sqrt(squares_)),
+        per_length_(inverse_of(length_)),
+        per_pivot_(R > 1 ? 1.0 / load_wide(block.pivot[0].data() + i) : zero()),
+        per_across_(zero()),
+        gap_(zero()),
+        across_squares_(zero()),
+        left_{},
+        parts_{Flat{}, Flat{}, Flat{}, Flat{}} {
+    for (std::size_t k = 1; k < R; ++k) {
+      const W p = load_wide(block.pivot[k].data() + i);
+      left_[k] = load(block.with_x[k], i) * per_pivot_ * per_length_;
+      const W across =
+          load(block.with_second[k], i) * per_pivot_ * per_pivot_ - left_[1] * left_[k];
+      parts_[k] = {left_[k] + p * per_pivot_ * length_, across * per_across_};
+      if (k > 1) continue;
+      gap_ = left_[1] + (p - load_wide(block.pivot[0].data() + i)) * per_pivot_ * length_;
+      across_squares_ = hn::Max(across, zero());
+      parts_[1].across = hn::Sqrt(across_squares_);
+      per_across_ = inverse_of(parts_[1].across);
+    }
+  }
+
+  [[nodiscard]] HWY_INLINE PlaneInput input(const LorentzJob& job, double root,
+                                            const Block& block) const {
+    PlaneInput in{.x = radius_of(job.kappa * squares_),
+                  .t = load(block.t, i_),
+                  .length = root * length_,
+                  .g_time = load(block.g_time, i_),
+                  .g = parts_[R - 1]};
+    if (job.info.op == LorentzOp::egrad2rgrad) in.t = root * in.t;
+    const bool has_y = R > 1 && job.info.roles.starts_with("ab");
+    in.v = scaled(parts_[has_y ? 2 : 1], set(root));
+    if (!has_y) return in;
+    const W along = parts_[1].along, squares = job.kappa * (along * along + across_squares_);
+    in.y = radius_of(squares);
+    in.ray = angle_of(scaled(parts_[1], set(root)), hn::Sqrt(squares));
+    // From the difference of the rows: the points may be close.
+    in.more = pick(hn::And(in.x.is_inside(), in.y.is_inside()),
+                   job.kappa * (gap_ * (along + length_) + across_squares_),
+                   (in.y.sinh - in.x.sinh) * (in.y.sinh + in.x.sinh));
+    return in;
+  }
+
+  // The coefficients of scale·mix, whose y and v are in the unit of the rows.
+  HWY_INLINE void express(const Mix& mix, W scale, bool has_v, Coefficients& on) const {
+    W along = mix.flat.along, across = mix.flat.across;
+    for (std::size_t k = R - 1; k > 0; --k) {
+      const W c = k == 1 ? across * per_across_ : k == 2 && has_v ? mix.v : mix.g;
+      across = across - c * parts_[k].across;
+      along = along - c * left_[k];
+      store(scale * c * per_pivot_, on[k], i_);
+    }
+    store(scale * along * per_length_, on[0], i_);
+    store(scale * mix.y, on[R], i_);
   }
 
  private:
-  static constexpr std::size_t kGradient = 3;  // its panel
-  static constexpr std::size_t kProducts = K * (K + 1) / 2;
-  static constexpr std::size_t kInputs = !kBackward ? 0 : K == 2 ? kProducts + 1 : kProducts;
-  using Number = Jet<kInputs>;
-  using Rows = std::array<W, K>;
-
-  [[nodiscard]] float* panel(std::size_t k) const {
-    return memory_ + static_cast<std::int64_t>(k) * panel_;
-  }
-  [[nodiscard]] std::int64_t cols_of(std::size_t k) const {
-    return info_.roles[k] == 't' ? 1 : job_.cols;
-  }
-  void store(const float* from, std::int64_t cols, std::int64_t first, std::int64_t rows,
-             float* to) const {
-    if (cols == 1) return (void)std::copy_n(from, rows, to + first);
-    transpose_to(from, size_, cols, rows, to + first * cols, cols);
-  }
-  [[nodiscard]] HWY_INLINE Rows load(std::int64_t at) const {
-    Rows x;
-    for (std::size_t k = 0; k < K; ++k) x[k] = load_wide(panel(k) + at);
-    if constexpr (K > 1) {
-      if (has_difference_) x[1] = x[1] - x[0];
-    }
-    return x;
-  }
-  [[nodiscard]] HWY_INLINE W load_t(std::int64_t r) const {
-    if (job_.op == LorentzOp::geodesic) return load_wide(panel(2) + r);
-    return job_.op == LorentzOp::egrad2rgrad ? set(root_) * load_wide(panel(1) + r) : set(0.0);
-  }
-
-  // The rows from r on. Returns their sizes, NaN where an operand is not finite.
-  [[nodiscard]] W compute(std::int64_t r) const {
-    std::array<W, kProducts> sums;
-    for (W& sum : sums) sum = set(0.0);
-    for (std::int64_t at = r + size_; at < panel_; at += size_) {
-      const Rows x = load(at);
-      for (std::size_t k = 0; k < K; ++k) {
-        for (std::size_t i = 0; i <= k; ++i) {
-          sums[product_index(i, k)] = hn::MulAdd(x[i], x[k], sums[product_index(i, k)]);
-        }
-      }
-    }
-    std::array<Number, kProducts + 1> products;
-    W total = set(0.0);
-    for (std::size_t p = 0; p <= kProducts; ++p) {
-      products[p] = Number::input(p < kProducts ? set(job_.kappa) * sums[p] : load_t(r), p);
-      total = total + hn::Abs(products[p].value);
-    }
-    const Combined<K, kInputs> result = combine(job_.op, products);
-    if constexpr (kBackward) {
-      put_gradients(result, r);
-    } else {
-      put_value(result, r);
-    }
-    return nan_where_not_finite(result.size, total);
-  }
-
-  HWY_INLINE void put_value(const Combined<K, kInputs>& result, std::int64_t r) const {
-    store_narrow(set(unit_) * result.number.value, panel(0) + r);
-    if (info_.result == LorentzResult::number) return;
-    for (std::int64_t at = r + size_; at < panel_; at += size_) {
-      const Rows x = load(at);
-      W sum = result.on[0].value * x[0];
-      for (std::size_t k = 1; k < K; ++k) sum = hn::MulAdd(result.on[k].value, x[k], sum);
-      store_narrow(sum, panel(0) + at);
-    }
-  }
-
-  // ⟨g, result⟩ as a function of the products.
-  [[nodiscard]] HWY_INLINE Number objective(const Combined<K, kInputs>& result,
-                                            std::int64_t r) const {
-    const W g_number =
-        info_.result == LorentzResult::ball ? set(0.0) : load_wide(panel(kGradient) + r);
-    Number sum = result.number.chain(set(0.0), set(unit_) * g_number);
-    if (info_.result == LorentzResult::number) return sum;
-    Rows along;
-    for (W& x : along) x = set(0.0);
-    for (std::int64_t at = r + size_; at < panel_; at += size_) {
-      const Rows x = load(at);
-      const W g = load_wide(panel(kGradient) + at);
-      for (std::size_t k = 0; k < K; ++k) along[k] = hn::MulAdd(g, x[k], along[k]);
-    }
-    for (std::size_t k = 0; k < K; ++k) sum = sum.chain(set(0.0), set(1.0), result.on[k], along[k]);
-    return sum;
-  }
-
-  HWY_INLINE void put_gradients(const Combined<K, kInputs>& result, std::int64_t r) const {
-    std::array<W, kInputs> slopes = objective(result, r).by;
-    for (std::size_t p = 0; p < kProducts; ++p) slopes[p] = slopes[p] * set(job_.kappa);
-    for (std::size_t k = 0; k < K; ++k) {
-      slopes[product_index(k, k)] = slopes[product_index(k, k)] * set(2.0);
-      store_narrow(set(0.0), panel(k) + r);  // time is not read
-    }
-    if (job_.op == LorentzOp::geodesic) store_narrow(slopes.back(), panel(2) + r);
-    if (job_.op == LorentzOp::egrad2rgrad) store_narrow(set(root_) * slopes.back(), panel(1) + r);
-    const bool has_row = info_.result != LorentzResult::number;
-    for (std::int64_t at = r + size_; at < panel_; at += size_) {
-      const Rows x = load(at);
-      const W g = has_row ? load_wide(panel(kGradient) + at) : set(0.0);
-      Rows by;
-      for (std::size_t k = 0; k < K; ++k) {
-        by[k] = result.on[k].value * g;
-        for (std::size_t i = 0; i < K; ++i) {
-          by[k] = hn::MulAdd(slopes[product_index(i, k)], x[i], by[k]);
-        }
-      }
-      if constexpr (K > 1) {
-        if (has_difference_) by[0] = by[0] - by[1];
-      }
-      for (std::size_t k = 0; k < K; ++k) store_narrow(by[k], panel(k) + at);
-    }
-  }
-
-  const LorentzJob job_;
-  const LorentzInfo info_;
-  std::int64_t size_;   // rows of a block
-  std::int64_t panel_;  // floats of an operand's block
-  std::int64_t result_cols_;
-  std::int64_t result_offset_;  // a row of the ball has no time
-  bool has_difference_;
-  double root_;  // √κ
-  double unit_;  // of the number
-  float* memory_;
+  std::int64_t i_;
+  W squares_, length_, per_length_;  // of x
+  W per_pivot_;
+  W per_across_, gap_, across_squares_;  // of the second row; it goes `gap_` further along than x
+  std::array<W, kMostRows> left_;        // what a/p has along x
+  std::array<Flat, kMostRows> parts_;    // of each row in the plane
 };
 
-template <std::size_t K>
-void run_sheet(const LorentzJob& job, std::int64_t begin, std::int64_t end, std::uint8_t* left) {
-  if (job.value != nullptr) return Sheet<K, false>(job).run(begin, end, left);
-  Sheet<K, true>(job).run(begin, end, left);
+template <std::size_t R>
+void find_coefficients(const LorentzJob& job, std::int64_t rows, Block& block) {
+  const LorentzOp op = job.info.op;
+  const double root = std::sqrt(job.kappa);
+  const double unit = op == LorentzOp::conformal_factor ? 1.0
+                      : op == LorentzOp::squared_dist   ? 1 / job.kappa
+                                                        : 1 / root;
+  const bool has_v = op == LorentzOp::parallel_transport;
+  const bool has_row = job.info.result != LorentzResult::number;
+  for (std::int64_t i = 0; i < rows; i += kWideLanes) {
+    const Plane<R> plane(block, i);
+    const PlaneInput in = plane.input(job, root, block);
+    W total = in.t;
+    for (std::size_t k = 0; k < R; ++k) total = total + load(block.with_x[k], i);
+    const W scale = nan_where_not_finite(set(unit), hn::Abs(total));
+    if (job.g == nullptr) {
+      Mix mix = value(job, in);
+      mix.y = root * in.y.clamp * mix.y;
+      mix.v = root * mix.v;
+      if (has_row) plane.express(mix, scale, has_v, block.on[0]);
+      store(scale * mix.time, block.time[0], i);
+      continue;
+    }
+    Gradients by = gradients(job, in);
+    for (std::size_t k = 0; k < job.info.roles.size(); ++k) {
+      const W per_operand = job.info.roles[k] == 't' ? scale : root * scale;
+      by[k].v = root * by[k].v;
+      plane.express(by[k], per_operand, has_v, block.on[k]);
+      store(per_operand * by[k].time, block.time[k], i);
+    }
+  }
 }
 
-void run_lorentz(const LorentzJob& job, std::int64_t begin, std::int64_t end, std::uint8_t* left) {
-  if (job.op == LorentzOp::to_poincare_tangent || job.op == LorentzOp::from_poincare_tangent)
-    return;
-  if (job.op == LorentzOp::parallel_transport) return run_sheet<3>(job, begin, end, left);
-  if (lorentz_has_plane(lorentz_info(job.op))) return run_sheet<2>(job, begin, end, left);
-  run_sheet<1>(job, begin, end, left);
+// The columns of an output.
+struct Output {
+  float* data = nullptr;
+  std::int64_t time = 0;  // 1 if it has a time or is a number
+  std::int64_t cols = 0;
+};
+
+// Where a job's numbers are.
+struct Layout {
+  std::int64_t space = 0;
+  std::size_t count = 0;                  // of rows
+  std::array<Strided, kMostRows> rows{};  // their space
+  Strided t, g_time;
+  std::array<Output, 3> out{};
+};
+
+Layout layout_of(const LorentzJob& job) {
+  const LorentzInfo& info = job.info;
+  const std::int64_t time = info.timed ? 1 : 0;
+  Layout layout{.space = job.cols - time, .t = {}, .g_time = {}};
+  for (std::size_t k = 0; k < info.roles.size(); ++k) {
+    const bool is_t = info.roles[k] == 't';
+    if (is_t || (k == 1 && info.op == LorentzOp::egrad2rgrad))
+      layout.t = {job.in[k], job.stride[k]};
+    if (!is_t) layout.rows[layout.count++] = {job.in[k] + time, job.stride[k]};
+    layout.out[k] = is_t ? Output{job.out[k], 1, 1} : Output{job.out[k], time, job.cols};
+  }
+  const Output result{job.out[0], info.result == LorentzResult::ball ? 0 : 1,
+                      lorentz_result_cols(info, layout.space)};
+  if (job.g == nullptr) {
+    layout.out[0] = result;
+    return layout;
+  }
+  if (result.time == 1) layout.g_time = {job.g, job.g_stride};
+  if (result.cols > result.time) layout.rows[layout.count++] = {job.g + result.time, job.g_stride};
+  return layout;
+}
+
+void gather(Strided from, std::int64_t first, std::int64_t rows, double* to) {
+  if (from.data == nullptr) return;
+  for (std::int64_t i = 0; i < rows; ++i) to[i] = from.data[(first + i) * from.stride];
+}
+
+template <std::size_t R, bool kLong>
+void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin, std::int64_t end) {
+  constexpr std::int64_t kRows = kLong ? kLongBlock : kMostBlockRows;
+  const std::int64_t space = layout.space, panel = kLong ? 0 : space * kRows;
+  float* const panels = panel_memory((kMostRows + 1) * panel);  // an output's first
+  Block block{};
+  for (std::int64_t first = begin; first < end; first += kRows) {
+    const std::int64_t rows = std::min(kRows, end - first);
+    Passes<R, kLong> passes{layout.rows, rows, space};
+    for (std::size_t k = 0; k < R; ++k) {
+      auto& [from, stride] = passes.from[k];
+      from += first * stride;
+      if constexpr (kLong) continue;
+      float* to = panels + static_cast<std::int64_t>(k + 1) * panel;
+      if (stride != 0 || first == begin) load_block(from, stride, rows, space, to, kRows);
+      from = to;
+    }
+    gather(layout.t, first, rows, block.t.data());
+    gather(layout.g_time, first, rows, block.g_time.data());
+    passes.multiply(block);
+    find_coefficients<R>(job, rows, block);
+    for (std::size_t k = 0; k < layout.out.size(); ++k) {
+      const auto [data, time, cols] = layout.out[k];
+      if (data == nullptr) continue;
+      float* to = data + first * cols;
+      if (cols > time) passes.combine(block, block.on[k], kLong ? to + time : panels, cols);
+      if (cols > time && !kLong) transpose_to(panels, kRows, space, rows, to + time, cols);
+      const double* times = block.time[k].data();
+      for (std::int64_t i = 0; i < rows * time; ++i) to[i * cols] = static_cast<float>(times[i]);
+    }
+  }
+}
+
+template <std::size_t R = 1>
+void run(const LorentzJob& job, std::int64_t begin, std::int64_t end) {
+  const Layout layout = layout_of(job);
+  if constexpr (R < kMostRows) {
+    if (layout.count > R) return run<R + 1>(job, begin, end);
+  }
+  if (layout.space >= kLongRow) return run_blocks<R, true>(job, layout, begin, end);
+  run_blocks<R, false>(job, layout, begin, end);
 }
 
 }  // namespace
-const LorentzTable kLorentzRows{run_lorentz};
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz
+
+namespace spiraltorch::cpu::HWY_NAMESPACE {
+const LorentzTable kLorentzRows{lorentz::run<>};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

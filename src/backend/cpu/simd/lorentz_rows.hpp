@@ -3,30 +3,35 @@
 #include <array>
 #include <cstdint>
 
+#include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/runtime/lorentz_op.hpp"
 
-// Row-wise operations of the hyperboloid and their gradients, a vector of rows at a time in double.
-// A result is a combination of the operands whose coefficients depend on their inner products.
-// Far from the origin these lose digits, so such rows are left to the scalar kernels.
+// Row-wise operations of the hyperboloid and their gradients, in double. A result is a linear
+// combination of the operands, so a block of rows takes three steps: inner products, coefficients
+// (lorentz_maps-inl.hpp), combination.
 namespace spiraltorch::cpu {
+
+/// `ball_to_lorentz`: the point of the hyperboloid for a row that has no time.
+inline constexpr LorentzInfo kFromPoincare{LorentzOp::project, "to_lorentz", "a",
+                                           LorentzResult::point, false};
 
 /// Operands in the order of the operation's roles, in rows of `cols` numbers with time first. The
 /// rows of an operand are `stride` apart, 0 for one that is repeated.
 struct LorentzJob {
-  LorentzOp op = LorentzOp::project;
+  LorentzInfo info;
   double kappa = 1.0;
+  double rim = kBallMax;  ///< of operands in the ball
   std::int64_t cols = 0;
   std::array<const float*, 3> in{};
   std::array<std::int64_t, 3> stride{};
-  float* value = nullptr;      ///< the result, or null
-  const float* g = nullptr;    ///< else the gradient by the result
-  std::int64_t g_stride = 0;   ///< of its rows
-  std::array<float*, 3> by{};  ///< gradients by the operands; null where they are not wanted
+  const float* g = nullptr;     ///< the gradient by the result, or null to compute the result
+  std::int64_t g_stride = 0;    ///< of its rows
+  std::array<float*, 3> out{};  ///< the result, or the gradients by the operands that are wanted
 };
 
 struct LorentzTable {
-  /// Computes rows [begin, end), and clears `left[i - begin]` for each row i that is accurate.
-  void (*run)(const LorentzJob& job, std::int64_t begin, std::int64_t end, std::uint8_t* left);
+  /// Computes rows [begin, end).
+  void (*run)(const LorentzJob& job, std::int64_t begin, std::int64_t end);
 };
 
 [[nodiscard]] const LorentzTable& lorentz_table();

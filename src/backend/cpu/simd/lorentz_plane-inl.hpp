@@ -1,0 +1,237 @@
+// Geometry of the hyperboloid for κ = 1, a vector of rows at a time in double. Per-target include
+// guard, as Highway's headers.
+//
+// Two rows span a plane with the origin, and everything happens there: what is orthogonal to the
+// plane is only scaled. A point is its distance from the origin and the angle of its ray; a tangent
+// vector has components in the frame of its point, which is the origin's frame carried along the
+// ray. So nothing is a difference of large numbers, however far out the points are.
+#if defined(SPIRALTORCH_SIMD_LORENTZ_PLANE_INL) == defined(HWY_TARGET_TOGGLE)
+#ifdef SPIRALTORCH_SIMD_LORENTZ_PLANE_INL
+#undef SPIRALTORCH_SIMD_LORENTZ_PLANE_INL
+#else
+#define SPIRALTORCH_SIMD_LORENTZ_PLANE_INL
+#endif
+
+#include "backend/cpu/simd/ball_math-inl.hpp"
+#include "spiraltorch/base/limits.hpp"
+
+HWY_BEFORE_NAMESPACE();
+namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz {
+
+using Mask = hn::Mask<Wide>;
+
+constexpr double kLongest = 85.0;               // longer than any geodesic between two points
+constexpr double kMargin = 1.1769263341851e17;  // sinh and cosh of kLorentzMax
+static_assert(kLorentzMax == 40.0);
+
+HWY_INLINE W operator+(double a, W b) { return set(a) + b; }
+HWY_INLINE W operator-(double a, W b) { return set(a) - b; }
+HWY_INLINE W operator*(double a, W b) { return set(a) * b; }
+HWY_INLINE W operator/(double a, W b) { return set(a) / b; }
+HWY_INLINE W operator-(W a) { return hn::Neg(a); }
+HWY_INLINE W zero() { return hn::Zero(Wide()); }
+HWY_INLINE W pick(Mask first, W a, W b) { return hn::IfThenElse(first, a, b); }
+/// 1/a, and 0 where a is 0.
+HWY_INLINE W inverse_of(W a) { return ratio(set(1.0), a, zero()); }
+
+/// The factor that brings a point at sinh ρ = s back to the margin: 1 for a point inside.
+HWY_INLINE W margin_factor(W s) {
+  const Mask outside = s > set(kMargin * kBallSlack);
+  return hn::AllFalse(Wide(), outside) ? set(1.0) : pick(outside, kMargin / s, set(1.0));
+}
+
+/// Components along a ray and across it.
+struct Flat {
+  W along = zero();
+  W across = zero();
+};
+
+HWY_INLINE Flat pick(Mask first, const Flat& a, const Flat& b) {
+  return {pick(first, a.along, b.along), pick(first, a.across, b.across)};
+}
+HWY_INLINE Flat scaled(const Flat& v, W by) { return {by * v.along, by * v.across}; }
+HWY_INLINE W dot(const Flat& a, const Flat& b) { return a.along * b.along + a.across * b.across; }
+HWY_INLINE W length_of(const Flat& v) { return hn::Sqrt(dot(v, v)); }
+
+/// An angle between two rays.
+struct Angle {
+  W cos = set(1.0);
+  W sin = zero();
+};
+
+HWY_INLINE Angle angle_of(const Flat& v, W length) {
+  const W inverse = inverse_of(length);
+  return {pick(length == zero(), set(1.0), inverse * v.along), inverse * v.across};
+}
+
+/// v in axes turned by an angle, and back.
+HWY_INLINE Flat turned(const Flat& v, const Angle& by) {
+  return {by.cos * v.along + by.sin * v.across, by.cos * v.across - by.sin * v.along};
+}
+HWY_INLINE Flat turned_back(const Flat& v, const Angle& by) { return turned(v, {by.cos, -by.sin}); }
+
+/// A point's distance ρ from the origin.
+struct Radius {
+  W sinh = zero();
+  W cosh = set(1.0);
+  W clamp = set(1.0);  ///< what brought the point back to the margin
+
+  [[nodiscard]] HWY_INLINE W exp() const { return sinh + cosh; }
+  [[nodiscard]] HWY_INLINE W tanh() const { return sinh / cosh; }
+  [[nodiscard]] HWY_INLINE Mask is_inside() const { return clamp == set(1.0); }
+};
+
+/// Of a point whose space has the squared length `squares`, brought back to the margin.
+HWY_INLINE Radius radius_of(W squares) {
+  const W length = hn::Sqrt(squares), clamp = margin_factor(length);
+  const Mask inside = clamp == set(1.0);
+  return {pick(inside, length, set(kMargin)), pick(inside, hn::Sqrt(1.0 + squares), set(kMargin)),
+          clamp};
+}
+
+/// A signed length n with its hyperbolic functions.
+struct Arc {
+  W n = zero();
+  W sinh = zero();
+  W grown = zero();  ///< cosh n − 1
+
+  /// sinh(n)/n − 1.
+  [[nodiscard]] HWY_INLINE W excess() const {
+    const W s = n * n;
+    W series = zero();
+    for (int k = 10; k > 0; k -= 2) series = 1.0 / (k * (k + 1)) * s * (1.0 + series);
+    return pick(s > set(0.25), sinh / n - set(1.0), series);
+  }
+};
+
+inline Arc arc_of(W n) {
+  const W more = hn::Expm1(Wide(), hn::Abs(n)),
+          less = more / (1.0 + more);  // e^|n| − 1, 1 − e^−|n|
+  return {n, hn::CopySign(0.5 * (more + less), n), 0.5 * more * less};
+}
+
+/// What an operation reads. Components are those along x's ray and, towards the second row, across.
+struct PlaneInput {
+  Radius x{};
+  Radius y{};         ///< of two points
+  Angle ray{};        ///< of y, from x's
+  W more = zero();    ///< sinh²ρ(y) − sinh²ρ(x)
+  Flat v{};           ///< columns of space of a vector at x
+  W t = zero();       ///< a geodesic's parameter, or the time of `egrad2rgrad`'s operand
+  W length = zero();  ///< of the first row itself, where it is not a point of the hyperboloid
+  W g_time = zero();  ///< the gradient by the result's time or number
+  Flat g{};           ///< and by its space
+};
+
+/// The angle between the frames of x and y, whose rays are `ray` apart: parallel transport turns by
+/// it. Gauss' formulas for the triangle of both with the origin.
+HWY_INLINE Angle frames_apart(const Radius& x, const Radius& y, const Angle& ray) {
+  // In proportion to the cosine and sine of half the angle.
+  const Flat half = pick(ray.cos < zero(), {ray.sin, 1.0 - ray.cos}, Flat{1.0 + ray.cos, ray.sin});
+  const W p = half.along * (x.exp() + y.exp());
+  const W q = half.across * (1.0 + x.exp() * y.exp());
+  const W inverse = 1.0 / (p * p + q * q);
+  return {(p - q) * (p + q) * inverse, 2.0 * p * q * inverse};
+}
+
+/// The geodesic from x to y.
+struct Segment {
+  W sinh, grown;    ///< sinh d and cosh d − 1 of its length
+  Flat at_x, at_y;  ///< its direction at either end; 0 where the points coincide
+
+  [[nodiscard]] HWY_INLINE Arc arc() const {
+    return {hn::Log1p(Wide(), grown + sinh), sinh, grown};
+  }
+  [[nodiscard]] HWY_INLINE W half_tanh() const { return sinh / (2.0 + grown); }
+  /// 1 − tanh(d/2)·cos of the angle between a ray and the geodesic's direction there: far out both
+  /// are nearly 1.
+  [[nodiscard]] HWY_INLINE W less_than_one(const Flat& to) const {
+    const W from_one = 2.0 / (2.0 + grown + sinh);
+    return pick(to.along > zero(),
+                from_one + half_tanh() * to.across * to.across / (1.0 + to.along),
+                1.0 - half_tanh() * to.along);
+  }
+};
+
+/// cosh d = cosh(ρy − ρx) + sinh ρx sinh ρy (1 − cos θ), by the law of cosines.
+HWY_INLINE Segment segment_of(const PlaneInput& in) {
+  const Radius &x = in.x, &y = in.y;
+  const W cos = hn::Abs(in.ray.cos);
+  const W versine = in.ray.sin * in.ray.sin / (1.0 + cos) + (cos - in.ray.cos);
+  const W apart = ratio(in.more, x.cosh * y.sinh + y.cosh * x.sinh, zero());  // sinh(ρy − ρx)
+  const W sum = x.cosh * y.cosh + x.sinh * y.sinh;                            // cosh(ρy + ρx)
+  const W share = sum / (sum + x.cosh * x.cosh + y.sinh * y.sinh);  // 1/(1 + cosh(ρy − ρx))
+  const W grown = apart * apart * share + x.sinh * y.sinh * versine;
+  const W sinh = hn::Sqrt(grown * (2.0 + grown)), inverse = inverse_of(sinh);
+  return {sinh, grown, scaled({apart - x.cosh * y.sinh * versine, y.sinh * in.ray.sin}, inverse),
+          scaled({apart + y.cosh * x.sinh * versine, x.sinh * in.ray.sin}, inverse)};
+}
+
+/// What a geodesic from x in the unit direction `to` reaches after n ≥ 0. Along x's ray that is
+/// sinh ρ cosh n + c cosh ρ sinh n; towards the origin these terms cancel, but not those of
+/// ((1+c) sinh(ρ+n) + (1−c) sinh(ρ−n))/2.
+HWY_INLINE Flat reached(const Radius& x, const Flat& to, const Arc& arc) {
+  const W direct = x.sinh * (1.0 + arc.grown) + x.cosh * to.along * arc.sinh;
+  const Mask cancels = hn::And(to.along<zero(), arc.n> set(1.0));
+  if (hn::AllFalse(Wide(), cancels)) return {direct, to.across * arc.sinh};
+  const W far = 1.0 - to.along, near = to.across * to.across / far;
+  const W e = 1.0 + arc.grown + arc.sinh, more = x.exp() * e, less = x.exp() / e;
+  const W inwards = 0.25 * (near * (more - 1.0 / more) + far * (less - 1.0 / less));
+  return {pick(cancels, inwards, direct), to.across * arc.sinh};
+}
+
+/// A result that is a point.
+struct Place {
+  Flat at;
+  Radius radius;  ///< not yet brought back to the margin
+
+  /// From x's.
+  [[nodiscard]] HWY_INLINE Angle ray() const { return angle_of(at, radius.sinh); }
+};
+
+HWY_INLINE Place place_of(const Flat& at) {
+  const W length = length_of(at);
+  return {at, {length, hn::Sqrt(1.0 + dot(at, at)), margin_factor(length)}};
+}
+
+/// A gradient by the time and space of a point, or of a vector at it, as a tangent vector there;
+/// and its product with the point.
+struct Covector {
+  Flat flat;
+  W normal;
+};
+
+HWY_INLINE Covector covector_of(const Radius& p, W time, const Flat& space) {
+  const W grows = p.sinh * (time + space.along), fade = 1.0 / p.exp();
+  return {{grows + fade * space.along, space.across}, grows + fade * time};
+}
+
+/// The gradient by a place, as a tangent vector there.
+HWY_INLINE Flat arriving(const Place& end, const PlaneInput& in) {
+  const Flat g = covector_of(end.radius, in.g_time, turned(in.g, end.ray())).flat;
+  return {pick(end.radius.is_inside(), g.along, zero()), end.radius.clamp * g.across};
+}
+
+/// v times `stay`, its part across the unit direction `to` times `stay + more`.
+HWY_INLINE Flat stretched(const Flat& v, const Flat& to, W stay, W more) {
+  const W side = more * (to.along * v.across - to.across * v.along);
+  return {stay * v.along - to.across * side, stay * v.across + to.along * side};
+}
+
+/// v times `whole`, its part along the unit direction `to` times `whole − more`, where `more` is
+/// small: no part is a difference of large numbers.
+HWY_INLINE Flat narrowed(const Flat& v, const Flat& to, W whole, W more) {
+  const W along = more * dot(to, v);
+  return {whole * v.along - to.along * along, whole * v.across - to.across * along};
+}
+
+/// a(to·b) − b(to·a): the derivative of a's transport turns b towards `to`.
+HWY_INLINE Flat swept(const Flat& a, const Flat& b, const Flat& to) {
+  const W area = b.along * a.across - b.across * a.along;
+  return {-to.across * area, to.along * area};
+}
+
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz
+HWY_AFTER_NAMESPACE();
+
+#endif
