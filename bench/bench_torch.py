@@ -78,13 +78,20 @@ def hyperboloid_steps(shape: tuple[int, int], radius: float) -> Iterator[Step]:
     p = ours.to_poincare(x)
     yield "from_poincare", partial(poincare_to_lorentz, k=peer.k), ours.from_poincare, [p]
     side = math.isqrt(shape[0])  # as many pairs as the other steps have rows
-    yield "dist_matrix", lambda a, b: peer.dist(a[:, None], b), ours.dist_matrix, [x[:side], y[:side]]
+    yield (
+        "dist_matrix",
+        lambda a, b: peer.dist(a[:, None], b),
+        ours.dist_matrix,
+        [x[:side], y[:side]],
+    )
 
 
 def rows(options: argparse.Namespace) -> Iterator[str]:
     for shape in SHAPES:
         torch.manual_seed(0)
-        steps = hyperboloid_steps(shape, options.radius) if options.hyperboloid else ball_steps(shape)
+        steps = (
+            hyperboloid_steps(shape, options.radius) if options.hyperboloid else ball_steps(shape)
+        )
         for name, peer, ours, tensors in steps:
             operands = [x.clone().requires_grad_(not options.forward) for x in tensors]
             runs = [partial(step, operation, operands) for operation in (peer, ours)]

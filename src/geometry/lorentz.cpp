@@ -59,9 +59,13 @@ Tensor run(LorentzOp op, double kappa, Operands operands) {
   return run_rows(op, kappa, rows, geometry::common_rows(name, operands).rows);
 }
 
-// By x (r,c) and y (s,c) of the distances of all pairs, a row of x at a time.
+// By x (r,c) and y (s,c) of the distances of all pairs, a row of the shorter one at a time.
 Gradients dist_matrix_gradients(const Tensor& x, const Tensor& y, const Tensor& g, double kappa,
                                 bool by_x, bool by_y) {
+  if (x.rows() > y.rows()) {
+    const Gradients both = dist_matrix_gradients(y, x, ops::transpose(g), kappa, by_y, by_x);
+    return {both[1], both[0]};
+  }
   const LorentzInfo& info = lorentz_info(LorentzOp::dist);
   std::vector<Tensor> rows;
   std::optional<Tensor> sum;

@@ -43,19 +43,21 @@ void ball_to_lorentz(const KernelArgs& args) {
   run_lorentz(kFromPoincare, read_call<BallSpace>(args), args);
 }
 
+// A row of one matrix at a time against many of the other: of y, unless those fill no block.
 void lorentz_dist_matrix(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.in[1];
-  parallel_for(x.rows, 1, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t i = begin; i < end; ++i) {
+  const bool by_columns = y.rows < std::min<std::int64_t>(x.rows, 64);
+  parallel_for(x.rows, by_columns ? 256 : 1, [&](std::int64_t begin, std::int64_t end) {
+    LorentzJob job{.info = lorentz_info(LorentzOp::dist), .kappa = args.scalars[0], .cols = x.cols};
+    job.stride[by_columns ? 0 : 1] = x.cols;
+    job.spread = by_columns ? y.rows : 1;
+    for (std::int64_t k = 0; k < (by_columns ? y.rows : end - begin); ++k) {
       check_interrupt();
-      lorentz_table().run({.info = lorentz_info(LorentzOp::dist),
-                           .kappa = args.scalars[0],
-                           .cols = x.cols,
-                           .in = {data<const float>(x) + i * x.cols, data<const float>(y)},
-                           .stride = {0, y.cols},
-                           .out = {data<float>(args.out[0]) + i * y.rows}},
-                          0, y.rows);
+      const std::int64_t i = by_columns ? begin : begin + k, j = by_columns ? k : 0;
+      job.in = {data<const float>(x) + i * x.cols, data<const float>(y) + j * y.cols};
+      job.out = {data<float>(args.out[0]) + i * y.rows + j};
+      lorentz_table().run(job, 0, by_columns ? end - begin : y.rows);
     }
   });
 }

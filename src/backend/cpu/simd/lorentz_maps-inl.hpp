@@ -182,11 +182,6 @@ inline Gradients logmap_gradients(const PlaneInput& in) {
       by_other(in, narrowed(there, line.at_y, shrink, -whole * shrink), shrink));
 }
 
-inline Mix distance(const PlaneInput& in, bool squared) {
-  const W d = segment_of(in).arc().n;
-  return {.time = squared ? d * d : d};
-}
-
 inline Gradients distance_gradients(const PlaneInput& in, bool squared) {
   const Segment line = segment_of(in);
   const W g = squared ? 2.0 * in.g_time * line.arc().n : in.g_time;
@@ -295,6 +290,7 @@ inline Gradients from_poincare_tangent_gradients(const PlaneInput& in, const Bal
                       {.flat = p.pulled(in), .g = p.factor});
 }
 
+/// Of every operation but the distances, which need no plane.
 inline Mix value(const LorentzJob& job, const PlaneInput& in) {
   switch (job.info.op) {
     case LorentzOp::project: {
@@ -322,10 +318,8 @@ inline Mix value(const LorentzJob& job, const PlaneInput& in) {
       return to_poincare(in);
     case LorentzOp::to_poincare_tangent:
       return {scaled(vector_of(in), 1.0 / (1.0 + in.x.cosh))};
-    case LorentzOp::from_poincare_tangent:
-      return ball_point(in, job.rim).carried(in.v);
     default:
-      return distance(in, job.info.op == LorentzOp::squared_dist);
+      return ball_point(in, job.rim).carried(in.v);
   }
 }
 

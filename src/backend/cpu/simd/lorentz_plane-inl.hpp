@@ -81,12 +81,11 @@ struct Radius {
   [[nodiscard]] HWY_INLINE Mask is_inside() const { return clamp == set(1.0); }
 };
 
-/// Of a point whose space has the squared length `squares`, brought back to the margin.
-HWY_INLINE Radius radius_of(W squares) {
-  const W length = hn::Sqrt(squares), clamp = margin_factor(length);
+/// Of a point at sinh ρ = s, whose square is given too, brought back to the margin.
+HWY_INLINE Radius radius_of(W s, W square) {
+  const W clamp = margin_factor(s);
   const Mask inside = clamp == set(1.0);
-  return {pick(inside, length, set(kMargin)), pick(inside, hn::Sqrt(1.0 + squares), set(kMargin)),
-          clamp};
+  return {pick(inside, s, set(kMargin)), pick(inside, hn::Sqrt(1.0 + square), set(kMargin)), clamp};
 }
 
 /// A signed length n with its hyperbolic functions.

@@ -64,6 +64,7 @@ struct Passes {
 
   std::array<Strided, kMostRows> from;
   std::int64_t rows, space;
+  std::int64_t ahead;  // rows from which on memory is prefetched
 
   // Where the second vector of a row begins, how far apart the others are, and where they end.
   [[nodiscard]] HWY_INLINE std::array<std::int64_t, 3> walk(std::int64_t lanes) const {
@@ -134,6 +135,8 @@ struct Passes {
       }
       for (std::int64_t at = second; at < end; at += step) {
         a = reduced(p, i, at);
+        // The next block, which `find_pivots` would have to wait for.
+        for (std::size_t k = 0; kLong && k < R; ++k) __builtin_prefetch(row(k, i + ahead) + at);
         for (std::size_t k = 0; k < R; ++k) with_x[k] = hn::MulAdd(a[0], a[k], with_x[k]);
         for (std::size_t k = 1; k < R; ++k) with_second[k] = hn::MulAdd(a[1], a[k], with_second[k]);
       }
@@ -154,6 +157,7 @@ struct Passes {
       float* to = out + (kLong ? i * stride : i);
       for (std::int64_t at = 0, next = second; at < end; at = next, next += step) {
         const Rows a = self.reduced(p, i, at);
+        if constexpr (kLong) __builtin_prefetch(to + self.ahead * stride + at, 1);
         W sum = c[0] * a[0];
         for (std::size_t k = 1; k < R; ++k) sum = hn::MulAdd(c[k], a[k], sum);
         if constexpr (R > 1) sum = hn::MulAdd(c[R], load_wide(self.row(1, i) + at), sum);
@@ -195,7 +199,7 @@ class Plane {
 
   [[nodiscard]] HWY_INLINE PlaneInput input(const LorentzJob& job, double root,
                                             const Block& block) const {
-    PlaneInput in{.x = radius_of(job.kappa * squares_),
+    PlaneInput in{.x = radius_of(root * length_, job.kappa * squares_),
                   .t = load(block.t, i_),
                   .length = root * length_,
                   .g_time = load(block.g_time, i_),
@@ -205,8 +209,9 @@ class Plane {
     in.v = scaled(parts_[has_y ? 2 : 1], set(root));
     if (!has_y) return in;
     const W along = parts_[1].along, squares = job.kappa * (along * along + across_squares_);
-    in.y = radius_of(squares);
-    in.ray = angle_of(scaled(parts_[1], set(root)), hn::Sqrt(squares));
+    const W length = hn::Sqrt(squares);
+    in.y = radius_of(length, squares);
+    in.ray = angle_of(scaled(parts_[1], set(root)), length);
     // From the difference of the rows: the points may be close.
     in.more = pick(hn::And(in.x.is_inside(), in.y.is_inside()),
                    job.kappa * (gap_ * (along + length_) + across_squares_),
@@ -236,6 +241,36 @@ class Plane {
   std::array<Flat, kMostRows> parts_;    // of each row in the plane
 };
 
+// Distances alone take a third of the plane's roots and divisions:
+// cosh d − 1 = x₀y₀ − (1 + ⟨x,y⟩) = (|y − x|² + |x ∧ y|²)/(x₀y₀ + (1 + ⟨x,y⟩)).
+void find_distances(const LorentzJob& job, double unit, std::int64_t rows, Block& block) {
+  for (std::int64_t i = 0; i < rows; i += kWideLanes) {
+    const W p = load_wide(block.pivot[0].data() + i), q = load_wide(block.pivot[1].data() + i);
+    const W per_p = 1.0 / p;
+    // With y = a + c·x and y − x = a + gap·x.
+    W c = q / p, gap = (q - p) * per_p;
+    W xx = job.kappa * load(block.with_x[0], i), xa = job.kappa * per_p * load(block.with_x[1], i);
+    W aa = job.kappa * per_p * per_p * load(block.with_second[1], i);
+    W yy = aa + c * (xa + xa + c * xx);
+    const W scale = nan_where_not_finite(set(unit), xx + aa);
+    const Mask is_outside = hn::Max(xx, yy) > set(kMargin * kMargin);
+    if (!hn::AllFalse(Wide(), is_outside)) {
+      const W of_x = margin_factor(hn::Sqrt(xx)), of_y = margin_factor(hn::Sqrt(yy));
+      c = c * of_y / of_x;
+      gap = pick(of_x == of_y, gap, c - set(1.0));
+      xx = xx * of_x * of_x;
+      xa = xa * of_x * of_y;
+      aa = aa * of_y * of_y;
+      yy = yy * of_y * of_y;
+    }
+    const W times = hn::Sqrt((1.0 + xx) * (1.0 + yy)), rest = 1.0 + xa + c * xx;
+    const W apart = aa + gap * (xa + xa + gap * xx) + (xx * aa - xa * xa);
+    const W grown = pick(rest < zero(), times - rest, apart / (times + rest));
+    const W d = hn::Log1p(Wide(), grown + hn::Sqrt(grown * (2.0 + grown)));
+    store(scale * (job.info.op == LorentzOp::dist ? d : d * d), block.time[0], i);
+  }
+}
+
 template <std::size_t R>
 void find_coefficients(const LorentzJob& job, std::int64_t rows, Block& block) {
   const LorentzOp op = job.info.op;
@@ -245,6 +280,7 @@ void find_coefficients(const LorentzJob& job, std::int64_t rows, Block& block) {
                                                         : 1 / root;
   const bool has_v = op == LorentzOp::parallel_transport;
   const bool has_row = job.info.result != LorentzResult::number;
+  if (R == 2 && !has_row && job.g == nullptr) return find_distances(job, unit, rows, block);
   for (std::int64_t i = 0; i < rows; i += kWideLanes) {
     const Plane<R> plane(block, i);
     const PlaneInput in = plane.input(job, root, block);
@@ -274,6 +310,7 @@ struct Output {
   float* data = nullptr;
   std::int64_t time = 0;  // 1 if it has a time or is a number
   std::int64_t cols = 0;
+  std::int64_t stride = cols;
 };
 
 // Where a job's numbers are.
@@ -300,6 +337,7 @@ Layout layout_of(const LorentzJob& job) {
                       lorentz_result_cols(info, layout.space)};
   if (job.g == nullptr) {
     layout.out[0] = result;
+    layout.out[0].stride *= job.spread;
     return layout;
   }
   if (result.time == 1) layout.g_time = {job.g, job.g_stride};
@@ -316,11 +354,11 @@ template <std::size_t R, bool kLong>
 void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin, std::int64_t end) {
   constexpr std::int64_t kRows = kLong ? kLongBlock : kMostBlockRows;
   const std::int64_t space = layout.space, panel = kLong ? 0 : space * kRows;
-  float* const panels = panel_memory((kMostRows + 1) * panel);  // an output's first
+  float* const panels = panel_memory(std::int64_t{R + 1} * panel);  // an output's first
   Block block{};
   for (std::int64_t first = begin; first < end; first += kRows) {
     const std::int64_t rows = std::min(kRows, end - first);
-    Passes<R, kLong> passes{layout.rows, rows, space};
+    Passes<R, kLong> passes{layout.rows, rows, space, std::min(kRows, end - first - rows)};
     for (std::size_t k = 0; k < R; ++k) {
       auto& [from, stride] = passes.from[k];
       from += first * stride;
@@ -334,13 +372,13 @@ void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin,
     passes.multiply(block);
     find_coefficients<R>(job, rows, block);
     for (std::size_t k = 0; k < layout.out.size(); ++k) {
-      const auto [data, time, cols] = layout.out[k];
+      const auto [data, time, cols, stride] = layout.out[k];
       if (data == nullptr) continue;
-      float* to = data + first * cols;
-      if (cols > time) passes.combine(block, block.on[k], kLong ? to + time : panels, cols);
-      if (cols > time && !kLong) transpose_to(panels, kRows, space, rows, to + time, cols);
+      float* to = data + first * stride;
+      if (cols > time) passes.combine(block, block.on[k], kLong ? to + time : panels, stride);
+      if (cols > time && !kLong) transpose_to(panels, kRows, space, rows, to + time, stride);
       const double* times = block.time[k].data();
-      for (std::int64_t i = 0; i < rows * time; ++i) to[i * cols] = static_cast<float>(times[i]);
+      for (std::int64_t i = 0; i < rows * time; ++i) to[i * stride] = static_cast<float>(times[i]);
     }
   }
 }
