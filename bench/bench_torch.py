@@ -1,8 +1,8 @@
 """Steps inside a PyTorch model, beside geoopt's, in one run: python bench/bench_torch.py
 
-A step is an operation of the ball, forward and backward, of float32 points with a gradient for each
-operand. Both sides take turns; medians of processor time, in microseconds. "x" is geoopt's time
-divided by ours.
+A step is an operation of the ball or the hyperboloid, forward and backward, of float32 points with
+a gradient for each operand. Both sides take turns; medians of processor time, in microseconds. "x"
+is geoopt's time divided by ours.
 """
 
 # mypy: disable-error-code="import-not-found, misc"

@@ -350,6 +350,10 @@ void gather(Strided from, std::int64_t first, std::int64_t rows, double* to) {
   for (std::int64_t i = 0; i < rows; ++i) to[i] = from.data[(first + i) * from.stride];
 }
 
+void prefetch(const float* from, std::int64_t floats) {
+  for (std::int64_t j = 0; j < floats; j += 16) __builtin_prefetch(from + j);
+}
+
 template <std::size_t R, bool kLong>
 void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin, std::int64_t end) {
   constexpr std::int64_t kRows = kLong ? kLongBlock : kMostBlockRows;
@@ -365,6 +369,7 @@ void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin,
       if constexpr (kLong) continue;
       float* to = panels + static_cast<std::int64_t>(k + 1) * panel;
       if (stride != 0 || first == begin) load_block(from, stride, rows, space, to, kRows);
+      prefetch(from + rows * stride, passes.ahead * stride);
       from = to;
     }
     gather(layout.t, first, rows, block.t.data());
@@ -375,6 +380,7 @@ void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin,
       const auto [data, time, cols, stride] = layout.out[k];
       if (data == nullptr) continue;
       float* to = data + first * stride;
+      if (!kLong && cols > time) prefetch(to + rows * stride, passes.ahead * stride);
       if (cols > time) passes.combine(block, block.on[k], kLong ? to + time : panels, stride);
       if (cols > time && !kLong) transpose_to(panels, kRows, space, rows, to + time, stride);
       const double* times = block.time[k].data();
