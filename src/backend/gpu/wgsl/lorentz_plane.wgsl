@@ -1,7 +1,6 @@
 // Operations of two rows of the hyperboloid for κ = 1, in pairs: as the CPU's
-// lorentz_plane-inl.hpp, which tells
-// the mathematics, with the orders of products that float32's range asks for. At radius 40 an e^ρ
-// is 2^58, and a sinh of a distance 2^115. OP is a constant.
+// lorentz_plane-inl.hpp, which tells the mathematics, with the orders of products that float32's
+// range asks for. At radius 40 an e^ρ is 2^58, and a sinh of a distance 2^115. OP is a constant.
 
 const OP_EXPMAP: u32 = 3u;
 const OP_LOGMAP: u32 = 4u;
