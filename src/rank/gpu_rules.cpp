@@ -338,8 +338,11 @@ std::optional<std::string> infeasible(RankAlgorithm a, const RankProblem& q,
   if (auto reason = unserved(a, q)) return reason;
   if (caps.device.is_cpu()) return {};
   if (is_native(a)) {
-    if (has_native_kernels(caps)) return {};
-    return "needs an NVIDIA GPU from sm_80 on, with native kernels in use";
+    if (!has_native_kernels(caps)) {
+      return "needs an NVIDIA GPU from sm_80 on, with native kernels in use";
+    }
+    if (native_list_bytes(q) <= caps.shared_bytes) return {};
+    return text("shared bytes ", native_list_bytes(q), " > ", caps.shared_bytes);
   }
   // Plans of absent cards may name them, and stored ones do.
   const bool has_kernel = a == RankAlgorithm::tile_sort || a == RankAlgorithm::dispatch_radix;

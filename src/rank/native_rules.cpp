@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::int64_t kStaticShared = 49152;    // bytes that a kernel has without asking
 constexpr std::int64_t kWarpColumns = 256;       // that a warp holds in registers
-constexpr std::int64_t kMostListed = 2048;       // the largest k whose lists fit kStaticShared
+constexpr std::int64_t kStaticListed = 2048;     // the largest k whose lists fit kStaticShared
+constexpr std::int64_t kMostListed = 8192;       // and the largest whose lists fit an A100's
 constexpr std::int64_t kLongestRow = 1 << 30;    // columns and their padding count in 32 bits
 constexpr std::int64_t kLongestChunk = 1 << 22;  // so does a chunk for each warp beyond them
 constexpr std::int64_t kQuad = 4;                // columns of one load
@@ -54,12 +55,23 @@ std::int64_t selecting_threads(const RankPlanFields& p) {
   return std::clamp(std::max(busy, sorting_threads(p.problem)), kUsualThreads, kNativeThreads);
 }
 
+ChunkLayout lists_for(std::int64_t k) {
+  ChunkLayout l;
+  l.most_k =
+      k > kStaticListed ? ceil_div(k, 1024) * 1024 : std::max<std::int64_t>(64, ceil_pow2(k));
+  l.chosen = l.most_k * 9 / 8;
+  l.listed = l.most_k * 11 / 8 + 32;
+  return l;
+}
+
 // sizeof(Memory) of rank_bound.cuh, which asserts it.
-std::int64_t selecting_bytes(const RankPlanFields& p) {
+std::int64_t memory_bytes(const ChunkLayout& l, std::int64_t threads) {
   constexpr std::int64_t kCounters = 288;
-  const ChunkLayout l = chunk_layout(p);
-  return std::max(8 * l.listed, 4 * l.held) + 16 * (selecting_threads(p) + 1) + 4 * l.chosen +
-         kCounters;
+  return std::max(8 * l.listed, 4 * l.held) + 16 * (threads + 1) + 4 * l.chosen + kCounters;
+}
+
+std::int64_t selecting_bytes(const RankPlanFields& p) {
+  return memory_bytes(chunk_layout(p), selecting_threads(p));
 }
 
 // Histograms that narrow 32 bits down to one number.
@@ -94,15 +106,17 @@ std::optional<std::string> native_unserved(RankAlgorithm algorithm, const RankPr
   return {};
 }
 
+std::int64_t native_list_bytes(const RankProblem& q) {
+  return memory_bytes(lists_for(std::min(q.k, q.cols)), kNativeThreads);
+}
+
 ChunkLayout chunk_layout(const RankPlanFields& plan) {
   const RankChoice& c = plan.choice;
-  ChunkLayout l;
+  ChunkLayout l = lists_for(plan.k_effective);
   if (c.channel_stride > 0) l.pieces = ceil_div(plan.problem.cols, c.channel_stride);
   l.pitch = ceil_div(chunks_of(plan.problem, std::max(kQuad, c.tile)), 8) * 8;
-  l.most_k = std::max<std::int64_t>(64, ceil_pow2(plan.k_effective));
-  l.chosen = l.most_k * 9 / 8;
-  l.listed = l.most_k * 11 / 8 + 32;
   l.held = l.pieces > 1 ? kQuad : std::min<std::int64_t>(16 * c.workgroup, 4096);
+  if (l.pieces == 1 && l.most_k > kStaticListed) l.held = 2 * l.listed;  // the list's own room
   return l;
 }
 

@@ -47,6 +47,8 @@ void fill_gpu(RankPlanFields& plan, const DeviceCaps& caps, const PlanOverrides&
 /// cannot serve, and the rules' workgroup and channel_stride.
 inline constexpr std::int64_t kNativeLanes = 32;
 inline constexpr std::int64_t kNativeThreads = 1024;
+/// The workgroup memory that the lists of `chunk_maxima` need at most.
+[[nodiscard]] std::int64_t native_list_bytes(const RankProblem& q);
 [[nodiscard]] bool has_native_kernels(const DeviceCaps& caps);
 [[nodiscard]] std::optional<std::string> native_unserved(RankAlgorithm algorithm,
                                                          const RankProblem& problem);

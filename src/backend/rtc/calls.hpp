@@ -34,6 +34,7 @@ struct Calls {
   int (*run)(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
              unsigned threads_x, unsigned threads_y, unsigned threads_z, unsigned shared_bytes,
              void* stream, void** arguments, void** extra) = nullptr;
+  int (*set_attribute)(void* function, int which, int value) = nullptr;  ///< CUDA alone
   /// All workgroups at once. CUDA alone.
   int (*run_together)(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
                       unsigned threads_x, unsigned threads_y, unsigned threads_z,

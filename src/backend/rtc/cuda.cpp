@@ -47,6 +47,7 @@ const std::map<std::string_view, const char*> kCudaNames{
     {"function", "cuModuleGetFunction"},
     {"run", "cuLaunchKernel"},
     {"run_together", "cuLaunchCooperativeKernel"},
+    {"set_attribute", "cuFuncSetAttribute"},
     {"open", "cuDevicePrimaryCtxRetain"},
     {"enter", "cuCtxPushCurrent"},
 };
@@ -68,6 +69,7 @@ class Cuda final : public Platform {
       return;
     }
     calls_.run_together = reinterpret_cast<decltype(calls_.run_together)>(find("run_together"));
+    calls_.set_attribute = reinterpret_cast<decltype(calls_.set_attribute)>(find("set_attribute"));
     load();
   }
 

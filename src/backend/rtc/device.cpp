@@ -286,6 +286,14 @@ Device::Kernel Device::make_kernel(const gpu::Shader& shader,
   void* module = nullptr;  // kept: the function lives in it
   check(shader.name, "load", platform_.calls().load(&module, code.data()));
   check(shader.name, "function", platform_.calls().function(&out.function, module, kEntry));
+  for (const gpu::Constant& c : constants) {
+    if (!shader.is_native || c.name != "SHARED" || c.value <= kSharedBytes) continue;
+    constexpr int kMostDynamicShared = 8;  // of CUfunction_attribute
+    check(shader.name, "set_attribute",
+          platform_.calls().set_attribute(out.function, kMostDynamicShared,
+                                          static_cast<int>(c.value)));
+    out.requested_bytes = static_cast<std::uint32_t>(c.value);
+  }
   return out;
 }
 
@@ -308,7 +316,7 @@ void Device::dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> 
   void* given[] = {&arguments};
   check(shader.name, "run",
         platform_.calls().run(found.function, groups[0], groups[1], groups[2], found.threads, 1, 1,
-                              0, stream(), given, nullptr));
+                              found.requested_bytes, stream(), given, nullptr));
 }
 
 bool Device::dispatch_together(const gpu::Shader& shader, std::span<const gpu::Constant> constants,

@@ -95,6 +95,7 @@ class Device final : public gpu::Device {
   struct Kernel {
     void* function = nullptr;
     std::uint32_t threads = 0;
+    std::uint32_t requested_bytes = 0;  ///< of dynamic shared memory
   };
   static std::unique_ptr<Device> open(DeviceId id, std::string_view op);
   Device(DeviceId id, const Platform& platform, const Compiler& compiler, std::string_view op);

@@ -14,6 +14,7 @@
 //   (nothing) FAKE_CARD_DRIVER    the driver's version (13000); -DFAKE_NVRTC=12 makes an older
 //   compiler FAKE_CARD_FAIL      "cuInit:100,cuLaunchKernel:719@3": these calls return the code,
 //                       from the third on; "ncclLater" is the asynchronous error
+//   FAKE_CARD_SHARED    CUDA: the bytes of shared memory that a kernel may request (49152)
 //   FAKE_CARD_LATE      if set, kernels and copies run only when somebody waits for their stream
 //   FAKE_CARD_UNIFIED   if set, all of the host's memory counts as the device's
 //   FAKE_CARD_NCCL      NCCL's version (22705)

@@ -165,6 +165,9 @@ CALL NAMED(cuDeviceGetAttribute, hipDeviceGetAttribute)(int* value, int attribut
     case NAMED(10, 87):  // threads of a warp
       *value = NAMED(32, 64);
       break;
+    case NAMED(97, -3):  // shared memory on request
+      *value = static_cast<int>(number("FAKE_CARD_SHARED", 49152));
+      break;
     case NAMED(75, -1):
       *value = arch / 10;
       break;
@@ -324,6 +327,9 @@ CALL cuLaunchCooperativeKernel(void* function, unsigned x, unsigned y, unsigned 
   fake::run(*static_cast<const fake::Kernel*>(function),
             *static_cast<const fake::Arguments*>(arguments[0]), {x, y, z}, threads, true);
   return 0;
+}
+CALL cuFuncSetAttribute(void*, int attribute, int bytes) {
+  return attribute != 8 || bytes > number("FAKE_CARD_SHARED", 49152) ? 1 : failure(__func__);
 }
 CALL cuDevicePrimaryCtxRetain(void** context, int device) {
   *context = reinterpret_cast<void*>(static_cast<std::uintptr_t>(device) + 1);

@@ -16,7 +16,12 @@ struct Memory {
   u32 counts[4];
 };
 static_assert(sizeof(Memory) == SHARED, "the plan counts these bytes");
+#if SHARED > 49152 && defined(__CUDACC_RTC__)  // beyond that it is requested at the launch
+extern __shared__ Memory requested_memory[];
+#define memory (*requested_memory)
+#else
 __shared__ Memory memory;
+#endif
 
 DEVICE u64 entry_of(u32 key, u32 place) { return static_cast<u64>(key) << 32 | place; }
 DEVICE u32 key_in(u64 entry) { return entry >> 32; }
