@@ -100,6 +100,38 @@ assert not freed.alive
     )
 
 
+def test_neighbours_of_shared_memory_are_not_touched(card):  # noqa: F811
+    check(
+        card,
+        """
+x = on_device(np.full((2, 5), 0.25, "float32"))
+x[1, 0] = np.nan
+row = st.Tensor(Array(x[:1]), copy=False)
+row.add_scaled_inplace(row, 2)
+assert row.allclose(st.Tensor.full(1, 5, 0.75, device=device))
+assert st.midk(row, 1, nan="raise").values.item() == 0.75
+assert x[1, 1:].tolist() == [0.25] * 4
+""",
+    )
+
+
+def test_imported_memory_outlives_a_consumer_of_its_export(card):  # noqa: F811
+    check(
+        card,
+        """
+x, found, consumer = on_device(np.ones(4, "float32")), on_device(np.zeros(4, "float32")), Stream()
+view = x.view()
+weakref.finalize(view, x.fill, -1)
+capsule = st.Tensor(Array(view)).__dlpack__(stream=consumer.handle.value)
+consumer.copy(found.ctypes.data, address_in(capsule), 16)
+del view, capsule
+st.free_unused_memory(device)
+consumer.wait()
+assert (found.sum(), x.sum()) == (4, -4)
+""",
+    )
+
+
 def test_released_exports_are_reused_when_memory_runs_out(card):  # noqa: F811
     program = """
 for _ in range(40):
@@ -121,7 +153,7 @@ class Flat:
     def data_ptr(self):
         return self.values.ctypes.data
     def resize_(self, *shape):
-        return self.values.reshape(shape)
+        return self.values[: np.prod(shape)].reshape(shape)
 
 def gradient(own):
     return _bridge.gradients(st.PoincareBall(), "dist", own[:2], own[2], [True, False], False)[0]

@@ -109,6 +109,7 @@ def test_side_streams_and_early_frees():
 
 def test_borrowed_memory_goes_back():
     gc.collect()
+    st.free_unused_memory("cuda")
     before = torch.cuda.memory_allocated()
     torch.cuda.reset_peak_memory_stats()
     for _ in range(50):

@@ -67,6 +67,14 @@ def test_a_float64_parameter_is_trained_in_float64():
     assert (x - goal).abs().max() < 1e-14
 
 
+def test_points_on_the_rim_have_a_radial_gradient():
+    ball = hyperbolic.PoincareBall(-0.7)
+    torch.manual_seed(0)
+    x = ball.project(9 * torch.randn(200, 5, dtype=torch.float64)).requires_grad_()
+    (slope,) = torch.autograd.grad(ball.dist(x, torch.zeros(5)).sum(), x)
+    torch.testing.assert_close(slope.norm(dim=1), ball.conformal_factor(x))  # of 2 artanh|x|
+
+
 def test_float64_refuses_what_float32_refuses():
     ball, sheet = hyperbolic.PoincareBall(), hyperbolic.Lorentz()
     for dtype in (torch.float32, torch.float64):

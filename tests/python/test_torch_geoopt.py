@@ -1,5 +1,7 @@
 """Programs written for geoopt, with either library's import."""
 
+import copy
+
 import pytest
 
 import spiraltorch as st
@@ -24,7 +26,13 @@ BOTH = [
     "m.origin(2, 3, dtype=x.dtype)",
 ]
 BALL = [
-    "m.c",
+    "m.c * m.k * m.radius",
+    "m.dist0(0.999 * m.radius * w / w.norm(dim=1, keepdim=True)) / 10",
+    "m.expmap0(u=w) + m.expmap(x, u=v) + m.logmap0(x=x)",
+    "m.mobius_scalar_mul(w[:2, :1], x[:4].reshape(2, 2, 4))",
+    "m.geodesic(w[:3, :1], x[:, None], y[:, None])",
+    "m.weighted_midpoint(x, 0 * w[:, 0])",
+    "[m.check_point_on_manifold(p) for p in (x, 9 * w)]",
     "m.lambda_x(x, keepdim=True)",
     "m.norm(x, v)",
     "m.expmap0(50 * w)",
@@ -85,12 +93,25 @@ def test_a_model_reaches_the_same_loss(kind, rule):
     assert losses[0] < 1.3 and losses[1] == pytest.approx(losses[0], rel=0.02)
 
 
+def test_a_learnable_curvature_follows_geoopts():
+    found = []
+    for library in (peer, geoopt):
+        ball = library.PoincareBall(0.8, learnable=True)
+        optimizer = library.optim.RiemannianAdam(ball.parameters(), lr=0.05)
+        for _ in range(20):
+            optimizer.zero_grad()
+            ball.dist0(torch.tensor([0.5, 0.3])).backward()
+            optimizer.step()
+        found.append(ball.state_dict())
+    torch.testing.assert_close(*found, rtol=1e-3, atol=1e-3)
+
+
 def test_parameters_and_axes():
     ball = geoopt.PoincareBall()
     assert type(geoopt.ManifoldParameter(torch.ones(2))) is torch.nn.Parameter
-    x = geoopt.ManifoldParameter(geoopt.ManifoldTensor(torch.zeros(2, 2), manifold=ball))
+    x = geoopt.ManifoldParameter(copy.deepcopy(geoopt.ManifoldTensor(2, 2, manifold=ball)))
     x.data.fill_(1.0)
-    assert x.manifold is ball and x.proj_().norm(dim=1).tolist() == pytest.approx([0.996] * 2)
+    assert x.manifold.c == 1 and x.proj_().norm(dim=1).tolist() == pytest.approx([0.996] * 2)
     for dim in (0, -2):
         with pytest.raises(st.Unsupported, match="expected the last axis"):
-            ball.dist(x, x, dim=dim)
+            ball.dist(x=x, y=x, dim=dim)

@@ -34,7 +34,9 @@ def _norm(x: Tensor) -> Tensor:
 
 
 def _clipped(x: Tensor, most: float) -> Tensor:
-    return x * (most / _norm(x).clamp_min(most))
+    """A norm that only rounding has put beyond `most` stays, and so does its radial gradient."""
+    norm = _norm(x)
+    return x * torch.where(norm <= most * (1 + 1e-13), 1.0, most / norm.clamp_min(most))
 
 
 def _gap(x: Tensor) -> Tensor:

@@ -14,10 +14,9 @@ from .._core import DeviceError, DTypeError, InvalidArgument, Tensor, Unsupporte
 from ._native import call
 
 if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
+    from collections.abc import Sequence
 
     Space = _bridge.Space
-    SpaceAt = Callable[[torch.Tensor | None], Space]
 
 HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
 
@@ -68,6 +67,11 @@ def _refuse_tangents(name: str, what: str, *tensors: torch.Tensor) -> None:
             )
 
 
+def _space_at(rim: float | None, curvature: float | torch.Tensor) -> Space:
+    value = curvature.item() if isinstance(curvature, torch.Tensor) else curvature
+    return _bridge.space_of(rim, value)
+
+
 class _Gradients(torch.autograd.Function):
     """The backward pass, where PyTorch records it for a second derivative."""
 
@@ -87,12 +91,12 @@ class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(
         ctx: Any,
-        space_at: SpaceAt,
+        rim: float | None,
         name: str,
-        curvature: torch.Tensor | None,
+        curvature: float | torch.Tensor,
         *operands: torch.Tensor,
     ) -> torch.Tensor:
-        space = space_at(curvature)  # here, since a traced function calls nothing else again
+        space = _space_at(rim, curvature)  # here, since a traced function calls nothing else again
         ctx.call = space, name, curvature  # not saved: `space` has its value, should it change
         ctx.save_for_backward(*operands)
         result = evaluate(space, name, operands)
@@ -134,17 +138,20 @@ def gradients(
 
 
 def apply(
-    space_at: SpaceAt, name: str, curvature: torch.Tensor | None, operands: tuple[torch.Tensor, ...]
+    rim: float | None,
+    name: str,
+    curvature: float | torch.Tensor,
+    operands: tuple[torch.Tensor, ...],
 ) -> torch.Tensor:
     """An operation on matrices, which PyTorch is told of where it records anything."""
     _refuse_tangents(name, "operand", *operands)
     tracked = any(x.requires_grad for x in operands)
-    if curvature is not None:
+    if isinstance(curvature, torch.Tensor):
         _refuse_tangents(name, "curvature", curvature)
         tracked = tracked or curvature.requires_grad
     if not (tracked and torch.is_grad_enabled()) and not torch.jit.is_tracing():
-        return evaluate(space_at(curvature), name, operands)
-    result: torch.Tensor = _Apply.apply(space_at, name, curvature, *operands)
+        return evaluate(_space_at(rim, curvature), name, operands)
+    result: torch.Tensor = _Apply.apply(rim, name, curvature, *operands)
     return result
 
 

@@ -5,7 +5,7 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 import torch
 
@@ -45,7 +45,8 @@ class Manifold(torch.nn.Module):
                 f"{tuple(curvature.shape)}, expected one number"
             )
         value = curvature.item() if isinstance(curvature, torch.Tensor) else float(curvature)
-        self._space, self._value = _bridge.space_of(self._rim, value), value
+        _bridge.space_of(self._rim, value)  # checks both
+        self._value = value
         self.given_curvature: torch.Tensor | None = None
         if learnable:
             self.log_curvature = torch.nn.Parameter(torch.tensor(math.log(-value)))
@@ -59,13 +60,7 @@ class Manifold(torch.nn.Module):
             return -self.log_curvature.exp()
         return self._value if self.given_curvature is None else self.given_curvature
 
-    def _space_at(self, curvature: torch.Tensor | None) -> Any:
-        """The core's manifold, for the present value of a curvature that is a tensor."""
-        if curvature is not None and (value := curvature.item()) != self._value:
-            self._space, self._value = _bridge.space_of(self._rim, value), value
-        return self._space
-
-    def _rim_in(self, dtype: torch.dtype) -> float | None:
+    def _rim_for(self, name: str, dtype: torch.dtype) -> float | None:
         return self._rim
 
     def _run(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
@@ -79,27 +74,23 @@ class Manifold(torch.nn.Module):
                     f"[{name}] operands: got tensors on {first.device} and {x.device}, expected "
                     "one device"
                 )
+        dtype = torch.float64 if is_double else torch.float32
+        rim = self._rim_for(name, dtype)
         if is_double or (first.is_cuda and name == "gyromidpoint"):  # the core reads its weights
-            dtype = torch.float64 if is_double else torch.float32
-            _formulas.check(name, operands, time=self._rim is None)
-            formula = getattr(_formulas.space(self._rim_in(dtype)), name)
+            _formulas.check(name, operands, time=rim is None)
+            formula = getattr(_formulas.space(rim), name)
             return _rescaled(formula, name, curvature, [x.double() for x in operands]).to(dtype)
         is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
-        if not isinstance(curvature, torch.Tensor):
+
+        def run(at: float | torch.Tensor, *matrices: torch.Tensor) -> torch.Tensor:
             if is_compiling:
-                return geometry(name, self._rim, curvature, list(operands))
-            return apply(self._space_at, name, None, operands)
-        # Reading the curvature would break a compiled graph, or wait for the GPU.
-        if is_compiling:
-            return _rescaled(
-                lambda *x: geometry(name, self._rim, -1.0, list(x)), name, curvature, operands
-            )
-        if first.is_cuda:
-            unit = _bridge.space_of(self._rim, -1.0)
-            return _rescaled(
-                lambda *x: apply(lambda _: unit, name, None, x), name, curvature, operands
-            )
-        return apply(self._space_at, name, curvature, operands)
+                return geometry(name, rim, at, list(matrices))
+            return apply(rim, name, at, matrices)
+
+        # Reading a tensor's value would break a compiled graph, or wait for the GPU.
+        if isinstance(curvature, torch.Tensor) and (is_compiling or first.is_cuda):
+            return _rescaled(lambda *scaled: run(-1.0, *scaled), name, curvature, operands)
+        return run(curvature, *operands)
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
         """An operation that gives a row for each row."""

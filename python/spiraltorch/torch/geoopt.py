@@ -7,7 +7,10 @@ Replace `import geoopt` with `from spiraltorch.torch import geoopt`.
 
 from __future__ import annotations
 
+import copy
 import functools
+import inspect
+import math
 from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any
 
@@ -22,6 +25,7 @@ if TYPE_CHECKING:
 
 __all__ = [
     "Lorentz",
+    "Manifold",
     "ManifoldParameter",
     "ManifoldTensor",
     "PoincareBall",
@@ -31,34 +35,67 @@ __all__ = [
 ]
 
 
-def ManifoldTensor(data: Any, manifold: _manifolds.Manifold) -> Tensor:  # noqa: N802
-    """A tensor that names its manifold to `ManifoldParameter`."""
-    points = torch.as_tensor(data).detach()
-    points.manifold = manifold
-    return points
+Manifold = _manifolds.Manifold
+# geoopt clips the results of these operations. The others take any point inside the ball.
+_PROJECTED = ("expmap", "expmap0", "mobius_add", "mobius_matvec", "mobius_scalar", "project")
+_KEYWORDS = {
+    "egrad2rgrad": ("u", "g"),
+    "expmap": ("u", "v"),
+    "expmap0": ("u", "v"),
+    "logmap0": ("x", "y"),
+}
 
 
-class ManifoldParameter(_parameters.ManifoldParameter):
-    """Without a manifold, of its own or of `data`, it is a plain `torch.nn.Parameter`."""
+class _Points:
+    manifold: Manifold
 
-    def __new__(cls, data: Tensor, manifold: Any = None, requires_grad: bool = True) -> Any:
-        manifold = getattr(data, "manifold", None) if manifold is None else manifold
-        if manifold is None:
-            return torch.nn.Parameter(data, requires_grad)
-        return super().__new__(cls, data, manifold, requires_grad)
-
-    def proj_(self) -> Tensor:
+    def proj_(self: Any) -> Any:
         """Projects the points onto the manifold in place."""
         with torch.no_grad():
             return self.copy_(self.manifold.project(self))
 
 
+class ManifoldTensor(_Points, Tensor):
+    """A tensor, or the sizes of an uninitialised one, with its manifold."""
+
+    __torch_function__ = torch._C._disabled_torch_function_impl
+
+    def __new__(cls, *data: Any, manifold: Manifold, requires_grad: bool = False) -> Any:
+        values = data[0].detach() if isinstance(data[0], Tensor) else Tensor(*data)
+        points = Tensor._make_subclass(cls, values, requires_grad)
+        points.manifold = manifold
+        return points
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> Any:
+        manifold = copy.deepcopy(self.manifold, memo)
+        return type(self)(self.clone(), manifold=manifold, requires_grad=self.requires_grad)
+
+
+class ManifoldParameter(_Points, _parameters.ManifoldParameter):
+    """Without a manifold, of its own or of `data`, it is a plain `torch.nn.Parameter`. The data are
+    not projected."""
+
+    def __new__(cls, data: Tensor, manifold: Any = None, requires_grad: bool = True) -> Any:
+        manifold = getattr(data, "manifold", None) if manifold is None else manifold
+        if manifold is None:
+            return torch.nn.Parameter(data, requires_grad)
+        points = Tensor._make_subclass(cls, data.detach(), requires_grad)
+        points.manifold = manifold
+        return points
+
+
 def _with_options(method: Callable[..., Any]) -> Callable[..., Any]:
     """Takes `dim`, which must be the last axis, and `project`: results are always projected."""
 
+    theirs, ours = _KEYWORDS.get(method.__name__, ("", ""))
+    is_renamed = ours in inspect.signature(method).parameters
+
     @functools.wraps(method)
     def adapted(self: Any, *operands: Any, dim: int = -1, project: bool = True, **rest: Any) -> Any:
-        if dim != -1 and any(isinstance(x, Tensor) and x.ndim > dim + 1 for x in operands):
+        if is_renamed and theirs in rest:
+            rest[ours] = rest.pop(theirs)
+        given = (*operands, *rest.values())
+        if dim != -1 and any(isinstance(x, Tensor) and x.ndim > dim + 1 for x in given):
             raise Unsupported(
                 f"[{method.__name__}] dim: got {dim}, expected the last axis: move the "
                 "coordinates there with movedim"
@@ -79,7 +116,11 @@ class _Common(_manifolds.Manifold):
     def origin(self, *size: Any, dtype: Any = None, device: Any = None, seed: int = 42) -> Tensor:
         """Copies of the origin."""
         zeros = torch.zeros(*size, dtype=dtype, device=device)
-        return ManifoldTensor(self.project(zeros), self)
+        return ManifoldTensor(self.project(zeros), manifold=self)
+
+    def check_point_on_manifold(self, x: Tensor, *, atol: float = 1e-5, rtol: float = 1e-5) -> bool:
+        """Whether the points equal their projections."""
+        return bool(torch.allclose(x, self.project(x), atol=atol, rtol=rtol))
 
     def _origin_beside(self, x: Tensor) -> Tensor:
         return x.new_zeros(x.shape[-1])  # the hyperboloid recomputes the time
@@ -105,20 +146,47 @@ class PoincareBall(_Common, _manifolds.PoincareBall):
     """The ball of curvature −c. Points are clipped where geoopt clips them."""
 
     def __init__(self, c: float | Tensor = 1.0, learnable: bool = False) -> None:
-        super().__init__(-float(c), learnable=learnable, rim=1 - 4e-3)
+        super().__init__(-float(c), rim=0.999999)
+        if learnable:  # the inverse of softplus
+            self.isp_c = torch.nn.Parameter(
+                torch.tensor(float(c) + math.log(-math.expm1(-float(c))))
+            )
 
-    def _rim_in(self, dtype: torch.dtype) -> float:
-        return 1 - 1e-5 if dtype is torch.float64 else self._rim
+    def _rim_for(self, name: str, dtype: torch.dtype) -> float:
+        if name not in _PROJECTED:
+            return self._rim
+        return 1 - 1e-5 if dtype is torch.float64 else 1 - 4e-3
+
+    @property
+    def curvature(self) -> float | Tensor:
+        """A negative number; a tensor where it is learnable."""
+        if "isp_c" in self._parameters:
+            return -torch.nn.functional.softplus(self.isp_c)
+        return self._value
+
+    @property
+    def k(self) -> Tensor:
+        """The curvature."""
+        return torch.as_tensor(self.curvature)
+
+    @property
+    def radius(self) -> Tensor:
+        """The Euclidean radius of the ball."""
+        return self.c.rsqrt()
 
     @property
     def c(self) -> Tensor:
         """The negated curvature."""
-        return -torch.as_tensor(self.curvature)
+        return -self.k
 
     def random_normal(self, *size: Any, mean: Any = 0, std: Any = 1, **placement: Any) -> Tensor:
         """The images of normal tangent vectors at the origin, whose expected length is `std`."""
         noise = torch.randn(*size, **placement)
-        return ManifoldTensor(self.expmap0(noise * std / noise.shape[-1] ** 0.5 + mean), self)
+        return ManifoldTensor(
+            self.expmap0(noise * std / noise.shape[-1] ** 0.5 + mean), manifold=self
+        )
+
+    random = random_normal
 
     def lambda_x(self, x: Tensor, *, keepdim: bool = False) -> Tensor:
         """`conformal_factor`."""
@@ -126,11 +194,11 @@ class PoincareBall(_Common, _manifolds.PoincareBall):
 
     def geodesic(self, t: float | Tensor, x: Tensor, y: Tensor) -> Tensor:
         """The point at t of the geodesic from x (0) to y (1)."""
-        return super().geodesic(x, y, _beside_coordinates(t))
+        return super().geodesic(x, y, _factor(t, x))
 
     def mobius_scalar_mul(self, r: float | Tensor, x: Tensor) -> Tensor:
         """r ⊗ x."""
-        return self.mobius_scalar(_beside_coordinates(r), x)
+        return self.mobius_scalar(_factor(r, x), x)
 
     def mobius_sub(self, x: Tensor, y: Tensor) -> Tensor:
         """x ⊕ −y."""
@@ -157,8 +225,8 @@ class PoincareBall(_Common, _manifolds.PoincareBall):
         factor = self.conformal_factor(xs, keepdim=True)
         weight = 1.0 if weights is None else weights.unsqueeze(-1)
         total = (weight * (factor - 1)).sum(axes, keepdim=keepdim)
-        twice = (weight * factor * xs).sum(axes, keepdim=keepdim) / total
-        return twice / (1 + (1 + self.curvature * twice.square().sum(-1, keepdim=True)).sqrt())
+        total = torch.where(total.abs() < 1e-10, 1e-10, total)  # a padding mask gives the origin
+        return self.mobius_scalar(0.5, (weight * factor * xs).sum(axes, keepdim=keepdim) / total)
 
     def dist2plane(
         self,
@@ -180,9 +248,9 @@ class PoincareBall(_Common, _manifolds.PoincareBall):
         return distance.unsqueeze(-1) if keepdim else distance
 
 
-def _beside_coordinates(t: float | Tensor) -> Any:
-    """geoopt broadcasts a factor with the coordinates, so its last axis must have one element."""
-    return t.reshape(()) if isinstance(t, Tensor) and t.numel() == 1 else t
+def _factor(t: float | Tensor, x: Tensor) -> Any:
+    """geoopt aligns a factor's last axis with the coordinates, whatever the number of its axes."""
+    return t[(None,) * (x.ndim - t.ndim)] if isinstance(t, Tensor) else t
 
 
 class Lorentz(_Common, _manifolds.Lorentz):

@@ -75,7 +75,7 @@ bool is_run(const KernelOperand& x) {
   return is_contiguous(x) || is_repeated(x) || (x.rows == 1 && x.col_stride == 0);
 }
 
-// Elements up to the last whole four go as vectors; a buffer's last block has room for whole fours.
+// Elements go as vectors, the last ones with their padding.
 void over_runs(Expression e, const KernelArgs& args, double p0, double p1) {
   Device& device = device_of(args);
   const KernelOperand& a = args.in[0];
@@ -117,9 +117,9 @@ void through_strides(Expression e, const KernelArgs& args, double p0, double p1)
 }
 
 void compute(Expression e, const KernelArgs& args, double p0, double p1) {
-  const bool runs =
-      args.in.size() < 3 &&
-      std::all_of(args.in.begin(), args.in.end(), [](const KernelOperand& x) { return is_run(x); });
+  const auto fits = [](const KernelOperand& x) { return is_run(x) && has_whole_fours(x); };
+  const bool runs = args.in.size() < 3 && std::all_of(args.in.begin(), args.in.end(), fits) &&
+                    has_whole_fours(args.out[0]);
   (runs ? over_runs : through_strides)(e, args, p0, p1);
 }
 

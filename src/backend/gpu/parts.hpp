@@ -71,8 +71,8 @@ void in_areas(const Device& device, std::span<const Walk> walks, const Area& who
   in_areas(device, walks, b, run);
 }
 
-/// Binds `count` elements from `first`, a multiple of 64, on: whole fours, for which memory has
-/// room.
+/// Binds `count` elements from `first`, a multiple of 64, on: whole fours. A kernel may
+/// access the last one as a vector only if `has_whole_fours`.
 inline Task& bind_run(Task& task, const KernelOperand& x, std::int64_t first, std::int64_t count) {
   return task.bind_range(x, static_cast<std::uint64_t>(first) * 4,
                          static_cast<std::uint64_t>((count + 3) / 4) * 16);

@@ -53,7 +53,7 @@ RankTask& RankTask::bind(Block& block, RankRegion region, std::uint32_t RankPara
   const std::int64_t begin = region.first + region.row_bytes * range_.first;
   const std::int64_t start = begin / kAlign * kAlign;
   const std::int64_t end = begin + std::max<std::int64_t>(16, region.row_bytes * range_.rows);
-  // Whole fours are bound; the blocks that hold operands end at multiples of 256 bytes.
+  // Whole fours are bound, as WebGPU demands; its blocks end at multiples of 256 bytes.
   task_.bind(block, static_cast<std::uint64_t>(start),
              static_cast<std::uint64_t>((end - start + 15) / 16 * 16));
   params_.*place = static_cast<std::uint32_t>((begin - start) / item);
@@ -147,7 +147,7 @@ void execute_plan(const KernelArgs& args, void (*issue)(const RankJob&, const La
   const RankJob job{device,
                     plan,
                     call.sorted,
-                    reads_fours(plan.problem.rows, params.cols, params.stride),
+                    reads_fours(args.in[0], params.stride),
                     plan.subgroup && device.limits().subgroups,
                     params,
                     args.in[0],

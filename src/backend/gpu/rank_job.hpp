@@ -108,8 +108,9 @@ class RankTask {
 };
 
 /// Whether four elements can be read at a time.
-[[nodiscard]] inline bool reads_fours(std::int64_t rows, std::int64_t cols, std::int64_t stride) {
-  return (rows == 1 || cols % 4 == 0) && (stride >= cols || stride % 4 == 0);
+[[nodiscard]] inline bool reads_fours(const KernelOperand& x, std::int64_t stride) {
+  return (x.rows == 1 || x.cols % 4 == 0) && (stride >= x.cols || stride % 4 == 0) &&
+         has_whole_fours(x);
 }
 
 /// Everything the launches of one selection share.

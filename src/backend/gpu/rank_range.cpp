@@ -39,7 +39,7 @@ struct RangeJob {
     params.stride = narrow(piece);
     params.low = key_of(call.low);
     params.high = key_of(call.high);
-    fours = reads_fours(x.rows, x.cols, piece);
+    fours = reads_fours(x, piece);
     ranges = row_ranges(device, x.rows, x.cols, x.cols * 4);
   }
   [[nodiscard]] RankTask task(const RankShaders& shaders, RowRange range, Constant more) const {

@@ -2,9 +2,11 @@
 #include <array>
 #include <bit>
 #include <cmath>
+#include <optional>
 
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/parts.hpp"
+#include "backend/gpu/temporary.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "runtime/calls/reduce.hpp"
 
@@ -50,6 +52,21 @@ void extremum_grad(const KernelArgs& args) {
   launch_on(kPut, args.out[0], args.in[2]);
 }
 
+// An operand whose last four can be read as a vector: itself, or a copy.
+class InFours {
+ public:
+  explicit InFours(const KernelOperand& x) : x_(x) {
+    if (has_whole_fours(x)) return;
+    copy_.emplace(x, Shape{1, ceil_div(x.size(), 4) * 4});
+    copy_bytes(*x.buffer, 0, *copy_->buffer, 0, x.buffer->bytes());
+  }
+  [[nodiscard]] const KernelOperand& get() const { return copy_ ? copy_->operand : x_; }
+
+ private:
+  const KernelOperand& x_;
+  std::optional<Temporary> copy_;
+};
+
 // Workgroups over elements in fours.
 std::int64_t blocks_of(std::int64_t count) {
   return std::min(kBlocks, (count + 4 * kThreads - 1) / (4 * kThreads));
@@ -70,10 +87,11 @@ void all_close(const KernelArgs& args) {
   const auto first = static_cast<double>(leading_half(rtol));
   const auto second = static_cast<double>(leading_half(rtol - first));
   set_words(device, args.out[0], 1, 1);
+  const InFours a(args.in[0]), b(args.in[1]);
   in_runs(device, args.in[0].size(), 4, [&](std::int64_t begin, std::int64_t count) {
     const std::int64_t blocks = blocks_of(count);
     Task task(device, kAllClose, {{"WG", kThreads}});
-    for (const KernelOperand& in : args.in) bind_run(task, in, begin, count);
+    for (const InFours* in : {&a, &b}) bind_run(task, in->get(), begin, count);
     task.bind(args.out[0]).u(count).u(blocks).u(blocks * kThreads).u(0);
     task.u(call.equal_nan ? 1 : 0).u(unordered ? 1 : (unlimited ? 2 : 0));
     task.f(first).f(second).f(rtol - first - second);
@@ -87,10 +105,11 @@ void all_close(const KernelArgs& args) {
 void first_non_finite(const KernelArgs& args) {
   Device& device = device_of(args);
   set_words(device, args.out[0], 2, 0xFFFFFFFFU);
+  const InFours x(args.in[0]);
   in_runs(device, args.in[0].size(), 4, [&](std::int64_t begin, std::int64_t count) {
     const std::int64_t blocks = blocks_of(count);
     Task task(device, kFirstNonFinite, {{"WG", kThreads}});
-    bind_run(task, args.in[0], begin, count).bind(args.out[0]);
+    bind_run(task, x.get(), begin, count).bind(args.out[0]);
     task.u(count).u(args.ints[0] != 0 ? 0x7F800000U : 0x7F7FFFFFU);
     task.u(blocks).u(blocks * kThreads).u(begin).run(static_cast<std::uint64_t>(blocks));
   });

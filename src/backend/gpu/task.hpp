@@ -33,6 +33,12 @@ inline void set_kernel(KernelTable& table, OpId op, Kernel kernel) {
 [[nodiscard]] inline Block& block_of(const Buffer& x) { return *static_cast<Block*>(x.native()); }
 [[nodiscard]] inline Block& block_of(const KernelOperand& x) { return block_of(*x.buffer); }
 
+/// Whether memory reaches to the end of the operand's last four elements. Another library's need
+/// not.
+[[nodiscard]] inline bool has_whole_fours(const KernelOperand& x) {
+  return block_of(x).capacity % 16 == 0;
+}
+
 /// Bytes of an operand's buffer.
 [[nodiscard]] inline std::uint64_t bytes_of(const KernelOperand& x) { return x.buffer->bytes(); }
 

@@ -190,7 +190,8 @@ void Device::check_size(std::string_view op, std::uint64_t bytes) const {
 gpu::Block* Device::allocate(std::uint64_t bytes) {
   check_size("allocate", bytes);
   if (const StreamScope* scope = StreamScope::current(id_)) {
-    return borrow(scope->allocate(std::max<std::uint64_t>(bytes, 1)), bytes);
+    const std::uint64_t padded = std::max<std::uint64_t>(gpu::ceil_div(bytes, 16), 1) * 16;
+    return borrow(scope->allocate(padded), padded);
   }
   const Turn turn(*this, "allocate");
   if (exported_bytes_ > kMostDeferredBytes) reclaim_exported();

@@ -63,6 +63,7 @@ void Device::give_back(std::unique_ptr<Borrowed> block) noexcept {
   try {
     {
       const Turn turn(*this, "release");
+      if (block->is_exported) check("release", "wait_device", platform_.calls().wait_device());
       check("release", "create_event",
             platform_.calls().create_event(&block->event, kEventWithoutTiming));
       check("release", "record", platform_.calls().record(block->event, nullptr));
