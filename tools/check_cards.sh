@@ -22,6 +22,7 @@ rm -rf "$texts" && mkdir -p "$texts"
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTORCH_TEST_WGPU=1 \
   SPIRALTORCH_LIB_AMDHIP64=$fake SPIRALTORCH_LIB_HIPRTC=$fake SPIRALTORCH_LIB_ROCBLAS=$fake \
   build/dev/tests/unit/gpu/unit_gpu
+FAKE_CARD_TEXTS=$texts FAKE_CARD_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
 check=(build/cards/bin/python tools/check_kernels.py "$texts")
 "${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cards)"
@@ -34,7 +35,7 @@ rm -rf "$texts" && mkdir -p "$texts"
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_CARD_UNITS=5 SPIRALTORCH_LIB_CUDA=$fake \
   SPIRALTORCH_LIB_NVRTC=$fake build/dev/tests/unit/rtc/unit_dense -tc='*layers in*'
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 \
-  SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake \
+  SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake FAKE_CARD_SHARED=232448 \
   build/dev/tests/unit/gpu/unit_gpu -tc='*rank: native*,ball: tiles in*,ball: *by the formula'
 for compilers in build/cards build/cuda12 build/old_cards; do
   "${check[@]}" --nvrtc "$(nvrtc_of $compilers)" --oldest 80

@@ -149,7 +149,7 @@ TEST_CASE("card, rank: native, chunks of split rows") {
 TEST_CASE("GPU, rank: native, lists in dynamic shared memory") {
   if (!has_native_kernels() || caps().shared_bytes < 160 * 1024) return;
   check_native({2, 30001, {kChunks, 1024, 0}}, {4097, 5120});
-  check_native({1, 70000, {kChunks, 256, 20000}}, {8192});
+  check_native({1, 70000, {kChunks, 256, 20000}}, {7169, 8192});
 }
 
 TEST_CASE("card, rank: native, chunks that take a warp several loads") {

@@ -141,7 +141,11 @@ TEST_CASE("NVIDIA's cards from sm_80 on get native kernels where these serve") {
     CHECK(chosen({RankKind::topk, 64, 257, 20}, caps) == A::chunk_maxima);
     CHECK(chosen({RankKind::bottomk, 64, 128, 33}, caps) == A::chunk_maxima);
     CHECK(chosen({RankKind::topk, 64, 100000, 2048}, caps) == A::chunk_maxima);
-    CHECK(chosen({RankKind::topk, 64, 100000, 2049}, caps) == A::dispatch_radix);
+    CHECK(chosen({RankKind::topk, 64, 100000, 8193}, caps) == A::dispatch_radix);
+    DeviceCaps small = caps;
+    small.shared_bytes = 99 * 1024;  // sm_86: lists take 15.5 bytes for each k, and bins 16 KiB
+    CHECK(chosen({RankKind::topk, 64, 100000, 5120}, small) == A::chunk_maxima);
+    CHECK(chosen({RankKind::topk, 64, 100000, 5121}, small) == A::dispatch_radix);
     CHECK(chosen({RankKind::midk, 64, 256, 32}, caps) == A::tile_sort);
     CHECK(lower(plan({RankKind::topk, 4096, 4096, 64}, caps)).size() == 1);
     CHECK(plan({RankKind::topk, 1, 10000000, 100}, caps)->grid[0] >= caps.compute_units);
