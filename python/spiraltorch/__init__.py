@@ -109,6 +109,7 @@ with Watch():
         optim,
         search,
         semantic,
+        serve,
         sot,
     )
 
@@ -206,6 +207,7 @@ __all__ = [
     "rng_state",
     "search",
     "semantic",
+    "serve",
     "set_rng_state",
     "set_num_threads",
     "set_strict",

@@ -12,7 +12,7 @@ spiraltorch_sources(_core
   "metrics.cpp train_answers.cpp train_rows.cpp"
   "dataset_table.cpp table_rows.cpp"
   train_table.cpp embed_construction.cpp embed_growth.cpp "hierarchy_queries.cpp node_arguments.cpp"
-  nn_sequences.cpp semantic.cpp
+  nn_sequences.cpp "semantic.cpp serve.cpp"
   "embed_guess.cpp embed_points.cpp point_rows.cpp search.cpp"
   "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"

@@ -2,6 +2,7 @@
 #include "columnar.hpp"
 #include "dist.hpp"
 #include "filing.hpp"
+#include "serve.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
@@ -39,6 +40,7 @@ NB_MODULE(_core, m) {
   bind_semantic(m);
   bind_filing(m);
   bind_hierarchy_view(m);
+  bind_serve(m);
   bind_command(m);
   install_columnar_codec();
 }

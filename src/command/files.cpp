@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
 #include "command/interrupt.hpp"
 #include "command/outcome.hpp"
@@ -27,19 +26,7 @@ bool is_folder(const std::string& path) {
 
 }  // namespace
 
-std::string first_bytes(const std::string& path) {
-  if (!is_file(path)) return {};
-  std::string start(2048, '\0');
-  std::ifstream file(system::path_of(path), std::ios::binary);
-  start.resize(static_cast<std::size_t>(file.read(start.data(), std::ssize(start)).gcount()));
-  return start;
-}
-
-// A length of 8 bytes, little-endian, and then JSON: a text has no three zeros there.
-bool is_embedding(const std::string& path) {
-  const std::string start = first_bytes(path);
-  return start.size() > 8 && start[8] == '{' && start[7] == 0 && start[6] == 0 && start[5] == 0;
-}
+bool is_embedding(const std::string& path) { return io::is_safetensors(path); }
 
 std::string default_out(const std::string& input, std::string_view extension,
                         std::string_view mark) {

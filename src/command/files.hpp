@@ -2,13 +2,14 @@
 
 #include <string>
 
+#include "io/file_head.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
 /// Embeddings that commands read, and paths that they write to.
 namespace spiraltorch::command {
 
-/// The start of a regular file; empty for anything else.
-[[nodiscard]] std::string first_bytes(const std::string& path);
+using io::first_bytes;
+
 /// "tree.html" for the input "data/tree.csv.gz", in this folder. A name that nobody chose may only
 /// replace a file with `mark` among its first bytes: a Failure otherwise.
 [[nodiscard]] std::string default_out(const std::string& input, std::string_view extension,

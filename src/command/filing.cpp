@@ -342,9 +342,7 @@ void add_label(Parser& parser) {
 
 }  // namespace
 
-bool is_classifier(const std::string& path) {
-  return is_embedding(path) && first_bytes(path).find(kClassifierMark) != std::string::npos;
-}
+bool is_classifier(const std::string& path) { return io::has_format(path, "filing"); }
 
 int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
                     bool json) {

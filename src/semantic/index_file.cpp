@@ -3,7 +3,7 @@
 
 #include "base/json.hpp"
 #include "hierarchy/packed_hierarchy.hpp"
-#include "io/bytes.hpp"
+#include "io/file_head.hpp"
 #include "semantic/index_state.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -64,13 +64,7 @@ void SemanticIndex::save(const std::string& path) const {
   write_safetensors("save", path, std::move(entries), metadata);
 }
 
-bool SemanticIndex::is_saved(const std::string& path) {
-  if (!io::is_regular(path)) return false;
-  std::string head(4096, '\0');
-  head.resize(io::File("load", path).read(0, head.data(), head.size()));
-  return head.size() > 8 && head[8] == '{' &&
-         head.find("\"format\":\"spiraltorch.semantic/") != head.npos;
-}
+bool SemanticIndex::is_saved(const std::string& path) { return io::has_format(path, "semantic"); }
 
 SemanticIndex SemanticIndex::load(const std::string& path, std::optional<SentenceEncoder> encoder) {
   SafetensorsFile file = read_safetensors("load", path);

@@ -8,8 +8,8 @@ namespace spiraltorch::system {
 /// What the process does on a signal, taken over for a while.
 class Signal {
  public:
-  /// Ctrl-C, and writing to a pipe that nobody reads any more.
-  enum class Kind : std::uint8_t { interrupt, broken_pipe };
+  /// Ctrl-C, writing to a pipe that nobody reads any more, and a request to end (SIGTERM).
+  enum class Kind : std::uint8_t { interrupt, broken_pipe, terminate };
   explicit Signal(Kind kind);
   ~Signal();
   Signal(const Signal&) = delete;

@@ -20,8 +20,10 @@ set(body "${CMAKE_MATCH_4}")
 set(script_open "${CMAKE_MATCH_5}")
 set(tail "${CMAKE_MATCH_6}")
 file(READ ${page}/style.css style)
+file(READ ${page}/service.html service)  # what a served page has besides
 set(script_list "")
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/page.html ${page}/style.css)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${page}/page.html ${page}/style.css
+  ${page}/service.html)
 foreach(name IN LISTS scripts)
   file(READ ${page}/${name}.js script)
   string(REGEX REPLACE "\n *//[^\n]*" "" script "\n${script}")  # a page needs no comments and no indents
@@ -40,6 +42,7 @@ inline constexpr std::string_view kStyle = R\"page(${before_style}${style})page\
 inline constexpr std::string_view kBody = R\"page(${body})page\";
 inline constexpr std::string_view kScriptOpen = R\"page(${script_open})page\";
 inline constexpr std::string_view kTail = R\"page(${tail})page\";
+inline constexpr std::string_view kService = R\"page(${service})page\";
 inline constexpr std::string_view kScripts[] = {
 ${script_list}};
 }  // namespace spiraltorch::view_page

@@ -5,7 +5,10 @@
 namespace spiraltorch::system {
 namespace {
 
-int number_of(Signal::Kind kind) { return kind == Signal::Kind::interrupt ? SIGINT : SIGPIPE; }
+int number_of(Signal::Kind kind) {
+  if (kind == Signal::Kind::terminate) return SIGTERM;
+  return kind == Signal::Kind::interrupt ? SIGINT : SIGPIPE;
+}
 
 }  // namespace
 

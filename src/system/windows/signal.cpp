@@ -35,9 +35,9 @@ struct Signal::Former {
 Signal::Signal(Kind kind) : kind_(kind), former_(std::make_unique<Former>()) {}
 Signal::~Signal() = default;
 
-// There is no signal for pipes: writing fails, and nothing else happens.
+// There is no signal for pipes, where writing just fails, and no process can send SIGTERM.
 void Signal::remember() {
-  if (kind_ == Kind::broken_pipe) return;
+  if (kind_ != Kind::interrupt) return;
   const std::lock_guard lock(changes);
   former_->handler = std::signal(SIGINT, SIG_IGN);
   (void)std::signal(SIGINT, former_->handler);
@@ -47,14 +47,14 @@ void Signal::remember() {
 bool Signal::was_ignored() const noexcept { return former_->handler == SIG_IGN; }
 
 void Signal::take(void (*handler)(int)) noexcept {
-  if (kind_ == Kind::broken_pipe) return;
+  if (kind_ != Kind::interrupt) return;
   const std::lock_guard lock(changes);
   handler_now = handler;
   (void)std::signal(SIGINT, handler == nullptr ? SIG_IGN : call_handler);
 }
 
 void Signal::give_back() const noexcept {
-  if (kind_ == Kind::broken_pipe) return;
+  if (kind_ != Kind::interrupt) return;
   const std::lock_guard lock(changes);
   handler_now = former_->called;
   (void)std::signal(SIGINT, former_->handler);

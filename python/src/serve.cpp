@@ -1,0 +1,65 @@
+#include "serve.hpp"
+
+#include "arrays.hpp"
+#include "spiraltorch/serve/server.hpp"
+
+namespace {
+
+using Texts = std::vector<std::string>;
+
+// A reload that warns needs the interpreter's lock, so stopping must not hold it.
+struct PythonServer : st::Server {
+  using st::Server::Server;
+  ~PythonServer() {
+    PyThreadState* state = PyEval_SaveThread();
+    stop();
+    or_sleep([state] { PyEval_RestoreThread(state); });
+  }
+};
+
+// NOLINTNEXTLINE(readability-function-size): one parameter for each keyword argument
+void construct(PythonServer* self, const nb::args& files, std::string host, std::int64_t port,
+               std::optional<std::string> token, bool no_auth, Texts allow_origins,
+               Texts allow_hosts, std::optional<st::SentenceEncoder> encoder, std::int64_t max_body,
+               std::int64_t max_batch, std::int64_t max_connections, double timeout,
+               double reload_interval, bool access_log) {
+  Texts paths;
+  for (const nb::handle file : files) paths.push_back(path_of(file));
+  const Unlock unlock;
+  new (self) PythonServer(
+      paths, {std::move(host), port, std::move(token), no_auth, std::move(allow_origins),
+              std::move(allow_hosts), std::move(encoder), max_body, max_batch, max_connections,
+              timeout, reload_interval, access_log});
+}
+
+}  // namespace
+
+void bind_serve(nb::module_& m) {
+  const st::ServerOptions usual;
+  nb::class_<PythonServer>(
+      m, "Server",
+      "Serves a hierarchy over HTTP from background threads. It takes the files and options of "
+      "`spiraltorch serve`, and runs inside a `with` block or between `start` and `stop`.")
+      .def("__init__", construct, "files"_a, "host"_a = usual.host, "port"_a = usual.port,
+           "token"_a = nb::none(), "no_auth"_a = false, "allow_origins"_a = nb::tuple(),
+           "allow_hosts"_a = nb::tuple(), "encoder"_a = nb::none(), "max_body"_a = usual.max_body,
+           "max_batch"_a = usual.max_batch, "max_connections"_a = usual.max_connections,
+           "timeout"_a = usual.timeout, "reload_interval"_a = usual.reload_interval,
+           "access_log"_a = false)
+      .def("start", &PythonServer::start, Unlocked(), "Listens and returns.")
+      .def("stop", &PythonServer::stop, Unlocked(),
+           "Stops listening, and returns when the requests in flight are answered.")
+      .def("reload", &PythonServer::reload, Unlocked(),
+           "Loads the files again now. If that raises, the former model is still served.")
+      .def_prop_ro("port", &PythonServer::port, "The port that it listens on.")
+      .def_prop_ro("url", &PythonServer::url, "Such as 'http://127.0.0.1:8000'.")
+      .def(
+          "__enter__",
+          [](PythonServer& self) -> PythonServer& {
+            self.start();
+            return self;
+          },
+          Unlocked(), nb::rv_policy::reference)
+      .def("__exit__", [](PythonServer& self, const nb::args&) { unlocked([&] { self.stop(); }); })
+      .def("__repr__", [](const PythonServer& self) { return "Server('" + self.url() + "')"; });
+}

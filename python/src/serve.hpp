@@ -1,0 +1,5 @@
+#pragma once
+
+#include "bind.hpp"
+
+void bind_serve(nb::module_& m);

@@ -1,0 +1,353 @@
+#include "serve/http.hpp"
+
+#define CPPHTTPLIB_LISTEN_BACKLOG 1024
+#define httplib spiraltorch_httplib  // a program may link another version of its own
+#include <httplib.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <list>
+#include <mutex>
+#include <thread>
+
+#include "base/json.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
+
+// cpp-httplib parses requests and writes responses. Connections are managed here, because its own
+// loop limits neither their number nor the time that a whole request may take.
+namespace spiraltorch::serve {
+namespace {
+
+namespace net = httplib::detail;
+using Clock = std::chrono::steady_clock;
+using Seconds = std::chrono::duration<double>;
+
+constexpr int kKeepAliveSeconds = 75;  // above the 60 s for which load balancers reuse a connection
+constexpr double kIdlePoll = 0.1;      // an idle connection yields after at most so many seconds
+constexpr std::int64_t kMaxHeaderBytes = 65536;
+constexpr std::size_t kLargeBody = 1024;
+constexpr double kMinBytesPerSecond = 1e5;  // at which a client must read a long response
+
+// A counting semaphore whose slots are held by the returned pointers.
+class Slots {
+ public:
+  explicit Slots(std::int64_t count) : free_(count) {}
+  // Null if none becomes free in time.
+  [[nodiscard]] std::shared_ptr<void> take(Seconds timeout) {
+    std::unique_lock lock(mutex_);
+    ++waiting_;
+    const bool found = freed_.wait_for(lock, timeout, [this] { return free_ > 0; });
+    --waiting_;
+    if (!found) return nullptr;
+    --free_;
+    return {this, [](Slots* self) { self->release(); }};
+  }
+  [[nodiscard]] bool is_contended() {
+    const std::lock_guard lock(mutex_);
+    return waiting_ > free_;
+  }
+
+ private:
+  void release() {
+    const std::lock_guard lock(mutex_);
+    ++free_;
+    freed_.notify_one();
+  }
+  std::mutex mutex_;
+  std::condition_variable freed_;
+  std::int64_t free_, waiting_ = 0;
+};
+
+// A thread for each connection, so that none waits in a queue behind an idle one.
+class ConnectionThreads final : public httplib::TaskQueue {
+ public:
+  explicit ConnectionThreads(std::int64_t most) : most_(most) {}
+  bool enqueue(std::function<void()> serve) override {
+    running_.remove_if([](Running& one) {
+      if (one.done) one.thread.join();
+      return !one.thread.joinable();
+    });
+    if (std::ssize(running_) >= most_) return false;
+    Running& one = running_.emplace_back();
+    try {
+      one.thread = std::thread([&one, serve = std::move(serve)] {
+        serve();
+        one.done = true;
+      });
+    } catch (const std::system_error&) {
+      running_.pop_back();
+      return false;
+    }
+    return true;
+  }
+  void shutdown() override {
+    for (Running& one : running_) one.thread.join();
+  }
+
+ private:
+  struct Running {
+    std::thread thread;
+    std::atomic<bool> done{false};
+  };
+  std::list<Running> running_;
+  std::int64_t most_;
+};
+
+// A socket on which each request has a deadline and a number of bytes. Past either, it reads as
+// ended, and `violation` has the status.
+class Connection final : public httplib::Stream {
+ public:
+  Connection(socket_t socket, double timeout) : socket_(socket), timeout_(timeout) {
+    net::set_nonblocking(socket, true);
+  }
+  // Closing with unread input would reset the connection before the client has read its error.
+  ~Connection() override {
+    constexpr int kNoMoreWrites = 1;  // SHUT_WR, and SD_SEND on Windows
+    ::shutdown(socket_, kNoMoreWrites);
+    const auto end = Clock::now() + Seconds(1);
+    while (is_last && Clock::now() < end && receive(kIdlePoll) > 0) begin_ = end_;
+    net::close_socket(socket_);
+  }
+
+  // The bytes that are buffered after at most so many seconds; -1 if the client has closed.
+  ssize_t receive(double seconds) {
+    if (is_readable()) return end_ - begin_;
+    if (!wait(net::select_read, seconds)) return 0;
+    begin_ = 0;
+    end_ = net::read_socket(socket_, buffer_.data(), buffer_.size(), 0);
+    return end_ > 0 ? end_ : -1;
+  }
+  void begin_request() {
+    began_ = Clock::now();
+    allowance = kMaxHeaderBytes;
+    status = violation = 0;
+    has_headers = false;
+  }
+  [[nodiscard]] double elapsed() const { return Seconds(Clock::now() - began_).count(); }
+
+  ssize_t read(char* to, size_t size) override {
+    if (status != 0) return -1;  // a body that was not needed is not waited for
+    const ssize_t ready = is_readable() ? end_ - begin_ : receive(timeout_ - elapsed());
+    if (ready == 0) violation = 408;
+    if (allowance <= 0) violation = has_headers ? 413 : 431;
+    if (ready < 0 || violation != 0) return 0;
+    const ssize_t count = std::min(ready, static_cast<ssize_t>(size));
+    std::copy_n(buffer_.data() + begin_, count, to);
+    begin_ += count;
+    allowance -= count;
+    return count;
+  }
+  ssize_t write(const char* from, size_t size) override {
+    const auto end =
+        Clock::now() + Seconds(timeout_ + static_cast<double>(size) / kMinBytesPerSecond);
+    ssize_t sent = std::max<ssize_t>(net::send_socket(socket_, from, size, 0), 0);
+    while (std::cmp_less(sent, size)) {
+      if (!wait(net::select_write, std::min(timeout_, (end - Clock::now()) / Seconds(1))))
+        return -1;
+      const ssize_t more =
+          net::send_socket(socket_, from + sent, size - static_cast<size_t>(sent), 0);
+      if (more <= 0) return -1;
+      sent += more;
+    }
+    return sent;
+  }
+  bool is_readable() const override { return begin_ < end_; }
+  bool wait_readable() const override { return true; }
+  bool wait_writable() const override { return true; }
+  void get_remote_ip_and_port(std::string& ip, int& port) const override {
+    net::get_remote_ip_and_port(socket_, ip, port);
+  }
+  void get_local_ip_and_port(std::string&, int&) const override {}
+  socket_t socket() const override { return socket_; }
+  time_t duration() const override { return 0; }
+
+  std::shared_ptr<void> slot;  // null beyond the limit of connections
+  std::int64_t allowance = 0;
+  int status = 0, violation = 0;
+  bool has_headers = false, has_unread_body = false, is_last = false;
+
+ private:
+  bool wait(ssize_t (*select)(socket_t, time_t, time_t), double seconds) const {
+    const auto micro = static_cast<time_t>(seconds * 1e6);
+    return seconds > 0 && select(socket_, micro / 1000000, micro % 1000000) > 0;
+  }
+
+  socket_t socket_;
+  double timeout_;
+  Clock::time_point began_{};
+  std::array<char, 16384> buffer_{};
+  ssize_t begin_ = 0, end_ = 0;
+};
+
+thread_local Connection* current = nullptr;  // the library's handlers do not get their stream
+
+// The library's default, SO_REUSEPORT, would let two servers share a port without an error.
+void claim_port(socket_t socket) {
+#ifdef _WIN32
+  httplib::set_socket_opt(socket, SOL_SOCKET, SO_EXCLUSIVEADDRUSE, 1);
+#else
+  httplib::set_socket_opt(socket, SOL_SOCKET, SO_REUSEADDR, 1);
+#endif
+}
+
+std::string error_body(const std::string& message) {
+  return Json{{"error", message}}.dump({.repair = true});
+}
+
+class HttpListener final : public Listener, httplib::Server {
+ public:
+  HttpListener(const ServerOptions& options, Callbacks callbacks)
+      : options_(options), callbacks_(std::move(callbacks)) {
+    // Threads beyond the limit answer 503, and connections beyond those are closed.
+    new_task_queue = [this] { return new ConnectionThreads(options_.max_connections + 256); };
+    set_socket_options(claim_port).set_tcp_nodelay(true);
+    set_keep_alive_timeout(kKeepAliveSeconds).set_keep_alive_max_count(1000000000);
+    set_payload_max_length(static_cast<size_t>(options.max_body));
+    set_pre_routing_handler([this](const httplib::Request& in, httplib::Response& out) {
+      if (in.method == "POST" && callbacks_.post_paths.contains(in.path)) {
+        return HandlerResponse::Unhandled;
+      }
+      answer(in, out, nullptr);
+      return HandlerResponse::Handled;
+    });
+    for (const std::string& path : callbacks_.post_paths) {  // no other path reaches their regexes
+      Post(path, [this](const httplib::Request& in, httplib::Response& out,
+                        const httplib::ContentReader& reader) { answer(in, out, &reader); });
+    }
+    set_error_handler([this](const httplib::Request&, httplib::Response& out) {
+      if (current->violation != 0) out.status = current->violation;
+      if (out.body.empty()) out.set_content(error_body(reason(out.status)), "application/json");
+    });
+    set_post_routing_handler([this](const auto& in, auto& out) { finish(in, out); });
+
+    port_ = static_cast<int>(options.port);
+    if (port_ == 0) port_ = bind_to_any_port(options.host);
+    if (port_ < 0 || (options.port != 0 && !bind_to_port(options.host, port_))) {
+      fail(Errc::io, "Server",
+           text("cannot listen on ", options.host, " port ", options.port,
+                ": the port is in use or privileged, or the address is not this machine's"));
+    }
+    acceptor_ = std::thread([this] { listen_after_bind(); });
+    wait_until_ready();
+  }
+  ~HttpListener() override {
+    stopping_ = true;
+    stop();
+    acceptor_.join();
+  }
+  [[nodiscard]] int port() const override { return port_; }
+
+ private:
+  bool process_and_close_socket(socket_t socket) override {
+    Connection connection(socket, options_.timeout);
+    current = &connection;
+    connection.slot = connections_.take(Seconds(3 * kIdlePoll));
+    std::string client;
+    int client_port = 0;
+    connection.get_remote_ip_and_port(client, client_port);
+    const std::function<void(httplib::Request&)> prepare = [&](httplib::Request& in) {
+      in.ranges.clear();
+      connection.has_headers = true;
+      connection.has_unread_body =
+          in.get_header_value_u64("Content-Length") > 0 || in.has_header("Transfer-Encoding");
+      connection.allowance += 2 * options_.max_body;  // with room for the framing of chunks
+    };
+    try {
+      for (bool closed = false; !closed && await_request(connection);) {
+        connection.begin_request();
+        if (!process_request(connection, client, client_port, "", 0, false, closed, prepare)) break;
+        closed = closed || connection.is_last;
+      }
+    } catch (const std::exception&) {  // out of memory: only this connection is lost
+      return false;
+    }
+    return true;
+  }
+
+  bool await_request(Connection& connection) {
+    for (double idle = 0; idle < kKeepAliveSeconds; idle += kIdlePoll) {
+      if (const ssize_t ready = connection.receive(kIdlePoll); ready != 0) return ready > 0;
+      if (stopping_ || !connection.slot || connections_.is_contended()) break;
+    }
+    return false;
+  }
+
+  std::string read_body(const httplib::Request& in, httplib::Response& out,
+                        const httplib::ContentReader* reader) const {
+    std::string body;
+    if (reader == nullptr || !current->has_unread_body) return body;
+    if (std::cmp_greater(in.get_header_value_u64("Content-Length"), options_.max_body)) {
+      throw HttpError(413, reason(413));
+    }
+    const bool is_whole = (*reader)([&](const char* bytes, size_t size) {
+      body.append(bytes, size);
+      return true;
+    });
+    const int status = current->violation != 0 ? current->violation : std::max(out.status, 400);
+    if (!is_whole || current->violation != 0) throw HttpError(status, reason(status));
+    current->has_unread_body = false;
+    return body;
+  }
+
+  void answer(const httplib::Request& in, httplib::Response& out,
+              const httplib::ContentReader* reader) {
+    std::shared_ptr<void> core;  // large batches take turns, which bounds their memory
+    const auto body = [&] {
+      std::string bytes = read_body(in, out, reader);
+      while (bytes.size() > kLargeBody && !core) core = cores_.take(Seconds(1));
+      return bytes;
+    };
+    const auto header = [&in](const char* name) { return in.get_header_value(name); };
+    Response response;
+    try {
+      if (!current->slot) throw HttpError(503, reason(503));
+      callbacks_.answer({in.method, in.path, {in.params.begin(), in.params.end()}, header, body},
+                       response);
+    } catch (const HttpError& error) {
+      response = {error.status, error_body(error.what()), "application/json", response.headers};
+    }
+    out.status = response.status;
+    if (!response.body.empty()) out.set_content(std::move(response.body), response.type);
+    for (const auto& [name, value] : response.headers) out.set_header(name, value);
+  }
+
+  void finish(const httplib::Request& in, httplib::Response& out) const {
+    current->status = out.status;
+    out.set_header("X-Content-Type-Options", "nosniff");
+    if (out.status == 503) out.set_header("Retry-After", "1");
+    current->is_last = stopping_ || out.status >= 400 || current->has_unread_body;
+    if (current->is_last && out.headers.erase("Keep-Alive") > 0)
+      out.set_header("Connection", "close");
+    callbacks_.record({in.remote_addr, in.method, in.path, out.status, current->elapsed()});
+  }
+
+  [[nodiscard]] std::string reason(int status) const {
+    if (status == 408) return text("the request took longer than ", options_.timeout, " seconds");
+    if (status == 413) return text("the body is larger than ", options_.max_body, " bytes");
+    if (status == 503) return "the server has too many connections: try again";
+    return httplib::status_message(status);
+  }
+
+  const ServerOptions& options_;
+  Callbacks callbacks_;
+  Slots connections_{options_.max_connections}, cores_{thread_count()};
+  std::atomic<bool> stopping_{false};
+  int port_ = 0;
+  std::thread acceptor_;
+};
+
+}  // namespace
+
+std::unique_ptr<Listener> open_listener(const ServerOptions& options, Callbacks callbacks) {
+  return std::make_unique<HttpListener>(options, std::move(callbacks));
+}
+
+Fields parse_form(const std::string& body) {
+  httplib::Params fields;
+  net::parse_query_text(body, fields);
+  return {fields.begin(), fields.end()};
+}
+
+}  // namespace spiraltorch::serve

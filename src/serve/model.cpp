@@ -1,0 +1,171 @@
+#include "serve/model.hpp"
+
+#include <algorithm>
+#include <filesystem>
+
+#include "hierarchy/node_lookup.hpp"
+#include "io/file_head.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/view/view.hpp"
+#include "system/file.hpp"
+#include "view/page.hpp"
+
+namespace spiraltorch::serve {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Sizes and times of modification; of a folder, those of its files.
+std::string stamp_of(const std::vector<std::string>& paths) {
+  std::string out;
+  std::error_code unknown;
+  const auto add = [&](const fs::path& file) {
+    if (!fs::is_regular_file(file, unknown)) return;
+    const auto time = fs::last_write_time(file, unknown).time_since_epoch().count();
+    out += text(fs::file_size(file, unknown), '@', static_cast<std::int64_t>(time), ';');
+  };
+  for (const std::string& path : paths) {
+    add(system::path_of(path));
+    for (fs::directory_iterator entry(system::path_of(path), unknown), end; entry != end;
+         entry.increment(unknown)) {
+      add(entry->path());
+    }
+  }
+  return out;
+}
+
+// The tree of a classifier. Its nodes are named by their ids if it has any, and else by their
+// paths.
+Hierarchy hierarchy_of(const std::vector<PathAnswer>& classes) {
+  const bool has_ids = std::ranges::any_of(classes, [](auto& c) { return c.path != c.labels; });
+  HierarchyParts parts;
+  std::map<std::string, std::int32_t> known;
+  for (const PathAnswer& one : classes) {
+    std::string name;
+    std::int32_t parent = -1;
+    for (std::size_t i = 0; i < one.path.size(); ++i) {
+      name = has_ids || i == 0 ? one.path[i] : text(name, " > ", one.path[i]);
+      const auto [node, is_new] = known.emplace(name, static_cast<std::int32_t>(known.size()));
+      if (is_new) parts.nodes.push_back(name);
+      if (is_new) parts.labels.push_back(one.labels[i]);
+      if (is_new && parent >= 0) parts.edges.push_back({node->second, parent});
+      parent = node->second;
+    }
+  }
+  return Hierarchy::from_parts(std::move(parts));
+}
+
+// The viewer, with the box that sends texts to this server.
+std::string page_of(const Taxonomy& taxonomy) {
+  const ViewOptions options{.title = taxonomy.title, .hierarchy = &taxonomy.hierarchy};
+  std::string page = taxonomy.embedding && taxonomy.embedding->options().manifold != "euclidean"
+                         ? view_html(*taxonomy.embedding, options)
+                         : view_html(taxonomy.hierarchy, options);
+  page.insert(page.find("script-src"), "connect-src 'self'; ");
+  return page.insert(page.rfind("</body>"), view_page::kService);
+}
+
+}  // namespace
+
+std::vector<std::string> Model::cells(std::string_view text) const {
+  std::vector<std::string> out(columns);
+  for (std::string& cell : out) {
+    cell = text.substr(0, &cell == &out.back() ? text.npos : text.find('\t'));
+    text.remove_prefix(std::min(cell.size() + 1, text.size()));
+  }
+  return out;
+}
+
+std::int32_t Model::node_of(const PathAnswer& answer) const {
+  if (answer.path.empty()) return -1;
+  std::string path;
+  for (const std::string& level : answer.path) path += path.empty() ? level : " > " + level;
+  NodeIds nodes = nodes_called(taxonomy->hierarchy, path);
+  if (nodes.size() != 1) nodes = nodes_called(taxonomy->hierarchy, answer.path.back());
+  return nodes.size() == 1 ? nodes[0] : -1;
+}
+
+ModelFiles::ModelFiles(const std::vector<std::string>& paths) {
+  require(!paths.empty(), Errc::empty_input, "Server",
+          "files: got none, expected a hierarchy, an embedding or a classifier");
+  for (const std::string& path : paths) {
+    std::string* kind = io::has_format(path, "filing")     ? &classifier_
+                        : io::has_format(path, "semantic") ? &index_
+                        : io::is_safetensors(path)         ? &embedding_
+                                                           : &tables_.emplace_back();
+    require(kind->empty(), Errc::invalid_value, "Server",
+            text("'", *kind, "' and '", path, "' are of the same kind: serve one of them"));
+    *kind = path;
+    if (kind != &classifier_) taxonomy_files_.push_back(path);
+  }
+  require(tables_.empty() || index_.empty(), Errc::invalid_value, "Server",
+          text("the index '", index_, "' contains its hierarchy: serve it without a second one"));
+}
+
+std::string ModelFiles::stamp() const {
+  return stamp_of(taxonomy_files_) + stamp_of({classifier_});
+}
+
+Taxonomy ModelFiles::load_taxonomy(const ServerOptions& options,
+                                   const std::vector<PathAnswer>& classes) const {
+  const std::string stamp = stamp_of(taxonomy_files_);
+  std::optional<HierarchyEmbedding> embedding;
+  std::optional<SemanticIndex> index;
+  if (!embedding_.empty()) embedding = HierarchyEmbedding::load(embedding_);
+  if (!index_.empty()) index = SemanticIndex::load(index_, options.encoder);
+  const auto read = [&] {
+    if (index) return index->hierarchy();
+    if (tables_.size() == 1) return Hierarchy::read(tables_[0], options.reading);
+    if (!tables_.empty()) return Hierarchy::read(tables_, options.reading);
+    if (!embedding) return hierarchy_of(classes);
+    require(embedding->hierarchy() != nullptr, Errc::invalid_value, "Server",
+            text("'", embedding_, "' contains no hierarchy: add the file that it was trained on"));
+    return *embedding->hierarchy();
+  };
+  const fs::path first =
+      system::path_of(taxonomy_files_.empty() ? classifier_ : taxonomy_files_[0]);
+  const std::string name = system::text_of(first.filename());
+  Taxonomy out{stamp, name.substr(0, name.find('.', 1)), read().without_cycles(options.cycles),
+               embedding, index};
+  for (const std::string& warning : out.hierarchy.warnings()) warn(warning);
+  out.page = page_of(out);
+  try {
+    if (!index) out.index.emplace(out.hierarchy, options.encoder);
+  } catch (const InvalidArgument& error) {
+    warn(text("search by meaning and suggested parents are not available: ", error.what()));
+  }
+  return out;
+}
+
+std::shared_ptr<const Model> ModelFiles::load(const ServerOptions& options,
+                                              const Model* former) const {
+  const auto model = std::make_shared<Model>();
+  std::vector<PathAnswer> classes;
+  if (!classifier_.empty()) {
+    const bool takes_encoder =
+        options.encoder && !read_safetensors("load", classifier_).metadata["encoder"].empty();
+    const PathClassifier& classifier = model->classifier.emplace(
+        PathClassifier::load(classifier_, false, takes_encoder ? options.encoder : std::nullopt));
+    model->columns = std::max<std::size_t>(classifier.column_names().text.size(), 1);
+    try {  // only predictions have the labels of the classes
+      classes = classifier.top(model->cells("a"), std::ssize(classifier.classes()));
+    } catch (const InvalidArgument& error) {
+      fail(Errc::unsupported, "Server",
+           text("'", classifier_, "' needs features or unnamed columns besides a text, which a ",
+                "request cannot hold: ", error.what()));
+    }
+    std::ranges::sort(classes, {}, &PathAnswer::path);
+  }
+  const bool is_current = former != nullptr && !taxonomy_files_.empty() &&
+                          former->taxonomy->stamp == stamp_of(taxonomy_files_);
+  model->taxonomy =
+      is_current ? former->taxonomy : std::make_shared<Taxonomy>(load_taxonomy(options, classes));
+  const auto lost = std::ranges::count_if(classes, [&](auto& c) { return model->node_of(c) < 0; });
+  if (lost > 0) warn(text(lost, " classes of '", classifier_, "' are not in the hierarchy"));
+  return model;
+}
+
+}  // namespace spiraltorch::serve

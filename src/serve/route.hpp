@@ -1,0 +1,89 @@
+#pragma once
+
+// The table of routes. Both the checks of arguments and /openapi.json come from its JSON Schemas.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "base/json.hpp"
+#include "serve/http.hpp"
+#include "serve/model.hpp"
+
+namespace spiraltorch::serve {
+
+struct Parameter {
+  const char *name, *description;
+  Json schema;
+  bool required = !schema.contains("default");
+};
+
+/// What a handler gets. The arguments are checked, and have their defaults.
+struct Call {
+  const Model& model;
+  const Hierarchy& hierarchy;
+  const ServerOptions& options;
+  const Request& request;
+  Json arguments;
+
+  [[nodiscard]] const std::string& operator[](const char* name) const {
+    return arguments[name].string();
+  }
+  [[nodiscard]] std::int64_t integer(const char* name) const {
+    return static_cast<std::int64_t>(arguments[name].get<double>());
+  }
+};
+
+enum Trait : unsigned {
+  kGet = 1,
+  kPost = 2,
+  kReconciliation = 4,  ///< takes forms, ignores unknown parameters, and allows loopback origins
+  kClassifier = 8,      ///< what the model must have
+  kEmbedding = 16,
+  kIndex = 32
+};
+
+struct Route {
+  const char *path, *summary;
+  unsigned traits;
+  std::vector<Parameter> parameters;
+  Json result;  ///< the schema of what `answer` returns
+  std::function<Json(const Call&)> answer;
+
+  [[nodiscard]] bool has(Trait trait) const { return (traits & trait) != 0; }
+  /// What the model lacks for this route, such as "a classifier"; null if nothing.
+  [[nodiscard]] const char* missing(const Model& model) const;
+  /// From the query or the body. An HttpError for what does not fit `parameters`.
+  [[nodiscard]] Json arguments(const Request& request) const;
+};
+
+[[nodiscard]] std::vector<Route> api_routes(const ServerOptions& options);
+[[nodiscard]] std::vector<Route> reconciliation_routes();
+/// OpenAPI 3.1 of the routes that the model supports.
+[[nodiscard]] Json openapi(const std::vector<Route>& routes, const Model& model, bool has_token);
+
+/// 400 unless the value fits a schema that is made of those below; 413 for too many items.
+void check_value(std::string_view name, const Json& value, const Json& schema);
+/// 400 for what is no JSON object.
+[[nodiscard]] Json parse_object(std::string_view name, std::string_view json);
+
+[[nodiscard]] inline Json typed(const char* type) { return {{"type", type}}; }
+[[nodiscard]] inline Json nullable(const char* type) {
+  return {{"type", Json::array({type, "null"})}};
+}
+[[nodiscard]] inline Json array_of(Json items) {
+  return {{"type", "array"}, {"items", std::move(items)}};
+}
+[[nodiscard]] inline Json bounded(const char* type, int least, int most) {
+  return {{"type", type}, {"minimum", least}, {"maximum", most}};
+}
+/// An object in which all of these are required.
+[[nodiscard]] Json object_of(const Json& properties);
+/// The object with one more member.
+[[nodiscard]] inline Json with(Json object, std::string_view name, Json value) {
+  object.set(name, std::move(value));
+  return object;
+}
+
+}  // namespace spiraltorch::serve

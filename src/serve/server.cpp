@@ -1,0 +1,238 @@
+#include "spiraltorch/serve/server.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <cstdio>
+#include <thread>
+
+#include "base/shown.hpp"
+#include "serve/access.hpp"
+#include "serve/metrics.hpp"
+#include "serve/route.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::serve {
+namespace {
+
+constexpr std::string_view kDocuments[]{"/", "/metrics", "/openapi.json"};
+
+ServerOptions checked(ServerOptions o) {
+  const auto within = [](const char* name, auto value, decltype(value) least,
+                         decltype(value) most) {
+    require(value >= least && value <= most, Errc::invalid_value, "Server",
+            text(name, ": got ", value, ", expected ", least, " to ", most));
+  };
+  within("port", o.port, 0, 65535);
+  within("max_body", o.max_body, 1, INT32_MAX);
+  within("max_batch", o.max_batch, 1, INT32_MAX);
+  within("max_connections", o.max_connections, 1, 65536);
+  within("timeout", o.timeout, 0.001, 86400);
+  within("reload_interval", o.reload_interval, 0, 86400);
+  if (o.host == "localhost") o.host = "127.0.0.1";  // else ::1 would stand in for a port in use
+  check_access_options(o);
+  return o;
+}
+
+// A client does not know the library's functions: "[index] unknown node" loses its beginning.
+std::string for_client(std::string_view message) {
+  return std::string(message.starts_with('[') ? message.substr(message.find(' ') + 1) : message);
+}
+
+}  // namespace
+}  // namespace spiraltorch::serve
+
+namespace spiraltorch {
+
+struct Server::State {
+  State(const std::vector<std::string>& paths, ServerOptions given)
+      : options(serve::checked(std::move(given))), files(paths) {
+    std::ranges::move(serve::reconciliation_routes(), std::back_inserter(routes));
+  }
+
+  std::shared_ptr<const serve::Model> current() {
+    const std::lock_guard lock(mutex);
+    return model;
+  }
+
+  void log(const std::string& message) const {
+    const std::string line = printable(message);
+    if (options.log) return options.log(line);
+    (void)std::fprintf(stderr, "spiraltorch: %s\n", line.c_str());
+  }
+
+  // `reuse`: parts whose files have not changed.
+  void reload(bool reuse) {
+    const std::lock_guard one_at_a_time(loading);
+    try {
+      const std::string before = files.stamp();
+      auto loaded = files.load(options, reuse ? current().get() : nullptr);
+      require(files.stamp() == before, Errc::io, "Server", "a file changed while it was read");
+      ++metrics.reloads;
+      const std::lock_guard lock(mutex);
+      model.swap(loaded);
+      stamp = before;
+    } catch (const std::exception&) {
+      ++metrics.failed_reloads;
+      throw;
+    }
+  }
+
+  // Reloads files that have changed and then stayed the same for one interval.
+  void watch() {
+    const InterruptScope scope([this] {
+      if (stopping) throw Interrupted();
+    });
+    const std::chrono::duration<double> interval(options.reload_interval);
+    std::string seen, failed = "none";
+    std::unique_lock lock(mutex);
+    while (!stopped.wait_for(lock, interval, [this] { return stopping.load(); })) {
+      const std::string served = stamp;
+      lock.unlock();
+      const std::string former = std::exchange(seen, files.stamp());
+      try {
+        if (seen == former && seen != served && seen != failed) {
+          reload(true);
+          log("reloaded the changed files");
+        }
+      } catch (const std::exception& error) {
+        failed = seen;
+        if (!stopping) log(text("cannot reload, so the former model is served: ", error.what()));
+      }
+      lock.lock();
+    }
+  }
+
+  const serve::Route* find_route(std::string_view path) const {
+    const auto found = std::ranges::find(routes, path, &serve::Route::path);
+    return found == routes.end() ? nullptr : &*found;
+  }
+
+  // The path as a literal, or "other".
+  std::string_view label_of(std::string_view path) const {
+    if (const serve::Route* route = find_route(path)) return route->path;
+    const auto* document = std::ranges::find(serve::kDocuments, path);
+    return document == std::end(serve::kDocuments) ? "other" : *document;
+  }
+
+  // False if the request is answered already, as a preflight is.
+  bool admit(const serve::Route* route, const serve::Request& in, serve::Response& out) const {
+    using namespace serve;
+    check_source(options, in, out, route != nullptr && route->has(kReconciliation));
+    const bool is_get = in.method == "GET" || in.method == "HEAD";
+    const bool is_manifest = in.path == "/reconcile" && in.query.empty();  // public by its standard
+    const bool is_public =
+        in.method == "OPTIONS" || (is_get && (in.path == "/healthz" || is_manifest));
+    if (options.token && !is_public) check_token(*options.token, in, out);
+    if (label_of(in.path) == "other") throw HttpError(404, "no such route: see /openapi.json");
+    const bool gets = route == nullptr || route->has(kGet),
+               posts = route != nullptr && route->has(kPost);
+    if (is_get ? gets : in.method == "POST" && posts) return true;
+    const std::string allowed = text(gets ? "GET, HEAD, " : "", posts ? "POST, " : "", "OPTIONS");
+    out.headers.emplace_back("Allow", allowed);
+    if (in.method != "OPTIONS") throw HttpError(405, text("this route allows ", allowed));
+    return false;
+  }
+
+  void dispatch(const serve::Request& in, serve::Response& out) {
+    const serve::Route* route = find_route(in.path);
+    if (!admit(route, in, out)) return;
+    const auto served = current();
+    const Hierarchy& hierarchy = served->taxonomy->hierarchy;
+    if (route != nullptr) {
+      if (const char* missing = route->missing(*served)) {
+        throw serve::HttpError(404, text("this route needs a server with ", missing));
+      }
+      out.body = route->answer({*served, hierarchy, options, in, route->arguments(in)})
+                     .dump({.repair = true});
+    } else if (in.path == "/") {
+      out.body = served->taxonomy->page;
+      out.type = "text/html; charset=utf-8";
+      out.headers.emplace_back("Content-Security-Policy", "frame-ancestors 'self'");
+    } else if (in.path == "/metrics") {
+      out.body = metrics.exposition(hierarchy.size());
+      out.type = "text/plain; version=0.0.4; charset=utf-8";
+    } else {
+      out.body = serve::openapi(routes, *served, options.token.has_value()).dump({.repair = true});
+    }
+  }
+
+  void answer(const serve::Request& in, serve::Response& out) {
+    try {
+      dispatch(in, out);
+    } catch (const serve::HttpError&) {
+      throw;
+    } catch (const InvalidArgument& error) {
+      throw serve::HttpError(error.code() == Errc::out_of_range ? 404 : 400,
+                             serve::for_client(error.what()));
+    } catch (const std::exception& error) {
+      log(text(label_of(in.path), " failed: ", error.what()));
+      throw serve::HttpError(500, "the request failed: the server's log says why");
+    }
+  }
+
+  void record(const serve::Exchange& e) {
+    metrics.count(label_of(e.path), e.status, e.seconds);
+    if (!options.access_log) return;
+    log(text(e.client, ' ', shown(e.method), ' ', Json(shown(e.path)).dump(), ' ', e.status, ' ',
+             static_cast<std::int64_t>(e.seconds * 1e6), "us"));
+  }
+
+  const ServerOptions options;
+  const serve::ModelFiles files;
+  std::vector<serve::Route> routes = serve::api_routes(options);
+  serve::Metrics metrics;
+  std::mutex mutex;  // of `stamp` and `model`
+  std::string stamp = files.stamp();
+  std::shared_ptr<const serve::Model> model = files.load(options, nullptr);
+  std::mutex loading, starting;
+  std::condition_variable stopped;
+  std::atomic<bool> stopping{false};
+  std::atomic<int> port{static_cast<int>(options.port)};
+  std::unique_ptr<serve::Listener> listener;
+  std::thread watcher;
+};
+
+Server::Server(const std::vector<std::string>& files, ServerOptions options)
+    : state_(std::make_unique<State>(files, std::move(options))) {}
+
+Server::~Server() { stop(); }
+
+void Server::start() {
+  State& s = *state_;
+  const std::lock_guard lock(s.starting);
+  if (s.listener) return;
+  serve::Callbacks callbacks{
+      {}, std::bind_front(&State::answer, &s), std::bind_front(&State::record, &s)};
+  for (const serve::Route& route : s.routes) {
+    if (route.has(serve::kPost)) callbacks.post_paths.insert(route.path);
+  }
+  s.listener = serve::open_listener(s.options, std::move(callbacks));
+  s.port = s.listener->port();
+  s.stopping = false;
+  if (s.options.reload_interval > 0) s.watcher = std::thread(&State::watch, &s);
+}
+
+void Server::stop() {
+  State& s = *state_;
+  const std::lock_guard lock(s.starting);
+  {
+    const std::lock_guard before_the_watcher_sleeps(s.mutex);
+    s.stopping = true;
+  }
+  s.stopped.notify_all();
+  s.listener.reset();
+  if (s.watcher.joinable()) s.watcher.join();
+}
+
+void Server::reload() { state_->reload(false); }
+
+int Server::port() const noexcept { return state_->port; }
+
+std::string Server::url() const {
+  const std::string& host = state_->options.host;
+  return text("http://", host.find(':') == host.npos ? host : text('[', host, ']'), ':', port());
+}
+
+}  // namespace spiraltorch
