@@ -41,6 +41,7 @@ AREAS = {
     "view": Area("view", "view*"),
     "semantic": Area("semantic", "semantic* sentence_encoder"),
     "filing": Area("filing", "classifier* filing*"),
+    "serve": Area("serve", "serve*", "src/command"),
     "command": Area("command", "cli* unused_options"),
     "dist": Area("dist", "dist dist_*"),
     "gpu": Area("gpu rtc wgpu", "cards wgpu*"),

@@ -22,6 +22,7 @@ clang++-19 trixie   static Release 20
 g++-14     trixie   shared Debug   23"
 debian=$(. /etc/os-release && echo "${VERSION_CODENAME:-}")
 out=$PWD/build/compilers
+httplib=$(sed -n 's/^SPIRALTORCH_HTTPLIB_INCLUDE:PATH=//p' build/dev/CMakeCache.txt)
 
 # build COMPILER LIBRARY TYPE STANDARD
 build() {
@@ -32,7 +33,8 @@ build() {
     -DCMAKE_CXX_COMPILER="$1" -DBUILD_SHARED_LIBS="$shared" -DCMAKE_BUILD_TYPE="$3" \
     -DCMAKE_CXX_STANDARD="$4" -DCMAKE_CXX_FLAGS="-Wall -Wextra" -DCMAKE_COMPILE_WARNING_AS_ERROR=ON \
     -DCMAKE_CXX_FLAGS_DEBUG= -DSPIRALTORCH_NATIVE=ON -DSPIRALTORCH_INSTALL=ON \
-    "-DSPIRALTORCH_WEBGPU_INCLUDE=$webgpu" >"$folder/log" || { cat "$folder/log" && return 1; }
+    "-DSPIRALTORCH_WEBGPU_INCLUDE=$webgpu" "-DSPIRALTORCH_HTTPLIB_INCLUDE=$httplib" \
+    >"$folder/log" || { cat "$folder/log" && return 1; }
   ninja -C "$folder"
   "$folder/app"
   cmake -DFETCH=ON "$folder" >"$folder/log" || { cat "$folder/log" && return 1; }

@@ -20,13 +20,13 @@ compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|
 alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(arrays|tensor_exchange)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
-browser    ^src/(embed/)?view/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
+browser    ^src/((embed/)?view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
-threads    ^src/(runtime|data|dist)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/(train|tiles)|^src/backend/wgpu/
+threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/(train|tiles)|^src/backend/wgpu/
 fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
-lengths    ^src/(system|backend/cpu|embed|train|data|filing|semantic)/|^src/base/atomic_file|^examples/
+lengths    ^src/(system|backend/cpu|embed|train|data|filing|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
 mutations  ^tools/check_tests'
 

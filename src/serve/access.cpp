@@ -8,6 +8,7 @@
 #include "base/small_letters.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::serve {
 namespace {
@@ -54,14 +55,16 @@ void check_access_options(const ServerOptions& o) {
   const auto need = [](bool ok, const std::string& message) {
     require(ok, Errc::invalid_value, "Server", message);
   };
-  const auto is_visible = [](char c) { return c > ' ' && c <= '~'; };
+  // cpp-httplib decodes %XX in headers, so a token with % would never match.
+  const auto is_visible = [](char c) { return c > ' ' && c <= '~' && c != '%'; };
   need(!o.host.empty(), "host: got an empty text, expected an address such as 127.0.0.1");
   need(!o.token || (!o.token->empty() && std::ranges::all_of(*o.token, is_visible)),
-       "the token must be printable ASCII without spaces, and not empty");
+       "the token must be printable ASCII without spaces and %, and not empty");
   need(!o.token || !o.no_auth, "a token and no_auth contradict each other: give one of them");
   need(o.token || o.no_auth || is_loopback(o.host),
        text("other machines can reach ", shown(o.host),
             ": set a token (--token-file), or allow anyone with no_auth (--no-auth)"));
+  if (o.no_auth && is_loopback(o.host)) warn("no_auth is ignored on a loopback address");
   for (const std::string& origin : o.allow_origins) {
     need(origin == "*" || !authority_of(origin).empty(),
          text("origin: got '", shown(origin), "', expected * or one such as https://example.org"));

@@ -173,22 +173,29 @@ Json prediction_json(const Model& model, const PathAnswer& one) {
           {"calibrated", one.calibrated}};
 }
 
-Json classify(const Call& c, const Names& texts) {
+std::vector<std::vector<PathAnswer>> predict(const Call& c, const Names& texts) {
   const PathClassifier& classifier = *c.model.classifier;
   PathQuestion question;
   if (const Json* given = c.arguments.find("threshold")) question.threshold = given->get<double>();
-  Json results = Json::array();
-  for (const std::string& text : texts) {
-    const TextRow row = c.model.cells(text);
-    std::vector<PathAnswer> answers;
-    if (c.arguments.contains("k")) {
-      answers = classifier.top(row, c.integer("k"));
-      std::erase_if(answers, [&](auto& one) { return one.confidence < question.threshold; });
-    } else if (classifier.threshold()) {
-      answers = classifier.predict_labels({row}, question)[0];
-    } else {
-      answers.push_back(classifier.predict(row, question));
+  std::vector<Names> rows;
+  for (const std::string& text : texts) rows.push_back(c.model.cells(text));
+  std::vector<std::vector<PathAnswer>> out;
+  if (c.arguments.contains("k")) {
+    for (const Names& row : rows) {
+      std::erase_if(out.emplace_back(classifier.top(row, c.integer("k"))),
+                    [&](const PathAnswer& one) { return one.confidence < question.threshold; });
     }
+    return out;
+  }
+  if (classifier.threshold()) return classifier.predict_labels(rows, question);
+  const PathAnswers all = classifier.predict_many(rows, question);
+  for (std::int64_t row = 0; row < all.size(); ++row) out.push_back({all[row]});
+  return out;
+}
+
+Json classify(const Call& c, const Names& texts) {
+  Json results = Json::array();
+  for (const std::vector<PathAnswer>& answers : predict(c, texts)) {
     Json predictions = Json::array();
     for (const PathAnswer& one : answers) predictions.push_back(prediction_json(c.model, one));
     results.push_back({{"predictions", std::move(predictions)}});
@@ -197,12 +204,16 @@ Json classify(const Call& c, const Names& texts) {
 }
 
 // A blank text has no results, so that an empty cell does not fail its batch.
-template <auto query>
+template <IndexUse use>
 Json rank_texts(const Call& c, const Names& texts) {
   const auto is_filled = [](const std::string& text) { return !io::stripped(text).empty(); };
   Names filled;
   std::ranges::copy_if(texts, std::back_inserter(filled), is_filled);
-  const auto rankings = (*c.model.taxonomy->index.*query)(filled, c.integer("k"));
+  const SemanticIndex* index = c.model.taxonomy->index(use);
+  if (index == nullptr)
+    throw HttpError(404, "this route needs a hierarchy whose names have letters");
+  const auto rankings = use == IndexUse::search ? index->search(filled, c.integer("k"))
+                                                : index->suggest_parents(filled, c.integer("k"));
   Json results = Json::array();
   std::size_t next = 0;
   for (const std::string& text : texts) {
@@ -221,7 +232,7 @@ std::vector<Route> api_routes(const ServerOptions& options) {
                        Json (*answer)(const Call&, const Names&)) {
     Route batch{batch_path,
                 one.summary,
-                one.traits | kPost,
+                one.traits,
                 one.parameters,
                 object_of({{"results", array_of(one.result)}}),
                 [answer](const Call& c) {
@@ -230,15 +241,15 @@ std::vector<Route> api_routes(const ServerOptions& options) {
     batch.parameters.push_back(
         {"texts", "The texts", with(array_of(typed("string")), "maxItems", options.max_batch)});
     one.parameters.push_back({"text", "The text", typed("string")});
-    one.traits |= kGet | kPost;
+    one.traits |= kGet;
     one.answer = [answer](const Call& c) { return answer(c, {c["text"]})[0]; };
     routes.insert(routes.end(), {one, batch});
   };
   const Json ranking = nodes_schema(with(node_fields(), "score", typed("number")));
-  add({"/search", "Search nodes by meaning", kIndex, {k_parameter(10)}, ranking, {}},
-      "/search/batch", rank_texts<&SemanticIndex::search>);
-  add({"/suggest", "Suggest parents for a new node", kIndex, {k_parameter(5, 64)}, ranking, {}},
-      "/suggest/batch", rank_texts<&SemanticIndex::suggest_parents>);
+  add({"/search", "Search nodes by meaning", kPost, {k_parameter(10)}, ranking, {}},
+      "/search/batch", rank_texts<IndexUse::search>);
+  add({"/suggest", "Suggest parents for a new node", kPost, {k_parameter(5, 64)}, ranking, {}},
+      "/suggest/batch", rank_texts<IndexUse::parents>);
   const Json prediction = object_of({{"node", nullable("string")},
                                      {"path", array_of(typed("string"))},
                                      {"labels", array_of(typed("string"))},
@@ -251,7 +262,7 @@ std::vector<Route> api_routes(const ServerOptions& options) {
   const Parameter threshold{"threshold", "The least confidence", bounded("number", 0, 1), false};
   add({"/classify",
        "Classify text",
-       kClassifier,
+       kPost | kClassifier,
        {top, threshold},
        object_of({{"predictions", array_of(prediction)}}),
        {}},

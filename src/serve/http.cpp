@@ -248,10 +248,11 @@ class HttpListener final : public Listener, httplib::Server {
     int client_port = 0;
     connection.get_remote_ip_and_port(client, client_port);
     const std::function<void(httplib::Request&)> prepare = [&](httplib::Request& in) {
-      in.ranges.clear();
+      in.ranges.clear();  // neither parts of a response nor WebSockets are served
+      in.headers.erase("Upgrade");
       connection.has_headers = true;
       connection.has_unread_body =
-          in.get_header_value_u64("Content-Length") > 0 || in.has_header("Transfer-Encoding");
+          in.get_header_value("Content-Length", "0") != "0" || in.has_header("Transfer-Encoding");
       connection.allowance += 2 * options_.max_body;  // with room for the framing of chunks
     };
     try {
@@ -304,7 +305,7 @@ class HttpListener final : public Listener, httplib::Server {
     try {
       if (!current->slot) throw HttpError(503, reason(503));
       callbacks_.answer({in.method, in.path, {in.params.begin(), in.params.end()}, header, body},
-                       response);
+                        response);
     } catch (const HttpError& error) {
       response = {error.status, error_body(error.what()), "application/json", response.headers};
     }

@@ -50,7 +50,7 @@ Hierarchy hierarchy_of(const std::vector<PathAnswer>& classes) {
       name = has_ids || i == 0 ? one.path[i] : text(name, " > ", one.path[i]);
       const auto [node, is_new] = known.emplace(name, static_cast<std::int32_t>(known.size()));
       if (is_new) parts.nodes.push_back(name);
-      if (is_new) parts.labels.push_back(one.labels[i]);
+      if (is_new && has_ids) parts.labels.push_back(one.labels[i]);
       if (is_new && parent >= 0) parts.edges.push_back({node->second, parent});
       parent = node->second;
     }
@@ -69,6 +69,21 @@ std::string page_of(const Taxonomy& taxonomy) {
 }
 
 }  // namespace
+
+const SemanticIndex* Taxonomy::index(IndexUse use) const {
+  if (prepared_ < use) {
+    const std::lock_guard lock(preparing_);
+    try {
+      if (prepared_ == IndexUse::none && !index_) index_.emplace(hierarchy, encoder_);
+    } catch (const InvalidArgument& error) {
+      warn(text("search by meaning and suggested parents are not available: ", error.what()));
+    }
+    if (index_) (void)index_->search({"a"});
+    if (index_ && use == IndexUse::parents) (void)index_->suggest_parents({"a"});
+    prepared_ = std::max(prepared_.load(), use);
+  }
+  return use != IndexUse::none && index_ ? &*index_ : nullptr;
+}
 
 std::vector<std::string> Model::cells(std::string_view text) const {
   std::vector<std::string> out(columns);
@@ -109,8 +124,8 @@ std::string ModelFiles::stamp() const {
   return stamp_of(taxonomy_files_) + stamp_of({classifier_});
 }
 
-Taxonomy ModelFiles::load_taxonomy(const ServerOptions& options,
-                                   const std::vector<PathAnswer>& classes) const {
+std::shared_ptr<const Taxonomy> ModelFiles::load_taxonomy(
+    const ServerOptions& options, const std::vector<PathAnswer>& classes) const {
   const std::string stamp = stamp_of(taxonomy_files_);
   std::optional<HierarchyEmbedding> embedding;
   std::optional<SemanticIndex> index;
@@ -128,15 +143,13 @@ Taxonomy ModelFiles::load_taxonomy(const ServerOptions& options,
   const fs::path first =
       system::path_of(taxonomy_files_.empty() ? classifier_ : taxonomy_files_[0]);
   const std::string name = system::text_of(first.filename());
-  Taxonomy out{stamp, name.substr(0, name.find('.', 1)), read().without_cycles(options.cycles),
-               embedding, index};
-  for (const std::string& warning : out.hierarchy.warnings()) warn(warning);
-  out.page = page_of(out);
-  try {
-    if (!index) out.index.emplace(out.hierarchy, options.encoder);
-  } catch (const InvalidArgument& error) {
-    warn(text("search by meaning and suggested parents are not available: ", error.what()));
-  }
+  const auto out =
+      std::make_shared<Taxonomy>(read().without_cycles(options.cycles), options.encoder, index);
+  for (const std::string& warning : out->hierarchy.warnings()) warn(warning);
+  out->embedding = std::move(embedding);
+  out->stamp = stamp;
+  out->title = name.substr(0, name.find('.', 1));
+  out->page = page_of(*out);
   return out;
 }
 
@@ -161,8 +174,10 @@ std::shared_ptr<const Model> ModelFiles::load(const ServerOptions& options,
   }
   const bool is_current = former != nullptr && !taxonomy_files_.empty() &&
                           former->taxonomy->stamp == stamp_of(taxonomy_files_);
-  model->taxonomy =
-      is_current ? former->taxonomy : std::make_shared<Taxonomy>(load_taxonomy(options, classes));
+  model->taxonomy = is_current ? former->taxonomy : load_taxonomy(options, classes);
+  // No request waits for the names to be encoded, nor after a reload for what it had before.
+  if (options.encoder) model->taxonomy->index(IndexUse::search);
+  if (former != nullptr) model->taxonomy->index(former->taxonomy->prepared());
   const auto lost = std::ranges::count_if(classes, [&](auto& c) { return model->node_of(c) < 0; });
   if (lost > 0) warn(text(lost, " classes of '", classifier_, "' are not in the hierarchy"));
   return model;

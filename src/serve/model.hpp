@@ -3,7 +3,9 @@
 // What is served. It is immutable: a reload builds another, and requests keep the one they began
 // with.
 
+#include <atomic>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,12 +17,28 @@
 
 namespace spiraltorch::serve {
 
-struct Taxonomy {
-  std::string stamp, title;
+enum class IndexUse : std::uint8_t { none, search, parents };
+
+class Taxonomy {
+ public:
+  Taxonomy(Hierarchy nodes, std::optional<SentenceEncoder> encoder,
+           std::optional<SemanticIndex> saved)
+      : hierarchy(std::move(nodes)), encoder_(std::move(encoder)), index_(std::move(saved)) {}
+
+  /// Null if the names have no letters. Preparing it takes seconds for a large hierarchy, so the
+  /// first request of each use does that while others wait.
+  const SemanticIndex* index(IndexUse use) const;
+  [[nodiscard]] IndexUse prepared() const { return prepared_; }
+
   Hierarchy hierarchy;
-  std::optional<HierarchyEmbedding> embedding;
-  std::optional<SemanticIndex> index;  ///< none if the names have no letters
-  std::string page{};
+  std::optional<HierarchyEmbedding> embedding{};
+  std::string stamp{}, title{}, page{};
+
+ private:
+  std::optional<SentenceEncoder> encoder_;
+  mutable std::optional<SemanticIndex> index_;
+  mutable std::atomic<IndexUse> prepared_{IndexUse::none};
+  mutable std::mutex preparing_;
 };
 
 struct Model {
@@ -45,8 +63,8 @@ class ModelFiles {
                                                   const Model* former) const;
 
  private:
-  [[nodiscard]] Taxonomy load_taxonomy(const ServerOptions& options,
-                                       const std::vector<PathAnswer>& classes) const;
+  [[nodiscard]] std::shared_ptr<const Taxonomy> load_taxonomy(
+      const ServerOptions& options, const std::vector<PathAnswer>& classes) const;
   std::vector<std::string> tables_, taxonomy_files_;
   std::string index_, embedding_, classifier_;
 };

@@ -57,7 +57,7 @@ Json candidates(const Call& c, const std::string& query, std::int64_t limit) {
       add(c.model.node_of(one), one.confidence,
           one.calibrated && one.confidence >= kMatchConfidence);
     }
-  } else if (const auto& index = c.model.taxonomy->index) {
+  } else if (const SemanticIndex* index = c.model.taxonomy->index(IndexUse::search)) {
     const std::vector<RankedNodes> found = index->search({query}, limit);
     for (const auto& [name, score] : found[0]) add(c.hierarchy.index(name), score, false);
   }

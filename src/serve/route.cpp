@@ -134,8 +134,7 @@ void check_value(std::string_view name, const Json& value, const Json& schema) {
 
 const char* Route::missing(const Model& model) const {
   if (has(kClassifier) && !model.classifier) return "a classifier";
-  if (has(kEmbedding) && !model.taxonomy->embedding) return "an embedding";
-  return has(kIndex) && !model.taxonomy->index ? "a hierarchy with names" : nullptr;
+  return has(kEmbedding) && !model.taxonomy->embedding ? "an embedding" : nullptr;
 }
 
 Json Route::arguments(const Request& request) const {

@@ -40,8 +40,7 @@ enum Trait : unsigned {
   kPost = 2,
   kReconciliation = 4,  ///< takes forms, ignores unknown parameters, and allows loopback origins
   kClassifier = 8,      ///< what the model must have
-  kEmbedding = 16,
-  kIndex = 32
+  kEmbedding = 16
 };
 
 struct Route {

@@ -62,7 +62,7 @@ struct Server::State {
     (void)std::fprintf(stderr, "spiraltorch: %s\n", line.c_str());
   }
 
-  // `reuse`: parts whose files have not changed.
+  // `reuse`: of the parts whose files have not changed.
   void reload(bool reuse) {
     const std::lock_guard one_at_a_time(loading);
     try {

@@ -5,9 +5,13 @@ import functools
 import os
 import re
 import shutil
+import signal
 import tempfile
+import threading
 from pathlib import Path
 from typing import NamedTuple
+
+from serve_client import send
 
 from spiraltorch._cli import main
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
@@ -30,10 +34,42 @@ def redirected(number, file):
         os.close(before)
 
 
+@contextlib.contextmanager
+def visiting(out):
+    """Once `serve` has printed its address, replaces that by some responses, and stops it."""
+    ended = threading.Event()
+    requests = [
+        ("GET", "/descendants?node=n0", None, {}),
+        ("GET", "/healthz", None, {"Host": "a.example"}),
+        ("GET", "/healthz", None, {"Origin": "https://a.example"}),
+        ("POST", "/search/batch", '{"texts": ["n1", "n2"]}', {"Content-Type": "application/json"}),
+    ]
+
+    def visit():
+        while not (line := os.pread(out.fileno(), 100, 0)).endswith(b"\n"):
+            if ended.wait(0.002):
+                return
+        try:
+            port = int(line.rpartition(b":")[2])
+            out.seek(0)
+            out.write(b"\n".join(send(port, *request).body for request in requests))
+        finally:
+            os.kill(os.getpid(), signal.SIGTERM)
+
+    thread = threading.Thread(target=visit)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()
+
+
 def run(*words):
     """A command in this process, which is much quicker than starting one."""
     with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as err:
-        with redirected(1, out), redirected(2, err):
+        visitor = visiting(out) if words[:1] == ("serve",) else contextlib.nullcontext()
+        with redirected(1, out), redirected(2, err), visitor:
             code = main([str(word) for word in words])
         for file in (out, err):
             file.seek(0)
@@ -90,6 +126,7 @@ def make_files(folder):
         "notes.csv": "id,note,size\n" + "".join(f"n{i},about {i},{i + 1}\n" for i in range(40)),
         "shop.csv": "name,group,type,price,count\n"
         + "".join(",".join(map(str, row)) + "\n" for row in shop),
+        "token.txt": "secret\n",
         "pairs.csv": "source,target\nn1,n2\nn2,n1\n",
         "kinds.csv": table_of((b, a) for a, b in kinds),
         "index.noun": "dog n 1 1 @ 1 0 00000002\nthing n 1 0 1 0 00000001\n",

@@ -61,6 +61,7 @@ CALLS = {
     **dict.fromkeys(["search", "suggest"], INDEX | {"text": "node", "--from": "names.csv"}),
     "audit": INDEX | {"--view": "o.html"},
     "match": INDEX | {"other": "grown.csv", "--confirmed": "pairs.csv", "--out": "o.csv"},
+    "serve": {"file": "tree.csv", "--token-file": "token.txt", "--port": "0", **WITH},
     "wordnet": {"--database": "data.noun", "--out": "o.tsv"},
     "devices": {},
     "tune": {},
@@ -73,6 +74,7 @@ POSITIONAL_TEXTS = {"name", "other", "shell", "text"}
 # Names of values in --help that stand for no file.
 VALUES = {"N", "X", "X,Y", "TEXT", "NAME", "NAME[,NAME]", "NODE", "COLUMN", "COLUMNS", "SECONDS"}
 VALUES |= {"CHAR", "CHARACTER", "CHILD,PARENT[,WEIGHT]", "[MODEL]", ""}
+VALUES |= {"ADDRESS", "BYTES", "URL[,URL]"}
 
 
 def file_arguments(command):

@@ -75,3 +75,11 @@ def test_without_a_network_the_packages_are_named(root, tmp_path):
     assert done.returncode != 0
     for line in ("apt install libhwy-dev", "dnf install highway-devel", "brew install highway"):
         assert line in done.stderr
+
+
+def test_an_old_cpp_httplib_is_refused(root, tmp_path):
+    (tmp_path / "httplib.h").write_text('#define CPPHTTPLIB_VERSION "0.11.4"\n')
+    names = ("HIGHWAY", "KISSFFT", "JSON", "CLI11", "HTTPLIB")
+    options = [f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}" for name in names]
+    done = configure(root, tmp_path / "build", *options)
+    assert done.returncode != 0 and "known vulnerabilities" in " ".join(done.stderr.split())

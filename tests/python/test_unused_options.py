@@ -186,6 +186,7 @@ CALLS = {
     **dict.fromkeys(["search", "suggest"], [{"file": "tree.csv", "text": "n1"}]),
     "audit": [{"file": "tree.csv"}, {"file": "e.safetensors"}],
     "match": [MATCH, MATCH | {"--out": "o.csv", "--confirmed": "pairs.csv"}],
+    "serve": [{"file": name, "--port": "0"} for name in ("tree.csv", "e.safetensors")],
     "wordnet": [{"--database": ".", "--out": "o.tsv"}],
     "devices": [{}],
     "completion": [{"shell": "bash"}],
@@ -210,6 +211,8 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--pairs": "links.csv", "--among": "leaves", "--view": "o.html",
     "--save": "i.safetensors", "--from": "names.csv", "--confirmed": "pairs.csv",
     "--encoder": "./absent", "--unlabelled": "index.noun", "--label-separator": ",",
+    "--host": "", "--token-file": "token.txt", "--max-body": "5", "--max-batch": "1",
+    "--allow-origin": "https://a.example", "--allow-host": "a.example",
     ("match", "--to"): "sssom",
     ("similar", "--method"): "path", ("similarity", "--method"): "path",
     ("embed", "--objective"): "papers", ("train", "--dim"): "32",
@@ -225,6 +228,10 @@ SILENT = {
     "--separator": "the classifier stores it to join the paths that it predicts",
     "--cycles": "the hierarchies have no cycle",
     "--quiet": "it hides progress and notes, not results",
+    "--access-log": "it adds to the log, not to results",
+    "--max-connections": "the one client is within any limit",
+    "--timeout": "the client is quick",
+    "--reload-interval": "no file changes",
 }
 
 

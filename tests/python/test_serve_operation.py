@@ -1,0 +1,187 @@
+"""Reloads, signals and metrics."""
+
+import concurrent.futures
+import os
+import signal
+import sys
+import threading
+
+import pytest
+from conftest import ROOT, run_program
+from prometheus_client.parser import text_string_to_metric_families
+from serve_client import (
+    SHOP,
+    command,
+    connect,
+    get,
+    head,
+    metric,
+    post,
+    reply_on,
+    train,
+    wait_until,
+)
+
+import spiraltorch as st
+from spiraltorch.serve import Server
+
+RELOADS = 'spiraltorch_reloads_total{result="success"}'
+FAILURES = 'spiraltorch_reloads_total{result="failure"}'
+NATIVE = ROOT / "build" / "dev" / "src" / "command" / "spiraltorch"
+
+
+def replace(path, content):
+    path.with_suffix(".new").write_bytes(content)
+    path.with_suffix(".new").replace(path)
+
+
+def predicted(server):
+    return get(server, "/classify", text="saw").json["predictions"][0]["node"]
+
+
+@pytest.fixture
+def versions(tmp_path):
+    """The bytes of two classifiers by what they predict; the file holds the first."""
+    out = {}
+    for node, other in (("13", "12"), ("12", "13")):
+        train(tmp_path / "model", {"saw": node, "jam": other})
+        out[node] = (tmp_path / "model").read_bytes()
+    replace(tmp_path / "model", out["13"])
+    return out
+
+
+def test_no_request_fails_during_100_reloads(tmp_path, versions):
+    done = threading.Event()
+
+    def load(server):
+        seen = set()
+        with connect(server) as link:
+            while not done.wait(0.001):
+                link.sendall(head("GET", "/classify?text=saw"))
+                seen.add(reply_on(link).json["predictions"][0]["node"])
+        return seen
+
+    server = Server(SHOP, tmp_path / "model", port=0, reload_interval=0.002)
+    with server, concurrent.futures.ThreadPoolExecutor() as pool:
+        clients = [pool.submit(load, server) for _ in range(3)]
+        try:
+            for node in ["12", "13"] * 50:
+                replace(tmp_path / "model", versions[node])
+                wait_until(lambda: predicted(server) == node)  # noqa: B023
+        finally:
+            done.set()
+        assert [client.result() for client in clients] == [{"12", "13"}] * 3
+        assert (metric(server, RELOADS), metric(server, FAILURES)) == (100, 0)
+
+
+def test_a_broken_file_leaves_the_former_model(tmp_path, versions, capfd):
+    path, good = tmp_path / "model", versions["12"]
+    damaged = [good[:-10], good[:-1] + bytes([good[-1] ^ 1]), b"", b"child,parent\na,b\n", None]
+    with Server(path, port=0, reload_interval=0.005) as server:
+        for count, content in enumerate(damaged, 1):
+            path.unlink() if content is None else replace(path, content)
+            wait_until(lambda: metric(server, FAILURES) == count)  # noqa: B023
+            assert predicted(server) == "13"
+        replace(path, good)
+        wait_until(lambda: predicted(server) == "12")
+    assert capfd.readouterr().err.count("the former model is served") == len(damaged)
+
+
+def test_a_changed_hierarchy_reaches_queries_search_and_page(tmp_path):
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "tree.csv").write_bytes(SHOP.read_bytes())
+    for served in (tmp_path / "data" / "tree.csv", tmp_path / "data"):
+        replace(tmp_path / "data" / "tree.csv", SHOP.read_bytes())
+        with Server(served, port=0, reload_interval=0.02) as server:
+            assert get(server, "/suggest", text="sofa").status == 200
+            replace(tmp_path / "data" / "tree.csv", SHOP.read_bytes() + b"99,10,Sofas\n")
+            wait_until(lambda: get(server, "/node", node="Sofas").status == 200)  # noqa: B023
+            assert get(server, "/search", text="sofa").json["nodes"][0]["name"] == "99"
+            assert b"Sofas" in get(server, "/").body
+
+
+def test_reload_stop_and_start_by_hand(tmp_path, versions):
+    with Server(tmp_path / "model", port=0, reload_interval=0) as server:
+        replace(tmp_path / "model", versions["12"])
+        assert predicted(server) == "13"
+        server.reload()
+        replace(tmp_path / "model", b"broken")
+        with pytest.raises(st.FormatError):
+            server.reload()
+        server.stop()
+        server.stop()
+        server.start()
+        assert predicted(server) == "12"
+
+
+def has_read_the_headers(link):
+    with link.makefile("rb") as stream:
+        return stream.readline() + stream.readline() == b"HTTP/1.1 100 Continue\r\n\r\n"
+
+
+@pytest.mark.parametrize("native", [False, True])
+@pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 0), (signal.SIGINT, 130)])
+def test_a_signal_finishes_the_requests_in_flight(native, number, code):
+    if native and not NATIVE.exists():
+        pytest.skip("the native program is not built")
+    program = [NATIVE] if native else [sys.executable, "-m", "spiraltorch"]
+    body = b'{"text": "chair", "k": 1}'
+    headers = ["Content-Type: application/json", f"Content-Length: {len(body)}"]
+    with (
+        command(SHOP, "--timeout", "600", program=program) as server,
+        connect(server) as idle,
+        connect(server, head("POST", "/search", *headers, "Expect: 100-continue")) as link,
+    ):
+        assert has_read_the_headers(link)
+        server.send_signal(number)
+        assert idle.recv(1) == b""
+        link.sendall(body)
+        reply = reply_on(link)
+        assert reply.json["nodes"][0]["label"] == "Chairs"
+        assert reply.headers["Connection"] == "close"
+        assert server.wait(60) == code
+
+
+def test_a_second_signal_ends_it_at_once():
+    start = head(
+        "POST",
+        "/search",
+        "Content-Type: application/json",
+        "Content-Length: 9",
+        "Expect: 100-continue",
+    )
+    with (
+        command(SHOP, "--timeout", "600") as server,
+        connect(server) as idle,
+        connect(server, start) as link,
+    ):
+        assert has_read_the_headers(link)
+        server.terminate()
+        assert idle.recv(1) == b""
+        server.terminate()
+        assert server.wait(60) == -signal.SIGTERM
+
+
+def test_python_exits_while_a_server_runs():
+    source = f"import spiraltorch as st; s = st.serve.Server({str(SHOP)!r}, port=0); s.start()"
+    assert run_program(source, os.environ).stderr == ""
+
+
+def test_prometheus_reads_the_metrics():
+    with Server(SHOP, port=0) as server:
+        for path in ("/roots", "/roots", "/node?node=x", '/a"b', "/c"):
+            get(server, path)
+        post(server, "/search", text="a")
+        text = get(server, "/metrics").body.decode()
+    families = {f.name: f.samples for f in text_string_to_metric_families(text)}
+    counts = {tuple(s.labels.values()): s.value for s in families["spiraltorch_requests"]}
+    assert counts == {
+        ("/roots", "200"): 2,
+        ("/node", "404"): 1,
+        ("other", "404"): 2,
+        ("/search", "200"): 1,
+    }
+    times = families["spiraltorch_request_duration_seconds"]
+    *buckets, seconds, count = (s.value for s in times if s.labels["route"] == "/roots")
+    assert buckets == sorted(buckets) and buckets[-1] == count == 2 and seconds > 0
+    assert families["spiraltorch_nodes"][0].value == len(SHOP.read_text().splitlines()) - 1

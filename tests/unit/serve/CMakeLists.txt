@@ -1,0 +1,1 @@
+spiraltorch_test(unit_serve unit SOURCES server.cpp)
