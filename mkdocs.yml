@@ -52,6 +52,7 @@ nav:
       - few-shot.md
       - tabular.md
       - integrations.md
+      - serving.md
       - gpu.md
       - distributed.md
       - cpp.md
@@ -62,6 +63,7 @@ nav:
       - benchmarks/embeddings.md
       - benchmarks/semantic.md
       - benchmarks/classification.md
+      - benchmarks/serving.md
       - benchmarks/cpu.md
       - benchmarks/gpu.md
       - benchmarks/distributed.md

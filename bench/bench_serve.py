@@ -1,9 +1,10 @@
 """`spiraltorch serve` beside the same classifier behind FastAPI and uvicorn, under wrk on Linux.
 
-python bench/bench_serve.py [--seconds 5] [--rounds 3] [--requests 1000000]
+python bench/bench_serve.py [--seconds 3] [--rounds 3] [--requests 1000000]
 
-It needs wrk, and `pip install fastapi "uvicorn[standard]"`. The peer has its fastest usual setup: a
-worker for each core, uvloop and httptools, an async handler, no response model and no access log.
+It needs wrk, and `pip install fastapi "uvicorn[standard]"`. Both peers have a worker for each core,
+uvloop, httptools and no access log. The plain one returns a dict from an ordinary function, and the
+tuned one a JSONResponse from a coroutine.
 """
 
 import argparse
@@ -32,15 +33,19 @@ from fastapi import FastAPI
 from fastapi.responses import JSONResponse
 from spiraltorch.classify import PathClassifier
 
-app, classifier = FastAPI(), PathClassifier.load("model.safetensors")
+plain, tuned, classifier = FastAPI(), FastAPI(), PathClassifier.load("model.safetensors")
 
-@app.get("/classify")
-async def classify(text: str):
+@plain.get("/classify")
+def classify(text: str):
     p = classifier.predict(text)
     path = p.path
-    return JSONResponse({"predictions": [{
+    return {"predictions": [{
         "node": " > ".join(path), "path": path, "labels": p.labels, "confidence": p.confidence,
-        "confidences": p.confidences, "complete": p.complete, "calibrated": p.calibrated}]})
+        "confidences": p.confidences, "complete": p.complete, "calibrated": p.calibrated}]}
+
+@tuned.get("/classify")
+async def classify_at_once(text: str):
+    return JSONResponse(classify(text))
 """
 SCRIPT = """
 local requests, at = {}, 0
@@ -131,7 +136,7 @@ def compare(services: dict[str, Service], seconds: int, rounds: int) -> None:
         for name, runs in rows.items():
             rate, p50, p99, cpu, _ = map(statistics.median, zip(*runs, strict=True))
             failed = sum(run[-1] for run in runs)
-            print(f"{connections:4} {name:12}{rate:9,.0f}{p50:7.2f}{p99:7.2f}{cpu:6.0f}{failed:4}")
+            print(f"{connections:4} {name:15}{rate:9,.0f}{p50:7.2f}{p99:7.2f}{cpu:6.0f}{failed:4}")
     print("resident MiB:", {name: round(one.resident_mib()) for name, one in services.items()})
 
 
@@ -174,7 +179,7 @@ def prepare() -> list[str]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seconds", type=int, default=5)
+    parser.add_argument("--seconds", type=int, default=3)
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--requests", type=int, default=1_000_000)
     args = parser.parse_args()
@@ -184,11 +189,14 @@ def main() -> None:
         targets = prepare()
         with (
             started("spiraltorch serve model.safetensors") as ours,
-            started(f"uvicorn peer:app --workers {cores} --no-access-log") as peer,
+            started(f"uvicorn peer:tuned --workers {cores} --no-access-log") as tuned,
+            started(f"uvicorn peer:plain --workers {cores} --no-access-log") as plain,
         ):
+            services = {"spiraltorch": ours, "FastAPI, tuned": tuned, "FastAPI, plain": plain}
             for target in targets[::50]:
-                assert json.loads(ours.get(target)) == json.loads(peer.get(target))
-            compare({"spiraltorch": ours, "FastAPI": peer}, args.seconds, args.rounds)
+                first, *others = (json.loads(one.get(target)) for one in services.values())
+                assert others == [first, first]
+            compare(services, args.seconds, args.rounds)
         with started("spiraltorch serve model.safetensors --reload-interval 0.01") as ours:
             memory(ours, args.requests, args.seconds)
             reloads(ours, args.seconds)

@@ -49,7 +49,7 @@ int serve_files(ServeArguments& a) {
   if (std::ranges::all_of(a.files, is_embedding)) refuse_reading(*a.command, "a hierarchy's file");
   warn_if_given(*a.command, "--lengths", "by this command");
   a.files.insert(a.files.end(), a.reading.more.begin(), a.reading.more.end());
-  a.options.token = system::variable("SPIRALTORCH_TOKEN");
+  a.options.token = system::variable("SPIRALTORCH_SERVE_TOKEN");
   if (a.token_file) {
     const std::vector<std::string> lines = text_lines(*a.token_file);
     if (lines.size() != 1)
@@ -85,7 +85,7 @@ void add_serve(Parser& parser) {
   option(c, "--port", "N", "the port; 0 is any free one (8000)", o.port, whole);
   parser.files().input(
       option(c, "--token-file", "PATH",
-             "a file with the token that clients must send (or set SPIRALTORCH_TOKEN)",
+             "a file with the token that clients must send (or set SPIRALTORCH_SERVE_TOKEN)",
              a->token_file, word));
   c.add_flag("--no-auth", o.no_auth, "allow another address than loopback without a token");
   option(c, "--allow-origin", "URL[,URL]", "origins whose pages may call the API", o.allow_origins,

@@ -53,6 +53,8 @@ Json look_up(const Call& c) {
   return with(node_json(c.hierarchy, name), "definition", c.hierarchy.definition(name));
 }
 
+Json health(const Call&) { return {{"status", "ok"}}; }
+
 Json distance(const Call& c) {
   const auto edges = c.hierarchy.distance(c["a"], c["b"]);
   return edges ? Json(*edges) : Json();
@@ -189,12 +191,12 @@ std::vector<std::vector<PathAnswer>> predict(const Call& c, const Names& texts) 
   }
   if (classifier.threshold()) return classifier.predict_labels(rows, question);
   const PathAnswers all = classifier.predict_many(rows, question);
-  for (std::int64_t row = 0; row < all.size(); ++row) out.push_back({all[row]});
+  for (std::int64_t row = 0; row < all.size(); ++row) out.emplace_back().push_back(all[row]);
   return out;
 }
 
-Json classify(const Call& c, const Names& texts) {
-  Json results = Json::array();
+std::vector<Json> classify(const Call& c, const Names& texts) {
+  std::vector<Json> results;
   for (const std::vector<PathAnswer>& answers : predict(c, texts)) {
     Json predictions = Json::array();
     for (const PathAnswer& one : answers) predictions.push_back(prediction_json(c.model, one));
@@ -205,7 +207,7 @@ Json classify(const Call& c, const Names& texts) {
 
 // A blank text has no results, so that an empty cell does not fail its batch.
 template <IndexUse use>
-Json rank_texts(const Call& c, const Names& texts) {
+std::vector<Json> rank_texts(const Call& c, const Names& texts) {
   const auto is_filled = [](const std::string& text) { return !io::stripped(text).empty(); };
   Names filled;
   std::ranges::copy_if(texts, std::back_inserter(filled), is_filled);
@@ -214,7 +216,7 @@ Json rank_texts(const Call& c, const Names& texts) {
     throw HttpError(404, "this route needs a hierarchy whose names have letters");
   const auto rankings = use == IndexUse::search ? index->search(filled, c.integer("k"))
                                                 : index->suggest_parents(filled, c.integer("k"));
-  Json results = Json::array();
+  std::vector<Json> results;
   std::size_t next = 0;
   for (const std::string& text : texts) {
     results.push_back(
@@ -228,21 +230,21 @@ Json rank_texts(const Call& c, const Names& texts) {
 std::vector<Route> api_routes(const ServerOptions& options) {
   std::vector<Route> routes = hierarchy_routes();
   // Adds a route for one text, and its twin for a batch.
-  const auto add = [&](Route one, const char* batch_path,
-                       Json (*answer)(const Call&, const Names&)) {
+  const auto add = [&](Route one, const char* batch_path, auto answer) {
+    const auto many = [answer](const Call& c) {
+      return Json{{"results", answer(c, c.arguments["texts"].get<Names>())}};
+    };
     Route batch{batch_path,
                 one.summary,
                 one.traits,
                 one.parameters,
                 object_of({{"results", array_of(one.result)}}),
-                [answer](const Call& c) {
-                  return Json{{"results", answer(c, c.arguments["texts"].get<Names>())}};
-                }};
+                many};
     batch.parameters.push_back(
         {"texts", "The texts", with(array_of(typed("string")), "maxItems", options.max_batch)});
     one.parameters.push_back({"text", "The text", typed("string")});
     one.traits |= kGet;
-    one.answer = [answer](const Call& c) { return answer(c, {c["text"]})[0]; };
+    one.answer = [answer](const Call& c) { return std::move(answer(c, {c["text"]})[0]); };
     routes.insert(routes.end(), {one, batch});
   };
   const Json ranking = nodes_schema(with(node_fields(), "score", typed("number")));
@@ -272,9 +274,7 @@ std::vector<Route> api_routes(const ServerOptions& options) {
                     kGet,
                     {},
                     object_of({{"status", typed("string")}}),
-                    [](const Call&) {
-                      return Json{{"status", "ok"}};
-                    }});
+                    health});
   return routes;
 }
 

@@ -97,7 +97,7 @@ std::vector<std::string> Model::cells(std::string_view text) const {
 std::int32_t Model::node_of(const PathAnswer& answer) const {
   if (answer.path.empty()) return -1;
   std::string path;
-  for (const std::string& level : answer.path) path += path.empty() ? level : " > " + level;
+  for (const std::string& level : answer.path) path.append(path.empty() ? "" : " > ").append(level);
   NodeIds nodes = nodes_called(taxonomy->hierarchy, path);
   if (nodes.size() != 1) nodes = nodes_called(taxonomy->hierarchy, answer.path.back());
   return nodes.size() == 1 ? nodes[0] : -1;

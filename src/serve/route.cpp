@@ -75,7 +75,7 @@ Json operation(const Route& route, const std::string& method) {
     properties.set(p.name, with(p.schema, "description", p.description));
     if (p.required) required.push_back(p.name);
   }
-  std::string id = method + route.path;
+  std::string id = text(method, route.path);
   std::ranges::replace_if(
       id, [](char c) { return c == '/' || c == '-'; }, '_');
   const Json error = content("What is wrong", kJsonType, object_of({{"error", typed("string")}}));

@@ -44,7 +44,7 @@ enum Trait : unsigned {
 };
 
 struct Route {
-  const char *path, *summary;
+  std::string_view path, summary;
   unsigned traits;
   std::vector<Parameter> parameters;
   Json result;  ///< the schema of what `answer` returns

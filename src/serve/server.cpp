@@ -125,7 +125,8 @@ struct Server::State {
     const bool is_public =
         in.method == "OPTIONS" || (is_get && (in.path == "/healthz" || is_manifest));
     if (options.token && !is_public) check_token(*options.token, in, out);
-    if (label_of(in.path) == "other") throw HttpError(404, "no such route: see /openapi.json");
+    if (!route && label_of(in.path) == "other")
+      throw HttpError(404, "no such route: see /openapi.json");
     const bool gets = route == nullptr || route->has(kGet),
                posts = route != nullptr && route->has(kPost);
     if (is_get ? gets : in.method == "POST" && posts) return true;
@@ -206,7 +207,7 @@ void Server::start() {
   serve::Callbacks callbacks{
       {}, std::bind_front(&State::answer, &s), std::bind_front(&State::record, &s)};
   for (const serve::Route& route : s.routes) {
-    if (route.has(serve::kPost)) callbacks.post_paths.insert(route.path);
+    if (route.has(serve::kPost)) callbacks.post_paths.emplace(route.path);
   }
   s.listener = serve::open_listener(s.options, std::move(callbacks));
   s.port = s.listener->port();

@@ -118,7 +118,7 @@ def test_the_token():
 
 def test_the_commands_token_comes_from_a_file_or_the_environment(tmp_path):
     (tmp_path / "token").write_text("filed\n")
-    env = os.environ | {"SPIRALTORCH_TOKEN": "set"}
+    env = os.environ | {"SPIRALTORCH_SERVE_TOKEN": "set"}
     for options, token in (([], "set"), (["--token-file", tmp_path / "token"], "filed")):
         with command(SHOP, *options, env=env) as server:
             for given in ("set", "filed"):

@@ -11,14 +11,11 @@ import re
 import shutil
 import subprocess
 import sys
-import threading
-import urllib.error
-import urllib.request
 import warnings
 from dataclasses import dataclass
-from http.server import ThreadingHTTPServer
 
 import pytest
+import serve_client
 from conftest import ROOT, load_cases
 
 import spiraltorch as st
@@ -140,23 +137,14 @@ def test_the_commands_of_a_page(page, folder):
 
 def test_the_service_of_the_tutorial(folder):
     tutorial = DOCS / "tutorial.md"
-    service = next(p for p in programs("python", [tutorial]) if "do_GET" in p[0].text)
-    for earlier in makers(service):
-        run("".join(piece.text for piece in earlier))
-    scope, _ = run(service[0].text)
-    question = re.search(
-        r"`http://127\.0\.0\.1:8000(\S+)` returns$", tutorial.read_text("utf-8"), re.MULTILINE
-    )[1]
+    saving = next(p for p in programs("python", [tutorial]) if "animals.safetensors" in p[-1].text)
+    run("".join(piece.text for piece in saving))
+    text = tutorial.read_text("utf-8")
+    target = re.search(r"`http://127\.0\.0\.1:8000(\S+)` returns$", text, re.MULTILINE)[1]
     (promised,) = pieces("json", tutorial)
-    with ThreadingHTTPServer(("127.0.0.1", 0), scope["Handler"]) as server:
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        address = f"http://127.0.0.1:{server.server_port}"
-        with urllib.request.urlopen(address + question) as answer:
-            assert json.load(answer) == json.loads(promised.text)
-        with pytest.raises(urllib.error.HTTPError, match="400") as refused:
-            urllib.request.urlopen(address + "/?animal=fxo&kilos=6")
-        assert "did you mean 'fox'?" in json.load(refused.value)["error"]
-        server.shutdown()
+    with serve_client.command(re.search(r"`spiraltorch serve (\S+)`", text)[1]) as server:
+        assert serve_client.get(server, target).json == json.loads(promised.text)
+        assert "did you mean 'fox'?" in serve_client.get(server, "/parents", node="fxo").json["error"]
 
 
 def in_cpp(all_programs):
