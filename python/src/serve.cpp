@@ -45,12 +45,20 @@ void bind_serve(nb::module_& m) {
            "allow_hosts"_a = nb::tuple(), "encoder"_a = nb::none(), "max_body"_a = usual.max_body,
            "max_batch"_a = usual.max_batch, "max_connections"_a = usual.max_connections,
            "timeout"_a = usual.timeout, "reload_interval"_a = usual.reload_interval,
-           "access_log"_a = false)
+           "access_log"_a = false,
+           nb::sig(
+               "def __init__(self, *files: spiraltorch.typing.AnyPath, host: str = '127.0.0.1', "
+               "port: int = 8000, token: str | None = None, no_auth: bool = False, allow_origins: "
+               "collections.abc.Sequence[str] = (), allow_hosts: collections.abc.Sequence[str] = "
+               "(), encoder: SentenceEncoder | None = None, max_body: int = 1048576, max_batch: "
+               "int = 1000, max_connections: int = 256, timeout: float = 10.0, reload_interval: "
+               "float = 1.0, access_log: bool = False) -> None"))
       .def("start", &PythonServer::start, Unlocked(), "Listens and returns.")
       .def("stop", &PythonServer::stop, Unlocked(),
            "Stops listening, and returns when the requests in flight are answered.")
       .def("reload", &PythonServer::reload, Unlocked(),
            "Loads the files again now. If that raises, the former model is still served.")
+      .def("summary", &PythonServer::summary, Unlocked(), "One line on the served hierarchy.")
       .def_prop_ro("port", &PythonServer::port, "The port that it listens on.")
       .def_prop_ro("url", &PythonServer::url, "Such as 'http://127.0.0.1:8000'.")
       .def(
@@ -60,6 +68,8 @@ void bind_serve(nb::module_& m) {
             return self;
           },
           Unlocked(), nb::rv_policy::reference)
-      .def("__exit__", [](PythonServer& self, const nb::args&) { unlocked([&] { self.stop(); }); })
+      .def(
+          "__exit__", [](PythonServer& self, const nb::args&) { unlocked([&] { self.stop(); }); },
+          nb::sig("def __exit__(self, *args: object) -> None"))
       .def("__repr__", [](const PythonServer& self) { return "Server('" + self.url() + "')"; });
 }

@@ -3,6 +3,7 @@
 #include <memory>
 #include <thread>
 
+#include "base/shown.hpp"
 #include "command/commands.hpp"
 #include "command/encoder.hpp"
 #include "command/files.hpp"
@@ -10,6 +11,7 @@
 #include "command/output.hpp"
 #include "command/reading.hpp"
 #include "command/values.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/serve/server.hpp"
 #include "system/environment.hpp"
@@ -45,6 +47,16 @@ void run_until_signal(Server& server) {
   }
 }
 
+Server open_server(const ServeArguments& a) {
+  try {
+    return Server(a.files, a.options);
+  } catch (const InvalidArgument& error) {
+    const std::string_view own = "[Server] ", message = error.what();  // others are about files
+    if (!message.starts_with(own)) throw;
+    throw Usage(std::string(message.substr(own.size())));
+  }
+}
+
 int serve_files(ServeArguments& a) {
   if (std::ranges::all_of(a.files, is_embedding)) refuse_reading(*a.command, "a hierarchy's file");
   warn_if_given(*a.command, "--lengths", "by this command");
@@ -59,7 +71,8 @@ int serve_files(ServeArguments& a) {
   a.options.reading = a.reading.options;
   a.options.cycles = a.reading.cycles;
   a.options.encoder = a.encoder.open();
-  Server server(a.files, a.options);
+  Server server = open_server(a);
+  note(printable(server.summary()) + '\n');
   run_until_signal(server);
   return kDone;
 }

@@ -106,7 +106,7 @@ void check_token(const std::string& token, const Request& request, Response& res
     difference |= static_cast<unsigned char>(given[i] ^ token[i % token.size()]);
   }
   if (difference == 0) return;
-  response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"SpiralTorch\", Bearer");
+  response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"SpiralTorch\"");
   throw HttpError(401, "the token is missing or wrong: send 'Authorization: Bearer TOKEN'");
 }
 

@@ -216,10 +216,7 @@ class HttpListener final : public Listener, httplib::Server {
       Post(path, [this](const httplib::Request& in, httplib::Response& out,
                         const httplib::ContentReader& reader) { answer(in, out, &reader); });
     }
-    set_error_handler([this](const httplib::Request&, httplib::Response& out) {
-      if (current->violation != 0) out.status = current->violation;
-      if (out.body.empty()) out.set_content(error_body(reason(out.status)), "application/json");
-    });
+    set_error_handler([this](const auto& in, auto& out) { explain(in, out); });
     set_post_routing_handler([this](const auto& in, auto& out) { finish(in, out); });
 
     port_ = static_cast<int>(options.port);
@@ -312,6 +309,18 @@ class HttpListener final : public Listener, httplib::Server {
     out.status = response.status;
     if (!response.body.empty()) out.set_content(std::move(response.body), response.type);
     for (const auto& [name, value] : response.headers) out.set_header(name, value);
+  }
+
+  // For the errors that the library finds itself, which are all 400 to it.
+  void explain(const httplib::Request& in, httplib::Response& out) const {
+    if (!out.body.empty()) return;
+    if (current->violation != 0) {
+      out.status = current->violation;
+    } else if (in.version == "HTTP/1.1" && in.path.empty()) {  // it stopped at an unknown method
+      out.status = 405;
+      out.set_header("Allow", "GET, HEAD, POST, OPTIONS");
+    }
+    out.set_content(error_body(reason(out.status)), "application/json");
   }
 
   void finish(const httplib::Request& in, httplib::Response& out) const {

@@ -94,7 +94,7 @@ struct Server::State {
       try {
         if (seen == former && seen != served && seen != failed) {
           reload(true);
-          log("reloaded the changed files");
+          log("reloaded: " + current()->taxonomy->hierarchy.summary());
         }
       } catch (const std::exception& error) {
         failed = seen;
@@ -228,6 +228,8 @@ void Server::stop() {
 }
 
 void Server::reload() { state_->reload(false); }
+
+std::string Server::summary() const { return state_->current()->taxonomy->hierarchy.summary(); }
 
 int Server::port() const noexcept { return state_->port; }
 

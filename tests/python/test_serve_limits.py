@@ -6,7 +6,8 @@ import os
 import select
 
 import pytest
-from serve_client import SHOP, command, connect, get, head, post, reply_on, send, wait_until
+from cli_walk import run
+from serve_client import SHOP, command, connect, get, head, metric, post, reply_on, send, wait_until
 
 import spiraltorch as st
 from spiraltorch.serve import Server
@@ -51,6 +52,12 @@ def test_another_address_with_a_token_or_no_auth():
         assert Server(SHOP, host="0.0.0.0", **options).url == "http://0.0.0.0:8000"
     with pytest.warns(RuntimeWarning, match="no_auth is ignored"):
         assert Server(SHOP, no_auth=True).url == "http://127.0.0.1:8000"
+
+
+def test_the_command_refuses_them_as_wrong_usage():
+    for option, value, message in (("--host", "0.0.0.0", "--no-auth"), ("--port", "-1", "65535")):
+        done = run("serve", SHOP, option, value)
+        assert done.code == 2 and message in done.err
 
 
 def test_a_port_in_use_is_an_error(server):
@@ -132,6 +139,7 @@ def test_it_is_read_only_and_serves_no_file(server):
     for method in ("PUT", "DELETE", "PATCH", "POST", "TRACE"):
         reply = send(server.port, method, "/node?node=1")
         assert reply.status == 405 and reply.headers["Allow"] == "GET, HEAD, OPTIONS"
+    assert send(server.port, "QUERY", "/search").status == 405
     assert send(server.port, "HEAD", "/").body == b""
 
 
@@ -204,6 +212,14 @@ def test_slow_clients_delay_no_other():
         assert get(server, "/roots").status == 200
 
 
+def test_a_client_that_does_not_read_loses_its_place():
+    with Server(SHOP, port=0, max_connections=1, timeout=0.2) as server:
+        with connect(server, head("GET", "/") * 1000) as link:  # more than sockets buffer
+            assert link.recv(12) == b"HTTP/1.1 200"
+            wait_until(lambda: get(server, "/roots").status == 200)
+        assert metric(server, 'spiraltorch_requests_total{route="/",status="200"}') < 1000
+
+
 def test_too_many_connections_get_503_but_idle_ones_yield():
     with Server(SHOP, port=0, max_connections=2, timeout=600) as server:
         request = head("GET", "/roots")
@@ -225,7 +241,7 @@ def test_the_log_holds_no_control_characters_and_no_texts(capfd):
         get(server, "/%0a%1b[2J%22%ff")
         get(server, "/find", text="private")
         with connect(server, b"\x1b[2J / HTTP/1.1\r\n\r\n") as link:
-            assert reply_on(link).status == 400
+            assert reply_on(link).status == 405
     lines = capfd.readouterr().err.splitlines()
     assert len(lines) == 3 and all(line.isprintable() for line in lines)
     assert lines[1].startswith('spiraltorch: 127.0.0.1 GET "/find" 200 ')

@@ -97,6 +97,7 @@ def test_a_changed_hierarchy_reaches_queries_search_and_page(tmp_path):
             replace(tmp_path / "data" / "tree.csv", SHOP.read_bytes() + b"99,10,Sofas\n")
             wait_until(lambda: get(server, "/node", node="Sofas").status == 200)  # noqa: B023
             assert get(server, "/search", text="sofa").json["nodes"][0]["name"] == "99"
+            assert server.summary().startswith("11 nodes")
             assert b"Sofas" in get(server, "/").body
 
 

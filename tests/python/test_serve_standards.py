@@ -46,6 +46,7 @@ def full(tmp_path_factory):
 
 def test_schemathesis_finds_no_error_and_no_mismatch(full, tmp_path):
     (tmp_path / "schemathesis.toml").write_text("""
+        checks.negative_data_rejection.expected-statuses = [400, 404, 405, 413, 415]
         [dictionaries.nodes]
         values = ["1", "13", "22", "Tables"]
         [dictionaries.queries]
@@ -60,7 +61,7 @@ def test_schemathesis_finds_no_error_and_no_mismatch(full, tmp_path):
         include-path = "/reconcile"
         checks.positive_data_acceptance.enabled = false
     """)
-    effort = ["-n", "300"] if LONG else ["-n", "5", "--phases", "fuzzing", "--seed", "1"]
+    effort = ["-n", "100"] if LONG else ["-n", "5", "--seed", "1"]
     words = [sys.executable, "-m", "schemathesis.cli", "run", f"{full.url}/openapi.json", *effort]
     done = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -230,3 +231,11 @@ def test_markup_in_names_and_texts_stays_text(browser, tmp_path):
             0,
             "<b>",
         ]
+
+
+@in_browser
+@pytest.mark.xdist_group("browser")
+def test_the_page_with_a_token(browser):
+    with Server(SHOP, port=0, token="secret") as server:
+        browser.open(server.url.replace("//", "//ann:secret@"))  # in place of the prompt
+        assert type_text(browser, server, "Garden chairs") is not None

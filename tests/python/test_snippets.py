@@ -144,7 +144,9 @@ def test_the_service_of_the_tutorial(folder):
     (promised,) = pieces("json", tutorial)
     with serve_client.command(re.search(r"`spiraltorch serve (\S+)`", text)[1]) as server:
         assert serve_client.get(server, target).json == json.loads(promised.text)
-        assert "did you mean 'fox'?" in serve_client.get(server, "/parents", node="fxo").json["error"]
+        assert (
+            "did you mean 'fox'?" in serve_client.get(server, "/parents", node="fxo").json["error"]
+        )
 
 
 def in_cpp(all_programs):

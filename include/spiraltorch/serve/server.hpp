@@ -59,6 +59,8 @@ class SPIRALTORCH_API Server {
   void stop();
   /// Loads the files again now. If that throws, the former model is still served.
   void reload();
+  /// `Hierarchy::summary` of what is served now.
+  [[nodiscard]] std::string summary() const;
   /// The port that it listens on; before the first `start`, that of the options.
   [[nodiscard]] int port() const noexcept;
   /// "http://127.0.0.1:8000"
