@@ -1,0 +1,72 @@
+#pragma once
+
+// What is served. It is immutable: a reload builds another, and requests keep the one they began
+// with.
+
+#include <atomic>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "spiraltorch/embed/embedding.hpp"
+#include "spiraltorch/filing/classifier.hpp"
+#include "spiraltorch/semantic/semantic_index.hpp"
+#include "spiraltorch/serve/server.hpp"
+
+namespace spiraltorch::serve {
+
+enum class IndexUse : std::uint8_t { none, search, parents };
+
+class Taxonomy {
+ public:
+  Taxonomy(Hierarchy nodes, std::optional<SentenceEncoder> encoder,
+           std::optional<SemanticIndex> saved)
+      : hierarchy(std::move(nodes)), encoder_(std::move(encoder)), index_(std::move(saved)) {}
+
+  /// Null if the names have no letters. Preparing it takes seconds for a large hierarchy, so the
+  /// first request of each use does that while others wait.
+  const SemanticIndex* index(IndexUse use) const;
+  [[nodiscard]] IndexUse prepared() const { return prepared_; }
+
+  Hierarchy hierarchy;
+  std::optional<HierarchyEmbedding> embedding{};
+  std::string stamp{}, title{}, page{};
+
+ private:
+  std::optional<SentenceEncoder> encoder_;
+  mutable std::optional<SemanticIndex> index_;
+  mutable std::atomic<IndexUse> prepared_{IndexUse::none};
+  mutable std::mutex preparing_;
+};
+
+struct Model {
+  std::shared_ptr<const Taxonomy> taxonomy;
+  std::optional<PathClassifier> classifier;
+  std::size_t columns = 1;  ///< of the classifier's texts
+
+  /// A text's cells, which tabs separate; those that it lacks are empty.
+  [[nodiscard]] std::vector<std::string> cells(std::string_view text) const;
+  /// The node where a predicted path ends, or -1.
+  [[nodiscard]] std::int32_t node_of(const PathAnswer& answer) const;
+};
+
+/// The files by kind. Kinds are detected once, so that a damaged model is never read as a table.
+class ModelFiles {
+ public:
+  explicit ModelFiles(const std::vector<std::string>& paths);
+  /// Changes when one of the files does.
+  [[nodiscard]] std::string stamp() const;
+  /// Shares the taxonomy of `former` if its files have not changed.
+  [[nodiscard]] std::shared_ptr<const Model> load(const ServerOptions& options,
+                                                  const Model* former) const;
+
+ private:
+  [[nodiscard]] std::shared_ptr<const Taxonomy> load_taxonomy(
+      const ServerOptions& options, const std::vector<PathAnswer>& classes) const;
+  std::vector<std::string> tables_, taxonomy_files_;
+  std::string index_, embedding_, classifier_;
+};
+
+}  // namespace spiraltorch::serve
