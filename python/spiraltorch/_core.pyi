@@ -5986,6 +5986,41 @@ class PathClassifier:
 
     def __deepcopy__(self, memo: dict[int, Any]) -> PathClassifier: ...
 
+class Server:
+    """
+    Serves a hierarchy over HTTP from background threads. It takes the files and options of `spiraltorch serve`, and runs inside a `with` block or between `start` and `stop`.
+    """
+
+    def __init__(self, *files: spiraltorch.typing.AnyPath, host: str = '127.0.0.1', port: int = 8000, token: str | None = None, no_auth: bool = False, allow_origins: Sequence[str] = (), allow_hosts: Sequence[str] = (), encoder: SentenceEncoder | None = None, max_body: int = 1048576, max_batch: int = 1000, max_connections: int = 256, timeout: float = 10.0, reload_interval: float = 1.0, access_log: bool = False) -> None: ...
+
+    def start(self) -> None:
+        """Listens and returns."""
+
+    def stop(self) -> None:
+        """Stops listening, and returns when the requests in flight are answered."""
+
+    def reload(self) -> None:
+        """
+        Loads the files again now. If that raises, the former model is still served.
+        """
+
+    def summary(self) -> str:
+        """One line on the served hierarchy."""
+
+    @property
+    def port(self) -> int:
+        """The port that it listens on."""
+
+    @property
+    def url(self) -> str:
+        """Such as 'http://127.0.0.1:8000'."""
+
+    def __enter__(self) -> Server: ...
+
+    def __exit__(self, *args: object) -> None: ...
+
+    def __repr__(self) -> str: ...
+
 def run_command(arguments: list[spiraltorch.typing.AnyPath], own_process: bool = False) -> int:
     """
     Runs a command line of the program spiraltorch and returns its exit code.
