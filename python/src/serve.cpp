@@ -1,5 +1,7 @@
 #include "serve.hpp"
 
+#include <set>
+
 #include "arrays.hpp"
 #include "spiraltorch/serve/server.hpp"
 
@@ -7,15 +9,24 @@ namespace {
 
 using Texts = std::vector<std::string>;
 
+struct PythonServer;
+std::set<PythonServer*> servers;  // guarded by the interpreter's lock
+
 // A reload that warns needs the interpreter's lock, so stopping must not hold it.
 struct PythonServer : st::Server {
   using st::Server::Server;
   ~PythonServer() {
+    servers.erase(this);
     PyThreadState* state = PyEval_SaveThread();
     stop();
     or_sleep([state] { PyEval_RestoreThread(state); });
   }
 };
+
+// At exit, while their threads can still get the interpreter's lock.
+void stop_all() {
+  while (!servers.empty()) nb::find(*servers.extract(servers.begin()).value()).attr("stop")();
+}
 
 // NOLINTNEXTLINE(readability-function-size): one parameter for each keyword argument
 void construct(PythonServer* self, const nb::args& files, std::string host, std::int64_t port,
@@ -25,16 +36,19 @@ void construct(PythonServer* self, const nb::args& files, std::string host, std:
                double reload_interval, bool access_log) {
   Texts paths;
   for (const nb::handle file : files) paths.push_back(path_of(file));
-  const Unlock unlock;
-  new (self) PythonServer(
-      paths, {std::move(host), port, std::move(token), no_auth, std::move(allow_origins),
-              std::move(allow_hosts), std::move(encoder), max_body, max_batch, max_connections,
-              timeout, reload_interval, access_log});
+  unlocked([&] {
+    new (self) PythonServer(
+        paths, {std::move(host), port, std::move(token), no_auth, std::move(allow_origins),
+                std::move(allow_hosts), std::move(encoder), max_body, max_batch, max_connections,
+                timeout, reload_interval, access_log});
+  });
+  servers.insert(self);
 }
 
 }  // namespace
 
 void bind_serve(nb::module_& m) {
+  nb::module_::import_("atexit").attr("register")(nb::cpp_function(&stop_all));
   const st::ServerOptions usual;
   nb::class_<PythonServer>(
       m, "Server",

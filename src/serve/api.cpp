@@ -66,8 +66,10 @@ Json most_similar(const Call& c) {
 }
 
 Json nearest(const Call& c) {
-  const auto nodes = c.model.taxonomy->embedding->nearest(c["node"], c.integer("k"));
-  return ranking_json(c.hierarchy, nodes, "distance");
+  const Hierarchy& h = c.hierarchy;  // which may know labels and paths that the embedding does not
+  const std::string& name = h.contains(c["node"]) ? h.nodes()[at(h.index(c["node"]))] : c["node"];
+  const auto nodes = c.model.taxonomy->embedding->nearest(name, c.integer("k"));
+  return ranking_json(h, nodes, "distance");
 }
 
 Json find(const Call& c) {

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/capitals.hpp"
+#include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/file_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/view/view.hpp"
 #include "system/file.hpp"
@@ -17,6 +20,13 @@ namespace spiraltorch::serve {
 namespace {
 
 namespace fs = std::filesystem;
+
+// So that reloads do not depend on the working directory. "-" and missing files stay as given.
+std::string absolute_path(const std::string& path) {
+  std::error_code unknown;
+  const fs::path given = system::path_of(path);
+  return path != "-" && fs::exists(given, unknown) ? system::text_of(fs::absolute(given)) : path;
+}
 
 // Sizes and times of modification; of a folder, those of its files.
 std::string stamp_of(const std::vector<std::string>& paths) {
@@ -58,17 +68,48 @@ Hierarchy hierarchy_of(const std::vector<PathAnswer>& classes) {
   return Hierarchy::from_parts(std::move(parts));
 }
 
+// False, with a warning, if the hierarchy has nodes without a point.
+bool is_embedded(const Hierarchy& hierarchy, const HierarchyEmbedding& embedding) {
+  const auto lost = std::ranges::count_if(
+      hierarchy.nodes(), [&](const std::string& name) { return !embedding.contains(name); });
+  if (lost > 0) warn(text(lost, " nodes are not in the embedding, so the page does not show it"));
+  return lost == 0;
+}
+
 // The viewer, with the box that sends texts to this server.
 std::string page_of(const Taxonomy& taxonomy) {
   const ViewOptions options{.title = taxonomy.title, .hierarchy = &taxonomy.hierarchy};
-  std::string page = taxonomy.embedding && taxonomy.embedding->options().manifold != "euclidean"
-                         ? view_html(*taxonomy.embedding, options)
+  const std::optional<HierarchyEmbedding>& embedding = taxonomy.embedding;
+  std::string page = embedding && embedding->options().manifold != "euclidean" &&
+                             is_embedded(taxonomy.hierarchy, *embedding)
+                         ? view_html(*embedding, options)
                          : view_html(taxonomy.hierarchy, options);
   page.insert(page.find("script-src"), "connect-src 'self'; ");
   return page.insert(page.rfind("</body>"), view_page::kService);
 }
 
+std::string lower_case(std::string_view name) {
+  std::string out;
+  for (const std::uint32_t code : decode_utf8(composed(name))) {
+    append_utf8(out, small_code_point(code));
+  }
+  return out;
+}
+
 }  // namespace
+
+NodeIds Taxonomy::nodes_named(std::string_view name) const {
+  if (NodeIds exact = nodes_called(hierarchy, name); !exact.empty()) return exact;
+  const auto& nodes = by_lower_case_.get([this] {
+    std::map<std::string, NodeIds> out;
+    for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
+      out[lower_case(short_label(hierarchy, node))].push_back(node);
+    }
+    return out;
+  });
+  const auto found = nodes.find(lower_case(name));
+  return found == nodes.end() ? NodeIds() : found->second;
+}
 
 const SemanticIndex* Taxonomy::index(IndexUse use) const {
   if (prepared_ < use) {
@@ -76,7 +117,8 @@ const SemanticIndex* Taxonomy::index(IndexUse use) const {
     try {
       if (prepared_ == IndexUse::none && !index_) index_.emplace(hierarchy, encoder_);
     } catch (const InvalidArgument& error) {
-      warn(text("search by meaning and suggested parents are not available: ", error.what()));
+      // With an encoder this runs in a load. Without, it runs in a request, whose 404 says so.
+      if (encoder_) warn(text("search and suggested parents are not available: ", error.what()));
     }
     if (index_) (void)index_->search({"a"});
     if (index_ && use == IndexUse::parents) (void)index_->suggest_parents({"a"});
@@ -99,7 +141,10 @@ std::int32_t Model::node_of(const PathAnswer& answer) const {
   std::string path;
   for (const std::string& level : answer.path) path.append(path.empty() ? "" : " > ").append(level);
   NodeIds nodes = nodes_called(taxonomy->hierarchy, path);
-  if (nodes.size() != 1) nodes = nodes_called(taxonomy->hierarchy, answer.path.back());
+  // An id follows a node that has moved. A label does not: "Tools > Other" is not "Food > Other".
+  if (nodes.size() != 1 && answer.path != answer.labels) {
+    nodes = nodes_called(taxonomy->hierarchy, answer.path.back());
+  }
   return nodes.size() == 1 ? nodes[0] : -1;
 }
 
@@ -113,8 +158,8 @@ ModelFiles::ModelFiles(const std::vector<std::string>& paths) {
                                                            : &tables_.emplace_back();
     require(kind->empty(), Errc::invalid_value, "Server",
             text("'", *kind, "' and '", path, "' are of the same kind: serve one of them"));
-    *kind = path;
-    if (kind != &classifier_) taxonomy_files_.push_back(path);
+    *kind = absolute_path(path);
+    if (kind != &classifier_) taxonomy_files_.push_back(*kind);
   }
   require(tables_.empty() || index_.empty(), Errc::invalid_value, "Server",
           text("the index '", index_, "' contains its hierarchy: serve it without a second one"));
@@ -140,8 +185,8 @@ std::shared_ptr<const Taxonomy> ModelFiles::load_taxonomy(
             text("'", embedding_, "' contains no hierarchy: add the file that it was trained on"));
     return *embedding->hierarchy();
   };
-  const fs::path first =
-      system::path_of(taxonomy_files_.empty() ? classifier_ : taxonomy_files_[0]);
+  fs::path first = system::path_of(taxonomy_files_.empty() ? classifier_ : taxonomy_files_[0]);
+  if (!first.has_filename()) first = first.parent_path();  // "folder/"
   const std::string name = system::text_of(first.filename());
   const auto out =
       std::make_shared<Taxonomy>(read().without_cycles(options.cycles), options.encoder, index);

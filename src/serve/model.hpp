@@ -4,12 +4,14 @@
 // with.
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "base/lazy.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/filing/classifier.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
@@ -29,6 +31,8 @@ class Taxonomy {
   /// first request of each use does that while others wait.
   const SemanticIndex* index(IndexUse use) const;
   [[nodiscard]] IndexUse prepared() const { return prepared_; }
+  /// The nodes that have this id, label, synonym or path; else those with this label in any case.
+  [[nodiscard]] std::vector<std::int32_t> nodes_named(std::string_view name) const;
 
   Hierarchy hierarchy;
   std::optional<HierarchyEmbedding> embedding{};
@@ -39,6 +43,7 @@ class Taxonomy {
   mutable std::optional<SemanticIndex> index_;
   mutable std::atomic<IndexUse> prepared_{IndexUse::none};
   mutable std::mutex preparing_;
+  mutable Lazy<std::map<std::string, std::vector<std::int32_t>>> by_lower_case_;
 };
 
 struct Model {

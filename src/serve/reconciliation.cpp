@@ -50,7 +50,7 @@ Json candidates(const Call& c, const std::string& query, std::int64_t limit) {
     listed.push_back(node);
   };
   if (query.empty()) return out;
-  const NodeIds exact = nodes_called(c.hierarchy, query);
+  const NodeIds exact = c.model.taxonomy->nodes_named(query);
   for (const std::int32_t node : exact) add(node, 1, exact.size() == 1);
   if (c.model.classifier) {
     for (const PathAnswer& one : c.model.classifier->top(c.model.cells(query), limit)) {

@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <cstdio>
 #include <thread>
+#include <tuple>
 
 #include "base/shown.hpp"
 #include "serve/access.hpp"
@@ -12,6 +13,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::serve {
 namespace {
@@ -180,6 +182,11 @@ struct Server::State {
              static_cast<std::int64_t>(e.seconds * 1e6), "us"));
   }
 
+  // A forked child has none of the threads, and shares the listening socket with its parent.
+  [[nodiscard]] bool runs_in_parent() const {
+    return process != 0 && process != system::process_id();
+  }
+
   const ServerOptions options;
   const serve::ModelFiles files;
   std::vector<serve::Route> routes = serve::api_routes(options);
@@ -191,6 +198,7 @@ struct Server::State {
   std::condition_variable stopped;
   std::atomic<bool> stopping{false};
   std::atomic<int> port{static_cast<int>(options.port)};
+  std::atomic<int> process{0};  // in which it runs
   std::unique_ptr<serve::Listener> listener;
   std::thread watcher;
 };
@@ -198,7 +206,10 @@ struct Server::State {
 Server::Server(const std::vector<std::string>& files, ServerOptions options)
     : state_(std::make_unique<State>(files, std::move(options))) {}
 
-Server::~Server() { stop(); }
+Server::~Server() {
+  stop();
+  if (state_->runs_in_parent()) std::ignore = state_.release();
+}
 
 void Server::start() {
   State& s = *state_;
@@ -211,12 +222,14 @@ void Server::start() {
   }
   s.listener = serve::open_listener(s.options, std::move(callbacks));
   s.port = s.listener->port();
+  s.process = system::process_id();
   s.stopping = false;
   if (s.options.reload_interval > 0) s.watcher = std::thread(&State::watch, &s);
 }
 
 void Server::stop() {
   State& s = *state_;
+  if (s.runs_in_parent()) return;
   const std::lock_guard lock(s.starting);
   {
     const std::lock_guard before_the_watcher_sleeps(s.mutex);
@@ -225,6 +238,7 @@ void Server::stop() {
   s.stopped.notify_all();
   s.listener.reset();
   if (s.watcher.joinable()) s.watcher.join();
+  s.process = 0;
 }
 
 void Server::reload() { state_->reload(false); }

@@ -226,6 +226,37 @@ def test_classes_outside_the_hierarchy(tmp_path):
     assert [result["predictions"][0]["node"] for result in results] == [None, "11"]
 
 
+def test_a_moved_node_is_found_by_its_id_but_a_namesake_is_not(folder, tmp_path):
+    with Server(folder / "classifier", SHOP.with_name("shop_v2.csv"), port=0) as server:
+        assert get(server, "/classify", text="swivel seat").json["predictions"][0]["node"] == "13"
+    train(tmp_path / "m", {"saw": "Tools > Other", "jam": "Food > Jam"}, None)
+    (tmp_path / "tree.txt").write_text("Food > Other\nFood > Jam\nTools > Saws\n")
+    with pytest.warns(RuntimeWarning, match="1 classes .* not in the hierarchy"):
+        server = Server(tmp_path / "m", tmp_path / "tree.txt", port=0)
+    with server:
+        assert get(server, "/classify", text="saw").json["predictions"][0]["node"] is None
+
+
+def test_a_hierarchy_that_has_outgrown_its_embedding(folder):
+    with pytest.warns(RuntimeWarning, match="1 nodes are not in the embedding"):
+        server = Server(folder / "bare", SHOP.with_name("shop_v2.csv"), port=0)
+    expected = HierarchyEmbedding.load(folder / "bare").nearest("13", 3)
+    with server:
+        found = get(server, "/nearest", node="Office > Office chairs", k=3).json
+        assert ranking(found, "distance") == expected
+        assert get(server, "/nearest", node="30").status == 404
+        assert get(server, "/").status == get(server, "/node", node="30").status == 200
+
+
+@pytest.mark.filterwarnings("error")
+def test_names_without_letters_can_be_reconciled_but_not_searched(tmp_path):
+    (tmp_path / "codes.csv").write_text("child,parent\n2,1\n3,1\n")
+    with Server(tmp_path / "codes.csv", port=0) as server:
+        assert get(server, "/search", text="a").status == 404
+        found = get(server, "/reconcile", queries='{"q": {"query": "2"}}').json["q"]["result"]
+        assert [one["id"] for one in found] == ["2"]
+
+
 def test_an_encoder_relates_different_words(folder, tmp_path, sentence_encoder):
     with Server(SHOP, folder / "classifier", encoder=sentence_encoder, port=0) as server:
         assert names(get(server, "/search", text="photography", k=1)) == ["23"]

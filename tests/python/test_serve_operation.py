@@ -168,6 +168,47 @@ def test_python_exits_while_a_server_runs():
     assert run_program(source, os.environ).stderr == ""
 
 
+def test_python_exits_while_a_reload_warns(tmp_path):
+    train(tmp_path / "m", {"saw": "Tools > Saws", "seat": "Furniture > Chairs"}, None)
+    source = f"""if True:
+        import os, threading, time, warnings
+        from spiraltorch.serve import Server
+        warnings.simplefilter("ignore")
+        server = Server({str(SHOP)!r}, {str(tmp_path / "m")!r}, port=0, reload_interval=0.01)
+        warned = threading.Event()
+        warnings.simplefilter("always")
+        warnings.showwarning = lambda *_: (warned.set(), [time.sleep(1e-4) for _ in range(999)])
+        server.start()
+        os.utime({str(tmp_path / "m")!r}, (0, 0))
+        warned.wait()
+    """
+    assert "Fatal" not in run_program(source, os.environ).stderr
+
+
+@pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
+def test_a_forked_child_leaves_the_server_to_its_parent():
+    source = f"""if True:
+        import os, signal, sys, urllib.request
+        from spiraltorch.serve import Server
+        with Server({str(SHOP)!r}, port=0) as server:
+            if os.fork() == 0:
+                signal.alarm(30)
+                sys.exit()
+            print(os.wait()[1], urllib.request.urlopen(server.url + "/healthz").status)
+    """
+    assert run_program(source, os.environ).stdout == "0 200\n"
+
+
+def test_a_relative_folder_is_named_and_reloaded_from_anywhere(tmp_path, monkeypatch):
+    (tmp_path / "shop").mkdir()
+    replace(tmp_path / "shop" / "tree.csv", SHOP.read_bytes())
+    monkeypatch.chdir(tmp_path)
+    with Server("shop/", port=0) as server:
+        monkeypatch.chdir(tmp_path / "shop")
+        server.reload()
+        assert get(server, "/reconcile").json["name"] == "shop"
+
+
 def test_prometheus_reads_the_metrics():
     with Server(SHOP, port=0) as server:
         for path in ("/roots", "/roots", "/node?node=x", '/a"b', "/c"):

@@ -90,6 +90,18 @@ def test_only_a_unique_name_is_matched(plain):
     assert candidates(plain, "") == []
 
 
+@pytest.mark.filterwarnings("ignore:.*differ only in case")
+def test_labels_match_in_any_case(plain, full, tmp_path):
+    for server in (plain, full):
+        assert candidates(server, "PHONES")[0] == ("21", True)
+        assert candidates(server, "accessories", limit=2) == [("22", False), ("24", False)]
+    (tmp_path / "t.csv").write_text("child,parent\n\u00d6l,all\nUS,all\nus,all\n", "utf-8")
+    with Server(tmp_path / "t.csv", port=0) as server:
+        assert candidates(server, "o\u0308L")[0] == ("\u00d6l", True)
+        assert candidates(server, "us")[0] == ("us", True)
+        assert candidates(server, "Us", limit=2) == [("US", False), ("us", False)]
+
+
 def test_a_classifier_reconciles_other_texts(full):
     for text, node in EXAMPLES.items():  # too few of them to calibrate, so none is matched
         assert candidates(full, text)[0] == (node, False)
@@ -182,6 +194,8 @@ def test_the_page_classifies_or_places_a_text(browser, plain, full):
         browser.run("return document.getElementById('card-path').textContent")
         == "ShopElectronicsCameras"
     )
+    browser.type(" 1/2")  # elsewhere "/" is the shortcut for the search
+    assert browser.run("return document.getElementById('text').value") == "tripod strap 1/2"
     best, second, _ = get(plain, "/suggest", text="Garden chairs", k=3).json["nodes"]
     assert type_text(browser, plain, "Garden chairs") == best["label"]
     browser.run("document.getElementById('results').children[1].click()")
