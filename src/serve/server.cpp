@@ -33,6 +33,8 @@ ServerOptions checked(ServerOptions o) {
   within("timeout", o.timeout, 0.001, 86400);
   within("reload_interval", o.reload_interval, 0, 86400);
   if (o.host == "localhost") o.host = "127.0.0.1";  // else ::1 would stand in for a port in use
+  if (o.host.starts_with('[') && o.host.ends_with(']'))
+    o.host = o.host.substr(1, o.host.size() - 2);
   check_access_options(o);
   return o;
 }

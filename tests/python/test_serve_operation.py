@@ -227,3 +227,7 @@ def test_prometheus_reads_the_metrics():
     *buckets, seconds, count = (s.value for s in times if s.labels["route"] == "/roots")
     assert buckets == sorted(buckets) and buckets[-1] == count == 2 and seconds > 0
     assert families["spiraltorch_nodes"][0].value == len(SHOP.read_text().splitlines()) - 1
+
+
+def test_an_ipv6_address_may_have_brackets():
+    assert Server(SHOP, host="[::1]", port=1234).url == "http://[::1]:1234"
