@@ -190,7 +190,7 @@ TEST_CASE("embed_pools: a card trains as well as the CPU") {
   const Hierarchy some = dogs();
   for (const EmbeddingOptions& options : std::initializer_list<EmbeddingOptions>{
            {.dim = 5, .objective = "focused", .epochs = 60, .burn_in = 10},
-           {.dim = 5, .epochs = 60, .burn_in = 10, .sampling_power = 0.75},
+           {.dim = 5, .epochs = 150, .burn_in = 10, .sampling_power = 0.75},
            {.dim = 3, .objective = "focused", .epochs = 60, .burn_in = 10, .dtype = "float64"},
            {.dim = 5, .epochs = 60, .burn_in = 10, .goal = "parent"}}) {
     const double expected = map_of(some, options, kCpu);
