@@ -285,7 +285,10 @@ def test_bad_texts(sentence_encoder):
         sentence_encoder.encode([])
 
 
-@pytest.mark.skipif(not os.environ.get("SPIRALTORCH_LONG_TESTS"), reason="a million texts")
+@pytest.mark.skipif(
+    not os.environ.get("SPIRALTORCH_LONG_TESTS"),
+    reason="a million texts: set SPIRALTORCH_LONG_TESTS=1",
+)
 def test_every_character_is_tokenized_alike(sentence_encoder, folder):
     theirs = Tokenizer.from_file(str(folder / "tokenizer.json"))
     theirs.no_padding()

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 _FARTHEST = math.sinh(40.0)  # the spatial norm at which the core's hyperboloid ends
 _DEFAULT_RIM = PoincareBall().rim()
-_LEAST_NORM = 1e-15  # below it tanh(n)/n and its like are 1
+LEAST_NORM = 1e-15  # of a vector with a direction; below it tanh(n)/n and its like are 1
 
 
 def _dot(a: Tensor, b: Tensor) -> Tensor:
@@ -102,20 +102,20 @@ class Ball(_Space):
         return x, _gap(x)
 
     def expmap0(self, v: Tensor) -> Tensor:
-        norm = _norm(v).clamp_min(_LEAST_NORM)
+        norm = _norm(v).clamp_min(LEAST_NORM)
         return self.project(norm.tanh() / norm * v)
 
     def logmap0(self, y: Tensor) -> Tensor:
         y = self.project(y)
-        norm = _norm(y).clamp_min(_LEAST_NORM)
+        norm = _norm(y).clamp_min(LEAST_NORM)
         return norm.atanh() / norm * y
 
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
-        x, norm = self.project(x), _norm(v).clamp_min(_LEAST_NORM)
+        x, norm = self.project(x), _norm(v).clamp_min(LEAST_NORM)
         return self.project(_add(x, (norm / _gap(x)).tanh() / norm * v))
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
-        sinh = self._sinh_of_half_dist(x, y).clamp_min(_LEAST_NORM)
+        sinh = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
         x, y = self.project(x), self.project(y)
         return _gap(x) * sinh.asinh() * (1 + sinh**2).sqrt() / sinh * _add(-x, y)
 
@@ -183,12 +183,12 @@ class Hyperboloid(_Space):
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
         x, space = self.project(x), v[:, 1:]
         at_origin = space - _dot(x[:, 1:], space) / x[:, :1] * self.to_poincare(x)
-        norm = _norm(at_origin).clamp_min(_LEAST_NORM)
+        norm = _norm(at_origin).clamp_min(LEAST_NORM)
         reach = norm.clamp_max(100.0)  # beyond the hyperboloid's end from any point, yet finite
         return _point(reach.cosh() * x[:, 1:] + reach.sinh() / norm * space)
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
-        sinh = self._sinh_of_half_dist(x, y).clamp_min(_LEAST_NORM)
+        sinh = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
         x, y = self.project(x), self.project(y)
         toward = (y - x - 2 * sinh**2 * x)[:, 1:]
         return _tangent(x, sinh.asinh() / (sinh * (1 + sinh**2).sqrt()) * toward)

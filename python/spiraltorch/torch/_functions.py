@@ -21,12 +21,16 @@ if TYPE_CHECKING:
 HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
 
 
+def is_compiling() -> bool:
+    """Whether `torch.compile` traces this call, and can use the custom operations."""
+    return bool(HAS_CUSTOM_OPS and torch.compiler.is_compiling())
+
+
 def checked(name: str, x: Any) -> torch.Tensor:
     """x in float32 or float64, or one clear sentence for what the core cannot take."""
     if not isinstance(x, torch.Tensor):
         raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
-    is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
-    if not is_compiling and torch._C._functorch.peek_interpreter_stack() is not None:
+    if not is_compiling() and torch._C._functorch.peek_interpreter_stack() is not None:
         raise Unsupported(
             f"[{name}] torch.func transformations are not supported: call this "
             "with whole batches, and use backward() for gradients"

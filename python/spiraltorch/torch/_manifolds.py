@@ -11,15 +11,13 @@ import torch
 
 from .. import _bridge, _core
 from . import _formulas
-from ._functions import HAS_CUSTOM_OPS, apply, checked, rows_of
+from ._functions import HAS_CUSTOM_OPS, apply, checked, is_compiling, rows_of
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
 
 if HAS_CUSTOM_OPS:
     from ._compiled import geometry
-
-_LEAST_NORM = 1e-15  # of a vector that still has a direction
 
 
 class Manifold(torch.nn.Module):
@@ -80,15 +78,14 @@ class Manifold(torch.nn.Module):
             _formulas.check(name, operands, time=rim is None)
             formula = getattr(_formulas.space(rim), name)
             return _rescaled(formula, name, curvature, [x.double() for x in operands]).to(dtype)
-        is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
 
         def run(at: float | torch.Tensor, *matrices: torch.Tensor) -> torch.Tensor:
-            if is_compiling:
+            if is_compiling():
                 return geometry(name, rim, at, list(matrices))
             return apply(rim, name, at, matrices)
 
         # Reading a tensor's value would break a compiled graph, or wait for the GPU.
-        if isinstance(curvature, torch.Tensor) and (is_compiling or first.is_cuda):
+        if isinstance(curvature, torch.Tensor) and (first.is_cuda or is_compiling()):
             return _rescaled(lambda *scaled: run(-1.0, *scaled), name, curvature, operands)
         return run(curvature, *operands)
 
@@ -199,7 +196,7 @@ class Manifold(torch.nn.Module):
 
     def norm(self, x: torch.Tensor, u: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
         """The length of tangent vectors at x."""
-        return self.inner(x, u, keepdim=keepdim).clamp_min(_LEAST_NORM**2).sqrt()
+        return self.inner(x, u, keepdim=keepdim).clamp_min(_formulas.LEAST_NORM**2).sqrt()
 
     def transp(self, x: torch.Tensor, y: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
         """`parallel_transport`."""

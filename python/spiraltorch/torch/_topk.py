@@ -9,7 +9,7 @@ from typing import Any
 import torch
 
 from .. import _core
-from ._functions import HAS_CUSTOM_OPS, is_transformed
+from ._functions import HAS_CUSTOM_OPS, is_compiling, is_transformed
 from ._native import call
 
 _EXACT_IN_FLOAT32 = (torch.float32, torch.float16, torch.bfloat16)
@@ -48,15 +48,14 @@ def topk(
     devices other than the CPU and CUDA, are passed on to `torch.topk`.
     """
     x = input
-    is_compiling = HAS_CUSTOM_OPS and torch.compiler.is_compiling()
     is_served = isinstance(x, torch.Tensor) and x.dtype in _EXACT_IN_FLOAT32
     is_served = is_served and (x.is_cuda or x.is_cpu) and x.layout is torch.strided
-    if not is_served or x.ndim == 0 or x.numel() == 0 or (not is_compiling and is_transformed(x)):
+    if not is_served or x.ndim == 0 or x.numel() == 0 or (not is_compiling() and is_transformed(x)):
         return torch.topk(x, k, dim, largest, sorted)
     is_matrix = x.ndim == 2 and dim in (-1, 1)
     turned = x if is_matrix else x.movedim(dim, -1)
     rows = x if is_matrix else turned.reshape(-1, turned.shape[-1])
-    if is_compiling:
+    if is_compiling():
         values, indices = _select_op(rows.detach(), k, largest, sorted)
     else:
         values, indices = _select(rows, k, largest, sorted)

@@ -19,6 +19,7 @@ from torch import Tensor
 
 from .._core import Unsupported
 from . import _manifolds, _optim, _parameters
+from ._formulas import LEAST_NORM
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -239,7 +240,7 @@ class PoincareBall(_Common, _manifolds.PoincareBall):
         scaled: bool = False,
     ) -> Tensor:
         """The distance from x to the hyperplane through p with the normal a (Ganea et al. 2018)."""
-        c, step, length = -self.curvature, x - p, a.norm(dim=-1).clamp_min(1e-15)
+        c, step, length = -self.curvature, x - p, a.norm(dim=-1).clamp_min(LEAST_NORM)
         along = (step * a).sum(-1)
         along = along - c / 2 * self.conformal_factor(p) * step.square().sum(-1) * (p * a).sum(-1)
         distance = (c**0.5 * self.conformal_factor(x) * along / length).asinh() / c**0.5

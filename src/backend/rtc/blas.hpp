@@ -26,7 +26,7 @@ struct Gemm {
   [[nodiscard]] std::int32_t rows_of_b() const noexcept { return trans_b ? n : k; }
 };
 
-/// A vendor's matrix products. All calls stand within the card's lock and context.
+/// A vendor's matrix products. Callers hold the device's lock, with its context current.
 class Blas {
  public:
   Blas() = default;

@@ -4,6 +4,9 @@
 
 namespace spiraltorch::rtc {
 
+/// The flag of `create_event` for an event that only orders streams.
+inline constexpr unsigned kEventWithoutTiming = 2;
+
 /// The functions that CUDA's driver and HIP's runtime have in common: the same arguments in the
 /// same order, addresses on the device as wide as a pointer. 0 means success.
 struct Calls {

@@ -141,7 +141,7 @@ void Device::check_health(std::string_view op) const {
 
 void Device::check(std::string_view op, std::string_view call, int code) {
   if (code == 0) return;
-  // Waiting is itself an error while a graph is captured, with a code from this one on.
+  // Waiting is itself an error during graph capture, which does not mean a lost device.
   constexpr int kFirstOfCapture = 900, kLastOfCapture = 908;
   const int waited = pool_ == nullptr ? 0 : platform_.calls().wait(stream());
   if (waited != 0 && (waited < kFirstOfCapture || waited > kLastOfCapture)) {

@@ -14,7 +14,6 @@ namespace spiraltorch::rtc {
 namespace {
 
 const gpu::Shader kConvert{"convert", {native::convert}, true};
-constexpr unsigned kEventWithoutTiming = 2;
 
 Device& sharing_device(DeviceId id) { return Device::get(id, "dlpack"); }
 

@@ -10,10 +10,10 @@ class SecondStream final : public SideStream {
  public:
   explicit SecondStream(DeviceId id)
       : device_(Device::get(id, kOp)), calls_(device_.platform_.calls()) {
-    constexpr unsigned kBesideOthers = 1, kWithoutClock = 2;
+    constexpr unsigned kBesideOthers = 1;
     enter([this](void*) {
       check("create_stream", calls_.create_stream(&stream_, kBesideOthers));
-      check("create_event", calls_.create_event(&event_, kWithoutClock));
+      check("create_event", calls_.create_event(&event_, kEventWithoutTiming));
     });
   }
   ~SecondStream() override {
