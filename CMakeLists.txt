@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(spiraltorch VERSION 0.2.0 LANGUAGES CXX
+project(spiraltorch VERSION 0.3.0 LANGUAGES CXX
   DESCRIPTION "Learning in hyperbolic space: tensors, geometry and embeddings of hierarchies")
 
 set(SPIRALTORCH_BACKENDS "cpu;wgpu;cuda;hip" CACHE STRING "Back ends to build")

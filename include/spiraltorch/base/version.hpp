@@ -6,12 +6,12 @@
 
 /// The version of these headers, for `#if`.
 #define SPIRALTORCH_VERSION_MAJOR 0
-#define SPIRALTORCH_VERSION_MINOR 2
+#define SPIRALTORCH_VERSION_MINOR 3
 #define SPIRALTORCH_VERSION_PATCH 0
 
 namespace spiraltorch {
 
-/// The version of the library that a program runs with, as "0.2.0".
+/// The version of the library that a program runs with, as "0.3.0".
 [[nodiscard]] SPIRALTORCH_API std::string_view version() noexcept;
 
 }  // namespace spiraltorch
