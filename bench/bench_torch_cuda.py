@@ -1,7 +1,8 @@
 """SpiralTorch on PyTorch's CUDA tensors, beside its peers: bench_torch_cuda.py [PART …]
 
-Parts: topk (beside torch.topk), geoopt (one model with either library's imports) and encoder
-(beside sentence-transformers in float32). Times are wall times and include the calls' overhead.
+Parts: topk (beside torch.topk), geoopt (one model with either library's imports), encoder (beside
+sentence-transformers in float32), transformer (a training step beside eager PyTorch) and matmul
+(WebGPU beside PyTorch in float32). Times are wall times and include the calls' overhead.
 """
 
 # mypy: disable-error-code="import-not-found, import-untyped, misc"
@@ -11,18 +12,21 @@ import csv
 import itertools
 import math
 import pathlib
+import re
+import statistics
+import tempfile
 import time
 from collections.abc import Callable
 from typing import Any
 
+import bench_transformer
 import torch
-from bench_card import milliseconds
 
 import spiraltorch as st
 import spiraltorch.torch as hyperbolic
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-SELECTIONS = (  # rows, columns, k; the last two are a language model's logits
+SELECTIONS = (  # rows, columns, k
     (64, 65_536, 128),
     (1_024, 65_536, 32),
     (1, 10_000_000, 100),
@@ -30,30 +34,72 @@ SELECTIONS = (  # rows, columns, k; the last two are a language model's logits
     (1_000, 100_000, 256),
     (16, 1_000_000, 2_048),
     (100_000, 128, 8),
-    (32, 151_936, 50),
+    (32, 151_936, 50),  # a language model's logits
     (256, 50_257, 5_000),
+    (1, 151_936, 50),
+    (8_192, 256, 8),  # a mixture of experts' router
 )
+PRODUCTS = ((512, 512, 512), (1024, 1024, 1024), (4096, 4096, 4096), (65_536, 512, 10))
+MINILM = {  # the shape of sentence-transformers/all-MiniLM-L6-v2
+    "vocab_size": 30_522,
+    "hidden_size": 384,
+    "num_hidden_layers": 6,
+    "num_attention_heads": 12,
+    "intermediate_size": 1536,
+}
 
 
-def selection_time(select: Callable[..., Any], x: torch.Tensor, k: int) -> float:
-    """Copies of x take turns, 256 MiB at least, so that no call finds its input in a cache."""
-    inputs = itertools.cycle([x.clone() for _ in range(math.ceil(2**26 / x.numel()))])
+def wait_for_torch(_: object = None) -> None:
+    if torch.cuda.is_available():
+        torch.cuda.synchronize()
+
+
+def milliseconds(
+    call: Callable[[], Any], repeats: int = 10, wait: Callable[[Any], object] = wait_for_torch
+) -> float:
+    """The median of rounds that last 0.3 s together. `wait` gets each round's last result."""
+    times: list[float] = []
+    while len(times) < 5 or (len(times) < 200 and sum(times[2:]) * repeats < 300):
+        wait(call())
+        start = time.perf_counter()
+        for _ in range(repeats - 1):
+            call()
+        wait(call())
+        times.append((time.perf_counter() - start) / repeats * 1e3)
+    return statistics.median(times[2:])
+
+
+def header(*titles: str) -> None:
+    print(f"| {' | '.join(titles)} |\n|---|{'--:|' * (len(titles) - 1)}")
+
+
+def row(*cells: str) -> None:
+    print(f"| {' | '.join(cells)} |", flush=True)
+
+
+def selection_time(select: Callable[..., Any], copies: list[torch.Tensor], k: int) -> float:
+    inputs = itertools.cycle(copies)
     return milliseconds(lambda: select(next(inputs), k), repeats=50)
 
 
-def topk(_: argparse.Namespace) -> None:
-    print("| rows × columns, k | `torch.topk`, ms | `spiraltorch.torch.topk` | `st.topk` |")
-    for rows, cols, k in SELECTIONS:
-        x = torch.randn(rows, cols, device="cuda")
-        expected = torch.topk(x, k).values
-        assert torch.equal(hyperbolic.topk(x, k).values, expected)
-        assert torch.equal(torch.from_dlpack(st.topk(x, k).values), expected)
-        peer, *ours = (selection_time(f, x, k) for f in (torch.topk, hyperbolic.topk, st.topk))
-        cells = " | ".join(f"{ms:.4f} ({peer / ms:.1f})" for ms in ours)
-        print(f"| {rows:,} × {cols:,}, {k:,} | {peer:.4f} | {cells} |", flush=True)
+def topk(options: argparse.Namespace) -> None:
+    """Copies of the input take turns, 256 MiB at least, so that no call finds it in a cache."""
+    titles = ("`torch.topk`, µs", "ours", "×")
+    header("rows × columns, k", "MB in float32", *titles, "bfloat16: " + titles[0], *titles[1:])
+    for rows, cols, k in SELECTIONS[-1:] if options.rehearse else SELECTIONS:
+        cells = []
+        for dtype in (torch.float32, torch.bfloat16):
+            x = torch.randn(rows // options.shrink, cols, device=options.device).to(dtype)
+            found = hyperbolic.topk(x, k)
+            assert torch.equal(found.values, torch.topk(x, k).values)
+            assert torch.equal(found.values, x.gather(1, found.indices))
+            copies = [x.clone() for _ in range(math.ceil(2**28 / options.shrink / x.nbytes))]
+            peer, ours = (selection_time(f, copies, k) for f in (torch.topk, hyperbolic.topk))
+            cells += [f"{1e3 * peer:.1f}", f"{1e3 * ours:.1f}", f"{peer / ours:.1f}"]
+        row(f"{rows:,} × {cols:,}, {k:,}", f"{4e-6 * rows * cols:.0f}", *cells)
 
 
-def classifier(geoopt: Any, rows: int, learnable: bool) -> Callable[[], torch.Tensor]:
+def classifier(geoopt: Any, rows: int, learnable: bool, device: str) -> Callable[[], torch.Tensor]:
     """A training step of two Möbius layers and prototypes, written for geoopt."""
     torch.manual_seed(0)
     ball = geoopt.PoincareBall(c=1.0, learnable=learnable)
@@ -64,10 +110,10 @@ def classifier(geoopt: Any, rows: int, learnable: bool) -> Callable[[], torch.Te
         geoopt.ManifoldParameter(torch.zeros(32), manifold=ball) for _ in range(2)
     )
     model.prototypes = geoopt.ManifoldParameter(torch.randn(10, 32) * 0.02, manifold=ball)
-    model.cuda()
+    model.to(device)
     classes = torch.randint(10, (rows,))
-    inputs = ((torch.randn(10, 64)[classes] + 4 * torch.randn(rows, 64)) * 0.02).cuda()
-    classes = classes.cuda()
+    inputs = ((torch.randn(10, 64)[classes] + 4 * torch.randn(rows, 64)) * 0.02).to(device)
+    classes = classes.to(device)
     optimizer = geoopt.optim.RiemannianAdam(model.parameters(), lr=3e-3, stabilize=10)
 
     def step() -> torch.Tensor:
@@ -84,21 +130,21 @@ def classifier(geoopt: Any, rows: int, learnable: bool) -> Callable[[], torch.Te
     return step
 
 
-def geoopt(_: argparse.Namespace) -> None:
+def geoopt(options: argparse.Namespace) -> None:
     import geoopt as peer
 
-    print("| batch | curvature | geoopt, ms | loss | ours, ms | loss | × |")
+    from spiraltorch.torch import geoopt as ours
+
+    header("batch, curvature", "geoopt, ms", "loss", "ours, ms", "loss", "×")
     for rows, learnable in ((256, False), (65_536, False), (256, True)):
         cells, times = [], []
-        for library in (peer, hyperbolic.geoopt):
-            step = classifier(library, rows, learnable)
-            losses = [step() for _ in range(200)]
+        for library in (peer, ours):
+            step = classifier(library, rows // options.shrink, learnable, options.device)
+            losses = [step() for _ in range(100)]
             times.append(milliseconds(step))
-            cells.append(f"{times[-1]:.2f} | {losses[0].item():.4f} → {losses[-1].item():.4f}")
+            cells += [f"{times[-1]:.2f}", f"{losses[0].item():.4f} → {losses[-1].item():.4f}"]
         kind = "learned" if learnable else "fixed"
-        print(
-            f"| {rows:,} | {kind} | {' | '.join(cells)} | {times[0] / times[1]:.1f} |", flush=True
-        )
+        row(f"{rows:,}, {kind}", *cells, f"{times[0] / times[1]:.1f}")
 
 
 def texts_per_second(encode: Callable[[list[str]], Any], texts: list[str]) -> float:
@@ -110,33 +156,78 @@ def texts_per_second(encode: Callable[[list[str]], Any], texts: list[str]) -> fl
     return len(texts) / min(seconds)
 
 
+def write_random_minilm(folder: pathlib.Path, names: list[str]) -> None:
+    """A model of MiniLM's shape with random weights, whose tokens are the words of the names."""
+    from sentence_transformers import SentenceTransformer, models
+    from transformers import BertConfig, BertModel, BertTokenizerFast
+
+    words = {word for name in names for word in re.findall(r"\w+|\S", name.lower())}
+    tokens = ["[PAD]", "[UNK]", "[CLS]", "[SEP]", "[MASK]", ",", *sorted(words - {","})]
+    bert = folder / "bert"
+    BertModel(BertConfig(**MINILM)).save_pretrained(bert)
+    (bert / "vocab.txt").write_text("\n".join(tokens) + "\n", encoding="utf-8")
+    BertTokenizerFast.from_pretrained(bert).save_pretrained(bert)
+    parts = [models.Transformer(str(bert), max_seq_length=256), models.Pooling(384)]
+    SentenceTransformer(modules=[*parts, models.Normalize()], device="cpu").save(str(folder))
+
+
 def encoder(options: argparse.Namespace) -> None:
     from sentence_transformers import SentenceTransformer
 
-    ours = st.semantic.SentenceEncoder(options.model, device="cuda")
-    peer = SentenceTransformer(options.model, device="cuda")
     with open(ROOT / "examples" / "products.csv", encoding="utf-8") as file:
-        names = itertools.cycle([row["name"] for row in csv.DictReader(file)])
-    print("| tokens | sentence-transformers, texts/s | ours | × | largest difference |")
+        products = [record["name"] for record in csv.DictReader(file)]
+    with tempfile.TemporaryDirectory() as folder:
+        if options.model is None:
+            write_random_minilm(pathlib.Path(folder), products)
+        ours = st.semantic.SentenceEncoder(options.model or folder, device=options.device)
+        peer = SentenceTransformer(options.model or folder, device=options.device)
+    names = itertools.cycle(products)
+    header("tokens", "sentence-transformers, texts/s", "ours", "×", "largest difference")
     for count, parts in ((20_000, 1), (4_000, 20)):
-        texts = [", ".join(itertools.islice(names, parts)) for _ in range(count)]
-        tokens = sum(len(ours.tokenize(text)) for text in texts[:200]) / 200
-        error = abs(ours.encode(texts[:200]).numpy() - peer.encode(texts[:200])).max()
+        texts = [", ".join(itertools.islice(names, parts)) for _ in range(count // options.shrink)]
+        sample = texts[:200]
+        tokens = statistics.mean(len(ours.tokenize(text)) for text in sample)
+        error = abs(ours.encode(sample).numpy() - peer.encode(sample)).max()
         theirs = max(
             texts_per_second(lambda some, n=n: peer.encode(some, batch_size=n), texts)
             for n in (256, 2_048)
         )
         mine = texts_per_second(ours.encode, texts)
-        print(f"| {tokens:.0f} | {theirs:,.0f} | {mine:,.0f} | {mine / theirs:.1f} | {error:.1e} |")
+        row(f"{tokens:.0f}", f"{theirs:,.0f}", f"{mine:,.0f}", f"{mine / theirs:.2f}", f"{error:.1e}")
+
+
+def transformer(options: argparse.Namespace) -> None:
+    header("(sequences, tokens, columns), mask", "eager PyTorch, ms", "ours", "×")
+    for shape in [(2, 4, 8)] if options.rehearse else bench_transformer.SHAPES:
+        for causal in (False, True):
+            steps = bench_transformer.steps(shape, causal, options.device)
+            ours, peer = (milliseconds(step, wait=lambda loss: loss.item()) for step in steps)
+            name = f"{shape}, {'causal' if causal else 'none'}"
+            row(name, f"{peer:.2f}", f"{ours:.2f}", f"{peer / ours:.2f}")
+
+
+def matmul(options: argparse.Namespace) -> None:
+    torch.backends.cuda.matmul.allow_tf32 = False
+    header("m × k × n", "PyTorch, ms", "WebGPU, ms", "×")
+    for shape in [(16, 16, 16)] if options.rehearse else PRODUCTS:
+        operands = torch.randn(shape[:2]), torch.randn(shape[1:])
+        a, b = (x.to(options.device) for x in operands)
+        c, d = (st.Tensor(x, device="wgpu") for x in operands)
+        torch.testing.assert_close(torch.tensor((c @ d).numpy()), (a @ b).cpu(), rtol=0, atol=1e-2)
+        peer = milliseconds(lambda a=a, b=b: a @ b, repeats=50)
+        ours = milliseconds(lambda c=c, d=d: c @ d, repeats=50, wait=lambda last: last[:1, :1].item())
+        row(" × ".join(f"{n:,}" for n in shape), f"{peer:.4f}", f"{ours:.4f}", f"{peer / ours:.2f}")
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (topk, geoopt, encoder)}
+    parts = {part.__name__: part for part in (topk, geoopt, encoder, transformer, matmul)}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parts", nargs="*", default=list(parts))
-    parser.add_argument("--model", default="sentence-transformers/all-MiniLM-L6-v2")
+    parser.add_argument("--model", help="by default MiniLM's shape with random weights")
+    parser.add_argument("--rehearse", action="store_true", help="tiny inputs, on the CPU")
     options = parser.parse_args()
-    print(f"PyTorch {torch.__version__}, {torch.cuda.get_device_name()}")
+    options.device, options.shrink = ("cpu", 128) if options.rehearse else ("cuda", 1)
+    st.set_strict(True)
     for name in options.parts:
         parts[name](options)
 

@@ -25,6 +25,8 @@ from typing import Any
 
 RELEASED = "997f6e4"
 CPP = ("src/", "include/", "python/src/", "bench/")
+# Tests, and programs that are specified to the character.
+UNTYPED = ("tests/", "examples/session/")
 # Halves for other systems, whose headers Linux lacks.
 ELSEWHERE = ("src/system/macos/", "src/system/windows/", "src/backend/wgpu/windows")
 # Files of the first release that were moved and changed too much for git to see a rename.
@@ -100,7 +102,7 @@ def python_files(names: Iterable[str]) -> list[str]:
 
 
 def typed_files(names: Iterable[str]) -> list[str]:
-    return [name for name in python_files(names) if not name.startswith("tests/")]
+    return [name for name in python_files(names) if not name.startswith(UNTYPED)]
 
 
 def cpp_files(names: Iterable[str]) -> list[str]:

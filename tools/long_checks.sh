@@ -133,7 +133,8 @@ check_gpu() {
   build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
   cpp_tier gpu
   python_tier gpu
-  tools/check_cards.sh
+  tools/check_gpu.sh --emulated
+  PYTHON=$python tools/check_gpu.sh --rehearse --report build/gpu-report.md
 }
 
 check_ranks() {

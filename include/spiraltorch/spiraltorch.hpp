@@ -69,6 +69,7 @@
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/rank.hpp"
+#include "spiraltorch/ops/rank_into.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/ops/select.hpp"
 #include "spiraltorch/ops/statistics.hpp"

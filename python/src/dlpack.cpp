@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <spiraltorch/base/error.hpp>
+#include <spiraltorch/ops/rank_into.hpp>
 #include <spiraltorch/runtime/stream.hpp>
 #include <spiraltorch/tensor/detail.hpp>
 #include <string_view>
@@ -181,6 +182,20 @@ nb::object bridge_call(const nb::callable& function, const nb::list& capsules, s
   return out;
 }
 
+bool bridge_select(std::intptr_t input, int type, std::int64_t rows, std::int64_t cols,
+                   std::int64_t k, bool largest, bool sorted, std::intptr_t values,
+                   std::intptr_t indices, int gpu, std::intptr_t stream, nb::handle empty) {
+  const st::DeviceId device{st::DeviceType::cuda, gpu};
+  TorchMemory memory(empty);
+  const st::StreamScope scope(device, as_pointer(stream),
+                              [&memory](std::size_t bytes) { return memory.allocate(bytes); });
+  const Unlock unlock;
+  return st::select_into(largest ? st::RankKind::topk : st::RankKind::bottomk,
+                         {as_pointer(input), static_cast<st::NumberType>(type), rows, cols}, device,
+                         k, {as_pointer(values), static_cast<std::int64_t*>(as_pointer(indices))},
+                         sorted);
+}
+
 }  // namespace
 
 std::optional<st::Tensor> try_gpu_array(nb::handle object, CopyPolicy copy, bool only_read) {
@@ -211,4 +226,6 @@ void bind_bridge_call(nb::module_& m) {
   // `stream` and its results are tensors made by `empty(count)`; on the CPU they are capsules.
   m.def("_bridge_call", bridge_call, "function"_a, "capsules"_a, "stream"_a = 0,
         "empty"_a = nb::none());
+  // `select_into` on the addresses of contiguous CUDA arrays, which costs less than capsules.
+  m.def("_bridge_select", bridge_select);
 }

@@ -70,7 +70,8 @@ Tensor rows_or_column(nb::handle object) {
 Tensor samples_in(const char* op, nb::handle object) {
   if (const Tensor* tensor = tensor_in(object)) return *tensor;
   if (!is_array_like(object)) fail_type(op, object, "a Tensor or an array");
-  return rows_or_column(object).to(st::default_device());
+  const Tensor rows = rows_or_column(object);
+  return rows.device().is_cpu() ? rows.to(st::default_device()) : rows;
 }
 
 std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "command/encoder.hpp"
 #include "command/parser.hpp"
 #include "spiraltorch/filing/options.hpp"
 
@@ -24,7 +25,7 @@ void add_completion(Parser& parser);  // completion
 /// Whether a file is a saved text classifier, and `eval` of one.
 [[nodiscard]] bool is_classifier(const std::string& path);
 int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
-                    bool json);
+                    const EncoderChoice& encoder, bool json);
 
 /// All of them.
 inline void add_commands(Parser& parser) {

@@ -16,13 +16,6 @@ std::optional<SentenceEncoder> EncoderChoice::open() const {
   return SentenceEncoder(*model, {.device = resolve_device("--device", device.value_or("cpu"))});
 }
 
-SentenceEncoder EncoderChoice::on_device(const SentenceEncoder& encoder) const {
-  return SentenceEncoder(
-      encoder.name(),
-      {resolve_device("--device", device.value_or("cpu")),
-       encoder.revision().empty() ? std::nullopt : std::optional(encoder.revision())});
-}
-
 void add_encoder(CLI::App& command, EncoderChoice& into) {
   option(command, "--encoder", "[MODEL]",
          "use a sentence encoder: a folder, or a name such as the default, "

@@ -15,8 +15,6 @@ struct EncoderChoice {
   std::optional<std::string> model{}, device{};
   /// Nothing without --encoder.
   [[nodiscard]] std::optional<SentenceEncoder> open() const;
-  /// The same model again, on the chosen device.
-  [[nodiscard]] SentenceEncoder on_device(const SentenceEncoder& encoder) const;
 };
 
 /// Adds --encoder and --device.

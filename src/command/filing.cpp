@@ -13,6 +13,7 @@
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/filing/classifier.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "system/file.hpp"
@@ -131,13 +132,19 @@ bool is_text(const std::string& argument) {
          !has_extension(argument, ".txt .gz .zst .xz") && !system::facts_of(argument);
 }
 
-PathClassifier open_classifier(const LabelArguments& a) {
-  PathClassifier out =
-      PathClassifier::load(a.model, false, a.encoder.model ? a.encoder.open() : std::nullopt);
-  if (const auto encoder = out.options().encoder; !a.encoder.model && a.encoder.device) {
-    if (!encoder) warn("--device is ignored: the classifier has no encoder");
-    if (encoder) out = PathClassifier::load(a.model, false, a.encoder.on_device(*encoder));
+PathClassifier load_classifier(const std::string& path, const EncoderChoice& encoder) {
+  if (encoder.model) return PathClassifier::load(path, false, encoder.open());
+  // The encoder that the file names opens on the default device.
+  const DeviceScope scope(resolve_device("--device", encoder.device.value_or("cpu")));
+  PathClassifier out = PathClassifier::load(path);
+  if (encoder.device && !out.options().encoder) {
+    warn("--device is ignored: the classifier has no encoder");
   }
+  return out;
+}
+
+PathClassifier open_classifier(const LabelArguments& a) {
+  PathClassifier out = load_classifier(a.model, a.encoder);
   if (!out.is_calibrated())
     note("The confidences are not calibrated: too few labelled texts were held out.\n");
   return out;
@@ -345,10 +352,10 @@ void add_label(Parser& parser) {
 bool is_classifier(const std::string& path) { return io::has_format(path, "filing"); }
 
 int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
-                    bool json) {
+                    const EncoderChoice& encoder, bool json) {
   if (table.empty()) throw Usage("give a file of labelled test texts after the classifier");
   const ProgressScope scope(shown_calls());
-  const PathReport report = PathClassifier::load(model).evaluate_file(table, columns);
+  const PathReport report = load_classifier(model, encoder).evaluate_file(table, columns);
   print(json ? report.json() : report.text());
   return kDone;
 }

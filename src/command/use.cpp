@@ -23,6 +23,7 @@ struct EvalArguments {
   bool json = false;
   Reading reading{};
   PathColumns columns{};
+  EncoderChoice encoder{};
   const CLI::App* command = nullptr;
 };
 
@@ -45,7 +46,8 @@ void check_kind(const CLI::App& command, bool of_classifier) {
       "embedding", "edges", "--json", "--quiet", "--delimiter", "--encoding", "--part"};
   for (const CLI::Option* given : command.get_options()) {
     if (given->count() == 0 || std::ranges::count(kCommon, given->get_name()) > 0) continue;
-    if ((given->get_group() == kClassifying) == of_classifier) continue;
+    const std::string& group = given->get_group();
+    if ((group == kClassifying || group == kEncoding) == of_classifier) continue;
     throw Usage(text(given->get_name(), " cannot be used with ",
                      of_classifier ? "a classifier" : "an embedding"));
   }
@@ -61,7 +63,7 @@ int eval(const EvalArguments& a) {
                             .delimiter = read.delimiter,
                             .encoding = read.encoding,
                             .part = read.part},
-                           a.json);
+                           a.encoder, a.json);
   }
   if (a.distances && (a.per_depth || a.only_parents || !a.links.empty())) {
     throw Usage("--distances cannot be used with --links, --only-parents or --per-depth");
@@ -136,6 +138,7 @@ void add_use(Parser& parser) {
   option(eval_command, "--label", "COLUMNS", "the label columns (those of the training)",
          e->columns.label, words)
       ->group(kClassifying);
+  add_encoder(eval_command, e->encoder);
   add_reading(parser, eval_command, e->reading);
 }
 

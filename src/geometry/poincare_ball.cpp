@@ -11,6 +11,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/manifold.hpp"
 #include "spiraltorch/ops/matrix.hpp"
+#include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -57,10 +58,26 @@ struct WeightColumn {
   Tensor column;
   double scale = 1.0;
 };
+
+// Valid weights that are on the GPU of `x` stay there. Nothing for others, whose error the host finds.
+std::optional<WeightColumn> device_weight_column(const Weights& weights, const Tensor& x) {
+  const auto* given = std::get_if<Tensor>(&weights);
+  if (given == nullptr || x.device().is_cpu() || given->device() != x.device() || x.size() == 0 ||
+      given->shape() != Shape{x.rows(), 1}) {
+    return {};
+  }
+  const Tensor column = given->detach(), largest = column.max();
+  const auto range = Tensor::cat_rows({column.min(), largest}).data();  // NaN if a weight is
+  // A GPU may flush subnormal numbers, and divide through a reciprocal.
+  if (!(range[0] >= 0 && range[1] > 0x1p-60F && range[1] < 0x1p60F)) return {};
+  return WeightColumn{column.div(largest), 1.0 / static_cast<double>(range[1])};
+}
+
 WeightColumn weight_column(std::string_view op, const Weights& weights, const Tensor& x) {
   if (std::holds_alternative<std::monostate>(weights)) {
     return {Tensor::ones(x.rows(), 1, {.requires_grad = false, .device = x.device()})};
   }
+  if (auto column = device_weight_column(weights, x)) return std::move(*column);
   auto values = geometry::checked_weights(op, weights, x.rows());
   const double largest = values.empty() ? 0.0 : *std::ranges::max_element(values);
   require(largest > 0, Errc::invalid_value, op, "weights: got all 0, expected a positive sum");

@@ -11,5 +11,7 @@ namespace spiraltorch::ranking {
 [[nodiscard]] DeviceCaps caps_of(DeviceId device);
 [[nodiscard]] SharedPlan memo_plan(const RankProblem& problem, const DeviceCaps& caps,
                                    std::string_view requested);
+/// The same for a GPU, without the cost of its description and fingerprint after the first call.
+[[nodiscard]] SharedPlan memo_plan(const RankProblem& problem, DeviceId gpu);
 
 }  // namespace spiraltorch::ranking

@@ -34,6 +34,24 @@ struct Memo {
   std::map<std::string, std::shared_ptr<const TuningTable>> tables;  // by fingerprint
   std::map<std::string, DeviceCaps> devices;                         // other than the CPU
   bool survives_fork() { return is_free_after_fork(lock); }
+
+  SharedPlan find(const Key& key) {
+    const std::scoped_lock held(lock);
+    const auto found = plans.find(key);
+    return found == plans.end() ? nullptr : found->second;
+  }
+
+  // Returns the plan of another thread that was first.
+  SharedPlan add(Key key, SharedPlan made) {
+    const std::scoped_lock held(lock);
+    if (!plans.emplace(key, made).second) return plans.at(key);
+    order.push_back(std::move(key));
+    if (order.size() > kMemo) {
+      plans.erase(order.front());
+      order.pop_front();
+    }
+    return made;
+  }
 };
 
 Memo& memo() { return PerProcess<Memo>::get(); }
@@ -120,21 +138,17 @@ SharedPlan ranking::memo_plan(const RankProblem& problem, const DeviceCaps& caps
   Memo& m = memo();
   Key key{problem.kind, problem.rows,           problem.cols,
           problem.k,    std::string(requested), fingerprint(caps)};
-  {
-    const std::scoped_lock lock(m.lock);
-    const auto found = m.plans.find(key);
-    if (found != m.plans.end()) return found->second;
-  }
+  if (SharedPlan found = m.find(key)) return found;
   const auto table = caps.available ? tuning_table(caps) : nullptr;
-  auto made = std::make_shared<const RankPlan>(plan(problem, caps, requested, table.get()));
-  const std::scoped_lock lock(m.lock);
-  if (!m.plans.emplace(key, made).second) return m.plans.at(key);
-  m.order.push_back(std::move(key));
-  if (m.order.size() > kMemo) {
-    m.plans.erase(m.order.front());
-    m.order.pop_front();
-  }
-  return made;
+  return m.add(std::move(key),
+               std::make_shared<const RankPlan>(plan(problem, caps, requested, table.get())));
+}
+
+// A GPU's description is cached as long as the plans are, so its name can replace the fingerprint.
+SharedPlan ranking::memo_plan(const RankProblem& problem, DeviceId gpu) {
+  Key key{problem.kind, problem.rows, problem.cols, problem.k, to_text(gpu), ""};
+  if (SharedPlan found = memo().find(key)) return found;
+  return memo().add(std::move(key), memo_plan(problem, caps_of(gpu), to_text(gpu)));
 }
 
 SharedPlan plan_for(const RankProblem& problem, std::string_view device) {

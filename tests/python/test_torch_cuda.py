@@ -2,6 +2,7 @@
 
 import gc
 import random
+import shutil
 
 import numpy as np
 import pytest
@@ -130,7 +131,7 @@ def test_operations_and_gradients_are_those_of_the_formulas(kind, name, learnabl
 
 
 @pytest.mark.parametrize("shape", [(1, 7), (3, 50_001), (64, 4096), (5, 3, 999)], ids=str)
-@pytest.mark.parametrize("dtype", [torch.float32, torch.bfloat16])
+@pytest.mark.parametrize("dtype", [torch.float32, torch.float16, torch.bfloat16])
 def test_topk_equals_pytorchs(shape, dtype):
     x = torch.randn(shape, device="cuda").to(dtype)
     x[..., 2] = torch.nan
@@ -189,6 +190,7 @@ def test_a_cuda_graph_replays_forward_and_backward():
 
 
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@pytest.mark.skipif(shutil.which("cc") is None, reason="torch.compile needs a C compiler")
 @pytest.mark.parametrize("learnable", [False, True])
 def test_a_compiled_model_is_one_graph(learnable):
     parameters, loss = model_and_step(hyperbolic.PoincareBall, learnable)

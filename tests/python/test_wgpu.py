@@ -13,7 +13,7 @@ SNIPPETS = ("hypergrad", "barycenter", "trace")
 
 
 def program(root, name):
-    return (root / "tests" / "golden" / f"readme_{name}.py").read_text(encoding="utf-8")
+    return (root / "examples" / "session" / f"{name}.py").read_text(encoding="utf-8")
 
 
 @pytest.fixture

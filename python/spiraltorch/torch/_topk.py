@@ -9,16 +9,48 @@ from typing import Any
 import torch
 
 from .. import _core
+from .._core import _bridge_select  # type: ignore[attr-defined]
 from ._functions import HAS_CUSTOM_OPS, is_compiling, is_transformed
-from ._native import call
+from ._native import _allocator, call
 
-_EXACT_IN_FLOAT32 = (torch.float32, torch.float16, torch.bfloat16)
+# The types that float32 holds exactly, with their numbers in the core's NumberType.
+_NUMBER_TYPES = {torch.float16: 0, torch.bfloat16: 1, torch.float32: 2}
+_HAS_NATIVE_KERNELS = torch.version.cuda is not None
+
+Selection = tuple[torch.Tensor, torch.Tensor]
+
+
+def _select_natively(x: torch.Tensor, k: int, largest: bool, ordered: bool) -> Selection | None:
+    """One or two CUDA kernels that read `x` as it is and write PyTorch's types, if they apply."""
+    rows, cols = x.shape
+    if not (type(k) is int and 0 < k <= cols and x.is_contiguous()) or x.is_neg():
+        return None
+    device, dtype, address = x.device, x.dtype, x.data_ptr()
+    values = torch.empty(rows, k, dtype=dtype, device=device)
+    indices = torch.empty(rows, k, dtype=torch.int64, device=device)
+    is_done = address != 0 and _bridge_select(
+        address,
+        _NUMBER_TYPES[dtype],
+        rows,
+        cols,
+        k,
+        largest,
+        ordered,
+        values.data_ptr(),
+        indices.data_ptr(),
+        device.index,
+        torch._C._cuda_getCurrentRawStream(device.index),
+        _allocator(device),
+    )
+    return (values, indices) if is_done else None
 
 
 def _select(
     x: torch.Tensor, k: int, largest: bool, ordered: bool
 ) -> tuple[torch.Tensor, torch.Tensor]:
-    """The values in float32 and the columns in int64, of each row of a matrix."""
+    """The values and the int64 columns of each row of a matrix."""
+    if x.is_cuda and _HAS_NATIVE_KERNELS and (found := _select_natively(x, k, largest, ordered)):
+        return found
     select = _core.topk if largest else _core.bottomk
 
     def run(operands: list[_core.Tensor]) -> Any:
@@ -26,7 +58,7 @@ def _select(
         return result.values, result.indices
 
     values, columns = call(run, (x,))
-    return values, (columns.view(torch.int32) if x.is_cuda else columns).long()
+    return values.to(x.dtype), (columns.view(torch.int32) if x.is_cuda else columns).long()
 
 
 if HAS_CUSTOM_OPS:
@@ -35,11 +67,28 @@ if HAS_CUSTOM_OPS:
     @_select_op.register_fake
     def _empty_selection(x: Any, k: int, largest: bool, ordered: bool) -> Any:
         shape = x.shape[0], k
-        return x.new_empty(shape, dtype=torch.float32), x.new_empty(shape, dtype=torch.int64)
+        return x.new_empty(shape), x.new_empty(shape, dtype=torch.int64)
+
+
+def _copied_to(out: Selection, found: Selection) -> torch.return_types.topk:
+    if found[0].requires_grad:
+        raise RuntimeError("[topk] out= does not support gradients, but the input requires them")
+    wanted, given = ([(part.dtype, part.device) for part in parts] for parts in (found, out))
+    if given != wanted:
+        raise RuntimeError(f"[topk] out: got tensors of {given}, expected {wanted}")
+    return torch.return_types.topk(
+        [to.resize_(part.shape).copy_(part) for to, part in zip(out, found, strict=True)]
+    )
 
 
 def topk(
-    input: torch.Tensor, k: int, dim: int = -1, largest: bool = True, sorted: bool = True
+    input: torch.Tensor,
+    k: int,
+    dim: int = -1,
+    largest: bool = True,
+    sorted: bool = True,
+    *,
+    out: Selection | None = None,
 ) -> torch.return_types.topk:
     """The k largest or smallest elements along an axis and their indices, as `torch.topk` returns
     them. NaN counts as the largest value, and the values are differentiable.
@@ -48,7 +97,9 @@ def topk(
     devices other than the CPU and CUDA, are passed on to `torch.topk`.
     """
     x = input
-    is_served = isinstance(x, torch.Tensor) and x.dtype in _EXACT_IN_FLOAT32
+    if out is not None:
+        return _copied_to(out, topk(x, k, dim, largest, sorted))
+    is_served = isinstance(x, torch.Tensor) and x.dtype in _NUMBER_TYPES
     is_served = is_served and (x.is_cuda or x.is_cpu) and x.layout is torch.strided
     if not is_served or x.ndim == 0 or x.numel() == 0 or (not is_compiling() and is_transformed(x)):
         return torch.topk(x, k, dim, largest, sorted)
@@ -59,9 +110,11 @@ def topk(
         values, indices = _select_op(rows.detach(), k, largest, sorted)
     else:
         values, indices = _select(rows, k, largest, sorted)
-    if x.requires_grad or x.dtype is not torch.float32:
+    if x.requires_grad:
         values = rows.gather(1, indices)
     if not is_matrix:
         shape = *turned.shape[:-1], k
-        values, indices = (part.reshape(shape).movedim(-1, dim) for part in (values, indices))
+        values, indices = (
+            part.reshape(shape).movedim(-1, dim).contiguous() for part in (values, indices)
+        )
     return torch.return_types.topk((values, indices))

@@ -40,7 +40,7 @@ struct Constant {
 };
 
 inline constexpr std::size_t kMaxBindings = 8;
-inline constexpr std::size_t kMaxConstants = 8;
+inline constexpr std::size_t kMaxConstants = 9;
 inline constexpr std::size_t kParamBytes = 240;
 
 /// Memory that the driver gave, and the use of the blocks cut from it.

@@ -153,7 +153,8 @@ void execute_plan(const KernelArgs& args, void (*issue)(const RankJob&, const La
                     args.in[0],
                     args.out[0],
                     args.out[1],
-                    args.out.size() > 2 ? &args.out[2] : nullptr};
+                    args.out.size() > 2 ? &args.out[2] : nullptr,
+                    call.element};
   for (Launch& launch : lower(*call.plan, call.sorted, call.nan)) {
     if (launch.kernel == "nan_scan") {
       call.first_nan = scan_nan(job, launch);

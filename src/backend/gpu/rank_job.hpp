@@ -125,6 +125,7 @@ struct RankJob {
   const KernelOperand& values;
   const KernelOperand& indices;
   const KernelOperand* workspace;
+  RankElement element;
 };
 
 /// Issues one launch of a `dispatch_radix` plan.

@@ -23,12 +23,15 @@ gpu::Task selection_task(const gpu::RankJob& job, const Launch& launch,
                          const ranking::ChunkLayout& layout) {
   const gpu::Constant threads{"WG", launch.block};
   const gpu::Constant items{"ITEMS", job.plan.choice.kl};
-  if (launch.kernel == kWarpRounds.name) return {job.device, kWarpRounds, {threads, items}};
-  if (launch.kernel == kFindMaxima.name) return {job.device, kFindMaxima, {threads, items}};
+  const gpu::Constant element{"ELEMENT", static_cast<std::int64_t>(job.element)};
+  for (const gpu::Shader* shader : {&kWarpRounds, &kFindMaxima}) {
+    if (launch.kernel == shader->name) return {job.device, *shader, {threads, items, element}};
+  }
   return {job.device,
           kSelectChunks,
           {threads,
            items,
+           element,
            {"SPLIT", layout.pieces > 1 ? 1 : 0},
            {"MOST_K", layout.most_k},
            {"CHOSEN", layout.chosen},
@@ -47,7 +50,7 @@ void issue_selection(const gpu::RankJob& job, const Launch& launch) {
   task.u(q.rows).u(q.cols).u(q.k).f(q.kind == RankKind::topk ? -1.0 : 1.0);
   task.u(job.params.nan_key).u(job.params.all).u(job.params.sorted);
   task.u(std::countr_zero(static_cast<std::uint64_t>(job.plan.choice.tile)));
-  task.u(layout.pitch).u(layout.pieces);
+  task.u(layout.pitch).u(layout.pieces).u(job.indices.type == ElementType::i64);
   task.run(static_cast<std::uint64_t>(launch.grid[0] * launch.grid[1] * launch.grid[2]));
 }
 

@@ -4,7 +4,7 @@ constexpr u32 kLoads = ITEMS / 4;  // that a lane has in flight
 // A row is read in aligned quads of four elements. The first and the last may hold elements of
 // other rows. Chunks count from the first quad.
 struct Row {
-  const float4* quads;
+  const Quad* quads;
   u32 lead;  // elements of the first quad before the row
   u32 cols;
   u32 last_quad;
@@ -13,7 +13,7 @@ struct Row {
 
   DEVICE Row(const Selection& s, u32 row) : cols(s.cols), quad_shift(s.chunk_shift - 2) {
     const u64 first = static_cast<u64>(row) * cols;
-    quads = reinterpret_cast<const float4*>(s.x) + first / 4;
+    quads = reinterpret_cast<const Quad*>(s.x) + first / 4;
     lead = first % 4;
     last_quad = (lead + cols - 1) / 4;
     const u64 left = static_cast<u64>(s.rows) * cols - 4 * (first / 4 + last_quad);
@@ -25,9 +25,10 @@ struct Row {
   DEVICE u32 first_column(u32 quad) const { return 4 * quad - lead; }
   // Another library's memory has no padding behind the matrix.
   DEVICE float4 load(u32 quad) const {
-    if (tail == 4 || quad < last_quad) return __ldg(quads + min(quad, last_quad));
-    const f32* last = reinterpret_cast<const f32*>(quads + last_quad);
-    return {last[0], last[min(1U, tail - 1)], last[tail - 1], last[0]};
+    if (tail == 4 || quad < last_quad) return ordered_like(__ldg(quads + min(quad, last_quad)));
+    const Bits* last = reinterpret_cast<const Bits*>(quads + last_quad);
+    return {ordered_like(last[0]), ordered_like(last[min(1U, tail - 1)]),
+ ordered_like(last[tail - 1]), ordered_like(last[0])};
   }
 };
 
@@ -36,12 +37,12 @@ constexpr u32 kSweep = 32 * kLoads;  // quads
 // Lowers each of a lane's keys by one quad of the sweep that begins at quad `first`.
 DEVICE void read_sweep(const Selection& s, const Row& row, u32 first, u32 (&least)[kLoads]) {
   if (4 * first >= row.lead && row.first_column(first + kSweep) <= row.cols) {
-    const float4* from = row.quads + first + lane();
-    float4 loaded[kLoads];
+    const Quad* from = row.quads + first + lane();
+    Quad loaded[kLoads];
 #pragma unroll
     for (u32 j = 0; j < kLoads; ++j) loaded[j] = __ldg(from + 32 * j);
 #pragma unroll
-    for (u32 j = 0; j < kLoads; ++j) least[j] = min(least[j], s.least_key_of(loaded[j]));
+    for (u32 j = 0; j < kLoads; ++j) least[j] = min(least[j], s.least_key_of(ordered_like(loaded[j])));
     return;
   }
 #pragma unroll

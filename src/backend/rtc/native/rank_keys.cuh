@@ -8,11 +8,34 @@ constexpr u32 kWarps = WG / 32;
 DEVICE u32 lane() { return threadIdx.x % 32; }
 DEVICE u32 warp() { return threadIdx.x / 32; }
 
+// The bits of an input element, by RankElement: float32, float16 or bfloat16.
+#if ELEMENT == 0
+using Bits = u32;
+using Quad = float4;
+constexpr Bits kNanBits = 0x7FC00000U;
+DEVICE f32 ordered_like(Bits bits) { return bitcast<f32>(bits); }
+DEVICE float4 ordered_like(Quad quad) { return quad; }
+#else
+using Bits = unsigned short;
+using Quad = u64;
+constexpr Bits kNanBits = 0x7FFF;
+// A float32 with the element's order. The bits of a float16 in its upper half have that order too,
+// except for NaN.
+DEVICE f32 ordered_like(Bits bits) {
+  const bool is_half_nan = ELEMENT == 1 && (bits & 0x7FFFU) > 0x7C00U;
+  return bitcast<f32>(static_cast<u32>(is_half_nan ? kNanBits : bits) << 16);
+}
+DEVICE float4 ordered_like(Quad quad) {
+  return {ordered_like(static_cast<Bits>(quad)), ordered_like(static_cast<Bits>(quad >> 16)),
+          ordered_like(static_cast<Bits>(quad >> 32)), ordered_like(static_cast<Bits>(quad >> 48))};
+}
+#endif
+
 // The arguments, in the order of rank.cpp.
 struct Selection {
-  const f32* x;
-  u32* values;
-  u32* indices;
+  const Bits* x;
+  Bits* values;
+  void* indices;
   u32* maxima;
   u32 rows, cols, k;
   f32 sign;  // −1: the largest come first
@@ -21,11 +44,12 @@ struct Selection {
   u32 chunk_shift;  // log₂ of a chunk's columns
   u32 pitch;        // maxima from one row to the next
   u32 pieces;
+  bool has_int64_indices;
 
   DEVICE explicit Selection(const Arguments& a)
-      : x(static_cast<const f32*>(a.bindings[0])),
-        values(static_cast<u32*>(a.bindings[1])),
-        indices(static_cast<u32*>(a.bindings[2])),
+      : x(static_cast<const Bits*>(a.bindings[0])),
+        values(static_cast<Bits*>(a.bindings[1])),
+        indices(a.bindings[2]),
         maxima(static_cast<u32*>(a.bindings[3])),
         rows(a.words[0]),
         cols(a.words[1]),
@@ -36,7 +60,8 @@ struct Selection {
         is_sorted(a.words[6] != 0),
         chunk_shift(a.words[7]),
         pitch(a.words[8]),
-        pieces(a.words[9]) {}
+        pieces(a.words[9]),
+        has_int64_indices(a.words[10] != 0) {}
 
   // The sum turns −0 into +0.
   DEVICE f32 turned(f32 value) const { return fmaf(value, sign, 0.0F); }
@@ -65,9 +90,14 @@ struct Selection {
   }
 
   DEVICE void report(u32 row, u32 slot, u32 column) const {
-    const u32* bits = reinterpret_cast<const u32*>(x) + static_cast<u64>(row) * cols;
+    const Bits* bits = x + static_cast<u64>(row) * cols;
     const u64 at = static_cast<u64>(row) * k + slot;
-    values[at] = column < cols ? __ldg(bits + column) : 0x7FC00000U;
-    indices[at] = column < cols ? column : kNone;
+    values[at] = column < cols ? __ldg(bits + column) : kNanBits;
+    const i32 index = column < cols ? static_cast<i32>(column) : -1;
+    if (has_int64_indices) {
+      static_cast<long long*>(indices)[at] = index;
+    } else {
+      static_cast<i32*>(indices)[at] = index;
+    }
   }
 };

@@ -34,12 +34,12 @@ extern "C" __global__ void __launch_bounds__(WG)
   const Selection s(arguments);
   const u32 row = workgroup() * kWarps + warp();
   if (row >= s.rows) return;
-  const f32* x = s.x + static_cast<u64>(row) * s.cols;
+  const Bits* x = s.x + static_cast<u64>(row) * s.cols;
   Held held[ITEMS];
 #pragma unroll
   for (u32 j = 0; j < ITEMS; ++j) {
     const u32 column = j * 32 + lane();
-    const u32 key = s.key_of(__ldg(x + min(column, s.cols - 1)));
+    const u32 key = s.key_of(ordered_like(__ldg(x + min(column, s.cols - 1))));
     held[j] = {key | (column < s.cols ? 0 : kNone), column};
   }
   sort_held(held);

@@ -1,22 +1,23 @@
 #!/usr/bin/env bash
-# CUDA and HIP without a card: every operation on an emulated AMD card, and every kernel's text through
-# hipRTC and NVRTC. Needs the build of test.sh; installs Debian's HIP runtime, conda-forge's (by
-# micromamba) and PyPI's NVRTC 11, 12 and 13.
-#
-# On a machine with a card, this runs every operation there and compares it with the CPU:
-#   SPIRALTORCH_LONG_TESTS=1 SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 build/dev/tests/unit/gpu/unit_gpu
+# Checks the GPU back ends.
+#   tools/check_gpu.sh [OPTION...]  tests and benchmarks on this machine's GPUs, as one report; --help lists the options
+#   tools/check_gpu.sh --rehearse   the same on the emulated GPUs of ./test.sh's build
+#   tools/check_gpu.sh --emulated   every operation on an emulated AMD GPU, and every kernel through hipRTC and NVRTC.
+#     Needs the build of ./test.sh; installs Debian's HIP runtime, conda-forge's (by micromamba) and NVRTC 11, 12 and 13
 set -euo pipefail
+[ "${1:-}" = --emulated ] || exec "${PYTHON:-python3}" "$(dirname "$0")/gpu_report.py" "$@"
+
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
 . tools/setup.sh
 ensure_packages libamdhip64-5 libhiprtc-builtins5
-ensure_venv build/cards nvidia-cuda-nvrtc==13.5.79
+ensure_venv build/cuda13 nvidia-cuda-nvrtc==13.5.79
 ensure_venv build/cuda12 nvidia-cuda-nvrtc-cu12==12.9.86
 [ -e build/rocm/lib/libhiprtc.so.6 ] || micromamba create -y -q -p "$PWD/build/rocm" -c conda-forge hip-runtime-amd=6.3.3
-ensure_venv build/old_cards nvidia-cuda-nvrtc-cu11==11.7.99
+ensure_venv build/cuda11 nvidia-cuda-nvrtc-cu11==11.7.99
 
 export SPIRALTORCH_LONG_TESTS=1
-texts=$PWD/build/cards/texts
+texts=$PWD/build/cuda13/texts
 fake=$PWD/build/dev/tests/fakes/libfake_hip.so
 rm -rf "$texts" && mkdir -p "$texts"
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTORCH_TEST_WGPU=1 \
@@ -24,12 +25,12 @@ FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTO
   build/dev/tests/unit/gpu/unit_gpu
 FAKE_CARD_TEXTS=$texts FAKE_CARD_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
-check=(build/cards/bin/python tools/check_kernels.py "$texts")
-"${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cards)"
+check=(build/cuda13/bin/python tools/check_kernels.py "$texts")
+"${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cuda13)"
 "${check[@]}" --hiprtc build/rocm/lib/libhiprtc.so.6 --nvrtc "$(nvrtc_of build/cuda12)"
-"${check[@]}" --nvrtc "$(nvrtc_of build/old_cards)" --every 15  # the oldest that serves
+"${check[@]}" --nvrtc "$(nvrtc_of build/cuda11)" --every 15  # the oldest that serves
 
-# Kernels that use warps run on NVIDIA's cards alone, from sm_80 on.
+# Kernels that use warps run on NVIDIA GPUs alone, from sm_80 on.
 fake=$PWD/build/dev/tests/fakes/libfake_cuda.so
 rm -rf "$texts" && mkdir -p "$texts"
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_CARD_UNITS=5 SPIRALTORCH_LIB_CUDA=$fake \
@@ -37,6 +38,6 @@ FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_CARD_UNITS=5 SPIRALTORCH_LIB_
 FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 \
   SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake FAKE_CARD_SHARED=232448 \
   build/dev/tests/unit/gpu/unit_gpu -tc='*rank: native*,ball: tiles in*,ball: *by the formula'
-for compilers in build/cards build/cuda12 build/old_cards; do
+for compilers in build/cuda13 build/cuda12 build/cuda11; do
   "${check[@]}" --nvrtc "$(nvrtc_of $compilers)" --oldest 80
 done

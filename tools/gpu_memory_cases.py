@@ -1,0 +1,70 @@
+"""Kernels on PyTorch's memory, for compute-sanitizer: gpu_memory_cases.py CASE [DEVICE]
+
+Sizes are odd, so that a kernel that reads or writes whole vectors leaves its operands. Each case
+also compares its results with PyTorch's.
+"""
+
+# mypy: disable-error-code="import-not-found"
+
+import sys
+
+import torch
+
+import spiraltorch as st
+import spiraltorch.torch as hyperbolic
+
+
+def topk(device: str) -> None:
+    for rows, cols, k in ((3, 50_257, 5_000), (1, 300_001, 5_000), (7, 1_001, 33), (9, 127, 5)):
+        for dtype in (torch.float32, torch.float16, torch.bfloat16):
+            x = torch.randn(rows, cols, device=device).to(dtype)
+            values, indices = hyperbolic.topk(x, k)
+            expected = x.sort(descending=True, stable=True)
+            assert torch.equal(values, expected.values[:, :k])
+            assert torch.equal(indices, expected.indices[:, :k])
+
+
+def dlpack(device: str) -> None:
+    for dtype in (torch.float32, torch.bfloat16, torch.float64, torch.int8):
+        x = (40 * torch.randn(33, 71, device=device)).to(dtype)
+        for view in (x, x.mT, x[1:, 3::2], x[-1:]):
+            ours = st.Tensor(view)
+            assert torch.equal(torch.from_dlpack(ours + ours), 2 * view.float())
+
+
+def attention(device: str) -> None:
+    for tokens, heads, width, causal in ((37, 3, 5, False), (131, 2, 32, True), (67, 1, 65, True)):
+        theirs = [torch.randn(2 * tokens, heads * width, device=device) for _ in "qkv"]
+        ours = [st.Tensor(x).requires_grad_() for x in theirs]
+        found = st.attention(*ours, heads=heads, lengths=tokens, causal=causal)
+        found.sum().backward()
+        split = (x.requires_grad_().view(2, tokens, heads, width).transpose(1, 2) for x in theirs)
+        expected = torch.nn.functional.scaled_dot_product_attention(*split, is_causal=causal)
+        expected.sum().backward()
+        torch.testing.assert_close(
+            [torch.from_dlpack(x) for x in (found.detach().clone(), *(x.grad for x in ours))],
+            [expected.transpose(1, 2).reshape(2 * tokens, -1), *(x.grad for x in theirs)],
+            rtol=1e-3,
+            atol=1e-3,
+        )
+
+
+def ball(device: str) -> None:
+    space = hyperbolic.PoincareBall()
+    for rows, cols in ((1, 3), (1_001, 10), (257, 65)):
+        v, w = (torch.randn(rows, cols, device=device) / cols for _ in range(2))
+        results = []
+        for dtype in (torch.float32, torch.float64):  # float64 uses PyTorch's own operations
+            tangent = v.to(dtype, copy=True).requires_grad_()
+            x, y = space.expmap0(tangent), space.expmap0(w.to(dtype))
+            moved = space.mobius_add(space.expmap(x, space.logmap(x, y) / 2), y)
+            loss = space.dist(moved, x).mean() + space.dist_matrix(x, y[:5]).mean()
+            results.append([loss.float(), torch.autograd.grad(loss, tangent)[0].float()])
+        torch.testing.assert_close(*results, rtol=1e-3, atol=1e-4)
+
+
+if __name__ == "__main__":
+    st.set_strict(True)
+    torch.manual_seed(0)
+    cases = {case.__name__: case for case in (topk, dlpack, attention, ball)}
+    cases[sys.argv[1]](sys.argv[2] if len(sys.argv) > 2 else "cuda")

@@ -1,0 +1,257 @@
+"""Tests and benchmarks this machine's GPUs, and writes one Markdown report.
+
+It needs the Python package, installed or as --wheel, and uses no network. Parts are skipped if they
+need a GPU, a test program or a package (pytest, torch, geoopt, sentence-transformers) that is
+missing. A failing part does not stop the others, and all end within eight minutes. The exit status
+is 1 if a part failed or ran out of time, or if there is no GPU.
+"""
+
+import argparse
+import contextlib
+import dataclasses
+import json
+import os
+import pathlib
+import platform
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+import zipfile
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+ROOT = pathlib.Path(__file__).resolve().parents[1]
+STAGES = {"devices": 40, "tests": 190, "sanitizer": 75, "benchmarks": 150}  # at most, in seconds
+BENCHMARKS = {  # what each needs beside PyTorch on a GPU
+    "topk": (),
+    "geoopt": ("geoopt",),
+    "encoder": ("sentence_transformers",),
+    "transformer": (),
+    "matmul": ("wgpu",),
+}
+# Each shard compiles its own kernels, which takes most of the time.
+UNIT_SHARDS = {
+    "the ball": ["-tc=ball:*"],
+    "the hyperboloid": ["-tc=lorentz:*"],
+    "top-k": ["-tc=*rank:*"],
+    "other operations": ["-tce=ball:*,lorentz:*,*rank:*"],
+}
+PROBE = """
+import importlib.metadata as metadata, importlib.util, json, pathlib, spiraltorch as st
+found = {one["backend"]: one["name"] for one in st.devices()[::-1] if one["backend"] != "cpu"}
+versions = {"spiraltorch": st.__version__}
+for name in ("pytest", "torch", "geoopt", "sentence_transformers", "cupy", "jax"):
+    if importlib.util.find_spec(name):
+        versions[name] = metadata.version(metadata.packages_distributions()[name][0])
+has_torch_gpu = "torch" in versions and __import__("torch").cuda.is_available()
+library = next(pathlib.Path(st.__file__).parent.glob("*wgpu_native*"), "")
+print(json.dumps([found, versions, has_torch_gpu, str(library)]))
+"""
+# The programs name "wgpu"; with another device, only that word changes.
+CONTRACT = """
+import pathlib, sys, spiraltorch as st
+for path in sorted(pathlib.Path("examples/session").glob("*.py")):
+    with st.SpiralSession(device=sys.argv[1], seed=0):
+        exec(path.read_text(encoding="utf-8").replace('"wgpu"', repr(sys.argv[1])), {})
+"""
+
+
+@dataclasses.dataclass
+class Part:
+    name: str
+    command: list[str]
+    needs: Sequence[str] = ()
+    variables: dict[str, str] = dataclasses.field(default_factory=dict)
+    result: str = "not run"
+    seconds: float = 0.0
+    output: str = ""
+    errors: str = ""
+
+    @property
+    def has_failed(self) -> bool:
+        return not self.result.startswith(("passed", "skipped"))
+
+    def run(self, deadline: float) -> None:
+        start = time.monotonic()
+        if deadline <= start:
+            self.result = "timed out before it began"
+            return
+        with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
+            try:
+                process = subprocess.Popen(
+                    self.command,
+                    cwd=ROOT,
+                    env=os.environ | self.variables,
+                    stdin=subprocess.DEVNULL,
+                    stdout=out,
+                    stderr=errors,
+                    start_new_session=True,
+                )
+            except OSError as error:
+                self.result, self.errors = "failed to start", str(error)
+                return
+            try:
+                status = process.wait(deadline - start)
+                self.result = "passed" if status == 0 else f"failed with status {status}"
+            except subprocess.TimeoutExpired:
+                self.result = "timed out"
+            finally:
+                with contextlib.suppress(ProcessLookupError, PermissionError):
+                    os.killpg(process.pid, signal.SIGKILL)  # with its children
+                process.wait()
+            out.seek(0)
+            errors.seek(0)
+            self.output, self.errors = (f.read().decode(errors="replace") for f in (out, errors))
+        self.seconds = time.monotonic() - start
+
+
+class Machine:
+    """The GPUs, packages and programs that parts may need."""
+
+    def __init__(self, options: argparse.Namespace) -> None:
+        probe = Part("probe", [sys.executable, "-c", PROBE])
+        probe.run(time.monotonic() + 60)
+        if probe.has_failed:
+            sys.exit(f"{probe.errors}\nImporting spiraltorch {probe.result}: see --wheel.")
+        self.gpus, self.versions, has_torch_gpu, library = json.loads(probe.output.splitlines()[-1])
+        if library:  # test programs look for it too
+            os.environ.setdefault("SPIRALTORCH_LIB_WGPU_NATIVE", library)
+        self.is_rehearsal: bool = options.rehearse
+        self.unit_gpu = str(options.unit_gpu.resolve())
+        self.present = {*self.gpus, *self.versions}
+        self.present |= {"PyTorch on a GPU"} if has_torch_gpu else set()
+        self.present |= {"unit_gpu"} if options.unit_gpu.exists() else set()
+        self.present |= {"compute-sanitizer"} if shutil.which("compute-sanitizer") else set()
+        # A rehearsal runs PyTorch's parts on the CPU.
+        self.torch = ("torch",) if options.rehearse else ("torch", "PyTorch on a GPU")
+
+    def devices(self) -> Iterator[Part]:
+        yield Part("`devices --check`", [sys.executable, "-m", "spiraltorch", "devices", "--check"])
+        for device in ("wgpu", "cuda", "hip"):
+            command = [sys.executable, "-W", "error", "-c", CONTRACT, device]
+            strict = {"SPIRALTORCH_STRICT": "1"}
+            yield Part(f"`examples/session` on {device}", command, [device], strict)
+
+    def tests(self) -> Iterator[Part]:
+        command = [sys.executable, "-m", "pytest", "-q", "-rs", "--tb=short"]
+        command += ["-p", "no:cacheprovider", "tests/python/test_torch_cuda.py"]
+        yield Part("`test_torch_cuda.py`", command, ["pytest", "PyTorch on a GPU", "cuda"])
+        shards = {"softmax": ["-tc=softmax: rows sum*"]} if self.is_rehearsal else UNIT_SHARDS
+        for device in ("cuda", "hip", "wgpu"):
+            variables = {"SPIRALTORCH_TEST_CARD": device, "SPIRALTORCH_TEST_WGPU": "1"}
+            for name, filters in shards.items() if device in self.gpus else [("all", [])]:
+                command = [self.unit_gpu, *filters]
+                yield Part(f"`unit_gpu` on {device}: {name}", command, [device, "unit_gpu"], variables)
+
+    def sanitizer(self) -> Iterator[Part]:
+        tool = ["compute-sanitizer", "--error-exitcode", "1", "--report-api-errors", "no"]
+        tool += ["--kernel-name", "kns=spiraltorch_kernel"]
+        exact_blocks = {"PYTORCH_NO_CUDA_MEMORY_CACHING": "1"}  # PyTorch's cache hides overruns
+        for case in ("topk", "dlpack", "attention", "ball"):
+            command = [sys.executable, "tools/gpu_memory_cases.py", case]
+            if self.is_rehearsal:
+                yield Part(f"{case} on the CPU, without the tool", [*command, "cpu"], self.torch)
+            else:
+                needs = [*self.torch, "cuda", "compute-sanitizer"]
+                yield Part(f"compute-sanitizer: {case}", tool + command, needs, exact_blocks)
+
+    def benchmarks(self) -> Iterator[Part]:
+        for name, needs in BENCHMARKS.items():
+            command = [sys.executable, "bench/bench_torch_cuda.py", name]
+            command += ["--rehearse"] if self.is_rehearsal else []
+            yield Part(f"benchmark: {name}", command, [*self.torch, *needs])
+
+
+def run_stage(machine: Machine, stage: str, seconds: float) -> list[Part]:
+    """Tests share the GPU. Benchmarks run one by one, and none may take over half of the time."""
+    parts: list[Part] = list(getattr(machine, stage)())
+    deadline = time.monotonic() + seconds
+    is_timed = stage == "benchmarks"
+
+    def run(part: Part) -> None:
+        if missing := [need for need in part.needs if need not in machine.present]:
+            part.result = f"skipped: needs {' and '.join(missing)}"
+        else:
+            part.run(min(deadline, time.monotonic() + seconds / 2) if is_timed else deadline)
+        print(f"{part.name}: {part.result} ({part.seconds:.0f} s)", flush=True)
+
+    with ThreadPoolExecutor(1 if is_timed else os.cpu_count()) as pool:
+        list(pool.map(run, parts))
+    return parts
+
+
+def details(part: Part) -> str:
+    """Tables stay Markdown, and other output is quoted: much of it after a failure."""
+    if part.output.startswith("|") and not part.has_failed:
+        return part.output.strip()
+    lines = (part.output + (part.errors if part.has_failed else "")).strip().splitlines()
+    most = 150 if part.has_failed or "--check" in part.command else 8
+    return "\n".join(f"    {line}" for line in lines[-most:])
+
+
+def report(machine: Machine, parts: list[Part]) -> str:
+    lines = [f"# SpiralTorch GPU report{' (rehearsal on emulators)' * machine.is_rehearsal}", ""]
+    lines += [f"- {platform.platform()}, {os.cpu_count()} cores, Python {platform.python_version()}"]
+    lines += ["- " + ", ".join(f"{name} {version}" for name, version in machine.versions.items())]
+    lines += [f"- {backend}: {name}" for backend, name in machine.gpus.items()] or ["- No GPU"]
+    lines += ["", "| part | result | seconds |", "|---|---|--:|"]
+    lines += [f"| {part.name} | {part.result} | {part.seconds:.0f} |" for part in parts]
+    for part in parts:
+        lines += ["", f"## {part.name}", "", text] if (text := details(part)) else []
+    return "\n".join(lines).replace(str(pathlib.Path.home()), "~") + "\n"
+
+
+def use_emulators() -> None:
+    fake = ROOT / "build/dev/tests/fakes/libfake_cuda.so"
+    if not fake.exists():
+        sys.exit("--rehearse needs the emulated GPUs: run ./test.sh gpu first")
+    os.environ.update({f"SPIRALTORCH_LIB_{n}": str(fake) for n in ("CUDA", "NVRTC", "CUBLASLT")})
+    os.environ.update(SPIRALTORCH_WGPU_SOFTWARE="1", SPIRALTORCH_CACHE_DIR=str(fake.parent / "cache"))
+
+
+def parse_options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="tools/check_gpu.sh", description=__doc__)
+    path = pathlib.Path
+    parser.add_argument("--wheel", type=path, help="test this wheel, without installing it")
+    unit_gpu = ROOT / "build/dev/tests/unit/gpu/unit_gpu"
+    parser.add_argument("--unit-gpu", type=path, default=unit_gpu, help="by default ./test.sh's")
+    parser.add_argument("--report", type=path, default="gpu-report.md", help="(gpu-report.md)")
+    parser.add_argument("--stages", nargs="+", choices=STAGES, default=STAGES, help="only these")
+    parser.add_argument("--patience", type=float, default=1, help="multiplies the time limits")
+    parser.add_argument("--rehearse", action="store_true", help="on emulated GPUs, with tiny inputs")
+    options = parser.parse_args()
+    if options.wheel and not zipfile.is_zipfile(options.wheel):
+        parser.error(f"--wheel: '{options.wheel}' is not a wheel")
+    if not options.report.parent.is_dir():
+        parser.error(f"--report: the folder '{options.report.parent}' does not exist")
+    return options
+
+
+def main() -> int:
+    options = parse_options()
+    os.environ.update(PYTHONUNBUFFERED="1", HF_HUB_OFFLINE="1")
+    if options.rehearse:
+        use_emulators()
+    with tempfile.TemporaryDirectory() as site:
+        if options.wheel:
+            shutil.unpack_archive(options.wheel, site, "zip")
+            paths = filter(None, [site, os.environ.get("PYTHONPATH")])
+            os.environ["PYTHONPATH"] = os.pathsep.join(paths)
+        machine = Machine(options)
+        parts: list[Part] = []
+        spare = 0.0  # what earlier stages did not use
+        for stage in (name for name in STAGES if name in options.stages):
+            seconds = STAGES[stage] * options.patience * (4 if options.rehearse else 1) + spare
+            start = time.monotonic()
+            parts += run_stage(machine, stage, seconds)
+            spare = max(0.0, seconds - (time.monotonic() - start))
+            options.report.write_text(report(machine, parts), encoding="utf-8")
+    print(f"Report: {options.report}{'' if machine.gpus else ' (no GPU was found)'}")
+    return int(not machine.gpus or any(part.has_failed for part in parts))
+
+
+if __name__ == "__main__":
+    sys.exit(main())
