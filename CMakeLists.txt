@@ -1,8 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
 project(spiraltorch VERSION 0.3.0 LANGUAGES CXX
-  DESCRIPTION "Learning in hyperbolic space: tensors, geometry and embeddings of hierarchies")
+  DESCRIPTION "Machine learning in hyperbolic space, with a toolkit for taxonomies")
 
-set(SPIRALTORCH_BACKENDS "cpu;wgpu;cuda;hip" CACHE STRING "Back ends to build")
+set(spiraltorch_all_backends cpu wgpu cuda hip)
+set(SPIRALTORCH_BACKENDS "${spiraltorch_all_backends}" CACHE STRING "Back ends to build")
 option(SPIRALTORCH_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(SPIRALTORCH_BUILD_BENCH "Build the benchmarks" OFF)
 option(SPIRALTORCH_BUILD_EXAMPLES "Build the C++ examples" OFF)
@@ -23,6 +24,7 @@ find_package(Threads REQUIRED)
 include(cmake/ccache.cmake)
 include(cmake/python.cmake)
 include(cmake/headers.cmake)
+include(cmake/httplib.cmake)
 include(cmake/units.cmake)
 
 add_library(spiraltorch)

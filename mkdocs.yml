@@ -1,6 +1,6 @@
 # The manual as a site: `mkdocs build --strict`, or `mkdocs serve`. docs/api.md lists what it needs.
 site_name: SpiralTorch
-site_description: Hyperbolic embeddings, visualisation and hierarchical text classification for taxonomies
+site_description: Machine learning in hyperbolic space, with a toolkit for taxonomies
 site_dir: build/site
 use_directory_urls: false
 hooks: [tools/site/hooks.py]
@@ -40,7 +40,18 @@ plugins:
 nav:
   - README.md
   - Getting started: [install.md, tutorial.md, concepts.md, migrating.md, examples.md]
-  - Guides:
+  - Training stack:
+      - session.md
+      - tensors.md
+      - nn.md
+      - training.md
+      - top-k.md
+      - zspace.md
+      - integrations.md
+      - gpu.md
+      - distributed.md
+      - cpp.md
+  - Taxonomy toolkit:
       - input-formats.md
       - visualisation.md
       - embeddings.md
@@ -51,12 +62,7 @@ nav:
       - text-classification.md
       - few-shot.md
       - tabular.md
-      - integrations.md
       - serving.md
-      - gpu.md
-      - distributed.md
-      - cpp.md
-  - Tensor library: [tensors.md, nn.md, training.md, top-k.md, zspace.md]
   - Reference: [cli.md, configuration.md, errors.md, limitations.md, upgrading.md, api.md]
   - Benchmarks:
       - benchmarks/README.md

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Sets everything up, then shows the product: WordNet's mammals in the Poincaré ball, and how to embed
-# a hierarchy of one's own.
+# Sets everything up, then shows the product: a training session, WordNet's mammals in the Poincaré ball, and
+# how to embed a hierarchy of one's own.
 set -euo pipefail
 cd "$(dirname "$0")"
 # shellcheck source=tools/setup.sh
@@ -13,6 +13,9 @@ ensure_packages $build_packages
 say "Building and installing the Python package into .venv"
 .venv/bin/python -m pip install --disable-pip-version-check \
   --config-settings=cmake.define.SPIRALTORCH_NATIVE=ON .
+
+say "A barycenter and a robust fit with SpiralSession (examples/hello_session.py)"
+.venv/bin/python examples/hello_session.py
 
 say "Embedding WordNet's mammals (1,182 nodes, 6,542 pairs) in 5 dimensions, exactly"
 mkdir -p build
@@ -29,3 +32,4 @@ say "Your own table, with a column of names or ids and one of their parents, bec
 echo "  $PWD/.venv/bin/spiraltorch view taxonomy.csv"
 echo "and coordinates to compute with by"
 echo "  $PWD/.venv/bin/spiraltorch embed taxonomy.csv --out taxonomy.safetensors"
+echo "To use the package in this shell: . .venv/bin/activate"

@@ -193,7 +193,13 @@ def encoder(options: argparse.Namespace) -> None:
             for n in (256, 2_048)
         )
         mine = texts_per_second(ours.encode, texts)
-        row(f"{tokens:.0f}", f"{theirs:,.0f}", f"{mine:,.0f}", f"{mine / theirs:.2f}", f"{error:.1e}")
+        row(
+            f"{tokens:.0f}",
+            f"{theirs:,.0f}",
+            f"{mine:,.0f}",
+            f"{mine / theirs:.2f}",
+            f"{error:.1e}",
+        )
 
 
 def transformer(options: argparse.Namespace) -> None:
@@ -215,7 +221,9 @@ def matmul(options: argparse.Namespace) -> None:
         c, d = (st.Tensor(x, device="wgpu") for x in operands)
         torch.testing.assert_close(torch.tensor((c @ d).numpy()), (a @ b).cpu(), rtol=0, atol=1e-2)
         peer = milliseconds(lambda a=a, b=b: a @ b, repeats=50)
-        ours = milliseconds(lambda c=c, d=d: c @ d, repeats=50, wait=lambda last: last[:1, :1].item())
+        ours = milliseconds(
+            lambda c=c, d=d: c @ d, repeats=50, wait=lambda last: last[:1, :1].item()
+        )
         row(" × ".join(f"{n:,}" for n in shape), f"{peer:.4f}", f"{ours:.4f}", f"{peer / ours:.2f}")
 
 

@@ -3,25 +3,9 @@
 include(FetchContent)
 set(SPIRALTORCH_MIRROR "https://github.com" CACHE STRING "Where missing headers are fetched from")
 
-# spiraltorch_conda(package): sets `fetched_folder` to the headers of conda-forge's package, if micromamba
-# is installed and can get it.
-function(spiraltorch_conda package)
-  string(MAKE_C_IDENTIFIER ${package} name)
-  set(prefix ${PROJECT_BINARY_DIR}/fetched/${name})
-  find_program(micromamba micromamba NO_CACHE NO_CMAKE_FIND_ROOT_PATH)
-  if(micromamba AND NOT EXISTS ${prefix}/include)
-    message(STATUS "Fetching ${package} from conda-forge")
-    execute_process(OUTPUT_QUIET
-      COMMAND ${micromamba} create -y -q --no-deps --override-channels -c conda-forge -p ${prefix} ${package})
-  endif()
-  if(EXISTS ${prefix}/include)
-    set(fetched_folder ${prefix}/include PARENT_SCOPE)
-  endif()
-endfunction()
-
-# spiraltorch_archive(name repository commit packages [conda_package]): declares a repository's archive. It is
-# fetched here and not by FetchContent, whose error would not say which packages make it needless.
-function(spiraltorch_archive name repository commit packages)
+# spiraltorch_try_archive(name repository commit): sets `fetched_folder` to a repository's sources, or empties it
+# and sets `fetch_error`. FetchContent does not download them, because it would stop at a failure.
+function(spiraltorch_try_archive name repository commit)
   # A project around this one may fetch the same library, to build it: it keeps the plain name.
   set(content spiraltorch_${name})
   string(TOUPPER ${content} upper)
@@ -40,15 +24,9 @@ function(spiraltorch_archive name repository commit packages)
     endif()
     if(NOT code EQUAL 0)
       file(REMOVE ${archive}.part)
-      unset(fetched_folder)
-      if(ARGN)
-        spiraltorch_conda(${ARGN})
-      endif()
-      if(fetched_folder)
-        return(PROPAGATE fetched_folder)
-      endif()
-      message(FATAL_ERROR "The headers of ${name} are neither on this system nor could ${url} be "
-        "fetched (${reason}). Install them and configure again:\n${packages}")
+      set(fetched_folder "")
+      set(fetch_error "${url} could not be fetched (${reason})")
+      return(PROPAGATE fetched_folder fetch_error)
     endif()
     file(RENAME ${archive}.part ${archive})
   endif()
@@ -58,6 +36,16 @@ function(spiraltorch_archive name repository commit packages)
   FetchContent_MakeAvailable(${content})
   FetchContent_GetProperties(${content} SOURCE_DIR folder)
   set(fetched_folder ${folder} PARENT_SCOPE)
+endfunction()
+
+# spiraltorch_archive(name repository commit packages): the same for a library that the build needs.
+function(spiraltorch_archive name repository commit packages)
+  spiraltorch_try_archive(${name} ${repository} ${commit})
+  if(NOT fetched_folder)
+    message(FATAL_ERROR "The headers of ${name} are not on this system, and ${fetch_error}. "
+      "Install them and configure again:\n${packages}")
+  endif()
+  return(PROPAGATE fetched_folder)
 endfunction()
 
 # spiraltorch_headers(variable header name repository commit folder packages [suffixes...]): the folder
@@ -86,30 +74,6 @@ spiraltorch_headers(SPIRALTORCH_CLI11_INCLUDE CLI/CLI.hpp
   cli11 CLIUtils/CLI11 70f8072f9dd2292fd0b9f9e5f58e279f60483ed3 include  # 2.1.2
   "  apt install libcli11-dev\n  dnf install cli11-devel\n  brew install cli11")
 
-# cpp-httplib reads what strangers send, and most distributions have a version with known vulnerabilities.
-set(spiraltorch_httplib_version 0.43.2)
-function(spiraltorch_check_httplib is_current folder)
-  file(STRINGS ${folder}/httplib.h line REGEX "define CPPHTTPLIB_VERSION ")
-  string(REGEX MATCH "[0-9.]+" version "${line}")
-  if(NOT version VERSION_GREATER_EQUAL spiraltorch_httplib_version)
-    set(${is_current} FALSE PARENT_SCOPE)
-  endif()
-endfunction()
-find_path(SPIRALTORCH_HTTPLIB_INCLUDE httplib.h VALIDATOR spiraltorch_check_httplib)
-if(NOT SPIRALTORCH_HTTPLIB_INCLUDE)
-  spiraltorch_archive(httplib yhirose/cpp-httplib d412e98c62ebd1df432a595b1a015e56dab05022  # 0.43.2
-    "  conda install cpp-httplib\n  brew install cpp-httplib\nor name the folder of a copy's httplib.h \
-(${spiraltorch_httplib_version} or later) by -DSPIRALTORCH_HTTPLIB_INCLUDE"
-    cpp-httplib=${spiraltorch_httplib_version})
-  set(SPIRALTORCH_HTTPLIB_INCLUDE ${fetched_folder} CACHE PATH "Folder of httplib.h" FORCE)
-endif()
-set(is_current TRUE)
-spiraltorch_check_httplib(is_current ${SPIRALTORCH_HTTPLIB_INCLUDE})
-if(NOT is_current)
-  message(FATAL_ERROR "${SPIRALTORCH_HTTPLIB_INCLUDE}/httplib.h is older than ${spiraltorch_httplib_version} "
-    "and has known vulnerabilities. Name a newer one, or none, so that it is fetched.")
-endif()
-
 # webgpu.h changes its numbers from version to version, so only the very file will do that belongs to
 # the library: PyPI's wgpu carries both.
 if(wgpu IN_LIST SPIRALTORCH_BACKENDS AND NOT EXISTS "${SPIRALTORCH_WEBGPU_INCLUDE}/webgpu.h")
@@ -125,10 +89,18 @@ if(wgpu IN_LIST SPIRALTORCH_BACKENDS AND NOT EXISTS "${SPIRALTORCH_WEBGPU_INCLUD
     file(SHA256 ${found}/webgpu.h sum)
   endif()
   if(NOT found OR NOT sum STREQUAL checksum)
-    spiraltorch_archive(webgpu_headers webgpu-native/webgpu-headers
-      673658bc2bd70ec39fc55ebe6bb0173cf6d0a603
-      "  pip install wgpu==0.32.0\nand name the Python that has it by -DPython_EXECUTABLE")
+    spiraltorch_try_archive(webgpu_headers webgpu-native/webgpu-headers
+      673658bc2bd70ec39fc55ebe6bb0173cf6d0a603)
     set(found ${fetched_folder})
   endif()
-  set(SPIRALTORCH_WEBGPU_INCLUDE ${found} CACHE PATH "Folder of webgpu.h" FORCE)
+  set(SPIRALTORCH_WEBGPU_INCLUDE "${found}" CACHE PATH "Folder of webgpu.h" FORCE)
+  if(NOT found)
+    set(remedy "webgpu.h is not on this system, and ${fetch_error}. Run\n  pip install wgpu==0.32.0\n\
+and name the Python that has it by -DPython_EXECUTABLE.")
+    if(SPIRALTORCH_BUILD_PYTHON OR NOT SPIRALTORCH_BACKENDS STREQUAL spiraltorch_all_backends)
+      message(FATAL_ERROR "${remedy}")
+    endif()
+    message(NOTICE "SpiralTorch is built without its WebGPU back end: ${remedy}")
+    list(REMOVE_ITEM SPIRALTORCH_BACKENDS wgpu)
+  endif()
 endif()

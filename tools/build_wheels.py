@@ -204,6 +204,7 @@ def definitions(
         "SPIRALTORCH_BUILD_PYTHON": "ON",
         "SPIRALTORCH_BUILD_TESTS": "OFF",
         "SPIRALTORCH_INSTALL": "OFF",
+        "SPIRALTORCH_SERVER": "ON",
         "SPIRALTORCH_MIRROR": os.environ.get("SPIRALTORCH_MIRROR", "https://github.com"),
         "SPIRALTORCH_WGPU_LIBRARY": library,
         "SPIRALTORCH_WEBGPU_INCLUDE": library.parent,

@@ -40,9 +40,18 @@ CPU_MINUTES = 7  # of a whole build with every instruction set, on two cores of 
 EVERY = 10.0  # seconds between two lines
 
 
+def plans_in(folder: pathlib.Path) -> list[pathlib.Path]:
+    """Ninja's build files below `folder`, the newest last."""
+    return sorted(folder.glob("**/build.ninja"), key=lambda path: path.stat().st_mtime)
+
+
+def lacks_server(folder: pathlib.Path) -> bool:
+    return any("serve/http.cpp" not in plan.read_text() for plan in plans_in(folder)[-1:])
+
+
 def steps(folder: pathlib.Path) -> tuple[int, int]:
     """Compiled files and all files of the build that was configured last below `folder`."""
-    plans = sorted(folder.glob("**/build.ninja"), key=lambda path: path.stat().st_mtime)
+    plans = plans_in(folder)
     if not plans:
         return 0, 0
     wanted = set(re.findall(r"^build (\S+\.o):", plans[-1].read_text(), re.MULTILINE))
@@ -86,6 +95,11 @@ def progress() -> Iterator[None]:
         thread.start()
         try:
             yield
+            if lacks_server(pathlib.Path("build")):
+                terminal.write(
+                    "\nBuilt without `spiraltorch serve`, which needs cpp-httplib: "
+                    "see docs/install.md."
+                )
         finally:
             finished.set()
             thread.join()

@@ -17,7 +17,13 @@ python=$PWD/build/venv/bin/python
 mkdir -p build/xdg && chmod 700 build/xdg
 export XDG_RUNTIME_DIR="$PWD/build/xdg"
 
-configure() { cmake --preset dev -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python"; }
+# With SPIRALTORCH_TEST_ALL=1, a missing server or sentence encoder is an error, where tests would skip.
+server=AUTO
+[ "${SPIRALTORCH_TEST_ALL:-}" != 1 ] || server=ON
+
+configure() {
+  cmake --preset dev -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python" -DSPIRALTORCH_SERVER=$server
+}
 
 # Installs what the tests need, and configures unless that is done.
 prepare() {
@@ -26,7 +32,8 @@ prepare() {
   # shellcheck disable=SC2086
   ensure_venv build/venv $test_requirements
   { [ -e build/dev/build.ninja ] && [ build/dev/build.ninja -nt CMakePresets.json ] &&
-    grep -qs '^SPIRALTORCH_BUILD_PYTHON:BOOL=ON' build/dev/CMakeCache.txt; } || configure
+    grep -qs '^SPIRALTORCH_BUILD_PYTHON:BOOL=ON' build/dev/CMakeCache.txt &&
+    grep -qsE "^SPIRALTORCH_SERVER:STRING=$server" build/dev/CMakeCache.txt; } || configure
 }
 
 # build TARGET...

@@ -144,7 +144,9 @@ class Machine:
             variables = {"SPIRALTORCH_TEST_CARD": device, "SPIRALTORCH_TEST_WGPU": "1"}
             for name, filters in shards.items() if device in self.gpus else [("all", [])]:
                 command = [self.unit_gpu, *filters]
-                yield Part(f"`unit_gpu` on {device}: {name}", command, [device, "unit_gpu"], variables)
+                yield Part(
+                    f"`unit_gpu` on {device}: {name}", command, [device, "unit_gpu"], variables
+                )
 
     def sanitizer(self) -> Iterator[Part]:
         tool = ["compute-sanitizer", "--error-exitcode", "1", "--report-api-errors", "no"]
@@ -194,7 +196,9 @@ def details(part: Part) -> str:
 
 def report(machine: Machine, parts: list[Part]) -> str:
     lines = [f"# SpiralTorch GPU report{' (rehearsal on emulators)' * machine.is_rehearsal}", ""]
-    lines += [f"- {platform.platform()}, {os.cpu_count()} cores, Python {platform.python_version()}"]
+    lines += [
+        f"- {platform.platform()}, {os.cpu_count()} cores, Python {platform.python_version()}"
+    ]
     lines += ["- " + ", ".join(f"{name} {version}" for name, version in machine.versions.items())]
     lines += [f"- {backend}: {name}" for backend, name in machine.gpus.items()] or ["- No GPU"]
     lines += ["", "| part | result | seconds |", "|---|---|--:|"]
@@ -209,7 +213,9 @@ def use_emulators() -> None:
     if not fake.exists():
         sys.exit("--rehearse needs the emulated GPUs: run ./test.sh gpu first")
     os.environ.update({f"SPIRALTORCH_LIB_{n}": str(fake) for n in ("CUDA", "NVRTC", "CUBLASLT")})
-    os.environ.update(SPIRALTORCH_WGPU_SOFTWARE="1", SPIRALTORCH_CACHE_DIR=str(fake.parent / "cache"))
+    os.environ.update(
+        SPIRALTORCH_WGPU_SOFTWARE="1", SPIRALTORCH_CACHE_DIR=str(fake.parent / "cache")
+    )
 
 
 def parse_options() -> argparse.Namespace:
@@ -221,7 +227,9 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--report", type=path, default="gpu-report.md", help="(gpu-report.md)")
     parser.add_argument("--stages", nargs="+", choices=STAGES, default=STAGES, help="only these")
     parser.add_argument("--patience", type=float, default=1, help="multiplies the time limits")
-    parser.add_argument("--rehearse", action="store_true", help="on emulated GPUs, with tiny inputs")
+    parser.add_argument(
+        "--rehearse", action="store_true", help="on emulated GPUs, with tiny inputs"
+    )
     options = parser.parse_args()
     if options.wheel and not zipfile.is_zipfile(options.wheel):
         parser.error(f"--wheel: '{options.wheel}' is not a wheel")

@@ -8,6 +8,7 @@
 # One that fails does not stop the others. Each adds a line to build/long_checks.log.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+export SPIRALTORCH_TEST_ALL=1
 # shellcheck source=tools/dev_build.sh
 . tools/dev_build.sh
 

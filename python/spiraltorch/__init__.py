@@ -1,4 +1,4 @@
-"""Learning in hyperbolic space: tensors, Poincaré-ball geometry, hierarchy embeddings."""
+"""Machine learning in hyperbolic space: tensors, Riemannian training, top-k and taxonomies."""
 
 from ._namesake import Watch
 
@@ -31,11 +31,13 @@ with Watch():
         OpenTopos,
         OutOfMemory,
         OutOfRange,
+        PathClassifier,
         PlanDeviceMismatch,
         PoincareBall,
         ProgressScope,
         RankPlan,
         RankResult,
+        SemanticIndex,
         SpiralDifferentialTrace,
         SpiralSession,
         SpiralSessionBuilder,
@@ -139,11 +141,13 @@ __all__ = [
     "OpenTopos",
     "OutOfMemory",
     "OutOfRange",
+    "PathClassifier",
     "PlanDeviceMismatch",
     "PoincareBall",
     "ProgressScope",
     "RankPlan",
     "RankResult",
+    "SemanticIndex",
     "SpiralDifferentialTrace",
     "SpiralSession",
     "SpiralSessionBuilder",

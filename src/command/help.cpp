@@ -1,4 +1,7 @@
 #include <algorithm>
+#include <array>
+#include <sstream>
+#include <utility>
 
 #include "base/columns.hpp"
 #include "command/output.hpp"
@@ -99,12 +102,28 @@ std::string options(const CLI::App& command, std::size_t width) {
   return out;
 }
 
+// The heading under which --help lists each command.
+constexpr std::array<std::pair<std::string_view, std::string_view>, 7> kCommandGroups{{
+    {"Inspect and convert a hierarchy", "info view diff convert wordnet"},
+    {"Query one node", "parents children ancestors descendants siblings path find similar nearest"},
+    {"Query two nodes", "is-ancestor common distance similarity"},
+    {"Embed a hierarchy", "embed eval extend export"},
+    {"Use the meaning of names", "search suggest audit match"},
+    {"Classify text", "train predict"},
+    {"Serve and configure", "serve devices tune completion"},
+}};
+
 std::string commands(const CLI::App& program, std::size_t width) {
-  std::string out;
-  for (const CLI::App* command : program.get_subcommands({})) {
-    out += row(command->get_name(), command->get_description(), 4, width);
+  if (program.get_subcommands({}).empty()) return {};
+  std::string out = "\ncommands:";
+  for (const auto& [heading, names] : kCommandGroups) {
+    out += text("\n  ", heading, '\n');
+    std::istringstream words{std::string(names)};
+    for (std::string name; words >> name;) {
+      out += row(name, program.get_subcommand(name)->get_description(), 4, width);
+    }
   }
-  return out.empty() ? out : "\ncommands:\n" + out;
+  return out;
 }
 
 std::string examples(const CLI::App& command) {

@@ -210,7 +210,7 @@ std::vector<std::string> spelled_out(const CLI::App& program,
 }
 
 Parser::Parser()
-    : program_("Hyperbolic embeddings, visualisation and text classification for hierarchies.",
+    : program_("Query, visualise and embed taxonomies, and classify text into them.",
                "spiraltorch") {
   program_.set_help_flag("-h,--help", "show this help and exit");
   program_.set_version_flag("--version", text("spiraltorch ", built_in::kVersion),

@@ -59,7 +59,8 @@ struct WeightColumn {
   double scale = 1.0;
 };
 
-// Valid weights that are on the GPU of `x` stay there. Nothing for others, whose error the host finds.
+// Valid weights that are on the GPU of `x` stay there. Nothing for others, whose error the host
+// finds.
 std::optional<WeightColumn> device_weight_column(const Weights& weights, const Tensor& x) {
   const auto* given = std::get_if<Tensor>(&weights);
   if (given == nullptr || x.device().is_cpu() || given->device() != x.device() || x.size() == 0 ||

@@ -354,6 +354,8 @@ std::unique_ptr<Listener> open_listener(const ServerOptions& options, Callbacks 
   return std::make_unique<HttpListener>(options, std::move(callbacks));
 }
 
+void require_http() {}
+
 Fields parse_form(const std::string& body) {
   httplib::Params fields;
   net::parse_query_text(body, fields);

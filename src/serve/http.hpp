@@ -59,6 +59,8 @@ class Listener {
 
 [[nodiscard]] std::unique_ptr<Listener> open_listener(const ServerOptions& options,
                                                       Callbacks callbacks);
+/// Throws `unsupported` in a build without cpp-httplib.
+void require_http();
 /// Decodes application/x-www-form-urlencoded.
 [[nodiscard]] Fields parse_form(const std::string& body);
 

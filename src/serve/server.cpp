@@ -205,8 +205,10 @@ struct Server::State {
   std::thread watcher;
 };
 
-Server::Server(const std::vector<std::string>& files, ServerOptions options)
-    : state_(std::make_unique<State>(files, std::move(options))) {}
+Server::Server(const std::vector<std::string>& files, ServerOptions options) {
+  serve::require_http();
+  state_ = std::make_unique<State>(files, std::move(options));
+}
 
 Server::~Server() {
   stop();

@@ -1,3 +1,4 @@
+import functools
 import importlib.metadata
 import json
 import logging
@@ -47,6 +48,27 @@ def pytest_collection_modifyitems(config, items):
         config.hook.pytest_deselected(items=[item for item in items if tier_of(item) != tier])
         items[:] = [item for item in items if tier_of(item) == tier]
     items.sort(key=lambda item: item.get_closest_marker("xdist_group") is None)
+
+
+@functools.cache
+def why_missing(part):
+    """The error of a build without the "server", or of a machine that cannot download the default
+    "encoder". None if the part is there, or SPIRALTORCH_TEST_ALL=1 demands it."""
+    if os.environ.get("SPIRALTORCH_TEST_ALL") == "1":
+        return None
+    try:
+        if part == "server":
+            st.serve.Server(ROOT / "examples" / "shop.csv")
+        else:
+            st.semantic.SentenceEncoder()
+    except (st.Unsupported, st.FileNotFound) as error:
+        return str(error)
+    return None
+
+
+def skip_without(part):
+    if reason := why_missing(part):
+        pytest.skip(reason)
 
 
 @pytest.fixture(scope="session")
@@ -147,6 +169,7 @@ def sentence_encoder():
     """The default model, which the first run downloads."""
     from spiraltorch.semantic import SentenceEncoder
 
+    skip_without("encoder")
     return SentenceEncoder()
 
 

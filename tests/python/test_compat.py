@@ -4,6 +4,7 @@ import subprocess
 import sys
 
 import pytest
+from conftest import skip_without
 
 
 @pytest.mark.parametrize(
@@ -14,11 +15,19 @@ import pytest
         ("program.py",),
         ("071f44b1/files.py",),
         ("check_api.py", "--include", "include", "--api", "tests/compat/071f44b1/api.json"),
+        ("92e4bbac/files.py",),
+        ("check_api.py", "--include", "include", "--api", "tests/compat/92e4bbac/api.json"),
     ],
-    ids=["997f6e4-files", "997f6e4-api", "997f6e4-program", "071f44b1-files", "071f44b1-api"],
+    ids=[
+        *("997f6e4-files", "997f6e4-api", "997f6e4-program"),
+        *("071f44b1-files", "071f44b1-api", "92e4bbac-files", "92e4bbac-api"),
+    ],
 )
 def test_what_is_released_keeps_working(root, check):
     script, *arguments = check
+    if script == "92e4bbac/files.py":
+        skip_without("server")
+        skip_without("encoder")
     done = subprocess.run(
         [sys.executable, root / "tests" / "compat" / script, *arguments],
         cwd=root, capture_output=True, text=True, check=False, timeout=300,

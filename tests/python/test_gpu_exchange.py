@@ -2,6 +2,7 @@
 
 import pathlib
 
+import pytest
 from test_cards import card, run  # noqa: F401
 
 
@@ -139,6 +140,63 @@ for _ in range(40):
 print(1)
 """
     assert run(card, f"import numpy as np{program}", FAKE_CARD_MEMORY=str(2**24)) == 1
+
+
+def test_selection_between_the_callers_arrays(card):  # noqa: F811
+    if card[0] != "cuda":
+        pytest.skip("native selection is CUDA's")
+    check(
+        card,
+        """
+from spiraltorch import _core
+
+class Workspace:
+    def __init__(self, count):
+        self.data_ptr = on_device(np.zeros(count, "float32")).ctypes.data.__int__
+
+stream, random = Stream(), np.random.default_rng(0)
+for rows, cols, k, largest in ((3, 101, 5, True), (3, 1001, 40, False), (1, 70_001, 9, True)):
+    numbers = random.integers(-120, 120, (rows, cols)).astype("float32") / 4  # with ties
+    numbers[0, [7, cols - 1, 3, 50]] = np.nan, -np.nan, np.inf, -np.inf
+    order = np.where(np.isnan(numbers), 99, numbers.clip(-98, 98))
+    expected = np.argsort(-order if largest else order, kind="stable")[:, :k]
+    bfloat16 = (numbers.view("uint32") >> 16).astype("uint16")
+    for number, x in enumerate((numbers.astype("float16"), bfloat16, numbers)):
+        if cols > 1001 and number != 1:
+            continue
+        x = on_device(x)
+        values, indices = (on_device(np.ones((rows, k), t)) for t in (x.dtype, "int64"))
+        shape = number, rows, cols, k, largest, True
+        rest = values.ctypes.data, indices.ctypes.data, 0, stream.handle.value, Workspace
+        assert not _core._bridge_select(x.ctypes.data + x.itemsize, *shape, *rest)  # unaligned
+        assert _core._bridge_select(x.ctypes.data, *shape, *rest)
+        stream.wait()
+        assert np.array_equal(indices, expected)
+        assert values.tobytes() == np.take_along_axis(x, expected, 1).tobytes()
+""",
+    )
+
+
+def test_weights_and_samples_stay_on_their_gpu(card):  # noqa: F811
+    check(
+        card,
+        """
+points, weights = np.float32([[0.5, 0], [0, -0.3], [0.1, 0.1]]), np.float32([[3], [0], [7]])
+ball, x = st.PoincareBall(), st.Tensor(points, device=device)
+factors = 2 / (1 - (points**2).sum(1, keepdims=True))
+doubled = (weights * factors * points).sum(0) / (weights * (factors - 1)).sum()
+expected = doubled / (1 + np.sqrt(1 - doubled @ doubled))  # Ungar's gyromidpoint
+for scale in (1, 1e-30, 1e30):
+    found = ball.gyromidpoint(x, st.Tensor(scale * weights, device=device))
+    assert np.allclose(found.numpy(), expected, atol=1e-6)
+for wrong, words in ((-1, "weight 1: got -1"), (np.nan, "weight 1: got nan"), (np.inf, "finite")):
+    with pytest.raises(ValueError, match=words):
+        ball.gyromidpoint(x, st.Tensor([[1], [wrong], [1]], device=device))
+
+scores, classes = Array(on_device(points)), st.Tensor([[0], [0], [1]], device=device)
+assert st.nn.CrossEntropy()(scores, classes).device == device
+""",
+    )
 
 
 def test_the_bridge_uses_the_callers_stream_and_memory(card):  # noqa: F811

@@ -77,9 +77,34 @@ def test_without_a_network_the_packages_are_named(root, tmp_path):
         assert line in done.stderr
 
 
-def test_an_old_cpp_httplib_is_refused(root, tmp_path):
-    (tmp_path / "httplib.h").write_text('#define CPPHTTPLIB_VERSION "0.11.4"\n')
+@pytest.mark.parametrize("version", ["0.43.1", "0.54.0"])
+def test_an_untested_cpp_httplib_is_refused(root, tmp_path, version):
+    (tmp_path / "httplib.h").write_text(f'#define CPPHTTPLIB_VERSION "{version}"\n')
     names = ("HIGHWAY", "KISSFFT", "JSON", "CLI11", "HTTPLIB")
     options = [f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}" for name in names]
     done = configure(root, tmp_path / "build", *options)
-    assert done.returncode != 0 and "known vulnerabilities" in " ".join(done.stderr.split())
+    assert done.returncode != 0 and "of version 0.43.2 to 0.53.1" in " ".join(done.stderr.split())
+
+
+def test_debians_packages_suffice_without_github_and_micromamba(root, tmp_path):
+    if not pathlib.Path("/usr/include/hwy").is_dir():
+        pytest.skip("the system's headers are missing")
+    (tmp_path / "httplib.h").write_text('#define CPPHTTPLIB_VERSION "0.11.4"\n')  # as Debian 12's
+    hidden = [folder for folder in os.get_exec_path() if shutil.which("micromamba", path=folder)]
+    command = ["cmake", "-S", root, "-B", tmp_path / "build", "-G", "Ninja"]
+    command += [f"-DSPIRALTORCH_MIRROR=file://{tmp_path}/nothing", "-DSPIRALTORCH_BUILD_TESTS=OFF"]
+    command += [f"-DCMAKE_IGNORE_PATH={';'.join(hidden)}", f"-DCMAKE_INCLUDE_PATH={tmp_path}"]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
+    if "HTTPLIB_INCLUDE-NOTFOUND" not in (tmp_path / "build" / "CMakeCache.txt").read_text():
+        pytest.skip("the system has a suitable cpp-httplib")
+    assert done.stderr.count("built without its HTTP server") == 1
+    unit = (tmp_path / "build" / "src" / "units" / "serve.cpp").read_text()
+    assert "http_missing.cpp" in unit
+    missing = root / "src" / "serve" / "http_missing.cpp"
+    compiler = ["c++", "-std=c++20", "-fsyntax-only", f"-I{root}/include", f"-I{root}/src"]
+    subprocess.run([*compiler, missing], check=True)
+
+    command.append("-DSPIRALTORCH_SERVER=ON")
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert done.returncode != 0 and "SPIRALTORCH_HTTPLIB_INCLUDE" in done.stderr

@@ -210,14 +210,18 @@ def close(got, expected, tolerance=5e-6):
     assert got == pytest.approx(flat, abs=tolerance)
 
 
-def find(root, marker, page="zspace.md"):
+def contract_program(name):
+    return (ROOT / "examples" / "session" / f"{name}.py").read_text(encoding="utf-8")
+
+
+def find(root, marker, page):
     found = [p[0].text for p in programs("python", [root / "docs" / page]) if marker in p[0].text]
     assert len(found) == 1, f"programs of {page} with {marker!r}: {len(found)}"
     return found[0]
 
 
 def test_hypergrad(root, capsys):
-    scope, _ = run(find(root, "SpiralTorch in Rust"))
+    scope, _ = run(contract_program("hypergrad"))
     want = GOLDEN["README.block1"]["expected"]
     assert scope["wave"].shape() == (1, 38)
     close(scope["z"].data(), want["z"])
@@ -228,7 +232,7 @@ def test_hypergrad(root, capsys):
 def test_spiral(root, capsys):
     with open(root / "tests" / "golden" / "learning.json", encoding="utf-8") as file:
         want = json.load(file)["readme_block_5"]
-    scope, _ = run(find(root, "project_spiral"))
+    scope, _ = run(contract_program("spiral"))
     assert capsys.readouterr().out.splitlines() == want["printed"]
     for name, rows in (
         ("spiral_tensor", "spiral_rows"),
@@ -245,7 +249,7 @@ def test_training(root, capsys):
     st.manual_seed(0)
     with open(root / "tests" / "golden" / "learning.json", encoding="utf-8") as file:
         want = json.load(file)["readme_block_3"]
-    scope, _ = run(find(root, "roundtable avg loss"))
+    scope, _ = run(contract_program("training"))
     assert capsys.readouterr().out.splitlines() == [want["printed"]]
     energy = scope["stats"].band_energy
     assert list(energy) == pytest.approx([1.43254054, 0, 0], abs=2e-6)
@@ -271,7 +275,7 @@ def test_rank_selection(root, capsys):
 
 
 def test_barycenter(root, capsys):
-    scope, _ = run(find(root, "session.align_hypergrad(hyper, bary)"))
+    scope, _ = run(contract_program("barycenter"))
     bary = scope["bary"]
     want = GOLDEN["README.block2"]["expected"]
     assert bary.objective == pytest.approx(want["objective"], abs=2e-6)
@@ -286,7 +290,7 @@ def test_barycenter(root, capsys):
 
 
 def test_trace(root, capsys):
-    scope, _ = run(find(root, "resonance = trace.resonate()"))
+    scope, _ = run(contract_program("trace"))
     r = scope["resonance"]
     want = GOLDEN["README.block4"]["expected"]
     close(r.homotopy_flow().data(), want["homotopy_flow"])
@@ -298,16 +302,13 @@ def test_trace(root, capsys):
 
 
 @pytest.mark.parametrize("name", ["hypergrad", "barycenter", "training", "trace", "spiral"])
-def test_a_contract_program_appears_verbatim_with_its_output(root, name, capsys):
-    """These programs are promised character by character."""
-    program = (root / "tests" / "golden" / f"readme_{name}.py").read_text(encoding="utf-8")
-    page = (DOCS / "zspace.md").read_text(encoding="utf-8")
-    _, found, rest = page.partition(f"```python\n{program}```\n\n```text\n")
-    assert found
+def test_a_contract_program_prints_what_the_guide_shows(name, capsys):
+    page = (DOCS / "session.md").read_text(encoding="utf-8")
+    cell = re.search(rf"examples/session/{name}\.py\) \|.*\| `(.+)` \|$", page, re.MULTILINE)[1]
     st.manual_seed(0)
-    run(program)
+    run(contract_program(name))
     shown, printed = (
         [float(number) for number in re.findall(r"-?\d+\.?\d*", text)]
-        for text in (rest.partition("```")[0], capsys.readouterr().out)
+        for text in (cell, capsys.readouterr().out)
     )
-    close(printed, shown)
+    close(printed[: len(shown)] if cell.endswith("…") else printed, shown)

@@ -46,6 +46,15 @@ def test_findings(check, path, text, expected):
     assert len(found) == 1 and expected in found[0]
 
 
+def test_the_line_budget_counts_the_library_without_its_stubs(check):
+    texts = {"src/a.cpp": 100_000, "include/b.hpp": 70_000, "python/c.py": 8_000}
+    texts |= {"python/spiraltorch/_core.pyi": 6_000, "tests/d.py": 9_000}
+    texts = {pathlib.Path(name): "\n" * lines for name, lines in texts.items()}
+    assert list(check.over_budget(texts)) == []
+    (finding,) = check.over_budget(texts | {pathlib.Path("src/e.wgsl"): "\n"})
+    assert "178,001 lines" in finding
+
+
 def test_modules_may_not_include_each_other(check):
     def cycles(**includes):
         texts = {f"{name}.hpp": "" for name in ("src/io/a", "src/io/b", "src/io/c", "python/src/d")}

@@ -107,6 +107,17 @@ def test_topk_equals_pytorchs(dtype, dim, largest):
     for view, k in ((x, 3), (x[1], 3), (x[1].mT, 3), (x, 0)):
         found, expected = (f(view, k, dim, largest) for f in (hyperbolic.topk, torch.topk))
         torch.testing.assert_close(tuple(found), tuple(expected), rtol=0, atol=0, equal_nan=True)
+        assert found.values.is_contiguous() and found.indices.is_contiguous()
+
+
+def test_topk_writes_to_out():
+    x, out = torch.randn(4, 6), (torch.empty(0), torch.empty(0, dtype=torch.int64))
+    assert hyperbolic.topk(x, 2, dim=0, out=out).values is out[0]
+    torch.testing.assert_close(out, tuple(torch.topk(x, 2, dim=0)))
+    with pytest.raises(RuntimeError, match="out: got"):
+        hyperbolic.topk(x, 2, out=out[::-1])
+    with pytest.raises(RuntimeError, match="gradients"):
+        hyperbolic.topk(x.requires_grad_(), 2, out=out)
 
 
 @pytest.mark.filterwarnings("ignore")  # of PyTorch about its own

@@ -2,7 +2,7 @@
 
 - A Python block and the C++ block right after it become tabs.
 - Files of the repository that a page links to become pages of the site.
-- Each public Python module gets a reference page, and Doxygen writes the C++ reference.
+- Each public Python module gets a reference page, listed by task, and Doxygen writes the C++ reference.
 """
 
 import logging
@@ -23,6 +23,24 @@ BLOCK = r"^```{}\n(?:(?!```).*\n)*```\n"
 TWINS = re.compile(f"({BLOCK.format('python')})\n({BLOCK.format('cpp')})", re.MULTILINE)
 LANGUAGES = {".py": "python", ".cpp": "cpp", ".hpp": "cpp", ".sh": "bash"}
 PICTURES = (".png", ".svg")
+TASKS = {  # the modules of the reference's sections
+    "Sessions and training": "nn optim dataset geometry sot dist",
+    "Taxonomies": "hierarchy embed search semantic classify serve",
+    "Other libraries": "sklearn torch jax typing",
+}
+# The headings of the top-level page. A name belongs to the first pattern that it matches.
+TOPICS = {
+    "Errors": r".*Error|FileNotFound|InvalidArgument|OutOf.*|Unsupported|.*Mismatch",
+    "Sessions and Z-space": r"Spiral.*|.*Barycenter.*|.*barycenter|Hypergrad|OpenTopos|TensorBiome"
+    r"|.*Encoder|DifferentialResonance|Canvas",
+    "Tensors and geometry": r".*Tensor|Mask|PoincareBall|Lorentz|where|attention|.*grad.*",
+    "Top-k selection": r"Rank.*|Launch|(top|mid|bottom)k|plan.*|rank|band_split|compact_range",
+    "Taxonomies": r"Hierarchy.*|PathClassifier|SemanticIndex",
+    "Tabular models": r"Table.*|fit_table",
+    "Devices and threads": r".*(device|tf32|strict|threads|memory).*|backends|hip_probe|host_detours",
+    "Random numbers": r".*(seed|rng_state)",
+    "Training and evaluation": r".*",
+}
 log = logging.getLogger("mkdocs.hooks")
 
 
@@ -30,6 +48,22 @@ def python_modules() -> list[str]:
     names = (path.stem for path in (ROOT / "python" / "spiraltorch").iterdir())
     public = sorted(name for name in names if name[0] != "_" and name not in ("py", "filing"))
     return ["spiraltorch", *(f"spiraltorch.{name}" for name in public)]
+
+
+def reference_page(module: str) -> str:
+    if module != "spiraltorch":
+        return f"# {module}\n\n::: {module}\n"
+    source = (ROOT / "python" / "spiraltorch" / "__init__.py").read_text("utf-8")
+    topics: dict[str, list[str]] = {topic: [] for topic in TOPICS}
+    for name in re.findall(r'"([A-Za-z]\w*)"', source.partition("__all__")[2]):
+        if name != "filing" and f"spiraltorch.{name}" not in python_modules():
+            topics[next(t for t in TOPICS if re.fullmatch(TOPICS[t], name))].append(name)
+    topics["Errors"] = topics.pop("Errors")  # last
+    options = "    options: {heading_level: 3, show_root_heading: true, show_root_full_path: false}"
+    return "# spiraltorch\n" + "".join(
+        f"\n## {topic}\n" + "".join(f"\n::: spiraltorch.{name}\n{options}\n" for name in names)
+        for topic, names in topics.items()
+    )
 
 
 def site_path(path: str) -> str:
@@ -58,7 +92,12 @@ def page_of(path: str) -> str | bytes:
 
 
 def on_config(config: Any) -> None:
-    pages = [{name: f"api/{name}.md"} for name in python_modules()]
+    def page(module: str) -> dict[str, Any]:
+        return {module: f"api/{module}.md"}
+
+    tasks = {task: [f"spiraltorch.{n}" for n in names.split()] for task, names in TASKS.items()}
+    ungrouped = [name for name in python_modules() if not any(name in t for t in tasks.values())]
+    pages = [*map(page, ungrouped), *({task: [*map(page, tasks[task])]} for task in tasks)]
     config.nav.append({"API": [*pages, {"C++": "cpp/index.html"}]})
 
 
@@ -76,7 +115,7 @@ def on_files(files: Files, config: Any) -> Files:
             if path.endswith(".md"):
                 waiting.append(path)
     for name in python_modules():
-        files.append(File.generated(config, f"api/{name}.md", content=f"# {name}\n\n::: {name}\n"))
+        files.append(File.generated(config, f"api/{name}.md", content=reference_page(name)))
     files.append(File.generated(config, "cpp/index.html", content=""))  # Doxygen replaces it
     return files
 

@@ -47,7 +47,8 @@ struct ServerOptions {
 class SPIRALTORCH_API Server {
  public:
   /// Loads the files, in any order: a hierarchy or a saved `SemanticIndex`, an embedding, and a
-  /// `PathClassifier`. One of them suffices. `invalid_value` for options that are wrong or unsafe.
+  /// `PathClassifier`. One of them suffices. `invalid_value` for options that are wrong or unsafe;
+  /// `unsupported` in a build without cpp-httplib.
   explicit Server(const std::vector<std::string>& files, ServerOptions options = {});
   ~Server();
   Server(const Server&) = delete;

@@ -1,1 +1,6 @@
-spiraltorch_test(unit_serve unit SOURCES server.cpp)
+if(spiraltorch_has_server)
+  spiraltorch_test(unit_serve unit SOURCES server.cpp)
+else()
+  add_test(NAME unit_serve COMMAND ${CMAKE_COMMAND} -E echo "skipped: this build has no HTTP server")
+  set_tests_properties(unit_serve PROPERTIES SKIP_REGULAR_EXPRESSION skipped)
+endif()

@@ -28,7 +28,7 @@ struct Row {
     if (tail == 4 || quad < last_quad) return ordered_like(__ldg(quads + min(quad, last_quad)));
     const Bits* last = reinterpret_cast<const Bits*>(quads + last_quad);
     return {ordered_like(last[0]), ordered_like(last[min(1U, tail - 1)]),
- ordered_like(last[tail - 1]), ordered_like(last[0])};
+            ordered_like(last[tail - 1]), ordered_like(last[0])};
   }
 };
 
@@ -42,7 +42,8 @@ DEVICE void read_sweep(const Selection& s, const Row& row, u32 first, u32 (&leas
 #pragma unroll
     for (u32 j = 0; j < kLoads; ++j) loaded[j] = __ldg(from + 32 * j);
 #pragma unroll
-    for (u32 j = 0; j < kLoads; ++j) least[j] = min(least[j], s.least_key_of(ordered_like(loaded[j])));
+    for (u32 j = 0; j < kLoads; ++j)
+      least[j] = min(least[j], s.least_key_of(ordered_like(loaded[j])));
     return;
   }
 #pragma unroll
