@@ -91,10 +91,7 @@ fn products(direction: u32) -> Products {
 
 // Which inner products the stage reads: bits in the order of `products`.
 const READS: u32 = 1u | select(0u, 6u, HAS_B) | select(0u, 8u, OP == OP_EXPMAP) |
-                   select(0u, 24u, OP == OP_L_EXPMAP) |
                    select(0u, 48u, OP == OP_GYRATION || OP == OP_TRANSPORT) |
-                   select(0u, 48u, OP == OP_L_TRANSPORT) | select(0u, 48u, L_TWO) |
-                   select(0u, 16u, OP == OP_L_EGRAD2RGRAD || OP == OP_L_TO_TANGENT) |
                    select(0u, 16u, OP == OP_L_FROM_TANGENT) | select(0u, 64u, HAS_T);
 
 // Gradients of a sum a ⊕ w: by w, returned, and by a beside it.
@@ -152,23 +149,10 @@ fn pull_back(k: u32, by: Pair) {
     }
     case 3u: { by_v.v = p_add(by_v.v, 2.0 * by); }
     case 4u: {
-      if (L_TWO) {
-        by_a.s = p_add(by_a.s, by);
-        by_a.a = p_sub(by_a.a, by);
-        by_b.a = p_add(by_b.a, by);
-        return;
-      }
       by_a.v = p_add(by_a.v, by);
       by_v.a = p_add(by_v.a, by);
     }
     case 5u: {
-      if (L_TWO) {  // v is b = s − a
-        by_a.s = p_add(by_a.s, by);
-        by_a.a = p_sub(by_a.a, by);
-        by_b.s = p_add(by_b.s, 2.0 * by);
-        by_b.a = p_sub(by_b.a, by);
-        return;
-      }
       by_a.v = p_add(by_a.v, by);
       by_b.v = p_add(by_b.v, by);
       by_v.s = p_add(by_v.s, by);
@@ -271,19 +255,12 @@ fn store_t(row: u32) {
   if (HAS_B) { out_v[row] = bits; } else { out_b[row] = bits; }
 }
 
-// Time columns of gradients: 0, but of the G of egrad2rgrad.
+// Time columns of gradients are 0.
 fn store_times(row: u32) {
   let at = row * (p.cols + 1u);
   let zero = finished(0.0, 0);
   if ((p.wanted & WANTED_A) != 0u) { out_a[at] = zero; }
-  if (HAS_B && (p.wanted & WANTED_B) != 0u) { out_b[at] = zero; }
-  if (HAS_V && (p.wanted & WANTED_V) != 0u) {
-    out_v[at] = zero;
-    if (OP == OP_L_EGRAD2RGRAD) {
-      let root = p_sqrt(Pair(p.kappa, p.kappa_low));
-      out_v[at] = finished(p_div(by_t, root).x, power_g);
-    }
-  }
+  if (HAS_V && (p.wanted & WANTED_V) != 0u) { out_v[at] = zero; }
 }
 
 fn finish_products(sum: Sums, row: u32) -> Finished {

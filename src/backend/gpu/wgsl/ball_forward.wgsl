@@ -120,7 +120,7 @@ fn finish_products(sum: Sums, row: u32) -> Finished {
   let r = evaluate(gram);
   if (ONLY_NUMBER || TIMED_OUT) { store_number(row, r.number); }
   let still = OP == OP_PROJECT || OP == OP_IMPORT || OP == OP_L_PROJECT ||
-              ((ADDS || OP == OP_L_EXPMAP) && HAS_V && is_zero_v);
+              (ADDS && HAS_V && is_zero_v);
   var kind = select(KIND_COMBINED, KIND_UNCHANGED, still && is_one(gram.factor_a));
   if (!is_finite_row) { kind = KIND_NAN; }
   return Finished(r.a, r.s, r.v, gram.factor_a, gram.factor_b, kind);

@@ -49,13 +49,10 @@ const WANTED_T: u32 = 8u;
 
 const HAS_B: bool = OP == OP_MOBIUS_ADD || OP == OP_LOGMAP || OP == OP_GYRATION ||
                     OP == OP_TRANSPORT || OP == OP_DIST || OP == OP_SQUARED_DIST ||
-                    OP == OP_GEODESIC || L_TWO || OP == OP_L_TRANSPORT;
+                    OP == OP_GEODESIC;
 const HAS_V: bool = OP == OP_EXPMAP || OP == OP_GYRATION || OP == OP_TRANSPORT ||
-                    OP == OP_EGRAD2RGRAD || OP == OP_SGD_STEP || OP == OP_L_EXPMAP ||
-                    OP == OP_L_TRANSPORT || OP == OP_L_EGRAD2RGRAD || OP == OP_L_TO_TANGENT ||
-                    OP == OP_L_FROM_TANGENT;
-const HAS_T: bool = OP == OP_MOBIUS_SCALAR || OP == OP_GEODESIC || OP == OP_WEIGHTED ||
-                    OP == OP_L_GEODESIC || OP == OP_L_EGRAD2RGRAD;
+                    OP == OP_EGRAD2RGRAD || OP == OP_SGD_STEP || OP == OP_L_FROM_TANGENT;
+const HAS_T: bool = OP == OP_MOBIUS_SCALAR || OP == OP_GEODESIC || OP == OP_WEIGHTED;
 const HAS_G: bool = GRADIENT != 0u;
 const NEGATES_B: bool = HAS_B && OP != OP_MOBIUS_ADD && OP != OP_GYRATION;
 const IMPORTS: bool = OP == OP_IMPORT || OP == OP_SGD_STEP;
@@ -66,27 +63,24 @@ const CLAMPS: bool = ADDS || OP == OP_EXPMAP0 || OP == OP_IMPORT || OP == OP_MOB
 const ONLY_NUMBER: bool = OP == OP_DIST || OP == OP_SQUARED_DIST || OP == OP_CONFORMAL_FACTOR ||
                           L_NUMBER;
 // The number comes first in the result's rows.
-const TIMED_OUT: bool = OP == OP_TO_LORENTZ ||
-                        (IS_LORENTZ && !L_NUMBER && OP != OP_L_TO_POINCARE && OP != OP_L_TO_TANGENT);
+const TIMED_OUT: bool = OP == OP_TO_LORENTZ || (IS_LORENTZ && !L_NUMBER && OP != OP_L_TO_POINCARE);
 // The result is linear in v, and scaled as v is.
 const LINEAR: bool = OP == OP_GYRATION || OP == OP_TRANSPORT || OP == OP_EGRAD2RGRAD ||
-                     OP == OP_L_TRANSPORT || OP == OP_L_EGRAD2RGRAD || OP == OP_L_TO_TANGENT ||
                      OP == OP_L_FROM_TANGENT;
 const CAN_MEET_ALL: bool = OP == OP_DIST && !HAS_G && TILED == 0u;
-const HAS_LOW_PARTS: bool = WIDE != 0u || (IS_LORENTZ && HAS_B);
+const HAS_LOW_PARTS: bool = WIDE != 0u;
 const OFFSET: u32 = select(0u, 1u, TIMED_IN);
 
 const TOPS: u32 = 4u + GRADIENT;
 const OF_B: u32 = select(0u, 1u, HAS_B);
 const OF_V: u32 = select(0u, 1u, HAS_V);
-const OF_AB: u32 = select(0u, 2u, L_TWO);
-// Slots of the sums; with b, ⟨s, v⟩ stands in |v|²'s, and L_TWO takes v = b.
+// Slots of the sums; with b, ⟨s, v⟩ stands in |v|²'s.
 const AA: u32 = 0u;
 const BB: u32 = 1u;
 const SS: u32 = 2u;
 const VV: u32 = 1u + 2u * OF_B;
 const AV: u32 = VV + 1u;
-const GA: u32 = VV + 2u * OF_V + OF_AB;
+const GA: u32 = VV + 2u * OF_V;
 const GS: u32 = GA + 1u;
 const GV: u32 = GA + 1u + OF_B;
 const SUMS: u32 = GA + GRADIENT * (1u + OF_B + OF_V);
@@ -178,7 +172,7 @@ fn entry_g(c: Column) -> f32 { return scale_g * bitcast<f32>(c.g); }
 
 // a + b, in the ball rounded where both are float32.
 fn entry_s(a: Pair, b: f32) -> Pair {
-  if (WIDE != 0u || IS_LORENTZ) { return p_add_f(a, b); }
+  if (WIDE != 0u) { return p_add_f(a, b); }
   return p_of(a.x + b);
 }
 
@@ -198,7 +192,6 @@ fn magnitude(bits: u32) -> u32 { return bits & 0x7fffffffu; }
 fn first_tops() -> Tops {
   var top: Tops;
   if (HAS_G) { top[TOPS - 1u] = magnitude(bitcast<u32>(raw_g_number())); }
-  if (OP == OP_L_EGRAD2RGRAD) { top[2] = magnitude(rows_v[base_v - 1u]); }
   return top;
 }
 
@@ -237,10 +230,6 @@ fn sums_with(before: Sums, c: Column) -> Sums {
     sum[BB] = accumulate(sum[BB], p_of(b), p_of(b));
     sum[SS] = accumulate(sum[SS], near_one, near_one);
     if (HAS_V) { sum[VV] = accumulate(sum[VV], s, v); }
-    if (L_TWO) {
-      sum[VV] = accumulate(sum[VV], s, p_of(b));
-      sum[AV] = accumulate(sum[AV], a, p_of(b));
-    }
     if (HAS_G && !ONLY_NUMBER) { sum[GS] = accumulate(sum[GS], s, g); }
   }
   return sum;
@@ -291,7 +280,6 @@ fn sum_again(gram: Gram) -> Gram {
     let s = clamped_s(entry_a(c), entry_b(c), gram.factor_a, gram.factor_b);
     ss = p_add(ss, p_square(s));
     if (HAS_V) { sv = p_add(sv, p_mul_f(s, entry_v(c))); }
-    if (L_TWO) { sv = p_add(sv, p_mul(s, p_mul_f(gram.factor_b, entry_b(c)))); }
     if (HAS_G && !ONLY_NUMBER) { gs = p_add(gs, p_mul_f(s, entry_g(c))); }
   }
   let kappa = Pair(p.kappa, p.kappa_low);
@@ -308,9 +296,6 @@ fn load_t() -> Pair {
   let t = bitcast<f32>(bits);
   if ((bits & 0x7fffffffu) > 0x7f800000u) { is_finite_row = false; }
   if (OP == OP_WEIGHTED) { return p_of(t); }
-  if (OP == OP_L_EGRAD2RGRAD) {  // in the scale of v
-    return p_mul_f(p_sqrt(Pair(p.kappa, p.kappa_low)), scale_v * t);
-  }
   return p_of(clamp(t, -3.6028797e16, 3.6028797e16));
 }
 
@@ -338,10 +323,6 @@ fn products_of(sum: Sums) -> Gram {
     let other = p_mul(kappa, sum[VV]);
     if (HAS_B) { gram.sv = other; } else { gram.vv = other; }
   }
-  if (L_TWO) {
-    gram.sv = p_mul(kappa, sum[VV]);
-    gram.av = p_mul(kappa, sum[AV]);
-  }
   if (HAS_G && !ONLY_NUMBER) {
     gram.ga = p_mul(kappa, sum[GA]);
     if (HAS_B) { gram.gs = p_mul(kappa, sum[GS]); }
@@ -352,7 +333,6 @@ fn products_of(sum: Sums) -> Gram {
   gram.av = p_mul(gram.av, gram.factor_a);
   gram.ga = p_mul(gram.ga, gram.factor_a);
   gram.bb = p_mul(gram.bb, p_square(gram.factor_b));
-  if (L_TWO) { gram.av = p_mul(gram.av, gram.factor_b); }
   if (HAS_B) { return sum_again(gram); }
   return gram;
 }
