@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <limits>
 
 #include "rank/native_layout.hpp"
 #include "rank/rules.hpp"
@@ -14,9 +13,7 @@ namespace {
 
 constexpr std::int64_t kComposite = 8;               // bytes of key and index
 constexpr std::int64_t kHistogram = 2048 * 4;        // bytes of one digit's counters
-constexpr std::int64_t kControl = 256;               // bytes of a row's walk state
 constexpr std::int64_t kLocalSort = 4096;            // most survivors sorted by one workgroup
-constexpr std::int64_t kPieceColumns = 8192;         // least columns of a piece of a split row
 constexpr std::int64_t kDispatchElements = 1 << 27;  // WebGPU: most elements of one dispatch
 constexpr std::int64_t kChosen = 16;                 // bytes of a walk in one workgroup
 constexpr std::int64_t kSlack = 512;                 // WebGPU: bindings begin at multiples of 256
@@ -51,22 +48,8 @@ std::int64_t dispatch_threads(const RankProblem& q, const DeviceCaps& caps) {
 
 std::int64_t block_wanted(RankAlgorithm algorithm, const RankProblem& q, const DeviceCaps& caps) {
   if (is_native(algorithm)) return native_threads(algorithm, q, caps);
-  switch (algorithm) {
-    case RankAlgorithm::warp_queue:
-      return 128;
-    case RankAlgorithm::block_radix:
-      return q.cols <= 2048 ? 256 : 1024;
-    case RankAlgorithm::tile_sort:  // a thread compares pairs
-      return std::min<std::int64_t>(256, ceil_pow2(q.cols) / 2);
-    case RankAlgorithm::dispatch_radix:
-      return dispatch_threads(q, caps);
-    default:
-      return 512;
-  }
-}
-
-std::int64_t queue_entries(const RankProblem& q, const DeviceCaps& caps) {
-  return std::max(caps.lane_width, ceil_pow2(std::min(q.k, q.cols)));
+  if (algorithm == RankAlgorithm::dispatch_radix) return dispatch_threads(q, caps);
+  return std::min<std::int64_t>(256, ceil_pow2(q.cols) / 2);  // a thread compares pairs
 }
 
 std::int64_t local_sort_limit(std::int64_t shared) {
@@ -79,51 +62,23 @@ std::int64_t tile_limit(const DeviceCaps& caps) {
              : std::min<std::int64_t>(2048, floor_pow2(caps.shared_bytes / kComposite));
 }
 
-std::int64_t shared_of(RankAlgorithm algorithm, const RankProblem& q, const DeviceCaps& caps,
-                       std::int64_t block) {
-  const std::int64_t k = std::min(q.k, q.cols);
-  switch (algorithm) {
-    case RankAlgorithm::warp_queue:
-      return block * kComposite;
-    case RankAlgorithm::block_queue:
-      return ceil_pow2(std::max<std::int64_t>(4 * k, 4096)) * kComposite + kControl;
-    case RankAlgorithm::tile_sort:
-      return ceil_pow2(q.cols) * kComposite;
-    case RankAlgorithm::block_radix: {
-      const std::int64_t row = kHistogram + kControl + 4 * q.cols;
-      return row <= caps.shared_bytes ? row : kHistogram + kControl;
-    }
-    case RankAlgorithm::dispatch_radix:
-      return kHistogram + dispatch_prefix_bytes(block) + kChosen;
-    default:
-      return kHistogram + kControl;
-  }
-}
-
-bool is_radix(RankAlgorithm a) {
-  return a == RankAlgorithm::block_radix || a == RankAlgorithm::grid_radix ||
-         a == RankAlgorithm::dispatch_radix;
+std::int64_t shared_of(RankAlgorithm algorithm, const RankProblem& q, std::int64_t block) {
+  if (algorithm == RankAlgorithm::tile_sort) return ceil_pow2(q.cols) * kComposite;
+  return kHistogram + dispatch_prefix_bytes(block) + kChosen;
 }
 
 std::int64_t split_of(const RankPlanFields& p, const DeviceCaps& caps) {
   if (is_native(p.algorithm)) return native_stride(p, caps);
+  if (p.algorithm != RankAlgorithm::dispatch_radix) return 0;
+  // Whole rows where there are many, or where a row takes few sweeps. Else one to four sweeps a
+  // piece, as long as the pieces fill a large device.
   const RankProblem& q = p.problem;
-  std::int64_t pieces = 1;
-  if (p.algorithm == RankAlgorithm::block_queue && 2 * q.rows < caps.compute_units) {
-    pieces = std::min(ceil_div(2 * caps.compute_units, q.rows), q.cols / kPieceColumns);
-  } else if (p.algorithm == RankAlgorithm::grid_radix) {
-    pieces = std::min(ceil_div(4 * caps.compute_units, q.rows),
-                      ceil_div(q.cols, p.choice.workgroup * kPerThread));
-  } else if (p.algorithm == RankAlgorithm::dispatch_radix) {
-    // Whole rows where there are many, or where a row takes few sweeps. Else one to four sweeps a
-    // piece, as long as the pieces fill a large device.
-    std::int64_t sweep = p.choice.workgroup * kPerThread;
-    if (q.rows >= kManyRows || q.cols <= kRowSweeps * sweep) return 0;
-    for (int i = 0; i < 2 && q.rows >= ceil_div(kManyBlocks, ceil_div(q.cols, 2 * sweep)); ++i) {
-      sweep *= 2;
-    }
-    pieces = ceil_div(q.cols, sweep);
+  std::int64_t sweep = p.choice.workgroup * kPerThread;
+  if (q.rows >= kManyRows || q.cols <= kRowSweeps * sweep) return 0;
+  for (int i = 0; i < 2 && q.rows >= ceil_div(kManyBlocks, ceil_div(q.cols, 2 * sweep)); ++i) {
+    sweep *= 2;
   }
+  const std::int64_t pieces = ceil_div(q.cols, sweep);
   if (pieces < 2) return 0;
   const std::int64_t columns = ceil_div(ceil_div(q.cols, pieces), 32) * 32;
   return columns < q.cols ? columns : 0;
@@ -140,7 +95,7 @@ void check_limits(const RankPlanFields& p, const DeviceCaps& caps, std::int64_t 
          text(own_stride ? "channel_stride" : "workgroup", ": got ", pieces,
               " pieces a row, expected at most ", most));
   }
-  const std::int64_t shared = shared_of(p.algorithm, p.problem, caps, p.choice.workgroup);
+  const std::int64_t shared = shared_of(p.algorithm, p.problem, p.choice.workgroup);
   if (shared > caps.shared_bytes) {
     fail(Errc::invalid_value, "replace",
          text("workgroup: got ", p.choice.workgroup, " threads, which need ", shared,
@@ -164,11 +119,9 @@ void set_merge(RankPlanFields& p) {
   RankChoice& c = p.choice;
   const bool split = c.channel_stride > 0;
   switch (p.algorithm) {
-    case RankAlgorithm::warp_queue:
     case RankAlgorithm::warp_rounds:
       c.merge_kind = 2, c.merge_detail = 4;
       return;
-    case RankAlgorithm::block_queue:
     case RankAlgorithm::chunk_maxima:
       c.merge_kind = 1, c.merge_detail = split ? 2 : 1;
       return;
@@ -176,7 +129,7 @@ void set_merge(RankPlanFields& p) {
       c.merge_kind = 0, c.merge_detail = 3;
       return;
     default:
-      c.merge_kind = 3, c.merge_detail = p.algorithm == RankAlgorithm::block_radix ? 6 : 7;
+      c.merge_kind = 3, c.merge_detail = 7;
   }
 }
 
@@ -197,8 +150,7 @@ void fill_gpu(RankPlanFields& p, const DeviceCaps& caps, const PlanOverrides& o)
   c.channel_stride = split_of(p, caps);
   if (o.channel_stride) {
     const bool may_split =
-        p.algorithm == RankAlgorithm::chunk_maxima || p.algorithm == RankAlgorithm::block_queue ||
-        p.algorithm == RankAlgorithm::grid_radix || p.algorithm == RankAlgorithm::dispatch_radix;
+        p.algorithm == RankAlgorithm::chunk_maxima || p.algorithm == RankAlgorithm::dispatch_radix;
     if (*o.channel_stride < 0 || *o.channel_stride >= q.cols ||
         (*o.channel_stride > 0 && !may_split)) {
       fail(Errc::invalid_value, "replace",
@@ -211,19 +163,15 @@ void fill_gpu(RankPlanFields& p, const DeviceCaps& caps, const PlanOverrides& o)
   set_merge(p);
   const std::int64_t pieces = c.channel_stride > 0 ? ceil_div(q.cols, c.channel_stride) : 1;
   check_limits(p, caps, pieces, o.channel_stride.has_value());
-  const std::int64_t warps = c.workgroup / caps.lane_width;
-  const bool by_warp = p.algorithm == RankAlgorithm::warp_queue;
-  c.kl = by_warp ? queue_entries(q, caps) / caps.lane_width : kPerThread;
-  c.tile = by_warp ? caps.lane_width * 4
-                   : (p.algorithm == RankAlgorithm::tile_sort ? ceil_pow2(q.cols)
-                                                              : c.workgroup * kPerThread);
-  c.compaction_tile = is_radix(p.algorithm) ? c.workgroup * 4 : 0;
-  p.grid = spread(by_warp ? ceil_div(q.rows, warps) : q.rows * pieces, p.device.type);
+  const bool is_radix = p.algorithm == RankAlgorithm::dispatch_radix;
+  c.kl = kPerThread;
+  c.tile = is_radix ? c.workgroup * kPerThread : ceil_pow2(q.cols);
+  c.compaction_tile = is_radix ? c.workgroup * 4 : 0;
+  p.grid = spread(q.rows * pieces, p.device.type);
   p.block = c.workgroup;
-  p.shared_bytes = shared_of(p.algorithm, q, caps, c.workgroup);
-  const bool fits = p.shared_bytes > kHistogram + kControl;
-  p.passes = !is_radix(p.algorithm) || (p.algorithm == RankAlgorithm::block_radix && fits) ? 1 : 4;
-  if (p.algorithm == RankAlgorithm::dispatch_radix) {
+  p.shared_bytes = shared_of(p.algorithm, q, c.workgroup);
+  p.passes = 1;
+  if (is_radix) {
     p.passes = c.channel_stride == 0 && q.kind == RankKind::midk ? 7 : 5;
   }
   if (p.k_effective > 1) {
@@ -235,61 +183,14 @@ void fill_gpu(RankPlanFields& p, const DeviceCaps& caps, const PlanOverrides& o)
 }
 
 std::int64_t gpu_workspace(const RankPlanFields& p) {
-  if (p.algorithm == RankAlgorithm::dispatch_radix) return dispatch_layout(p).total_bytes;
-  const RankProblem& q = p.problem;
-  const std::int64_t pieces =
-      p.choice.channel_stride > 0 ? ceil_div(q.cols, p.choice.channel_stride) : 1;
-  std::int64_t row = 0;
-  if (p.algorithm == RankAlgorithm::block_queue && pieces > 1) {
-    row += pieces * p.k_effective * kComposite;
-  }
-  if (p.algorithm == RankAlgorithm::grid_radix) {
-    row += 3 * kHistogram + kControl + pieces * 16;
-  }
-  if (is_radix(p.algorithm) && p.sort_stage != SortStage::none) {
-    row += 2 * p.k_effective * kComposite;
-  }
-  constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
-  return row > kMost / q.rows ? kMost : row * q.rows;
+  return p.algorithm == RankAlgorithm::dispatch_radix ? dispatch_layout(p).total_bytes : 0;
 }
 
 std::vector<Launch> lower_gpu(const RankPlanFields& p, bool sorted) {
   if (p.algorithm == RankAlgorithm::none) return {};
   if (p.algorithm == RankAlgorithm::dispatch_radix) return lower_dispatch(p, sorted);
   if (is_native(p.algorithm)) return lower_native(p);
-  const std::string name(to_text(p.algorithm));
-  const RankProblem& q = p.problem;
-  const auto rows = [&](const std::string& kernel, std::int64_t shared) {
-    return Launch{kernel, spread(q.rows, p.device.type), p.block, shared};
-  };
-  const auto reads = [&](const std::string& kernel) {
-    return Launch{kernel, p.grid, p.block, p.shared_bytes};
-  };
-  if (!is_radix(p.algorithm)) {
-    std::vector<Launch> out{reads(name)};
-    if (p.choice.channel_stride > 0) out.push_back(rows("merge_lists", p.shared_bytes));
-    return out;
-  }
-  std::vector<Launch> out;
-  if (p.algorithm == RankAlgorithm::block_radix) {
-    out.push_back(reads(name));
-  } else {
-    out = {rows("provisional_threshold", p.shared_bytes), reads("collect")};
-    for (const char* digit : {"0", "1", "2"})
-      out.push_back(reads(std::string("histogram") + digit));
-    out.push_back(reads("compact"));
-  }
-  if (!sorted || p.sort_stage == SortStage::none) return out;
-  if (p.sort_stage == SortStage::local) {
-    out.push_back(rows("sort_local", ceil_pow2(p.k_effective) * kComposite));
-    return out;
-  }
-  for (const char* digit : {"0", "1", "2", "3"}) {
-    out.push_back(reads(std::string("sort_histogram") + digit));
-    out.push_back(rows(std::string("sort_scan") + digit, kControl));
-    out.push_back(reads(std::string("sort_scatter") + digit));
-  }
-  return out;
+  return {{std::string(to_text(p.algorithm)), p.grid, p.block, p.shared_bytes}};
 }
 
 std::vector<Candidate> candidates(const RankProblem& q, const DeviceCaps& caps) {
@@ -344,9 +245,7 @@ std::optional<std::string> infeasible(RankAlgorithm a, const RankProblem& q,
     if (native_list_bytes(q) <= caps.shared_bytes) return {};
     return text("shared bytes ", native_list_bytes(q), " > ", caps.shared_bytes);
   }
-  // Plans of absent cards may name them, and stored ones do.
-  const bool has_kernel = a == RankAlgorithm::tile_sort || a == RankAlgorithm::dispatch_radix;
-  if (caps.available && !has_kernel) return "no kernel";
+  if (is_retired(a)) return "no kernel";
   const auto too_much = [](std::string_view what, std::int64_t got, std::int64_t limit) {
     return text(what, " ", got, " > ", limit);
   };
@@ -354,10 +253,7 @@ std::optional<std::string> infeasible(RankAlgorithm a, const RankProblem& q,
     return text("threads per workgroup ", caps.max_workgroup, " < lanes ", caps.lane_width);
   }
   const std::int64_t block = threads_of(block_wanted(a, q, caps), caps);
-  const std::int64_t shared = shared_of(a, q, caps, block);
-  if (a == RankAlgorithm::warp_queue && q.k > 32 * caps.lane_width) {
-    return too_much("k", q.k, 32 * caps.lane_width);
-  }
+  const std::int64_t shared = shared_of(a, q, block);
   if (a == RankAlgorithm::tile_sort && q.cols > tile_limit(caps)) {
     return too_much("cols", q.cols, tile_limit(caps));
   }

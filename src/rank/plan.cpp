@@ -170,9 +170,7 @@ void check_gpu(const RankPlanFields& p) {
   ranking::set_merge(want);
   check_number("merge_kind", p.choice.merge_kind, want.choice.merge_kind);
   check_number("merge_detail", p.choice.merge_detail, want.choice.merge_detail);
-  if (p.algorithm != RankAlgorithm::warp_queue) {
-    check_grid(p, ranking::spread(p.problem.rows * pieces, p.device.type));
-  }
+  check_grid(p, ranking::spread(p.problem.rows * pieces, p.device.type));
   check_number("workspace_bytes", p.workspace_bytes, ranking::gpu_workspace(p));
 }
 
@@ -209,7 +207,7 @@ void check_choice(const RankPlanFields& p) {
     check_cpu(p);
   } else if (ranking::is_native(p.algorithm)) {
     check_native(p);
-  } else {
+  } else if (!ranking::is_retired(p.algorithm)) {
     check_gpu(p);
   }
 }
@@ -232,6 +230,7 @@ RankPlan::RankPlan(RankPlanFields fields) : fields_(std::move(fields)) {
     return;
   }
   check_choice(p);
+  if (ranking::is_retired(p.algorithm)) return;
   const bool several = lower(*this).size() > 1;
   check_number("use_2ce", p.choice.use_2ce ? 1 : 0, several ? 1 : 0);
 }
@@ -283,6 +282,7 @@ RankPlan replace(const RankPlan& plan, const DeviceCaps& caps, const PlanOverrid
          text("algorithm: got ", to_text(p.algorithm), ", expected one that ", to_text(p.device),
               " has, for a problem that is not empty"));
   }
+  if (ranking::is_retired(p.algorithm)) p.algorithm = RankAlgorithm::dispatch_radix;
   if (const auto reason = ranking::infeasible(p.algorithm, q, caps)) {
     fail(
         Errc::invalid_value, "replace",

@@ -32,6 +32,11 @@ struct Candidate {
 void fill_cpu(RankPlanFields& plan, const DeviceCaps& caps, const PlanOverrides& overrides);
 void fill_gpu(RankPlanFields& plan, const DeviceCaps& caps, const PlanOverrides& overrides);
 
+/// Algorithms that stored plans may name, but that have no kernels.
+[[nodiscard]] constexpr bool is_retired(RankAlgorithm algorithm) {
+  return algorithm >= RankAlgorithm::warp_queue && algorithm <= RankAlgorithm::grid_radix;
+}
+
 /// Launches, without the prologue for nan = "raise".
 [[nodiscard]] std::vector<Launch> lower_cpu(const RankPlanFields& plan, bool sorted);
 [[nodiscard]] std::vector<Launch> lower_gpu(const RankPlanFields& plan, bool sorted);

@@ -77,12 +77,14 @@ TEST_CASE("inconsistent fields of an accelerator's plan are refused by name") {
   using F = RankPlanFields;
   const DeviceCaps cuda = rank_caps::gpu(DeviceType::cuda);
   const RankPlan p = replace(plan({RankKind::topk, 2, 200000, 50}, cuda), cuda,
-                             {.algorithm = RankAlgorithm::block_queue});
+                             {.algorithm = RankAlgorithm::dispatch_radix, .channel_stride = 50000});
   REQUIRE(p->choice.use_2ce);
   CHECK(RankPlan(*p) == p);
   check_common(p);
   check_named(p, "algorithm", [](F& f) { f.algorithm = RankAlgorithm::radix; });
-  check_named(p, "algorithm", [](F& f) { f.problem.kind = RankKind::midk; });
+  check_named(p, "algorithm", [](F& f) {
+    f.algorithm = RankAlgorithm::block_queue, f.problem.kind = RankKind::midk;
+  });
   const RankPlan tall =
       plan({RankKind::topk, 4294967295, 100000000, 50}, rank_caps::gpu(DeviceType::wgpu));
   check_named(tall, "channel_stride", [](F& f) { f.choice.channel_stride = 1; });

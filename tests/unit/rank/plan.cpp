@@ -219,17 +219,20 @@ TEST_CASE("replace changes what it is asked for") {
   const RankPlan g = plan({RankKind::topk, 4, 1000000, 50}, cuda);
   const RankPlan both = replace(
       g, cuda, {.algorithm = RankAlgorithm::grid_radix, .workgroup = 64, .channel_stride = 500});
-  CHECK(both->algorithm == RankAlgorithm::grid_radix);
+  CHECK(both->algorithm == RankAlgorithm::dispatch_radix);
   CHECK(both->block == 64);
   CHECK(both->grid[0] == 4 * 2000);
 }
 
-TEST_CASE("a card that is there has no algorithm without a kernel") {
+TEST_CASE("replace takes an algorithm without a kernel for dispatch_radix") {
   DeviceCaps cuda = rank_caps::gpu(DeviceType::cuda);
   cuda.available = true;
   const RankPlan p = plan({RankKind::topk, 4, 1000000, 50}, cuda);
-  check_refused("algorithm",
-                [&] { (void)replace(p, cuda, {.algorithm = RankAlgorithm::grid_radix}); });
+  using A = RankAlgorithm;
+  for (const A retired : {A::warp_queue, A::block_queue, A::block_radix, A::grid_radix}) {
+    CHECK(replace(p, cuda, {.algorithm = retired}) ==
+          replace(p, cuda, {.algorithm = A::dispatch_radix}));
+  }
 }
 
 TEST_CASE("replace refuses what cannot be, by name") {
@@ -254,22 +257,20 @@ TEST_CASE("replace refuses what cannot be, by name") {
 
 TEST_CASE("replace keeps to an accelerator's limits") {
   DeviceCaps caps = rank_caps::gpu(DeviceType::cuda);
-  const auto by_warp = [&](std::int64_t cols) {
-    return replace(plan({RankKind::topk, 4096, cols, 64}, caps), caps,
-                   {.algorithm = RankAlgorithm::warp_queue});
-  };
-  const RankPlan p = by_warp(4096);
+  const RankPlan p = plan({RankKind::topk, 4096, 4096, 64}, caps);
   const auto refuse = [&](const char* what, const PlanOverrides& o) {
     check_refused(what, [&] { (void)replace(p, caps, o); });
   };
   refuse("algorithm", {.algorithm = RankAlgorithm::tile_sort});  // beyond its columns
   for (const std::int64_t threads : {-32, 0, 1, 33, 1056})
     refuse("workgroup", {.workgroup = threads});
-  refuse("channel_stride", {.channel_stride = 64});  // a warp's row is whole
-  CHECK(replace(p, caps, {.workgroup = 1024})->shared_bytes == 8192);
+  const RankPlan tile = replace(plan({RankKind::topk, 4096, 1024, 64}, caps), caps,
+                                {.algorithm = RankAlgorithm::tile_sort});
+  CHECK(tile->shared_bytes == 8192);  // a key and a column for each element
+  check_refused("channel_stride", [&] { (void)replace(tile, caps, {.channel_stride = 64}); });
 
-  caps.shared_bytes = 4096;
-  const RankPlan tight = by_warp(512);
+  caps.shared_bytes = replace(p, caps, {.workgroup = 128})->shared_bytes;
+  const RankPlan tight = plan({RankKind::topk, 4096, 4096, 64}, caps);
   check_refused("workgroup", [&] { (void)replace(tight, caps, {.workgroup = 1024}); });
 
   const DeviceCaps wgpu = rank_caps::gpu(DeviceType::wgpu);
