@@ -44,8 +44,8 @@ template <class T>
 }
 
 /// The same of a difference.
-template <class T>
-[[nodiscard]] double square_between(const T* a, const T* b, std::int64_t dim) {
+template <class A, class B>
+[[nodiscard]] double square_between(const A* a, const B* b, std::int64_t dim) {
   double sum = 0.0;
   for (std::int64_t j = 0; j < dim; ++j) {
     const double apart = static_cast<double>(a[j]) - static_cast<double>(b[j]);

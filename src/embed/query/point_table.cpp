@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "backend/cpu/embed_nearest.hpp"
 #include "base/index.hpp"
 #include "construct/caps.hpp"
 #include "runtime/calls/embed.hpp"
@@ -27,7 +28,6 @@ double choose_flat_scale(const Tensor& x) {
 }
 
 constexpr std::int64_t kRowGrain = 4096;  // distances worth a thread
-constexpr double kRejected = -1.0;        // no squared distance
 
 // The row's coordinates, whichever type the table has.
 template <class F>
@@ -55,24 +55,6 @@ double distance_of(const X* x, const Y* y, std::int64_t dim, bool flat) {
   if (flat) return std::sqrt(square);
   const double gaps = (1.0 - search::square_of(x, dim)) * (1.0 - search::square_of(y, dim));
   return 2.0 * std::asinh(std::sqrt(square / gaps));
-}
-
-// The rows for which `key(row, coordinates)` is not kRejected, with that key, in ascending order.
-template <class Key>
-std::vector<search::Hit> scan_rows(const KernelOperand& table, const Key& key) {
-  std::vector<std::vector<search::Hit>> blocks(at((table.rows + kRowGrain - 1) / kRowGrain));
-  with_rows(table, [&](const auto* rows) {
-    parallel_blocks(table.rows, kRowGrain,
-                    [&](std::int64_t b, std::int64_t begin, std::int64_t end) {
-                      for (std::int64_t row = begin; row < end; ++row) {
-                        const double value = key(row, rows + row * table.cols);
-                        if (value != kRejected) blocks[at(b)].push_back({value, row});
-                      }
-                    });
-  });
-  std::vector<search::Hit> out;
-  for (const auto& block : blocks) out.insert(out.end(), block.begin(), block.end());
-  return out;
 }
 
 }  // namespace
@@ -143,19 +125,11 @@ std::vector<search::Hit> PointTable::scan(const search::Query& query) const {
   const std::int64_t dim = table_.cols;
   std::vector<double> from(query.point, query.point + dim);
   for (double& x : from) x *= flat_scale_;
-  const double own = search::square_of(from.data(), dim);
-  std::vector<search::Hit> hits = scan_rows(table_, [&](std::int64_t row, const auto* x) {
-    const double square = search::square_of(x, dim);
-    if (row == query.skip || (query.inner && !(square < own))) return kRejected;
-    const double order = squared_distance(from.data(), x, dim) / (1.0 - square);
-    return order <= query.limit ? order : kRejected;
-  });
-  if (query.k > 0 && query.k < std::ssize(hits)) {
-    std::nth_element(hits.begin(), hits.begin() + query.k - 1, hits.end());
-    const double last = hits[at(query.k - 1)].order * (1 + query.slack);
-    std::erase_if(hits, [last](const search::Hit& hit) { return hit.order > last; });
+  std::vector<search::Hit> hits;
+  for (const auto& [key, row] : cpu::scan_nearest(
+           table_, {from.data(), query.k, query.limit, query.skip, query.inner, query.slack})) {
+    hits.push_back({key, row});
   }
-  std::sort(hits.begin(), hits.end());
   search::keep_nearest(query, hits);
   return hits;
 }
@@ -197,12 +171,18 @@ std::vector<std::int64_t> PointTable::within(std::int64_t u,
   const std::int64_t dim = table_.cols;
   const std::vector<double> from = point(u);
   const double gap = 1.0 - search::square_of(from.data(), dim);
-  const auto hits = scan_rows(table_, [&](std::int64_t row, const auto* x) {
-    const double square = squared_distance(from.data(), x, dim);
-    return square <= gap * limits[at(row)] ? square : kRejected;
+  std::vector<std::vector<std::int64_t>> blocks(at((table_.rows + kRowGrain - 1) / kRowGrain));
+  with_rows(table_, [&](const auto* rows) {
+    parallel_blocks(table_.rows, kRowGrain,
+                    [&](std::int64_t b, std::int64_t begin, std::int64_t end) {
+                      for (std::int64_t row = begin; row < end; ++row) {
+                        const double square = squared_distance(from.data(), rows + row * dim, dim);
+                        if (square <= gap * limits[at(row)]) blocks[at(b)].push_back(row);
+                      }
+                    });
   });
-  std::vector<std::int64_t> out(hits.size());
-  std::ranges::transform(hits, out.begin(), &search::Hit::row);
+  std::vector<std::int64_t> out;
+  for (const auto& block : blocks) out.insert(out.end(), block.begin(), block.end());
   return out;
 }
 
