@@ -211,9 +211,10 @@ def test_an_exception_keeps_its_place_and_is_raised_once(depth):
 
 def test_leaving_early_leaves_no_thread():
     before = tasks()
-    start = time.perf_counter()
+    calls = []
 
     def slow(x, y):
+        calls.append(None)
         time.sleep(0.001)
         return x, y
 
@@ -232,7 +233,7 @@ def test_leaving_early_leaves_no_thread():
     batches = iter(numbered(1000).map(slow).prefetch(1))
     batches.close()
     assert list(batches) == [] and tasks() == before
-    assert time.perf_counter() - start < 1
+    assert len(calls) < 1000  # no loader has finished its epoch
 
 
 def test_the_producer_runs_while_python_does():

@@ -482,12 +482,16 @@ def test_titles_say_which_end_is_the_parent(tmp_path, ends):
         assert edges_of(saved(tmp_path / "table.csv", text(order))) == rows[1:]
 
 
-def test_many_columns_of_digits(tmp_path):
-    rows = [[str(r * c % 7) for c in range(1, 601)] for r in range(200)]
-    begin = time.monotonic()
-    with pytest.raises(st.FormatError):
-        Hierarchy.read(saved(tmp_path / "table.csv", text(rows)))
-    assert time.monotonic() - begin < 2
+def test_many_columns_of_digits_are_not_compared_pair_by_pair(tmp_path):
+    def cost(columns):
+        rows = [[str(r * c % 7) for c in range(1, columns + 1)] for r in range(200)]
+        path = saved(tmp_path / "table.csv", text(rows))
+        begin = time.process_time()
+        with pytest.raises(st.FormatError):
+            Hierarchy.read(path)
+        return time.process_time() - begin
+
+    assert cost(3200) < 64 * cost(200)  # 16 times the columns, 256 times the pairs
 
 
 # Titles of a child, its name and its parent; of a child and its parent alone.

@@ -3,6 +3,7 @@
 import _thread
 import functools
 import gzip
+import operator
 import os
 import signal
 import subprocess
@@ -117,21 +118,21 @@ def points(rows, cols):
     return st.PoincareBall().expmap0(st.Tensor.randn(rows, cols, seed=1).scale(0.1))
 
 
-# Each returns what takes many seconds.
+# Each returns a native call that takes seconds.
 def evaluating(_):
     embedding, tree = embedded(100_000)
-    return lambda: embedding.evaluate(tree)
+    return functools.partial(embedding.evaluate, tree)
 
 
 def nearest(_):
     embedding, _ = embedded(100_000)
     names = embedding.names
-    return lambda: embedding.nearest_many(names, 10)
+    return functools.partial(embedding.nearest_many, names, 300)
 
 
 def training(_):
     tree = tree_of(300_000)
-    return lambda: HierarchyEmbedding(epochs=1, burn_in=0, threads=1).fit(tree)
+    return functools.partial(HierarchyEmbedding(epochs=10, burn_in=0, threads=1).fit, tree)
 
 
 def closing(_):
@@ -147,51 +148,49 @@ def closing(_):
 
 def reading(folder):
     path = packed(folder, b"a,b\nc,b\n")
-    return lambda: Hierarchy.read(path)
+    return functools.partial(Hierarchy.read, path)
 
 
 def batching(folder):
     loader = st.dataset.from_csv(packed(folder, b"1,2\n"), [0], [1], header=False)
-    return lambda: next(iter(loader.batched(10**9)))
+    return functools.partial(next, iter(loader.batched(10**9)))
 
 
 def prefetching(folder):
     loader = st.dataset.from_csv(packed(folder, b"1,2\n"), [0], [1], header=False)
-    return lambda: next(iter(loader.batched(10**9).prefetch(1)))
+    return functools.partial(next, iter(loader.batched(10**9).prefetch(1)))
 
 
 def awaiting(folder):
     """The trainer lets a batch end that it trains on, not one that is still read."""
     loader = st.dataset.from_csv(packed(folder, b"1,2\n"), [0], [1], header=False)
     trainer = st.ModuleTrainer()
-    return lambda: trainer.train_epoch(
-        nn.Linear(1, 1), nn.MeanSquaredError(), loader.batched(10**9)
-    )
+    return functools.partial(trainer.train_epoch, nn.Linear(1, 1), nn.MeanSquaredError(), loader.batched(10**9))
 
 
 def multiplying(_):
     x = st.Tensor.rand(7000, 7000, seed=1)
-    return lambda: x @ x
+    return functools.partial(x.matmul, x)
 
 
 def measuring(_):
     x = points(9000, 400)
-    return lambda: st.PoincareBall().dist_matrix(x)
+    return functools.partial(st.PoincareBall().dist_matrix, x)
 
 
 def selecting(_):
     x = st.Tensor.rand(10_000, 10_000, seed=1)
-    return lambda: st.topk(x, 5000)
+    return functools.partial(st.topk, x, 5000)
 
 
 def averaging(_):
     x = points(2_000_000, 10)
-    return lambda: st.PoincareBall().frechet_mean(x)
+    return functools.partial(st.PoincareBall().frechet_mean, x)
 
 
 def encoding(_):
     texts = ["the quick brown fox " * 1000] * 10_000
-    return lambda: st.LanguageWaveEncoder(-1.0, 0.7).encode_many(texts, 64)
+    return functools.partial(st.LanguageWaveEncoder(-1.0, 0.7).encode_many, texts, 64)
 
 
 def listing(_):
@@ -207,15 +206,15 @@ def test_ctrl_c_ends_a_long_call(prepare, tmp_path, interruptible):
     threads = st.num_threads()
     st.set_num_threads(2)
     # Another process: a thread of this one could not send it while a list is made.
-    shell = subprocess.Popen(["sh", "-c", f"sleep 0.3; kill -INT {os.getpid()}"])
-    began = time.monotonic()
-    with pytest.raises(KeyboardInterrupt):  # perhaps behind the call
-        call()
-        time.sleep(20)
-    took = time.monotonic() - began
+    shell = subprocess.Popen(["sh", "-c", f"sleep 0.1; kill -INT {os.getpid()}"])
+    results = []
+    with pytest.raises(KeyboardInterrupt):
+        # No bytecode runs between the call's return and the append, so neither does the handler.
+        results.extend(map(operator.methodcaller("__call__"), [call]))
+        shell.wait()
     st.set_num_threads(threads)
     shell.wait()
-    assert took < 2.5  # 0.5 where the machine is not busy
+    assert not results, "the call ran to its end"
 
 
 @pytest.mark.parametrize("epoch", [0, 1])

@@ -154,7 +154,9 @@ def test_a_loss_of_the_weights_alone_trains_them():
     layer = nn.Linear(2, 2)
     data = st.dataset.from_tensors(st.Tensor(4, 2), st.Tensor(4, 2)).batched(2)
     trainer = st.ModuleTrainer(optimizer=optim.SGD(layer.parameters(), lr=0.1))
+    expected = [w * (1 - 0.1 * 2) ** 2 for w in layer.weight.data()]  # two steps on Σw²
     trainer.train_epoch(layer, lambda p, y: (layer.weight * layer.weight).sum(), data)
+    assert layer.weight.data() == pytest.approx(expected, rel=1e-6)
 
 
 def test_softmax_before_cross_entropy_is_doubtful():

@@ -80,19 +80,23 @@ def test_ctrl_c_ends_the_wait_for_a_pipe(pipe, call, interruptible):
 
 
 def test_ctrl_c_ends_the_wait_for_another_thread_s_batch(interruptible):
+    begun, released, ended = threading.Event(), threading.Event(), threading.Event()
+
     def slow(*sample):
-        time.sleep(1.5)
+        begun.set()
+        released.wait(60)
+        ended.set()
         return sample
 
     batches = iter(st.dataset.from_vec([(st.Tensor.ones(1, 1), st.Tensor.ones(1, 1))]).map(slow))
     other = threading.Thread(target=next, args=(batches,))
     other.start()
-    time.sleep(0.1)
+    begun.wait()
     timer = in_a_moment(lambda: os.kill(os.getpid(), signal.SIGINT))
-    began = time.monotonic()
     with pytest.raises(KeyboardInterrupt):
         next(batches)
-    assert time.monotonic() - began < 1.0
+    assert not ended.is_set()
+    released.set()
     other.join()
     timer.join()
 

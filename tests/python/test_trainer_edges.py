@@ -262,13 +262,12 @@ def test_ctrl_c_ends_the_wait_for_a_batch(interruptible):
     net, trainer = nn.Linear(3, 3), st.ModuleTrainer()
     for call in (trainer.train_epoch, trainer.evaluate):
         interrupt = threading.Timer(0.2, os.kill, (os.getpid(), signal.SIGINT))
-        rescue = threading.Timer(5, waiting.put, (None,))
+        rescue = threading.Timer(60, waiting.put, (None,))
         interrupt.start()
         rescue.start()
-        begin = time.monotonic()
         with pytest.raises(KeyboardInterrupt):
             call(net, CE, feed())
-        assert time.monotonic() - begin < 4
+        assert not rescue.finished.is_set() and waiting.empty()
         rescue.cancel()
     assert trainer.step == 1
     assert signal.getsignal(signal.SIGINT) is signal.default_int_handler

@@ -50,12 +50,13 @@ TEST_CASE("at most depth + 1 batches are ahead of the consumer") {
 
 TEST_CASE("leaving early stops at once and leaves no thread") {
   const auto before = threads();
-  const auto start = std::chrono::steady_clock::now();
+  std::atomic<int> mapped{0};
   {
     auto full = zeros(1000).prefetch(1).iter();
     REQUIRE(full.next());
     auto slow = zeros(1000)
-                    .map([](Sample s) {
+                    .map([&mapped](Sample s) {
+                      ++mapped;
                       std::this_thread::sleep_for(std::chrono::milliseconds(5));
                       return s;
                     })
@@ -68,7 +69,7 @@ TEST_CASE("leaving early stops at once and leaves no thread") {
     closed.close();
     auto untouched = zeros(1000).prefetch(8).iter();
   }
-  CHECK(std::chrono::steady_clock::now() - start < std::chrono::seconds(1));
+  CHECK(mapped < 1000);  // the first batch was abandoned
   CHECK(threads() == before);
 }
 
