@@ -2,7 +2,8 @@
 
 - A Python block and the C++ block right after it become tabs.
 - Files of the repository that a page links to become pages of the site.
-- Each public Python module gets a reference page, listed by task, and Doxygen writes the C++ reference.
+- Each public Python module gets a reference page, listed by task.
+- Doxygen writes the C++ reference.
 """
 
 import logging
@@ -37,7 +38,7 @@ TOPICS = {
     "Top-k selection": r"Rank.*|Launch|(top|mid|bottom)k|plan.*|rank|band_split|compact_range",
     "Taxonomies": r"Hierarchy.*|PathClassifier|SemanticIndex",
     "Tabular models": r"Table.*|fit_table",
-    "Devices and threads": r".*(device|tf32|strict|threads|memory).*|backends|hip_probe|host_detours",
+    "Devices and threads": r".*(device|tf32|strict|threads|memory).*|backends|hip_.*|host_.*",
     "Random numbers": r".*(seed|rng_state)",
     "Training and evaluation": r".*",
 }
