@@ -30,9 +30,7 @@ function(spiraltorch_test name label)
     ${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/support)
   target_include_directories(${name} SYSTEM PRIVATE ${SPIRALTORCH_HIGHWAY_INCLUDE})
   target_compile_options(${name} PRIVATE ${test_options})
-  target_compile_definitions(${name} PRIVATE
-    SPIRALTORCH_TEST_DATA="${CMAKE_CURRENT_FUNCTION_LIST_DIR}"
-    SPIRALTORCH_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+  target_compile_definitions(${name} PRIVATE SPIRALTORCH_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
   target_precompile_headers(${name} REUSE_FROM test_main)
   set(patterns "")
   foreach(part IN LISTS test_SPLIT)

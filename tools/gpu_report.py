@@ -240,7 +240,7 @@ def parse_options() -> argparse.Namespace:
 
 def main() -> int:
     options = parse_options()
-    os.environ.update(PYTHONUNBUFFERED="1", HF_HUB_OFFLINE="1")
+    os.environ.update(PYTHONUNBUFFERED="1", HF_HUB_OFFLINE="1", SPIRALTORCH_SOURCE_DIR=str(ROOT))
     if options.rehearse:
         use_emulators()
     with tempfile.TemporaryDirectory() as site:

@@ -7,5 +7,5 @@
 
 /// tests/golden/<name>.
 inline spiraltorch::Json golden_file(const std::string& name) {
-  return spiraltorch::Json::parse(read_text(SPIRALTORCH_TEST_DATA "/golden/" + name));
+  return spiraltorch::Json::parse(read_text(source_file("tests/golden/" + name)));
 }

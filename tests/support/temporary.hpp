@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
@@ -25,6 +26,13 @@ class TemporaryFolder {
  private:
   std::string path_;
 };
+
+/// A file of the repository. A test program that was copied to another machine finds the repository
+/// by the environment variable SPIRALTORCH_SOURCE_DIR.
+inline std::string source_file(const std::string& path) {
+  const char* root = std::getenv("SPIRALTORCH_SOURCE_DIR");
+  return std::string(root != nullptr ? root : SPIRALTORCH_SOURCE_DIR) + "/" + path;
+}
 
 inline std::string read_text(const std::string& path) {
   std::ifstream in(path, std::ios::binary);

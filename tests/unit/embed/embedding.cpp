@@ -18,8 +18,7 @@ using namespace spiraltorch;
 namespace {
 
 const Hierarchy& mammals() {
-  static const Hierarchy h =
-      Hierarchy::from_csv(std::string(SPIRALTORCH_SOURCE_DIR) + "/data/wordnet_mammals.tsv");
+  static const Hierarchy h = Hierarchy::from_csv(source_file("data/wordnet_mammals.tsv"));
   return h;
 }
 

@@ -325,8 +325,7 @@ TEST_CASE("embed_nearest: the CPU's nodes, with ties, at the rim and with too fe
 TEST_CASE("HierarchyEmbedding trains on a card as on the CPU") {
   if (!adapter_here()) return;
   using namespace spiraltorch;
-  const auto mammals =
-      Hierarchy::from_csv(std::string(SPIRALTORCH_SOURCE_DIR) + "/data/wordnet_mammals.tsv");
+  const auto mammals = Hierarchy::from_csv(source_file("data/wordnet_mammals.tsv"));
   for (const bool grouped : {true, false}) {
     EmbeddingOptions options{
         .dim = 5, .curvature = -0.5, .epochs = 2, .burn_in = 1, .sampling_power = 0.75};

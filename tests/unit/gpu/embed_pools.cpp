@@ -166,8 +166,7 @@ double map_of(const Hierarchy& hierarchy, EmbeddingOptions options, DeviceId dev
 }
 
 Hierarchy dogs() {
-  return Hierarchy::read(std::string(SPIRALTORCH_SOURCE_DIR) + "/data/wordnet_mammals.tsv")
-      .subtree("dog.n.01");
+  return Hierarchy::read(source_file("data/wordnet_mammals.tsv")).subtree("dog.n.01");
 }
 
 }  // namespace

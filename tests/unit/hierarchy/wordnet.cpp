@@ -32,7 +32,7 @@ TEST_CASE("the mammals, and the edge list that the repository ships") {
   const TemporaryFolder folder;
   mammals.write_tsv(folder.file("mammals.tsv"));
   CHECK(read_text(folder.file("mammals.tsv")) ==
-        read_text(std::string(SPIRALTORCH_SOURCE_DIR) + "/data/wordnet_mammals.tsv"));
+        read_text(source_file("data/wordnet_mammals.tsv")));
 }
 
 TEST_CASE("databases that are absent or malformed") {
