@@ -61,7 +61,7 @@ def why_missing(part):
             st.serve.Server(ROOT / "examples" / "shop.csv")
         else:
             st.semantic.SentenceEncoder()
-    except (st.Unsupported, st.FileNotFound) as error:
+    except (st.Unsupported, st.IoError) as error:
         return str(error)
     return None
 
@@ -69,6 +69,22 @@ def why_missing(part):
 def skip_without(part):
     if reason := why_missing(part):
         pytest.skip(reason)
+
+
+LACKS = {"server": "this build has no HTTP server", "encoder": "cannot download 'sentence-transf"}
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item, call):
+    """A test that ends with the error of a part that this machine lacks is skipped. Commands and
+    the manual's programs reach these parts without a fixture."""
+    report = yield
+    if report.failed and call.excinfo:
+        for part, error in LACKS.items():
+            if error in str(call.excinfo.value) and (reason := why_missing(part)):
+                report.outcome = "skipped"
+                report.longrepr = (str(item.path), item.location[1] or 0, reason)
+    return report
 
 
 @pytest.fixture(scope="session")
