@@ -223,7 +223,7 @@ using HierarchyState =
                std::vector<std::string>>;
 constexpr int kStateVersion = 1;
 
-// Definitions, if there are any, follow the state.
+// Definitions and then `has_id` follow the state, if there are any.
 AnyTuple state_of(const Hierarchy& h) {
   st::HierarchyParts p = h.parts();
   const nb::object state = nb::cast(HierarchyState{
@@ -231,14 +231,20 @@ AnyTuple state_of(const Hierarchy& h) {
       nb::bytes(p.edges.data(), p.edges.size() * sizeof(st::Edge)), std::move(p.labels),
       std::move(p.aliases), p.report.duplicate_edges, p.report.self_edges,
       std::move(p.report.read_as), std::move(p.report.skipped), std::move(p.report.warnings)});
+  if (!p.has_id.empty()) {
+    return {
+        nb::make_tuple(state, p.definitions, std::vector<int>(p.has_id.begin(), p.has_id.end()))};
+  }
   return {p.definitions.empty() ? nb::tuple(state) : nb::make_tuple(state, p.definitions)};
 }
 
 void set_state(Hierarchy& h, const AnyTuple& stored) {
   HierarchyState state;
   decltype(st::HierarchyParts::definitions) definitions;
-  const bool fits = stored.size() == 2
-                        ? nb::try_cast(stored[0], state) && nb::try_cast(stored[1], definitions)
+  std::vector<int> has_id;
+  const bool fits = stored.size() == 2 || stored.size() == 3
+                        ? nb::try_cast(stored[0], state) && nb::try_cast(stored[1], definitions) &&
+                              (stored.size() == 2 || nb::try_cast(stored[2], has_id))
                         : nb::try_cast(stored, state);
   st::require(fits, st::Errc::dtype, "Hierarchy", "the pickled state is damaged");
   auto& [version, nodes, edges, labels, aliases, duplicates, loops, read_as, skipped, warnings] =
@@ -251,6 +257,7 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   p.edges.resize(edges.size() / sizeof(st::Edge));
   if (edges.size() > 0) std::memcpy(p.edges.data(), edges.data(), edges.size());
   p.definitions = std::move(definitions);
+  p.has_id.assign(has_id.begin(), has_id.end());
   p.report.duplicate_edges = duplicates;
   p.report.self_edges = loops;
   p.report.read_as = std::move(read_as);

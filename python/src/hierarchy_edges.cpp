@@ -219,17 +219,18 @@ bool is_graph(nb::handle object) {
          nb::hasattr(object, "is_directed");
 }
 
-// The graph whose edges these are, or None: networkx's views know it, some by another view.
-nb::object graph_of(nb::handle edges) {
-  const nb::object view = nb::getattr(edges, "_viewer", nb::borrow(edges));
-  const nb::object graph = nb::getattr(view, "_graph", nb::none());
-  return is_graph(graph) ? graph : nb::none();
+// Whether these are the edges of a networkx graph, which may no longer exist.
+bool is_edge_view(nb::handle edges) {
+  return nb::hasattr(edges, "_adjdict") && nb::hasattr(edges, "_nodes_nbrs");
 }
 
+// Of a graph or a view of its edges. The classes of directed views are named "Out…" and "In…".
 void check_directed(nb::handle graph) {
-  if (nb::bool_(graph.attr("is_directed")())) return;
+  const std::string name = class_of(graph);
+  if (is_graph(graph) && nb::bool_(graph.attr("is_directed")())) return;
+  if (!is_graph(graph) && (name.starts_with("Out") || name.starts_with("In"))) return;
   st::fail(st::Errc::dtype, kName,
-           st::text("edges: got an undirected ", class_of(graph),
+           st::text("edges: got an undirected ", name,
                     ", whose edges have no parents, expected a directed one, such as "
                     "from_edges(nx.bfs_tree(graph, root), reverse=True), or from_edges("
                     "graph.to_directed()) with both directions of each edge"));
@@ -267,8 +268,10 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   if (nb::hasattr(edges, "__arrow_c_stream__")) return of_frame(edges, {.reverse = reverse});
   if (is_graph(edges)) return of_graph(edges, reverse);
   nb::object source = nb::borrow(edges);
-  if (const nb::object graph = graph_of(edges); !graph.is_none()) {
-    check_directed(graph);
+  if (is_edge_view(edges)) {
+    const nb::object graph =
+        nb::getattr(nb::getattr(edges, "_viewer", edges), "_graph", nb::none());
+    check_directed(is_graph(graph) ? graph : source);
     // The edges of a multigraph are triples with a key, which is no weight.
     if (PyCallable_Check(edges.ptr()) != 0) source = edges(nb::arg("data") = "weight");
   }
@@ -278,7 +281,7 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
                       ", expected pairs (child, parent), a dict, a graph or a data frame"));
   }
   Edges out(reverse);
-  if (source.is(edges) && graph_of(edges).is_none() && is_mapping(edges)) {
+  if (!is_edge_view(edges) && is_mapping(edges)) {
     for (nb::handle item : edges.attr("items")()) out.add_parents(item[0], item[1]);
     return out.finish();
   }
@@ -288,6 +291,7 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
 
 std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& options) {
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
+  if (is_edge_view(source)) return hierarchy_of(source, options.reverse);
   if (!is_mapping(source)) return {};
   if (options.columns.empty() && !options.layout && !is_document(source)) {
     Hierarchy out = hierarchy_of(source, options.reverse);

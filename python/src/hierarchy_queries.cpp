@@ -3,6 +3,7 @@
 #include <nanobind/stl/optional.h>
 #include <nanobind/stl/string_view.h>
 
+#include <array>
 #include <cmath>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -190,6 +191,21 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       },
       "nodes"_a, "`index` of many nodes, for the queries' by_index=True.");
   c.def(
+      "resolve",
+      [](const Hierarchy& h, const NodeArgument& text) -> Result<"list[tuple[str, str]]"> {
+        constexpr std::array kKinds{"id", "label", "synonym", "path"};
+        nb::list out;
+        for (const auto& [node, kind] :
+             unlocked([&, name = text.text("resolve")] { return h.resolve(name); })) {
+          out.append(
+              nb::make_tuple(names_at(h, {node})[0], kKinds[static_cast<std::size_t>(kind)]));
+        }
+        return out;
+      },
+      "text"_a,
+      "All nodes that a text names, each with the kind of its match: 'id', 'label', 'synonym' or "
+      "'path'. Queries take the node with that id, and else need a single match.");
+  c.def(
       "label",
       [](const Hierarchy& h, const NodeArgument& node) {
         return h.label(h.index(node.text("label")));
@@ -240,9 +256,22 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   list("removed", &Diff::removed, &Diff::older, "Nodes that only the old version has.");
   list("moved", &Diff::moved, &Diff::newer, "Nodes with other parents, without their descendants.");
   list("renamed", &Diff::renamed, &Diff::newer, "Nodes with another label.");
+  list("edited", &Diff::edited, &Diff::newer, "Nodes with another definition or other synonyms.");
+  c.def_prop_ro(
+      "replaced_by", [](const Diff& d) -> Result<"dict[str, list[str]]"> {
+        nb::dict out;
+        for (const st::NodeChange& change : d.changes) {
+          const Indices others = d.replacements(change);
+          if (!others.empty())
+            out[names_at(d.older, {change.old_index})[0]] = names_at(d.newer, others);
+        }
+        return out;
+      },
+      "For each removed node that was obsoleted or merged, the nodes that replace it.");
   bind_forms(c);
   c.def("to_json", &Diff::json, Unlocked(), "`to_dict` as JSON.");
-  c.def("to_csv", &Diff::csv, Unlocked(), "CSV text with a row for each change.");
+  c.def("to_csv", &Diff::csv, "guard_formulas"_a = false, Unlocked(),
+        "CSV text with a row for each change. guard_formulas is as for `Hierarchy.write`.");
   c.def(
       "view",
       [](const Diff& d, GivenPath path) {
@@ -261,7 +290,8 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
         return unlocked([&, other = hierarchy_in(newer)] { return h.diff(*other); });
       },
       "new"_a,
-      "The added, removed, moved and renamed nodes of a newer version. Nodes are matched by id; "
+      "The added, removed, moved, renamed and edited nodes of a newer version. Nodes are matched "
+      "by id; "
       "those without one by path, then by label, then by their children.");
 }
 

@@ -89,8 +89,10 @@ st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const Sema
   }
   nb::object pairs = nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given);
   if (nb::hasattr(given, "columns")) {
-    pairs = nb::module_::import_("builtins")
-                .attr("zip")(elements_of(given["source"]), elements_of(given["target"]));
+    const nb::object zip = nb::module_::import_("builtins").attr("zip");
+    pairs = zip(elements_of(given["source"]), elements_of(given["target"]));
+    if (PySequence_Contains(nb::object(given.attr("columns")).ptr(), nb::str("rank").ptr()) == 1)
+      pairs = semantic_module().attr("_best_ranked")(pairs, elements_of(given["rank"]));
   }
   for (const nb::handle pair : pairs) {
     const auto names = names_in("match", pair);

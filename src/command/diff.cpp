@@ -16,12 +16,13 @@ namespace {
 
 struct DiffArguments {
   std::string older, newer, view;
-  bool json = false, csv = false, exit_code = false;
+  bool json = false, csv = false, exit_code = false, guard_formulas = false;
   Reading reading{};
 };
 
 int diff(const DiffArguments& a, const CLI::App& command) {
   if (a.json && a.csv) throw Usage("--csv cannot be used with --json");
+  if (a.guard_formulas && !a.csv) throw Usage("--guard-formulas needs --csv");
   if (a.older == "-" && a.newer == "-") throw Usage("only one version can be standard input");
   if (is_embedding(a.older) && is_embedding(a.newer)) refuse_reading(command, "a hierarchy's file");
   const auto read = [&](const std::string& path) {
@@ -32,7 +33,8 @@ int diff(const DiffArguments& a, const CLI::App& command) {
   const Hierarchy older = read(a.older);
   const HierarchyDiff found = older.diff(read(a.newer));
   if (!a.view.empty()) write_view(found, a.view);
-  a.json ? print_json(Json::parse(found.json())) : print(a.csv ? found.csv() : found.text());
+  a.json ? print_json(Json::parse(found.json()))
+         : print(a.csv ? found.csv(a.guard_formulas) : found.text());
   note(found.summary() + '\n');
   return a.exit_code && !found.empty() ? kFailed : kDone;
 }
@@ -52,6 +54,8 @@ void add_diff(Parser& parser) {
       option(c, "--view", "PATH", "also show the changes in this HTML page", a->view, word),
       ".html .htm");
   c.add_flag("--csv", a->csv, "print the changes as CSV");
+  c.add_flag("--guard-formulas", a->guard_formulas,
+             "with --csv: escape names that spreadsheets would run as formulas, such as =1+1");
   c.add_flag("--json", a->json, "print the changes as JSON");
   c.add_flag("--exit-code", a->exit_code, "exit with 1 if anything changed");
   add_reading(parser, c, a->reading);

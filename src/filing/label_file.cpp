@@ -36,7 +36,6 @@ class Labeller {
   Labeller(const Model& model, const PathClassifierOptions& trained,
            const PathLabelOptions& options, char delimiter)
       : model_(model),
-        separator_(trained.separator),
         label_separator_(trained.label_separator.empty() ? std::string_view("; ")
                                                          : trained.label_separator),
         options_(options),
@@ -51,6 +50,11 @@ class Labeller {
     }
     if (!options.columns.label.empty() || options.columns.weight) {
       warn("label_file: the columns of label and weight have no effect in prediction");
+    }
+    for (Node node = 0; node < model.tree.size(); ++node) {
+      paths_.push_back(model.tree.path_text(node, trained.separator, false));
+      if (!model.tree.labels.empty())
+        labelled_paths_.push_back(model.tree.path_text(node, trained.separator, true));
     }
   }
 
@@ -162,12 +166,12 @@ class Labeller {
     Guess guess = scorer.best(place);
     guess.stop_at(model_.tree, options_.threshold.value_or(options_.sure));
     const std::vector<std::string> path = model_.tree.path(guess.node);
-    add(line, joined(path, separator_), guess.confidence);
+    add(line, paths_[guess.node], guess.confidence);
     for (std::size_t i = 0; i < path.size(); ++i) add(line, path[i], guess.levels[i]);
     line.append(2 * (depth_ - path.size()), delimiter_);
     if (top_ > 0) {
       for (const Guess& choice : scorer.top(place, top_)) {
-        add(line, joined(model_.tree.path(choice.node), separator_), choice.confidence);
+        add(line, paths_[choice.node], choice.confidence);
       }
     }
     if (options_.why > 0) {
@@ -179,8 +183,7 @@ class Labeller {
       }
       add(line, joined(words, " "));
     }
-    if (!model_.tree.labels.empty())
-      add(line, joined(labelled_path(model_.tree.labels, path), separator_));
+    if (!model_.tree.labels.empty()) add(line, labelled_paths_[guess.node]);
     if (model_.multilabel) add(line, label_list(scorer, place));
     if (marks_calibration()) add(line, "false");
     line.back() = '\n';
@@ -197,7 +200,7 @@ class Labeller {
         options_.threshold.value_or(options_.sure > 0 ? options_.sure : model_.threshold);
     std::vector<std::string> labels;
     for (const Guess& guess : chosen_labels(model_, scorer.shares(place, kMostLabels), threshold)) {
-      labels.push_back(joined(model_.tree.path(guess.node), separator_));
+      labels.push_back(paths_[guess.node]);
     }
     return joined(labels, label_separator_);
   }
@@ -213,7 +216,8 @@ class Labeller {
   }
 
   const Model& model_;
-  std::string_view separator_, label_separator_;
+  std::string_view label_separator_;
+  std::vector<std::string> paths_, labelled_paths_;  // by node
   const PathLabelOptions& options_;
   char delimiter_;
   std::size_t depth_, top_, width_ = 0;

@@ -8,6 +8,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/number.hpp"
 #include "io/spellings.hpp"
@@ -96,21 +97,28 @@ LabelList listed_labels(std::string_view cell, std::string_view between) {
   return out;
 }
 
-// The nodes that a label may mean. A '/' separates levels only where the hierarchy has that path.
-NodeIds nodes_of_label(const Hierarchy& hierarchy, const std::string& label) {
-  constexpr std::size_t kMostSlashes = 8;
-  const auto slashes =
-      std::min(static_cast<std::size_t>(std::ranges::count(label, '/')), kMostSlashes);
-  NodeIds out;
-  for (unsigned splits = 0; splits < 1U << slashes && out.empty(); ++splits) {
-    std::string path = label;
-    std::size_t slash = 0;
-    for (char& c : path) {
-      if (c == '/' && (splits >> std::min(slash++, kMostSlashes - 1) & 1U) != 0) c = '>';
-    }
-    out = nodes_called(hierarchy, path);
+// Other separators than '>' count only where the hierarchy has that path.
+NodeIds nodes_of_label(const Hierarchy& hierarchy, std::string_view label,
+                       std::string_view separator) {
+  return nodes_meant(hierarchy, label, {separator == " > " ? ">" : separator, ">", "/"});
+}
+
+// For a file of an earlier release, which has the tree alone. It lacks the labels of derived names
+// such as "Hats/Women".
+Hierarchy hierarchy_of_tree(const LabelTree& tree) {
+  HierarchyParts parts{{tree.names.begin() + 1, tree.names.end()}};
+  parts.labels = labelled_path(tree.labels, parts.nodes);
+  for (Node node = 1; node < tree.size(); ++node) {
+    const Node parent = tree.parents[node];
+    if (parent == kTop) continue;
+    parts.edges.push_back(
+        {static_cast<std::int32_t>(node - 1), static_cast<std::int32_t>(parent - 1)});
+    const std::string &name = tree.names[node], above = parts.labels[parent - 1] + '/';
+    if (const std::size_t place = name.rfind(above);
+        place != name.npos && !tree.labels.contains(name))
+      parts.labels[node - 1] = name.substr(place + above.size());
   }
-  return out;
+  return Hierarchy::from_parts(std::move(parts));
 }
 
 }  // namespace
@@ -136,6 +144,14 @@ std::vector<std::string> LabelTree::path(Node node) const {
   return out;
 }
 
+std::string LabelTree::path_text(Node node, std::string_view separator, bool labelled) const {
+  std::string out = joined(labelled ? labelled_path(labels, path(node)) : path(node), separator);
+  if (!hierarchy || !hierarchy->contains(names[node])) return out;
+  const std::int32_t meant = hierarchy->index(names[node]);
+  if (nodes_of_label(*hierarchy, out, separator) == NodeIds{meant}) return out;
+  return labelled ? hierarchy->path_text(meant) : names[node];
+}
+
 Node LabelTree::common(Node a, Node b) const {
   while (a != b) {
     Node& later = a > b ? a : b;
@@ -158,6 +174,7 @@ LabelReader::LabelReader(const char* op, LabelTree& tree, std::string separator)
   for (Node node = 1; node < tree.size(); ++node) {
     nodes_[key_of(tree.parents[node], tree.names[node])] = node;
   }
+  if (tree.by_name && !tree.hierarchy) tree.hierarchy = hierarchy_of_tree(tree);
 }
 
 const std::string& LabelReader::key_of(Node parent, std::string_view name) {
@@ -189,78 +206,113 @@ Node LabelReader::child(Node parent, std::string_view name) {
   return at->second;
 }
 
+// Adds a node of the hierarchy below its deepest parent, with the ancestors that the tree lacks.
+Node LabelReader::tree_node(std::int32_t node) {
+  const Hierarchy& h = *tree_.hierarchy;
+  NodeIds path{node};
+  for (auto up = graph_of(h)[node].up; up >= 0; up = graph_of(h)[up].up) {
+    if (nodes_.contains(key_of(kTop, h.nodes()[at(up)]))) break;
+    path.push_back(up);
+  }
+  const std::int32_t known = graph_of(h)[path.back()].up;
+  Node out = known < 0 ? kTop : nodes_.at(key_of(kTop, h.nodes()[at(known)]));
+  for (; !path.empty(); path.pop_back()) {
+    out = child(out, h.nodes()[at(path.back())]);
+    const std::string &name = tree_.names[out], label(short_label(h, path.back()));
+    const bool shows_label = !has_id(h, path.back()) && name.ends_with('/' + label);
+    if (label != name && !shows_label) tree_.labels[name] = label;
+  }
+  return out;
+}
+
+// An update keeps the classes that its hierarchy lacks, so they must still be found.
+Hierarchy LabelReader::with_former_nodes(const Hierarchy& given) {
+  const Hierarchy& former = *tree_.hierarchy;
+  HierarchyBuilder builder(op_);
+  builder.begin_with(given, [](const Edge&) { return true; });
+  builder.trust_names();
+  builder.root(0);
+  std::unordered_map<std::string, std::int32_t> ids;
+  for (std::int32_t i = 0; i < given.size(); ++i) ids[key_of(kTop, given.nodes()[at(i)])] = i;
+  NodeIds added(former.nodes().size(), -1);
+  for (const std::int32_t i : graph_of(former).order) {
+    const std::string &name = former.nodes()[at(i)], key = key_of(kTop, name);
+    const auto known = nodes_.find(key);
+    if (ids.contains(key) || known == nodes_.end()) continue;
+    const std::int32_t node = added[at(i)] = ids[key] = builder.node(name);
+    if (former.label(i) != name) builder.names().set_label(node, former.label(i));
+    const auto parent = ids.find(key_of(kTop, tree_.names[tree_.parents[known->second]]));
+    if (parent != ids.end()) builder.distinct_edge(node, parent->second);
+  }
+  builder.add_further_texts(former.parts(), added);
+  return builder.finish();
+}
+
 std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hierarchy) {
   require(tree_.by_name || tree_.size() == 1, Errc::invalid_value, op_,
           "this classifier was trained without a hierarchy: pass whole paths as labels instead");
-  tree_.by_name = true;
-  hierarchy_ = hierarchy;
   const std::vector<std::int64_t> depths = hierarchy.depths();
-  const std::size_t count = depths.size();
-  std::vector<std::size_t> parents(count, count), order(count);
-  std::vector<bool> is_leaf(count + 1, true);
-  for (const Edge& edge : hierarchy.edges()) {
-    const auto parent = static_cast<std::size_t>(edge.parent);
-    std::size_t& kept = parents[static_cast<std::size_t>(edge.child)];
-    if (kept == count || depths[parent] > depths[kept]) kept = parent;
+  tree_.by_name = true;
+  tree_.hierarchy = tree_.hierarchy ? with_former_nodes(hierarchy) : hierarchy;
+  const NodeGraph& graph = graph_of(hierarchy);
+  NodeIds order(depths.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, {}, [&](std::int32_t node) { return depths[at(node)]; });
+  // In a DAG, all children of a node may be below other parents. It is then added only by examples.
+  std::vector<bool> has_leaf(depths.size());
+  for (std::size_t i = order.size(); i-- > 0;) {
+    const std::int32_t node = order[i], up = graph[node].up;
+    if (graph.children.size(node) == 0) has_leaf[at(node)] = true;
+    if (up >= 0 && has_leaf[at(node)]) has_leaf[at(up)] = true;
   }
-  for (const std::size_t parent : parents) is_leaf[parent] = false;
-  std::iota(order.begin(), order.end(), std::size_t{0});
-  std::stable_sort(order.begin(), order.end(),
-                   [&](std::size_t a, std::size_t b) { return depths[a] < depths[b]; });
-  std::vector<Node> nodes(count + 1, kTop);
   std::vector<std::pair<Node, std::string>> leaves;
-  for (const std::size_t i : order) {
-    nodes[i] = child(nodes[parents[i]], hierarchy.nodes()[i]);
-    const std::string& name = tree_.names[nodes[i]];
-    const std::string label(short_label(hierarchy, static_cast<std::int32_t>(i)));
-    if (label != name && !name.ends_with('/' + label)) tree_.labels[name] = label;
-    if (is_leaf[i]) leaves.emplace_back(nodes[i], hierarchy.label(static_cast<std::int32_t>(i)));
+  for (const std::int32_t i : order) {
+    if (!has_leaf[at(i)] && !nodes_.contains(key_of(kTop, hierarchy.nodes()[at(i)]))) continue;
+    const Node node = tree_node(i);
+    if (graph.children.size(i) == 0) leaves.emplace_back(node, hierarchy.label(i));
   }
   return leaves;
 }
 
-// The one that was given, else that of the classifier's nodes.
-const Hierarchy& LabelReader::hierarchy() {
-  if (hierarchy_) return *hierarchy_;
-  HierarchyParts parts{{tree_.names.begin() + 1, tree_.names.end()}};
-  parts.labels = labelled_path(tree_.labels, parts.nodes);
-  for (Node node = 1; node < tree_.size(); ++node) {
-    if (tree_.parents[node] == kTop) continue;
-    parts.edges.push_back(
-        {static_cast<std::int32_t>(node - 1), static_cast<std::int32_t>(tree_.parents[node] - 1)});
+// `cell` is the whole label; it is empty if the label was given as its levels.
+Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
+  const Hierarchy& h = *tree_.hierarchy;
+  const std::string path = joined({levels_.begin(), levels_.end()}, " > ");
+  const std::string label = cell.empty() ? path : std::string(cell);
+  NodeIds nodes;
+  if (!find_invalid_utf8(label)) {
+    nodes = cell.empty() ? nodes_at_path(h, levels_) : nodes_of_label(h, cell, separator_);
+    if (nodes.empty()) nodes = nodes_of_label(h, path, separator_);  // without its empty levels
   }
-  return hierarchy_.emplace(Hierarchy::from_parts(std::move(parts)));
-}
-
-Node LabelReader::resolved(std::int64_t row) {
-  const std::string label = joined({levels_.begin(), levels_.end()}, " > ");
-  const NodeIds nodes = find_invalid_utf8(label) ? NodeIds() : nodes_of_label(hierarchy(), label);
-  const auto name = [&](std::size_t i) {
-    return hierarchy().nodes()[static_cast<std::size_t>(nodes[i])];
-  };
-  if (nodes.size() == 1) return nodes_.at(key_of(kTop, name(0)));
-  // Where names repeat, a hierarchy calls its nodes by their paths: "Hats/Women".
-  for (auto first = levels_.begin(); first != levels_.end(); ++first) {
-    const auto found = nodes_.find(key_of(kTop, joined({first, levels_.end()}, "/")));
-    if (found != nodes_.end()) return found->second;
+  if (nodes.size() == 1) {
+    const std::vector<NodeMatch> matches = h.resolve(label);
+    if (matches.size() > 1 && has_id(h, nodes[0])) id_and_label_ = label;
+    if (matches.size() == 1 && matches[0].kind == MatchKind::label) label_alone_ = label;
+    return tree_node(nodes[0]);
   }
   if (nodes.size() > 1) {
+    constexpr std::size_t kShown = 8;
+    std::vector<std::string> paths;
+    for (const auto node : std::span(nodes).first(std::min(kShown, nodes.size())))
+      paths.push_back(path_and_name(h, node));
     fail(Errc::invalid_value, op_,
          text("label of row ", row, ": '", shown(label), "' names ", nodes.size(),
-              " nodes; use an id or a path, such as ", path_and_name(hierarchy(), nodes[0]), " or ",
-              path_and_name(hierarchy(), nodes[1])));
+              " nodes; use an id or a path, such as ", joined(paths, " or ")));
   }
   const std::string last(levels_.back());
-  const std::vector<std::string> known = labelled_path(tree_.labels, tree_.names);
+  const std::vector<std::string>& known = labels_of(h).labels.names();
+  const NodeIds elsewhere = find_invalid_utf8(last) ? NodeIds() : nodes_meant(h, last);
   fail(Errc::invalid_value, op_,
        text("label of row ", row, ": got '", shown(label), "', expected a node of the hierarchy",
-            did_you_mean(last, std::span(known).subspan(1))));
+            elsewhere.empty() ? did_you_mean(last, known)
+                              : "; it has only " + listed_candidates(h, elsewhere)));
 }
 
-Node LabelReader::named(std::int64_t row) {
-  const auto [known, is_new] =
-      resolved_.try_emplace(joined({levels_.begin(), levels_.end()}, "\n"));
-  if (is_new) known->second = resolved(row);
+Node LabelReader::named(std::string_view cell, std::int64_t row) {
+  const std::string key =
+      cell.empty() ? '\0' + joined({levels_.begin(), levels_.end()}, {"\0", 1}) : std::string(cell);
+  const auto [known, is_new] = resolved_.try_emplace(key);
+  if (is_new) known->second = resolved(cell, row);
   return known->second;
 }
 
@@ -276,6 +328,11 @@ Node LabelReader::descend(Node parent, std::string_view level) {
 }
 
 void LabelReader::warn_of_labels() const {
+  if (!id_and_label_.empty() && !label_alone_.empty()) {
+    warn(text(op_, ": '", shown(id_and_label_),
+              "' is read as an id, although it is also the label of another node and '",
+              shown(label_alone_), "' is read as a label; use only ids, or paths"));
+  }
   if (tree_.by_name) return;
   std::vector<std::vector<std::string>> siblings(tree_.size());
   for (Node node = 1; node < tree_.size(); ++node) {
@@ -312,7 +369,8 @@ Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t 
       rest.remove_prefix(std::min(rest.size(), level.size() + separator_.size()));
     }
   }
-  if (tree_.by_name && !levels_.empty()) return named(row);
+  if (tree_.by_name && !levels_.empty())
+    return named(cells.size() == 1 ? io::trimmed(cells[0]) : "", row);
   Node node = kTop;
   const bool is_path = cells.size() == 1 && separator_ == " > ";
   for (const std::string_view level : levels_)

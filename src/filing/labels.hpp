@@ -37,10 +37,14 @@ struct LabelTree {
   std::vector<std::uint8_t> is_class{0};
   bool by_name = false;  ///< it is a Hierarchy's, where a name alone tells the node
   NodeLabels labels{};   ///< of that hierarchy
+  /// That hierarchy, in which labels are resolved. Files of earlier releases lack it.
+  std::optional<Hierarchy> hierarchy{};
 
   [[nodiscard]] std::size_t size() const { return parents.size(); }
   [[nodiscard]] std::size_t classes() const;
   [[nodiscard]] std::vector<std::string> path(Node node) const;
+  /// The path of names or of labels for a cell, such that it is read back as this node.
+  [[nodiscard]] std::string path_text(Node node, std::string_view separator, bool labelled) const;
   /// The deepest node on both paths.
   [[nodiscard]] Node common(Node a, Node b) const;
 };
@@ -59,16 +63,18 @@ class LabelReader {
   /// ancestors of another. `between` separates the labels of a cell; empty: ';' or '|'.
   [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
                                            std::string_view between, std::int64_t row);
-  /// Warns of labels that are spelled in two ways, and of paths that were not split.
+  /// Warns of labels that are spelled in two ways, of paths that were not split, and of ids that
+  /// may have been meant as labels.
   void warn_of_labels() const;
 
  private:
   const std::string& key_of(Node parent, std::string_view name);
   Node child(Node parent, std::string_view name);
-  Node named(std::int64_t row);
-  Node resolved(std::int64_t row);
+  Node tree_node(std::int32_t node);
+  Node named(std::string_view cell, std::int64_t row);
+  Node resolved(std::string_view cell, std::int64_t row);
   Node descend(Node parent, std::string_view level);
-  const Hierarchy& hierarchy();
+  Hierarchy with_former_nodes(const Hierarchy& given);
 
   const char* op_;
   LabelTree& tree_;
@@ -76,7 +82,7 @@ class LabelReader {
   std::vector<std::string_view> levels_;
   std::unordered_map<std::string, Node> nodes_;
   std::unordered_map<std::string, Node> resolved_;  // by the label as it is written
-  std::optional<Hierarchy> hierarchy_;
+  std::string id_and_label_, label_alone_;  // examples of labels that were read in these ways
 };
 
 /// What each row of the last layer scores. The flat head has a row for each class, so that those

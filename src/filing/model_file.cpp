@@ -4,6 +4,7 @@
 #include "base/json.hpp"
 #include "filing/arrays.hpp"
 #include "filing/model.hpp"
+#include "hierarchy/packed_hierarchy.hpp"
 #include "spiraltorch/filing/classifier.hpp"
 
 // A classifier as safetensors.
@@ -56,6 +57,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   each_fact(*model, [&](const char* name, const auto& value) { facts.set(name, Json(value)); });
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
   if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
+  if (model->tree.hierarchy) facts.set("hierarchy_nodes", Json(model->tree.hierarchy->nodes()));
   if (model->multilabel) {
     facts.set("odds", model->odds.weights);
     facts.set("threshold", model->threshold);
@@ -64,19 +66,23 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   return out;
 }
 
-std::vector<SafetensorsEntry> entries_of(const Model* m) {
+// Those of the hierarchy point into `packed`.
+std::vector<SafetensorsEntry> entries_of(const Model* m, std::optional<PackedHierarchy>& packed) {
   if (m == nullptr) return {};
-  return {entry_of("parents", m->tree.parents),
-          entry_of("is_class", m->tree.is_class),
-          entry_of("learnt_lots", m->learnt_lots),
-          entry_of("keys", m->vocabulary.index.keys()),
-          entry_of("key_weights", m->vocabulary.weights),
-          entry_of("feature_means", m->vocabulary.feature_means),
-          entry_of("feature_scales", m->vocabulary.feature_scales),
-          entry_of("inputs", m->inputs.rows, m->dim),
-          entry_of("input_squares", m->inputs.squares),
-          entry_of("outputs", m->outputs.rows, m->dim),
-          entry_of("output_squares", m->outputs.squares)};
+  std::vector<SafetensorsEntry> out{entry_of("parents", m->tree.parents),
+                                    entry_of("is_class", m->tree.is_class),
+                                    entry_of("learnt_lots", m->learnt_lots),
+                                    entry_of("keys", m->vocabulary.index.keys()),
+                                    entry_of("key_weights", m->vocabulary.weights),
+                                    entry_of("feature_means", m->vocabulary.feature_means),
+                                    entry_of("feature_scales", m->vocabulary.feature_scales),
+                                    entry_of("inputs", m->inputs.rows, m->dim),
+                                    entry_of("input_squares", m->inputs.squares),
+                                    entry_of("outputs", m->outputs.rows, m->dim),
+                                    entry_of("output_squares", m->outputs.squares)};
+  if (m->tree.hierarchy)
+    packed.emplace(*m->tree.hierarchy, std::vector<std::string>(), false).put(out);
+  return out;
 }
 
 bool all_within(const std::vector<float>& numbers, float least, float most) {
@@ -122,6 +128,12 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     m.tree.labels = facts.value("labels", m.tree.labels);
     m.odds.weights = facts.value("odds", m.odds.weights);
     m.threshold = facts.value("threshold", m.threshold);
+    if (const Json* nodes = facts.find("hierarchy_nodes")) {
+      m.tree.hierarchy = unpack_hierarchy(stored.file, nodes->get<std::vector<std::string>>(), {});
+      (void)m.tree.hierarchy->depths();  // refuses a cycle
+    }
+  } catch (const InvalidArgument&) {
+    stored.need(false, "a damaged hierarchy");
   } catch (const JsonError& e) {
     stored.need(false, e.what());
   }
@@ -200,12 +212,14 @@ namespace spiraltorch {
 
 void PathClassifier::save(const std::string& path) const {
   const filing::Model* learnt = &model("save");
-  write_safetensors("save", path, filing::entries_of(learnt),
+  std::optional<PackedHierarchy> packed;
+  write_safetensors("save", path, filing::entries_of(learnt, packed),
                     filing::metadata_of(options_, learnt));
 }
 
 std::vector<std::byte> PathClassifier::to_bytes() const {
-  return pack_safetensors("to_bytes", filing::entries_of(model_.get()),
+  std::optional<PackedHierarchy> packed;
+  return pack_safetensors("to_bytes", filing::entries_of(model_.get(), packed),
                           filing::metadata_of(options_, model_.get()));
 }
 

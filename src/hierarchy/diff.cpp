@@ -4,6 +4,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/csv_quoting.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -23,11 +24,40 @@ bool has_moved(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
   return were != are;
 }
 
-std::string parents_text(const Hierarchy& h, std::int32_t node) {
-  std::string out;
-  for (const std::int32_t parent : graph_of(h).parents.row(node)) {
-    out += (out.empty() ? "" : " and ") + label_and_name(h, parent);
+std::vector<std::string> synonyms_of(const Hierarchy& h, std::int32_t node) {
+  std::vector<std::string> out;
+  if (HierarchyBuilder::names_of(h)->synonyms().empty()) return out;
+  for (const std::int32_t synonym : labels_of(h).synonyms_of.row(node)) {
+    const std::string& name = labels_of(h).synonyms[synonym];
+    if (name != h.label(node) && name != h.nodes()[at(node)]) out.push_back(name);
   }
+  std::ranges::sort(out);
+  return out;
+}
+
+// "definition", "synonyms", both or nothing. The id of a replaced node is no new synonym.
+std::string edited_texts(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
+  const auto before = HierarchyBuilder::names_of(diff.older);
+  const auto after = HierarchyBuilder::names_of(diff.newer);
+  const bool has_definitions =
+      before->definitions.empty()
+          ? !after->definitions.empty() && HierarchyBuilder::was_read(diff.older)
+          : !after->definitions.empty() || HierarchyBuilder::was_read(diff.newer);
+  const bool is_redefined = has_definitions && composed(diff.older.definition((*before)[old])) !=
+                                                   composed(diff.newer.definition((*after)[node]));
+  const auto were = synonyms_of(diff.older, old);
+  auto are = synonyms_of(diff.newer, node);
+  std::erase_if(are, [&](const std::string& name) {
+    return before->find(name) >= 0 && after->find(name) < 0 && std::ranges::count(were, name) == 0;
+  });
+  if (were == are) return is_redefined ? "definition" : "";
+  return is_redefined ? "definition and synonyms" : "synonyms";
+}
+
+std::string nodes_text(const Hierarchy& h, List<std::int32_t> nodes) {
+  std::string out;
+  for (const std::int32_t node : nodes)
+    out += (out.empty() ? "" : " and ") + label_and_name(h, node);
   return out.empty() ? "the top level" : out;
 }
 
@@ -39,10 +69,15 @@ Json change_record(const HierarchyDiff& diff, const NodeChange& change) {
     out.set(prefix + "label", node < 0 ? Json() : h.label(node));
     out.set(prefix + "path", node < 0 ? Json() : listed_path(h, node));
     out.set(prefix + "parents", node < 0 ? Json() : names_at(h, graph_of(h).parents.row(node)));
+    if (change.kind != "edited") return;
+    out.set(prefix + "definition", h.definition(h.nodes()[at(node)]));
+    out.set(prefix + "synonyms", synonyms_of(h, node));
   };
   check_interrupt();
   put("", diff.newer, change.new_index);
   put("old_", diff.older, change.old_index);
+  if (const NodeIds others = diff.replacements(change); !others.empty())
+    out.set("replaced_by", names_at(diff.newer, others));
   return out;
 }
 
@@ -68,6 +103,7 @@ HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
     if (has_moved(out, old, node)) note("moved", out.moved, old, node);
     const std::string_view was = short_label(*this, old), is = short_label(newer, node);
     if (was != is && composed(was) != composed(is)) note("renamed", out.renamed, old, node);
+    if (!edited_texts(out, old, node).empty()) note("edited", out.edited, old, node);
   }
   for (std::int32_t old = 0; old < size(); ++old) {
     if (out.new_indices[at(old)] < 0) note("removed", out.removed, old, -1);
@@ -78,14 +114,27 @@ HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
 
 std::string HierarchyDiff::summary() const {
   return spiraltorch::text(added.size(), " added, ", removed.size(), " removed, ", moved.size(),
-                           " moved, ", renamed.size(), " renamed");
+                           " moved, ", renamed.size(), " renamed",
+                           edited.empty() ? "" : spiraltorch::text(", ", edited.size(), " edited"));
+}
+
+NodeIds HierarchyDiff::replacements(const NodeChange& change) const {
+  NodeIds out;
+  if (change.new_index >= 0 || HierarchyBuilder::names_of(newer)->synonyms().empty()) return out;
+  for (const auto& [node, kind] : newer.resolve(older.nodes()[at(change.old_index)])) {
+    if (kind == MatchKind::synonym) out.push_back(node);
+  }
+  return out;
 }
 
 std::string HierarchyDiff::detail(const NodeChange& change) const {
   if (change.kind == "renamed") return "was " + printable(short_label(older, change.old_index));
+  if (change.kind == "edited") return edited_texts(*this, change.old_index, change.new_index);
+  if (const NodeIds others = replacements(change); !others.empty())
+    return "replaced by " + nodes_text(newer, others);
   if (change.kind != "moved") return {};
-  return "from " + parents_text(older, change.old_index) + " to " +
-         parents_text(newer, change.new_index);
+  return "from " + nodes_text(older, graph_of(older).parents.row(change.old_index)) + " to " +
+         nodes_text(newer, graph_of(newer).parents.row(change.new_index));
 }
 
 std::string HierarchyDiff::text() const {
@@ -104,7 +153,7 @@ std::string HierarchyDiff::text() const {
 
 std::string HierarchyDiff::json() const {
   Json out = Json::object();
-  for (const char* kind : {"added", "removed", "moved", "renamed"}) {
+  for (const char* kind : {"added", "removed", "moved", "renamed", "edited"}) {
     Json records = Json::array();
     for (const NodeChange& change : changes) {
       if (change.kind == kind) records.push_back(change_record(*this, change));
@@ -114,20 +163,28 @@ std::string HierarchyDiff::json() const {
   return out.dump({.spaced = true});
 }
 
-std::string HierarchyDiff::csv() const {
-  std::string out = "change,name,label,path,parents,old_name,old_label,old_path,old_parents\n";
+std::string HierarchyDiff::csv(bool guard_formulas) const {
+  std::vector<std::string> keys{"name",     "label",     "path",     "parents",
+                                "old_name", "old_label", "old_path", "old_parents"};
+  if (!edited.empty())
+    keys.insert(keys.end(), {"definition", "synonyms", "old_definition", "old_synonyms"});
+  if (std::ranges::any_of(changes, [&](const auto& one) { return !replacements(one).empty(); }))
+    keys.emplace_back("replaced_by");
+  std::string out = "change";
+  for (const std::string& key : keys) out += ',' + key;
   for (const NodeChange& change : changes) {
-    out += change.kind;
+    out += '\n' + change.kind;
     const Json record = change_record(*this, change);
-    for (const auto& [key, value] : record.items()) {
+    for (const std::string& key : keys) {
+      const Json value = record.contains(key) ? record[key] : Json();
       std::string cell = value.is_string() ? value.string() : "";
       for (std::size_t i = 0; i < value.size(); ++i) cell += (i > 0 ? "|" : "") + value[i].string();
+      if (guard_formulas) cell = io::without_formula(io::without_inner_formulas(cell));
       out += ',';
       if (!cell.empty()) io::put_quoted(out, cell);
     }
-    out += '\n';
   }
-  return out;
+  return out + '\n';
 }
 
 }  // namespace spiraltorch

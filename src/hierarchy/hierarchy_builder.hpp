@@ -41,6 +41,10 @@ class HierarchyBuilder {
   [[nodiscard]] static std::shared_ptr<const NodeNames> names_of(const Hierarchy& hierarchy) {
     return hierarchy.names_ ? hierarchy.names_ : std::make_shared<const NodeNames>();
   }
+  /// False for one that was built from edges, or stored in an embedding without its definitions.
+  [[nodiscard]] static bool was_read(const Hierarchy& hierarchy) {
+    return !hierarchy.report_.read_as.empty();
+  }
   /// Begins with a hierarchy's nodes and with those of its edges that stay.
   template <class Stays>
   void begin_with(const Hierarchy& hierarchy, Stays stays) {
@@ -60,7 +64,8 @@ class HierarchyBuilder {
   void edge(std::int32_t child, std::int32_t parent, double weight = 1.0);
   /// The same where the caller knows that no such edge was added.
   void distinct_edge(std::int32_t child, std::int32_t parent, double weight = 1.0);
-  /// The aliases and definitions of another hierarchy, whose node i is ids[i] here, or -1.
+  /// The aliases, definitions and `has_id` of another hierarchy, whose node i is ids[i] here, or
+  /// -1.
   void add_further_texts(const HierarchyParts& parts, const std::vector<std::int32_t>& ids);
   /// A node that is given without a parent.
   void root(std::int32_t node) { roots_.push_back(node); }

@@ -1,6 +1,8 @@
 #include "hierarchy/node_graph.hpp"
 
+#include <functional>
 #include <iterator>
+#include <map>
 #include <queue>
 #include <unordered_set>
 #include <utility>
@@ -126,21 +128,37 @@ void NodeGraph::climb(std::int32_t node, Steps& out) const {
   }
 }
 
-// The nodes that share a `merge` have the same ancestors above it, so they are counted together.
+// Each node is counted at its ancestors, lowest first. Its frontier holds those to visit next, as
+// descending positions in `order`. Nodes with the same narrow frontier continue together, so the
+// time is linear if paths that part soon meet again, as in a history of versions.
 const NodeIds& NodeGraph::subtree_sizes() const {
   return subtree_sizes_.get([&] {
-    NodeIds own(places_.size(), 1);
-    for (std::size_t i = order.size(); i-- > 0;) {
-      const Place& place = (*this)[order[i]];
-      if (place.up >= 0 && place.merge != order[i]) own[at(place.up)] += own[at(order[i])];
-    }
-    NodeIds out = own;
-    Steps steps;
-    for (const std::int32_t node : order) {
-      if ((*this)[node].merge != node) continue;
+    constexpr std::size_t kNarrow = 8;  // bounds the memory of `waiting`
+    NodeIds out(places_.size()), positions(out), counts(order.size(), 1);
+    for (std::int32_t i = 0; i < std::ssize(order); ++i) positions[at(order[at(i)])] = i;
+    std::map<NodeIds, std::int32_t, std::greater<>> waiting;
+    const auto advance = [&](NodeIds frontier, std::int32_t count) {
+      do {
+        const std::int32_t node = order[at(frontier[0])], up = (*this)[node].up;
+        out[at(node)] += count;
+        frontier.erase(frontier.begin());
+        for (const std::int32_t parent : parents.row(node)) {
+          if (parent != up && covers(parent, up)) continue;  // it is reached through `up`
+          const std::int32_t position = positions[at(parent)];
+          const auto to = std::ranges::lower_bound(frontier, position, std::greater());
+          if (to == frontier.end() || *to != position) frontier.insert(to, position);
+        }
+      } while (frontier.size() > kNarrow);
+      if (frontier.size() == 1) counts[at(frontier[0])] += count;
+      if (frontier.size() > 1) waiting[std::move(frontier)] += count;
+    };
+    for (auto i = static_cast<std::int32_t>(order.size()); i-- > 0;) {
       check_interrupt();
-      climb(node, steps);
-      for (std::size_t i = 1; i < steps.size(); ++i) out[at(steps[i].node)] += own[at(node)];
+      advance({i}, counts[at(i)]);
+      while (!waiting.empty() && waiting.begin()->first[0] == i) {
+        auto entry = waiting.extract(waiting.begin());
+        advance(std::move(entry.key()), entry.mapped());
+      }
     }
     return out;
   });

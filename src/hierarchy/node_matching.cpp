@@ -10,16 +10,6 @@
 namespace spiraltorch {
 namespace {
 
-// Whether the name is an id, rather than the label or what readers derive from it: "Men/Shoes",
-// "Shoes'" and "Shoes (3)".
-bool has_id(const Hierarchy& h, std::int32_t node) {
-  const std::string_view name = h.nodes()[at(node)], label = h.label(node);
-  const std::size_t place = name.rfind(label);
-  if (place == std::string_view::npos || (place > 0 && name[place - 1] != '/')) return true;
-  const std::string_view rest = name.substr(place + label.size());
-  return !rest.empty() && rest != "'" && !rest.starts_with(" (");
-}
-
 // The short label in Unicode's form C.
 std::string_view composed_label(const Hierarchy& h, std::int32_t node) {
   const std::string_view label = short_label(h, node);
@@ -74,8 +64,9 @@ class Matcher {
 
   // Two different ids are two nodes.
   [[nodiscard]] bool is_free(std::int32_t old, std::int32_t node) const {
-    return old >= 0 && new_of_[at(old)] < 0 && old_of_[at(node)] < 0 &&
-           !(has_id(older_, old) && has_id(newer_, node));
+    if (old < 0 || new_of_[at(old)] >= 0 || old_of_[at(node)] >= 0) return false;
+    return !has_id(older_, old) || !has_id(newer_, node) ||
+           composed(older_.nodes()[at(old)]) == composed(newer_.nodes()[at(node)]);
   }
 
   // Siblings with the same label are paired in their order.

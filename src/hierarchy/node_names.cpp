@@ -1,5 +1,6 @@
 #include "hierarchy/node_names.hpp"
 
+#include "base/index.hpp"
 #include "base/unicode_nfc.hpp"
 
 namespace spiraltorch {
@@ -27,6 +28,30 @@ const std::string& NodeNames::label(std::int32_t node) const {
   const auto place = static_cast<std::size_t>(node);
   if (place >= labels_.size() || labels_[place] < 0) return names()[place];
   return others_.names()[static_cast<std::size_t>(labels_[place])];
+}
+
+bool NodeNames::has_id(std::int32_t node) const {
+  return at(node) < has_id_.size() ? has_id_[at(node)] : is_spelled_as_id(node);
+}
+
+void NodeNames::set_has_id(std::int32_t node, bool is_id) {
+  while (has_id_.size() <= at(node))
+    has_id_.push_back(is_spelled_as_id(static_cast<std::int32_t>(has_id_.size())));
+  has_id_[at(node)] = is_id;
+}
+
+// Readers derive "Men/Shoes", "Shoes'" and "Shoes (3)". Stored files rely on this exact rule.
+bool NodeNames::is_spelled_as_id(std::int32_t node) const {
+  const std::string_view name = (*this)[node], own = label(node);
+  const std::size_t place = name.rfind(own);
+  if (place == std::string_view::npos || (place > 0 && name[place - 1] != '/')) return true;
+  const std::string_view rest = name.substr(place + own.size());
+  return !rest.empty() && rest != "'" && !rest.starts_with(" (");
+}
+
+std::int32_t NodeNames::find_id(std::string_view name) const {
+  const std::int32_t node = find(name);
+  return node < 0 && may_compose(name) ? find(composed(name)) : node;
 }
 
 std::int32_t NodeNames::find_any(std::string_view name) const {

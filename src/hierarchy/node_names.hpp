@@ -27,6 +27,14 @@ class NodeNames : public NameTable {
   /// The label of a node, else its name.
   [[nodiscard]] const std::string& label(std::int32_t node) const;
   [[nodiscard]] bool has_labels() const noexcept { return !labels_.empty(); }
+  /// Whether a node's name is an id: see `HierarchyParts::has_id`.
+  [[nodiscard]] bool has_id(std::int32_t node) const;
+  void set_has_id(std::int32_t node, bool is_id);
+  [[nodiscard]] bool has_id_record() const noexcept { return !has_id_.empty(); }
+  /// What `has_id` infers for a node without a record.
+  [[nodiscard]] bool is_spelled_as_id(std::int32_t node) const;
+  /// The node of a name in any Unicode form, or -1.
+  [[nodiscard]] std::int32_t find_id(std::string_view name) const;
   /// The node of a name, a label or another name, in any Unicode form; -1 for an unknown one, -2
   /// for one that several nodes have.
   [[nodiscard]] std::int32_t find_any(std::string_view name) const;
@@ -52,6 +60,7 @@ class NodeNames : public NameTable {
   std::vector<std::int32_t> meant_;
   std::vector<std::pair<std::int32_t, std::int32_t>> synonyms_;
   std::vector<std::int32_t> labels_;  // of each node its place in others_, or -1; none at all
+  std::vector<bool> has_id_;          // of the first nodes, or of all
 };
 
 }  // namespace spiraltorch

@@ -76,6 +76,8 @@ void unpack_texts(const SafetensorsEntry& entry, HierarchyParts& parts) {
   if (const Json* labels = json.find("labels")) labels->get_to(parts.labels);
   if (const Json* aliases = json.find("aliases")) get_pairs(*aliases, parts.aliases);
   if (const Json* texts = json.find("definitions")) get_pairs(*texts, parts.definitions);
+  for (const char digit : json.value<std::string>("has_id", ""))
+    parts.has_id.push_back(digit == '1');
   if (!json.contains("read_as")) return;
   json.at("duplicate_edges").get_to(parts.report.duplicate_edges);
   json.at("self_edges").get_to(parts.report.self_edges);
@@ -99,6 +101,9 @@ PackedHierarchy::PackedHierarchy(const Hierarchy& hierarchy, const std::vector<s
   Json texts = Json::object();
   if (parts.labels != labels) texts.set("labels", parts.labels);
   if (!parts.aliases.empty()) texts.set("aliases", json_of_pairs(parts.aliases));
+  std::string digits;
+  for (const bool is_id : parts.has_id) digits += is_id ? '1' : '0';
+  if (!digits.empty()) texts.set("has_id", digits);
   if (with_report) {
     if (!parts.definitions.empty()) texts.set("definitions", json_of_pairs(parts.definitions));
     texts.set("duplicate_edges", parts.report.duplicate_edges);

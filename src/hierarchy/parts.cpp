@@ -23,6 +23,12 @@ HierarchyParts Hierarchy::parts() const {
   }
   for (const auto& [node, definition] : names_->definitions)
     out.definitions.emplace_back(definition, node);
+  bool is_implied = true;
+  for (std::int32_t i = 0; i < size() && names_->has_id_record(); ++i) {
+    out.has_id.push_back(names_->has_id(i));
+    is_implied = is_implied && out.has_id.back() == names_->is_spelled_as_id(i);
+  }
+  if (is_implied) out.has_id.clear();
   return out;
 }
 
@@ -59,14 +65,18 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
     }
     builder.edge(e.child, e.parent, e.weight);
   }
-  if (!parts.labels.empty() && std::ssize(parts.labels) != count) {
+  for (const auto& [what, size] :
+       {std::pair("labels", parts.labels.size()), std::pair("has_id", parts.has_id.size())}) {
+    if (size == 0 || size == parts.nodes.size()) continue;
     fail(Errc::length_mismatch, kName,
-         text("labels: got ", parts.labels.size(), ", expected one for each of ", count, " nodes"));
+         text(what, ": got ", size, ", expected one for each of ", count, " nodes"));
   }
   for (std::size_t i = 0; i < parts.labels.size(); ++i) {
     if (parts.labels[i] == parts.nodes[i]) continue;
     builder.names().set_label(static_cast<std::int32_t>(i), parts.labels[i]);
   }
+  for (std::int32_t i = 0; i < std::ssize(parts.has_id); ++i)
+    builder.names().set_has_id(i, parts.has_id[at(i)]);
   for (const auto& [name, node] : parts.aliases) {
     check(node, "aliases");
     builder.names().add_alias(node, name);

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <map>
 #include <unordered_map>
 
@@ -11,11 +12,17 @@
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "io/csv_quoting.hpp"
+#include "io/formats.hpp"
+#include "io/graph/formats.hpp"
+#include "io/number.hpp"
 #include "io/table_head.hpp"
+#include "io/unpack.hpp"
+#include "io/word_list.hpp"
 #include "semantic/tree_space.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
 
 // Mappings as plain tables, and as SSSOM 1.0 (Matentzoglu et al. 2022).
@@ -23,6 +30,8 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kSssomBase = "https://w3id.org/sssom/";
+constexpr const char* kUriSigns = "%~:/?#@!$&'()*+,;=";  // RFC 3987, section 3.1
+constexpr const char* kNoTerm = "sssom:NoTermFound";
 // The prefixes that SSSOM reserves for vocabularies with classes, and their bases.
 using BuiltIn = std::pair<const char*, std::string_view>;
 constexpr std::array<BuiltIn, 4> kBuiltIn{{{"owl", "http://www.w3.org/2002/07/owl#"},
@@ -56,7 +65,7 @@ struct Curie {
 Curie curie_of(const std::string& name, const char* side) {
   const std::size_t colon = name.find(':');
   if (name.find("://") != name.npos && name.find(' ') == name.npos) {
-    const std::string uri = escaped(name, "%~:/?#@!$&'()*+,;=");  // RFC 3987, section 3.1
+    const std::string uri = escaped(name, kUriSigns);
     const std::string base = uri.substr(0, uri.find_last_of("#/", uri.size() - 2) + 1);
     const auto known = std::ranges::find(kBuiltIn, base, &BuiltIn::second);
     return {known != kBuiltIn.end() ? known->first : "ns" + hex_digits(checksum_of(base), 10), base,
@@ -70,8 +79,7 @@ Curie curie_of(const std::string& name, const char* side) {
   return {side, text(kSssomBase, "unknown_prefix/", side, '/'), escaped(name)};
 }
 
-void put_row(std::string& out, std::initializer_list<std::string> cells, char delimiter,
-             bool guard) {
+void put_row(std::string& out, List<std::string> cells, char delimiter, bool guard) {
   for (const std::string& given : cells) {
     std::string cell = guard ? io::without_formula(io::without_inner_formulas(given)) : given;
     if (delimiter == '\t') {  // few readers of TSV allow these, even in quotes
@@ -95,13 +103,17 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
   const std::vector<std::int32_t> parents = semantic::first_parents(source);
   std::map<std::string, std::string> bases;  // by prefix
   std::string rows;
-  put_row(rows,
-          {"subject_id", "subject_label", "predicate_id", "object_id", "object_label",
-           "mapping_justification", "similarity_score"},
-          '\t', false);
+  std::vector<std::string> cells{"subject_id",      "subject_label", "predicate_id",
+                                 "object_id",       "object_label",  "mapping_justification",
+                                 "similarity_score"};
+  // SSSOM has no column for ranks, but one for further keys and values.
+  const bool is_ranked = std::ranges::any_of(mapping.matches, [](auto& m) { return m.size() > 1; });
+  if (is_ranked) cells.emplace_back("other");
+  put_row(rows, cells, '\t', false);
   for (std::int32_t i = 0; i < source.size(); ++i) {
     const RankedNodes& above =
         parents[at(i)] < 0 ? RankedNodes() : mapping.matches[at(parents[at(i)])];
+    std::int64_t rank = 0;
     for (const auto& [name, score] : mapping.matches[at(i)]) {
       const std::int32_t j = target.index(name);
       const bool is_broader =
@@ -110,13 +122,16 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
       const Curie subject = curie_of(source.nodes()[at(i)], "source"),
                   object = curie_of(name, "target");
       bases.insert({{subject.prefix, subject.base}, {object.prefix, object.base}});
-      put_row(
-          rows,
-          {subject.id(), source.label(i), is_broader ? "skos:broadMatch" : "skos:closeMatch",
-           object.id(), target.label(j),
-           mapping.confirmed[at(i)] ? "semapv:ManualMappingCuration" : "semapv:CompositeMatching",
-           score_text(score)},
-          '\t', guard);
+      const bool is_confirmed = ++rank == 1 && mapping.confirmed[at(i)];
+      cells = {subject.id(),
+               source.label(i),
+               is_broader ? "skos:broadMatch" : "skos:closeMatch",
+               object.id(),
+               target.label(j),
+               is_confirmed ? "semapv:ManualMappingCuration" : "semapv:CompositeMatching",
+               score_text(score)};
+      if (is_ranked) cells.push_back(text("rank=", rank));
+      put_row(rows, cells, '\t', guard);
     }
   }
   std::string head = "#curie_map:\n";
@@ -127,15 +142,98 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
               "mappings/", hex_digits(checksum_of(rows)), "\n#mapping_tool: SpiralTorch\n", rows);
 }
 
-// Replaces the compact URIs that `write` gives by names, and leaves other texts as they are.
-void resolve_curies(NodePairs& pairs, std::string NodePairs::value_type::*member,
-                    const Hierarchy& hierarchy, const char* side) {
-  std::unordered_map<std::string, std::string> names;
-  for (const std::string& name : hierarchy.nodes()) names.emplace(curie_of(name, side).id(), name);
-  for (auto& pair : pairs) {
-    if (const auto found = names.find(pair.*member); found != names.end())
-      pair.*member = found->second;
+using Prefixes = std::map<std::string, std::string>;  // with their bases
+
+// The built-in ones, and the `curie_map` of the YAML in a file's first comments.
+Prefixes read_prefixes(const std::string& path, std::string_view content) {
+  std::string yaml;
+  if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
+  while (content.starts_with('#')) {
+    const std::string_view line = content.substr(0, content.find('\n'));
+    yaml.append(line.substr(1, line.find_last_not_of("\t\r"))) += '\n';
+    content.remove_prefix(std::min(line.size() + 1, content.size()));
   }
+  Prefixes out(kBuiltIn.begin(), kBuiltIn.end());
+  if (yaml.find("curie_map") == yaml.npos) return out;
+  try {
+    const Json metadata = Json::parse(io::yaml_as_json("match", path, yaml));
+    const Json* map = metadata.find("curie_map");
+    if (map != nullptr && !map->is_null()) out.merge(map->get<Prefixes>());
+  } catch (const JsonError&) {
+    throw FormatError("match",
+                      text("the curie_map of '", path, "' must give an IRI for each prefix"));
+  }
+  return out;
+}
+
+std::string expanded(const Prefixes& prefixes, const std::string& curie) {
+  const std::size_t colon = curie.find(':');
+  const auto found = colon == curie.npos ? prefixes.end() : prefixes.find(curie.substr(0, colon));
+  return found == prefixes.end() ? curie : found->second + curie.substr(colon + 1);
+}
+
+// One spelling of an IRI, however it is percent-encoded.
+std::string comparable(std::string_view iri) {
+  std::string out = escaped(iri, kUriSigns);
+  for (std::size_t i = out.find('%'); i != out.npos; i = out.find('%', i + 1))
+    out.replace(i + 1, 2, small_letters(out.substr(i + 1, 2)));
+  return out;
+}
+
+// Replaces compact URIs by the names of the nodes with their IRIs, and leaves other texts as they
+// are. Without a declared prefix, it is the one that `write` gives.
+void resolve_curies(NodePairs& pairs, std::string NodePairs::value_type::*member,
+                    const Hierarchy& hierarchy, const char* side, const Prefixes& prefixes) {
+  std::unordered_map<std::string, std::string> by_curie, by_iri;
+  for (const std::string& name : hierarchy.nodes()) {
+    const Curie curie = curie_of(name, side);
+    const auto declared = prefixes.find(curie.prefix);
+    if (declared == prefixes.end() || declared->second == curie.base)
+      by_curie.emplace(curie.id(), name);
+    by_iri.emplace(comparable(curie.base + curie.local), name);
+  }
+  for (auto& pair : pairs) {
+    std::string& name = pair.*member;
+    const std::string iri = expanded(prefixes, name);
+    if (const auto own = by_curie.find(name); own != by_curie.end()) {
+      name = own->second;
+    } else if (const auto found = by_iri.find(comparable(iri)); found != by_iri.end()) {
+      name = found->second;
+    } else if (hierarchy.contains(iri)) {
+      name = iri;  // of a replaced term
+    }
+  }
+}
+
+// 0 if the object is the same as the subject, 1 if it is close, 2 if it is broader.
+std::optional<double> looseness(const Prefixes& prefixes, const std::string& predicate) {
+  constexpr std::array kPredicates{
+      "skos:exactMatch owl:equivalentClass owl:equivalentProperty owl:sameAs", "skos:closeMatch",
+      "skos:broadMatch rdfs:subClassOf"};
+  const std::string curie = curie_of(expanded(prefixes, predicate), "").id();
+  const auto found =
+      std::ranges::find_if(kPredicates, [&](auto list) { return io::is_listed(list, curie); });
+  if (found == kPredicates.end()) return {};
+  return static_cast<double>(found - kPredicates.begin());
+}
+
+// A row of a mapping file. Of those of one source node, the ones with the least `order` count.
+struct MappingRow {
+  std::string source, target;
+  std::array<double, 4> order;
+};
+
+NodePairs best_pairs(const std::vector<MappingRow>& rows) {
+  std::unordered_map<std::string_view, std::array<double, 4>> least;
+  for (const MappingRow& row : rows) {
+    auto& order = least.try_emplace(row.source, row.order).first->second;
+    order = std::min(order, row.order);
+  }
+  NodePairs out;
+  for (const auto& [source, target, order] : rows) {
+    if (order == least[source] && !target.empty()) out.emplace_back(source, target);
+  }
+  return out;
 }
 
 }  // namespace
@@ -188,7 +286,9 @@ void HierarchyMapping::write(const std::string& path, const std::optional<std::s
 
 NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy& source,
                                        const Hierarchy& target) {
-  const auto table = io::open_table("match", path, {.format = "csv"});
+  const std::string content = io::all_bytes(*io::open_bytes("match", path));
+  const auto table = io::open_table("match", std::string(io::without_packing(path)),
+                                    std::make_unique<io::TextBytes>(content), {.format = "csv"});
   std::vector<std::string> titles;
   if (table->next()) {
     for (std::size_t i = 0; i < table->size(); ++i)
@@ -205,16 +305,44 @@ NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy&
         "match",
         text("'", path, "' needs the columns source and target, or subject_id and object_id"));
   }
-  NodePairs out;
+  const auto cell = [&](std::size_t i) {
+    return std::string(i < titles.size() ? io::stripped(table->text(i)) : "");
+  };
+  const auto number = [&](const std::string& given) {
+    const std::optional<double> value = given.empty() ? 0.0 : io::number_of(given);
+    if (!value || !std::isfinite(*value))
+      table->refuse(text("'", shown(given), "'"), "a rank or a score");
+    return *value;
+  };
+  const Prefixes prefixes = is_sssom ? read_prefixes(path, content) : Prefixes();
+  std::vector<MappingRow> rows;
+  std::map<std::string, std::int64_t> ignored;  // rows by predicate
   while (table->next()) {
-    const std::string first(io::stripped(table->text(from))), second(io::stripped(table->text(to)));
-    const bool is_rejected = is_sssom && table->text(column("predicate_modifier")) == "Not";
-    if (second.empty() || second == "sssom:NoTermFound" || is_rejected) continue;
-    out.emplace_back(first, second);
+    MappingRow row{cell(from), cell(to), {number(cell(column("rank")))}};
+    if (is_sssom) {
+      const std::string predicate = cell(column("predicate_id")), other = cell(column("other"));
+      if (row.source == kNoTerm || row.target == kNoTerm || row.target.empty() ||
+          cell(column("predicate_modifier")) == "Not")
+        continue;
+      const auto loose = predicate.empty() ? 0.0 : looseness(prefixes, predicate);
+      if (!loose) {
+        ++ignored[predicate];
+        continue;
+      }
+      if (other.starts_with("rank=")) row.order[0] = number(other.substr(5, other.find('|') - 5));
+      row.order = {row.order[0], -number(cell(column("similarity_score"))), *loose,
+                   -number(cell(column("confidence")))};
+    }
+    rows.push_back(std::move(row));
   }
+  for (const auto& [predicate, count] : ignored) {
+    warn(text("match: left out ", count, " rows with the predicate '", shown(predicate),
+              "'; only exact, close and broad matches confirm a pair"));
+  }
+  NodePairs out = best_pairs(rows);
   if (is_sssom) {
-    resolve_curies(out, &NodePairs::value_type::first, source, "source");
-    resolve_curies(out, &NodePairs::value_type::second, target, "target");
+    resolve_curies(out, &NodePairs::value_type::first, source, "source", prefixes);
+    resolve_curies(out, &NodePairs::value_type::second, target, "target", prefixes);
   }
   return out;
 }

@@ -1,6 +1,7 @@
 #include "semantic/node_texts.hpp"
 
 #include <algorithm>
+#include <unordered_map>
 
 #include "base/index.hpp"
 #include "hierarchy/node_lookup.hpp"
@@ -18,9 +19,26 @@ bool has_letter(std::string_view text) {
                              [](char c) { return is_lower(c) || is_upper(c) || (c & 0x80) != 0; });
 }
 
+bool is_iri(std::string_view text) {
+  return text.find("://") != text.npos || text.starts_with("urn:");
+}
+
 // "GO:0008150" and the like, which are listed among synonyms as former ids.
 bool is_identifier(std::string_view text) {
-  return !has_letter(text) || (text.find(' ') == text.npos && text.find(':') != text.npos);
+  const bool has_prefix = text.find(' ') == text.npos && text.find(':') != text.npos;
+  return !has_letter(text) || (has_prefix && (read::is_digit(text.back()) || is_iri(text)));
+}
+
+// "wine:" if most labels are compact URIs with this prefix, which then says nothing about a node.
+std::string_view common_prefix(const Hierarchy& hierarchy) {
+  std::unordered_map<std::string_view, std::int64_t> counts;
+  for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
+    const std::string_view label = short_label(hierarchy, node);
+    if (label.find(' ') != label.npos || is_iri(label)) continue;
+    const std::string_view prefix = label.substr(0, label.find(':') + 1);
+    if (2 * ++counts[prefix] > hierarchy.size()) return prefix;
+  }
+  return {};
 }
 
 std::string_view after_last(std::string_view text, std::string_view separators) {
@@ -32,9 +50,7 @@ std::string_view after_last(std::string_view text, std::string_view separators) 
 
 std::string readable_name(std::string_view name) {
   if (name.find(' ') != name.npos) return std::string(name);
-  if (name.find(':') != name.npos && has_letter(after_last(name, "#/:"))) {
-    name = after_last(name, "#/:");
-  }
+  if (is_iri(name) && has_letter(after_last(name, "#/:"))) name = after_last(name, "#/:");
   const std::size_t size = name.size();
   if (size > 5 && name[size - 5] == '.' && is_lower(name[size - 4]) && name[size - 3] == '.' &&
       read::is_digit(name[size - 2]) && read::is_digit(name[size - 1])) {
@@ -54,8 +70,11 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
     out.texts.push_back(std::move(text));
     out.nodes.push_back(node);
   };
+  const std::string_view prefix = common_prefix(hierarchy);
   for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
-    add(node, readable_name(short_label(hierarchy, node)));
+    const std::string_view label = short_label(hierarchy, node);
+    const bool has_prefix = label.starts_with(prefix) && has_letter(label.substr(prefix.size()));
+    add(node, readable_name(label.substr(has_prefix ? prefix.size() : 0)));
   }
   require(std::ranges::any_of(out.texts, has_letter), Errc::invalid_value, "SemanticIndex",
           "the nodes have no names in words: read the hierarchy with a column of labels");

@@ -99,7 +99,9 @@ std::string lower_case(std::string_view name) {
 }  // namespace
 
 NodeIds Taxonomy::nodes_named(std::string_view name) const {
-  if (NodeIds exact = nodes_called(hierarchy, name); !exact.empty()) return exact;
+  NodeIds exact;
+  for (const NodeMatch& match : hierarchy.resolve(name)) exact.push_back(match.node);
+  if (!exact.empty()) return exact;
   const auto& nodes = by_lower_case_.get([this] {
     std::map<std::string, NodeIds> out;
     for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
@@ -138,12 +140,17 @@ std::vector<std::string> Model::cells(std::string_view text) const {
 
 std::int32_t Model::node_of(const PathAnswer& answer) const {
   if (answer.path.empty()) return -1;
-  std::string path;
-  for (const std::string& level : answer.path) path.append(path.empty() ? "" : " > ").append(level);
-  NodeIds nodes = nodes_called(taxonomy->hierarchy, path);
-  // An id follows a node that has moved. A label does not: "Tools > Other" is not "Food > Other".
-  if (nodes.size() != 1 && answer.path != answer.labels) {
-    nodes = nodes_called(taxonomy->hierarchy, answer.path.back());
+  const Hierarchy& h = taxonomy->hierarchy;
+  NodeIds nodes;
+  if (answer.path.back() == answer.labels.back())
+    nodes = nodes_at_path(h, std::vector<std::string_view>(answer.path.begin(), answer.path.end()));
+  // An id follows a node that has moved or was replaced. A label does not: "Tools > Other" is not
+  // "Food > Other".
+  if (nodes.empty() && answer.path != answer.labels) {
+    for (const auto& [node, kind] : h.resolve(answer.path.back())) {
+      if (kind == MatchKind::id) return node;
+      if (kind == MatchKind::synonym) nodes.push_back(node);
+    }
   }
   return nodes.size() == 1 ? nodes[0] : -1;
 }

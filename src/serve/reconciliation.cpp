@@ -16,9 +16,24 @@ constexpr double kMatchConfidence = 0.95;  // of a calibrated classifier: at mos
 
 Json entity_types() { return Json::array({{{"id", "node"}, {"name", "Node"}}}); }
 
+// OpenRefine's cells show only the name, so namesakes get their parent: "Accessories (Phones)".
+std::string entity_name(const Hierarchy& h, std::int32_t node) {
+  const LabelIndex& index = labels_of(h);
+  const auto is_unique = [&](std::int32_t one) {
+    return index.nodes.size(index.label_of[at(one)]) == 1;
+  };
+  if (is_unique(node)) return std::string(short_label(h, node));
+  const std::int32_t up = graph_of(h)[node].up;
+  std::string where = up < 0          ? "top level"
+                      : is_unique(up) ? std::string(short_label(h, up))
+                                      : listed_path(h, up);
+  if (index.has_twin[at(node)]) where += ", " + h.nodes()[at(node)];
+  return text(short_label(h, node), " (", where, ')');
+}
+
 Json entity(const Hierarchy& h, std::int32_t node) {
   return {{"id", h.nodes()[at(node)]},
-          {"name", short_label(h, node)},
+          {"name", entity_name(h, node)},
           {"description", listed_path(h, node)}};
 }
 

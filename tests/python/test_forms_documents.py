@@ -213,3 +213,20 @@ def test_a_list_of_terms_refers_to_its_narrower_terms(read):
 )
 def test_an_outline_called_yaml_keeps_its_lines_apart(read, text):
     assert labelled(read("t.yaml", text)) == PETS
+
+
+@pytest.mark.parametrize(
+    "name, text",
+    [
+        ("t.yaml", "a:\n  - b\n  -\n  - ~\n  - 'null'\n"),
+        ("t.yaml", "a:\n  - b:\n      -\n  - 'null'\n"),
+        ("t.json", '{"a": [{"b": [null]}, null, "null"]}'),
+        ("t.json", '{"a": ["b", null, "null"]}'),
+        ("t.json", '{"name": "a", "children": [{"name": "b"}, null, {"name": "null"}]}'),
+    ],
+)
+def test_a_null_item_is_no_node(tmp_path, name, text):
+    (tmp_path / name).write_text(text)
+    assert sorted(Hierarchy.read(tmp_path / name).nodes) == ["a", "b", "null"]
+    (tmp_path / name).write_text(text.replace("'null'", "c").replace('"null"', '"c"'))
+    assert sorted(Hierarchy.read(tmp_path / name).nodes) == ["a", "b", "c"]

@@ -4,10 +4,13 @@ import csv
 import io
 import pickle
 import random
+import subprocess
+import sys
 import unicodedata
 
 import pytest
 
+from spiraltorch.embed import HierarchyEmbedding
 from spiraltorch.hierarchy import Hierarchy
 
 LEVELS = [
@@ -155,3 +158,70 @@ def test_a_wide_node_is_split_into_many_groups():
     groups = [(f"g{i}", "all") for i in range(size // 2)]
     diff = old.diff(groups + [(f"c{i}", f"g{i // 2}") for i in range(size)])
     assert (len(diff.added), diff.removed, len(diff.moved)) == (size // 2, ["misc"], size)
+
+
+def ontology(path, terms):
+    stanzas = [f"[Term]\nid: X:{i}\n{lines}\n" for i, lines in terms.items()]
+    path.write_text("\n".join(["format-version: 1.2\n", *stanzas]))
+    return Hierarchy.read(path)
+
+
+def test_edited_and_replaced_terms(tmp_path):
+    names = ["heart", "lung", "pulmo", "cardium", "liver"]
+    old = {1: "name: organ"} | {i: f"name: {name}\nis_a: X:1" for i, name in enumerate(names, 2)}
+    new = {
+        1: old[1] + '\ndef: "A part of a body." []',
+        2: old[2] + "\nalt_id: X:5",
+        3: old[3] + '\nsynonym: "lights" EXACT []',
+        4: "name: obsolete pulmo\nis_obsolete: true\nreplaced_by: X:3",
+    }
+    diff = ontology(tmp_path / "old.obo", old).diff(ontology(tmp_path / "new.obo", new))
+    assert (diff.edited, diff.replaced_by) == (["X:1", "X:3"], {"X:4": ["X:3"], "X:5": ["X:2"]})
+    assert repr(diff) == "HierarchyDiff(0 added, 3 removed, 0 moved, 0 renamed, 2 edited)"
+    assert str(diff).splitlines() == [
+        "edited   organ (X:1): definition",
+        "edited   organ > lung (X:3): synonyms",
+        "removed  organ > pulmo (X:4): replaced by lung (X:3)",
+        "removed  organ > cardium (X:5): replaced by heart (X:2)",
+        "removed  organ > liver (X:6)",
+    ]
+    organ, lung = diff.to_dict()["edited"]
+    assert (organ["old_definition"], organ["definition"]) == ("", "A part of a body.")
+    assert (lung["old_synonyms"], lung["synonyms"]) == ([], ["X:4", "lights"])
+    rows = list(csv.DictReader(io.StringIO(diff.to_csv())))
+    assert [row["replaced_by"] for row in rows] == ["", "", "X:3", "X:2", ""]
+    assert rows[1]["synonyms"] == "X:4|lights"
+
+
+def test_a_replacement_in_an_obo_graph():
+    obo = "http://purl.obolibrary.org/obo/"
+
+    def version(meta):
+        nodes = [{"id": f"{obo}X_{i}", "lbl": f"term {i}"} for i in (1, 2, 3)]
+        nodes[2]["meta"] = meta
+        edges = [{"sub": f"{obo}X_{i}", "pred": "is_a", "obj": f"{obo}X_1"} for i in (2, 3)]
+        return Hierarchy.read({"graphs": [{"nodes": nodes, "edges": edges}]})
+
+    for other in ("X:2", f"{obo}X_2"):
+        values = [{"pred": f"{obo}IAO_0100001", "val": other}]
+        diff = version({}).diff(version({"deprecated": True, "basicPropertyValues": values}))
+        assert (diff.replaced_by, len(diff)) == ({f"{obo}X_3": [f"{obo}X_2"]}, 1)
+
+
+def test_definitions_that_an_embedding_does_not_store_are_no_change(tmp_path):
+    h = ontology(tmp_path / "x.obo", {1: 'name: organ\ndef: "A part." []', 2: "is_a: X:1"})
+    h.embed(dim=2).save(tmp_path / "e.safetensors")
+    stored = HierarchyEmbedding.load(tmp_path / "e.safetensors").hierarchy
+    assert not stored.diff(h) and not h.diff(stored)
+
+
+def test_formulas_are_guarded_on_request(tmp_path):
+    old = table(tmp_path / "old.csv", {1: ("Shop", []), 2: ("Toys", [1])})
+    new = table(tmp_path / "new.csv", {1: ("Shop", []), 2: ("Toys", [1]), 3: ("=1+1", [1])})
+    assert '"=1+1"' in old.diff(new).to_csv()
+    guarded = old.diff(new).to_csv(guard_formulas=True)
+    assert '"\'=1+1"' in guarded
+    words = [sys.executable, "-m", "spiraltorch", "diff", "old.csv", "new.csv", "--guard-formulas"]
+    options = {"cwd": tmp_path, "capture_output": True, "text": True}
+    assert subprocess.run([*words, "--csv"], check=True, **options).stdout == guarded
+    assert "needs --csv" in subprocess.run(words, check=False, **options).stderr

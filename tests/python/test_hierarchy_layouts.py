@@ -359,3 +359,19 @@ def test_large_tables(tmp_path, layout):
             file.write(f"{code},t{i}\n" if layout == "codes" else f"{min(i % 100, 1)},n{code}\n")
     report = Hierarchy.read(tmp_path / "t.csv").report()
     assert (report["nodes"], report["roots"], report["depth"]) == (rows, rows // 100, 1)
+
+
+@pytest.mark.parametrize("titles", ["level1,level2,level3", "category,subcategory,subsubcategory"])
+def test_names_that_recur_at_other_levels_are_no_references(read, titles):
+    rows = [
+        "Accessories,Belts,",
+        "Accessories,Hats,Kids",
+        "Electronics,Phones,Accessories",
+        "Kids,Toys,Accessories",
+        "Sale,Kids,",
+        "Women,Accessories,Hats",
+    ]
+    h = read("\n".join([titles, *rows]))
+    paths = [row.strip(",").split(",") for row in rows]
+    expected = {" > ".join(path[: i + 1]) for path in paths for i in range(len(path))}
+    assert sorted(map(h.path_text, h.nodes)) == sorted(expected)

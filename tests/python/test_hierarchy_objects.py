@@ -81,6 +81,23 @@ def test_networkx():
     assert names(Hierarchy.from_edges(back)) == names(h)
 
 
+def test_edges_of_a_graph_that_no_longer_exists():
+    """From NetworkX 3.7 on, a view refers to its graph weakly."""
+    nx = pytest.importorskip("networkx", reason="pip install networkx")
+
+    def edges(kind):
+        view = kind(CHAIN).edges
+        view._graph = None  # for earlier versions
+        return view
+
+    for kind in (nx.DiGraph, nx.MultiDiGraph):
+        for source in (edges(kind), edges(kind)(data=True), kind(CHAIN).edges):
+            assert names(Hierarchy.from_edges(source)) == CHAIN
+    for kind in (nx.Graph, nx.MultiGraph):
+        with pytest.raises(st.DTypeError, match="undirected"):
+            Hierarchy.from_edges(edges(kind))
+
+
 def test_an_undirected_graph_has_no_parents():
     nx = pytest.importorskip("networkx", reason="pip install networkx")
     graph = nx.Graph([("dog", "mammal"), ("cat", "mammal"), ("mammal", "animal")])

@@ -343,3 +343,22 @@ def test_the_most_similar_leaf_of_a_deep_dag():
     chain = [(f"n{i + 1}", f"n{i}") for i in range(depth)]
     h = Hierarchy.from_edges([*chain, ("leaf", "n1"), ("leaf", "side"), ("side", "n0")])
     assert h.most_similar(f"n{depth}", among="leaves") == [("leaf", 4 / (4 + depth))]
+
+
+@pytest.mark.parametrize("back", [(1, 3), (2, 3)])
+def test_subtree_sizes_of_a_deep_history(back):
+    size = 200_000  # climbing from every merge would take minutes
+    edges = [(i, max(i - step, 0)) for i in range(1, size) for step in back]
+    history = Hierarchy.from_edges([*edges, ("b", "a")])
+    assert [p["nodes"] for p in history.problems() if p["kind"] == "stray_root"] == [["a"]]
+    below = size - 1000 - (1 not in back)  # steps of 2 and 3 reach all but the next node
+    assert history.similarity(1000, 1000, "resnik") == pytest.approx(math.log((size + 2) / below))
+
+
+def test_subtree_sizes_of_a_wide_dag():
+    rng = random.Random(0)
+    graph = nx.DiGraph((i, p) for i in range(5, 150) for p in rng.sample(range(i), 5))
+    h = Hierarchy.from_edges(graph)
+    for node in graph:
+        below = len(nx.ancestors(graph, node)) + 1
+        assert h.similarity(node, node, "resnik") == pytest.approx(math.log(len(graph) / below))

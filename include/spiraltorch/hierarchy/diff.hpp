@@ -11,7 +11,9 @@ namespace spiraltorch {
 
 /// One change of a node. Its index is -1 in a version that lacks it.
 struct NodeChange {
-  std::string kind;  ///< "added", "removed", "moved" (it has other parents) or "renamed"
+  /// "added", "removed", "moved" (it has other parents), "renamed" or "edited" (it has another
+  /// definition or other synonyms).
+  std::string kind;
   std::int32_t old_index, new_index;
 };
 
@@ -26,20 +28,25 @@ struct SPIRALTORCH_API HierarchyDiff {
   std::vector<std::int32_t> new_indices{};  ///< of each node of `older`; -1 if it was removed
   std::vector<NodeChange> changes{};
   /// Names in `newer`; those of removed nodes in `older`.
-  std::vector<std::string> added{}, removed{}, moved{}, renamed{};
+  std::vector<std::string> added{}, removed{}, moved{}, renamed{}, edited{};
 
   [[nodiscard]] bool empty() const noexcept { return changes.empty(); }
-  /// "2 added, 0 removed, 1 moved, 0 renamed"
+  /// "2 added, 0 removed, 1 moved, 0 renamed", and the edited nodes if there are any.
   [[nodiscard]] std::string summary() const;
-  /// "from Computers (2) to Phones (3)" or "was Notebooks"; empty for added and removed nodes.
+  /// For an obsoleted or merged node, the nodes of `newer` that have its id as a synonym.
+  [[nodiscard]] std::vector<std::int32_t> replacements(const NodeChange& change) const;
+  /// "from Computers (2) to Phones (3)", "was Notebooks" or "replaced by Laptops (7)"; may be
+  /// empty.
   [[nodiscard]] std::string detail(const NodeChange& change) const;
   /// A line for each change.
   [[nodiscard]] std::string text() const;
   /// An object with a list for each kind. A change has the keys name, label, path and parents, and
-  /// the same with "old_" before them.
+  /// the same with "old_" before them. An edited node also has definition and synonyms, old and
+  /// new, and a replaced one has replaced_by.
   [[nodiscard]] std::string json() const;
-  /// A row for each change: its kind, then these keys. '|' separates parents.
-  [[nodiscard]] std::string csv() const;
+  /// A row for each change: its kind, then these keys. '|' separates the items of a list.
+  /// `guard_formulas` is as for `Hierarchy::write`.
+  [[nodiscard]] std::string csv(bool guard_formulas = false) const;
 };
 
 }  // namespace spiraltorch

@@ -87,6 +87,18 @@ struct HierarchyParts {
   std::vector<std::pair<std::string, std::int32_t>> aliases{};  ///< names of merged nodes
   HierarchyReport report{};
   std::vector<std::pair<std::string, std::int32_t>> definitions{};  ///< with their nodes
+  /// For each node whether its name is an id, which it keeps in other versions, rather than its
+  /// label or a name that a reader derived ("Men/Shoes"). Empty where the spelling implies it.
+  std::vector<bool> has_id{};
+};
+
+/// How a text names a node. `id` is its entry in `Hierarchy::nodes`.
+enum class MatchKind : std::uint8_t { id, label, synonym, path };
+
+/// A result of `Hierarchy::resolve`.
+struct NodeMatch {
+  std::int32_t node;
+  MatchKind kind;
 };
 
 /// A structural problem that `Hierarchy::problems` finds.
@@ -202,9 +214,11 @@ class SPIRALTORCH_API Hierarchy {
   /// skipped and why.
   [[nodiscard]] std::string summary() const;
   [[nodiscard]] std::string repr() const;
-  /// The position in `nodes` of a node that is given by its name, by a label or synonym that it
-  /// alone has, or by its path: "Clothing > Men > Shoes", with any spacing around '>'. Every query
-  /// names nodes in this way. `out_of_range` lists the candidates of an ambiguous name.
+  /// All nodes that a text names, each once, in the order of `MatchKind`. A path is written as
+  /// "Clothing > Men > Shoes", with any spacing around '>', and every step must hold.
+  [[nodiscard]] std::vector<NodeMatch> resolve(std::string_view text) const;
+  /// The position in `nodes` of the node with this id, else of the only one that `resolve` finds.
+  /// Every query names nodes in this way. `out_of_range` lists the candidates of an ambiguous name.
   [[nodiscard]] std::int32_t index(std::string_view name) const;
   /// The same for many names, faster than one by one.
   [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names) const;
@@ -222,6 +236,7 @@ class SPIRALTORCH_API Hierarchy {
   /// Whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
   /// The labels along `path`, joined by " > ". A label that repeats its parent's path is shortened.
+  /// Ids replace ambiguous labels, so that `index` of the result is this node.
   [[nodiscard]] std::string path_text(std::int32_t node) const;
   /// Up to k nodes whose name, label or synonym resembles the text, best first. Tolerates case and
   /// typos, and finds parts of labels.
@@ -315,7 +330,8 @@ class SPIRALTORCH_API Hierarchy {
   /// "graphml"; "newick", trees alone. The file is replaced whole or not at all: `io`, and
   /// `invalid_value` for what the form cannot hold. `guard_formulas`, for csv and tsv: a single
   /// quote before names and labels that spreadsheets would run, such as "=1+1"; `read` and other
-  /// programs take it for a part of the name.
+  /// programs take it for a part of the name. Synonyms and definitions are left out, with a
+  /// warning.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
   /// `invalid_value` where `write` knows no form for the path or of that name.

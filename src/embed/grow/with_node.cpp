@@ -4,7 +4,6 @@
 #include <map>
 #include <set>
 #include <unordered_map>
-#include <unordered_set>
 #include <utility>
 
 #include "base/unicode_nfc.hpp"
@@ -18,21 +17,27 @@ namespace spiraltorch::grow {
 namespace {
 
 // The rows of the nodes of new edges, or −1. A root may be given by its label, as a parent in
-// `add`. Paths name a node "Drinks/Other" only if another "Other" is in the same file.
-std::vector<std::int64_t> rows_of_new_edges(const EmbeddingState& state, const Hierarchy& more) {
-  const EmbeddedNodes& nodes = *state.nodes;
+// `add`. A node without an id is the known child of its parent that has its label.
+std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hierarchy& known,
+                                            const Hierarchy& more) {
   std::vector<std::int64_t> rows = former_rows(nodes, more, nullptr);
-  const NodeRows parents = rows_of_parents(more);
-  const std::unordered_set<std::string_view> labels(nodes.labels.begin(), nodes.labels.end());
-  for (std::int32_t i = 0; i < more.size(); ++i) {
+  const NodeGraph& graph = graph_of(more);
+  for (const std::int32_t i : graph.order) {
     check_interrupt();
     const std::string& name = more.nodes()[at(i)];
-    std::int64_t& row = rows[at(i)];
-    if (row >= 0) continue;
-    if (parents.size(i) == 0) {  // `index` refuses a label that several nodes have
-      row = labels.contains(name) ? state.index(name) : state.find(name);
-    } else if (parents.size(i) == 1 && labels.contains(name)) {
-      row = nodes.table->find(text(more.label(parents.row(i)[0]), '/', name));
+    if (graph[i].up < 0 && rows[at(i)] < 0 && more.label(i) == name && !known.resolve(name).empty())
+      rows[at(i)] = known.index(name);
+    if (graph.parents.size(i) != 1 || rows[at(graph[i].up)] < 0 || has_id(more, i)) continue;
+    const auto parent = static_cast<std::int32_t>(rows[at(graph[i].up)]);
+    // A file without its hierarchy has only the derived name: "Drinks/Other".
+    const std::string derived = text(known.label(parent), '/', more.label(i));
+    for (const auto& [node, kind] : known.resolve(short_label(more, i))) {
+      const bool is_child = known.edges().empty()
+                                ? known.nodes()[at(node)] == derived
+                                : std::ranges::count(graph_of(known).parents.row(node), parent) > 0;
+      if (!is_child || kind > MatchKind::label || has_id(known, node)) continue;
+      rows[at(i)] = node;
+      break;
     }
   }
   return rows;
@@ -87,15 +92,16 @@ Hierarchy with_node(std::string_view op, const Hierarchy& hierarchy, std::string
 
 Hierarchy with_edges(std::string_view op, const EmbeddingState& state, const Hierarchy& more) {
   const EmbeddedNodes& nodes = *state.nodes;
-  HierarchyParts known{.nodes = nodes.names, .labels = nodes.labels};
+  HierarchyParts parts{.nodes = nodes.names, .labels = nodes.labels};
   for (const auto& [name, row] : std::map(nodes.others.begin(), nodes.others.end())) {
-    known.aliases.emplace_back(name, static_cast<std::int32_t>(row));
+    parts.aliases.emplace_back(name, static_cast<std::int32_t>(row));
   }
+  const Hierarchy known =
+      state.hierarchy ? *state.hierarchy : Hierarchy::from_parts(std::move(parts));
   HierarchyBuilder builder(op);
-  builder.begin_with(state.hierarchy ? *state.hierarchy : Hierarchy::from_parts(std::move(known)),
-                     [](const Edge&) { return true; });
+  builder.begin_with(known, [](const Edge&) { return true; });
   builder.root(0);
-  const std::vector<std::int64_t> rows = rows_of_new_edges(state, more);
+  const std::vector<std::int64_t> rows = rows_of_new_edges(nodes, known, more);
   std::vector<std::int32_t> ids;
   for (std::int32_t i = 0; i < more.size(); ++i) {
     const std::string& name = more.nodes()[at(i)];

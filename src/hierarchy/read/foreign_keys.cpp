@@ -115,6 +115,14 @@ void reject_rival_keys(const Evidence& e, const std::vector<ForeignKey>& keys) {
   }
 }
 
+// "Level 1, level 2, level 3": a name that recurs at another level is no reference.
+bool are_levels_of_a_path(const Evidence& e, const Link& link) {
+  const ColumnTitle &child = e.words[link.child], &parent = e.words[link.parent];
+  if (child.role != Role::level || parent.role != Role::level) return false;
+  return (child.number && parent.number) || (e.levels.size() > 2 && child.stem != parent.stem &&
+                                             !level_ranks({child, parent}).empty());
+}
+
 }  // namespace
 
 // A column that is titled like a level counts only if no other refers: "company, country, group".
@@ -135,6 +143,7 @@ Columns find_referring_columns(const Evidence& e) {
       const Link link{c, p};
       return c != p && e.found(p, c) >= kNearly && is_acyclic(e, link) &&
              !refers_to_itself(e, link) && !(level && e.has_equal_cells(c, p)) &&
+             !are_levels_of_a_path(e, link) &&
              (!e[c].numbers || has_same_stem(e, link) ||
               (may_refer(e, p) && is_certain_link(e, link)));
     });

@@ -167,6 +167,7 @@ std::int64_t read_labels(io::Table& table, const LabelColumns& columns, NodeName
         table.missing(columns.label) ? std::string_view{} : stripped(table.text(columns.label));
     if (id.empty() || label.empty()) continue;
     const std::int32_t node = find_node(nodes, id);
+    if (node >= 0) nodes.set_has_id(node, true);
     if (node < 0) {
       ++unknown_ids;
     } else if (label == nodes.names()[at(node)]) {

@@ -376,6 +376,7 @@ class NodeNormalizer {
       ids[at(i)] = ids[at(canonical)];
       if (names.has_labels() && names.label(i) != name(i))
         out.names().set_label(ids[at(i)], names.label(i));
+      if (names.has_id_record()) out.names().set_has_id(ids[at(i)], names.has_id(i));
     }
     for (const auto& [node, definition] : names.definitions) {
       if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);

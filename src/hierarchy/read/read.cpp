@@ -10,6 +10,7 @@
 #include "hierarchy/read/path_column.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/read/tree_names.hpp"
 #include "hierarchy/readers.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -107,6 +108,7 @@ Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table&
   if (layout.fill_down && layout.label) read::warn_of_childless_roots(builder);
   builder.report().read_as = layout.text();
   report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
+  read::record_ids(builder);
   read::add_warnings(builder);
   return builder.finish();
 }
@@ -138,6 +140,7 @@ Hierarchy read_graph(const TableOrigin& origin, io::GraphTable& table, const Rea
   builder.report().read_as = rows.read_as();
   report_on(builder.report(), 0, table.skipped(), {});
   if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
+  read::record_ids(builder);
   read::add_warnings(builder);
   return builder.finish();
 }

@@ -109,6 +109,7 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     ids[i] = builder.node(name);
     const std::string& shown = texts_[n.label >= 0 ? n.label : n.text];
     if (shown != name) builder.names().set_label(ids[i], shown);
+    builder.names().set_has_id(ids[i], n.label >= 0 && name == texts_[n.text]);
   }
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     if (nodes_[i].text < 0) {
@@ -120,6 +121,26 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     }
   }
   return ids;
+}
+
+void record_ids(HierarchyBuilder& builder) {
+  NodeNames& names = builder.names();
+  if (names.has_id_record() || !names.has_labels()) return;
+  std::vector<bool> is_derived(at(names.size()));
+  for (std::int32_t node = 0; node < names.size(); ++node) {
+    const std::string_view name = names[node], label = names.label(node);
+    is_derived[at(node)] = name.starts_with(label) &&
+                           name.find_first_not_of("' (0123456789)", label.size()) == name.npos;
+  }
+  for (const auto& [child, parent, weight] : builder.edges()) {
+    if (names.is_spelled_as_id(child)) continue;
+    if (names[child].find(names.label(parent) + '/' + names.label(child)) != std::string::npos)
+      is_derived[at(child)] = true;
+  }
+  bool are_ids = false;
+  for (std::int32_t node = 0; node < names.size() && !are_ids; ++node)
+    are_ids = !is_derived[at(node)] || names.is_spelled_as_id(node);
+  for (std::int32_t node = 0; node < names.size(); ++node) names.set_has_id(node, are_ids);
 }
 
 }  // namespace spiraltorch::read

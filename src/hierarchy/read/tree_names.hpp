@@ -53,4 +53,8 @@ class TreeNames {
   std::unordered_map<std::string, std::int64_t> repeats_;  // how often a name was wanted again
 };
 
+/// Records that names which a file gives beside labels are ids, unless all are such as `TreeNames`
+/// derives: then the file is a copy of a hierarchy without ids.
+void record_ids(HierarchyBuilder& builder);
+
 }  // namespace spiraltorch::read

@@ -5,6 +5,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/columnar.hpp"
@@ -15,6 +16,7 @@
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 // `Hierarchy::write` and `write_text`: selects the format by name or by file extension from one
 // table, and checks the names that no format can hold.
@@ -96,8 +98,19 @@ std::string format_hierarchy(const Hierarchy& h, const OutputFormat& form, bool 
       if (one->find('\0') != std::string::npos) refuse_name(*one, "one without NULs");
     }
   }
-  if (form.delimiter != 0) return delimited_text(h, form.delimiter, guard_formulas);
-  return form.text != nullptr ? form.text(h) : columnar_bytes(h, form.name);
+  std::string out = form.delimiter != 0    ? delimited_text(h, form.delimiter, guard_formulas)
+                    : form.text != nullptr ? form.text(h)
+                                           : columnar_bytes(h, form.name);
+  const auto names = HierarchyBuilder::names_of(h);
+  const auto synonyms = std::ranges::count_if(names->synonyms(), [&](const auto& synonym) {
+    const std::string& other = names->others()[synonym.first];
+    return other != h.label(synonym.second) && other != (*names)[synonym.second];
+  });
+  if (synonyms > 0 || !names->definitions.empty()) {
+    warn(text("write: ", synonyms, " synonyms and ", names->definitions.size(),
+              " definitions are left out, because no output format holds them"));
+  }
+  return out;
 }
 
 }  // namespace

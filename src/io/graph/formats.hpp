@@ -41,6 +41,9 @@ namespace spiraltorch::io {
 /// are an outline too.
 [[nodiscard]] bool is_yaml(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_yaml(Opening);
+/// Any YAML as JSON, with numbers as strings. `path` is for messages.
+[[nodiscard]] std::string yaml_as_json(const char* op, const std::string& path,
+                                       std::string_view yaml);
 /// Lists of nodes and of edges, as networkx, d3, Cytoscape and ontologies' tools write them.
 [[nodiscard]] bool is_json_graph(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_json_graph(Opening);

@@ -58,6 +58,7 @@ class JsonGraphTable final : public DrawnTable {
   [[nodiscard]] Holds held_by_way() const;
   void take_value();
   void take_node(std::string_view key);
+  void take_replacements(std::string_view key);
   void take_edge();
   void take_neighbour(std::string_view id, std::string_view weight);
   [[nodiscard]] bool number_edge(const JsonItem::Value& from, const JsonItem::Value& to,
@@ -161,11 +162,27 @@ void JsonGraphTable::take_node(std::string_view key) {
   if (const auto parent = item_.text(kJsonParents); !parent.empty()) nest_node(key, parent);
   add_definition(key, item_.text("meta/definition/val"));
   if (item_.text("meta/deprecated") == "true") {
+    take_replacements(key);
     leave_out("obsolete terms");
     return remove_node(key);
   }
   for (std::size_t i = 0; i < item_.size(); ++i) {
     if (item_[i].way == "meta/synonyms//val") add_synonym(key, item_[i].text);
+  }
+}
+
+// As in OBO, the id of an obsolete term becomes a synonym of its replacement ("term replaced by").
+void JsonGraphTable::take_replacements(std::string_view key) {
+  constexpr std::string_view kObo = "http://purl.obolibrary.org/obo/";
+  for (std::size_t i = 0; i + 1 < item_.size(); ++i) {
+    if (item_[i].way != "meta/basicpropertyvalues//pred") continue;
+    if (!item_[i].text.ends_with("0100001") || !item_[i + 1].way.ends_with("//val")) continue;
+    std::string other = item_[i + 1].text;
+    if (key.starts_with(kObo) && other.find('/') == std::string::npos) {
+      std::ranges::replace(other, ':', '_');
+      other.insert(0, kObo);
+    }
+    add_synonym(other, key);
   }
 }
 

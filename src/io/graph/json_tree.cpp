@@ -160,7 +160,8 @@ void JsonTreeTable::take_name_key() {
              "an object or a list of what is below it, or null");
     }
   } else if (!holds) {
-    set_name(begin_node(node), json_.text(), 0);
+    const bool is_missing = kind == Kind::other && is_listed("null NaN", json_.text());
+    set_name(begin_node(node), is_missing ? "" : json_.text(), 0);
   }
   if (holds) open_.push_back({Open::Holds::names, node, 0});
 }

@@ -247,6 +247,10 @@ bool is_yaml(std::string_view head) {
   return (yaml.parses() || yaml.is_cut()) && yaml.has_records();
 }
 
+std::string yaml_as_json(const char* op, const std::string& path, std::string_view yaml) {
+  return YamlConverter(op, path, Errc::io, yaml).convert();
+}
+
 std::unique_ptr<Table> open_yaml(Opening o) {
   std::string source = all_bytes(*o.bytes);
   if (is_plain_outline(o, source)) {

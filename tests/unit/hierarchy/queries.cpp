@@ -39,6 +39,26 @@ TEST_CASE("relatives in a graph with several parents and roots") {
   CHECK(e.most_similar("cat") == h.most_similar("cat"));
 }
 
+TEST_CASE("a text resolves to all nodes that it names, and parts record which names are ids") {
+  HierarchyParts parts{
+      .nodes = {"1", "2", "x/2"}, .edges = {{1, 0}, {2, 0}}, .labels = {"All", "A", "2"}};
+  const Hierarchy h = Hierarchy::from_parts(parts);
+  const std::vector<NodeMatch> found = h.resolve("2");
+  REQUIRE(found.size() == 2);
+  CHECK((found[0].node == 1 && found[0].kind == MatchKind::id));
+  CHECK((found[1].node == 2 && found[1].kind == MatchKind::label));
+  CHECK(h.index("1 > 2") == 1);
+  CHECK(h.index("All > 2") == 2);
+  parts.nodes[2] = "y/2";
+  CHECK(h.diff(Hierarchy::from_parts(parts)).empty());  // both are spelled as derived names
+  parts.has_id = {true, true, true};
+  const Hierarchy newer = Hierarchy::from_parts(Hierarchy::from_parts(parts).parts());
+  parts.nodes[2] = "x/2";
+  CHECK(Hierarchy::from_parts(parts).diff(newer).added == Names{"y/2"});
+  parts.has_id = {true};
+  CHECK_THROWS_AS((void)Hierarchy::from_parts(parts), InvalidArgument);
+}
+
 TEST_CASE("queries over arrays of indices") {
   const Hierarchy h = pets();
   const auto one = h.indices({"pet"}), many = h.indices(Names{"pug", "pet", "oak"});

@@ -1,0 +1,87 @@
+"""Mapping files as `confirmed`: ranks, and SSSOM's predicates and prefixes."""
+
+import gzip
+
+import pandas as pd
+import pytest
+
+import spiraltorch as st
+from spiraltorch.hierarchy import Hierarchy
+from spiraltorch.semantic import SemanticIndex
+
+A, B = "http://a.example/", "http://b.example/onto#"
+OURS = SemanticIndex(Hierarchy.from_edges([(A + "Chairs", A + "Home"), (A + "Tables", A + "Home")]))
+THEIRS = [(B + name, B + "House") for name in ("Chairs", "Tables", "Caf\u00e9")]
+HEAD = f'# curie_map:\n#   a: {A}\n#   "b": "{B}"\n#   s: http://www.w3.org/2004/02/skos/core#\n'
+
+
+def counterpart(path):
+    """That of Chairs, which is Chairs unless another is confirmed."""
+    return OURS.match(THEIRS, confirmed=path)[A + "Chairs"][0][0].removeprefix(B)
+
+
+@pytest.fixture
+def sssom(tmp_path):
+    def write(*rows, head=HEAD):
+        lines = ["subject_id predicate_id object_id confidence", *rows]
+        path = tmp_path / "given.sssom.tsv"
+        path.write_text(head + "\n".join(lines).replace(" ", "\t") + "\n", "utf-8")
+        return path
+
+    return write
+
+
+@pytest.mark.parametrize(
+    "predicate", ["skos:exactMatch", "s:closeMatch", "skos:broadMatch", "owl:equivalentClass"]
+)
+def test_declared_prefixes_are_expanded(sssom, predicate):
+    assert counterpart(sssom(f"a:Chairs {predicate} b:Tables 1")) == "Tables"
+
+
+def test_spellings_of_the_metadata_and_of_iris(sssom, tmp_path):
+    row = "a:Chairs skos:exactMatch c:onto#Caf%C3%A9 1"
+    path = sssom(row, head=f"#curie_map: {{a: '{A}', c: 'http://b.example/'}}\t\t\r\n")
+    assert counterpart(path) == "Caf\u00e9"
+    (tmp_path / "packed.sssom.tsv.gz").write_bytes(gzip.compress(path.read_bytes()))
+    assert counterpart(tmp_path / "packed.sssom.tsv.gz") == "Caf\u00e9"
+    with pytest.raises(st.FormatError, match="curie_map"):
+        counterpart(sssom(row, head="#curie_map: [a, c]\n"))
+    with pytest.raises(st.OutOfRange, match="c:onto"):
+        counterpart(sssom(row))
+
+
+@pytest.mark.parametrize("predicate", ["owl:differentFrom", "skos:narrowMatch", "s:relatedMatch"])
+def test_other_predicates_confirm_nothing(sssom, predicate):
+    with pytest.warns(RuntimeWarning, match=f"1 rows with the predicate '{predicate}'"):
+        assert counterpart(sssom(f"a:Chairs {predicate} b:Tables 1")) == "Chairs"
+
+
+def test_the_closest_and_then_the_most_confident_row_counts(sssom):
+    exact = "a:Chairs skos:exactMatch b:Tables 0.5"
+    assert counterpart(sssom("a:Chairs skos:broadMatch b:House 1", exact)) == "Tables"
+    assert counterpart(sssom(exact, "a:Chairs skos:exactMatch b:House 0.9")) == "House"
+    with pytest.raises(ValueError, match="two confirmed counterparts"):
+        counterpart(sssom(exact, "a:Chairs skos:exactMatch b:House 0.5"))
+
+
+def test_the_best_rank_counts(tmp_path):
+    def table(*rows):
+        lines = [f"{A}Chairs,{target and B + target},{rank}" for target, rank in rows]
+        (tmp_path / "m.csv").write_text("\n".join(["source,target,rank", *lines]))
+        return tmp_path / "m.csv"
+
+    path = table(("House", 3), ("Tables", 2))
+    assert counterpart(path) == counterpart(pd.read_csv(path)) == "Tables"
+    assert counterpart(table(("", 1), ("Tables", 2))) == "Chairs"  # the suggestion was erased
+    with pytest.raises(st.FormatError, match=r"line 2.*'first'"):
+        counterpart(table(("Tables", "first")))
+
+
+@pytest.mark.parametrize("name", ["m.csv", "m.tsv", "m.sssom.tsv"])
+def test_several_candidates_with_equal_scores_read_back(tmp_path, name):
+    theirs = [(f"http://{site}.example/Chairs", B + "House") for site in "xyz"]
+    mapping = OURS.match(theirs, k=3)
+    mapping.write(tmp_path / name)
+    again = OURS.match(theirs, confirmed=tmp_path / name)
+    for node in OURS.hierarchy.nodes:
+        assert again[node][0] == (mapping[node][0][0], 1)
