@@ -4183,6 +4183,11 @@ class Hierarchy:
     def indices(self, nodes: Iterable[str | int] | str | int) -> Any:
         """`index` of many nodes, for the queries' by_index=True."""
 
+    def resolve(self, text: str | int) -> list[tuple[str, str]]:
+        """
+        All nodes that a text names, each with the kind of its match: 'id', 'label', 'synonym' or 'path'. Queries take the node with that id, and else need a single match.
+        """
+
     def label(self, node: str | int) -> str:
         """The label beside a node's name, else the name."""
 
@@ -4204,7 +4209,7 @@ class Hierarchy:
 
     def diff(self, new: Hierarchy | spiraltorch.typing.AnyPath | Any) -> HierarchyDiff:
         """
-        The added, removed, moved and renamed nodes of a newer version. Nodes are matched by id; those without one by path, then by label, then by their children.
+        The added, removed, moved, renamed and edited nodes of a newer version. Nodes are matched by id; those without one by path, then by label, then by their children.
         """
 
     def similarity(self, a: Iterable[str | int] | str | int, b: Iterable[str | int] | str | int, method: str = 'wu_palmer', *, by_index: bool = False) -> Any:
@@ -4968,6 +4973,16 @@ class HierarchyDiff:
     def renamed(self) -> list[str]:
         """Nodes with another label."""
 
+    @property
+    def edited(self) -> list[str]:
+        """Nodes with another definition or other synonyms."""
+
+    @property
+    def replaced_by(self) -> dict[str, list[str]]:
+        """
+        For each removed node that was obsoleted or merged, the nodes that replace it.
+        """
+
     def __str__(self) -> str: ...
 
     def to_dict(self) -> dict[str, Any]:
@@ -4978,8 +4993,10 @@ class HierarchyDiff:
     def to_json(self) -> str:
         """`to_dict` as JSON."""
 
-    def to_csv(self) -> str:
-        """CSV text with a row for each change."""
+    def to_csv(self, guard_formulas: bool = False) -> str:
+        """
+        CSV text with a row for each change. guard_formulas is as for `Hierarchy.write`.
+        """
 
     def view(self, path: spiraltorch.typing.AnyPath) -> None:
         """Writes an HTML page that shows the changes on the map."""

@@ -37,7 +37,10 @@ class Audit(NamedTuple):
 
 def _best_ranked(pairs: Iterable[tuple[str, str]], ranks: Iterable[float]) -> list[tuple[str, str]]:
     """The pairs with the lowest rank of their source; a missing rank is 0. The core calls this."""
-    rows = [(pair, rank if isinstance(rank, Real) and rank > 0 else 0) for pair, rank in zip(pairs, ranks, strict=True)]
+    rows = [
+        (pair, rank if isinstance(rank, Real) and rank > 0 else 0)
+        for pair, rank in zip(pairs, ranks, strict=True)
+    ]
     least = {source: rank for (source, _), rank in sorted(rows, key=lambda row: -row[1])}
     return [pair for pair, rank in rows if rank == least[pair[0]]]
 

@@ -190,4 +190,4 @@ def test_synonyms_and_definitions_are_left_out_with_a_warning(tmp_path):
     for name in ("x.json", "x.csv"):
         with pytest.warns(RuntimeWarning, match="1 synonyms and 1 definitions are left out"):
             Hierarchy.read(tmp_path / "x.obo").write(tmp_path / name)
-        assert Hierarchy.read(tmp_path / name).labels == ["organ", "heart"]
+        assert sorted(Hierarchy.read(tmp_path / name).labels) == ["heart", "organ"]

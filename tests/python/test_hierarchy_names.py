@@ -114,12 +114,13 @@ def test_an_update_keeps_the_names_of_classes_that_its_hierarchy_lacks(read):
     classifier = fitted(["cor", "lung"], read(ORGANS, "organs.obo"))
     more = read("id,parent_id,name\nX:1,,organ\nX:4,X:1,liver\n")
     classifier.fit(["bile"], ["liver"], hierarchy=more, update=True)
-    report = classifier.evaluate([*texts_for("ab"), "bile"], ["cor", "organ > lung", "liver"])
-    assert report.accuracy == 1
+    texts = [*texts_for("ab"), "bile"]
+    by_id = classifier.evaluate(texts, ["X:2", "X:3", "X:4"])
+    assert classifier.evaluate(texts, ["cor", "organ > lung", "liver"]).json() == by_id.json()
 
 
 def test_a_model_without_its_hierarchy_finds_derived_names_by_their_paths():
-    """The file is `fitted(labels, LEVELS, dim=8)` of version 0.2.0."""
+    """The file is `fitted(labels, LEVELS, dim=32)` of version 0.2.0."""
     classifier = PathClassifier.load(ROOT / "tests/compat/filing/derived-names.safetensors")
     labels = ["Phones > Accessories > Cases", "Cameras > Accessories > Cases", "Belts", "Lenses"]
     assert classifier.evaluate(texts_for(labels), labels).accuracy == 1
@@ -282,8 +283,12 @@ def test_all_entry_points_agree_on_hostile_names(seed, tmp_path):
                 continue
             assert [one["id"] for one in found if one["match"]] == matches[: len(matches) == 1]
             pair = {h.nodes[0]: text}
-            assert outcome(lambda p=pair: index.match(index, confirmed=p)[h.nodes[0]][0][0]) == meant
-            assert outcome(lambda t=text: learnt(fitted([t], h, dim=8, epochs=30), [t])[0]) == meant
+            assert (
+                outcome(lambda p=pair: index.match(index, confirmed=p)[h.nodes[0]][0][0]) == meant
+            )
+            assert (
+                outcome(lambda t=text: learnt(fitted([t], h, dim=32, epochs=30), [t])[0]) == meant
+            )
             grown = pickle.loads(pickle.dumps(embedding))
             outcome(lambda t=text, e=grown: e.extend(Hierarchy.from_edges([("new", t)]), add=True))
             assert outcome(lambda e=grown: e.hierarchy.parents("new")[0]) == meant

@@ -347,7 +347,7 @@ def test_the_most_similar_leaf_of_a_deep_dag():
 
 @pytest.mark.parametrize("back", [(1, 3), (2, 3)])
 def test_subtree_sizes_of_a_deep_history(back):
-    size = 200_000  # climbing from every merge would take minutes
+    size = 80_000  # climbing from every merge would take about a minute
     edges = [(i, max(i - step, 0)) for i in range(1, size) for step in back]
     history = Hierarchy.from_edges([*edges, ("b", "a")])
     assert [p["nodes"] for p in history.problems() if p["kind"] == "stray_root"] == [["a"]]

@@ -441,8 +441,8 @@ def test_commands(tmp_path, monkeypatch, shop):
 
 def test_text_before_a_colon_counts_unless_most_labels_share_it():
     labels = ["Chairs", "Red wine", "Re:Zero", "Zero"]
-    index = SemanticIndex(Hierarchy.from_edges([(label, "Shop") for label in labels]))
+    index = SemanticIndex(tree(dict.fromkeys(labels, "Shop")))
     assert "Chairs" in names(index.search("chairs:red"))
     assert dict(index.search("Zero"))["Re:Zero"] < 0.99
-    curies = Hierarchy.from_edges([("wine:RedWine", "wine:Wine"), ("wine:Port", "wine:Wine")])
+    curies = tree({"wine:RedWine": "wine:Wine", "wine:Port": "wine:Wine"})
     assert SemanticIndex(curies).search("Red Wine")[0] == ("wine:RedWine", pytest.approx(1, 1e-5))
