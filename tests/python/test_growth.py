@@ -179,3 +179,13 @@ def test_a_cycle_is_refused_with_advice_that_fits_the_call(grown):
     for call in (grown.extend, grown.fit):
         with pytest.raises(ValueError, match="without_cycles"):
             call(Hierarchy.from_edges([*EDGES, ("1", "40")]))
+
+
+@pytest.mark.parametrize("seed", [2, 3])
+def test_points_at_the_rim_of_one_dimension_stay_finite(seed):
+    edges = [(str(i), str(max(i - 1 - i % 3, 0))) for i in range(1, 100)]
+    options = {"dtype": "float64", "goal": "parent", "objective": "focused", "seed": seed}
+    e = HierarchyEmbedding(dim=1, **options)
+    e.fit(Hierarchy.from_edges(edges[:-10]))
+    e.extend(Hierarchy.from_edges(edges), refine="all")
+    assert np.isfinite(np.asarray(e.vectors)).all()

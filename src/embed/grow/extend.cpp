@@ -418,6 +418,7 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
   // New edges alone are not its hierarchy.
   if (!options.add || former->hierarchy) next.hierarchy = std::make_shared<const Hierarchy>(whole);
+  check_finite(kOp, next);
   if (options.refine != "all") warn_if_inexact(kOp, *former, next);
   EmbeddingGrowth out = diff_states(*former, next, before);
   if (out.moved.empty()) reuse_index(*former, before, next);
@@ -436,6 +437,7 @@ std::int64_t HierarchyEmbedding::add(const std::string& name, List<std::string> 
   EmbeddingState next = new_node.placed(*former, options_);
   warn_if_inexact(kOp, *former, next);
   next.nodes = with_name(*former->nodes, name, new_node.hierarchy.get());
+  check_finite(kOp, next);
   next.tree->follow(*former->tree, next.table);
   current_.set(std::make_shared<const EmbeddingState>(std::move(next)));
   return std::ssize(former->nodes->names);

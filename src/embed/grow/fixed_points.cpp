@@ -170,11 +170,11 @@ Point FixedPoints::exp_map(const Point& from, std::span<const double> along, dou
     return make_point(std::move(out));
   }
   const double t = std::tanh(0.5 * length);
-  double inner = 0.0;
-  for (std::size_t j = 0; j < out.size(); ++j) inner += from.x[j] * along[j] * t;
-  const double below = 1.0 + 2.0 * inner + (1.0 - from.gap) * t * t;
+  // In terms of x + y, since the usual denominator cancels to 0 for a long step back from the rim.
+  for (std::size_t j = 0; j < out.size(); ++j) out[j] += t * along[j];
+  const double square = ball::square(out), below = square + from.gap * (1.0 - t * t);
   for (std::size_t j = 0; j < out.size(); ++j) {
-    out[j] = ((1.0 + 2.0 * inner + t * t) * from.x[j] + from.gap * t * along[j]) / below;
+    out[j] = (square * from.x[j] + from.gap * out[j]) / below;
   }
   return make_point(std::move(out));
 }
