@@ -41,8 +41,15 @@ struct Checkpoint {
 
   // `rows` is 0 where any number will do.
   Tensor read(const std::string& name, std::int64_t rows, std::int64_t cols) {
+    std::string older = name;  // as in the checkpoints that were converted from TensorFlow
+    if (const std::size_t at = name.find("LayerNorm."); at != std::string::npos) {
+      older = text(name.substr(0, at), "LayerNorm.", name.ends_with("bias") ? "beta" : "gamma");
+    }
     const auto entry = std::ranges::find_if(file.entries, [&](const SafetensorsEntry& e) {
-      return e.name == name || e.name == "bert." + name || e.name == "distilbert." + name;
+      std::string_view own = e.name;
+      if (own.starts_with("bert.") || own.starts_with("distilbert."))
+        own.remove_prefix(own.find('.') + 1);
+      return own == name || own == older;
     });
     if (entry == file.entries.end()) refuse(name, "is missing");
     const std::string& dtype = entry->dtype;
@@ -102,6 +109,7 @@ void read_modules(const ModelFolder& folder, BertConfig& config) {
       for (const auto& [key, value] : pooling.items()) {
         if (key.starts_with("pooling_mode_") && value.get<bool>()) mode += key.substr(13);
       }
+      config.pools_prompt = setting_or(pooling, "include_prompt", true);
       config.first_token = mode == "cls" || mode == "cls_token";
       folder.require_supported(config.first_token || mode == "mean" || mode == "mean_tokens",
                                "pooling", mode, "mean or first-token pooling");
@@ -118,16 +126,12 @@ void read_modules(const ModelFolder& folder, BertConfig& config) {
 
 BertConfig::BertConfig(const ModelFolder& folder) {
   const Json json = folder.json("config.json");
-  const auto expect = [&](const char* key, const char* supported) {
-    const auto value = json.value<std::string>(key, supported);
-    folder.require_supported(value == supported, key, value, supported);
-  };
   const auto type = json.value<std::string>("model_type", "none");
   is_distilled = type == "distilbert";
   folder.require_supported(is_distilled || type == "bert", "architecture", type,
                            "BERT or DistilBERT");
-  expect(is_distilled ? "activation" : "hidden_act", "gelu");
-  expect("position_embedding_type", "absolute");
+  folder.expect(json, is_distilled ? "activation" : "hidden_act", "gelu");
+  folder.expect(json, "position_embedding_type", "absolute");
   const auto size = [&](const char* bert, const char* distilled) -> std::int64_t {
     const auto value = json.at(is_distilled ? distilled : bert).get<std::int32_t>();
     if (value < 1) throw JsonError(text("a size of ", value));
@@ -140,6 +144,7 @@ BertConfig::BertConfig(const ModelFolder& folder) {
   positions = size("max_position_embeddings", "max_position_embeddings");
   vocabulary = size("vocab_size", "vocab_size");
   eps = json.value("layer_norm_eps", 1e-12);
+  is_causal = !is_distilled && setting_or(json, "is_decoder", false);
   read_modules(folder, *this);
 }
 
@@ -164,7 +169,8 @@ Bert::Bert(const ModelFolder& folder, const BertConfig& config, DeviceId device)
         config.dim, config.heads,
         nn::TransformerOptions{.dim_feedforward = config.feedforward,
                                .activation = "gelu",
-                               .layer_norm_eps = config.eps});
+                               .layer_norm_eps = config.eps,
+                               .causal = config.is_causal});
     set_rng_state(random);
     for (nn::Parameter& parameter : block->parameters()) parameter.move_to(device);
     block->load_state_dict(state);

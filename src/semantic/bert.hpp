@@ -21,6 +21,8 @@ struct BertConfig {
   double eps;
   bool first_token = false;  ///< pools by the first token, not by the mean
   bool normalize = false;
+  bool is_causal = false;
+  bool pools_prompt = true;
 };
 
 class Bert {

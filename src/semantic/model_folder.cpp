@@ -122,5 +122,15 @@ void ModelFolder::require_supported(bool is_supported, std::string_view setting,
             supported, " is supported. Choose a model such as ", kDefaultSentenceEncoder));
 }
 
+void ModelFolder::expect(const Json& settings, const char* key, const Json& supported) const {
+  const Json* value = settings.find(key);
+  if (value != nullptr && value->contains("content")) value = value->find("content");  // a token
+  if (value == nullptr || value->is_null()) return;
+  const auto plain = [](const Json& json) {
+    return json.is_string() ? json.string() : json.dump();
+  };
+  require_supported(*value == supported, key, plain(*value), plain(supported));
+}
+
 }  // namespace semantic
 }  // namespace spiraltorch

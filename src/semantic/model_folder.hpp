@@ -13,6 +13,13 @@ namespace spiraltorch::semantic {
 
 inline constexpr const char* kEncoderOp = "SentenceEncoder";
 
+/// A member of `settings`. Null means unset.
+template <class T>
+[[nodiscard]] T setting_or(const Json& settings, std::string_view key, T otherwise) {
+  const Json* found = settings.find(key);
+  return found == nullptr || found->is_null() ? otherwise : found->get<T>();
+}
+
 class ModelFolder {
  public:
   /// Downloads the configuration and vocabulary of a named model that is not cached.
@@ -30,6 +37,8 @@ class ModelFolder {
   /// Throws `unsupported` for a setting that has another value than the supported ones.
   void require_supported(bool is_supported, std::string_view setting, std::string_view value,
                          std::string_view supported) const;
+  /// The same for a member of `settings`, which may also be absent or null.
+  void expect(const Json& settings, const char* key, const Json& supported) const;
 
  private:
   std::string name_, revision_, path_;

@@ -1,6 +1,7 @@
 #include "spiraltorch/semantic/sentence_encoder.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cmath>
 
 #include "base/checksum.hpp"
@@ -11,6 +12,7 @@
 #include "semantic/wordpiece.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "zspace/each_text.hpp"
 
 namespace spiraltorch {
@@ -28,11 +30,42 @@ std::string default_prompt(const semantic::ModelFolder& folder) {
 }
 
 std::int64_t longest_input(const semantic::ModelFolder& folder, std::int64_t positions) {
-  const double of_tokenizer = folder.json("tokenizer_config.json").value("model_max_length", 1e9);
-  const double given =
-      folder.json("sentence_bert_config.json").value("max_seq_length", of_tokenizer);
+  const double of_tokenizer =
+      semantic::setting_or(folder.json("tokenizer_config.json"), "model_max_length", 1e9);
+  const double given = semantic::setting_or(folder.json("sentence_bert_config.json"),
+                                            "max_seq_length", of_tokenizer);
   if (given < 2 || positions < 2) throw JsonError("a maximum length below 2");
   return static_cast<std::int64_t>(std::min(given, static_cast<double>(positions)));
+}
+
+bool cuts_beginning(const semantic::ModelFolder& folder) {
+  using semantic::setting_or;
+  const Json tokenizer = folder.json("tokenizer.json");
+  const Json rule = tokenizer.contains("truncation") ? tokenizer["truncation"] : Json();
+  const std::string side = setting_or(folder.json("tokenizer_config.json"), "truncation_side",
+                                      setting_or<std::string>(rule, "direction", "right"));
+  return side == "left" || side == "Left";
+}
+
+std::int64_t output_dim(const semantic::ModelFolder& folder, std::int64_t dim) {
+  const std::int64_t given =
+      semantic::setting_or(folder.json("config_sentence_transformers.json"), "truncate_dim", dim);
+  if (given < 1) throw JsonError("a truncate_dim below 1");
+  return std::min(given, dim);
+}
+
+// Settings that would change the vectors, and that are not implemented.
+semantic::BertConfig checked_config(const semantic::ModelFolder& folder) {
+  const semantic::BertConfig config(folder);
+  folder.require_supported(config.pools_prompt || default_prompt(folder).empty(), "include_prompt",
+                           "false", "pooling with the default prompt");
+  const Json module = folder.json("sentence_bert_config.json");
+  folder.expect(module, "transformer_task", "feature-extraction");
+  for (const char* key : {"model_args", "config_args", "tokenizer_args", "model_kwargs",
+                          "config_kwargs", "processor_kwargs", "processing_kwargs"}) {
+    folder.expect(module, key, Json::object());
+  }
+  return config;
 }
 
 }  // namespace
@@ -42,21 +75,39 @@ struct SentenceEncoder::Model {
       : name(folder.name()),
         revision(folder.revision()),
         prompt(default_prompt(folder)),
-        config(folder),
+        config(checked_config(folder)),
+        dim(output_dim(folder, config.dim)),
         max_length(longest_input(folder, config.positions)),
+        keeps_end(cuts_beginning(folder)),
         tokenizer(folder),
         bert(folder, config, device) {
     if (tokenizer.largest_id() >= config.vocabulary) throw JsonError("more tokens than vocab_size");
-    const std::string settings = text(prompt, ' ', config.heads, ' ', config.eps, ' ', max_length,
-                                      int{config.first_token}, int{config.normalize});
+    std::string settings = text(prompt, ' ', config.heads, ' ', config.eps, ' ', max_length,
+                                int{config.first_token}, int{config.normalize});
+    if (keeps_end || config.is_causal || dim != config.dim) {  // stored fingerprints lack these
+      settings += text(' ', int{keeps_end}, int{config.is_causal}, dim);
+    }
     fingerprint = hex_digits(checksum_of(settings, bert.checksum() + tokenizer.checksum()));
+  }
+
+  std::vector<std::int64_t> tokenize(std::string_view text, std::atomic<bool>& is_cut) const {
+    std::vector<std::int64_t> ids =
+        tokenizer.tokenize(prompt + std::string(text), keeps_end ? SIZE_MAX : at(max_length) + 1);
+    if (const std::int64_t more = std::ssize(ids) - max_length; more > 0) {
+      const auto first = keeps_end ? ids.begin() + 1 : ids.end() - 1 - more;
+      ids.erase(first, first + more);
+      is_cut = true;
+    }
+    return ids;
   }
 
   std::string name, revision, prompt, fingerprint{};
   semantic::BertConfig config;
-  std::int64_t max_length;
+  std::int64_t dim, max_length;
+  bool keeps_end;  // of a text that is too long
   semantic::WordPiece tokenizer;
   semantic::Bert bert;
+  mutable std::atomic<bool> has_warned{false};
 };
 
 SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
@@ -72,7 +123,8 @@ SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
 }
 
 std::vector<std::int64_t> SentenceEncoder::tokenize(std::string_view text) const {
-  return model_->tokenizer.tokenize(model_->prompt + std::string(text), at(model_->max_length));
+  std::atomic<bool> is_cut{false};
+  return model_->tokenize(text, is_cut);
 }
 
 Tensor SentenceEncoder::encode(List<std::string> texts) const {
@@ -81,11 +133,12 @@ Tensor SentenceEncoder::encode(List<std::string> texts) const {
   const LongCall call("encode", std::ssize(texts));
   const std::size_t batch = device() == DeviceId{} ? kHostBatch : kGpuBatch;
   Tensor out = Tensor::empty(std::ssize(texts), model_->config.dim);
+  std::atomic<bool> is_cut{false};
   float* next = out.writable_span().data();
   for (std::size_t first = 0; first < texts.size(); first += kTextsAtOnce) {
     std::vector<std::vector<std::int64_t>> ids(std::min(kTextsAtOnce, texts.size() - first));
     zspace::each_text("encode", ids.size(),
-                      [&](std::size_t i) { ids[i] = tokenize(texts[first + i]); });
+                      [&](std::size_t i) { ids[i] = model_->tokenize(texts[first + i], is_cut); });
     for (std::size_t begin = 0, end = 0; begin < ids.size(); begin = end) {
       check_interrupt();
       std::size_t tokens = ids[end++].size();
@@ -96,13 +149,17 @@ Tensor SentenceEncoder::encode(List<std::string> texts) const {
     }
   }
   if (model_->config.normalize) semantic::normalize_rows(out);
-  return out;
+  if (is_cut && !model_->has_warned.exchange(true)) {
+    warn(text("texts with more than ", max_length(), " tokens are truncated by the encoder '",
+              name(), "'"));
+  }
+  return model_->dim == out.cols() ? out : out.slice({}, {.start = 0, .stop = model_->dim});
 }
 
 Tensor SentenceEncoder::encode_rows(List<std::string> texts,
                                     std::optional<std::int64_t> dim) const {
   constexpr const char* kName = "encode_rows";
-  const std::int64_t width = dim.value_or(model_->config.dim);
+  const std::int64_t width = dim.value_or(model_->dim);
   if (width < 1) fail(Errc::invalid_value, kName, text("dim: got ", width, ", expected >= 1"));
   for (const std::string& one : texts) {
     require(!one.empty(), Errc::empty_input, kName, "a text is empty");
@@ -123,7 +180,7 @@ Tensor SentenceEncoder::encode_z_space(std::string_view text,
   return encode_rows({std::string(text)}, dim).to(default_device());
 }
 
-std::optional<std::int64_t> SentenceEncoder::dim() const noexcept { return model_->config.dim; }
+std::optional<std::int64_t> SentenceEncoder::dim() const noexcept { return model_->dim; }
 std::int64_t SentenceEncoder::max_length() const noexcept { return model_->max_length; }
 DeviceId SentenceEncoder::device() const noexcept { return model_->bert.device(); }
 const std::string& SentenceEncoder::name() const noexcept { return model_->name; }
@@ -135,8 +192,8 @@ std::shared_ptr<const TextEncoder> SentenceEncoder::clone() const {
 }
 
 std::string SentenceEncoder::repr() const {
-  return text("SentenceEncoder('", name(), "', dim=", model_->config.dim, ", device='",
-              to_text(device()), "')");
+  return text("SentenceEncoder('", name(), "', dim=", model_->dim, ", device='", to_text(device()),
+              "')");
 }
 
 }  // namespace spiraltorch

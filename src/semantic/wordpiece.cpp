@@ -81,9 +81,15 @@ WordPiece::WordPiece(const ModelFolder& folder) {
                            "tokenizer", kind, "BERT's WordPiece");
   read_vocabulary(folder, tokenizer);
   const Json rules = tokenizer.empty() ? tokenizer : tokenizer.at("normalizer");
+  folder.expect(rules, "clean_text", true);
+  folder.expect(config, "padding_side", "right");  // else a vector depends on its batch
+  folder.expect(config, "split_special_tokens", false);
+  folder.expect(config, "cls_token", "[CLS]");
+  folder.expect(config, "sep_token", "[SEP]");
+  folder.expect(config, "unk_token", "[UNK]");
   lowercase_ = setting(config.find("do_lower_case"), rules.find("lowercase"), true);
   strip_accents_ = setting(config.find("strip_accents"), rules.find("strip_accents"), lowercase_);
-  lowercase_ |= folder.json("sentence_bert_config.json").value("do_lower_case", false);
+  lowercase_ |= setting_or(folder.json("sentence_bert_config.json"), "do_lower_case", false);
   split_ideographs_ =
       setting(config.find("tokenize_chinese_chars"), rules.find("handle_chinese_chars"), true);
   for (const char32_t* token : {U"[CLS]", U"[SEP]", U"[UNK]", U"[PAD]", U"[MASK]"}) {
@@ -120,6 +126,8 @@ void WordPiece::read_vocabulary(const ModelFolder& folder, const Json& tokenizer
     const auto type = given.value<std::string>("type", given.is_null() ? "none" : supported);
     folder.require_supported(type == supported, "tokenizer", type, "BERT's WordPiece");
   }
+  folder.expect(tokenizer.at("model"), "continuing_subword_prefix", "##");
+  folder.expect(tokenizer.at("model"), "max_input_chars_per_word", kLongestWord);
   for (const JsonMember& token : tokenizer.at("model").at("vocab").items()) {
     vocabulary_[code_points(token.name)] = token.value.get<std::uint32_t>();
   }

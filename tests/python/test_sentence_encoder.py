@@ -58,7 +58,7 @@ def test_tokens_equal_those_of_hugging_face(sentence_encoder, folder):
         assert sentence_encoder.tokenize(text) == theirs.encode(text).ids, ascii(text)
 
 
-def reference(weights, ids, heads, first_token=False):
+def reference(weights, ids, heads, first_token=False, causal=False):
     """BERT (Devlin et al. 2019) for one text, in float64."""
 
     def linear(x, name):
@@ -77,7 +77,8 @@ def reference(weights, ids, heads, first_token=False):
             linear(x, f"{at}attention.self.{part}").reshape(len(ids), heads, -1).swapaxes(0, 1)
             for part in ("query", "key", "value")
         )
-        mixed = softmax(q @ k.swapaxes(1, 2) / np.sqrt(q.shape[2]), -1) @ v
+        mask = np.triu(np.full((len(ids), len(ids)), -np.inf), 1) if causal else 0
+        mixed = softmax(q @ k.swapaxes(1, 2) / np.sqrt(q.shape[2]) + mask, -1) @ v
         mixed = linear(mixed.swapaxes(0, 1).reshape(x.shape), f"{at}attention.output.dense")
         x = norm(x + mixed, f"{at}attention.output")
         hidden = linear(x, f"{at}intermediate.dense")
@@ -86,6 +87,7 @@ def reference(weights, ids, heads, first_token=False):
     return x[0] if first_token else x.mean(0)
 
 
+@pytest.mark.filterwarnings("ignore:.*are truncated")
 def test_vectors_equal_the_reference(sentence_encoder, folder):
     weights, texts = load_file(folder / "model.safetensors"), [*TEXTS, "", "word " * 400]
     expected = np.array([reference(weights, sentence_encoder.tokenize(t), 12) for t in texts])
@@ -159,6 +161,70 @@ def add_modules(path, pooling, *more):
     (path / "modules.json").write_text(json.dumps(modules))
     (path / "1_Pooling").mkdir()
     (path / "1_Pooling" / "config.json").write_text(json.dumps({f"pooling_mode_{pooling}": True}))
+
+
+def write_settings(path, **files):
+    for name, settings in files.items():
+        (path / f"{name}.json").write_text(json.dumps(settings))
+
+
+def test_older_names_of_weights_and_null_settings(tmp_path, folder):
+    weights = tiny_model(tmp_path, folder / "vocab.txt")
+    older = {
+        "bert." + name.replace("Norm.weight", "Norm.gamma").replace("Norm.bias", "Norm.beta"): value
+        for name, value in weights.items()
+    }
+    save_file(older, tmp_path / "model.safetensors")
+    write_settings(tmp_path, sentence_bert_config={"max_seq_length": None, "do_lower_case": None})
+    encoder = SentenceEncoder(tmp_path)
+    expected = [reference(weights, encoder.tokenize(text), 2) for text in TEXTS]
+    np.testing.assert_allclose(encoder.encode(TEXTS).numpy(), expected, atol=1e-5)
+
+
+def test_a_decoder_with_truncated_vectors(tmp_path, folder):
+    weights = tiny_model(tmp_path, folder / "vocab.txt", is_decoder=True)
+    add_modules(tmp_path, "mean_tokens", "Normalize")
+    write_settings(tmp_path, config_sentence_transformers={"truncate_dim": 5})
+    encoder = SentenceEncoder(tmp_path)
+    whole = np.array([reference(weights, encoder.tokenize(text), 2, causal=True) for text in TEXTS])
+    whole /= np.linalg.norm(whole, axis=1, keepdims=True)  # sentence-transformers truncates last
+    assert encoder.dim() == 5
+    np.testing.assert_allclose(encoder.encode(TEXTS).numpy(), whole[:, :5], atol=1e-5)
+
+
+@pytest.mark.parametrize("side", ["left", "right"])
+def test_long_texts_are_truncated_with_one_warning(tmp_path, folder, recwarn, side):
+    tiny_model(tmp_path, folder / "vocab.txt")
+    write_settings(tmp_path, tokenizer_config={"truncation_side": side, "model_max_length": 5})
+    encoder, theirs = SentenceEncoder(tmp_path), BertWordPieceTokenizer(str(folder / "vocab.txt"))
+    theirs._tokenizer.enable_truncation(5, direction=side)
+    assert [encoder.tokenize(text) for text in TEXTS] == [theirs.encode(t).ids for t in TEXTS]
+    encoder.encode(["one two three"])
+    assert not recwarn
+    for _ in range(2):
+        encoder.encode(["one two three four", *TEXTS])
+    assert ["more than 5 tokens are truncated" in str(one.message) for one in recwarn] == [True]
+
+
+@pytest.mark.parametrize(
+    ("file", "key", "value"),
+    [
+        ("1_Pooling/config", "include_prompt", False),
+        ("tokenizer_config", "padding_side", "left"),
+        ("tokenizer_config", "split_special_tokens", True),
+        ("tokenizer_config", "cls_token", {"content": "[MASK]"}),
+        ("sentence_bert_config", "transformer_task", "fill-mask"),
+        ("sentence_bert_config", "config_args", {"num_hidden_layers": 1}),
+    ],
+)
+def test_settings_that_are_not_applied_are_refused(tmp_path, folder, file, key, value):
+    tiny_model(tmp_path, folder / "vocab.txt")
+    add_modules(tmp_path, "mean_tokens")
+    prompts = {"prompts": {"q": "query: "}, "default_prompt_name": "q"}
+    write_settings(tmp_path, config_sentence_transformers=prompts)
+    write_settings(tmp_path, **{file: {"pooling_mode": "mean", key: value}})
+    with pytest.raises(st.Error, match=f"the {key} of .* cannot be used"):
+        SentenceEncoder(tmp_path)
 
 
 @pytest.mark.parametrize(("distilled", "dtype"), [(False, np.float16), (True, np.float32)])
