@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Iterable
+from itertools import compress
 from typing import Any
 
 from ._core import DTypeError, InvalidArgument
@@ -131,8 +132,21 @@ class ColumnMatcher:
         return order
 
 
-def label_lists(labels: Any) -> Any:
-    """The labels of a multi-label classifier, with each text's collection as a JSON list."""
+def _is_indicator_matrix(rows: list[Any]) -> bool:
+    """Whether rows of one length, at least 2, hold only 0 and 1."""
+    return bool(rows) and all(
+        isinstance(row, list | tuple)
+        and len(row) == len(rows[0]) > 1
+        and all(isinstance(value, int | float) and value in (0, 1) for value in row)
+        for row in rows
+    )
+
+
+def label_lists(labels: Any, is_training: bool) -> Any:
+    """The labels of a multi-label classifier, with each text's collection as a JSON list.
+
+    An indicator matrix keeps a cell for each column.
+    """
     import json
 
     def as_list(value: Any) -> Any:
@@ -142,17 +156,25 @@ def label_lists(labels: Any) -> Any:
         is_collection = hasattr(row, "__len__") and not isinstance(row, str | bytes | dict)
         return json.dumps(row, default=as_list) if is_collection else row
 
-    is_matrix = getattr(labels, "ndim", 1) == 2
-    if is_matrix and hasattr(labels, "isin"):  # pandas, whose numbers may be ids
-        is_indicator = labels.shape[1] > 1 and labels.isin([0, 1]).all(axis=None)
-    else:
-        is_indicator = is_matrix and getattr(labels.dtype, "kind", "O") in "biuf"
-    if is_indicator:
+    if isinstance(labels, str) or (_is_frame(labels) and is_training):
+        return labels
+    if _is_frame(labels):  # only a training passes the names of the columns on
+        matcher = ColumnMatcher("evaluate", "labels", [])
+        rows = list(matcher.rows(labels))
+        if not (matcher.names and _is_indicator_matrix(rows)):
+            return labels
+        return [cell(list(compress(matcher.names, row))) for row in rows]
+    dense = labels.toarray() if hasattr(labels, "toarray") else labels
+    is_numeric = getattr(dense, "ndim", 1) == 2 and dense.dtype.kind in "biuf"
+    rows = dense.tolist() if is_numeric else list(dense)
+    if _is_indicator_matrix(rows):
+        return (["1" if value else "0" for value in row] for row in rows)
+    if is_numeric:
         raise DTypeError(
-            "[fit] labels: an indicator matrix has no names; pass the labels of each text, "
-            "as MultiLabelBinarizer.inverse_transform gives them"
+            "[fit] labels: got a matrix of numbers, expected an indicator matrix of 0 and 1 with "
+            "at least two columns, or a list of labels for each text"
         )
-    return labels if _is_frame(labels) or isinstance(labels, str) else map(cell, labels)
+    return map(cell, rows)
 
 
 def _shown(names: list[str], most: int = 8) -> str:

@@ -66,9 +66,11 @@ st::TextRows rows_or_none(InputReader& reader, nb::handle given) {
   return given.is_none() ? st::TextRows() : reader.rows(given);
 }
 
-st::TextRows label_rows(InputReader& reader, const PathClassifier& classifier, nb::handle labels) {
+st::TextRows label_rows(InputReader& reader, const PathClassifier& classifier, nb::handle labels,
+                        bool is_training) {
   if (!classifier.options().multilabel || labels.is_none()) return rows_or_none(reader, labels);
-  return reader.rows(nb::module_::import_("spiraltorch._columns").attr("label_lists")(labels));
+  return reader.rows(
+      nb::module_::import_("spiraltorch._columns").attr("label_lists")(labels, is_training));
 }
 
 void bind_making(Class& c) {
@@ -165,7 +167,7 @@ void bind_learning(Class& c) {
          GivenRows unlabelled) {
         Inputs in("fit", update ? self : PathClassifier());
         const auto rows = rows_or_none(in.texts, texts),
-                   paths = label_rows(in.labels, self, labels);
+                   paths = label_rows(in.labels, self, labels, true);
         st::PathFitOptions options{optional_numbers("fit", weights),
                                    in.features.numbers(features),
                                    hierarchy,
@@ -326,7 +328,7 @@ void bind_diagnostics(Class& c) {
       [](const PathClassifier& self, GivenRows texts, GivenLabels labels, GivenFeatures numbers,
          std::int64_t suspects) {
         Inputs in("evaluate", self);
-        const auto rows = in.texts.rows(texts), paths = label_rows(in.labels, self, labels);
+        const auto rows = in.texts.rows(texts), paths = label_rows(in.labels, self, labels, false);
         const auto features = in.features.numbers(numbers);
         return asked(self,
                      [&](auto& copy) { return copy.evaluate(rows, paths, features, suspects); });

@@ -177,9 +177,14 @@ void fit_temperature(const Corpus& corpus, Model& model) {
 
 }  // namespace
 
+bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model) {
+  const std::size_t classes = corpus.classes().size() - corpus.classes().count(kTop);
+  return texts >= std::max(kLeastToCalibrate, model.calibrated_by / 2) &&
+         (model.calibrated_by == 0 || 2 * classes >= model.tree.classes());
+}
+
 void calibrate(const Corpus& corpus, Model& model) {
-  if (corpus.held() < std::max(kLeastToCalibrate, model.calibrated_by / 2)) return;
-  if (model.calibrated_by > 0 && 2 * corpus.classes().size() < model.tree.classes()) return;
+  if (!may_calibrate(corpus, corpus.held(), model)) return;
   const std::int64_t passes = model.head.flat ? 2 * (kBisectionSteps + 1) : kBisectionSteps;
   const LongCall call("calibrate", passes * static_cast<std::int64_t>(corpus.held()));
   model.calibrated_by = corpus.held();

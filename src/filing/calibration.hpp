@@ -14,8 +14,11 @@ namespace spiraltorch::filing {
 /// With fewer held-out texts the temperature stays as it is.
 inline constexpr std::size_t kLeastToCalibrate = 20;
 
-/// Sets temperature (Guo et al. 2017) and damping by the held-out texts, unless an earlier training
-/// had better ones.
+/// Whether so many held-out texts of the corpus may replace the model's calibration. An update
+/// needs half as many as the last calibration, and half of the classes.
+[[nodiscard]] bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model);
+
+/// Sets temperature (Guo et al. 2017) and damping by the held-out texts, if it may.
 void calibrate(const Corpus& corpus, Model& model);
 
 /// Figures of the held-out texts, and suspects among all. `tree` is the model's, or grew from it.

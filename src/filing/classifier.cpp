@@ -199,8 +199,9 @@ PathReport PathClassifier::fit(const TextRows& texts, const TextRows& labels,
                                const PathFitOptions& options) {
   constexpr const char* kOp = "fit";
   filing::check_names(kOp, texts, options);
-  auto trained = filing::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
-                                filing::examples_of(kOp, texts, labels, options)});
+  auto trained =
+      filing::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
+                     filing::examples_of(kOp, texts, labels, options), options.column_names.label});
   filing::store_names(options.column_names, *trained.model);
   model_ = trained.model;
   return std::move(trained.report);
@@ -253,7 +254,7 @@ std::vector<std::vector<PathAnswer>> PathClassifier::predict_labels(
   filing::score_texts(kOp, m, texts, question.features,
                       [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
                         for (const filing::Guess& guess : filing::chosen_labels(
-                                 m, scorer.shares(place, filing::kMostLabels), least)) {
+                                 m, scorer.top(place, filing::kMostLabels), least)) {
                           out[row].push_back(filing::answer_of(m, guess));
                         }
                       });
@@ -264,7 +265,7 @@ Tensor PathClassifier::predict_proba(const TextRows& texts,
                                      const std::optional<Tensor>& features) const {
   const filing::Model& m = model("predict_proba");
   std::vector<std::size_t> columns(m.tree.size());
-  std::exclusive_scan(m.tree.is_class.begin(), m.tree.is_class.end(), columns.begin(),
+  std::exclusive_scan(m.tree.is_class.begin() + 1, m.tree.is_class.end(), columns.begin() + 1,
                       std::size_t{0});
   const std::size_t width = m.tree.classes();
   require(texts.size() > 0, Errc::empty_input, "predict_proba", "texts must not be empty");
@@ -299,7 +300,7 @@ std::vector<std::pair<std::string, double>> PathClassifier::why(
 
 std::vector<std::vector<std::string>> PathClassifier::classes() const {
   std::vector<std::vector<std::string>> out;
-  for (filing::Node node = 0; is_fitted() && node < model_->tree.size(); ++node) {
+  for (filing::Node node = 1; is_fitted() && node < model_->tree.size(); ++node) {
     if (model_->tree.is_class[node] != 0) out.push_back(model_->tree.path(node));
   }
   return out;

@@ -196,7 +196,7 @@ class Labeller {
     const double threshold =
         options_.threshold.value_or(options_.sure > 0 ? options_.sure : model_.threshold);
     std::vector<std::string> labels;
-    for (const Guess& guess : chosen_labels(model_, scorer.shares(place, kMostLabels), threshold)) {
+    for (const Guess& guess : chosen_labels(model_, scorer.top(place, kMostLabels), threshold)) {
       labels.push_back(joined(model_.tree.path(guess.node), separator_));
     }
     return joined(labels, label_separator_);

@@ -127,7 +127,7 @@ std::string shown_node(const NodeLabels& labels, const std::string& name) {
 }
 
 std::size_t LabelTree::classes() const {
-  return static_cast<std::size_t>(std::count(is_class.begin(), is_class.end(), 1));
+  return static_cast<std::size_t>(std::count(is_class.begin() + 1, is_class.end(), 1));
 }
 
 std::vector<std::string> LabelTree::path(Node node) const {
@@ -340,6 +340,7 @@ std::vector<Node> LabelReader::nodes_of(std::span<const std::string_view> cells,
 
 Head::Head(const LabelTree& tree, bool is_flat)
     : flat(is_flat), below(tree.size()), stay_rows(tree.size(), kNoRow), way_rows(stay_rows) {
+  below[kTop].size = tree.is_class[kTop];
   for (std::size_t node = tree.size() - 1; node > 0; --node) {
     if (flat || below[node].size > 0) below[node].size += tree.is_class[node];
     below[tree.parents[node]].size += flat ? below[node].size : 1;
@@ -347,6 +348,7 @@ Head::Head(const LabelTree& tree, bool is_flat)
   std::vector<std::uint32_t> next(tree.size());  // of each node's rows, the first free one
   choices.resize(below[kTop].size);
   widest = choices.size();
+  if (tree.is_class[kTop] != 0) choices[stay_rows[kTop] = next[kTop]++] = {kTop, true};
   for (Node node = 1; node < tree.size(); ++node) {
     Range& range = below[node];
     std::uint32_t& free = next[tree.parents[node]];

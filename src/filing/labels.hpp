@@ -34,7 +34,7 @@ struct LabelTree {
   std::vector<std::string> names{""};
   std::vector<Node> parents{kTop};
   std::vector<std::uint32_t> depths{0};
-  std::vector<std::uint8_t> is_class{0};
+  std::vector<std::uint8_t> is_class{0};  ///< kTop is the hidden class of texts without labels
   bool by_name = false;  ///< it is a Hierarchy's, where a name alone tells the node
   NodeLabels labels{};   ///< of that hierarchy
 

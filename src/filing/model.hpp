@@ -26,6 +26,12 @@ using Lot = std::uint32_t;
 struct Item {
   std::vector<std::string_view> cells{};
   std::vector<float> features{};  ///< none: the mean ones
+
+  [[nodiscard]] bool has_text() const {
+    return std::ranges::any_of(cells, [](std::string_view cell) {
+      return cell.find_first_not_of(" \t\r\n") != std::string_view::npos;
+    });
+  }
 };
 
 /// The first layer's rows: one for each feature, then one for each key. Keys are n-grams, and
@@ -95,6 +101,7 @@ struct Model {
   bool multilabel = false;
   LabelOdds odds{};
   float threshold = 0.5F;
+  float least_evidence = 0.0F;  ///< below it, a text is off-topic; see Scorer::evidence
 
   /// Sets what follows from the options alone.
   void configure(const PathClassifierOptions& options) {

@@ -13,6 +13,8 @@ namespace {
 constexpr const char* kModelFormat = "spiraltorch.filing/1";
 // With an encoder or several labels, which earlier releases would misread.
 constexpr const char* kSecondFormat = "spiraltorch.filing/2";
+// With a row of the output layer for texts without labels.
+constexpr const char* kThirdFormat = "spiraltorch.filing/3";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 
 template <class Options, class F>
@@ -52,6 +54,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   if (options.encoder || options.multilabel) out["format"] = kSecondFormat;
   if (options.encoder) semantic::record_encoder(*options.encoder, out);
   if (model == nullptr) return out;
+  if (model->tree.is_class[kTop] != 0) out["format"] = kThirdFormat;
   Json facts = Json::object();
   each_fact(*model, [&](const char* name, const auto& value) { facts.set(name, Json(value)); });
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
@@ -59,6 +62,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   if (model->multilabel) {
     facts.set("odds", model->odds.weights);
     facts.set("threshold", model->threshold);
+    facts.set("least_evidence", model->least_evidence);
   }
   out["model"] = facts.dump();
   return out;
@@ -84,10 +88,12 @@ bool all_within(const std::vector<float>& numbers, float least, float most) {
                      [=](float number) { return number >= least && number <= most; });
 }
 
-void read_tree(const StoredArrays& stored, LabelTree& tree) {
+void read_tree(const StoredArrays& stored, bool is_multilabel, LabelTree& tree) {
   stored.copy("parents", tree.names.size(), tree.parents);
   stored.copy("is_class", tree.size(), tree.is_class);
-  stored.need(tree.size() > 1 && tree.parents[kTop] == kTop && tree.is_class[kTop] == 0, "no tree");
+  stored.need(tree.size() > 1 && tree.parents[kTop] == kTop &&
+                  tree.is_class[kTop] <= (is_multilabel ? 1 : 0),
+              "no tree");
   std::vector<std::uint8_t> is_used = tree.is_class;
   for (Node node = 1; node < tree.size(); ++node) {
     const Node parent = tree.parents[node];
@@ -122,6 +128,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
     m.tree.labels = facts.value("labels", m.tree.labels);
     m.odds.weights = facts.value("odds", m.odds.weights);
     m.threshold = facts.value("threshold", m.threshold);
+    m.least_evidence = facts.value("least_evidence", m.least_evidence);
   } catch (const JsonError& e) {
     stored.need(false, e.what());
   }
@@ -132,10 +139,10 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
       m.damping >= 0.0F && m.damping <= 100.0F && m.held_share >= 0.0 && m.held_share <= 0.5,
       "a damping or a held-out fraction that no training gives");
   stored.need(all_within({m.odds.weights.begin(), m.odds.weights.end()}, -1e3F, 1e3F) &&
-                  all_within({m.threshold}, 0.0F, 1.0F),
+                  all_within({m.threshold}, 0.0F, 1.0F) && m.least_evidence >= 0.0F,
               "label odds or a threshold that no training gives");
   stored.copy("learnt_lots", stored.view<Lot>("learnt_lots").size(), m.learnt_lots);
-  read_tree(stored, m.tree);
+  read_tree(stored, m.multilabel, m.tree);
   m.head = {m.tree, m.head.flat};
   Vocabulary& v = m.vocabulary;
   v.feature_weight = static_cast<float>(options.feature_weight);
@@ -160,7 +167,7 @@ PathClassifier with_stored_options(const StoredArrays& stored,
                                    std::optional<SentenceEncoder> encoder = {}) {
   const std::string format = stored.note("format");
   stored.need(format.starts_with("spiraltorch.filing/"), "another kind of file");
-  stored.need(format == kModelFormat || format == kSecondFormat,
+  stored.need(format == kModelFormat || format == kSecondFormat || format == kThirdFormat,
               "a classifier that needs a later release");
   encoder = semantic::recorded_encoder(stored.path, stored.file.metadata, std::move(encoder));
   PathClassifier out;

@@ -2,20 +2,28 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
+#include <unordered_map>
 
 #include "base/long_call.hpp"
+#include "base/shown.hpp"
 #include "filing/calibration.hpp"
 #include "filing/scorer.hpp"
+#include "io/number.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::filing {
 namespace {
 
 constexpr int kOddsRounds = 300;
 
-// Calls f(true labels, most likely classes with their shares) for each held-out text, whose
-// records follow each other.
+using Ranking = std::vector<Guess> (Scorer::*)(std::size_t, std::size_t);
+
+// Calls f(true labels, most likely classes) for each held-out text, whose records follow each
+// other.
 template <class F>
-void each_held_text(const Model& model, const Corpus& corpus, F&& f) {
+void each_held_text(const Model& model, const Corpus& corpus, Ranking ranking, F&& f) {
   const LongCall call("evaluate", static_cast<std::int64_t>(corpus.held()));
   std::vector<Node> truth;
   std::vector<Guess> shares;
@@ -29,19 +37,19 @@ void each_held_text(const Model& model, const Corpus& corpus, F&& f) {
     score_all(
         model, firsts.size(), [&](std::size_t i, Item& item) { records[firsts[i]].unpack(item); },
         [&](std::size_t i, Scorer& scorer, std::size_t place) {
-          all[i] = scorer.shares(place, kMostLabels);
+          all[i] = (scorer.*ranking)(place, kMostLabels);
         });
     auto next = all.begin();
     for (const Record& record : records) {
       if (std::exchange(row, record.facts.row) != record.facts.row) {
-        if (!truth.empty()) f(std::exchange(truth, {}), shares);
+        if (!shares.empty()) f(std::exchange(truth, {}), shares);
         shares = std::move(*next++);
       }
-      truth.push_back(record.facts.label);
+      if (record.facts.label != kTop) truth.push_back(record.facts.label);
     }
     LongCall::step(std::ssize(records));
   });
-  if (!truth.empty()) f(truth, shares);
+  if (!shares.empty()) f(truth, shares);
 }
 
 struct Candidate {
@@ -68,18 +76,21 @@ void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
 
 }  // namespace
 
-void calibrate_labels(const Corpus& corpus, Model& model) {
+bool calibrate_labels(const Corpus& corpus, Model& model) {
   std::vector<Candidate> candidates;
-  std::size_t texts = 0;
+  std::size_t texts = 0, labels = 0;
   each_held_text(
-      model, corpus, [&](const std::vector<Node>& truth, const std::vector<Guess>& shares) {
+      model, corpus, &Scorer::shares,
+      [&](const std::vector<Node>& truth, const std::vector<Guess>& shares) {
         ++texts;
+        labels += truth.size();
         for (const Guess& guess : shares) {
+          if (guess.node == kTop) continue;
           candidates.push_back({LabelOdds::inputs(guess.confidence, shares[0].confidence),
                                 std::ranges::count(truth, guess.node) > 0});
         }
       });
-  if (texts < std::max(kLeastToCalibrate, model.calibrated_by / 2)) return;
+  if (labels == 0 || !may_calibrate(corpus, texts, model)) return false;
   model.calibrated_by = texts;
   model.odds = {};
   fit_odds(candidates, model.odds);
@@ -90,18 +101,66 @@ void calibrate_labels(const Corpus& corpus, Model& model) {
   double hits = 0, best = 0;
   for (std::size_t i = 0; i < ranked.size(); ++i) {
     hits += ranked[i].second ? 1 : 0;
-    const double f1 = 2 * hits / static_cast<double>(i + 1 + corpus.held());
+    const double f1 = 2 * hits / static_cast<double>(i + 1 + labels);
     if (f1 <= best) continue;
     best = f1;
-    model.threshold = ranked[i].first;
+    model.threshold = (ranked[i].first + (i + 1 < ranked.size() ? ranked[i + 1].first : 0)) / 2;
+  }
+  return true;
+}
+
+float least_evidence(const Model& model, const Corpus& corpus) {
+  constexpr std::size_t kEnough = 20000;
+  const bool is_held = corpus.held() >= kLeastToCalibrate;
+  std::vector<float> all;
+  const auto measure = [&](std::span<const Record> records) {
+    const std::size_t first = all.size();
+    all.resize(std::min(first + records.size(), kEnough));
+    score_all(
+        model, all.size() - first, [&](std::size_t i, Item& item) { records[i].unpack(item); },
+        [&](std::size_t i, Scorer& scorer, std::size_t place) {
+          if (records[i].facts.label != kTop) all[first + i] = scorer.evidence(place);
+        });
+  };
+  corpus.each(is_held ? Corpus::Part::held : Corpus::Part::learnt, measure, 0);
+  std::erase(all, 0.0F);
+  if (all.empty()) return model.least_evidence;
+  std::ranges::sort(all);
+  // Of the first percentile. Training texts have more evidence than new ones.
+  return all[all.size() / 100] * (is_held ? 0.75F : 0.25F);
+}
+
+void warn_of_comma_lists(const char* op, const LabelTree& tree) {
+  const auto parts_of = [](std::string_view name) {
+    std::vector<std::string_view> out;
+    for (std::size_t begin = 0, end = 0; begin <= name.size(); begin = end + 1) {
+      end = std::min(name.find(',', begin), name.size());
+      out.push_back(io::trimmed(name.substr(begin, end - begin)));
+    }
+    return out;
+  };
+  std::unordered_map<std::string_view, int> uses;
+  for (const std::string_view name :
+       std::set<std::string_view>(tree.names.begin() + 1, tree.names.end())) {
+    for (const std::string_view part : parts_of(name)) ++uses[part];
+  }
+  for (const std::string& name : tree.names) {
+    const std::vector<std::string_view> parts = parts_of(name);
+    if (parts.size() < 2 || std::ranges::any_of(parts, [&](auto part) { return uses[part] < 2; })) {
+      continue;
+    }
+    warn(text(op, ": '", shown(name),
+              "' is read as one label; if commas separate labels, pass label_separator=',' "
+              "(--label-separator)"));
+    return;
   }
 }
 
 PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
   PathReport out{.classes = static_cast<std::int64_t>(model.tree.classes())};
   std::vector<double> hits(PathReport::kLargestK);
-  double predicted = 0, right = 0;
-  each_held_text(model, corpus,
+  double predicted = 0, right = 0, all = 0, labelled = 0;
+  each_held_text(model, corpus, &Scorer::top,
                  [&](const std::vector<Node>& truth, const std::vector<Guess>& shares) {
                    const auto is_true = [&](const Guess& guess) {
                      return std::ranges::count(truth, guess.node) > 0;
@@ -110,6 +169,8 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
                      return node >= model.tree.size() || model.tree.is_class[node] == 0;
                    };
                    ++out.tested;
+                   all += static_cast<double>(truth.size());
+                   labelled += truth.empty() ? 0 : 1;
                    out.unknown_labels += std::ranges::any_of(truth, is_unknown) ? 1 : 0;
                    for (std::size_t k = 0; k < std::min(hits.size(), shares.size()); ++k)
                      hits[k] += is_true(shares[k]) ? 1 : 0;
@@ -119,14 +180,12 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
                  });
   out.labels = model.tree.labels;
   if (out.tested == 0) return out;
-  const auto all = static_cast<double>(corpus.held());
   for (std::size_t k = 0; k < hits.size(); ++k) {
     if (k > 0) hits[k] += hits[k - 1];
-    out.precision_at.push_back(hits[k] / static_cast<double>(k + 1) /
-                               static_cast<double>(out.tested));
-    out.recall_at.push_back(hits[k] / all);
+    out.precision_at.push_back(hits[k] / static_cast<double>(k + 1) / std::max(labelled, 1.0));
+    out.recall_at.push_back(hits[k] / std::max(all, 1.0));
   }
-  out.f1 = 2 * right / (predicted + all);
+  out.f1 = 2 * right / std::max(predicted + all, 1.0);
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <numeric>
 
 #include "filing/sentences.hpp"
@@ -12,15 +13,6 @@ namespace {
 
 constexpr std::size_t kMostTriedWords = 256;
 
-std::vector<Guess> with_probabilities(const Model& model, std::vector<Guess> shares) {
-  const float largest = shares[0].confidence;
-  for (Guess& guess : shares) {
-    guess.confidence = model.odds(LabelOdds::inputs(guess.confidence, largest));
-    for (float& level : guess.levels) level = model.odds(LabelOdds::inputs(level, largest));
-  }
-  return shares;
-}
-
 }  // namespace
 
 void Guess::stop_at(const LabelTree& tree, double sure) {
@@ -30,8 +22,8 @@ void Guess::stop_at(const LabelTree& tree, double sure) {
   confidence = levels.empty() ? 0.0F : levels.back();
 }
 
-std::vector<Guess> chosen_labels(const Model& model, std::vector<Guess> shares, double threshold) {
-  std::vector<Guess> likely = with_probabilities(model, std::move(shares)), out;
+std::vector<Guess> chosen_labels(const Model& model, std::vector<Guess> likely, double threshold) {
+  std::vector<Guess> out;
   std::erase_if(likely, [&](const Guess& guess) { return guess.confidence < threshold; });
   for (const Guess& guess : likely) {
     const auto is_below = [&](const Guess& other) {
@@ -49,6 +41,7 @@ void Scorer::take(std::span<const Item> items) {
   const float sharpness = 1.0F / model_.temperature;
   vectors_.resize(items.size() * dim);
   shares_.resize(model_.head.flat ? items.size() * stride : padded(model_.head.widest));
+  evidence_.resize(items.size());
   const Tensor sentences =
       model_.encoder && items[0].features.empty() ? encode_items(model_, items) : Tensor();
   for (std::size_t i = 0; i < items.size(); ++i) {
@@ -63,6 +56,7 @@ void Scorer::take(std::span<const Item> items) {
       kernels_.halves.sum(model_.inputs.rows.data(), dim, terms_, vector.data());
       finish_vector(vector);
     }
+    if (model_.multilabel) evidence_[i] = evidence_of(items[i], vector);
     for (float& number : vector) number *= sharpness;
   }
   if (!model_.head.flat) return;
@@ -74,6 +68,19 @@ void Scorer::take(std::span<const Item> items) {
     if (model_.damping > 0.0F) kernels_.damp(scores, classes, model_.damping * model_.temperature);
     best_rows_[i] = kernels_.softmax(scores, classes, 1.0F);
   }
+}
+
+// Unknown n-grams shorten a text's vector. Sentence vectors have one length, so the largest logit
+// counts instead (Hendrycks et al. 2022). Numeric features always count as evidence.
+float Scorer::evidence_of(const Item& item, std::span<const float> vector) {
+  if (model_.vocabulary.features() > 0) return 1.0F;
+  if (!model_.encoder) {
+    return std::sqrt(
+        std::inner_product(vector.begin() + 1, vector.end(), vector.begin() + 1, 0.0F));
+  }
+  const std::span logits(shares_.data(), model_.head.below[kTop].size);
+  kernels_.halves.dots(model_.outputs.rows.data(), model_.dim, vector.data(), logits);
+  return item.has_text() ? std::max(std::ranges::max(logits), 1e-3F) : 0.0F;
 }
 
 Guess Scorer::flat_guess(std::size_t item, std::size_t row) const {
@@ -95,7 +102,7 @@ Guess Scorer::flat_guess(std::size_t item, std::size_t row) const {
 Guess Scorer::tree_guess(std::size_t visit) const {
   Guess out{visits_[visit].choice.node, visits_[visit].confidence};
   out.levels.resize(model_.tree.depths[out.node]);
-  for (; visit != 0; visit = visits_[visit].from) {
+  for (; visit != 0 && out.node != kTop; visit = visits_[visit].from) {
     out.levels[model_.tree.depths[visits_[visit].choice.node] - 1] = visits_[visit].confidence;
   }
   return out;
@@ -141,7 +148,20 @@ Guess Scorer::best(std::size_t item) {
 }
 
 std::vector<Guess> Scorer::top(std::size_t item, std::size_t k) {
-  return model_.multilabel ? with_probabilities(model_, shares(item, k)) : shares(item, k);
+  if (!model_.multilabel) return shares(item, k);
+  std::vector<Guess> out = shares(item, k + 1);
+  const float largest = out[0].confidence;
+  std::erase_if(out, [](const Guess& guess) { return guess.node == kTop; });
+  out.resize(std::min(out.size(), k));
+  const float seen = std::min(evidence(item) / std::max(model_.least_evidence, 1e-6F), 1.0F);
+  const auto probability = [&](float share) {
+    return seen * seen * model_.odds(LabelOdds::inputs(share, largest));
+  };
+  for (Guess& guess : out) {
+    guess.confidence = probability(guess.confidence);
+    for (float& level : guess.levels) level = probability(level);
+  }
+  return out;
 }
 
 std::vector<Guess> Scorer::shares(std::size_t item, std::size_t k) {
@@ -202,7 +222,8 @@ std::vector<std::pair<std::string, double>> deciding_words(const Model& model, c
   }
   Scorer scorer(model);
   scorer.take({&item, 1});
-  const Guess best = model.multilabel ? scorer.shares(0, 1)[0] : scorer.best(0);
+  Guess best = scorer.best(0);
+  if (model.multilabel) best.confidence = scorer.confidence(0, best.node);
   Item without = item;
   for (auto& [word, loss] : out) {
     check_interrupt();

@@ -24,9 +24,9 @@ struct Guess {
 
 inline constexpr std::size_t kMostLabels = 32;
 
-/// Of a multi-label model's `shares`, those whose probability reaches the threshold and that are no
-/// ancestor of another such one.
-[[nodiscard]] std::vector<Guess> chosen_labels(const Model& model, std::vector<Guess> shares,
+/// Of a multi-label model's `top` classes, those whose probability reaches the threshold and that
+/// are no ancestor of another such one.
+[[nodiscard]] std::vector<Guess> chosen_labels(const Model& model, std::vector<Guess> likely,
                                                double threshold);
 
 /// Asks a model about up to kTogether items at a time, on one thread.
@@ -38,8 +38,12 @@ class Scorer {
   void take(std::span<const Item> items);
   [[nodiscard]] Guess best(std::size_t item);
   [[nodiscard]] std::vector<Guess> top(std::size_t item, std::size_t k);
-  /// The same with the softmax's shares, which in a multi-label model are no probabilities yet.
+  /// The same with the softmax's shares, which in a multi-label model are no probabilities yet, and
+  /// may include that of kTop.
   [[nodiscard]] std::vector<Guess> shares(std::size_t item, std::size_t k);
+  /// How much a multi-label model recognises in an item: 0 for the empty text. A softmax cannot
+  /// show this, since its shares sum to 1 for any text.
+  [[nodiscard]] float evidence(std::size_t item) const { return evidence_[item]; }
   /// Of a class; 0 of other nodes, also of those that the model lacks.
   [[nodiscard]] float confidence(std::size_t item, Node node);
 
@@ -49,6 +53,7 @@ class Scorer {
     float confidence;
     std::size_t from;
   };
+  [[nodiscard]] float evidence_of(const Item& item, std::span<const float> vector);
   [[nodiscard]] Guess flat_guess(std::size_t item, std::size_t row) const;
   [[nodiscard]] Guess tree_guess(std::size_t visit) const;
   std::size_t fork(std::size_t item, Head::Range range, float confidence);
@@ -59,6 +64,7 @@ class Scorer {
   Encoder encoder_;
   std::vector<Term> terms_;
   Numbers vectors_, shares_;
+  std::vector<float> evidence_;
   std::vector<std::size_t> best_rows_;
   std::vector<Visit> visits_;
   std::vector<std::pair<float, std::size_t>> waiting_;

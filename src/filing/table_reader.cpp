@@ -324,8 +324,9 @@ PathReport PathClassifier::evaluate_file(const std::string& path, const PathColu
   constexpr const char* kOp = "evaluate_file";
   filing::TableReader reader(kOp, path, columns, &model(kOp), filing::labels_of(options_));
   const PathFitOptions given{.suspects = suspects};
-  return filing::evaluate(
-      {kOp, options_, given, &model(kOp), [&](filing::Example& out) { return reader.next(out); }});
+  return filing::evaluate({kOp, options_, given, &model(kOp),
+                           [&](filing::Example& out) { return reader.next(out); },
+                           reader.columns().label});
 }
 
 PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& columns,
@@ -339,8 +340,9 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
   }
   const filing::Model* before = options.update ? &model(kOp) : nullptr;
   filing::TableReader reader(kOp, path, columns, before, filing::labels_of(options_));
-  auto trained = filing::train(
-      {kOp, options_, options, before, [&](filing::Example& out) { return reader.next(out); }});
+  auto trained = filing::train({kOp, options_, options, before,
+                                [&](filing::Example& out) { return reader.next(out); },
+                                reader.columns().label});
   const PathColumns& read = reader.columns();
   filing::store_names({read.text, read.label, read.features}, *trained.model);
   model_ = trained.model;

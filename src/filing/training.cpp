@@ -10,6 +10,7 @@
 #include "filing/calibration.hpp"
 #include "filing/checkpoint.hpp"
 #include "filing/corpus.hpp"
+#include "filing/indicators.hpp"
 #include "filing/multilabel.hpp"
 #include "filing/sentences.hpp"
 #include "filing/step.hpp"
@@ -31,10 +32,17 @@ class Intake {
   Intake(const Task& task, LabelTree& tree, bool is_training)
       : task_(task),
         tree_(tree),
+        examples_(task),
         labels_(task.op, tree, task.options.separator),
         is_training_(is_training) {
     check_count(task.op, "suspects", task.fit.suspects, 0);
     if (task.fit.hierarchy) leaves_ = labels_.add(*task.fit.hierarchy);
+    // The classes of an indicator matrix have the order of its columns.
+    for (const std::string_view cell : examples_.labels()) {
+      for (const Node node : labels_.nodes_of({&cell, 1}, "", 0)) {
+        if (!tree.by_name) tree.is_class[node] = 1;
+      }
+    }
     if (task.before == nullptr) return;
     columns = task.before->vocabulary.columns();
     features = task.before->vocabulary.features();
@@ -48,9 +56,12 @@ class Intake {
       return true;
     };
     Corpus out(task_.op, model.encoder ? with_sentences(model, next) : next);
-    require(out.size() > 0, Errc::empty_input, task_.op,
+    require(out.size() > 0 && tree_.classes() > 0, Errc::empty_input, task_.op,
             "no text has both a label and a weight above 0");
     labels_.warn_of_labels();
+    if (task_.options.multilabel && task_.options.label_separator.empty() && !tree_.by_name) {
+      warn_of_comma_lists(task_.op, tree_);
+    }
     if (unlabelled_ > 0) {
       warn(text(task_.op, ": left out rows without a label: ", unlabelled_, " (the first is row ",
                 first_unlabelled_, ", counted from 0)"));
@@ -70,7 +81,7 @@ class Intake {
       facts = {.row = rows_ - 1, .weight = example_.weight, .label = next_label()};
       return true;
     }
-    for (; task_.next(example_); ++skipped) {
+    for (; examples_.next(example_); ++skipped) {
       check_interrupt();
       const std::int64_t row = rows_++;
       item = example_.item;
@@ -93,7 +104,9 @@ class Intake {
           .row = row,
           .weight = example_.weight,
           .label = task_.options.multilabel ? next_label() : labels_.node_of(example_.label, row)};
-      if (facts.label == kTop) {
+      // With several labels, a text that has none is a negative example.
+      const bool is_negative = task_.options.multilabel && (item.has_text() || features > 0);
+      if (facts.label == kTop && !is_negative) {
         if (unlabelled_++ == 0) first_unlabelled_ = row;
         continue;
       }
@@ -139,6 +152,7 @@ class Intake {
 
   const Task& task_;
   LabelTree& tree_;
+  IndicatorReader examples_;
   LabelReader labels_;
   bool is_training_;
   Example example_;
@@ -315,6 +329,19 @@ PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& co
              : evaluate_model(model, tree, corpus, static_cast<std::size_t>(task.fit.suspects));
 }
 
+void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) {
+  const bool is_recalibrated = calibrate_labels(corpus, model);
+  model.least_evidence = least_evidence(model, corpus);
+  if (task.before == nullptr) return;
+  model.least_evidence = std::min(model.least_evidence, task.before->least_evidence);
+  if (!is_recalibrated && model.calibrated_by > 0 &&
+      model.tree.is_class[kTop] > task.before->tree.is_class[kTop]) {
+    warn(text(task.op,
+              ": the classifier's first texts without labels come in an update that is too small "
+              "or too narrow to calibrate it again, so it may miss labels; mix in old texts"));
+  }
+}
+
 // With an encoder the output layer is all there is to train, and examples are often few. So it is
 // trained again, with the held-out texts.
 void train_on_all(const Task& task, Corpus& corpus, Model& model) {
@@ -356,7 +383,7 @@ Trained train(const Task& task) {
       checksum_of(std::as_bytes(std::span(settings)),
                   checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum())));
   store_layers(descend(task, model, corpus, checkpoint), model);
-  model.multilabel ? calibrate_labels(corpus, model) : calibrate(corpus, model);
+  model.multilabel ? calibrate_multilabel(task, corpus, model) : calibrate(corpus, model);
   PathReport report = report_on(model, model.tree, corpus, task);
   report.learnt = intake.texts() - report.tested;
   report.from_names = corpus.classes_without_texts();

@@ -1,30 +1,13 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string_view>
-#include <vector>
 
-#include "filing/model.hpp"
+#include "filing/task.hpp"
 #include "spiraltorch/filing/report.hpp"
 
 namespace spiraltorch::filing {
-
-/// A row as a user gives it.
-struct Example {
-  Item item{};
-  std::vector<std::string_view> label{};
-  double weight = 1.0;
-};
-
-struct Task {
-  const char* op;
-  const PathClassifierOptions& options;
-  const PathFitOptions& fit;
-  const Model* before;                 ///< what is updated or evaluated
-  std::function<bool(Example&)> next;  ///< false at the end
-};
 
 struct Trained {
   std::shared_ptr<Model> model;

@@ -7,7 +7,6 @@ import pickle
 import random
 
 import numpy as np
-import pandas as pd
 import pytest
 from cli_walk import run
 from scipy.special import softmax
@@ -123,8 +122,6 @@ def test_what_does_not_go_together(sentence_encoder):
         PathClassifier().fit(["a"], ["b"], unlabelled=["c"])
     with pytest.raises(ValueError, match="features cannot be combined"):
         PathClassifier(encoder=sentence_encoder).fit(["a"], ["b"], features=[[1.0]])
-    with pytest.raises(TypeError, match="indicator matrix"):
-        PathClassifier(multilabel=True).fit(["a"], np.ones((1, 2), int))
     single = PathClassifier()
     with pytest.warns(RuntimeWarning, match="multilabel=True"):
         single.fit(["a"], ["['b', 'c']"])
@@ -285,14 +282,6 @@ def test_no_list_is_read_in_part(cell):
     with pytest.warns(RuntimeWarning, match="is read as one label"):
         classifier.fit(["x"], [cell])
     assert classifier.classes == [(cell,)]
-
-
-def test_a_frame_of_indicators_is_refused():
-    classifier = PathClassifier(multilabel=True)
-    with pytest.raises(TypeError, match="indicator matrix"):
-        classifier.fit(["x", "y"], pd.DataFrame({"red": [1, 0], "wool": [1, 1]}))
-    classifier.fit(["x", "y"], pd.DataFrame({"first": [1, 0], "second": [7, 1]}))
-    assert sorted(classifier.classes) == [("0",), ("1",), ("7",)]
 
 
 def test_a_threshold_of_zero_gives_all_labels(tmp_path, monkeypatch):

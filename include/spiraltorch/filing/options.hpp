@@ -32,7 +32,8 @@ struct PathClassifierOptions {
   /// Represents texts by this model instead of n-grams, and uses the classes' names and definitions
   /// as examples, so that few texts or none suffice.
   std::optional<SentenceEncoder> encoder{};
-  /// A text may have several labels: one for each cell, or a list in a cell.
+  /// A text may have several labels: one for each cell, or a list in a cell. A text without any is
+  /// a negative example. Columns of 0 and 1 are an indicator matrix, named by `column_names`.
   bool multilabel = false;
   std::string label_separator{};  ///< between the labels of a cell; by default ';' or '|'
 };

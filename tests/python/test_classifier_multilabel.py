@@ -1,0 +1,178 @@
+"""Multi-label classification: texts without labels, off-topic texts, updates and label formats."""
+
+import pickle
+import random
+import string
+
+import numpy as np
+import pandas as pd
+import pyarrow as pa
+import pytest
+from scipy.sparse import csr_array
+from sklearn.metrics import f1_score
+from sklearn.preprocessing import MultiLabelBinarizer
+
+from spiraltorch.classify import PathClassifier
+
+pytestmark = pytest.mark.filterwarnings("error")
+HEADS = pytest.mark.parametrize("head", ["flat", "tree"])
+TAGS = ["Sport", "Money", "Health", "Farming"]
+
+
+def word(seed):
+    return "".join(random.Random(seed).choices(string.ascii_lowercase, k=7))
+
+
+def tagged(count, tags, least, most, seed=0):
+    """Texts with two words for each of their tags, and three words of noise."""
+    r = random.Random(seed)
+    labels = [r.sample(tags, r.randint(least, most)) for _ in range(count)]
+    texts = [
+        [word(f"{tag}/{i}") for tag in row for i in r.sample(range(6), 2)]
+        + [word(i) for i in r.sample(range(100), 3)]
+        for row in labels
+    ]
+    return [" ".join(words) for words in texts], labels
+
+
+def predicted(classifier, texts):
+    return [{answer.path[-1] for answer in row} for row in classifier.predict_labels(texts)]
+
+
+def fitted(texts, labels, **options):
+    classifier = PathClassifier(multilabel=True, **options)
+    classifier.fit(texts, labels)
+    return classifier
+
+
+@HEADS
+@pytest.mark.parametrize("tags", [TAGS[:1], TAGS[:2], TAGS])
+def test_texts_without_labels_are_negative_examples(head, tags):
+    classifier = PathClassifier(multilabel=True, head=head)
+    report = classifier.fit(*tagged(600, tags, 0, min(len(tags), 2)))
+    assert (report.learnt + report.tested, report.skipped, report.classes) == (600, 0, len(tags))
+    assert sorted(classifier.classes) == sorted((tag,) for tag in tags)
+    texts, labels = tagged(200, tags, 0, min(len(tags), 2), seed=1)
+    for model in (classifier, pickle.loads(pickle.dumps(classifier))):
+        assert sum(a == set(b) for a, b in zip(predicted(model, texts), labels, strict=True)) > 190
+    scores = classifier.predict_proba(texts).numpy()
+    truth = MultiLabelBinarizer(classes=[tag for (tag,) in classifier.classes]).fit_transform(
+        labels
+    )
+    assert np.abs(scores - truth).mean() < 0.1
+    negative = texts[labels.index([])]
+    assert classifier.predict(negative).path[0] in tags and classifier.why(negative)
+    assert len(classifier.top(negative, 10)) == len(tags)
+
+
+def test_evaluation_counts_labels_on_texts_that_have_none():
+    classifier = fitted(*tagged(400, TAGS, 1, 2))
+    texts, labels = tagged(100, TAGS, 1, 2, seed=1)
+    labels[50:] = [[]] * 50
+    binarizer = MultiLabelBinarizer(classes=TAGS)
+    truth, found = (binarizer.fit_transform(x) for x in (labels, predicted(classifier, texts)))
+    report = classifier.evaluate(texts, labels)
+    assert report.tested == 100 and report.precision_at[0] == 1  # of labelled texts, as in fastText
+    assert report.f1 == pytest.approx(f1_score(truth, found, average="micro")) and report.f1 < 0.8
+    assert classifier.evaluate(texts[50:], labels[50:]).f1 == 0
+    with pytest.raises(ValueError, match="no text has both a label"):
+        fitted(texts[50:], labels[50:])
+
+
+@HEADS
+@pytest.mark.parametrize(("count", "tags"), [(60, TAGS), (600, TAGS), (600, TAGS[:2])])
+def test_empty_and_off_topic_texts_get_no_label(head, count, tags):
+    classifier = fitted(*tagged(count, tags, 1, 2), head=head)
+    others = ["", " ", "the violin concerto", "quantum chromodynamics", "東京"]
+    assert predicted(classifier, others) == [set()] * len(others)
+    assert all(predicted(classifier, tagged(100, tags, 1, 2, seed=1)[0]))
+
+
+def test_off_topic_texts_with_an_encoder(sentence_encoder):
+    texts = ["ripe bananas", "apples and pears", "cheddar cheese", "strawberry yoghurt"]
+    labels = [["fruit"], ["fruit"], ["dairy"], ["fruit", "dairy"]]
+    classifier = fitted(texts, labels, encoder=sentence_encoder)
+    others = ["", "the tax return is due", "fresh mangoes"]
+    assert predicted(classifier, others) == [set(), set(), {"fruit"}]
+
+
+@HEADS
+def test_an_update_recalibrates_only_if_it_covers_half_of_the_classes(head):
+    tags = [f"t{i}" for i in range(10)]
+    classifier = fitted(*tagged(500, tags, 0, 3), head=head)
+    threshold = classifier.threshold
+    classifier.fit(*tagged(500, tags[:4], 0, 2, seed=1), update=True)
+    assert classifier.threshold == threshold
+    assert classifier.evaluate(*tagged(200, tags, 0, 3, seed=2)).f1 > 0.85
+    classifier.fit(*tagged(500, tags[:5], 0, 2, seed=3), update=True)
+    assert classifier.threshold != threshold
+
+
+def test_the_first_negative_examples_in_a_small_update_cause_a_warning():
+    classifier = fitted(*tagged(300, TAGS, 1, 2))
+    with pytest.warns(RuntimeWarning, match="mix in old texts"):
+        classifier.fit(*tagged(20, TAGS, 0, 1, seed=1), update=True)
+
+
+def test_the_third_format_opens(root):
+    classifier = PathClassifier.load(root / "tests/compat/filing/third-format.safetensors")
+    assert predicted(classifier, ["red hat", "no idea", "hat"]) == [{"red", "hat"}, set(), {"hat"}]
+
+
+TEXTS, LABELS = tagged(60, TAGS, 0, 2)
+MATRIX = MultiLabelBinarizer(classes=TAGS).fit_transform(LABELS)
+MATRICES = {
+    "integers": lambda: MATRIX,
+    "floats": lambda: MATRIX.astype(float),
+    "booleans": lambda: MATRIX.astype(bool),
+    "sparse": lambda: csr_array(MATRIX),
+    "lists": MATRIX.tolist,
+    "pandas": lambda: pd.DataFrame(MATRIX, columns=TAGS),
+    "pandas of booleans": lambda: pd.DataFrame(MATRIX == 1, columns=TAGS),
+    "arrow": lambda: pa.table(dict(zip(TAGS, MATRIX.T, strict=True))),
+}
+
+
+@pytest.mark.parametrize("kind", MATRICES)
+def test_indicator_matrices(kind):
+    classifier = fitted(TEXTS, MATRICES[kind]())
+    names = TAGS if kind.startswith(("pandas", "arrow")) else "0123"
+    assert classifier.classes == [(name,) for name in names]
+    assert ((classifier.predict_proba(TEXTS).numpy() > 0.5) == MATRIX).mean() > 0.98
+    assert classifier.evaluate(TEXTS, MATRICES[kind]()).f1 > 0.95
+
+
+@pytest.mark.parametrize(("no", "yes"), [("0", "1"), ("", "1"), ("FALSE", "TRUE"), ("0.0", "1.0")])
+def test_indicator_columns_of_a_file(tmp_path, no, yes):
+    frame = pd.DataFrame(np.where(MATRIX, yes, no), columns=TAGS).assign(text=TEXTS)
+    frame.to_csv(tmp_path / "t.csv", index=False)
+    classifier = PathClassifier(multilabel=True)
+    classifier.fit_file(tmp_path / "t.csv", "text", TAGS)
+    assert classifier.classes == [(tag,) for tag in TAGS]
+    f1 = classifier.evaluate(TEXTS, LABELS).f1
+    assert classifier.evaluate_file(tmp_path / "t.csv").f1 == f1 > 0.95
+    assert classifier.evaluate(TEXTS, MATRIX).f1 == f1
+    assert classifier.evaluate(TEXTS, MATRICES["pandas"]()[TAGS[::-1]]).f1 == f1
+
+
+def test_what_only_resembles_an_indicator_matrix():
+    ids = fitted(["x", "y"], pd.DataFrame({"first": [1, 0], "second": [0, 7]}))
+    assert sorted(ids.classes) == [("0",), ("1",), ("7",)]
+    ids.fit(["x"], pd.DataFrame({"first": [1], "second": [0]}), update=True)
+    assert len(ids.classes) == 3
+    with pytest.raises(ValueError, match="row 1000: got '7', expected 0 or 1"):
+        fitted(["x"] * 1001, pd.DataFrame({"first": [1] * 1001, "second": [0] * 1000 + [7]}))
+    with pytest.raises(TypeError, match="indicator matrix of 0 and 1"):
+        fitted(["x"], np.array([[0.5, 1]]))
+    with pytest.raises(ValueError, match="need names"):
+        fitted(TEXTS, LABELS).evaluate(TEXTS, MATRIX)
+    with pytest.warns(RuntimeWarning, match="indicator matrix, pass multilabel=True"):
+        PathClassifier().fit(TEXTS, MATRIX)
+
+
+def test_lists_that_are_joined_by_commas():
+    joined = [", ".join(row) for row in LABELS]
+    with pytest.warns(RuntimeWarning, match="label_separator=','"):
+        fitted(TEXTS, joined)
+    assert len(fitted(TEXTS, joined, label_separator=",").classes) == len(TAGS)
+    assert len(fitted(["x", "y"], ["Food, Beverages & Tobacco", "Food"]).classes) == 2
