@@ -1611,7 +1611,9 @@ class RankPlan:
 
     @property
     def planner_version(self) -> int:
-        """Raised with every change of rules or lowering."""
+        """
+        Raised when stored plans and tuning tables no longer mean what they did.
+        """
 
     def __getitem__(self, key: str, /) -> Any: ...
 
@@ -3176,9 +3178,9 @@ def metric_named(name: str) -> Metric:
 def metric_names() -> list[str]:
     """All names that metric_named takes."""
 
-def class_weights(targets: spiraltorch.typing.ArrayLike | DataLoader, classes: int | None = None) -> list[float]:
+def class_weights(targets: spiraltorch.typing.ArrayLike | DataLoader, classes: int | None = None, *, ignore_index: int = -100) -> list[float]:
     """
-    n/(k*n_c) for each class c: weights with which k classes count equally, for CrossEntropy. targets are class numbers, rows of probabilities, or a loader.
+    n/(k*n_c) for each class c: weights with which k classes count equally, for CrossEntropy. targets are class numbers, also (B, T) of tokens, rows of probabilities, or a loader. The class number ignore_index is not counted.
     """
 
 class BandEnergy:
@@ -3706,9 +3708,9 @@ class ConfusionMatrix:
 
     def __repr__(self) -> str: ...
 
-def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLike | spiraltorch.typing.ListLike[str] | DataLoader) -> ConfusionMatrix:
+def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLike | spiraltorch.typing.ListLike[str] | DataLoader, *, ignore_index: int = -100) -> ConfusionMatrix:
     """
-    Compares a Prediction with what is true: class numbers, names, or the loader that was predicted.
+    Compares a Prediction with what is true: class numbers, names, or the loader that was predicted. Class numbers may be (B, T) of tokens; those equal to ignore_index are left out.
     """
 
 class LearningCurve:

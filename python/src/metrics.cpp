@@ -207,17 +207,18 @@ void bind_metrics(nb::module_& m) {
   m.def(
       "class_weights",
       [](Given<"spiraltorch.typing.ArrayLike | DataLoader"> targets,
-         std::optional<std::int64_t> classes) {
+         std::optional<std::int64_t> classes, std::int64_t ignore_index) {
         if (nb::isinstance<PyDataLoader>(targets)) {
           const auto& loader = nb::cast<const PyDataLoader&>(targets).loader;
           const Unlock unlock;
-          return st::class_weights(loader, classes);
+          return st::class_weights(loader, classes, ignore_index);
         }
         const Tensor numbers = rows_or_column(targets);
         const Unlock unlock;
-        return st::class_weights(numbers, classes);
+        return st::class_weights(numbers, classes, ignore_index);
       },
-      "targets"_a, "classes"_a = nb::none(),
+      "targets"_a, "classes"_a = nb::none(), nb::kw_only(), "ignore_index"_a = -100,
       "n/(k*n_c) for each class c: weights with which k classes count equally, for CrossEntropy. "
-      "targets are class numbers, rows of probabilities, or a loader.");
+      "targets are class numbers, also (B, T) of tokens, rows of probabilities, or a loader. "
+      "The class number ignore_index is not counted.");
 }

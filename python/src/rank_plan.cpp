@@ -179,7 +179,7 @@ void bind_attributes(nb::class_<PyRankPlan>& c) {
       "Of the capabilities it was made for.");
   c.def_prop_ro(
       "planner_version", [](P p) { return fields(p).planner_version; },
-      "Raised with every change of rules or lowering.");
+      "Raised when stored plans and tuning tables no longer mean what they did.");
 }
 
 st::PlanOverrides overrides_of(nb::kwargs changes) {

@@ -148,11 +148,12 @@ void check_meaning(const Prediction& prediction, nb::handle targets) {
 using GivenTruth =
     Given<"spiraltorch.typing.ArrayLike | spiraltorch.typing.ListLike[str] | DataLoader">;
 
-ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets) {
+ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets,
+                          std::int64_t ignore_index) {
   if (nb::isinstance<PyDataLoader>(targets)) {
     const auto& loader = nb::cast<const PyDataLoader&>(targets).loader;
     const Unlock unlock;
-    return st::confusion_matrix(prediction, loader);
+    return st::confusion_matrix(prediction, loader, ignore_index);
   }
   if (has_names(targets)) {
     std::vector<std::string> names;
@@ -162,7 +163,7 @@ ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets) {
     return st::confusion_matrix(prediction, names);
   }
   check_meaning(prediction, targets);
-  return st::confusion_matrix(prediction, rows_or_column(targets));
+  return st::confusion_matrix(prediction, rows_or_column(targets), ignore_index);
 }
 
 void bind_confusion(nb::module_& m) {
@@ -198,9 +199,11 @@ void bind_confusion(nb::module_& m) {
 
       .def("__str__", &ConfusionMatrix::text)
       .def("__repr__", &ConfusionMatrix::text);
-  m.def("confusion_matrix", confusion, "prediction"_a, "targets"_a,
+  m.def("confusion_matrix", confusion, "prediction"_a, "targets"_a, nb::kw_only(),
+        "ignore_index"_a = -100,
         "Compares a Prediction with what is true: class numbers, names, or the loader that was "
-        "predicted.");
+        "predicted. Class numbers may be (B, T) of tokens; those equal to ignore_index are left "
+        "out.");
 }
 
 void bind_curve(nb::module_& m) {

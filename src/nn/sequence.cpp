@@ -5,7 +5,6 @@
 #include <numeric>
 #include <utility>
 
-#include "base/type.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -47,10 +46,7 @@ Tensor add_positions(std::string_view op, const Tensor& x, const Tensor& table) 
   return x + ops::index_select(table, row_numbers(positions, table.device()));
 }
 
-bool is_pooling(const ModulePtr& module) {
-  return find_type<const MeanPooling>(module.get()) != nullptr ||
-         find_type<const FirstTokenPooling>(module.get()) != nullptr;
-}
+thread_local std::uint64_t poolings = 0;  // forward passes of pooling layers
 
 }  // namespace
 
@@ -93,6 +89,7 @@ std::string SinusoidalPositions::repr() const {
 }
 
 Tensor MeanPooling::forward(const Tensor& input) {
+  ++poolings;
   const Sequences sequences = Sequences::current("MeanPooling", input.rows());
   const auto& offsets = sequences.offsets();
   std::vector<std::int64_t> owners;
@@ -106,6 +103,7 @@ Tensor MeanPooling::forward(const Tensor& input) {
 }
 
 Tensor FirstTokenPooling::forward(const Tensor& input) {
+  ++poolings;
   auto starts = Sequences::current("FirstTokenPooling", input.rows()).offsets();
   starts.pop_back();
   return ops::index_select(input, row_numbers(starts, input.device()));
@@ -147,10 +145,11 @@ Tensor Packed::without_padding(const Tensor& tokens, std::int64_t length, float 
          text("sequence ", empty - lengths.begin(), " has only padding; leave it out"));
   }
   const SequenceScope scope(lengths);
+  const std::uint64_t before = poolings;
   Tensor out = module()->forward(ops::index_select(tokens, row_numbers(rows, tokens.device())));
-  const auto parts = descendants();
-  if (out.rows() != std::ssize(rows) || std::any_of(parts.begin(), parts.end(), is_pooling))
-    return out;
+  // With one token in each sequence, the number of rows does not tell whether they are pooled.
+  const bool has_pooled = rows.size() == lengths.size() && poolings != before;
+  if (out.rows() != std::ssize(rows) || has_pooled) return out;
   return sum_into(tokens.rows(), rows, out);
 }
 

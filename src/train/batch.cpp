@@ -4,6 +4,7 @@
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
+#include "train/table_loss.hpp"
 
 namespace spiraltorch::train {
 
@@ -37,6 +38,24 @@ double mass_of(const nn::Loss& loss, const Batch& batch) {
   if (!batch.weight) return static_cast<double>((by_targets ? batch.target : batch.input).rows());
   double sum = 0.0;
   for (const float weight : batch.weight->data()) sum += static_cast<double>(weight);
+  return sum;
+}
+
+std::span<const double> class_weights_of(const nn::Loss& loss, const Batch& batch) {
+  if (const auto* table = find_type<const TableLoss>(&loss)) return table->class_weights();
+  const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
+  if (entropy == nullptr || batch.target.cols() != 1) return {};
+  return entropy->class_weights();
+}
+
+double divisor_of(const nn::Loss& loss, const Batch& batch) {
+  const std::span<const double> of_classes = class_weights_of(loss, batch);
+  if (of_classes.empty()) return mass_of(loss, batch);
+  const std::vector<float> classes = batch.target.data();
+  const auto weights = batch.weight ? batch.weight->data() : std::vector(classes.size(), 1.0F);
+  double sum = 0;
+  for (std::size_t i = 0; i < classes.size(); ++i)
+    sum += weights[i] * of_classes[static_cast<std::size_t>(classes[i])];
   return sum;
 }
 

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -20,7 +21,7 @@ struct StepResult {
   double norm = 0.0;  ///< before clipping
   std::optional<BandEnergy> energy{};
   std::int64_t rows = 0;
-  double mass = 0.0;           ///< what the loss is the mean over: rows, or the sum of weights
+  double mass = 0.0;           ///< what the loss is the mean over: see `divisor_of`
   double learning_rate = 0.0;  ///< the trainer sets it
   std::int64_t batches = 1;    ///< one a rank
   /// Batches beside the first, where all ranks take turns at one source.
@@ -43,6 +44,11 @@ void each_output_on(std::optional<DeviceId> device, nn::Module& module, const Ep
 void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
 /// The rows that the loss averages over, or the sum of the weights.
 [[nodiscard]] double mass_of(const nn::Loss& loss, const Batch& batch);
+/// The weights of the classes, where they decide what a batch's loss is the mean over.
+[[nodiscard]] std::span<const double> class_weights_of(const nn::Loss& loss, const Batch& batch);
+/// What a batch's loss is the mean over: its mass, with the weights of the classes. The loss has
+/// checked the targets.
+[[nodiscard]] double divisor_of(const nn::Loss& loss, const Batch& batch);
 /// "row 3 of the input", "row 3 of the target", or nothing: what in a batch is not finite.
 [[nodiscard]] std::string bad_row(const Batch& batch, std::string_view input = "input");
 

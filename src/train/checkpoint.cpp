@@ -16,7 +16,8 @@
 
 // A checkpoint is a state file of kind "checkpoint": tensors model/<name>, tape/<name>,
 // optim/<slot>/<name>, best/<name>, other/<name> of parameters that only the optimiser has, and the
-// metadata `trainer`. Several ranks add residual/<rank>/<name> and the metadata `generators`.
+// metadata `trainer`. A tape with targets adds target/<number>/<stage>/<name>. Several ranks add
+// residual/<rank>/<name> and the metadata `generators`.
 namespace spiraltorch {
 namespace {
 
@@ -48,6 +49,8 @@ class Reader {
   Reader(std::string path, const nn::StateFile& file) : path_(std::move(path)) {
     for (const auto& [name, tensor] : file.tensors) left_.emplace(name, tensor);
   }
+
+  [[nodiscard]] bool has(const std::string& name) const { return left_.contains(name); }
 
   [[nodiscard]] std::optional<Tensor> try_take(const std::string& name) {
     const auto found = left_.find(name);
@@ -105,10 +108,15 @@ struct Changes {
   std::vector<std::pair<nn::Parameter, Tensor>> values{};
   std::vector<std::pair<Tensor, Tensor>> buffers{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, Tensor>> tapes{};
+  std::vector<std::pair<std::shared_ptr<Hypergrad>, std::vector<BarycenterIntermediate>>> targets{};
   std::vector<std::pair<std::shared_ptr<Hypergrad>, double>> rates{};
   std::optional<optim::OptimizerState> optimizer{};
   nn::StateDict best{};
 };
+
+std::string target_name(std::size_t number, std::size_t stage, const std::string& name) {
+  return text("target/", number, '/', stage, '/', name);
+}
 
 void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::string& name,
                       const nn::Parameter& parameter, Changes& changes) {
@@ -126,6 +134,14 @@ void gather_parameter(Reader& reader, const CheckpointFacts& facts, const std::s
   changes.rates.emplace_back(parameter.tape(), rate->second);
   changes.tapes.emplace_back(parameter.tape(),
                              reader.take("tape/" + name, parameter.shape()).to(parameter.device()));
+  for (std::size_t i = 0; reader.has(target_name(i, 0, name)); ++i) {
+    auto& stages = changes.targets.emplace_back(parameter.tape(), 0).second;
+    while (reader.has(target_name(i, stages.size(), name))) {
+      const Tensor stage = reader.take(target_name(i, stages.size(), name), parameter.shape());
+      parameter.tape()->topos().guard_tensor("resume", stage);
+      stages.emplace_back().density = stage;
+    }
+  }
 }
 
 Changes gather(const std::string& path, const nn::StateFile& file, const CheckpointFacts& facts,
@@ -198,6 +214,7 @@ void write(const Changes& changes, const CheckpointFacts& facts, ModuleTrainer::
     tape->reset();
     if (buffer.squared_l2_norm() > 0) tape->accumulate_wave(buffer);
   }
+  for (const auto& [tape, stages] : changes.targets) tape->accumulate_barycenter_path(stages);
   // Rates are those in force, which may have been set since the schedule's last step.
   if (facts.scheduler && changes.optimizer) {
     for (std::size_t i = 0; i < facts.group_rates.size(); ++i) {
@@ -259,6 +276,12 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
     file.tensors.emplace_back("model/" + name, parameter);
     if (parameter.tape() == nullptr) continue;
     file.tensors.emplace_back("tape/" + name, parameter.tape()->buffer());
+    const auto& targets = parameter.tape()->targets();
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+      for (std::size_t k = 0; k < targets[i].size(); ++k) {
+        file.tensors.emplace_back(target_name(i, k, name), targets[i][k]);
+      }
+    }
     facts.tape_rates.emplace(name, parameter.tape()->learning_rate());
   }
   for (const auto& [name, buffer] : module->named_buffers()) {

@@ -30,6 +30,7 @@ void each_field(T& s, const Visit& visit) {
   visit("energy", s.energy);
   visit("seconds", s.seconds);
   visit.later("mass", s.mass);
+  visit.later("weightless", s.weightless);
   visit.later("learning_rate", s.learning_rate);
   visit.later("metrics", s.metrics);
 }

@@ -65,7 +65,8 @@ std::int64_t largest(const float* row, std::int64_t count) {
 }
 
 std::vector<std::int64_t> classes_in(std::string_view op, std::string_view where,
-                                     const Tensor& targets, std::int64_t classes) {
+                                     const Tensor& targets, std::int64_t classes,
+                                     std::optional<std::int64_t> ignored) {
   const auto numbers = targets.host();
   const std::int64_t cols = targets.cols();
   require(cols > 0, Errc::empty_input, op, text(where, "needs at least one column"));
@@ -79,10 +80,19 @@ std::vector<std::int64_t> classes_in(std::string_view op, std::string_view where
   for (std::int64_t i = 0; i < targets.rows(); ++i) {
     const float* row = numbers.get() + i * cols;
     if (cols > 1) check_shares(op, where, i, row, cols);
-    out[static_cast<std::size_t>(i)] =
-        cols == 1 ? class_in(op, where, i, *row, classes) : largest(row, cols);
+    const bool is_ignored = ignored && *row == static_cast<float>(*ignored);
+    out[static_cast<std::size_t>(i)] = cols > 1     ? largest(row, cols)
+                                       : is_ignored ? -1
+                                                    : class_in(op, where, i, *row, classes);
   }
   return out;
+}
+
+bool are_token_classes(const Tensor& targets, std::int64_t ignored) {
+  const std::vector<float> all = targets.data();
+  return std::ranges::all_of(all, [](float x) { return x == std::floor(x); }) &&
+         std::ranges::any_of(all,
+                             [&](float x) { return x > 1 || x == static_cast<float>(ignored); });
 }
 
 std::vector<float> weights_in(std::string_view op, std::string_view where, const Batch& batch,

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -12,9 +13,14 @@ namespace spiraltorch::train {
 
 /// The classes that targets name: a column of class numbers, or rows of probabilities, whose
 /// largest counts. With `classes` known a number beyond them is an error; so is what is no
-/// class number. `where` stands before "row 3" in messages.
+/// class number. `where` stands before "row 3" in messages. The number `ignored` gives -1.
 [[nodiscard]] std::vector<std::int64_t> classes_in(std::string_view op, std::string_view where,
-                                                   const Tensor& targets, std::int64_t classes = 0);
+                                                   const Tensor& targets, std::int64_t classes = 0,
+                                                   std::optional<std::int64_t> ignored = {});
+
+/// Whether (B, T) targets are class numbers of tokens: whole numbers, some of which are `ignored`
+/// or above 1. Rows of 0 and 1 alone count as probabilities.
+[[nodiscard]] bool are_token_classes(const Tensor& targets, std::int64_t ignored);
 
 /// A batch's weights, or none; finite, >= 0, one a row.
 [[nodiscard]] std::vector<float> weights_in(std::string_view op, std::string_view where,

@@ -80,7 +80,13 @@ ConfusionMatrix compared(const std::vector<std::int64_t>& truth,
          text("targets: got ", truth.size(), " rows, expected ", said.size(),
               " as in the prediction"));
   }
-  return {truth, said, std::move(names)};
+  std::vector<std::int64_t> counted_truth, counted_said;
+  for (std::size_t i = 0; i < truth.size(); ++i) {
+    if (truth[i] < 0) continue;  // ignored
+    counted_truth.push_back(truth[i]);
+    counted_said.push_back(said[i]);
+  }
+  return {counted_truth, counted_said, std::move(names)};
 }
 
 }  // namespace
@@ -234,15 +240,19 @@ std::string ConfusionMatrix::text() const {
   return pairs() + end;
 }
 
-ConfusionMatrix confusion_matrix(const Prediction& prediction, const Tensor& targets) {
+ConfusionMatrix confusion_matrix(const Prediction& prediction, const Tensor& targets,
+                                 std::int64_t ignore_index) {
   const std::vector<std::int64_t> said = prediction.classes();
   std::vector<std::string> names = names_for(prediction);
+  const bool has_tokens = targets.cols() > 1 && targets.size() == std::ssize(said);
   const auto truth =
-      train::classes_in(kConfusion, "targets, ", targets, static_cast<std::int64_t>(names.size()));
+      train::classes_in(kConfusion, "targets, ", has_tokens ? targets.reshape(-1, 1) : targets,
+                        std::ssize(names), ignore_index);
   return compared(truth, said, std::move(names));
 }
 
-ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader& targets) {
+ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader& targets,
+                                 std::int64_t ignore_index) {
   const std::vector<std::int64_t> said = prediction.classes();
   std::vector<std::string> names = names_for(prediction);
   // Another table may number its classes otherwise.
@@ -254,8 +264,12 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader&
   DataIterator pass = targets.at_epoch(0);
   std::int64_t number = 0;
   while (const auto batch = pass.next()) {
+    const Tensor& given = batch->target;
+    const bool has_tokens =
+        given.cols() > 1 && targets.len() && targets.size() * given.cols() == std::ssize(said);
     const auto part = train::classes_in(kConfusion, text("batch ", number++, ", targets, "),
-                                        batch->target, classes);
+                                        has_tokens ? given.reshape(-1, 1) : given, classes,
+                                        by_name ? std::nullopt : std::optional(ignore_index));
     truth.insert(truth.end(), part.begin(), part.end());
   }
   if (!by_name) return compared(truth, said, std::move(names));

@@ -51,7 +51,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
     train::StepResult result;
     result.loss = value;
     result.rows = batch.input.rows();
-    result.mass = train::mass_of(loss, batch);
+    result.mass = train::divisor_of(loss, batch);
     if (!std::isfinite(result.loss) && bad.empty()) {
       std::string row = train::bad_row(batch);
       if (row.empty()) row = train::bad_row({output, batch.target}, "output");

@@ -77,15 +77,19 @@ class MeasuredMetric final : public Metric {
 // Rows by class, grown as classes are met.
 class ClassCounts {
  public:
-  explicit ClassCounts(std::optional<std::int64_t> classes) : given_(classes.value_or(0)) {
+  ClassCounts(std::optional<std::int64_t> classes, std::int64_t ignored)
+      : given_(classes.value_or(0)), ignored_(ignored) {
     if (classes && *classes < 1) {
       fail(Errc::invalid_value, kOp, text("classes: got ", *classes, ", expected at least 1"));
     }
     counts_.resize(static_cast<std::size_t>(given_));
   }
-  void add(const std::string& where, const Tensor& targets) {
+  void add(const std::string& where, Tensor targets) {
+    has_tokens_ = has_tokens_ || train::are_token_classes(targets, ignored_);
+    if (has_tokens_) targets = targets.reshape(-1, 1);
     if (targets.cols() > 1) counts_.resize(std::max(counts_.size(), std::size_t(targets.cols())));
-    for (const std::int64_t c : train::classes_in(kOp, where, targets, given_)) {
+    for (const std::int64_t c : train::classes_in(kOp, where, targets, given_, ignored_)) {
+      if (c < 0) continue;
       const auto at = static_cast<std::size_t>(c);
       if (at >= counts_.size()) counts_.resize(at + 1);
       counts_[at] += 1.0;
@@ -103,7 +107,8 @@ class ClassCounts {
 
  private:
   static constexpr const char* kOp = "class_weights";
-  std::int64_t given_;
+  std::int64_t given_, ignored_;
+  bool has_tokens_ = false;
   std::vector<double> counts_;
   double rows_ = 0.0;
 };
@@ -128,16 +133,18 @@ std::unique_ptr<Metric> metric_of(std::string name, Measure measure, bool higher
   return std::make_unique<MeasuredMetric>(std::move(name), std::move(measure), higher_is_better);
 }
 
-std::vector<double> class_weights(const Tensor& targets, std::optional<std::int64_t> classes) {
-  ClassCounts counts(classes);
+std::vector<double> class_weights(const Tensor& targets, std::optional<std::int64_t> classes,
+                                  std::int64_t ignore_index) {
+  ClassCounts counts(classes, ignore_index);
   counts.add("targets, ", targets);
   return counts.weights();
 }
 
-std::vector<double> class_weights(const DataLoader& loader, std::optional<std::int64_t> classes) {
+std::vector<double> class_weights(const DataLoader& loader, std::optional<std::int64_t> classes,
+                                  std::int64_t ignore_index) {
   require(loader.len().has_value(), Errc::unsupported, "class_weights",
           "the loader has no length, and this needs one that can be read again");
-  ClassCounts counts(classes);
+  ClassCounts counts(classes, ignore_index);
   DataIterator pass = loader.at_epoch(0);
   std::int64_t number = 0;
   while (const auto batch = pass.next()) counts.add(text("batch ", number++, ", "), batch->target);

@@ -33,6 +33,7 @@ std::string EvalStats::repr() const {
 
 void train::Sums::add(const StepResult& step) {
   ++batches;
+  weightless += step.mass > 0 ? 0 : 1;
   samples += step.rows;
   mass += step.mass;
   loss += step.loss;
@@ -55,7 +56,8 @@ EpochStats train::Sums::stats() const {
   out.metrics = metrics;
   const auto count = static_cast<double>(batches);
   if (batches > 0) {
-    out.average_loss = loss / count;
+    out.average_loss =
+        batches > weightless ? loss / static_cast<double>(batches - weightless) : 0.0;
     out.mean_loss = mass > 0 ? weighted_loss / mass : 0.0;
     out.grad_norm = norm / count;
   }

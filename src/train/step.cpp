@@ -204,7 +204,7 @@ StepResult Step::by_operations(const Batch& batch, std::int64_t index, Gathered*
   const Work work{here, index, output, loss_at(output, here)};
   StepResult result;
   result.rows = batch.input.rows();
-  result.mass = mass_of(loss_, here);
+  result.mass = divisor_of(loss_, here);
   // Tapes look at gradients in the backward pass, and schedules before it.
   const bool on_host = output.device() == DeviceId{} || schedule_ != nullptr || !on_tape_.empty();
   on_host ? checked_first(work, result) : checked_last(work, result);
@@ -222,13 +222,15 @@ StepResult Step::with_ranks(const Batch& batch, std::int64_t index, Gathered* me
     Forward out{.output = module_.forward(input), .result = {.rows = input.rows()}};
     out.batch = beside(out.output, input, batch);
     select_tokens(loss_, out.output, out.batch);
-    out.result.mass = mass_of(loss_, out.batch);
     Work work{out.batch, index, out.output, loss_at(out.output, out.batch)};
+    out.result.mass = divisor_of(loss_, out.batch);
     // A table's gradient is a mean over the rows, whatever they weigh.
     const bool by_rows = find_type<const TableLoss>(&loss_) != nullptr;
-    out.divisor = by_rows ? static_cast<double>(input.rows()) : divisor_of(loss_, out);
-    if (const auto other = out.divisor > 0 ? std::nullopt : as_mean_over_rows(loss_, out.batch))
+    out.divisor = by_rows ? static_cast<double>(input.rows()) : out.result.mass;
+    if (const auto other = out.divisor > 0 ? std::nullopt : as_mean_over_rows(loss_, out.batch)) {
       work.at = loss_at(out.output, *other);
+      out.result.mass = mass_of(loss_, out.batch);
+    }
     out.gradient = checked_gradient(work, out.result);
     return out;
   };

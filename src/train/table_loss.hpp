@@ -32,6 +32,7 @@ class TableLoss final : public nn::Loss {
   [[nodiscard]] nn::LossResult weighted(const Tensor& prediction, const Tensor& target,
                                         const Tensor& weight) const override;
   [[nodiscard]] std::string repr() const override { return "TableLoss(" + inner_->repr() + ")"; }
+  [[nodiscard]] const std::vector<double>& class_weights() const { return class_weights_; }
 
  private:
   [[nodiscard]] Tensor scaled(const Tensor& x) const { return unit_ == 1.0 ? x : x * unit_; }

@@ -8,6 +8,7 @@
 #include "base/long_call.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
@@ -214,6 +215,7 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
   position = {};
   position.loader_epoch = loader ? loader->epoch() : (from ? from->loader_epoch : 0);
   const std::int64_t done = from && from->in_epoch ? from->sums.batches + from->of_other_ranks : 0;
+  const PhiloxState generator = rng_state();
   NextBatch next = replica != nullptr ? replica->next_epoch(source, done) : source.next_epoch();
   position.in_epoch = true;
   if (from && from->in_epoch) {
@@ -224,6 +226,7 @@ NextBatch ModuleTrainer::State::begin_epoch(const EpochSource& source, train::Re
       next = [] { return std::optional<Batch>(); };  // some ranks had no batch in the last step
       break;
     }
+    if (done > 0) set_rng_state(generator);  // a `map` has drawn again for the skipped batches
   }
   position.batch_size = loader ? loader->batch_size() : 0;
   to_finish.reset();  // not before: a source that does not fit may be followed by the right one
@@ -283,6 +286,10 @@ bool ModuleTrainer::State::run_batches(const nn::ModulePtr& trained, const nn::L
   first_tape.reset();
   for (const auto& parameter : module->parameters()) {
     if (first_tape == nullptr) first_tape = parameter.tape();
+    if (parameter.tape() == nullptr || parameter.tape()->targets().empty()) continue;
+    advise(text('[', hooks.op,
+                "] training clears the tapes, so a target to approach is dropped: call the tape's "
+                "apply first"));
   }
   attach_scheduler(*module);
   advise_on_rate(hooks.op);

@@ -27,6 +27,7 @@ class Step;
 /// Running sums of an epoch.
 struct Sums {
   std::int64_t batches = 0;
+  std::int64_t weightless = 0;  ///< batches in which no row counts
   std::int64_t samples = 0;
   double mass = 0.0;           ///< Σ of the weights, of which a row without one has 1
   double loss = 0.0;           ///< Σℓ

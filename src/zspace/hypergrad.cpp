@@ -7,6 +7,7 @@
 
 #include "runtime/calls/ball.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -189,6 +190,15 @@ void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermed
   }
   std::vector<Tensor> stages;
   for (const auto& stage : intermediates) stages.push_back(zspace::constant(stage.density).clone());
+  if (curvature_ != 0.0 && !has_warned_) {
+    const Tensor& target = stages.back();
+    const Tensor reached = PoincareBall(curvature_, rim_).import(target);
+    has_warned_ = reached.sub(target).squared_l2_norm() > 1e-6 * target.squared_l2_norm();
+    if (has_warned_) {
+      warn(text('[', kName, "] the target lies outside the ball of curvature ", curvature_,
+                ", so the weights approach another point: choose a curvature nearer to 0"));
+    }
+  }
   ways_.push_back(std::move(stages));
 }
 

@@ -4,6 +4,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <tuple>
 #include <vector>
 
 #include "spiraltorch/base/shape.hpp"
@@ -46,6 +47,7 @@ class EntropicBarycenter {
 
  private:
   using Numbers = std::vector<double>;
+  using Ways = std::vector<std::pair<double, double>>;  // squared distances with their mass
   // The densities that take part in a stage; `direct` if their plan needs no centre.
   struct Mix {
     std::vector<std::size_t> active;
@@ -54,6 +56,7 @@ class EntropicBarycenter {
   };
   struct Pair {
     double distance = 0.0;  ///< mean squared way
+    double median = 0.0;    ///< with positions only
     std::vector<Numbers> potentials;
   };
   struct Spread {
@@ -65,11 +68,13 @@ class EntropicBarycenter {
                    TransportStage& out) const;
   void add(const TransportPlan& plan, const Mix& mix, double share, TransportStage& out) const;
   [[nodiscard]] TransportStage mixed(const Mix& mix);
-  [[nodiscard]] double way(const Numbers& log_a, const Numbers& log_b, double epsilon) const;
+  [[nodiscard]] double way(const Numbers& log_a, const Numbers& log_b, double epsilon,
+                           Ways* cells = nullptr) const;
   [[nodiscard]] double own_way(const Numbers& density, double epsilon) const;
   [[nodiscard]] Pair between(const Numbers& a, const Numbers& b) const;
   const Pair& pair(std::size_t u, std::size_t v);
-  void narrow_blur();
+  [[nodiscard]] double extent(const Numbers& factors) const;
+  void choose_blur(const Numbers& factors);
 
   const TransportProblem& problem_;
   bool grid_;
@@ -78,7 +83,7 @@ class EntropicBarycenter {
   std::vector<std::size_t> which_;  // of the distinct densities each one is
   std::vector<Numbers> shares_;     // the distinct ones, in the frame
   Numbers weights_;
-  std::map<std::pair<std::size_t, std::size_t>, Pair> pairs_;
+  std::map<std::tuple<std::size_t, std::size_t, double>, Pair> pairs_;  // by ε too
   double blur_;  // ε: a barycenter's mass is spread by exp(−distance²/ε)
 };
 

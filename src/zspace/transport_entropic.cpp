@@ -50,12 +50,34 @@ double width_of(const TransportPlan& plan, const Numbers& factors, bool direct) 
 
 double sum_of(const Numbers& x) { return std::accumulate(x.begin(), x.end(), 0.0); }
 
-Numbers pooled_mass(const std::vector<Numbers>& shares) {
-  Numbers out(shares[0].size(), 0.0);
-  for (const Numbers& share : shares) {
-    for (std::size_t i = 0; i < out.size(); ++i) out[i] += share[i];
+// Between a stage's factors and the final ones: a stage of one density has distances to all others.
+Numbers halfway(Numbers factors, const Numbers& weights) {
+  const double total = sum_of(weights);
+  for (std::size_t u = 0; u < factors.size(); ++u)
+    factors[u] = 0.5 * (factors[u] + weights[u] / total);
+  return factors;
+}
+
+// Of the densities that take part in some stage.
+Numbers pooled_mass(const TransportProblem& problem) {
+  Numbers out = problem.shares[0];
+  for (std::size_t u = 1; u < problem.shares.size(); ++u) {
+    if (!(problem.weights[u] > 0)) continue;
+    for (std::size_t i = 0; i < out.size(); ++i) out[i] += problem.shares[u][i];
   }
   return out;
+}
+
+// Of pairs of a value and its mass.
+double quantile(std::vector<std::pair<double, double>> all, double fraction) {
+  std::sort(all.begin(), all.end());
+  double left = 0.0;
+  for (const auto& one : all) left += fraction * one.second;
+  for (const auto& [value, mass] : all) {
+    left -= mass;
+    if (left < 0) return value;
+  }
+  return 0.0;
 }
 
 }  // namespace
@@ -65,15 +87,9 @@ EntropicBarycenter::EntropicBarycenter(const TransportProblem& problem)
       grid_(!problem.positions),
       frame_(grid_ ? Shape{problem.shape.rows + 2 * kMargin, problem.shape.cols + 2 * kMargin}
                    : Shape{1, problem.shape.size()}),
-      costs_(grid_ ? SoftCosts(frame_)
-                   : SoftCosts(*problem.positions, pooled_mass(problem.shares))),
+      costs_(grid_ ? SoftCosts(frame_) : SoftCosts(*problem.positions, pooled_mass(problem))),
       blur_(kGridBlur) {
-  if (grid_) {
-    blur_ = std::max(kGridBlur, costs_.farthest() / 16'000.0);
-  } else {
-    blur_ = std::max(costs_.farthest() / 10'000.0, costs_.nearest() / 10.0);
-    if (blur_ == 0.0) blur_ = 1.0;  // all cells in one place
-  }
+  if (grid_) blur_ = std::max(kGridBlur, costs_.farthest() / 16'000.0);
   // Equal densities are one with the weight of all.
   for (std::size_t u = 0; u < problem.shares.size(); ++u) {
     Numbers share = framed(problem.shares[u]);
@@ -85,23 +101,48 @@ EntropicBarycenter::EntropicBarycenter(const TransportProblem& problem)
     }
     weights_[which_.back()] += problem.weights[u];
   }
-  if (!grid_) narrow_blur();
+}
+
+// The squared diameter of a ball that holds 90 % of a stage's mass, around the most central cell.
+double EntropicBarycenter::extent(const Numbers& factors) const {
+  Numbers mass(shares_[0].size(), 0.0), logs(mass.size());
+  for (std::size_t i = 0; i < mass.size(); ++i) {
+    for (std::size_t u = 0; u < factors.size(); ++u) mass[i] += factors[u] * shares_[u][i];
+    logs[i] = mass[i] > 0 ? std::log(mass[i]) : kEmpty;
+  }
+  const Numbers spreads = costs_.ways(logs, 0.0);
+  std::ranges::fill(logs, kEmpty);
+  logs[static_cast<std::size_t>(std::ranges::min_element(spreads) - spreads.begin())] = 0.0;
+  const Numbers distances = costs_.ways(logs, 0.0);
+  Ways cells;
+  for (std::size_t i = 0; i < mass.size(); ++i) cells.emplace_back(distances[i], mass[i]);
+  return std::min(costs_.farthest(), 4.0 * quantile(cells, 0.9));
 }
 
 // The blur adds about ε to an energy. Where the extent of the cells is much larger than the
-// distance that the mass moves, as with outliers or clusters, ε follows that distance.
-void EntropicBarycenter::narrow_blur() {
+// distance that the mass moves, as with outliers or clusters, ε follows that distance. Medians keep
+// a little mass, or a light density, from setting it.
+void EntropicBarycenter::choose_blur(const Numbers& factors) {
   constexpr int kMostRounds = 6;
   constexpr double kOfDistance = 0.007;  // keeps energies within 2 % of a linear program's
-  for (int round = 0; round < kMostRounds && shares_.size() > 1; ++round) {
-    double distance = 0.0;
-    for (std::size_t u = 1; u < shares_.size(); ++u) {
-      distance = std::max(distance, pair(0, u).distance);
+  constexpr double kMostOfMedian = 4.0;  // a mean without outliers is less
+  blur_ = std::max(extent(factors) / 10'000.0, costs_.nearest() / 10.0);
+  if (blur_ == 0.0) blur_ = 1.0;  // all cells in one place
+  const auto heaviest =
+      static_cast<std::size_t>(std::ranges::max_element(factors) - factors.begin());
+  const double part = std::min(1.0, 4.0 * (1.0 - factors[heaviest]));  // light ones pull less far
+  for (int round = 0; round < kMostRounds; ++round) {
+    double mean = 0.0;
+    Ways medians;
+    for (std::size_t u = 0; u < factors.size(); ++u) {
+      if (u == heaviest || !(factors[u] > kLeast)) continue;
+      mean = std::max(mean, pair(heaviest, u).distance);
+      medians.emplace_back(pair(heaviest, u).median, factors[u]);
     }
+    const double distance = part * part * std::min(mean, kMostOfMedian * quantile(medians, 0.5));
     const double wanted = std::max(costs_.nearest() / 20.0, kOfDistance * distance);
     if (!(wanted > 0.0 && 1.5 * wanted < blur_)) return;
     blur_ = wanted;
-    pairs_.clear();
   }
 }
 
@@ -228,7 +269,9 @@ TransportStage EntropicBarycenter::mixed(const Mix& mix) {
 }
 
 // Mean squared way under the plan exp(log_a(x) + log_b(y) − |x − y|²/ε).
-double EntropicBarycenter::way(const Numbers& log_a, const Numbers& log_b, double epsilon) const {
+// `cells` gets the same for each y, with its mass.
+double EntropicBarycenter::way(const Numbers& log_a, const Numbers& log_b, double epsilon,
+                               Ways* cells) const {
   Numbers reached;
   costs_.sum(log_a, 1.0 / epsilon, reached);
   const Numbers costs = costs_.ways(log_a, 1.0 / epsilon);
@@ -238,6 +281,7 @@ double EntropicBarycenter::way(const Numbers& log_a, const Numbers& log_b, doubl
     const double mass = std::exp(reached[i] + log_b[i]);
     all += mass;
     sum += mass * costs[i];
+    if (cells != nullptr && mass > 0) cells->emplace_back(costs[i], mass);
   }
   return sum / all;
 }
@@ -270,6 +314,12 @@ EntropicBarycenter::Pair EntropicBarycenter::between(const Numbers& a, const Num
   const auto solve = [&](const TransportTask& task) {
     Pair out;
     transport_all(costs_, {a, b}, task, [&](const TransportPlan& plan, double share) {
+      if (out.potentials.empty() && !grid_) {  // the first plan moves nearly all of the mass
+        Ways there, back;
+        (void)way(plan.log_a(0), plan.log_a(1), plan.epsilon(), &there);
+        (void)way(plan.log_a(1), plan.log_a(0), plan.epsilon(), &back);
+        out.median = std::min(quantile(there, 0.5), quantile(back, 0.5));
+      }
       if (out.potentials.empty()) out.potentials = plan.potentials();
       out.distance += share * way(plan.log_a(0), plan.log_a(1), plan.epsilon());
     });
@@ -284,7 +334,7 @@ EntropicBarycenter::Pair EntropicBarycenter::between(const Numbers& a, const Num
 }
 
 const EntropicBarycenter::Pair& EntropicBarycenter::pair(std::size_t u, std::size_t v) {
-  const auto [place, added] = pairs_.try_emplace({std::min(u, v), std::max(u, v)});
+  const auto [place, added] = pairs_.try_emplace({std::min(u, v), std::max(u, v), blur_});
   if (added) place->second = between(shares_[std::min(u, v)], shares_[std::max(u, v)]);
   return place->second;
 }
@@ -298,6 +348,7 @@ TransportStage EntropicBarycenter::solve(const Numbers& shares_of_stage) {
     mix.active.push_back(u);
     mix.factors.push_back(factors[u]);
   }
+  if (!grid_) choose_blur(mix.active.size() == 1 ? halfway(factors, weights_) : factors);
   if (mix.active.size() == 1) {
     const std::size_t only = mix.active[0];
     const auto first = std::find(which_.begin(), which_.end(), only) - which_.begin();

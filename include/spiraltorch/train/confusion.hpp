@@ -69,17 +69,20 @@ class SPIRALTORCH_API ConfusionMatrix {
 };
 
 /// Of a prediction and what is true: class numbers, or rows of probabilities. Classes without names
-/// have their numbers. `shape_mismatch` unless there are equally many rows.
+/// have their numbers. `shape_mismatch` unless there are equally many rows. (B, T) class numbers
+/// count as B·T rows, and those equal to `ignore_index` are left out.
 ///
 /// @code
 ///   std::cout << confusion_matrix(trainer.predict(model, check), check).text();
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
-                                                               const Tensor& targets);
+                                                               const Tensor& targets,
+                                                               std::int64_t ignore_index = -100);
 /// The same with the targets of a loader's epoch 0, which is what was predicted. The classes of a
 /// table's loader are matched by name.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
-                                                               const DataLoader& targets);
+                                                               const DataLoader& targets,
+                                                               std::int64_t ignore_index = -100);
 /// The same with names of classes; `invalid_value` for one that the prediction does not know.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                List<std::string> targets);

@@ -77,15 +77,17 @@ using Measure = std::function<double(const Tensor& prediction, const Tensor& tar
 
 /// n/(k·n_c) for each class c: weights with which k classes count equally, whatever their rows n_c
 /// of n. For `CrossEntropy`. A class without rows has 1; `classes` says how many there are where
-/// the last ones lack rows.
+/// the last ones lack rows. Targets may be (B, T) class numbers; `ignore_index` is not counted.
 ///
 /// @code
 ///   const nn::CrossEntropy loss(class_weights(targets));
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API std::vector<double> class_weights(
-    const Tensor& targets, std::optional<std::int64_t> classes = {});
+    const Tensor& targets, std::optional<std::int64_t> classes = {},
+    std::int64_t ignore_index = -100);
 /// Of the targets that one pass over the loader gives; `unsupported` for one without a length.
 [[nodiscard]] SPIRALTORCH_API std::vector<double> class_weights(
-    const DataLoader& loader, std::optional<std::int64_t> classes = {});
+    const DataLoader& loader, std::optional<std::int64_t> classes = {},
+    std::int64_t ignore_index = -100);
 
 }  // namespace spiraltorch

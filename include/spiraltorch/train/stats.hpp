@@ -19,7 +19,7 @@ struct SPIRALTORCH_API EpochStats {
   std::int64_t batches = 0;
   std::int64_t samples = 0;   ///< input rows
   double total_loss = 0.0;    ///< Σℓ
-  double average_loss = 0.0;  ///< total / batches, 0 without batches
+  double average_loss = 0.0;  ///< total / batches in which a row counts, 0 without any
   double mean_loss = 0.0;     ///< Σℓ·rows / Σrows; with weights their sums for rows
   double grad_norm = 0.0;     ///< mean over the batches
   std::optional<BandEnergy> band_energy{};  ///< mean, with a schedule only

@@ -57,6 +57,8 @@ class SPIRALTORCH_API Hypergrad {
   [[nodiscard]] std::vector<float> gradient() const;
   /// What was accumulated, without paths and texts to approach; replaced, never written.
   [[nodiscard]] const Tensor& buffer() const noexcept { return buffer_; }
+  /// The paths and texts to approach, each as its stages.
+  [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept { return ways_; }
   /// Accumulates this in place of what the buffer holds; paths and texts to approach stay.
   void replace_buffer(const Tensor& differential);
   [[nodiscard]] const OpenTopos& topos() const noexcept { return topos_; }
@@ -80,7 +82,7 @@ class SPIRALTORCH_API Hypergrad {
   void accumulate_pair(const Tensor& prediction, const Tensor& target);
   /// `apply` moves the weights towards the next stage, by its learning rate's share of the way that
   /// is left and at most to there. Repeated, this arrives at the barycenter from anywhere, by way
-  /// of the stages.
+  /// of the stages. Warns if the barycenter lies outside the ball.
   void accumulate_barycenter_path(List<BarycenterIntermediate> intermediates);
   /// G ← sat(G + z), z the text's point: `apply` then moves away from the text.
   void absorb_text(const TextEncoder& encoder, std::string_view text);
@@ -109,7 +111,8 @@ class SPIRALTORCH_API Hypergrad {
   double base_rate_;
   OpenTopos topos_;
   Tensor buffer_;
-  bool has_home_ = false;  // whether a tensor that was given says where the buffer lives
+  bool has_home_ = false;    // whether a tensor that was given says where the buffer lives
+  bool has_warned_ = false;  // of a target outside the ball
   std::vector<std::vector<Tensor>> ways_;  // stages to approach one after the other
 };
 

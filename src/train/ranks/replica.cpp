@@ -40,13 +40,6 @@ nn::NamedParameters in_backward_order(const nn::Module& module, const optim::Opt
   return out;
 }
 
-// The weights of the classes, where they decide what a batch's loss is the mean over.
-std::span<const double> class_weights_of(const nn::Loss& loss, const Batch& batch) {
-  const auto* entropy = find_type<const nn::CrossEntropy>(&loss);
-  if (entropy == nullptr || batch.target.cols() != 1) return {};
-  return entropy->class_weights();
-}
-
 // The text of a user's class may hold its address, which differs between processes.
 std::string portable(const std::string& repr) { return repr.substr(0, repr.find(" at 0x")); }
 
@@ -111,8 +104,6 @@ void check_encodings(distributed::Group& group, const nn::Module& module) {
 
 void add_rank(StepResult& sum, const StepResult& one, double share) {
   sum.rows += one.rows;
-  sum.mass += one.mass;
-  sum.loss += share * one.loss;
   if (!one.energy) return;
   const BandEnergy before = sum.energy.value_or(BandEnergy{});
   sum.energy = {before.above + share * one.energy->above, before.here + share * one.energy->here,
@@ -120,18 +111,6 @@ void add_rank(StepResult& sum, const StepResult& one, double share) {
 }
 
 }  // namespace
-
-double divisor_of(const nn::Loss& loss, const Forward& forward) {
-  const Batch& batch = forward.batch;
-  const std::span<const double> of_classes = class_weights_of(loss, batch);
-  if (of_classes.empty()) return forward.result.mass;
-  const std::vector<float> classes = batch.target.data();
-  const auto weights = batch.weight ? batch.weight->data() : std::vector(classes.size(), 1.0F);
-  double sum = 0;
-  for (std::size_t i = 0; i < classes.size(); ++i)
-    sum += weights[i] * of_classes[static_cast<std::size_t>(classes[i])];
-  return sum;
-}
 
 // The loss of probabilities is a mean over the rows, whatever the classes weigh.
 std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch) {
@@ -272,8 +251,14 @@ StepResult Replica::step(const std::function<Forward()>& forward, Gathered* metr
   double total = 0;
   for (Packet& from : all) total += shares.emplace_back(from.take<double>());
   StepResult sum;
+  std::vector<StepResult> results;
   for (std::size_t r = 0; r < all.size(); ++r) {
-    const auto one = all[r].take<StepResult>();
+    results.push_back(all[r].take<StepResult>());
+    if (shares[r] > 0) sum.mass += results[r].mass;
+  }
+  for (std::size_t r = 0; r < all.size(); ++r) {
+    const StepResult& one = results[r];
+    if (sum.mass > 0) sum.loss += one.mass / sum.mass * one.loss;
     if (total > 0) shares[r] = (shares[r] > 0 ? shares[r] : one.mass) / total;
     add_rank(sum, one, shares[r]);
     if (is_sharded_ && r > 0 && one.rows > 0) ++sum.dealt_to_others;

@@ -16,13 +16,11 @@ struct Forward {
   Tensor output{};
   Tensor gradient{};  ///< of the loss, by the output
   StepResult result{};
-  /// The batch's part of what the step's loss is the mean over. Where it is 0, loss and gradient
-  /// are means over `result.mass`.
+  /// The batch's part of what the step's gradient is the mean over. Where it is 0, loss and
+  /// gradient are means over `result.mass`.
   double divisor = 0;
 };
 
-/// What the loss of a batch is the mean over. The loss has checked the targets.
-[[nodiscard]] double divisor_of(const nn::Loss& loss, const Forward& forward);
 /// Rows whose classes weigh 0 have a loss from smoothing, which counts beside other ranks' rows.
 /// Gives a batch whose loss is their mean, or nothing for other losses.
 [[nodiscard]] std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch);
