@@ -28,6 +28,7 @@ gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fak
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|filing|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
+openrefine ^src/serve/|test_serve_openrefine
 mutations  ^tools/check_tests'
 
 # The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
@@ -170,6 +171,12 @@ check_ontologies() {
   ensure_venv build/venv simple-icd-10-cm==1.5.0 sssom==0.4.21
   "$python" -m pytest -q -rs tests/python/test_forms_{json_xml,ontologies}.py
   python_tier ontologies
+}
+
+check_openrefine() {
+  say "OpenRefine reconciles a column with the server"
+  ensure_packages openrefine
+  python_tier openrefine
 }
 
 check_mutations() {

@@ -55,7 +55,7 @@ void check_access_options(const ServerOptions& o) {
   const auto need = [](bool ok, const std::string& message) {
     require(ok, Errc::invalid_value, "Server", message);
   };
-  // cpp-httplib decodes %XX in headers, so a token with % would never match.
+  // cpp-httplib before 0.44 decodes %XX in headers, so a token with % would never match.
   const auto is_visible = [](char c) { return c > ' ' && c <= '~' && c != '%'; };
   need(!o.host.empty(), "host: got an empty text, expected an address such as 127.0.0.1");
   need(!o.token || (!o.token->empty() && std::ranges::all_of(*o.token, is_visible)),
@@ -77,11 +77,12 @@ void check_access_options(const ServerOptions& o) {
 
 void check_source(const ServerOptions& options, const Request& request, Response& response,
                   bool allow_loopback_origins) {
-  // Against DNS rebinding, by which a web page points its own name at this machine.
+  // Against DNS rebinding, by which a web page points its own name at this machine. Health probes
+  // use a replica's address, and learn nothing.
   const std::string authority = small_letters(request.header("Host"));
   const std::string_view host = without_port(authority);
   if ((is_loopback(options.host) || !options.allow_hosts.empty()) && !is_loopback(host) &&
-      !is_listed(options.allow_hosts, host)) {
+      request.path != "/healthz" && !is_listed(options.allow_hosts, host)) {
     throw HttpError(403, text("the host '", shown(host), "' is not allowed: see --allow-host"));
   }
   response.headers.emplace_back("Vary", "Origin");

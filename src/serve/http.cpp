@@ -1,6 +1,8 @@
 #include "serve/http.hpp"
 
 #define CPPHTTPLIB_LISTEN_BACKLOG 1024
+#define CPPHTTPLIB_HEADER_MAX_LENGTH 131072  // the limits of `Connection` come first
+#define CPPHTTPLIB_MAX_LINE_LENGTH 131072
 #define httplib spiraltorch_httplib  // a program may link another version of its own
 #include <httplib.h>
 
@@ -8,15 +10,18 @@
 #include <condition_variable>
 #include <list>
 #include <mutex>
+#include <system_error>
 #include <thread>
 
 #include "base/json.hpp"
+#include "base/small_letters.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // cpp-httplib parses requests and writes responses. Connections are managed here, because its own
-// loop limits neither their number nor the time that a whole request may take.
+// loop limits neither their number nor the time that a whole request may take, and ends at the
+// first connection that cannot be accepted.
 namespace spiraltorch::serve {
 namespace {
 
@@ -27,6 +32,7 @@ using Seconds = std::chrono::duration<double>;
 constexpr int kKeepAliveSeconds = 75;  // above the 60 s for which load balancers reuse a connection
 constexpr double kIdlePoll = 0.1;      // an idle connection yields after at most so many seconds
 constexpr std::int64_t kMaxHeaderBytes = 65536;
+constexpr int kMaxHeaders = 100;
 constexpr std::size_t kLargeBody = 1024;
 constexpr double kMinBytesPerSecond = 1e5;  // at which a client must read a long response
 
@@ -61,10 +67,10 @@ class Slots {
 };
 
 // A thread for each connection, so that none waits in a queue behind an idle one.
-class ConnectionThreads final : public httplib::TaskQueue {
+class ConnectionThreads {
  public:
   explicit ConnectionThreads(std::int64_t most) : most_(most) {}
-  bool enqueue(std::function<void()> serve) override {
+  bool enqueue(std::function<void()> serve) {
     running_.remove_if([](Running& one) {
       if (one.done) one.thread.join();
       return !one.thread.joinable();
@@ -82,7 +88,7 @@ class ConnectionThreads final : public httplib::TaskQueue {
     }
     return true;
   }
-  void shutdown() override {
+  void join() {
     for (Running& one : running_) one.thread.join();
   }
 
@@ -101,6 +107,10 @@ class Connection final : public httplib::Stream {
  public:
   Connection(socket_t socket, double timeout) : socket_(socket), timeout_(timeout) {
     net::set_nonblocking(socket, true);
+    httplib::set_socket_opt(socket, IPPROTO_TCP, TCP_NODELAY, 1);
+#ifdef TCP_NOTSENT_LOWAT  // megabytes of unsent data would earn a client that never reads much time
+    httplib::set_socket_opt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 65536);
+#endif
   }
   // Closing with unread input would reset the connection before the client has read its error.
   ~Connection() override {
@@ -124,34 +134,35 @@ class Connection final : public httplib::Stream {
     allowance = kMaxHeaderBytes;
     status = violation = 0;
     has_headers = false;
+    lines_ = 0;
+    line_.clear();
+    line_read_ = 0;
   }
   [[nodiscard]] double elapsed() const { return Seconds(Clock::now() - began_).count(); }
 
   ssize_t read(char* to, size_t size) override {
     if (status != 0) return -1;  // a body that was not needed is not waited for
-    const ssize_t ready = is_readable() ? end_ - begin_ : receive(timeout_ - elapsed());
-    if (ready == 0) violation = 408;
-    if (allowance <= 0) violation = has_headers ? 413 : 431;
-    if (ready < 0 || violation != 0) return 0;
-    const ssize_t count = std::min(ready, static_cast<ssize_t>(size));
-    std::copy_n(buffer_.data() + begin_, count, to);
-    begin_ += count;
-    allowance -= count;
-    return count;
+    if (has_headers) return read_bytes(to, size);
+    if (line_read_ == line_.size()) read_line();
+    const size_t count = line_.copy(to, size, line_read_);
+    line_read_ += count;
+    return static_cast<ssize_t>(count);
   }
+  // What a client has read is hidden by buffers. So it has until one of the least speed would have
+  // read all that was sent.
   ssize_t write(const char* from, size_t size) override {
-    const auto end =
-        Clock::now() + Seconds(timeout_ + static_cast<double>(size) / kMinBytesPerSecond);
-    ssize_t sent = std::max<ssize_t>(net::send_socket(socket_, from, size, 0), 0);
-    while (std::cmp_less(sent, size)) {
-      if (!wait(net::select_write, std::min(timeout_, (end - Clock::now()) / Seconds(1))))
-        return -1;
-      const ssize_t more =
-          net::send_socket(socket_, from + sent, size - static_cast<size_t>(sent), 0);
+    all_read_ = std::max<decltype(all_read_)>(all_read_, Clock::now());
+    for (size_t sent = 0; sent < size;) {
+      ssize_t more = net::send_socket(socket_, from + sent, size - sent, 0);
+      if (more <= 0 &&
+          wait(net::select_write, timeout_ + Seconds(all_read_ - Clock::now()).count())) {
+        more = net::send_socket(socket_, from + sent, size - sent, 0);
+      }
       if (more <= 0) return -1;
-      sent += more;
+      sent += static_cast<size_t>(more);
+      all_read_ += Seconds(static_cast<double>(more) / kMinBytesPerSecond);
     }
-    return sent;
+    return static_cast<ssize_t>(size);
   }
   bool is_readable() const override { return begin_ < end_; }
   bool wait_readable() const override { return true; }
@@ -169,6 +180,29 @@ class Connection final : public httplib::Stream {
   bool has_headers = false, has_unread_body = false, is_last = false;
 
  private:
+  ssize_t read_bytes(char* to, size_t size) {
+    const ssize_t ready = is_readable() ? end_ - begin_ : receive(timeout_ - elapsed());
+    if (ready == 0) violation = 408;
+    if (allowance <= 0 && violation == 0) violation = has_headers ? 413 : lines_ == 1 ? 414 : 431;
+    if (ready < 0 || violation != 0) return 0;
+    const ssize_t count = std::min(ready, static_cast<ssize_t>(size));
+    std::copy_n(buffer_.data() + begin_, count, to);
+    begin_ += count;
+    allowance -= count;
+    return count;
+  }
+  // Leaves out Accept and Range, which no route uses, and of which the library refuses valid ones.
+  void read_line() {
+    for (bool is_unused = true; is_unused;) {
+      if (++lines_ > kMaxHeaders + 2) violation = 431;
+      line_.clear();
+      for (char c = 0; !line_.ends_with("\r\n") && read_bytes(&c, 1) > 0;) line_ += c;
+      const std::string name = small_letters(line_.substr(0, 7));
+      is_unused = lines_ > 1 && (name == "accept:" || name.starts_with("range:")) &&
+                  line_.find_first_of("\r\n") == line_.size() - 2;
+    }
+    line_read_ = 0;
+  }
   bool wait(ssize_t (*select)(socket_t, time_t, time_t), double seconds) const {
     const auto micro = static_cast<time_t>(seconds * 1e6);
     return seconds > 0 && select(socket_, micro / 1000000, micro % 1000000) > 0;
@@ -177,6 +211,10 @@ class Connection final : public httplib::Stream {
   socket_t socket_;
   double timeout_;
   Clock::time_point began_{};
+  std::chrono::time_point<Clock, Seconds> all_read_{};
+  std::string line_;  // of the request's head
+  size_t line_read_ = 0;
+  int lines_ = 0;
   std::array<char, 16384> buffer_{};
   ssize_t begin_ = 0, end_ = 0;
 };
@@ -192,6 +230,24 @@ void claim_port(socket_t socket) {
 #endif
 }
 
+socket_t accept_client(socket_t listening) {
+#ifdef SOCK_CLOEXEC
+  return ::accept4(listening, nullptr, nullptr, SOCK_CLOEXEC);
+#else
+  return ::accept(listening, nullptr, nullptr);
+#endif
+}
+
+// "GET http://example.org/path" is "GET /path" with that Host (RFC 9112, section 3.2.2).
+void resolve_absolute_target(httplib::Request& in) {
+  const std::string start = small_letters(in.target.substr(0, 8));
+  if (!start.starts_with("http://") && start != "https://") return;
+  const std::size_t host = in.path.find('/') + 2, path = in.path.find('/', host);
+  in.headers.erase("Host");
+  in.set_header("Host", in.path.substr(host, path - host));
+  in.path = path == std::string::npos ? "/" : in.path.substr(path);
+}
+
 std::string error_body(const std::string& message) {
   return Json{{"error", message}}.dump({.repair = true});
 }
@@ -200,9 +256,7 @@ class HttpListener final : public Listener, httplib::Server {
  public:
   HttpListener(const ServerOptions& options, Callbacks callbacks)
       : options_(options), callbacks_(std::move(callbacks)) {
-    // Threads beyond the limit answer 503, and connections beyond those are closed.
-    new_task_queue = [this] { return new ConnectionThreads(options_.max_connections + 256); };
-    set_socket_options(claim_port).set_tcp_nodelay(true);
+    set_socket_options(claim_port);
     set_keep_alive_timeout(kKeepAliveSeconds).set_keep_alive_max_count(1000000000);
     set_payload_max_length(static_cast<size_t>(options.max_body));
     set_pre_routing_handler([this](const httplib::Request& in, httplib::Response& out) {
@@ -226,17 +280,38 @@ class HttpListener final : public Listener, httplib::Server {
            text("cannot listen on ", options.host, " port ", options.port,
                 ": the port is in use or privileged, or the address is not this machine's"));
     }
-    acceptor_ = std::thread([this] { listen_after_bind(); });
-    wait_until_ready();
+    net::set_nonblocking(svr_sock_, true);
+    acceptor_ = std::thread([this] { accept_clients(); });
   }
   ~HttpListener() override {
     stopping_ = true;
-    stop();
+    net::shutdown_socket(svr_sock_);  // wakes the acceptor
     acceptor_.join();
+    net::close_socket(svr_sock_);
+    threads_.join();
   }
   [[nodiscard]] int port() const override { return port_; }
 
  private:
+  // No error ends it: most concern one connection, or a shortage that passes.
+  void accept_clients() {
+    for (int logged = 0; !stopping_;) {
+      if (net::select_read(svr_sock_, 0, static_cast<time_t>(kIdlePoll * 1e6)) == 0) continue;
+      const socket_t client = accept_client(svr_sock_);
+      const int error = errno;
+      if (client != INVALID_SOCKET) {
+        logged = 0;
+        if (threads_.enqueue([this, client] { process_and_close_socket(client); })) continue;
+        net::close_socket(client);
+      } else if (!stopping_ && error != EAGAIN && error != EINTR) {
+        if (std::exchange(logged, error) != error) {
+          callbacks_.log("cannot accept a connection: " + std::generic_category().message(error));
+        }
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+      }
+    }
+  }
+
   bool process_and_close_socket(socket_t socket) override {
     Connection connection(socket, options_.timeout);
     current = &connection;
@@ -247,6 +322,7 @@ class HttpListener final : public Listener, httplib::Server {
     const std::function<void(httplib::Request&)> prepare = [&](httplib::Request& in) {
       in.ranges.clear();  // neither parts of a response nor WebSockets are served
       in.headers.erase("Upgrade");
+      resolve_absolute_target(in);
       connection.has_headers = true;
       connection.has_unread_body =
           in.get_header_value("Content-Length", "0") != "0" || in.has_header("Transfer-Encoding");
@@ -291,22 +367,27 @@ class HttpListener final : public Listener, httplib::Server {
 
   void answer(const httplib::Request& in, httplib::Response& out,
               const httplib::ContentReader* reader) {
-    std::shared_ptr<void> core;  // large batches take turns, which bounds their memory
+    std::shared_ptr<void> core;
+    const auto take_turn = [&] {
+      while (!core) core = cores_.take(Seconds(1));
+    };
     const auto body = [&] {
       std::string bytes = read_body(in, out, reader);
-      while (bytes.size() > kLargeBody && !core) core = cores_.take(Seconds(1));
+      if (bytes.size() > kLargeBody) take_turn();
       return bytes;
     };
     const auto header = [&in](const char* name) { return in.get_header_value(name); };
     Response response;
     try {
       if (!current->slot) throw HttpError(503, reason(503));
-      callbacks_.answer({in.method, in.path, {in.params.begin(), in.params.end()}, header, body},
-                        response);
+      callbacks_.answer(
+          {in.method, in.path, {in.params.begin(), in.params.end()}, header, body, take_turn},
+          response);
     } catch (const HttpError& error) {
       response = {error.status, error_body(error.what()), "application/json", response.headers};
     }
     out.status = response.status;
+    if (in.method == "HEAD") out.set_header("Accept-Ranges", "none");
     if (!response.body.empty()) out.set_content(std::move(response.body), response.type);
     for (const auto& [name, value] : response.headers) out.set_header(name, value);
   }
@@ -343,6 +424,8 @@ class HttpListener final : public Listener, httplib::Server {
   const ServerOptions& options_;
   Callbacks callbacks_;
   Slots connections_{options_.max_connections}, cores_{thread_count()};
+  // Threads beyond the limit answer 503, and connections beyond those are closed.
+  ConnectionThreads threads_{options_.max_connections + 256};
   std::atomic<bool> stopping_{false};
   int port_ = 0;
   std::thread acceptor_;

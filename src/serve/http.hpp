@@ -22,6 +22,8 @@ struct Request {
   Fields query;
   std::function<std::string(const char*)> header;  ///< empty if there is none
   std::function<std::string()> read_body;
+  /// Waits for a free core, which the request then holds. This bounds the memory of large requests.
+  std::function<void()> take_turn;
 };
 
 struct Response {
@@ -48,6 +50,7 @@ struct Callbacks {
   std::set<std::string> post_paths;  ///< only their bodies are read
   std::function<void(const Request&, Response&)> answer;
   std::function<void(const Exchange&)> record;
+  std::function<void(const std::string&)> log;
 };
 
 /// Accepts connections while it lives. Its destructor waits for the requests in flight.

@@ -14,6 +14,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/view/view.hpp"
 #include "system/file.hpp"
+#include "system/file_identity.hpp"
 #include "view/page.hpp"
 
 namespace spiraltorch::serve {
@@ -28,12 +29,13 @@ std::string absolute_path(const std::string& path) {
   return path != "-" && fs::exists(given, unknown) ? system::text_of(fs::absolute(given)) : path;
 }
 
-// Sizes and times of modification; of a folder, those of its files.
+// Identities, sizes and times of modification; of a folder, those of its files.
 std::string stamp_of(const std::vector<std::string>& paths) {
   std::string out;
   std::error_code unknown;
   const auto add = [&](const fs::path& file) {
     if (!fs::is_regular_file(file, unknown)) return;
+    for (const auto part : system::identity_of(system::text_of(file))) out += text(part, ' ');
     const auto time = fs::last_write_time(file, unknown).time_since_epoch().count();
     out += text(fs::file_size(file, unknown), '@', static_cast<std::int64_t>(time), ';');
   };

@@ -44,6 +44,17 @@ std::string for_client(std::string_view message) {
   return std::string(message.starts_with('[') ? message.substr(message.find(' ') + 1) : message);
 }
 
+// Whether a request may ask for more than 1,000 results.
+bool is_large(const Json& arguments) {
+  constexpr double kFewResults = 1000, kUsualResults = 100;  // of a text, without `k`
+  double texts = 1;
+  if (const Json* batch = arguments.find("texts")) texts = static_cast<double>(batch->size());
+  if (const Json* queries = arguments.find("queries")) {
+    texts = static_cast<double>(std::ranges::count(queries->string(), '{'));
+  }
+  return texts * arguments.value("k", arguments.value("limit", kUsualResults)) > kFewResults;
+}
+
 }  // namespace
 }  // namespace spiraltorch::serve
 
@@ -125,7 +136,9 @@ struct Server::State {
     using namespace serve;
     check_source(options, in, out, route != nullptr && route->has(kReconciliation));
     const bool is_get = in.method == "GET" || in.method == "HEAD";
-    const bool is_manifest = in.path == "/reconcile" && in.query.empty();  // public by its standard
+    // By its standard the manifest is public, but wrong credentials are refused there too.
+    const bool is_manifest =
+        in.path == "/reconcile" && in.query.empty() && in.header("Authorization").empty();
     const bool is_public =
         in.method == "OPTIONS" || (is_get && (in.path == "/healthz" || is_manifest));
     if (options.token && !is_public) check_token(*options.token, in, out);
@@ -149,8 +162,9 @@ struct Server::State {
       if (const char* missing = route->missing(*served)) {
         throw serve::HttpError(404, text("this route needs a server with ", missing));
       }
-      out.body = route->answer({*served, hierarchy, options, in, route->arguments(in)})
-                     .dump({.repair = true});
+      const serve::Call call{*served, hierarchy, options, in, route->arguments(in)};
+      if (serve::is_large(call.arguments)) in.take_turn();
+      out.body = route->answer(call).dump({.repair = true});
     } else if (in.path == "/") {
       out.body = served->taxonomy->page;
       out.type = "text/html; charset=utf-8";
@@ -217,8 +231,10 @@ void Server::start() {
   State& s = *state_;
   const std::lock_guard lock(s.starting);
   if (s.listener) return;
-  serve::Callbacks callbacks{
-      {}, std::bind_front(&State::answer, &s), std::bind_front(&State::record, &s)};
+  serve::Callbacks callbacks{{},
+                             std::bind_front(&State::answer, &s),
+                             std::bind_front(&State::record, &s),
+                             std::bind_front(&State::log, &s)};
   for (const serve::Route& route : s.routes) {
     if (route.has(serve::kPost)) callbacks.post_paths.emplace(route.path);
   }

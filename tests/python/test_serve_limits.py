@@ -2,12 +2,30 @@
 
 import base64
 import contextlib
+import http.client
+import json
 import os
 import select
+import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import pytest
 from cli_walk import run
-from serve_client import SHOP, command, connect, get, head, metric, post, reply_on, send, wait_until
+from serve_client import (
+    SHOP,
+    command,
+    connect,
+    get,
+    head,
+    metric,
+    post,
+    reply_on,
+    send,
+    train,
+    wait_until,
+)
 
 import spiraltorch as st
 from spiraltorch.serve import Server
@@ -70,8 +88,9 @@ def test_the_host_header(server):
     for host in ("localhost", "LOCALHOST:1", "127.0.0.1:80", "[::1]", "[::1]:8000"):
         assert get(server, "/roots", {"Host": host}).status == 200
     for host in ("a.example", "localhost.example", "127.0.0.1.example:80", "localhost:1@a", ""):
-        for path in ("/", "/roots", "/healthz", "/reconcile"):
+        for path in ("/", "/roots", "/metrics", "/reconcile"):
             assert get(server, path, {"Host": host}).status == 403
+        assert get(server, "/healthz", {"Host": host}).status == 200  # probes use an address
     with Server(SHOP, port=0, allow_hosts=["A.example"]) as proxied:
         assert get(proxied, "/roots", {"Host": "a.example:443"}).status == 200
         assert get(proxied, "/roots", {"Host": "b.example"}).status == 403
@@ -115,6 +134,7 @@ def test_the_token():
         wrong = ["", "Bearer", f"Bearer {TOKEN[:-1]}", f"Bearer {TOKEN * 2}", TOKEN, "Basic ***"]
         for given in (*wrong, basic("ann:"), basic(f"{TOKEN}:x")):
             assert get(server, "/roots", {"Authorization": given}).status == 401, given
+        assert get(server, "/reconcile", {"Authorization": "Bearer wrong"}).status == 401
         for path in ("/", "/metrics", "/openapi.json", "/absent", "/reconcile?queries={}"):
             reply = get(server, path)
             assert reply.status == 401 and "Basic" in reply.headers["WWW-Authenticate"]
@@ -150,8 +170,29 @@ def test_sizes(server):
         assert reply.status == 413 and "200 bytes" in reply.json["error"]
     assert post(server, "/search/batch", texts=["a"] * 3).status == 200
     assert post(server, "/search/batch", texts=["a"] * 4).status == 413
-    assert get(server, "/find", text="a" * 9000).status == 414
+    for size in (9000, 40_000, 70_000):
+        assert get(server, "/find", text="a" * size).status == 414
+    for size, status in ((9000, 200), (60_000, 200), (70_000, 431)):
+        assert get(server, "/roots", {"Cookie": "a" * size}).status == status
+    for count, status in ((100, 200), (101, 431)):
+        with connect(server, head("GET", "/roots", *["X: a"] * (count - 1))) as link:
+            assert reply_on(link).status == status
     assert get(server, "/roots", {f"X-{i}": "a" * 4000 for i in range(20)}).status == 431
+
+
+@pytest.mark.parametrize(
+    ("target", "headers", "status"),
+    [
+        ("http://localhost:80/node?node=1", [], 200),
+        ("HTTP://localhost", [], 200),
+        ("http://a.example/roots", [], 403),  # the target's host replaces the header
+        ("/roots", ["Range: items=0-5"], 200),
+        ("/roots", ["accept: application/json,", "Accept: */*;q=x"], 200),
+    ],
+)
+def test_unusual_but_valid_requests(server, target, headers, status):
+    with connect(server, head("GET", target, *headers)) as link:
+        assert reply_on(link).status == status
 
 
 def test_chunked_bodies(server):
@@ -218,6 +259,45 @@ def test_a_client_that_does_not_read_loses_its_place():
             assert link.recv(12) == b"HTTP/1.1 200"
             wait_until(lambda: get(server, "/roots").status == 200)
         assert metric(server, 'spiraltorch_requests_total{route="/",status="200"}') < 1000
+
+
+@pytest.fixture(scope="module")
+def wide(tmp_path_factory):
+    """A classifier whose 100 best classes take about 25 kB of JSON."""
+    path = tmp_path_factory.mktemp("wide") / "wide.safetensors"
+    examples = {f"word{i}": f"group number {i // 10} > class number {i}" for i in range(100)}
+    train(path, examples, hierarchy=None, epochs=1)
+    return path
+
+
+def batch_of(count):
+    body = json.dumps({"texts": ["a"] * count, "k": 100}, separators=(",", ":")).encode()
+    return head("POST", "/classify/batch", JSON, f"Content-Length: {len(body)}") + body
+
+
+def test_a_client_at_the_promised_speed_gets_its_whole_response(wide):
+    with Server(wide, port=0, timeout=0.2) as server, connect(server, batch_of(300)) as link:
+        response = http.client.HTTPResponse(link)
+        response.begin()
+        pieces = []
+        for _ in range(8):  # 400 kB/s, with pauses that exceed the timeout
+            pieces.append(response.read(100_000))
+            time.sleep(0.25)
+        assert len(json.loads(b"".join(pieces) + response.read())["results"]) == 300
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+def test_memory_follows_the_work_and_not_the_size_of_the_body(wide):
+    def peak(count):
+        with command(wide, env=os.environ | {"SPIRALTORCH_NUM_THREADS": "1"}) as process:
+            with ThreadPoolExecutor(8) as pool:
+                for link in pool.map(connect, [process] * 8, [batch_of(count)] * 8):
+                    with link:
+                        assert reply_on(link).status == 200
+            status = Path(f"/proc/{process.pid}/status").read_text()
+        return int(status.split("VmHWM:")[1].split()[0])
+
+    assert peak(245) < 1.5 * peak(255)  # bodies just below and above 1 KiB
 
 
 def test_too_many_connections_get_503_but_idle_ones_yield():

@@ -3,6 +3,7 @@
 import concurrent.futures
 import os
 import signal
+import subprocess
 import sys
 import threading
 
@@ -99,6 +100,41 @@ def test_a_changed_hierarchy_reaches_queries_search_and_page(tmp_path):
             assert get(server, "/search", text="sofa").json["nodes"][0]["name"] == "99"
             assert server.summary().startswith("11 nodes")
             assert b"Sofas" in get(server, "/").body
+
+
+def test_a_replacement_of_the_same_size_and_time_is_loaded(tmp_path):
+    def publish(child):
+        (tmp_path / "next").write_text(f"child,parent\n{child},root\n")
+        os.utime(tmp_path / "next", (1e9, 1e9))
+        (tmp_path / "next").replace(tmp_path / "tree.csv")
+
+    publish("a")
+    with Server(tmp_path / "tree.csv", port=0, reload_interval=0.01) as server:
+        publish("b")
+        wait_until(lambda: get(server, "/node", node="b").status == 200)
+
+
+FAILING_ACCEPT = """
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <errno.h>
+int accept4(int socket, void* address, void* size, int flags) {
+  static const int errors[] = {ECONNABORTED, ENFILE, ENFILE, ENOBUFS, EPROTO};
+  static int calls;
+  if (calls < 5) return errno = errors[calls++], -1;
+  int (*real)(int, void*, void*, int) = dlsym(RTLD_NEXT, "accept4");
+  return real(socket, address, size, flags);
+}"""
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs LD_PRELOAD")
+def test_errors_of_accept_are_logged_and_survived(tmp_path):
+    compile_it = ["cc", "-shared", "-fPIC", "-xc", "-", "-o", tmp_path / "accept.so", "-ldl"]
+    subprocess.run(compile_it, input=FAILING_ACCEPT, text=True, check=True)
+    with command(SHOP, env=os.environ | {"LD_PRELOAD": str(tmp_path / "accept.so")}) as process:
+        assert get(process, "/healthz").status == 200
+        process.terminate()
+        assert process.stderr.read().count("cannot accept a connection") == 4
 
 
 def test_reload_stop_and_start_by_hand(tmp_path, versions):

@@ -11,6 +11,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "system/file_identity.hpp"
 #include "system/posix/file_parts.hpp"
 
 namespace spiraltorch::system {
@@ -73,6 +74,13 @@ std::optional<FileFacts> facts_of(int file) {
 std::optional<FileFacts> facts_of(const std::string& path) {
   struct stat found {};
   return ::stat(path.c_str(), &found) == 0 ? std::optional(facts_in(found)) : std::nullopt;
+}
+
+// The time of the last change of status cannot be set, and covers a reused inode.
+std::array<std::uint64_t, 2> identity_of(const std::string& path) {
+  struct stat found {};
+  if (::stat(path.c_str(), &found) != 0) return {};
+  return {found.st_ino, static_cast<std::uint64_t>(found.st_ctime)};
 }
 
 void give_rights(int file, const std::string& former_path, const FileFacts& former) {

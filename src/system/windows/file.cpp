@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include "system/file_identity.hpp"
 #include "system/process.hpp"
 #include "system/windows/console.hpp"
 #include "system/windows/parts.hpp"
@@ -138,6 +139,17 @@ std::optional<FileFacts> facts_of(const std::string& path) {
   struct _stat64 found {};
   return ::_wstat64(wide(path).c_str(), &found) == 0 ? std::optional(facts_in(found))
                                                      : std::nullopt;
+}
+
+std::array<std::uint64_t, 2> identity_of(const std::string& path) {
+  const HANDLE file =
+      ::CreateFileW(wide(path).c_str(), 0, FILE_SHARE_READ | FILE_SHARE_WRITE | FILE_SHARE_DELETE,
+                    nullptr, OPEN_EXISTING, 0, nullptr);
+  if (file == INVALID_HANDLE_VALUE) return {};
+  BY_HANDLE_FILE_INFORMATION found{};
+  (void)::GetFileInformationByHandle(file, &found);
+  (void)::CloseHandle(file);
+  return {found.nFileIndexHigh, found.nFileIndexLow};
 }
 
 // The former file's own list of users; what it inherits, the new one has from the same folder.
