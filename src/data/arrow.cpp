@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "data/arrow_column.hpp"
+#include "io/arrow_stream.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -53,61 +54,40 @@ class ArrowStream final : public SampleStream {
  public:
   ArrowStream(Stream stream, Columns columns, const std::vector<data::Rounding>& rounded,
               std::atomic<bool>& gave)
-      : stream_(std::move(stream)), columns_(std::move(columns)), rounded_(rounded), gave_(gave) {}
+      : rows_(kFromArrow, stream.get()),
+        columns_(std::move(columns)),
+        rounded_(rounded),
+        gave_(gave) {}
 
   std::optional<Sample> next() override {
-    while (at_ == rows_) {
-      if (!next_batch()) return {};
+    const auto bind = [this](const ArrowArray& batch) {
+      for (ArrowColumn& column : columns_.all) column.bind(batch, batch.length);
+    };
+    if (!rows_.next(bind)) {
+      if (rows_.number() >= 0) gave_ = true;
+      require(rows_.number() >= 0 || !gave_, Errc::invalid_value, kFromArrow,
+              "the source's stream is used up: return a new stream for each epoch");
+      return {};
     }
-    if (valid_ != nullptr && !data::arrow_bit(valid_, batch_->offset + at_)) {
-      throw FormatError(kFromArrow, text("row ", place_, ": got null, expected numbers"));
+    if (rows_.is_null()) {
+      throw FormatError(kFromArrow, text("row ", rows_.number(), ": got null, expected numbers"));
     }
     const auto side = [&](std::size_t begin, std::size_t end, std::int64_t width) {
       values_.clear();
       for (std::size_t i = begin; i < end; ++i)
-        columns_.all[i].read(at_, place_, rounded_[i], values_);
+        columns_.all[i].read(rows_.in_batch(), rows_.number(), rounded_[i], values_);
       return Tensor(1, width, std::span<const float>(values_), kOnHost);
     };
     Tensor input = side(0, columns_.inputs, columns_.widths[0]);
     Tensor target = side(columns_.inputs, columns_.all.size(), columns_.widths[1]);
-    ++at_;
-    ++place_;
     return Sample{std::move(input), std::move(target)};
   }
 
  private:
-  // False at the end.
-  bool next_batch() {
-    if (stream_.released()) return false;
-    rows_ = at_ = 0;
-    if (!data::next_batch(stream_.get(), batch_)) {
-      stream_.reset();
-      if (place_ > 0) {
-        gave_ = true;
-      } else {
-        require(!gave_, Errc::invalid_value, kFromArrow,
-                "the source's stream is used up: return a new stream for each epoch");
-      }
-      return false;
-    }
-    const std::int64_t rows = batch_->length;
-    if (rows > 0) {
-      for (ArrowColumn& column : columns_.all) column.bind(*batch_, rows);
-      valid_ = data::valid_rows(*batch_);
-    }
-    rows_ = rows;
-    return true;
-  }
-
-  Stream stream_;
+  io::ArrowRows rows_;
   Columns columns_;
   const std::vector<data::Rounding>& rounded_;  // the source's, which the loader's plan keeps
   std::atomic<bool>& gave_;                     // this too
-  ArrowOwned<ArrowArray> batch_;
-  const unsigned char* valid_ = nullptr;  // of the batch's rows
-  std::int64_t rows_ = 0;                 // of the batch
-  std::int64_t at_ = 0;
-  std::int64_t place_ = 0;  // rows given
   std::vector<float> values_;
 };
 

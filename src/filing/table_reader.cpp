@@ -7,10 +7,10 @@
 
 #include "base/shown.hpp"
 #include "filing/columns.hpp"
-#include "filing/line_table.hpp"
 #include "io/bytes.hpp"
 #include "io/encoding.hpp"
 #include "io/formats.hpp"
+#include "io/line_table.hpp"
 #include "io/number.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
@@ -23,19 +23,10 @@
 namespace spiraltorch::filing {
 namespace {
 
-constexpr std::int64_t kMostSheetRows = std::int64_t{1} << 20;  // of Excel
-
-bool has_no_value(const io::Table& record) {
-  for (std::size_t i = 0; i < record.size(); ++i) {
-    if (!record.missing(i) && !record.text(i).empty()) return false;
-  }
-  return true;
-}
-
 // Empty rows above the header are no rows of the table.
 bool next_with_value(io::Table& table) {
   while (table.next()) {
-    if (!has_no_value(table)) return true;
+    if (table.has_value()) return true;
   }
   return false;
 }
@@ -85,9 +76,9 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
     warn(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
   }
   const std::string head = first_text(op, *bytes, columns);
-  const bool is_fasttext = columns.text.empty() && !columns.lines && has_fasttext_labels(head);
+  const bool is_fasttext = columns.text.empty() && !columns.lines && io::has_fasttext_labels(head);
   if (columns.lines || is_fasttext) {
-    return open_lines(
+    return io::open_text_lines(
         op, path, io::decoded(op, path, io::unpacked(op, path, std::move(bytes)), columns.encoding),
         is_fasttext);
   }
@@ -160,16 +151,11 @@ void TableReader::warn_of_columns() const {
 
 // Accounts for the lines between the previous record and this one.
 void TableReader::count_lines() {
-  const bool is_sheet = table_->format() == "Excel";
-  if (!is_sheet && table_->format() != "CSV") return;
+  if (table_->format() != "CSV") return;
   const std::int64_t line = table_->place().line, blank = table_->skipped().blank;
-  const std::int64_t between = line - last_line_ - 1;
-  const std::int64_t empty =
-      is_sheet ? std::clamp<std::int64_t>(between, 0, kMostSheetRows) : blank - blank_lines_;
-  if (records_ > 1 && !is_sheet) rulings_ += std::max<std::int64_t>(between - empty, 0);
-  if (records_ > 0 && is_predicting()) {
-    (is_sheet || names().size() == 1 ? empty_rows_ : dropped_rows_) += empty;
-  }
+  const std::int64_t between = line - last_line_ - 1, empty = blank - blank_lines_;
+  if (records_ > 1) rulings_ += std::max<std::int64_t>(between - empty, 0);
+  if (records_ > 0 && is_predicting()) dropped_rows_ += empty;
   const std::string_view record = table_->record();
   last_line_ = line + std::count(record.begin(), record.end(), '\n');
   blank_lines_ = blank;
@@ -246,21 +232,15 @@ void TableReader::add_features(std::size_t place, std::vector<float>& out) const
 }
 
 bool TableReader::next(Example& out) {
-  if (!is_ahead_) {
-    is_ahead_ = table_->next();
-    if (is_ahead_) count_lines();
-  }
-  if (!is_ahead_ || names().size() != known_names_) find_columns(!is_ahead_);
-  if (!is_ahead_) {
+  const bool was_ahead = std::exchange(is_ahead_, false);
+  const bool has_record = was_ahead || table_->next();
+  if (has_record && !was_ahead) count_lines();
+  if (!has_record || names().size() != known_names_) find_columns(!has_record);
+  if (!has_record) {
     warn_of_omissions();
     return false;
   }
-  is_empty_row_ = empty_rows_ > 0 || (is_predicting() && has_no_value(*table_));
-  if (empty_rows_ > 0) {
-    --empty_rows_;
-  } else {
-    is_ahead_ = false;
-  }
+  is_empty_row_ = is_predicting() && !table_->has_value();
   if (is_empty_row_) {
     out.item = {std::vector<std::string_view>(texts_.size())};
   } else {

@@ -54,7 +54,6 @@ class TableReader {
   std::vector<std::size_t> texts_, labels_, features_, weights_;
   std::size_t known_names_ = 0;
   std::int64_t records_ = 0, last_line_ = 0, blank_lines_ = 0;  // so far, with the header
-  std::int64_t empty_rows_ = 0;                                 // to give before the record at hand
   std::int64_t dropped_rows_ = 0, rulings_ = 0;
   bool is_ahead_ = false;  // the record at hand is still to give
   bool is_empty_row_ = false;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "io/arrow_stream.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -14,12 +13,9 @@ using Type = ArrowValues::Type;
 }  // namespace
 
 ArrowTable::ArrowTable(const char* op, ArrowArrayStream* stream, const TableOptions& options)
-    : longest_(options.longest) {
+    : rows_(op, stream), schema_(rows_.schema()), longest_(options.longest) {
   op_ = op;
   code_ = options.code;
-  check_live(op, stream);
-  stream_.take(stream);
-  schema_.take(batch_schema(op, stream_.get()).get());
   for (std::int64_t i = 0; i < schema_->n_children; ++i) {
     const ArrowSchema& field = *schema_->children[i];
     const std::string label = arrow_label(field, i);
@@ -43,23 +39,16 @@ void ArrowTable::only(std::span<const std::size_t> wanted) {
   }
 }
 
-bool ArrowTable::next_batch() {
-  if (stream_.released()) return false;
-  rows_ = at_ = 0;
-  if (!io::next_batch(op_, stream_.get(), batch_)) {
-    stream_.reset();
-    return false;
-  }
-  if (batch_->length == 0) return true;
-  const std::int64_t needed = batch_->offset + batch_->length;
+void ArrowTable::bind(const ArrowArray& batch) {
+  const std::int64_t needed = batch.offset + batch.length;
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     Column& column = columns_[i];
     if (!column.wanted) continue;
-    if (std::cmp_greater_equal(i, batch_->n_children)) {
-      column.values.refuse(spiraltorch::text("got ", batch_->n_children,
+    if (std::cmp_greater_equal(i, batch.n_children)) {
+      column.values.refuse(spiraltorch::text("got ", batch.n_children,
                                              " columns in a batch, expected the schema's"));
     }
-    const ArrowArray& array = *batch_->children[i];
+    const ArrowArray& array = *batch.children[i];
     column.values.bind(array, needed);
     if (!column.entries) continue;
     if (array.dictionary == nullptr) {
@@ -67,12 +56,10 @@ bool ArrowTable::next_batch() {
     }
     column.entries->bind(*array.dictionary, 0);
   }
-  rows_ = batch_->length;
-  return true;
 }
 
 Cell ArrowTable::cell(Column& column) {
-  const std::int64_t i = batch_->offset + at_;
+  const std::int64_t i = rows_.element();
   constexpr Cell kNull{.kind = Cell::Kind::null};
   if (!column.values.has(i)) return kNull;
   ArrowValues& values = column.named();
@@ -80,16 +67,16 @@ Cell ArrowTable::cell(Column& column) {
   if (column.entries) {
     from = column.values.whole(i);
     if (from < 0 || from >= values.size()) {
-      column.values.refuse(spiraltorch::text("row ", row_, ": got entry ", from,
+      column.values.refuse(spiraltorch::text("row ", rows_.number(), ": got entry ", from,
                                              " of a dictionary, expected 0 to ",
                                              values.size() - 1));
     }
     if (!values.has(from)) return kNull;
   }
-  Cell out{.text = values.text(from, row_)};
+  Cell out{.text = values.text(from, rows_.number())};
   if (out.text.size() > longest_) {
-    column.values.refuse(spiraltorch::text("row ", row_, ": got a text of ", out.text.size(),
-                                           " bytes, expected at most ", longest_));
+    column.values.refuse(spiraltorch::text("row ", rows_.number(), ": got a text of ",
+                                           out.text.size(), " bytes, expected at most ", longest_));
   }
   if (column.is_json) out.kind = Cell::Kind::nested;
   if (values.type() == Type::text || values.type() == Type::moment) return out;
@@ -99,23 +86,16 @@ Cell ArrowTable::cell(Column& column) {
 }
 
 bool ArrowTable::next() {
-  while (at_ == rows_) {
-    if (!next_batch()) return false;
-  }
-  ++row_;
-  const unsigned char* valid = valid_rows(*batch_);
-  if (valid != nullptr && !data::arrow_bit(valid, batch_->offset + at_)) {
-    refuse("null", "a row");
-  }
+  if (!rows_.next([this](const ArrowArray& batch) { bind(batch); })) return false;
+  if (rows_.is_null()) refuse("null", "a row");
   for (std::size_t i = 0; i < columns_.size(); ++i) {
     if (columns_[i].wanted) cells_[i] = cell(columns_[i]);
   }
-  ++at_;
   return true;
 }
 
 std::string ArrowTable::where(std::optional<std::size_t> cell) const {
-  const std::string row = spiraltorch::text("row ", row_);
+  const std::string row = spiraltorch::text("row ", rows_.number());
   return cell && *cell < columns_.size()
              ? spiraltorch::text(
                    arrow_label(*schema_->children[*cell], static_cast<std::int64_t>(*cell)), ": ",

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "io/arrow_stream.hpp"
 #include "io/arrow_values.hpp"
 #include "io/table.hpp"
 #include "spiraltorch/base/arrow.hpp"
@@ -21,7 +22,7 @@ class ArrowTable final : public Table {
   bool next() override;
   void only(std::span<const std::size_t> columns) override;
   [[nodiscard]] std::string_view format() const noexcept override { return "Arrow"; }
-  [[nodiscard]] Place place() const noexcept override { return {row_ + 1, 0}; }
+  [[nodiscard]] Place place() const noexcept override { return {rows_.number() + 1, 0}; }
   [[nodiscard]] std::string where(std::optional<std::size_t> cell = {}) const override;
   /// The strings of this column are lists and objects as JSON.
   void mark_as_json(std::size_t column) { columns_.at(column).is_json = true; }
@@ -37,17 +38,13 @@ class ArrowTable final : public Table {
     [[nodiscard]] ArrowValues& named() { return entries ? *entries : values; }
   };
 
-  [[nodiscard]] bool next_batch();
+  void bind(const ArrowArray& batch);
   [[nodiscard]] Cell cell(Column& column);
 
-  data::ArrowStreamOwned stream_;
+  ArrowRows rows_;
   data::ArrowOwned<ArrowSchema> schema_;
-  data::ArrowOwned<ArrowArray> batch_;
   std::vector<Column> columns_;
   std::size_t longest_;
-  std::int64_t rows_ = 0;  // of the batch
-  std::int64_t at_ = 0;    // the next one of them
-  std::int64_t row_ = -1;  // at hand, of all
 };
 
 }  // namespace spiraltorch::io

@@ -26,4 +26,8 @@ void Table::refuse(Errc code, std::string_view got, std::string_view expected,
                     code);
 }
 
+void Table::fail_file(std::string_view message) const {
+  throw FormatError(op_, spiraltorch::text(path_, path_.empty() ? "" : ": ", message), code_);
+}
+
 }  // namespace spiraltorch::io

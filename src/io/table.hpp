@@ -83,6 +83,13 @@ class Table {
     return (*this)[cell].kind >= Cell::Kind::null;
   }
 
+  /// Whether any cell of the current record has a text.
+  [[nodiscard]] bool has_value() const noexcept {
+    for (std::size_t i = 0; i < size(); ++i) {
+      if (!missing(i) && !text(i).empty()) return true;
+    }
+    return false;
+  }
   /// Names of the columns where the format has them (keys of JSON, fields of Arrow), else none.
   /// Keys are added as objects bring them, so the list can grow until the last record.
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
@@ -106,6 +113,8 @@ class Table {
   /// The same with a code of its own instead of the options'.
   [[noreturn]] void refuse(Errc code, std::string_view got, std::string_view expected,
                            std::optional<std::size_t> cell = {}) const;
+  /// Throws the FormatError "[op] PATH: MESSAGE", for the file as a whole.
+  [[noreturn]] void fail_file(std::string_view message) const;
 
  protected:
   static constexpr Cell kAbsent{{}, Cell::Kind::absent, false};
@@ -144,7 +153,8 @@ struct TableOptions {
   /// A table of numbers: a line "# …" with as many cells as the others is a record in any case, and
   /// a given space stands for any blanks where single spaces cut the lines unevenly.
   bool of_numbers = false;
-  /// A table of samples, where a skipped row would shift the later ones. In CSV these are records
+  /// A table of samples, where a skipped row would shift the later ones. A sheet's empty rows are
+  /// records. In CSV these are records
   /// too: a line "# …" with as many cells as the others, a line of delimiters alone, and an empty
   /// line between the values of a single column.
   bool of_samples = false;

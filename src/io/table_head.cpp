@@ -12,13 +12,12 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kMostHeadRows = 1000;
-constexpr std::size_t kMostHeadBytes = std::size_t{1} << 20;
 constexpr std::size_t kMostTitleRows = 50;
 
 // Bytes of white space at the beginning of a text.
 std::size_t blank_at(std::string_view text) noexcept {
   if (static_cast<unsigned char>(text[0]) <= ' ') return 1;
+  if (static_cast<unsigned char>(text[0]) < 0x80) return 0;
   for (const std::string_view wide :
        {"\xC2\xA0", "\xE2\x80\x8B", "\xE2\x80\xAF", "\xE3\x80\x80", "\xEF\xBB\xBF"}) {
     if (text.starts_with(wide)) return wide.size();
@@ -43,14 +42,25 @@ std::string_view stripped(std::string_view text) noexcept {
   return text;
 }
 
-TableHead::TableHead(const char* op, std::string path, Errc code, Table& table) {
+TableHead::Row::Row(const Table& table)
+    : text(table.record()), record(text.size()), place(table.place()) {
+  cells.reserve(table.size());
+  for (std::size_t i = 0; i < table.size(); ++i) {
+    text += table[i].text;
+    cells.push_back({static_cast<std::uint32_t>(text.size()), table[i].kind, table[i].quoted});
+  }
+  if (!std::in_range<std::uint32_t>(text.size())) table.refuse("4 GiB in a row", "a shorter one");
+}
+
+TableHead::TableHead(const char* op, std::string path, Errc code, Table& table, HeadSize size) {
   op_ = op;
   path_ = std::move(path);
   code_ = code;
-  std::size_t bytes = 0;
-  while (rows_.size() < kMostHeadRows && bytes < kMostHeadBytes && table.next()) {
-    keep(table);
-    bytes += texts_.back().size();
+  for (std::size_t bytes = 0; rows_.size() < size.rows && bytes < size.bytes;) {
+    is_complete_ = !table.next();
+    if (is_complete_) break;
+    bytes += rows_.emplace_back(table).text.size();
+    columns_ = std::max(columns_, table.size());
   }
   names_ = table.names();
   columns_ = std::max(columns_, names_.size());
@@ -59,61 +69,46 @@ TableHead::TableHead(const char* op, std::string path, Errc code, Table& table) 
   delimiter_ = table.delimiter();
 }
 
-void TableHead::keep(const Table& table) {
-  std::string text(table.record());
-  const std::size_t record = text.size();
-  for (std::size_t i = 0; i < table.size(); ++i) text += table[i].text;
-  std::string_view rest = texts_.emplace_back(std::move(text));
-  const auto take = [&rest](std::size_t size) {
-    const std::string_view part = rest.substr(0, size);
-    rest.remove_prefix(size);
-    return part;
-  };
-  Row row;
-  row.record = take(record);
-  row.place = table.place();
-  for (std::size_t i = 0; i < table.size(); ++i) {
-    row.cells.push_back(table[i]);
-    row.cells.back().text = take(table[i].text.size());
-    row.values.push_back(table.missing(i) ? std::string_view{} : stripped(row.cells.back().text));
-  }
-  columns_ = std::max(columns_, row.cells.size());
-  rows_.push_back(std::move(row));
-}
-
 void TableHead::begin_with(const Table& table) {
-  keep(table);
-  std::rotate(rows_.begin(), rows_.end() - 1, rows_.end());
+  rows_.emplace(rows_.begin(), table);
+  columns_ = std::max(columns_, table.size());
 }
 
 bool TableHead::next() {
   if (at_ == rows_.size()) return false;
-  cells_ = rows_[at_++].cells;
+  cells_.resize(width(at_));
+  for (std::size_t i = 0; i < cells_.size(); ++i) cells_[i] = cell(at_, i);
+  ++at_;
   return true;
 }
 
 Place TableHead::place() const noexcept { return at_ == 0 ? Place{} : rows_[at_ - 1].place; }
 
 std::string_view TableHead::record() const noexcept {
-  return at_ == 0 ? std::string_view{} : rows_[at_ - 1].record;
+  return at_ == 0 ? std::string_view{} : line(at_ - 1);
+}
+
+Cell TableHead::cell(std::size_t row, std::size_t column) const noexcept {
+  const Row& stored = rows_[row];
+  if (column >= stored.cells.size()) return kAbsent;
+  const auto [end, kind, quoted] = stored.cells[column];
+  const std::size_t begin = column == 0 ? stored.record : stored.cells[column - 1].end;
+  return {{stored.text.data() + begin, end - begin}, kind, quoted};
 }
 
 std::string_view TableHead::value(std::size_t row, std::size_t column) const noexcept {
-  const auto& values = rows_[row].values;
-  return column < values.size() ? values[column] : std::string_view{};
+  const Cell found = cell(row, column);
+  return found.kind >= Cell::Kind::null ? std::string_view{} : stripped(found.text);
 }
 
-bool TableHead::nested(std::size_t row, std::size_t column) const noexcept {
-  const auto& cells = rows_[row].cells;
-  return column < cells.size() && cells[column].kind == Cell::Kind::nested;
+std::vector<std::string> TableHead::values(std::size_t row) const {
+  std::vector<std::string> out(width(row));
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = value(row, i);
+  return out;
 }
 
 void TableHead::refuse_file(std::string_view got, std::string_view expected) const {
   fail_file(spiraltorch::text("got ", got, ", expected ", expected));
-}
-
-void TableHead::fail_file(std::string_view message) const {
-  throw FormatError(op_, spiraltorch::text(path_, path_.empty() ? "" : ": ", message), code_);
 }
 
 std::size_t TableHead::find_column(const Titles& titles, std::string_view what,

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <algorithm>
-#include <deque>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <span>
@@ -20,11 +20,17 @@ namespace spiraltorch::io {
 /// A text without white space around it, no-break and zero-width spaces included.
 [[nodiscard]] std::string_view stripped(std::string_view text) noexcept;
 
+/// A head ends when it has this many records or bytes.
+struct HeadSize {
+  std::size_t rows = 1000;
+  std::size_t bytes = std::size_t{1} << 20;
+};
+
 /// The first records of a table. They are examined before reading begins and then replayed, so that
 /// the file is read once.
 class TableHead final : public Table {
  public:
-  TableHead(const char* op, std::string path, Errc code, Table& table);
+  TableHead(const char* op, std::string path, Errc code, Table& table, HeadSize size = {});
 
   /// Puts the record at hand of another table before the first.
   void begin_with(const Table& table);
@@ -39,7 +45,7 @@ class TableHead final : public Table {
   /// Returns whichever of the two holds it; null at the end.
   [[nodiscard]] const Table* next_in(Table& rest) {
     if (next()) return this;
-    return rest.next() ? &rest : nullptr;
+    return !is_complete_ && rest.next() ? &rest : nullptr;
   }
   [[nodiscard]] std::string_view format() const noexcept override { return format_; }
   [[nodiscard]] char delimiter() const noexcept override { return delimiter_; }
@@ -47,18 +53,27 @@ class TableHead final : public Table {
   [[nodiscard]] std::string_view record() const noexcept override;
 
   [[nodiscard]] std::size_t rows() const noexcept { return rows_.size(); }
-  /// Cells of a record without white space around them; empty where there is no value.
+  /// Whether the table has no further records.
+  [[nodiscard]] bool is_complete() const noexcept { return is_complete_; }
+  /// A cell of a record; `absent` beyond its width.
+  [[nodiscard]] Cell cell(std::size_t row, std::size_t column) const noexcept;
+  /// A cell's text without surrounding white space; empty if it has no value.
   [[nodiscard]] std::string_view value(std::size_t row, std::size_t column) const noexcept;
-  [[nodiscard]] std::vector<std::string> values(std::size_t row) const {
-    return {rows_[row].values.begin(), rows_[row].values.end()};
-  }
-  /// The same with the white space.
+  [[nodiscard]] std::vector<std::string> values(std::size_t row) const;
+  /// A cell's text with its white space.
   [[nodiscard]] std::string_view untrimmed(std::size_t row, std::size_t column) const noexcept {
-    return column < width(row) ? rows_[row].cells[column].text : std::string_view{};
+    return cell(row, column).text;
   }
-  [[nodiscard]] std::string_view line(std::size_t row) const noexcept { return rows_[row].record; }
+  [[nodiscard]] std::string_view line(std::size_t row) const noexcept {
+    return std::string_view(rows_[row].text).substr(0, rows_[row].record);
+  }
+  [[nodiscard]] std::int64_t line_number(std::size_t row) const noexcept {
+    return rows_[row].place.line;
+  }
   /// Whether a cell holds a list or an object.
-  [[nodiscard]] bool nested(std::size_t row, std::size_t column) const noexcept;
+  [[nodiscard]] bool nested(std::size_t row, std::size_t column) const noexcept {
+    return cell(row, column).kind == Cell::Kind::nested;
+  }
   [[nodiscard]] std::size_t width(std::size_t row) const noexcept {
     return rows_[row].cells.size();
   }
@@ -71,21 +86,25 @@ class TableHead final : public Table {
   [[nodiscard]] const std::string& path() const noexcept { return path_; }
   /// Throws the FormatError "[op] PATH: got X, expected Y", of the file as a whole.
   [[noreturn]] void refuse_file(std::string_view got, std::string_view expected) const;
-  /// The same with a message of its own: "[op] PATH: MESSAGE".
-  [[noreturn]] void fail_file(std::string_view message) const;
   [[nodiscard]] const char* op() const noexcept { return op_; }
 
  private:
+  struct StoredCell {
+    std::uint32_t end;  // in the row's text
+    Cell::Kind kind;
+    bool quoted;
+  };
   struct Row {
-    std::vector<Cell> cells;
-    std::vector<std::string_view> values;
-    std::string_view record;
+    explicit Row(const Table& table);
+
+    std::string text;  // the raw record, then the texts of all cells
+    std::size_t record;
+    std::vector<StoredCell> cells;
     Place place;
   };
-  void keep(const Table& table);
 
-  std::deque<std::string> texts_;  // what the rows' views show, one a row
   std::vector<Row> rows_;
+  bool is_complete_ = false;
   std::size_t columns_ = 0;
   std::size_t at_ = 0;
   std::string format_;

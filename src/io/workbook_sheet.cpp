@@ -35,7 +35,8 @@ SheetTable::SheetTable(const Archive& archive, std::size_t file,
       longest_(options.longest),
       reader_(archive.bytes().op, archive.path_of(file), archive.open(file), sheet_options(options),
               *this),
-      rows_(1) {
+      rows_(1),
+      yields_empty_rows_(options.of_samples) {
   op_ = archive.bytes().op;
   path_ = archive.bytes().path;
   code_ = options.code;
@@ -64,7 +65,15 @@ std::string_view SheetTable::text_of(const Row& row, const Value& value) {
 bool SheetTable::next() {
   cells_.clear();
   if (!has_more()) return false;
-  const Row& row = rows_[at_++];
+  constexpr std::int64_t kMostRows = std::int64_t{1} << 20;  // Excel's limit
+  const Row& row = rows_[at_];
+  if (yields_empty_rows_ && row.line <= kMostRows && current_line_ > 0 &&
+      row.line > current_line_ && row.line - current_line_ > 1) {
+    ++current_line_;  // a sheet does not store its empty rows
+    return true;
+  }
+  ++at_;
+  current_line_ = row.line;
   for (const Value& value : row.values) {
     if (value.column >= cells_.size())
       cells_.resize(value.column + 1, {{}, Cell::Kind::null, false});

@@ -13,7 +13,8 @@
 
 namespace spiraltorch::io {
 
-/// The rows of one sheet as its XML goes by, those without a value left out.
+/// Yields the rows while it parses the XML. Rows without a value are skipped, unless
+/// `TableOptions::of_samples` is set and they lie between others.
 class SheetTable final : public Table, private XmlEvents {
  public:
   /// `shared` outlives the table with `archive`'s bytes.
@@ -23,9 +24,7 @@ class SheetTable final : public Table, private XmlEvents {
   bool next() override;
   [[nodiscard]] std::string_view format() const noexcept override { return "Excel"; }
   /// The sheet's own number of the row.
-  [[nodiscard]] Place place() const noexcept override {
-    return {at_ == 0 ? 0 : rows_[at_ - 1].line, 0};
-  }
+  [[nodiscard]] Place place() const noexcept override { return {current_line_, 0}; }
 
   /// Counts what the workbook holds besides.
   void leave_out(const char* what, std::int64_t count);
@@ -70,6 +69,8 @@ class SheetTable final : public Table, private XmlEvents {
   std::size_t count_ = 0;  // of those read
   std::size_t at_ = 0;     // behind the row at hand
   bool finished_ = false;
+  bool yields_empty_rows_;
+  std::int64_t current_line_ = 0;
 
   std::int64_t line_ = 0;  // of the row that is being read
   std::size_t column_ = 0;

@@ -1,16 +1,16 @@
-#include "filing/line_table.hpp"
+#include "io/line_table.hpp"
 
 #include "base/json.hpp"
 #include "io/lines.hpp"
 
-namespace spiraltorch::filing {
+namespace spiraltorch::io {
 namespace {
 
 constexpr std::string_view kLabelPrefix = "__label__";
 
-class LineTable final : public io::Table {
+class LineTable final : public Table {
  public:
-  LineTable(const char* op, const std::string& path, std::unique_ptr<io::ByteSource> text,
+  LineTable(const char* op, const std::string& path, std::unique_ptr<ByteSource> text,
             bool fasttext)
       : lines_(op, path, std::move(text), {.longest = std::size_t{1} << 26}) {
     op_ = op;
@@ -26,7 +26,7 @@ class LineTable final : public io::Table {
     return true;
   }
   [[nodiscard]] std::string_view format() const noexcept override { return "text"; }
-  [[nodiscard]] io::Place place() const noexcept override { return {lines_.number(), 0}; }
+  [[nodiscard]] Place place() const noexcept override { return {lines_.number(), 0}; }
 
  private:
   void split_labels() {
@@ -43,26 +43,26 @@ class LineTable final : public io::Table {
       }
     }
     label_ = labels.size() > 1 ? labels.dump() : labels.empty() ? "" : labels.at(0).string();
-    cells_ = {{text_}, {label_, labels.size() > 1 ? io::Cell::Kind::nested : io::Cell::Kind::text}};
+    cells_ = {{text_}, {label_, labels.size() > 1 ? Cell::Kind::nested : Cell::Kind::text}};
   }
 
-  io::LineReader lines_;
+  LineReader lines_;
   std::string text_, label_;
 };
 
 }  // namespace
 
 bool has_fasttext_labels(std::string_view head) {
-  if (head.starts_with(io::kByteOrderMark)) head.remove_prefix(io::kByteOrderMark.size());
+  if (head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
   const std::string_view line = head.substr(0, head.find_first_of("\r\n"));
   if (line.starts_with('{') || line.starts_with("[{")) return false;  // JSON
   const std::size_t at = line.find(kLabelPrefix);
   return at == 0 || (at != line.npos && (line[at - 1] == ' ' || line[at - 1] == '\t'));
 }
 
-std::unique_ptr<io::Table> open_lines(const char* op, const std::string& path,
-                                      std::unique_ptr<io::ByteSource> text, bool fasttext) {
+std::unique_ptr<Table> open_text_lines(const char* op, const std::string& path,
+                                       std::unique_ptr<ByteSource> text, bool fasttext) {
   return std::make_unique<LineTable>(op, path, std::move(text), fasttext);
 }
 
-}  // namespace spiraltorch::filing
+}  // namespace spiraltorch::io
