@@ -1,7 +1,6 @@
 #include "embed/options_json.hpp"
 
-#include <optional>
-
+#include "base/json_fields.hpp"
 #include "embed/goal.hpp"
 #include "embed/train/schedule.hpp"
 #include "spiraltorch/embed/detail.hpp"
@@ -9,30 +8,10 @@
 namespace spiraltorch {
 namespace {
 
-template <class T>
-Json option_to_json(const T& value) {
-  return value;
-}
-
-template <class T>
-Json option_to_json(const std::optional<T>& value) {
-  return value ? Json(*value) : Json();
-}
-
-template <class T>
-void option_from_json(const Json& json, T& value) {
-  json.get_to(value);
-}
-
-template <class T>
-void option_from_json(const Json& json, std::optional<T>& value) {
-  if (!json.is_null()) value = json.get<T>();
-}
-
 Json options_without(const EmbeddingOptions& options, unsigned traits) {
   Json out = Json::object();
   detail::for_each_embedding_option([&](const auto& field) {
-    if ((field.traits & traits) == 0) out.set(field.name, option_to_json(options.*field.member));
+    if ((field.traits & traits) == 0) FieldWriter<>{out}(field.name, options.*field.member);
   });
   return out;
 }
@@ -54,7 +33,7 @@ EmbeddingOptions parse_options(const Json& json) {
   detail::for_each_embedding_option([&](const auto& field) {
     if ((field.traits & detail::kNotInFiles) != 0) return;
     if ((field.traits & detail::kInEveryFile) != 0 || json.contains(field.name)) {
-      option_from_json(json.at(field.name), out.*field.member);
+      FieldReader<>{json}(field.name, out.*field.member);
     }
   });
   if (out.mode == "tiles") {  // "auto" where it means the same: it goes with any other option

@@ -5,7 +5,7 @@
 #include <system_error>
 
 #include "base/checksum.hpp"
-#include "filing/arrays.hpp"
+#include "base/stored_arrays.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "system/file.hpp"
 

@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/json.hpp"
-#include "filing/arrays.hpp"
+#include "base/json_fields.hpp"
+#include "base/stored_arrays.hpp"
 #include "filing/model.hpp"
 #include "hierarchy/packed_hierarchy.hpp"
 #include "spiraltorch/filing/classifier.hpp"
@@ -57,7 +57,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   if (model == nullptr) return out;
   if (model->tree.is_class[kTop] != 0) out["format"] = kThirdFormat;
   Json facts = Json::object();
-  each_fact(*model, [&](const char* name, const auto& value) { facts.set(name, Json(value)); });
+  each_fact(*model, FieldWriter<>{facts});
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
   if (!model->tree.labels.empty()) facts.set("labels", Json(model->tree.labels));
   if (model->tree.hierarchy) facts.set("hierarchy_nodes", Json(model->tree.hierarchy->nodes()));
@@ -112,9 +112,9 @@ void read_tree(const StoredArrays& stored, bool is_multilabel, LabelTree& tree) 
 }
 
 void read_vocabulary(const StoredArrays& stored, Vocabulary& v) {
-  for (const Key key : stored.view<Key>("keys")) v.index.add(key);
+  for (const Key key : stored.finite_view<Key>("keys")) v.index.add(key);
   stored.copy("key_weights", v.index.size(), v.weights);
-  const std::size_t features = stored.view<float>("feature_means").size();
+  const std::size_t features = stored.finite_view<float>("feature_means").size();
   stored.copy("feature_means", features, v.feature_means);
   stored.copy("feature_scales", features, v.feature_scales);
   stored.need(v.ngrams <= v.index.size() && v.words.size() == v.columns() &&
@@ -129,7 +129,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   m.configure(options);
   try {
     const Json facts = Json::parse(stored.note("model"));
-    each_fact(m, [&](const char* name, auto& value) { facts.at(name).get_to(value); });
+    each_fact(m, FieldReader<>{facts});
     m.label_columns = facts.value("label_columns", m.label_columns);  // older files lack them
     m.tree.labels = facts.value("labels", m.tree.labels);
     m.odds.weights = facts.value("odds", m.odds.weights);
@@ -140,9 +140,9 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
       (void)m.tree.hierarchy->depths();  // refuses a cycle
     }
   } catch (const InvalidArgument&) {
-    stored.need(false, "a damaged hierarchy");
+    stored.refuse("a damaged hierarchy");
   } catch (const JsonError& e) {
-    stored.need(false, e.what());
+    stored.refuse(e.what());
   }
   stored.need(m.temperature >= 0.01F && m.temperature <= 100.0F && m.texts > 0 &&
                   m.texts < std::int64_t{1} << 60,
@@ -153,16 +153,16 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   stored.need(all_within({m.odds.weights.begin(), m.odds.weights.end()}, -1e3F, 1e3F) &&
                   all_within({m.threshold}, 0.0F, 1.0F) && m.least_evidence >= 0.0F,
               "label odds or a threshold that no training gives");
-  stored.copy("learnt_lots", stored.view<Lot>("learnt_lots").size(), m.learnt_lots);
+  stored.copy("learnt_lots", stored.finite_view<Lot>("learnt_lots").size(), m.learnt_lots);
   read_tree(stored, m.multilabel, m.tree);
   m.head = {m.tree, m.head.flat};
   Vocabulary& v = m.vocabulary;
   v.feature_weight = static_cast<float>(options.feature_weight);
   read_vocabulary(stored, v);
   stored.need(!m.encoder || v.features() == 0, "features beside an encoder");
-  const auto owner = stored.file.mapped != nullptr ? stored.file.mapped : stored.file.storage;
-  m.inputs = {stored.view<Half>("inputs"), {}, owner};
-  m.outputs = {stored.view<Half>("outputs"), {}, owner};
+  const auto owner = stored.owner();
+  m.inputs = {stored.finite_view<Half>("inputs"), {}, owner};
+  m.outputs = {stored.finite_view<Half>("outputs"), {}, owner};
   stored.need(m.inputs.rows.size() == (v.features() + v.index.size()) * m.dim &&
                   m.outputs.rows.size() == m.head.choices.size() * m.dim,
               "vectors of another size");
@@ -186,7 +186,7 @@ PathClassifier with_stored_options(const StoredArrays& stored,
   try {
     const Json all = Json::parse(stored.note("options"));
     PathClassifierOptions options;
-    each_option(options, [&](const char* name, auto& value) { all.at(name).get_to(value); });
+    each_option(options, FieldReader<>{all});
     if (all.contains("epochs")) options.epochs = all.at("epochs").get<std::int64_t>();
     if (all.contains("hold")) options.hold = all.at("hold").get<double>();
     options.multilabel = all.value("multilabel", false);
@@ -194,9 +194,9 @@ PathClassifier with_stored_options(const StoredArrays& stored,
     options.encoder = std::move(encoder);
     out = PathClassifier(options);
   } catch (const JsonError& e) {
-    stored.need(false, e.what());
+    stored.refuse(e.what());
   } catch (const InvalidArgument&) {
-    stored.need(false, "options out of range");
+    stored.refuse("options out of range");
   }
   return out;
 }
@@ -205,7 +205,7 @@ PathClassifier with_stored_options(const StoredArrays& stored,
 
 std::string options_text(const PathClassifierOptions& options) {
   Json out = Json::object();
-  each_option(options, [&](const char* name, const auto& value) { out.set(name, Json(value)); });
+  each_option(options, FieldWriter<>{out});
   if (options.epochs) out.set("epochs", *options.epochs);
   if (options.hold) out.set("hold", *options.hold);
   if (options.multilabel) out.set("multilabel", true);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/stored_arrays.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {
@@ -33,35 +34,24 @@ void get_pairs(const Json& list, std::vector<std::pair<std::string, Number>>& in
   for (const Json& pair : list) into.emplace_back(pair.at(0).string(), pair.at(1).get<Number>());
 }
 
-const SafetensorsEntry* find_entry(const SafetensorsFile& file, std::string_view name) {
-  const auto found = std::ranges::find(file.entries, name, &SafetensorsEntry::name);
-  return found == file.entries.end() ? nullptr : &*found;
-}
-
-template <class T>
-std::vector<T> entry_values(const SafetensorsEntry& entry) {
-  if (entry.bytes.size() % sizeof(T) != 0) throw JsonError("a part of an edge");
-  std::vector<T> out(entry.bytes.size() / sizeof(T));
-  std::ranges::copy(entry.bytes, std::as_writable_bytes(std::span(out)).begin());
-  return out;
-}
-
 std::vector<Edge> unpack_edges(const SafetensorsFile& file) {
   const SafetensorsEntry* raw = find_entry(file, kRawEdgesEntry);
-  if (raw != nullptr && find_entry(file, kRawTextsEntry) != nullptr)
-    return entry_values<Edge>(*raw);
+  if (raw != nullptr && find_entry(file, kRawTextsEntry) != nullptr) {
+    if (raw->bytes.size() % sizeof(Edge) != 0) throw JsonError("a part of an edge");
+    return values_of<Edge>(*raw);
+  }
   const SafetensorsEntry* edges = find_entry(file, kEdgesEntry);
   if (edges == nullptr || edges->dtype != "I32" || edges->shape.size() != 2 ||
       edges->shape[1] != 2) {
     throw JsonError(text("no tensor '", kEdgesEntry, "' of type I32 with 2 columns"));
   }
-  const auto endpoints = entry_values<std::int32_t>(*edges);
+  const auto endpoints = values_of<std::int32_t>(*edges);
   std::vector<double> weights(endpoints.size() / 2, 1.0);
   if (const SafetensorsEntry* given = find_entry(file, kWeightsEntry)) {
     if (given->dtype != "F64" || given->shape != std::vector{edges->shape[0]}) {
       throw JsonError(text("no tensor '", kWeightsEntry, "' of type F64 with one weight an edge"));
     }
-    weights = entry_values<double>(*given);
+    weights = values_of<double>(*given);
   }
   std::vector<Edge> out(weights.size());
   for (std::size_t i = 0; i < out.size(); ++i)
@@ -121,8 +111,7 @@ void PackedHierarchy::put(std::vector<SafetensorsEntry>& entries) const {
     if (list.empty()) return;
     entries.push_back({name, dtype, {std::ssize(list)}, std::as_bytes(std::span(list))});
   };
-  entries.push_back(
-      {kEdgesEntry, "I32", {std::ssize(endpoints_) / 2, 2}, std::as_bytes(std::span(endpoints_))});
+  entries.push_back(entry_of(kEdgesEntry, endpoints_, 2));
   add_list(kWeightsEntry, "F64", weights_);
   add_list(kTextsEntry, "U8", texts_);
 }

@@ -56,7 +56,7 @@ bool is_sparse_record(std::string_view record) {
 }
 
 // Whether a tab-separated record also has numbers aligned by spaces: "18.0   8   307.0\tford".
-bool is_aligned(const Table& table) {
+bool has_aligned_numbers(const Table& table) {
   if (table.delimiter() != '\t') return false;
   for (std::size_t i = 0; i < table.size(); ++i) {
     std::string_view cell = trimmed(table.text(i));
@@ -97,7 +97,7 @@ FlatTable::FlatTable(const char* op, std::string path, std::unique_ptr<Table> so
   TableHead& head = head_.emplace(op, path_, code_, *source_);
   while (head.next()) {
     if (is_blank_or_comment(head)) continue;
-    if (is_aligned(head)) dialect_ = Dialect::aligned;
+    if (has_aligned_numbers(head)) dialect_ = Dialect::aligned;
     if (is_sparse_record(head.record())) dialect_ = Dialect::sparse;
     break;
   }

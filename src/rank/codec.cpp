@@ -1,4 +1,4 @@
-#include "base/json.hpp"
+#include "base/json_fields.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/rank/plan.hpp"
@@ -25,27 +25,19 @@ PlanProvenance parse_provenance(const std::string& name) {
        text("provenance: got '", name, "', expected rule, tuned or override"));
 }
 
-Json choice_json(const RankChoice& c) {
-  return {{"use_2ce", c.use_2ce},
-          {"workgroup", c.workgroup},
-          {"kl", c.kl},
-          {"channel_stride", c.channel_stride},
-          {"merge_kind", c.merge_kind},
-          {"merge_detail", c.merge_detail},
-          {"tile", c.tile},
-          {"compaction_tile", c.compaction_tile}};
-}
-
-RankChoice choice_from(const Json& j) {
-  return {j.at("use_2ce").get<bool>(),
-          j.at("workgroup").get<std::int64_t>(),
-          j.at("kl").get<std::int64_t>(),
-          j.at("channel_stride").get<std::int64_t>(),
-          j.at("merge_kind").get<std::int64_t>(),
-          j.at("merge_detail").get<std::int64_t>(),
-          j.at("tile").get<std::int64_t>(),
-          j.at("compaction_tile").get<std::int64_t>()};
-}
+struct ChoiceFields {
+  template <MaybeConst<RankChoice> T, class Visit>
+  static void each(T& c, const Visit& visit) {
+    visit("use_2ce", c.use_2ce);
+    visit("workgroup", c.workgroup);
+    visit("kl", c.kl);
+    visit("channel_stride", c.channel_stride);
+    visit("merge_kind", c.merge_kind);
+    visit("merge_detail", c.merge_detail);
+    visit("tile", c.tile);
+    visit("compaction_tile", c.compaction_tile);
+  }
+};
 
 RankPlanFields fields_from(const Json& j) {
   const auto number = [&](const char* key) { return j.at(key).get<std::int64_t>(); };
@@ -53,7 +45,7 @@ RankPlanFields fields_from(const Json& j) {
   RankPlanFields p;
   p.problem = {parse_rank_kind("RankPlan", word("kind")), number("rows"), number("cols"),
                number("k")};
-  p.choice = choice_from(j.at("choice"));
+  FieldReader<ChoiceFields>{j}("choice", p.choice);
   p.k_effective = number("k_effective");
   p.device = parse_device("RankPlan", word("device")).device;
   p.requested_device = word("requested_device");
@@ -88,7 +80,7 @@ std::string to_json(const RankPlan& plan) {
                {"rows", p.problem.rows},
                {"cols", p.problem.cols},
                {"k", p.problem.k},
-               {"choice", choice_json(p.choice)},
+               {"choice", FieldWriter<ChoiceFields>::json_of(p.choice)},
                {"k_effective", p.k_effective},
                {"device", to_text(p.device)},
                {"requested_device", p.requested_device},

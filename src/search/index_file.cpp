@@ -1,9 +1,9 @@
 #include <stdexcept>
 
 #include "base/json.hpp"
+#include "base/stored_arrays.hpp"
 #include "search/index_state.hpp"
 #include "search/tree_file.hpp"
-#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // Indexes as files of their own, and those in embeddings' files.
@@ -11,12 +11,6 @@ namespace spiraltorch::search {
 namespace {
 
 constexpr const char* kFormat = "spiraltorch.index/1";
-
-[[noreturn]] void no_index(const std::string& path, std::string_view what) {
-  fail(Errc::io, "load",
-       text("file '", path, "': got ", what,
-            ", expected what Index.save wrote, or an embedding saved with its index"));
-}
 
 // What a file holds, and the tree that its entries point into.
 struct Contents {
@@ -56,8 +50,10 @@ Index Index::from_bytes(std::span<const std::byte> bytes) {
 }
 
 Index Index::read(const SafetensorsFile& file, const std::string& path) {
+  const StoredArrays stored{"load", path,
+                            "what Index.save wrote, or an embedding saved with its index", file};
   const auto [tree, space] = tree_in(file, path);
-  if (tree == nullptr) no_index(path, "no search index");
+  if (tree == nullptr) stored.refuse("no search index");
   auto state = std::make_shared<IndexState>();
   state->space = space;
   try {
@@ -69,12 +65,12 @@ Index Index::read(const SafetensorsFile& file, const std::string& path) {
           "load", Json::parse(names->second).get<std::vector<std::string>>());
     }
   } catch (const JsonError& e) {
-    no_index(path, text("metadata without what is needed (", e.what(), ")"));
+    stored.refuse(text("metadata without what is needed (", e.what(), ")"));
   } catch (const std::out_of_range& e) {
-    no_index(path, text("metadata without what is needed (", e.what(), ")"));
+    stored.refuse(text("metadata without what is needed (", e.what(), ")"));
   }
   if (state->names != nullptr && std::ssize(state->names->all()) != tree->count) {
-    no_index(path, "names of other points");
+    stored.refuse("names of other points");
   }
   state->segments = SegmentedTree(tree);
   return Index(std::make_unique<IndexParts>(std::move(state)));

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/json.hpp"
+#include "base/stored_arrays.hpp"
 #include "search/query.hpp"
-#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::search {
@@ -14,36 +14,6 @@ namespace {
 
 constexpr const char* kNumbers = "search";  // of the metadata
 constexpr std::array<const char*, 3> kModels{"ball", "hyperboloid", "flat"};
-
-[[noreturn]] void malformed(const std::string& path, std::string_view what) {
-  fail(Errc::io, "load", text("file '", path, "': got ", what, ", expected a search index"));
-}
-
-template <class T>
-std::string_view type_of() {
-  if constexpr (std::is_same_v<T, float>) return "F32";
-  return sizeof(T) == 8 ? "F64" : "I32";
-}
-
-template <class T>
-void put(std::vector<SafetensorsEntry>& entries, const char* name, std::span<const T> values,
-         std::int64_t width) {
-  entries.push_back({name,
-                     std::string(type_of<T>()),
-                     {std::ssize(values) / width, width},
-                     std::as_bytes(values)});
-}
-
-template <class T>
-std::span<const T> values_in(const SafetensorsFile& file, std::string_view name, std::int64_t width,
-                             const std::string& path) {
-  const auto found = std::find_if(file.entries.begin(), file.entries.end(),
-                                  [name](const SafetensorsEntry& e) { return e.name == name; });
-  const bool fits = found != file.entries.end() && found->dtype == type_of<T>() &&
-                    found->shape.size() == 2 && found->shape[1] == width;
-  if (!fits) malformed(path, text("no tensor '", name, "' with ", width, " columns"));
-  return {reinterpret_cast<const T*>(found->bytes.data()), found->bytes.size() / sizeof(T)};
-}
 
 // Follows children in the order of their nodes, which come as they are led to; each group is in one
 // leaf. So a walk ends, and finds no point twice.
@@ -100,14 +70,14 @@ bool is_whole(const Tree& t) {
 
 void put_tree(const Tree& tree, const Space& space, std::vector<SafetensorsEntry>& entries,
               SafetensorsMetadata& metadata) {
-  put(entries, "search.boxes", tree.boxes, box_floats(tree.dim));
-  put(entries, "search.children", tree.children, kGroup);
-  put(entries, "search.groups", tree.groups, group_floats(tree.dim));
-  put(entries, "search.places", tree.places, 1);
+  entries.push_back(entry_of("search.boxes", tree.boxes, box_floats(tree.dim)));
+  entries.push_back(entry_of("search.children", tree.children, kGroup));
+  entries.push_back(entry_of("search.groups", tree.groups, group_floats(tree.dim)));
+  entries.push_back(entry_of("search.places", tree.places, 1));
   if (!tree.wide.empty()) {
     const auto is_wide = [](const SafetensorsEntry& e) { return e.name == "wide_vectors"; };
     if (std::none_of(entries.begin(), entries.end(), is_wide)) {
-      put(entries, "wide_vectors", tree.wide, tree.dim);
+      entries.push_back(entry_of("wide_vectors", tree.wide, tree.dim));
     }
   }
   metadata[kNumbers] =
@@ -124,6 +94,7 @@ void put_tree(const Tree& tree, const Space& space, std::vector<SafetensorsEntry
 StoredTree tree_in(const SafetensorsFile& file, const std::string& path) {
   const auto numbers = file.metadata.find(kNumbers);
   if (numbers == file.metadata.end()) return {};
+  const StoredArrays stored{"load", path, "a search index", file};
   auto tree = std::make_shared<Tree>();
   Space space;
   try {
@@ -134,28 +105,28 @@ StoredTree tree_in(const SafetensorsFile& file, const std::string& path) {
     all.at("radius").get_to(space.radius);
     const auto model =
         std::find(kModels.begin(), kModels.end(), all.at("model").get<std::string>());
-    if (model == kModels.end() || !(space.radius > 0)) malformed(path, "another space");
+    if (model == kModels.end() || !(space.radius > 0)) stored.refuse("another space");
     space.model = static_cast<Model>(model - kModels.begin());
     space.dim = tree->dim;
     tree->flat = space.model == Model::flat;
-    if (tree->dim < 1 || tree->dim > (std::int64_t{1} << 30)) malformed(path, "no dimensions");
-    tree->boxes = values_in<float>(file, "search.boxes", box_floats(tree->dim), path);
-    tree->children = values_in<std::int32_t>(file, "search.children", kGroup, path);
-    tree->groups = values_in<float>(file, "search.groups", group_floats(tree->dim), path);
-    tree->places = values_in<std::int32_t>(file, "search.places", 1, path);
+    if (tree->dim < 1 || tree->dim > (std::int64_t{1} << 30)) stored.refuse("no dimensions");
+    tree->boxes = stored.view<float>("search.boxes", box_floats(tree->dim));
+    tree->children = stored.view<std::int32_t>("search.children", kGroup);
+    tree->groups = stored.view<float>("search.groups", group_floats(tree->dim));
+    tree->places = stored.view<std::int32_t>("search.places", 1);
     if (all.at("wide").get<bool>()) {
-      tree->wide = values_in<double>(file, "wide_vectors", tree->dim, path);
+      tree->wide = stored.view<double>("wide_vectors", tree->dim);
     }
     const auto reaches = all.at("reaches").get<std::vector<double>>();
-    if (reaches.size() != tree->reaches.size()) malformed(path, "other reaches");
+    if (reaches.size() != tree->reaches.size()) stored.refuse("other reaches");
     std::transform(reaches.begin(), reaches.end(), tree->reaches.begin(),
                    [](double x) { return static_cast<float>(x); });
   } catch (const JsonError& e) {
-    malformed(path, text("metadata without what is needed (", e.what(), ")"));
+    stored.refuse(text("metadata without what is needed (", e.what(), ")"));
   }
   tree->count = std::ssize(tree->places);
-  if (!is_whole(*tree)) malformed(path, "numbers that lead out of its arrays");
-  tree->memory = file.mapped != nullptr ? file.mapped : std::shared_ptr<const void>(file.storage);
+  if (!is_whole(*tree)) stored.refuse("numbers that lead out of its arrays");
+  tree->memory = stored.owner();
   return {std::move(tree), space};
 }
 

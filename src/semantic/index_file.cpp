@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "base/json.hpp"
+#include "base/stored_arrays.hpp"
 #include "hierarchy/packed_hierarchy.hpp"
 #include "io/file_head.hpp"
 #include "semantic/index_state.hpp"
@@ -16,12 +17,6 @@ namespace {
 
 constexpr const char* kIndexFormat = "spiraltorch.semantic/1";
 
-const SafetensorsEntry& entry_named(const SafetensorsFile& file, const char* name) {
-  const auto found = std::ranges::find(file.entries, name, &SafetensorsEntry::name);
-  if (found == file.entries.end()) throw JsonError(text("no '", name, "'"));
-  return *found;
-}
-
 void check_texts(const semantic::NodeTexts& texts, std::int64_t nodes) {
   bool fit = texts.texts.size() == texts.nodes.size() && std::ssize(texts.nodes) >= nodes;
   for (std::int64_t i = 0; fit && i < std::ssize(texts.nodes); ++i) {
@@ -31,10 +26,8 @@ void check_texts(const semantic::NodeTexts& texts, std::int64_t nodes) {
   if (!fit) throw JsonError("texts that do not fit the nodes");
 }
 
-Tensor stored_vectors(const SafetensorsEntry& entry, std::int64_t rows, std::int64_t cols) {
-  if (entry.dtype != "F32" || entry.shape != std::vector{rows, cols}) {
-    throw JsonError("vectors of another shape or type");
-  }
+Tensor stored_vectors(const StoredArrays& stored, std::int64_t rows, std::int64_t cols) {
+  const SafetensorsEntry& entry = stored.entry<float>("vectors", cols, rows);
   Tensor out = from_array({entry.bytes.data(), NumberType::float32, rows, cols}, kOnHost);
   if (!std::ranges::all_of(out.span(), [](float x) { return std::abs(x) <= 1.001F; })) {
     throw JsonError("vectors that are not of length 1");
@@ -57,8 +50,7 @@ void SemanticIndex::save(const std::string& path) const {
   packed.put(entries);
   if (s.encoder) {
     const Tensor& dense = s.vectors.dense;
-    entries.push_back(
-        {"vectors", "F32", {dense.rows(), dense.cols()}, std::as_bytes(dense.span())});
+    entries.push_back(entry_of("vectors", dense.span(), dense.cols()));
     semantic::record_encoder(*s.encoder, metadata);
   }
   write_safetensors("save", path, std::move(entries), metadata);
@@ -73,9 +65,10 @@ SemanticIndex SemanticIndex::load(const std::string& path, std::optional<Sentenc
                       text("'", path, "' is not a SemanticIndex, or one of a later release"));
   }
   encoder = semantic::recorded_encoder(path, file.metadata, std::move(encoder));
+  const StoredArrays stored{"load", path, "a SemanticIndex that is not damaged", file};
   try {
-    const auto bytes = entry_named(file, "texts").bytes;
-    const Json json = Json::parse({reinterpret_cast<const char*>(bytes.data()), bytes.size()});
+    const auto bytes = stored.view<char>("texts");
+    const Json json = Json::parse({bytes.data(), bytes.size()});
     Hierarchy hierarchy =
         unpack_hierarchy(file, json.at("names").get<std::vector<std::string>>(), {});
     semantic::NodeTexts texts;
@@ -84,13 +77,12 @@ SemanticIndex SemanticIndex::load(const std::string& path, std::optional<Sentenc
     check_texts(texts, hierarchy.size());
     Tensor vectors;
     if (encoder) {
-      vectors = stored_vectors(entry_named(file, "vectors"), std::ssize(texts.texts),
-                               encoder->dim().value_or(0));
+      vectors = stored_vectors(stored, std::ssize(texts.texts), encoder->dim().value_or(0));
     }
     return SemanticIndex(std::make_shared<const State>(std::move(hierarchy), std::move(encoder),
                                                        std::move(texts), vectors));
   } catch (const JsonError& error) {
-    throw FormatError("load", text("'", path, "' is damaged: it has ", error.what()));
+    stored.refuse(error.what());
   }
 }
 

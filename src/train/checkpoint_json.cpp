@@ -1,164 +1,84 @@
 #include "train/checkpoint_json.hpp"
 
-#include <cmath>
-#include <concepts>
-#include <type_traits>
-
-#include "base/json.hpp"
+#include "base/json_fields.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::train {
 namespace {
 
-template <class S, class T>
-concept Is = std::same_as<std::remove_const_t<S>, T>;
-
-// The fields of what is kept, once for writing and reading. `later` ones are not in old files.
-template <Is<MetricValues::value_type> T, class Visit>
-void each_field(T& m, const Visit& visit) {
-  visit("name", m.first);
-  visit("value", m.second);
-}
-template <Is<Sums> T, class Visit>
-void each_field(T& s, const Visit& visit) {
-  visit("batches", s.batches);
-  visit("samples", s.samples);
-  visit("loss", s.loss);
-  visit("weighted_loss", s.weighted_loss);
-  visit("norm", s.norm);
-  visit("energy", s.energy);
-  visit("seconds", s.seconds);
-  visit.later("mass", s.mass);
-  visit.later("weightless", s.weightless);
-  visit.later("learning_rate", s.learning_rate);
-  visit.later("metrics", s.metrics);
-}
-template <Is<EpochStats> T, class Visit>
-void each_field(T& s, const Visit& visit) {
-  visit("batches", s.batches);
-  visit("samples", s.samples);
-  visit("total_loss", s.total_loss);
-  visit("average_loss", s.average_loss);
-  visit("mean_loss", s.mean_loss);
-  visit("grad_norm", s.grad_norm);
-  visit("band_energy", s.band_energy);
-  visit("learning_rate", s.learning_rate);
-  visit("seconds", s.seconds);
-  visit("samples_per_second", s.samples_per_second);
-  visit.later("metrics", s.metrics);
-}
-template <Is<EvalStats> T, class Visit>
-void each_field(T& s, const Visit& visit) {
-  visit("batches", s.batches);
-  visit("samples", s.samples);
-  visit("average_loss", s.average_loss);
-  visit("mean_loss", s.mean_loss);
-  visit("seconds", s.seconds);
-  visit.later("metrics", s.metrics);
-}
-template <Is<HistoryEntry> T, class Visit>
-void each_field(T& e, const Visit& visit) {
-  visit("train", e.train);
-  visit("validation", e.validation);
-}
-template <Is<FitProgress> T, class Visit>
-void each_field(T& fit, const Visit& visit) {
-  visit("history", fit.history);
-  visit("best_epoch", fit.best_epoch);
-  visit("best", fit.best);
-  visit("watched", fit.watched);
-  visit("bad", fit.bad);
-}
-template <Is<optim::SchedulerState> T, class Visit>
-void each_field(T& s, const Visit& visit) {
-  visit("t", s.t);
-  visit("factor", s.factor);
-  visit("best", s.best);
-  visit("bad", s.bad);
-  visit("cooldown", s.cooldown);
-  visit("base_rates", s.base_rates);
-}
-
-template <class T>
-inline constexpr bool is_list = false;
-template <class T>
-inline constexpr bool is_list<std::vector<T>> = true;
-template <class T>
-inline constexpr bool is_optional = false;
-template <class T>
-inline constexpr bool is_optional<std::optional<T>> = true;
-
-// JSON has no NaN: null stands for it.
-template <class T>
-Json json_of(const T& value);
-
-struct Writer {
-  Json& out;
-  template <class T>
-  void operator()(const char* name, const T& value) const {
-    out.set(name, json_of(value));
+struct CheckpointFields {
+  template <MaybeConst<BandEnergy> T>
+  static auto items(T& e) {
+    return std::tie(e.above, e.here, e.beneath);
   }
-  template <class T>
-  void later(const char* name, const T& value) const {
-    (*this)(name, value);
+  template <MaybeConst<MetricValues::value_type> T, class Visit>
+  static void each(T& m, const Visit& visit) {
+    visit("name", m.first);
+    visit("value", m.second);
+  }
+  template <MaybeConst<Sums> T, class Visit>
+  static void each(T& s, const Visit& visit) {
+    visit("batches", s.batches);
+    visit("samples", s.samples);
+    visit("loss", s.loss);
+    visit("weighted_loss", s.weighted_loss);
+    visit("norm", s.norm);
+    visit("energy", s.energy);
+    visit("seconds", s.seconds);
+    visit.later("mass", s.mass);
+    visit.later("weightless", s.weightless);
+    visit.later("learning_rate", s.learning_rate);
+    visit.later("metrics", s.metrics);
+  }
+  template <MaybeConst<EpochStats> T, class Visit>
+  static void each(T& s, const Visit& visit) {
+    visit("batches", s.batches);
+    visit("samples", s.samples);
+    visit("total_loss", s.total_loss);
+    visit("average_loss", s.average_loss);
+    visit("mean_loss", s.mean_loss);
+    visit("grad_norm", s.grad_norm);
+    visit("band_energy", s.band_energy);
+    visit("learning_rate", s.learning_rate);
+    visit("seconds", s.seconds);
+    visit("samples_per_second", s.samples_per_second);
+    visit.later("metrics", s.metrics);
+  }
+  template <MaybeConst<EvalStats> T, class Visit>
+  static void each(T& s, const Visit& visit) {
+    visit("batches", s.batches);
+    visit("samples", s.samples);
+    visit("average_loss", s.average_loss);
+    visit("mean_loss", s.mean_loss);
+    visit("seconds", s.seconds);
+    visit.later("metrics", s.metrics);
+  }
+  template <MaybeConst<HistoryEntry> T, class Visit>
+  static void each(T& e, const Visit& visit) {
+    visit("train", e.train);
+    visit("validation", e.validation);
+  }
+  template <MaybeConst<FitProgress> T, class Visit>
+  static void each(T& fit, const Visit& visit) {
+    visit("history", fit.history);
+    visit("best_epoch", fit.best_epoch);
+    visit("best", fit.best);
+    visit("watched", fit.watched);
+    visit("bad", fit.bad);
+  }
+  template <MaybeConst<optim::SchedulerState> T, class Visit>
+  static void each(T& s, const Visit& visit) {
+    visit("t", s.t);
+    visit("factor", s.factor);
+    visit("best", s.best);
+    visit("bad", s.bad);
+    visit("cooldown", s.cooldown);
+    visit("base_rates", s.base_rates);
   }
 };
-
-template <class T>
-Json json_of(const T& value) {
-  if constexpr (std::same_as<T, double>) {
-    return std::isfinite(value) ? Json(value) : Json();
-  } else if constexpr (std::same_as<T, BandEnergy>) {
-    return Json::array({json_of(value.above), json_of(value.here), json_of(value.beneath)});
-  } else if constexpr (is_optional<T>) {
-    return value ? json_of(*value) : Json();
-  } else if constexpr (is_list<T>) {
-    Json out = Json::array();
-    for (const auto& item : value) out.push_back(json_of(item));
-    return out;
-  } else if constexpr (std::is_constructible_v<Json, T>) {
-    return Json(value);
-  } else {
-    Json out = Json::object();
-    each_field(value, Writer{out});
-    return out;
-  }
-}
-
-template <class T>
-void read(const Json& from, T& value);
-
-struct FieldReader {
-  const Json& from;
-  template <class T>
-  void operator()(const char* name, T& value) const {
-    read(from.at(name), value);
-  }
-  template <class T>
-  void later(const char* name, T& value) const {
-    if (const Json* found = from.find(name)) read(*found, value);
-  }
-};
-
-template <class T>
-void read(const Json& from, T& value) {
-  if constexpr (std::same_as<T, double>) {
-    value = from.is_null() ? std::nan("") : from.get<double>();
-  } else if constexpr (std::same_as<T, BandEnergy>) {
-    read(from.at(std::size_t{0}), value.above);
-    read(from.at(std::size_t{1}), value.here);
-    read(from.at(std::size_t{2}), value.beneath);
-  } else if constexpr (is_optional<T>) {
-    if (!from.is_null()) read(from, value.emplace());
-  } else if constexpr (is_list<T>) {
-    for (const Json& item : from) read(item, value.emplace_back());
-  } else if constexpr (requires { from.get_to(value); }) {
-    from.get_to(value);
-  } else {
-    each_field(value, FieldReader{from});
-  }
-}
+using FactReader = FieldReader<CheckpointFields>;
+using FactWriter = FieldWriter<CheckpointFields>;
 
 CheckpointFacts facts_of(const Json& j) {
   CheckpointFacts f;
@@ -172,7 +92,7 @@ CheckpointFacts facts_of(const Json& j) {
   f.position.of_other_ranks = j.value<std::int32_t>("batches_of_other_ranks", 0);
   f.position.dealt_to_others = j.value<std::int32_t>("batches_dealt_to_others", 0);
   f.position.batch_size = j.value<std::uint32_t>("batch_size", 0);
-  read(j.at("sums"), f.position.sums);
+  FactReader::read(j.at("sums"), f.position.sums);
   if (f.position.of_other_ranks < 0 && f.position.sums.batches < -f.position.of_other_ranks)
     throw JsonError("a negative number of batches");
   if (!j.at("sums").contains("mass")) {
@@ -182,9 +102,9 @@ CheckpointFacts facts_of(const Json& j) {
   f.fallback_rate = rates.at("fallback").get<double>();
   f.group_rates = rates.at("groups").get<std::vector<double>>();
   f.tape_rates = rates.at("tapes").get<std::map<std::string, double>>();
-  read(j.at("optimizer_step"), f.optimizer_step);
-  read(j.at("scheduler"), f.scheduler);
-  read(j.at("fit"), f.fit);
+  FactReader::read(j.at("optimizer_step"), f.optimizer_step);
+  FactReader::read(j.at("scheduler"), f.scheduler);
+  FactReader::read(j.at("fit"), f.fit);
   return f;
 }
 
@@ -198,12 +118,12 @@ std::string to_json(const CheckpointFacts& f) {
             {{"in_epoch", f.position.in_epoch},
              {"epoch", f.position.loader_epoch},
              {"batches", f.position.sums.batches}}},
-           {"sums", json_of(f.position.sums)},
+           {"sums", FactWriter::json_of(f.position.sums)},
            {"rates",
             {{"fallback", f.fallback_rate}, {"groups", f.group_rates}, {"tapes", f.tape_rates}}},
-           {"optimizer_step", json_of(f.optimizer_step)},
-           {"scheduler", json_of(f.scheduler)},
-           {"fit", json_of(f.fit)}};
+           {"optimizer_step", FactWriter::json_of(f.optimizer_step)},
+           {"scheduler", FactWriter::json_of(f.scheduler)},
+           {"fit", FactWriter::json_of(f.fit)}};
   if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
   if (f.position.dealt_to_others != 0)
     out.set("batches_dealt_to_others", f.position.dealt_to_others);

@@ -1,12 +1,12 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdlib>
-#include <cstring>
 #include <stdexcept>
 #include <string_view>
 #include <utility>
 
 #include "base/json.hpp"
+#include "base/stored_arrays.hpp"
 #include "base/stream_path.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
@@ -14,7 +14,6 @@
 #include "hierarchy/packed_hierarchy.hpp"
 #include "search/tree_file.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/embedding.hpp"
@@ -29,36 +28,13 @@ constexpr const char* kEdgesChecksum = "edges_checksum";
 constexpr const char* kByTiles = "by_tiles";
 constexpr const char* kInexactNodes = "inexact_nodes";  // only of constructed points
 
-[[noreturn]] void malformed(const std::string& path, std::string_view what) {
-  fail(Errc::io, "load",
-       text("file '", path, "': got ", what, ", expected an embedding in safetensors"));
-}
-
-// The values of an (rows, cols) tensor.
-template <class T>
-std::vector<T> values_in(const SafetensorsFile& file, std::string_view name, std::int64_t rows,
-                         std::int64_t cols, const std::string& path) {
-  const char* type = sizeof(T) == 4 ? "F32" : "F64";
-  if (cols > kMaxElements / rows) malformed(path, text(rows, " rows of ", cols, " coordinates"));
-  const auto found = std::find_if(file.entries.begin(), file.entries.end(),
-                                  [&](const SafetensorsEntry& e) { return e.name == name; });
-  if (found == file.entries.end() || found->dtype != type ||
-      found->shape != std::vector{rows, cols}) {
-    malformed(path,
-              text("no tensor '", name, "' of type ", type, " and shape [", rows, ", ", cols, "]"));
-  }
-  std::vector<T> values(static_cast<std::size_t>(rows * cols));
-  std::memcpy(values.data(), found->bytes.data(), found->bytes.size());
-  return values;
-}
-
 // Whether the tensor "vectors" is the table in the unit ball itself.
 bool is_unit(const EmbeddingOptions& o) { return o.manifold == "poincare" && o.curvature == -1.0; }
 
 // Outside the unit ball distances have no meaning; coordinates that are not finite are found and
 // named where they are used.
 template <class T>
-void check_inside(const std::vector<T>& values, std::int64_t cols, const std::string& path) {
+void check_inside(const std::vector<T>& values, std::int64_t cols, const StoredArrays& stored) {
   const auto dim = static_cast<std::size_t>(cols);
   for (std::size_t i = 0; i < values.size(); i += dim) {
     double square = 0.0;
@@ -68,13 +44,14 @@ void check_inside(const std::vector<T>& values, std::int64_t cols, const std::st
       finite = finite && std::isfinite(values[j]);
     }
     if (finite && square >= 1) {
-      malformed(path, text("a point of norm ", std::sqrt(square), " in row ", i / dim));
+      stored.refuse(text("a point of norm ", std::sqrt(square), " in row ", i / dim));
     }
   }
 }
 
 // A state with the file's nodes and hierarchy, which share one table of names.
-EmbeddingState read_nodes(const SafetensorsFile& file, const std::string& path) {
+EmbeddingState read_nodes(const StoredArrays& stored) {
+  const SafetensorsFile& file = stored.file;
   auto names = Json::parse(file.metadata.at("names")).get<std::vector<std::string>>();
   EmbeddingState state{};
   if (has_packed_hierarchy(file)) {
@@ -84,22 +61,21 @@ EmbeddingState read_nodes(const SafetensorsFile& file, const std::string& path) 
       state.hierarchy = std::make_shared<const Hierarchy>(
           unpack_hierarchy(file, std::move(names), std::move(labels)));
     } catch (const JsonError& e) {
-      malformed(path, text("a damaged hierarchy (", e.what(), ")"));
+      stored.refuse(text("a damaged hierarchy (", e.what(), ")"));
     } catch (const InvalidArgument& e) {
-      malformed(path, text("a damaged hierarchy (", e.what(), ")"));
+      stored.refuse(text("a damaged hierarchy (", e.what(), ")"));
     }
   }
   EmbeddedNodes nodes = state.hierarchy
                             ? EmbeddedNodes(HierarchyBuilder::names_of(*state.hierarchy))
                             : EmbeddedNodes(names);
   if (nodes.names.empty() || !nodes.is_distinct) {
-    malformed(path, "names that are missing or repeated");
+    stored.refuse("names that are missing or repeated");
   }
   nodes.read_labels(file.metadata);
   if (file.metadata.contains(kInexactNodes)) {
     const std::int64_t count = std::stoll(file.metadata.at(kInexactNodes));
-    if (count < 0 || count > std::ssize(nodes.names))
-      malformed(path, text(count, " inexact nodes"));
+    if (count < 0 || count > std::ssize(nodes.names)) stored.refuse(text(count, " inexact nodes"));
     state.inexact_nodes = count;
   }
   state.nodes = std::make_shared<const EmbeddedNodes>(std::move(nodes));
@@ -137,12 +113,7 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
   out.put("vectors", vectors_of(unit));
   // Training goes on in the unit ball; rounding the scaled vectors back would lose its bits.
   if (!is_unit(options_)) out.put("unit_vectors", unit);
-  if (!wide.empty()) {
-    out.entries.push_back({"wide_vectors",
-                           "F64",
-                           {unit.rows(), unit.cols()},
-                           std::as_bytes(std::span(wide.values()))});
-  }
+  if (!wide.empty()) out.entries.push_back(entry_of("wide_vectors", wide.values(), unit.cols()));
   out.metadata = {{"format", kFormat},
                   {"names", Json(state->nodes->names).dump()},
                   {"options", options_json(options_).dump({.sorted = true})},
@@ -232,26 +203,27 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
 }
 
 HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const std::string& path) {
+  const StoredArrays stored{"load", path, "an embedding in safetensors", file};
   try {
     const SafetensorsMetadata& metadata = file.metadata;
     const std::string& format = metadata.at("format");
-    if (format != kFormat && format != kBatchFormat) malformed(path, "another format");
+    if (format != kFormat && format != kBatchFormat) stored.refuse("another format");
     HierarchyEmbedding out(parse_options(Json::parse(metadata.at("options"))));
     if (file.entries.empty() && !metadata.contains("names")) return out;  // not yet fitted
-    auto state = std::make_shared<EmbeddingState>(read_nodes(file, path));
+    auto state = std::make_shared<EmbeddingState>(read_nodes(stored));
     const std::int64_t epochs = std::stoll(metadata.at("epochs_done"));
-    if (epochs < 0) malformed(path, text(epochs, " epochs"));
+    if (epochs < 0) stored.refuse(text(epochs, " epochs"));
     const std::int64_t rows = std::ssize(state->nodes->names), cols = out.options_.dim;
     std::vector<float> values;
     std::vector<double> wide;
     if (out.options_.dtype == "float64") {  // its float32 copy may be rounded out of the ball
-      wide = values_in<double>(file, "wide_vectors", rows, cols, path);
-      check_inside(wide, cols, path);
+      wide = values_of<double>(stored.entry<double>("wide_vectors", cols, rows));
+      check_inside(wide, cols, stored);
       values = rounded_points(wide, cols);
     } else {
-      values = values_in<float>(file, is_unit(out.options_) ? "vectors" : "unit_vectors", rows,
-                                cols, path);
-      check_inside(values, cols, path);
+      const char* name = is_unit(out.options_) ? "vectors" : "unit_vectors";
+      values = values_of<float>(stored.entry<float>(name, cols, rows));
+      check_inside(values, cols, stored);
     }
     state->table = {Tensor(rows, cols, std::span<const float>(values), kOnHost), std::move(wide)};
     state->epochs_done = epochs;
@@ -259,7 +231,7 @@ HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const s
     if (metadata.contains(kEdgesChecksum)) {
       state->stored_checksum = metadata.at(kEdgesChecksum);
       if (state->stored_checksum != state->edges_checksum(out.options_)) {
-        malformed(path, "a damaged hierarchy (other edges than those that were trained on)");
+        stored.refuse("a damaged hierarchy (other edges than those that were trained on)");
       }
     }
     if (auto tree = search::tree_in(file, path).tree)
@@ -268,13 +240,13 @@ HierarchyEmbedding HierarchyEmbedding::read(const SafetensorsFile& file, const s
     return out;
   } catch (const Error& e) {
     if (e.code() == Errc::io) throw;
-    malformed(path, text("values out of range (", e.what(), ")"));
+    stored.refuse(text("values out of range (", e.what(), ")"));
   } catch (const JsonError& e) {
-    malformed(path, text("a header without what is needed (", e.what(), ")"));
+    stored.refuse(text("a header without what is needed (", e.what(), ")"));
   } catch (const std::out_of_range& e) {
-    malformed(path, text("metadata without what is needed (", e.what(), ")"));
+    stored.refuse(text("metadata without what is needed (", e.what(), ")"));
   } catch (const std::logic_error& e) {
-    malformed(path, text("a number that cannot be read (", e.what(), ")"));
+    stored.refuse(text("a number that cannot be read (", e.what(), ")"));
   }
 }
 
