@@ -1,6 +1,6 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/base)
 target_sources(spiraltorch
-  PRIVATE atomic_file.cpp base64.cpp cache_folder.cpp checksum.cpp columns.cpp csv.cpp ctrl_c.cpp device.cpp
+  PRIVATE atomic_file.cpp base64.cpp cache_folder.cpp checks.cpp checksum.cpp columns.cpp csv.cpp ctrl_c.cpp device.cpp
           device_caps.cpp error.cpp escape_xml.cpp file_not_found.cpp
           format_error.cpp interrupt.cpp json.cpp json_value.cpp near_names.cpp
           one_thread.cpp partial_files.cpp philox.cpp print.cpp process_limits.cpp process_number.cpp progress.cpp

@@ -69,21 +69,8 @@ void complain(std::string_view message) {
   alert(printable(line) + '\n');
 }
 
-std::string fixed(double value, int decimals) {
-  if (std::isnan(value)) return "nan";
-  return number_text(value, std::chars_format::fixed, decimals);
-}
-
 std::string significant(double value, int digits) {
   return number_text(value, std::chars_format::general, digits);
-}
-
-std::string grouped(double value) {
-  std::string out = fixed(value, 0);
-  if (!std::isfinite(value)) return out;
-  const std::size_t first = out[0] == '-' ? 2 : 1;
-  for (std::size_t at = out.size(); at > first + 2; at -= 3) out.insert(at - 3, ",");
-  return out;
 }
 
 std::string right(std::string_view text, std::size_t width) {

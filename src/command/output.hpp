@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/number_text.hpp"
+
 /// What a command writes: results on standard output, all else on standard error.
 namespace spiraltorch::command {
 
@@ -27,12 +29,8 @@ class Quiet {
 /// One line "spiraltorch: …" on standard error, whatever the message holds.
 void complain(std::string_view message);
 
-/// A number with so many decimals.
-[[nodiscard]] std::string fixed(double value, int decimals);
 /// With so many digits that count, however small or large it is: "0.0031415".
 [[nodiscard]] std::string significant(double value, int digits);
-/// A whole number with commas: 1,234,567.
-[[nodiscard]] std::string grouped(double value);
 /// Blanks before or behind the text, up to `width`.
 [[nodiscard]] std::string right(std::string_view text, std::size_t width);
 [[nodiscard]] std::string left(std::string_view text, std::size_t width);

@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/strings.hpp"
 #include "command/built_in.hpp"
 #include "command/output.hpp"
 #include "command/values.hpp"
@@ -15,15 +16,6 @@
 
 namespace spiraltorch::command {
 namespace {
-
-std::string joined(const std::vector<std::string>& parts, std::string_view between) {
-  std::string out;
-  for (const std::string& part : parts) {
-    if (!out.empty()) out += between;
-    out += part;
-  }
-  return out;
-}
 
 // "-x" and "--word"; no negative number, no lone dash, no sentence that happens to begin with one.
 bool is_option(const std::string& word) {
@@ -95,13 +87,13 @@ Found find_option(const CLI::App& command, const std::string& name) {
   std::vector<std::string> names(found->size());
   std::transform(found->begin(), found->end(), names.begin(),
                  [](const Found& f) { return f.name; });
-  throw Usage(text("got ", name, ", expected one of ", joined(names, ", ")));
+  throw Usage(text("got ", name, ", expected one of ", join(names, ", ")));
 }
 
 const CLI::App* command_of(const CLI::App& program, const std::string& name) {
   if (const CLI::App* found = find_command(program, name)) return found;
   const std::vector<std::string> known = names_of_commands(program);
-  throw Usage(text("unknown command '", name, "', expected one of ", joined(known, ", "),
+  throw Usage(text("unknown command '", name, "', expected one of ", join(known, ", "),
                    did_you_mean(name, known)));
 }
 
@@ -227,7 +219,7 @@ Parser::Parser()
 CLI::App& Parser::add(const std::string& name, const std::string& summary,
                       const std::vector<std::string>& examples, std::function<int()> run) {
   CLI::App* command = program_.add_subcommand(name, summary);
-  command->footer(joined(examples, "\n"));
+  command->footer(join(examples, "\n"));
   command->add_flag("-q,--quiet")->description("print only results, warnings and errors");
   runs_.emplace(command, std::move(run));
   return *command;
@@ -250,11 +242,11 @@ int Parser::run(const std::vector<std::string>& arguments) {
   } catch (const CLI::ExtrasError&) {
     std::vector<std::string> extra = program_.remaining(true);
     std::erase(extra, "--");
-    throw Usage(text("unexpected arguments: '", joined(extra, "', '"), "'"));
+    throw Usage(text("unexpected arguments: '", join(extra, "', '"), "'"));
   } catch (const CLI::RequiredError& e) {
     if (!program_.get_subcommands().empty()) throw Usage(e.what());
     throw Usage(
-        text("a command is required: choose one of ", joined(names_of_commands(program_), ", ")));
+        text("a command is required: choose one of ", join(names_of_commands(program_), ", ")));
   } catch (const CLI::Error& e) {
     throw Usage(e.what());
   }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <system_error>
 
+#include "base/strings.hpp"
 #include "command/outcome.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -27,16 +28,9 @@ std::string plain(std::string_view number) {
   return out;
 }
 
-std::string trimmed(const std::string& text) {
-  constexpr const char* kBlanks = " \t\n\r\f\v";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
-
 template <class T>
 std::errc parse(const std::string& given, T& value) {
-  const std::string number = plain(trimmed(given));
+  const std::string number = plain(std::string(strip(given)));
   const char* end = number.data() + number.size();
   const auto [stop, error] = std::from_chars(number.data(), end, value);
   return error == std::errc() && stop != end ? std::errc::invalid_argument : error;
@@ -47,7 +41,7 @@ std::vector<std::string> parts(const std::string& text, std::string_view expecte
   std::vector<std::string> out;
   for (std::size_t begin = 0; begin <= text.size();) {
     const std::size_t end = std::min(text.find(',', begin), text.size());
-    out.push_back(trimmed(text.substr(begin, end - begin)));
+    out.emplace_back(strip(text.substr(begin, end - begin)));
     if (out.back().empty()) refuse(text, expected);
     begin = end + 1;
   }

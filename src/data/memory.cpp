@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "data/join.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -111,7 +112,7 @@ DataLoader from_vec(std::vector<Sample> samples) {
 }
 
 DataLoader from_fn(std::int64_t size, std::function<Sample(std::int64_t)> sample) {
-  if (size < 0) fail(Errc::invalid_value, "from_fn", text("size: got ", size, ", expected >= 0"));
+  check_count("from_fn", "size", size, 0);
   require(sample != nullptr, Errc::invalid_value, "from_fn", "sample must be a function, not null");
   return DataLoader(std::make_shared<FunctionSource>(size, std::move(sample)));
 }

@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/shown.hpp"
 #include "dist/group.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -96,9 +97,7 @@ void Communicator::all_reduce(Tensor& tensor, std::string_view op) const {
 void Communicator::broadcast(Tensor& tensor, int root) const {
   constexpr const char* kOp = "broadcast";
   const NoGrad guard;
-  if (root < 0 || root >= world_size()) {
-    fail(Errc::invalid_value, kOp, text("root: got ", root, ", expected 0 to ", world_size() - 1));
-  }
+  check_count(kOp, "root", root, 0, world_size() - 1);
   check_inplace(kOp, tensor);
   group_->together(kOp, text(shape_of(kOp, tensor), "root ", root), [&] {
     const Tensor values = rank() == root

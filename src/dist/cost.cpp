@@ -155,8 +155,7 @@ std::string in_units(double value, std::initializer_list<std::pair<double, const
   const auto* unit =
       std::find_if(units.begin(), units.end() - 1, [&](const auto& u) { return value >= u.first; });
   value /= unit->first;
-  return text(number_text(value, std::chars_format::fixed, value > 0 && value < 10 ? 1 : 0), ' ',
-              unit->second);
+  return text(fixed(value, value > 0 && value < 10 ? 1 : 0), ' ', unit->second);
 }
 std::string time_text(double s) {
   return in_units(s, {{3600, "h"}, {60, "min"}, {1, "s"}, {1e-3, "ms"}, {1e-6, "us"}});

@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include "base/checks.hpp"
 #include "base/checksum.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -31,12 +32,6 @@ constexpr std::array<Variables, 4> kLaunchers{{
 }};
 
 std::string text_in(const char* name) { return system::variable(name).value_or(""); }
-
-void check_range(const char* name, int value, int least, int most) {
-  if (value >= least && value <= most) return;
-  fail(Errc::invalid_value, "init",
-       text(name, ": got ", value, ", expected ", least, " to ", most));
-}
 
 std::optional<int> number_in(const char* name) {
   const std::string given = text_in(name);
@@ -111,9 +106,9 @@ Launched read_launch(const InitOptions& options) {
                options.local_rank ? options.local_rank : launched(&Variables::local_rank),
                ranks_on_this_host().value_or(0),
                mpi_flavor()};
-  check_range("world_size", out.seat.ranks, 1, kMostRanks);
-  check_range("rank", out.seat.rank, 0, out.seat.ranks - 1);
-  check_range("local_rank", out.local_rank.value_or(0), 0, kMostRanks - 1);
+  check_count("init", "world_size", out.seat.ranks, 1, kMostRanks);
+  check_count("init", "rank", out.seat.rank, 0, out.seat.ranks - 1);
+  check_count("init", "local_rank", out.local_rank.value_or(0), 0, kMostRanks - 1);
   return out;
 }
 
@@ -123,7 +118,7 @@ std::optional<Endpoint> given_endpoint() {
   if (host.empty() || (!own && !master)) return {};
   Endpoint out{
       {is_one_host() ? "127.0.0.1" : host}, own ? *own : *master, text_in("SPIRALTORCH_TOKEN")};
-  check_range(own ? "SPIRALTORCH_PORT" : "MASTER_PORT", out.port, 1, kLastPort);
+  check_count("init", own ? "SPIRALTORCH_PORT" : "MASTER_PORT", out.port, 1, kLastPort);
   // There torchrun itself listens on MASTER_PORT.
   if (!own && text_in("TORCHELASTIC_USE_AGENT_STORE") == "True")
     out.port += out.port < kLastPort ? 1 : -1;

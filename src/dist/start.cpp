@@ -7,6 +7,7 @@
 #include <mutex>
 #include <thread>
 
+#include "base/checks.hpp"
 #include "base/per_process.hpp"
 #include "base/per_thread.hpp"
 #include "base/process_limits.hpp"
@@ -274,7 +275,7 @@ Communicator init(const InitOptions& options) {
 }
 
 Communicator Communicator::split(int color) const {
-  if (color < 0) fail(Errc::invalid_value, "split", text("color: got ", color, ", expected >= 0"));
+  check_count("split", "color", color, 0);
   SharedGroup out;
   group_->together("split", "", [&] {
     Packet own;

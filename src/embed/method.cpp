@@ -86,7 +86,7 @@ bool is_final(const construct::Construction& built, std::int64_t nodes,
 
 bool training_wins(double trained, double constructed, const EmbeddingOptions& options) {
   if (constructed >= trained) return false;
-  const auto digits = [](double map) { return number_text(map, std::chars_format::fixed, 4); };
+  const auto digits = [](double map) { return fixed(map, 4); };
   warn_of_training(text("its MAP is ", digits(trained), " against ", digits(constructed)), options);
   return true;
 }

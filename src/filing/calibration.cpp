@@ -128,7 +128,7 @@ PathReport::Suspect make_suspect(const LabelTree& tree, const Record& record, co
   Item item;
   record.unpack(item);
   return {record.facts.row,
-          shown(joined({item.cells.begin(), item.cells.end()}, " | ")),
+          shown(join({item.cells.begin(), item.cells.end()}, " | ")),
           tree.path(record.facts.label),
           tree.path(v.guess.node),
           v.label_confidence,

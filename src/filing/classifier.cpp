@@ -134,7 +134,7 @@ void check_options(const char* op, const PathClassifierOptions& o) {
          text("head: got '", shown(o.head), "', expected 'auto', 'flat' or 'tree'"));
   }
   check_range(op, "hold", o.hold.value_or(0.0), 0.0, 0.5);
-  check_count(op, "ngrams", o.ngrams, 1);
+  check_count(op, "ngrams", o.ngrams, 1, filing::kMostCount);
   for (const double weight : o.column_weights) check_range(op, "column_weights", weight, 1e-3, 1e3);
   check_range(op, "feature_weight", o.feature_weight, 1e-3, 1e3);
   require(!find_invalid_utf8(o.label_separator), Errc::invalid_value, op,
@@ -155,10 +155,10 @@ std::string PathAnswer::repr() const {
   for (std::size_t i = 0; i < path.size() && i < confidences.size(); ++i) {
     const bool has_label = i < labels.size() && labels[i] != path[i];
     levels.push_back(text(printable(has_label ? text(labels[i], " [", path[i], ']') : path[i]),
-                          " (", number_text(confidences[i], std::chars_format::fixed, 2), ')'));
+                          " (", fixed(confidences[i], 2), ')'));
   }
   if (!complete) levels.emplace_back("?");
-  return filing::joined(levels, " > ");
+  return join(levels, " > ");
 }
 
 std::int64_t PathAnswers::size() const noexcept { return all_ ? std::ssize(all_->guesses) : 0; }
@@ -219,7 +219,7 @@ PathReport PathClassifier::evaluate(const TextRows& texts, const TextRows& label
 PathAnswer PathClassifier::predict(const TextRow& text, const PathQuestion& question) const {
   constexpr const char* kOp = "predict";
   const filing::Model& m = model(kOp);
-  filing::check_range(kOp, "threshold", question.threshold.value_or(question.sure), 0.0, 1.0);
+  check_range(kOp, "threshold", question.threshold.value_or(question.sure), 0.0, 1.0);
   auto guess = filing::scorer_of(m, filing::item_of(kOp, m, text, question.features)).best(0);
   guess.stop_at(m.tree, question.threshold.value_or(question.sure));
   return filing::answer_of(m, guess);
@@ -230,7 +230,7 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
   constexpr const char* kOp = "predict_many";
   const filing::Model& m = model(kOp);
   const double least = question.threshold.value_or(question.sure);
-  filing::check_range(kOp, "threshold", least, 0.0, 1.0);
+  check_range(kOp, "threshold", least, 0.0, 1.0);
   filing::Answers all{model_, std::vector<filing::Guess>(texts.size())};
   filing::score_texts(kOp, m, texts, question.features,
                       [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
@@ -249,7 +249,7 @@ std::vector<std::vector<PathAnswer>> PathClassifier::predict_labels(
   require(m.multilabel, Errc::invalid_value, kOp,
           "the classifier predicts one label: use predict or top, or train it with multilabel");
   const double least = question.threshold.value_or(question.sure > 0 ? question.sure : m.threshold);
-  filing::check_range(kOp, "threshold", least, 0.0, 1.0);
+  check_range(kOp, "threshold", least, 0.0, 1.0);
   std::vector<std::vector<PathAnswer>> out(texts.size());
   filing::score_texts(kOp, m, texts, question.features,
                       [&](std::size_t row, filing::Scorer& scorer, std::size_t place) {
@@ -283,7 +283,7 @@ Tensor PathClassifier::predict_proba(const TextRows& texts,
 std::vector<PathAnswer> PathClassifier::top(const TextRow& text, std::int64_t k,
                                             const std::optional<Tensor>& features) const {
   const filing::Model& m = model("top");
-  filing::check_count("top", "k", k, 1);
+  check_count("top", "k", k, 1, filing::kMostCount);
   filing::Scorer scorer = filing::scorer_of(m, filing::item_of("top", m, text, features));
   std::vector<PathAnswer> out;
   for (const filing::Guess& guess : scorer.top(0, static_cast<std::size_t>(k))) {

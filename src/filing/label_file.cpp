@@ -128,7 +128,7 @@ class Labeller {
 
   void add(std::string& line, std::string_view name, float confidence) const {
     add(line, name);
-    if (!name.empty()) line += number_text(confidence, std::chars_format::fixed, 4);
+    if (!name.empty()) line += fixed(confidence, 4);
     line += delimiter_;
   }
 
@@ -181,7 +181,7 @@ class Labeller {
       for (const auto& [word, loss] : deciding_words(model_, item)) {
         if (loss > 0.0 && std::ssize(words) < options_.why) words.push_back(word);
       }
-      add(line, joined(words, " "));
+      add(line, join(words, " "));
     }
     if (!model_.tree.labels.empty()) add(line, labelled_paths_[guess.node]);
     if (model_.multilabel) add(line, label_list(scorer, place));
@@ -202,7 +202,7 @@ class Labeller {
     for (const Guess& guess : chosen_labels(model_, scorer.top(place, kMostLabels), threshold)) {
       labels.push_back(paths_[guess.node]);
     }
-    return joined(labels, label_separator_);
+    return join(labels, label_separator_);
   }
 
   [[nodiscard]] std::string labelled() const {
@@ -212,7 +212,7 @@ class Labeller {
         [&](std::size_t row, Scorer& scorer, std::size_t place) {
           lines[row] = line_of(row, scorer, place);
         });
-    return joined(lines, "");
+    return join(lines, "");
   }
 
   const Model& model_;

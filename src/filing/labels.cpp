@@ -145,7 +145,7 @@ std::vector<std::string> LabelTree::path(Node node) const {
 }
 
 std::string LabelTree::path_text(Node node, std::string_view separator, bool labelled) const {
-  std::string out = joined(labelled ? labelled_path(labels, path(node)) : path(node), separator);
+  std::string out = join(labelled ? labelled_path(labels, path(node)) : path(node), separator);
   if (!hierarchy || !hierarchy->contains(names[node])) return out;
   const std::int32_t meant = hierarchy->index(names[node]);
   if (nodes_of_label(*hierarchy, out, separator) == NodeIds{meant}) return out;
@@ -158,15 +158,6 @@ Node LabelTree::common(Node a, Node b) const {
     later = parents[later];
   }
   return a;
-}
-
-std::string joined(const std::vector<std::string>& names, std::string_view between) {
-  std::string out;
-  for (const std::string& name : names) {
-    if (&name != names.data()) out += between;
-    out += name;
-  }
-  return out;
 }
 
 LabelReader::LabelReader(const char* op, LabelTree& tree, std::string separator)
@@ -277,7 +268,7 @@ std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hier
 // `cell` is the whole label; it is empty if the label was given as its levels.
 Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
   const Hierarchy& h = *tree_.hierarchy;
-  const std::string path = joined({levels_.begin(), levels_.end()}, " > ");
+  const std::string path = join({levels_.begin(), levels_.end()}, " > ");
   const std::string label = cell.empty() ? path : std::string(cell);
   NodeIds nodes;
   if (!find_invalid_utf8(label)) {
@@ -297,7 +288,7 @@ Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
       paths.push_back(path_and_name(h, node));
     fail(Errc::invalid_value, op_,
          text("label of row ", row, ": '", shown(label), "' names ", nodes.size(),
-              " nodes; use an id or a path, such as ", joined(paths, " or ")));
+              " nodes; use an id or a path, such as ", join(paths, " or ")));
   }
   const std::string last(levels_.back());
   const std::vector<std::string>& known = labels_of(h).labels.names();
@@ -310,7 +301,7 @@ Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
 
 Node LabelReader::named(std::string_view cell, std::int64_t row) {
   const std::string key =
-      cell.empty() ? '\0' + joined({levels_.begin(), levels_.end()}, {"\0", 1}) : std::string(cell);
+      cell.empty() ? '\0' + join({levels_.begin(), levels_.end()}, {"\0", 1}) : std::string(cell);
   const auto [known, is_new] = resolved_.try_emplace(key);
   if (is_new) known->second = resolved(cell, row);
   return known->second;

@@ -10,6 +10,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/strings.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
 // The tree of labels, and the rows that score it.
@@ -48,8 +49,6 @@ struct LabelTree {
   /// The deepest node on both paths.
   [[nodiscard]] Node common(Node a, Node b) const;
 };
-
-[[nodiscard]] std::string joined(const std::vector<std::string>& names, std::string_view between);
 
 /// Finds the nodes of labels, and adds those that the tree lacks.
 class LabelReader {

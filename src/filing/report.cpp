@@ -20,7 +20,7 @@ namespace {
 using Lines = std::vector<std::vector<std::string>>;
 
 std::string decimals(std::optional<double> value, int digits = 3) {
-  return value ? number_text(*value, std::chars_format::fixed, digits) : "-";
+  return value ? fixed(*value, digits) : "-";
 }
 
 // Its last name, and its parent's too where the other path ends alike.

@@ -35,7 +35,7 @@ class Intake {
         examples_(task),
         labels_(task.op, tree, task.options.separator),
         is_training_(is_training) {
-    check_count(task.op, "suspects", task.fit.suspects, 0);
+    check_count(task.op, "suspects", task.fit.suspects, 0, kMostCount);
     if (task.fit.hierarchy) leaves_ = labels_.add(*task.fit.hierarchy);
     // The classes of an indicator matrix have the order of its columns.
     for (const std::string_view cell : examples_.labels()) {
@@ -420,17 +420,6 @@ void check_item(const char* op, const Item& item, std::int64_t row, std::size_t 
     fail(Errc::non_finite, op,
          text("features of row ", row, ": got ", feature, ", expected finite numbers"));
   }
-}
-
-void check_range(const char* op, std::string_view name, double value, double least, double most) {
-  if (value >= least && value <= most) return;
-  fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected ", least, " to ", most));
-}
-
-void check_count(const char* op, std::string_view name, std::int64_t value, std::int64_t least,
-                 std::int64_t most) {
-  if (value >= least && value <= most) return;
-  fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected ", least, " to ", most));
 }
 
 }  // namespace spiraltorch::filing

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string_view>
 
+#include "base/checks.hpp"
 #include "filing/task.hpp"
 #include "spiraltorch/filing/report.hpp"
 
@@ -22,8 +23,7 @@ struct Trained {
 void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
                 std::size_t features);
 /// Refuses what is not within the bounds, NaN too.
-void check_range(const char* op, std::string_view name, double value, double least, double most);
-void check_count(const char* op, std::string_view name, std::int64_t value, std::int64_t least,
-                 std::int64_t most = 1000000000);
+/// The upper bound of options that count something.
+inline constexpr std::int64_t kMostCount = 1'000'000'000;
 
 }  // namespace spiraltorch::filing

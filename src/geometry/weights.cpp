@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -44,9 +45,7 @@ void check_mean_options(std::string_view op, double tol, std::int64_t max_iter) 
     fail(std::isfinite(tol) ? Errc::invalid_value : Errc::non_finite, op,
          text("tol: got ", tol, ", expected a finite number > 0"));
   }
-  if (max_iter < 1) {
-    fail(Errc::invalid_value, op, text("max_iter: got ", max_iter, ", expected >= 1"));
-  }
+  check_count(op, "max_iter", max_iter, 1);
 }
 
 }  // namespace spiraltorch::geometry

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "base/large_lists.hpp"
 #include "base/long_call.hpp"
@@ -20,9 +21,7 @@ namespace {
 constexpr std::uint32_t kSubstream = 0xFFFFFFFFU;
 
 void check_share(double test) {
-  if (!std::isfinite(test)) {
-    fail(Errc::non_finite, "split", text("test: got ", test, ", expected a finite number"));
-  }
+  check_finite("split", "test", test);
   if (test > 0 && test < 1) return;
   fail(Errc::invalid_value, "split",
        text("test: got ", test, ", expected more than 0, less than 1"));

@@ -6,6 +6,8 @@
 #include <limits>
 #include <string>
 
+#include "base/strings.hpp"
+
 namespace spiraltorch::io {
 namespace {
 
@@ -38,11 +40,7 @@ std::optional<double> plain_number(std::string_view text) {
 
 }  // namespace
 
-std::string_view trimmed(std::string_view text) noexcept {
-  const std::size_t begin = text.find_first_not_of(" \t");
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(" \t") + 1 - begin);
-}
+std::string_view trimmed(std::string_view text) noexcept { return strip(text, " \t"); }
 
 std::optional<double> number_of(std::string_view text, char decimal) {
   text = trimmed(text);

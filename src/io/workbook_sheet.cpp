@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "io/workbook_values.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -164,11 +165,7 @@ void SheetTable::begin_cell(const XmlAttributes& attributes) {
 }
 
 void SheetTable::end_cell() {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  if (type_ != 'i') {
-    const std::size_t begin = std::min(value_.find_first_not_of(kBlanks), value_.size());
-    value_ = value_.substr(begin, value_.find_last_not_of(kBlanks) + 1 - begin);
-  }
+  if (type_ != 'i') value_ = std::string(strip(value_));
   if (type_ == 'e') {
     ++errors_;
   } else if (!value_.empty()) {

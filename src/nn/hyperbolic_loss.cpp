@@ -3,6 +3,7 @@
 #include <cmath>
 #include <vector>
 
+#include "base/checks.hpp"
 #include "nn/init.hpp"
 #include "nn/loss_parts.hpp"
 #include "nn/row_loss.hpp"
@@ -17,11 +18,6 @@
 
 namespace spiraltorch::nn {
 namespace {
-
-void check_finite(std::string_view op, std::string_view what, double value) {
-  if (std::isfinite(value)) return;
-  fail(Errc::non_finite, op, text(what, ": got ", value, ", expected a finite number"));
-}
 
 void check_fermi_dirac(std::string_view op, double radius, double temperature) {
   check_finite(op, "radius", radius);

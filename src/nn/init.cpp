@@ -33,17 +33,6 @@ Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound) {
   return {rows, cols, std::span<const float>(values)};
 }
 
-void check_size(std::string_view op, std::string_view what, std::int64_t value) {
-  if (value >= 1) return;
-  fail(Errc::invalid_value, op, text(what, ": got ", value, ", expected >= 1"));
-}
-
-void check_positive(std::string_view op, std::string_view what, double value) {
-  if (std::isfinite(value) && value > 0) return;
-  fail(std::isfinite(value) ? Errc::invalid_value : Errc::non_finite, op,
-       text(what, ": got ", value, ", expected a finite number > 0"));
-}
-
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols) {
   if (x.cols() == cols) return;
   fail(Errc::shape_mismatch, op,

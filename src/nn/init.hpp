@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/checks.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::nn {
@@ -11,9 +12,9 @@ namespace spiraltorch::nn {
 /// request to the process-wide generator, row-major.
 [[nodiscard]] Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound);
 /// `invalid_value` unless ≥ 1.
-void check_size(std::string_view op, std::string_view what, std::int64_t value);
-/// Finite and > 0: `non_finite`, `invalid_value`.
-void check_positive(std::string_view op, std::string_view what, double value);
+inline void check_size(std::string_view op, std::string_view what, std::int64_t value) {
+  check_count(op, what, value, 1);
+}
 /// `shape_mismatch` unless x has `cols` columns.
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols);
 /// The same for a layer that takes one row per token.

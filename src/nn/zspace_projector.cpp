@@ -51,7 +51,7 @@ void Canvas::view(const std::string& path) const { zspace::write_svg(path, svg()
 ZSpaceProjector::ZSpaceProjector(const OpenTopos& topos, const TextEncoder& encoder,
                                  ProjectorOptions options)
     : topos_(topos), encoder_(encoder.clone()), options_(options) {
-  nn::check_positive("ZSpaceProjector", "scale", options.scale);
+  check_positive("ZSpaceProjector", "scale", options.scale);
   check_curvature_of("ZSpaceProjector", "encoder", encoder.curvature(), topos.curvature());
 }
 

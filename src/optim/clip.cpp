@@ -5,6 +5,7 @@
 #include <map>
 #include <vector>
 
+#include "base/checks.hpp"
 #include "optim/checks.hpp"
 #include "optim/gradient.hpp"
 #include "runtime/calls/optim.hpp"
@@ -86,10 +87,7 @@ double clip_grad_norm_(std::span<nn::Parameter> parameters, double max_norm) {
   constexpr std::string_view kName = "clip_grad_norm_";
   check_setting(kName, "max_norm", max_norm, max_norm > 0.0, "> 0");
   const double norm = gradient_norm(parameters);
-  if (!std::isfinite(norm)) {
-    fail(Errc::non_finite, kName,
-         text("norm of the gradients: got ", norm, ", expected a finite number"));
-  }
+  check_finite(kName, "norm of the gradients", norm);
   if (norm <= max_norm) return norm;
   const NoGrad guard;
   const double factor = max_norm / norm;

@@ -6,17 +6,12 @@
 #include <numbers>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "optim/checks.hpp"
 #include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::optim {
 namespace {
-
-void check_count(std::string_view op, std::string_view name, std::int64_t value,
-                 std::int64_t least) {
-  if (value >= least) return;
-  fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected >= ", least));
-}
 
 void check_fraction(std::string_view op, std::string_view name, double value) {
   check_setting(op, name, value, value >= 0.0 && value <= 1.0, "a number in [0, 1]");

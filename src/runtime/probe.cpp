@@ -6,6 +6,7 @@
 #include <limits>
 #include <optional>
 
+#include "base/strings.hpp"
 #include "runtime/hip_runtime.hpp"
 #include "runtime/vendor_libraries.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -34,13 +35,6 @@ bool environment_says_available() {
   const std::string force = variable("SPIRALTORCH_FORCE_HIP");
   return force == "1" || force == "true" || force == "TRUE" ||
          installed_under(variable("ROCM_PATH")) || installed_under(variable("HIP_PATH"));
-}
-
-std::string_view strip(std::string_view token) {
-  constexpr std::string_view kBlanks = " \t\n\v\f\r";
-  const auto first = token.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return token.substr(first, token.find_last_not_of(kBlanks) - first + 1);
 }
 
 // All ASCII digits and within 32 bits.

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/shown.hpp"
 #include "search/index_state.hpp"
 #include "search/many_queries.hpp"
@@ -36,10 +37,6 @@ Space space_of(const PointRows& points, const IndexOptions& options) {
          text("points: got ", points.cols(), " numbers each, expected at least ", ball ? 1 : 2));
   }
   return {ball ? Model::ball : Model::hyperboloid, options.curvature, 1.0 / std::sqrt(kappa), dim};
-}
-
-void check_k(std::string_view op, std::int64_t k) {
-  if (k < 1) fail(Errc::invalid_value, op, text("k: got ", k, ", expected at least 1"));
 }
 
 // The rows that may be found, if they are not all.
@@ -149,7 +146,7 @@ Index::Found found_within(const IndexParts& parts, const IndexState& state, cons
 Neighbours Index::nearest(const PointRows& points, std::int64_t k, const Among& among) const {
   constexpr const char* kOp = "nearest";
   const auto state = parts_->get();
-  check_k(kOp, k);
+  check_count(kOp, "k", k, 1);
   require(points.rows > 0, Errc::empty_input, kOp, "points must not be empty");
   const std::vector<double> placed = state->space.placed(kOp, points);
   const SegmentedTree& segments = state->segments;
@@ -162,7 +159,7 @@ Neighbours Index::nearest(const PointRows& points, std::int64_t k, const Among& 
 
 Neighbours Index::nearest_many(List<std::string> names, std::int64_t k, const Among& among) const {
   constexpr const char* kOp = "nearest_many";
-  check_k(kOp, k);
+  check_count(kOp, "k", k, 1);
   require(!names.empty(), Errc::empty_input, kOp, "names must not be empty");
   std::vector<std::int64_t> asked;
   for (const std::string& name : names) asked.push_back(row(name));
@@ -185,7 +182,7 @@ Neighbours Index::nearest_many(List<std::string> names, std::int64_t k, const Am
 
 Index::Found Index::nearest(std::string_view name, std::int64_t k, const Among& among) const {
   constexpr const char* kOp = "nearest";
-  check_k(kOp, k);
+  check_count(kOp, "k", k, 1);
   const std::int64_t self = row(name);
   const auto state = parts_->get();
   std::vector<double> point(at(state->segments.dim));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/checksum.hpp"
 #include "base/index.hpp"
 #include "dist/group.hpp"
@@ -75,7 +76,7 @@ search::Neighbours merged(Packets all, std::int64_t queries, std::int64_t k) {
 search::Neighbours nearest(const search::Index* local, const search::PointRows& points,
                            std::int64_t k, const Communicator& comm) {
   constexpr const char* kOp = "nearest";
-  if (k < 1) fail(Errc::invalid_value, kOp, text("k: got ", k, ", expected at least 1"));
+  check_count(kOp, "k", k, 1);
   require(points.rows > 0, Errc::empty_input, kOp, "points must not be empty");
   const std::uint64_t sum = checksum_of(std::as_bytes(std::span(points.values)), 0);
   Packets all;

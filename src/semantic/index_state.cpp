@@ -4,6 +4,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/checks.hpp"
 #include "hierarchy/node_graph.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -41,7 +42,7 @@ Tensor SemanticIndex::State::encode(List<std::string> given) const {
 
 TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::string> given,
                                           std::int64_t k) const {
-  if (k < 1) fail(Errc::invalid_value, op, text("k: got ", k, ", expected >= 1"));
+  check_count(op, "k", k, 1);
   for (std::size_t i = 0; i < given.size(); ++i) {
     semantic::check_text(op, given[i], i);
     if (io::stripped(given[i]).empty())

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cmath>
 
+#include "base/checks.hpp"
 #include "base/checksum.hpp"
 #include "base/index.hpp"
 #include "base/long_call.hpp"
@@ -160,7 +161,7 @@ Tensor SentenceEncoder::encode_rows(List<std::string> texts,
                                     std::optional<std::int64_t> dim) const {
   constexpr const char* kName = "encode_rows";
   const std::int64_t width = dim.value_or(model_->dim);
-  if (width < 1) fail(Errc::invalid_value, kName, text("dim: got ", width, ", expected >= 1"));
+  check_count(kName, "dim", width, 1);
   for (const std::string& one : texts) {
     require(!one.empty(), Errc::empty_input, kName, "a text is empty");
   }

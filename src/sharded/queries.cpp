@@ -5,6 +5,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
@@ -238,7 +239,7 @@ EmbeddingEvaluation ShardedEmbedding::evaluate(std::optional<std::int64_t> sampl
 std::vector<ShardedEmbedding::Found> ShardedEmbedding::nearest_many(List<std::string> names,
                                                                     std::int64_t k) const {
   constexpr const char* kOp = "nearest";
-  if (k < 1) fail(Errc::invalid_value, kOp, text("k: got ", k, ", expected at least 1"));
+  check_count(kOp, "k", k, 1);
   HierarchyEmbedding few;
   std::vector<std::string> resolved;
   state_->together(kOp, text(describe_names(names), "k ", k), [&] {

@@ -160,9 +160,7 @@ TensorBiome SoT3DPlan::grow_biome(const OpenTopos& topos, std::string_view label
 }
 
 std::string SoT3DPlan::repr() const {
-  const auto short_text = [](double value) {
-    return number_text(value, std::chars_format::fixed, 3);
-  };
+  const auto short_text = [](double value) { return fixed(value, 3); };
   const std::string grows = options_.spacing == SpiralSpacing::hyperbolic
                                 ? text("spacing='", to_text(options_.spacing), "'")
                                 : text("growth=", short_text(options_.radial_growth));

@@ -23,7 +23,7 @@ constexpr const char* kConfusion = "confusion_matrix";
 constexpr std::size_t kTerminalColumns = 80;
 constexpr std::size_t kMostInTable = 24;
 
-std::string share_text(double share) { return number_text(share, std::chars_format::fixed, 2); }
+std::string share_text(double share) { return fixed(share, 2); }
 std::string count_text(std::int64_t count) { return to_text(static_cast<long long>(count)); }
 
 std::int64_t right_in(const std::vector<Confusion>& cells) {
@@ -69,8 +69,7 @@ void check_row_weights(std::span<const float> weights, std::size_t rows) {
 
 std::string weight_text(double weight) {
   constexpr double kLarge = 1000.0;
-  return weight >= kLarge ? number_text(weight, std::chars_format::fixed, 0)
-                          : number_text(weight, std::chars_format::general, 4);
+  return weight >= kLarge ? fixed(weight, 0) : number_text(weight, std::chars_format::general, 4);
 }
 
 ConfusionMatrix compared(const std::vector<std::int64_t>& truth,

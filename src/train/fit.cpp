@@ -5,6 +5,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -22,10 +23,7 @@ using train::FitProgress;
 
 void check_early(const EarlyStopping& e,
                  const std::vector<std::shared_ptr<const Metric>>& metrics) {
-  if (e.patience < 0) {
-    fail(Errc::invalid_value, "EarlyStopping",
-         text("patience: got ", e.patience, ", expected >= 0"));
-  }
+  check_count("EarlyStopping", "patience", e.patience, 0);
   if (!(e.min_delta >= 0)) {
     fail(Errc::invalid_value, "EarlyStopping",
          text("min_delta: got ", e.min_delta, ", expected >= 0"));
@@ -410,7 +408,7 @@ History ModuleTrainer::fit(const nn::ModulePtr& module, const nn::AnyLoss& loss,
                            const FitOptions& options) {
   const auto alone = hold("fit");
   require(module != nullptr, Errc::invalid_value, "fit", "module is required");
-  if (epochs < 0) fail(Errc::invalid_value, "fit", text("epochs: got ", epochs, ", expected >= 0"));
+  check_count("fit", "epochs", epochs, 0);
   train::check_metrics("fit", options.metrics);
   if (options.early_stopping) check_early(*options.early_stopping, options.metrics);
   for (const auto& callback : options.callbacks) {

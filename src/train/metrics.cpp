@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/shown.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -79,9 +80,7 @@ class ClassCounts {
  public:
   ClassCounts(std::optional<std::int64_t> classes, std::int64_t ignored)
       : given_(classes.value_or(0)), ignored_(ignored) {
-    if (classes && *classes < 1) {
-      fail(Errc::invalid_value, kOp, text("classes: got ", *classes, ", expected at least 1"));
-    }
+    check_count(kOp, "classes", classes.value_or(1), 1);
     counts_.resize(static_cast<std::size_t>(given_));
   }
   void add(const std::string& where, Tensor targets) {

@@ -8,6 +8,7 @@
 #include <numeric>
 #include <optional>
 
+#include "base/checks.hpp"
 #include "base/columns.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
@@ -132,9 +133,7 @@ Tensor Prediction::probabilities() const {
 
 std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
   const std::int64_t all = count_classes("top");
-  if (count < 1) {
-    fail(Errc::invalid_value, "top", text("count: got ", count, ", expected at least 1"));
-  }
+  check_count("top", "count", count, 1);
   check_scores("top");
   std::vector<std::int64_t> order(static_cast<std::size_t>(all));
   const auto most = static_cast<std::size_t>(std::min(count, all));
@@ -183,7 +182,7 @@ std::string Prediction::repr() const {
     for (std::size_t i = 0; i < best.size(); ++i) {
       cells.push_back({to_text(static_cast<long long>(i)),
                        cut_to_width(printable(best[i][0].label), 40),
-                       number_text(best[i][0].probability, std::chars_format::fixed, 3)});
+                       fixed(best[i][0].probability, 3)});
     }
     return table_of(*this, cells, 2);
   }

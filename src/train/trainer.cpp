@@ -5,6 +5,7 @@
 #include <mutex>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -89,10 +90,7 @@ std::int64_t ModuleTrainer::batches_at_once() const noexcept { return state_->ba
 void ModuleTrainer::set_batches_at_once(std::int64_t count) {
   constexpr std::int64_t kMostAtOnce = 1024;
   const auto alone = hold("set_batches_at_once");
-  if (count < 1 || count > kMostAtOnce) {
-    fail(Errc::invalid_value, "set_batches_at_once",
-         text("count: got ", count, ", expected 1 to ", kMostAtOnce));
-  }
+  check_count("set_batches_at_once", "count", count, 1, kMostAtOnce);
   state_->batches_at_once = count;
 }
 std::int64_t ModuleTrainer::epoch() const noexcept { return state_->epoch; }
@@ -382,10 +380,7 @@ void ModuleTrainer::distribute(const distributed::Communicator& comm,
   constexpr const char* kOp = "distribute";
   const auto alone = hold(kOp);
   require(!state_->in_epoch, Errc::invalid_value, kOp, train::kAmidEpoch);
-  if (options.bucket_bytes < 1) {
-    fail(Errc::invalid_value, kOp,
-         text("bucket_bytes: got ", options.bucket_bytes, ", expected >= 1"));
-  }
+  check_count(kOp, "bucket_bytes", options.bucket_bytes, 1);
   const distributed::AboveBand band = options.compression.value_or(distributed::AboveBand{});
   if (!(band.density > 0 && band.density <= 1) || band.warmup_steps < 0) {
     fail(Errc::invalid_value, kOp,

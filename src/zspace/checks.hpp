@@ -3,6 +3,7 @@
 #include <cmath>
 #include <string_view>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/reduce.hpp"
@@ -10,17 +11,7 @@
 
 namespace spiraltorch::zspace {
 
-inline void check_finite(std::string_view op, std::string_view what, double value) {
-  if (std::isfinite(value)) return;
-  fail(Errc::non_finite, op, text(what, ": got ", value, ", expected a finite number"));
-}
-
-/// Finite and > 0.
-inline void check_positive(std::string_view op, std::string_view what, double value) {
-  check_finite(op, what, value);
-  if (value > 0) return;
-  fail(Errc::invalid_value, op, text(what, ": got ", value, ", expected > 0"));
-}
+using spiraltorch::check_finite;
 
 [[noreturn]] inline void fail_non_finite(std::string_view op, std::string_view what,
                                          const Tensor& x, std::int64_t position) {

@@ -56,7 +56,7 @@ Hypergrad::Hypergrad(double curvature, double learning_rate, const OpenTopos& to
       base_rate_(learning_rate),
       topos_(topos),
       buffer_(shape.rows, shape.cols) {
-  zspace::check_positive("Hypergrad", "learning_rate", learning_rate);
+  check_positive("Hypergrad", "learning_rate", learning_rate);
 }
 
 Hypergrad Hypergrad::euclidean(double learning_rate, std::int64_t rows, std::int64_t cols,
@@ -114,8 +114,8 @@ std::vector<float> Hypergrad::gradient() const {
 }
 
 void Hypergrad::scale_learning_rate(double factor) {
-  zspace::check_positive("scale_learning_rate", "factor", factor);
-  zspace::check_positive("scale_learning_rate", "learning rate", learning_rate_ * factor);
+  check_positive("scale_learning_rate", "factor", factor);
+  check_positive("scale_learning_rate", "learning rate", learning_rate_ * factor);
   learning_rate_ *= factor;
   base_rate_ = learning_rate_;
 }

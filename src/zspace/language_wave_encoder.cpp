@@ -5,6 +5,7 @@
 #include <numbers>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/unicode.hpp"
 #include "zspace/checks.hpp"
@@ -59,9 +60,7 @@ void write_point(const Spectrum& spectrum, double kappa, double temperature, std
 
 std::int64_t checked_dim(std::string_view op, std::optional<std::int64_t> dim, std::size_t bins) {
   if (!dim) return 2 * static_cast<std::int64_t>(bins);
-  if (*dim < 1) {
-    fail(Errc::invalid_value, op, text("dim: got ", *dim, ", expected >= 1"));
-  }
+  check_count(op, "dim", *dim, 1);
   check_shape(op, 1, *dim);
   return *dim;
 }
@@ -75,7 +74,7 @@ std::vector<std::uint32_t> decode_text(std::string_view op, std::string_view tex
 
 LanguageWaveEncoder::LanguageWaveEncoder(double curvature, double temperature)
     : TextEncoder("LanguageWaveEncoder", curvature), temperature_(temperature) {
-  zspace::check_positive("LanguageWaveEncoder", "temperature", temperature);
+  check_positive("LanguageWaveEncoder", "temperature", temperature);
 }
 
 std::string LanguageWaveEncoder::repr() const {
@@ -181,9 +180,7 @@ class Frames {
 Tensor LanguageWaveEncoder::encode_stream(const std::function<std::optional<std::string>()>& next,
                                           std::int64_t window, std::int64_t hop,
                                           std::optional<std::int64_t> dim) const {
-  if (window < 2) {
-    fail(Errc::invalid_value, "encode_stream", text("window: got ", window, ", expected >= 2"));
-  }
+  check_count("encode_stream", "window", window, 2);
   if (hop < 1 || hop > window) {
     fail(Errc::invalid_value, "encode_stream",
          text("hop: got ", hop, ", expected 1 to window (", window, ")"));

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/capitals.hpp"
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -68,7 +69,7 @@ std::uint64_t hash_of(const std::vector<std::uint32_t>& letters) {
 constexpr double kCancelled = 1e-12;
 
 void check_dim(std::string_view op, std::int64_t dim) {
-  if (dim < 1) fail(Errc::invalid_value, op, text("dim: got ", dim, ", expected >= 1"));
+  check_count(op, "dim", dim, 1);
   check_shape(op, 1, dim);
 }
 

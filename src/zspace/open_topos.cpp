@@ -4,17 +4,13 @@
 #include <cmath>
 #include <limits>
 
+#include "base/checks.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "zspace/checks.hpp"
 
 namespace spiraltorch {
 namespace {
-
-void check_at_least_one(std::string_view what, std::int64_t value) {
-  if (value >= 1) return;
-  fail(Errc::invalid_value, "OpenTopos", text(what, ": got ", value, ", expected >= 1"));
-}
 
 // A bound beyond float32 is its largest number: infinities are cut all the same.
 Tensor cut(const Tensor& tensor, double saturation) {
@@ -36,10 +32,10 @@ OpenTopos::OpenTopos(double curvature, double tolerance, double saturation, std:
       max_depth_(max_depth),
       max_volume_(max_volume) {
   check_curvature("OpenTopos", curvature);
-  zspace::check_positive("OpenTopos", "tolerance", tolerance);
-  zspace::check_positive("OpenTopos", "saturation", saturation);
-  check_at_least_one("max_depth", max_depth);
-  check_at_least_one("max_volume", max_volume);
+  check_positive("OpenTopos", "tolerance", tolerance);
+  check_positive("OpenTopos", "saturation", saturation);
+  check_count("OpenTopos", "max_depth", max_depth, 1);
+  check_count("OpenTopos", "max_volume", max_volume, 1);
 }
 
 std::string OpenTopos::repr() const {

@@ -36,7 +36,7 @@ void check_inside(std::string_view op, std::string_view label, const Tensor& ten
 }  // namespace
 
 void TensorBiome::absorb_weighted(std::string_view label, const Tensor& tensor, double weight) {
-  zspace::check_positive("absorb_weighted", "weight", weight);
+  check_positive("absorb_weighted", "weight", weight);
   if (!shoots_.empty()) {
     check_same_shape("absorb_weighted", text("'", label, "'"), tensor.shape(),
                      shoots_.front().shape());

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
@@ -47,7 +48,7 @@ Tensor TextEncoder::encode_rows(List<std::string> texts, std::optional<std::int6
     for (const auto& point : ready) width = std::max(width, point->cols());
   }
   const auto n = static_cast<std::int64_t>(texts.size());
-  if (width < 1) fail(Errc::invalid_value, kName, text("dim: got ", width, ", expected >= 1"));
+  check_count(kName, "dim", width, 1);
   check_shape(kName, n, width);
   Tensor out = Tensor::empty(n, width);
   auto* const rows = static_cast<float*>(host_view(*out.buffer()));

@@ -92,7 +92,7 @@ def test_neighbours(trained):
     with pytest.raises(ValueError, match="names must not be empty"):
         trained.nearest_many([], 4)
     assert trained.nearest_many(["7"], 1000).indices.shape() == (1, 59)
-    with pytest.raises(ValueError, match="k: got 0, expected at least 1"):
+    with pytest.raises(ValueError, match="k: got 0, expected >= 1"):
         trained.nearest_many(["7"], 0)
 
 

@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
@@ -83,9 +84,7 @@ AncestorClosedSet sample_nodes(const Hierarchy& hierarchy, const NodeRows& paren
 }
 
 Hierarchy sample_hierarchy(const Hierarchy& hierarchy, std::int64_t most, std::uint64_t seed) {
-  if (most < 2) {
-    fail(Errc::invalid_value, kCompare, text("sample: got ", most, ", expected at least 2"));
-  }
+  check_count(kCompare, "sample", most, 2);
   if (hierarchy.len() <= most) return hierarchy;
   const NodeRows parents = rows_of_parents(hierarchy);
   const AncestorClosedSet chosen = sample_nodes(hierarchy, parents, most, seed);

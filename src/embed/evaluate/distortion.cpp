@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/query/point_table.hpp"
@@ -192,9 +193,7 @@ DistanceEvaluation HierarchyEmbedding::evaluate_distances(const Hierarchy& hiera
                                                           std::uint64_t seed) const {
   constexpr const char* kName = "evaluate_distances";
   const State now = finite(kName);
-  if (sample && *sample < 1) {
-    fail(Errc::invalid_value, kName, text("sample: got ", *sample, ", expected at least 1"));
-  }
+  check_count(kName, "sample", sample.value_or(1), 1);
   require(hierarchy.size() > 0, Errc::empty_input, kName, "the hierarchy has no nodes");
   return measure_distortion(places(now), *now->nodes, hierarchy, sample, seed);
 }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <memory>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
@@ -116,10 +117,7 @@ void check_report(const ReportOptions& options) {
   if (options.worst < 0) {
     fail(Errc::invalid_value, kReport, text("worst: got ", options.worst, ", expected 0 or more"));
   }
-  if (options.sample.value_or(1) < 1) {
-    fail(Errc::invalid_value, kReport,
-         text("sample: got ", *options.sample, ", expected at least 1"));
-  }
+  check_count(kReport, "sample", options.sample.value_or(1), 1);
 }
 
 EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,

@@ -20,28 +20,14 @@ constexpr std::size_t kMaxDepths = 20;  // that a text shows
 constexpr double kNotableMap = 0.005;   // a difference worth a word
 constexpr double kNotableRank = 0.9;    // of the mean rank: a tenth less
 
-std::string decimals(double value, int count) {
-  return number_text(value, std::chars_format::fixed, count);
-}
-
-std::string with_commas(std::int64_t count) {
-  const std::string digits = text(count);
-  std::string out;
-  for (std::size_t i = 0; i < digits.size(); ++i) {
-    if (i > 0 && (digits.size() - i) % 3 == 0) out += ',';
-    out += digits[i];
-  }
-  return out;
-}
-
 std::string align_right(const std::string& cell, std::size_t width) {
   return std::string(width - std::min(width, cell.size()), ' ') + cell;
 }
 
 // "   1,181  0.9123       1.84": what all tables of figures have.
 std::string metrics_line(std::int64_t first, double map, double mean_rank) {
-  return align_right(with_commas(first), 10) + align_right(decimals(map, 4), 8) +
-         align_right(decimals(mean_rank, 2), 12);
+  return align_right(grouped(static_cast<double>(first)), 10) + align_right(fixed(map, 4), 8) +
+         align_right(fixed(mean_rank, 2), 12);
 }
 
 std::string display_name(const std::string& name, const std::string& label) {
@@ -56,9 +42,9 @@ std::string depths_text(const EmbeddingEvaluation& evaluation) {
       out += text("  and ", evaluation.per_depth.size() - kMaxDepths, " greater depths\n");
       break;
     }
-    out += align_right(text(depth), 10) + align_right(with_commas(level.nodes), 8) +
-           align_right(decimals(level.map, 4), 8) + align_right(decimals(level.mean_rank, 2), 12) +
-           '\n';
+    out += align_right(text(depth), 10) +
+           align_right(grouped(static_cast<double>(level.nodes)), 8) +
+           align_right(fixed(level.map, 4), 8) + align_right(fixed(level.mean_rank, 2), 12) + '\n';
   }
   return out;
 }
@@ -66,7 +52,7 @@ std::string depths_text(const EmbeddingEvaluation& evaluation) {
 // What a setting gives over the first one, of the same objective or not.
 std::string describe_gain(const ComparedSetting& first, const ComparedSetting& other) {
   const auto change = [](double from, double to, int digits) {
-    return text("from ", decimals(from, digits), " to ", decimals(to, digits));
+    return text("from ", fixed(from, digits), " to ", fixed(to, digits));
   };
   const std::string map = change(first.map, other.map, 3);
   if (other.map > first.map + kNotableMap) return "would raise MAP " + map;
@@ -152,9 +138,9 @@ std::string SettingsComparison::advice() const {
 }
 
 std::string SettingsComparison::text() const {
-  std::string out = spiraltorch::text(sampled ? "trained on a sample of " : "trained on ",
-                                      with_commas(nodes), " nodes", finished ? "" : ", stopped",
-                                      "\ndimensions     MAP   mean rank  objective\n");
+  std::string out = spiraltorch::text(
+      sampled ? "trained on a sample of " : "trained on ", grouped(static_cast<double>(nodes)),
+      " nodes", finished ? "" : ", stopped", "\ndimensions     MAP   mean rank  objective\n");
   for (const ComparedSetting& s : settings) {
     out += metrics_line(s.dim, s.map, s.mean_rank) + "  " + s.objective + '\n';
   }
@@ -166,10 +152,10 @@ std::string SettingsComparison::json() const { return dump_json(json_of(*this));
 
 std::string EmbeddingReport::text() const {
   const EmbeddingEvaluation& e = evaluation;
-  std::string out =
-      spiraltorch::text("MAP ", decimals(e.map, 4), ", mean rank ", decimals(e.mean_rank, 2),
-                        "; nodes ", with_commas(e.nodes), ", pairs ", with_commas(e.pairs),
-                        e.sampled ? " (a sample)\n" : "\n", depths_text(e));
+  std::string out = spiraltorch::text(
+      "MAP ", fixed(e.map, 4), ", mean rank ", fixed(e.mean_rank, 2), "; nodes ",
+      grouped(static_cast<double>(e.nodes)), ", pairs ", grouped(static_cast<double>(e.pairs)),
+      e.sampled ? " (a sample)\n" : "\n", depths_text(e));
   if (!branches.empty()) {
     out += "\nbranches, the weakest first\n     nodes     MAP   mean rank\n";
     for (const ReportedBranch& b : branches) {

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
@@ -41,10 +42,7 @@ void check_refinement(const ExtendOptions& options) {
     fail(Errc::invalid_value, "extend",
          text("refine: got '", shown(refine), "', expected one of 'none', 'near', 'all'"));
   }
-  if (options.epochs && *options.epochs < 1) {
-    fail(Errc::invalid_value, "extend",
-         text("epochs: got ", *options.epochs, ", expected at least 1"));
-  }
+  check_count("extend", "epochs", options.epochs.value_or(1), 1);
   if (options.epochs && refine == "none") {
     fail(Errc::invalid_value, "extend",
          text("epochs: got ", *options.epochs, " without refinement, expected refine 'near' or ",

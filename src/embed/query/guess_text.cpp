@@ -14,7 +14,7 @@ namespace {
 
 // "  8.2134  "
 std::string distance_cell(double distance) {
-  const std::string number = number_text(distance, std::chars_format::fixed, 4);
+  const std::string number = fixed(distance, 4);
   return std::string(8 - std::min<std::size_t>(8, number.size()), ' ') + number + "  ";
 }
 

@@ -2,6 +2,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "embed/query/nearest.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
@@ -66,9 +67,7 @@ bool pays_on_card(const Tensor& table, std::int64_t queries, std::int64_t k) {
          queries * kNodesAQuery >= table.rows();
 }
 
-void check_neighbours(std::string_view op, std::int64_t k) {
-  if (k < 1) fail(Errc::invalid_value, op, text("k: got ", k, ", expected at least 1"));
-}
+void check_neighbours(std::string_view op, std::int64_t k) { check_count(op, "k", k, 1); }
 
 }  // namespace
 

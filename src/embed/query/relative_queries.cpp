@@ -4,6 +4,7 @@
 #include <unordered_set>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/shown.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/query/relatives.hpp"
@@ -89,9 +90,7 @@ bool HierarchyEmbedding::is_ancestor(std::string_view ancestor, std::string_view
 
 EmbeddingGuess HierarchyEmbedding::closest_parents(std::string_view name, std::int64_t k,
                                                    const Hierarchy* hierarchy) const {
-  if (k < 1) {
-    fail(Errc::invalid_value, "closest_parents", text("k: got ", k, ", expected at least 1"));
-  }
+  check_count("closest_parents", "k", k, 1);
   const auto guess = [k](const Relatives& relatives, const Relatives::Rows& of) {
     return relatives.parents(of.front(), k);
   };

@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "embed/goal.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -22,21 +23,6 @@ constexpr std::int64_t kMostCardDims = 1024;    // of embed_pools on a card
 constexpr std::int64_t kPoolNodes = 20480;      // from here on the focused rate is constant
 constexpr double kUsualRun = 150;               // epochs in tiles
 
-void check_count(std::string_view what, std::optional<std::int64_t> value, std::int64_t least) {
-  if (!value || *value >= least) return;
-  fail(Errc::invalid_value, kName, text(what, ": got ", *value, ", expected >= ", least));
-}
-
-void check_positive(std::string_view what, std::optional<double> value) {
-  if (!value) return;
-  if (!std::isfinite(*value)) {
-    fail(Errc::non_finite, kName, text(what, ": got ", *value, ", expected a finite number"));
-  }
-  if (!(*value > 0)) {
-    fail(Errc::invalid_value, kName, text(what, ": got ", *value, ", expected > 0"));
-  }
-}
-
 void check_choice(std::string_view what, const std::string& got,
                   std::initializer_list<std::string_view> choices) {
   std::string valid;
@@ -48,17 +34,17 @@ void check_choice(std::string_view what, const std::string& got,
 }
 
 void check_numbers(const EmbeddingOptions& o) {
-  check_count("dim", o.dim, 1);
-  check_count("epochs", o.epochs, 1);
-  check_count("batch", o.batch, 1);
-  check_count("negatives", o.negatives, 1);
-  check_count("local_negatives", o.local_negatives, 0);
-  check_count("burn_in", o.burn_in, 0);
-  check_positive("lr", o.lr);
-  check_positive("burn_in_factor", o.burn_in_factor);
-  check_positive("init_radius", o.init_radius);
-  check_positive("init_scale", o.init_scale);
-  check_positive("loss_power", o.loss_power);
+  check_count(kName, "dim", o.dim, 1);
+  check_count(kName, "epochs", o.epochs.value_or(1), 1);
+  check_count(kName, "batch", o.batch.value_or(1), 1);
+  check_count(kName, "negatives", o.negatives.value_or(1), 1);
+  check_count(kName, "local_negatives", o.local_negatives.value_or(0), 0);
+  check_count(kName, "burn_in", o.burn_in.value_or(0), 0);
+  check_positive(kName, "lr", o.lr.value_or(1));
+  check_positive(kName, "burn_in_factor", o.burn_in_factor.value_or(1));
+  check_positive(kName, "init_radius", o.init_radius.value_or(1));
+  check_positive(kName, "init_scale", o.init_scale);
+  check_positive(kName, "loss_power", o.loss_power.value_or(1));
   if (!std::isfinite(o.sampling_power) || o.sampling_power < 0) {
     fail(Errc::invalid_value, kName,
          text("sampling_power: got ", o.sampling_power, ", expected a finite number >= 0"));
@@ -76,10 +62,7 @@ void check_numbers(const EmbeddingOptions& o) {
               ", expected less than 1"));
   }
   constexpr int kMostThreads = 1024;  // set_thread_count's own limit
-  if (o.threads.value_or(1) < 1 || o.threads.value_or(1) > kMostThreads) {
-    fail(Errc::invalid_value, kName,
-         text("threads: got ", *o.threads, ", expected 1 to ", kMostThreads));
-  }
+  check_count(kName, "threads", o.threads.value_or(1), 1, kMostThreads);
 }
 
 void check_method(const EmbeddingOptions& o) {

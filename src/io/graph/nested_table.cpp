@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/strings.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -23,10 +24,8 @@ void NestedTable::refer(std::int32_t parent, std::string_view text) {
 }
 
 void NestedTable::set_text(Text& of, std::string_view text, std::size_t rank) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kBlank);
-  if (first == std::string_view::npos || (of.size > 0 && of.rank <= rank)) return;
-  text = text.substr(first, text.find_last_not_of(kBlank) + 1 - first);
+  text = strip(text, " \t\r\n");
+  if (text.empty() || (of.size > 0 && of.rank <= rank)) return;
   of = {texts_.size(), static_cast<std::uint32_t>(text.size()), static_cast<std::uint32_t>(rank)};
   texts_ += text;
 }

@@ -1,0 +1,38 @@
+#include "base/checks.hpp"
+
+#include <cmath>
+
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch {
+
+void check_count(std::string_view op, std::string_view name, std::int64_t value,
+                 std::int64_t least) {
+  if (value >= least) return;
+  fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected >= ", least));
+}
+
+void check_count(std::string_view op, std::string_view name, std::int64_t value, std::int64_t least,
+                 std::int64_t most) {
+  if (value >= least && value <= most) return;
+  fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected ", least, " to ", most));
+}
+
+void check_range(std::string_view op, std::string_view name, double value, double least,
+                 double most) {
+  if (value >= least && value <= most) return;
+  fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected ", least, " to ", most));
+}
+
+void check_finite(std::string_view op, std::string_view name, double value) {
+  if (std::isfinite(value)) return;
+  fail(Errc::non_finite, op, text(name, ": got ", value, ", expected a finite number"));
+}
+
+void check_positive(std::string_view op, std::string_view name, double value) {
+  check_finite(op, name, value);
+  if (value <= 0) fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected > 0"));
+}
+
+}  // namespace spiraltorch
