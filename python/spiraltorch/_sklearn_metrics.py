@@ -4,20 +4,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
 
 from sklearn.metrics import make_scorer
 
-from ._core import Hierarchy
+from ._core import Hierarchy, _cell_name  # type: ignore[attr-defined]
 
 Path = tuple[str, ...]
+cell_name: Callable[[Any], tuple[str | None, bool]] = _cell_name
 
 
 def level_name(value: Any) -> str:
     """Empty for a missing value. A column with missing values holds the number 3 as 3.0."""
-    if value is None or type(value).__name__ == "NAType" or value != value:  # noqa: PLR0124
-        return ""
-    return str(int(value) if isinstance(value, float) and value.is_integer() else value).strip()
+    return (cell_name(value)[0] or "").strip()
 
 
 def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:

@@ -30,6 +30,7 @@ try:
     from . import _tree_features
     from ._sklearn_classifier import HierarchicalClassifier
     from ._sklearn_metrics import (
+        cell_name,
         hierarchical_f1,
         hierarchical_f1_scorer,
         hierarchical_precision,
@@ -84,25 +85,19 @@ def _hierarchy_of(given: GivenHierarchy) -> _core.Hierarchy:
     return _core.Hierarchy.from_edges(given)
 
 
-def _is_missing(value: Any) -> bool:
-    differs = value is None or value != value
-    return bool(differs) if isinstance(differs, bool | np.bool_) else True  # pandas' NA
-
-
-def _name(value: Any) -> str:
-    """A category as hierarchies call their nodes. Columns with gaps hold the number 3 as 3.0."""
-    if isinstance(value, float | np.floating) and value.is_integer():
-        if np.spacing(np.abs(value)) > 1:
-            raise ValueError(
-                f"[HierarchyEncoder] category: got the float {value}, too large to be exact, "
-                "expected a string or an integer (in pandas, use dtype=str or 'Int64')"
-            )
-        return str(int(value))
-    return str(value)
+def _name(value: Any) -> str | None:
+    """A category as a node's name, or None if it is missing."""
+    name, is_rounded = cell_name(value)
+    if is_rounded:
+        raise ValueError(
+            f"[HierarchyEncoder] category: got the float {value}, too large to be exact, "
+            "expected a string or an integer (in pandas, use dtype=str or 'Int64')"
+        )
+    return name
 
 
 def _flat_hierarchy(rows: Any) -> _core.Hierarchy:
-    names = {_name(value) for value in rows.ravel().tolist() if not _is_missing(value)}
+    names = {name for name in map(_name, rows.ravel().tolist()) if name is not None}
     root = "all"
     while root in names:
         root += "_"
@@ -356,7 +351,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
 
     def _row(self, value: Any) -> int:
         """That of a category's place; the last one, all zeros, is the origin."""
-        names = [] if _is_missing(value) else [_name(value)]
+        names = [] if (own := _name(value)) is None else [own]
         nodes = self.hierarchy_ if self.method in _EXACT else self.embedding_
         for name in names:  # the nearest ones first, and each once
             if name in nodes:

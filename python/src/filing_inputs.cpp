@@ -3,11 +3,11 @@
 #include <nanobind/stl/string.h>
 #include <nanobind/stl/vector.h>
 
-#include <cmath>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 
 #include "arrays.hpp"
+#include "cells.hpp"
 #include "objects.hpp"
 
 namespace {
@@ -25,28 +25,25 @@ bool is_listing(nb::handle object) {
          nb::hasattr(object, "__iter__");
 }
 
-// What frames have for a missing value is the empty text. Codes may be whole numbers, which a
-// column with gaps has as floats.
-std::string cell_of(const char* op, const char* what, nb::handle cell) {
-  if (nb::isinstance<nb::str>(cell)) {
-    const auto bytes =
-        nb::steal<nb::bytes>(PyUnicode_AsEncodedString(cell.ptr(), "utf-8", "surrogatepass"));
-    if (!bytes.is_valid()) nb::raise_python_error();
-    return {bytes.c_str(), bytes.size()};
+// A missing value is the empty text, and True and False are "1" and "0".
+std::string cell_of(const char* op, const char* what, nb::handle value) {
+  using Kind = PyCell::Kind;
+  const PyCell cell(value);
+  if (cell.kind() == Kind::boolean) return nb::cast<bool>(value) ? "1" : "0";
+  if (cell.kind() == Kind::other_float || cell.kind() == Kind::other ||
+      (cell.kind() == Kind::integer && is_listing(value))) {
+    refuse_type(op, what, value, "a string, an integer or None");
   }
-  const double value = PyFloat_Check(cell.ptr()) != 0 ? PyFloat_AsDouble(cell.ptr()) : 0.5;
-  if (cell.is_none() || std::isnan(value)) return {};
-  if (std::isfinite(value) && std::abs(value) >= 0x1p53) {
+  if (cell.is_rounded()) {
     st::fail(st::Errc::invalid_value, op,
-             st::text(what, ": got the float ", value,
+             st::text(what, ": got the float ", PyFloat_AsDouble(value.ptr()),
                       ", too large to be exact, expected a string or an integer (pandas: read the "
                       "column with dtype=str or 'Int64')"));
   }
-  if (std::fmod(value, 1.0) == 0.0 || (PyIndex_Check(cell.ptr()) != 0 && !is_listing(cell))) {
-    return nb::str(nb::handle(nb::int_(cell))).c_str();
-  }
-  if (std::string_view(nb::inst_name(cell).c_str()).ends_with("NAType")) return {};
-  refuse_type(op, what, cell, "a string, an integer or None");
+  const auto bytes =
+      nb::steal<nb::bytes>(PyUnicode_AsEncodedString(cell.name().ptr(), "utf-8", "surrogatepass"));
+  if (!bytes.is_valid()) nb::raise_python_error();
+  return {bytes.c_str(), bytes.size()};
 }
 
 // The usual rows, which have no names.

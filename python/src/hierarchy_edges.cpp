@@ -11,6 +11,8 @@
 
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "cells.hpp"
+#include "objects.hpp"
 
 using st::Hierarchy;
 using st::NamedEdge;
@@ -19,13 +21,9 @@ namespace {
 
 constexpr const char* kName = "from_edges";
 
-std::string class_of(nb::handle object) {
-  return nb::cast<std::string>(nb::str(object.type().attr("__name__")));
-}
-
 // What an object is, for a message.
 std::string shown(nb::handle object) {
-  return st::text(nb::cast<std::string>(nb::repr(object)).substr(0, 80), " (", class_of(object),
+  return st::text(nb::cast<std::string>(nb::repr(object)).substr(0, 80), " (", class_name(object),
                   ")");
 }
 
@@ -35,34 +33,14 @@ bool is_text(nb::handle object) {
   return PyUnicode_Check(o) || PyBytes_Check(o) || PyByteArray_Check(o) || PyMemoryView_Check(o);
 }
 
-std::string text_of(const std::string& where, nb::handle string) {
-  Py_ssize_t size = 0;
-  const char* bytes = PyUnicode_AsUTF8AndSize(string.ptr(), &size);
-  if (bytes != nullptr) return {bytes, static_cast<std::size_t>(size)};
-  PyErr_Clear();
-  st::fail(st::Errc::invalid_value, kName,
-           where + ": got invalid Unicode (a lone surrogate), expected code points");
-}
-
 // A string or a whole number; nothing for None, NaN and pandas' NA.
 std::optional<std::string> name_of(const char* op, const std::string& where, nb::handle object) {
-  PyObject* o = object.ptr();
-  if (PyUnicode_Check(o)) return text_of(where, object);
-  if (object.is_none()) return {};
-  const auto digits = [](const nb::object& whole) { return nb::cast<std::string>(nb::str(whole)); };
-  if (!PyBool_Check(o) && PyIndex_Check(o)) {
-    const nb::object whole = nb::steal(PyNumber_Index(o));
-    if (whole.is_valid()) return digits(whole);
-    PyErr_Clear();
-  }
-  const std::string type = class_of(object);
-  if (type == "NAType" || type == "NaTType") return {};
-  if (PyFloat_Check(o) || type == "float32" || type == "float16") {
-    const double value = PyFloat_AsDouble(o);
-    if (std::isnan(value)) return {};
-    if (value == std::floor(value) && std::isfinite(value)) {
-      return digits(nb::steal(PyLong_FromDouble(value)));
-    }
+  using Kind = PyCell::Kind;
+  const PyCell cell(object);
+  if (cell.kind() == Kind::missing) return {};
+  if (cell.kind() == Kind::text || cell.kind() == Kind::integer ||
+      cell.kind() == Kind::whole_float) {
+    return utf8_bytes(op, where.c_str(), cell.name());
   }
   const char* advice = is_text(object) ? " (decode bytes first)" : "";
   st::fail(st::Errc::dtype, op,
@@ -226,7 +204,7 @@ bool is_edge_view(nb::handle edges) {
 
 // Of a graph or a view of its edges. The classes of directed views are named "Out…" and "In…".
 void check_directed(nb::handle graph) {
-  const std::string name = class_of(graph);
+  const std::string name = class_name(graph);
   if (is_graph(graph) && nb::bool_(graph.attr("is_directed")())) return;
   if (!is_graph(graph) && (name.starts_with("Out") || name.starts_with("In"))) return;
   st::fail(st::Errc::dtype, kName,
@@ -277,7 +255,7 @@ Hierarchy hierarchy_of(nb::handle edges, bool reverse) {
   }
   if (is_text(edges) || !nb::hasattr(source, "__iter__")) {
     st::fail(st::Errc::dtype, kName,
-             st::text("edges: got ", class_of(edges),
+             st::text("edges: got ", class_name(edges),
                       ", expected pairs (child, parent), a dict, a graph or a data frame"));
   }
   Edges out(reverse);

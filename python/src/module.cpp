@@ -1,4 +1,5 @@
 #include "bind.hpp"
+#include "cells.hpp"
 #include "columnar.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
@@ -27,6 +28,7 @@ NB_MODULE(_core, m) {
   bind_dataset_arrow(m);
   bind_dataset_files(m);
   bind_dataset_table(m);
+  bind_cells(m);
   bind_metrics(m);
   bind_train(m);
   bind_train_answers(m);

@@ -11,6 +11,7 @@
 
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "cells.hpp"
 #include "objects.hpp"
 
 using st::dataset::ColumnBatch;
@@ -43,18 +44,19 @@ TypedCell real_cell(const char* op, nb::handle value) {
 // A cell by its own type, whatever its neighbours are: the text "1.234" may be a thousand, the
 // number never is. Spans of time are seconds, as Arrow has them; dates print themselves.
 TypedCell cell_of(const char* op, nb::handle value) {
-  PyObject* o = value.ptr();
-  if (value.is_none()) return {};
-  if (PyUnicode_Check(o) || PyBool_Check(o)) return {utf8_of(op, value)};
-  if (PyFloat_Check(o)) return real_cell(op, value);
-  if (PyLong_CheckExact(o)) return {utf8_of(op, value), true};
-  if (nb::hasattr(value, "total_seconds")) return real_cell(op, value.attr("total_seconds")());
-  const bool whole = PyIndex_Check(o) != 0;
-  if (!whole && nb::hasattr(value, "as_integer_ratio")) return real_cell(op, value);
-  std::string text = utf8_of(op, value);
-  if (text == "<NA>") return {};  // of pandas
+  using Kind = PyCell::Kind;
+  const PyCell cell(value);
+  if (cell.kind() == Kind::missing) return {};
+  if (cell.kind() == Kind::whole_float || cell.kind() == Kind::other_float) {
+    return real_cell(op, value);
+  }
+  if (cell.kind() == Kind::other) {
+    if (nb::hasattr(value, "total_seconds")) return real_cell(op, value.attr("total_seconds")());
+    if (nb::hasattr(value, "as_integer_ratio")) return real_cell(op, value);
+  }
+  std::string text = utf8_of(op, value);  // an enumeration's member may print as its name
   const bool digits = text.find_first_not_of("-0123456789") == std::string::npos;
-  return {std::move(text), whole && digits};
+  return {std::move(text), cell.kind() == Kind::integer && digits};
 }
 
 void add_cells(const char* op, ColumnBatch& to, std::string name, const nb::list& cells) {

@@ -9,6 +9,8 @@
 #include "spiraltorch/base/progress_line.hpp"
 
 using namespace spiraltorch::command;
+using spiraltorch::fixed;
+using spiraltorch::grouped;
 
 namespace {
 
