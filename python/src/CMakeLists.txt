@@ -2,7 +2,7 @@ spiraltorch_sources(_core
   "hierarchy.cpp hierarchy_edges.cpp hierarchy_write.cpp"
   "complex_tensor.cpp geometry.cpp optim.cpp rank.cpp rank_plan.cpp
   tensor_gather.cpp train_fit.cpp"
-  "arrays.cpp numbers.cpp operands.cpp embed.cpp errors.cpp index_tensor.cpp lorentz.cpp tensor_index.cpp"
+  "array_values.cpp arrays.cpp numbers.cpp operands.cpp embed.cpp errors.cpp index_tensor.cpp lorentz.cpp tensor_index.cpp"
   "masks.cpp tensor_reduce.cpp"
   "dataset_arrow.cpp dataset_files.cpp nn.cpp nn_layers.cpp tensor.cpp zspace.cpp"
   "device.cpp embed_queries.cpp embed_view.cpp nn_losses.cpp session.cpp tensor_exchange.cpp dlpack.cpp"

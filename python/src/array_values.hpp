@@ -1,14 +1,51 @@
 #pragma once
 
+// What an array or tensor object is and holds. dlpack.cpp, arrays.cpp and operands.cpp build on it,
+// in this order.
+
+#include <nanobind/ndarray.h>
+
+#include <memory>
+#include <optional>
 #include <spiraltorch/tensor/exchange.hpp>
+#include <utility>
 
 #include "bind.hpp"
+
+/// Keeps a Python-owned object alive from any thread.
+template <class Owner>
+[[nodiscard]] std::shared_ptr<void> keep_alive(Owner owner) {
+  return {new Owner(std::move(owner)), [](void* p) {
+            if (Py_IsInitialized() == 0) {  // the process is ending: leave it, which is no leak
+              if (nb::is_alive()) nb::set_leak_warnings(false);
+              return;
+            }
+            const Lock lock;
+            delete static_cast<Owner*>(p);
+          }};
+}
+
+/// What `copy` says: None shares where possible, True never, False shares or raises `no_copy`.
+using st::CopyPolicy;
+[[nodiscard]] CopyPolicy copy_policy(nb::handle copy);
+
+/// The type, shape and strides of an array on any device; read-only.
+[[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
+
+/// The Tensor that an object is; null for others.
+[[nodiscard]] st::Tensor* tensor_in(nb::handle object);
+
+/// The (1, 1) tensor of an element that was read from a tracked tensor (_element.py).
+[[nodiscard]] std::optional<st::Tensor> tracked_number(nb::handle object);
+[[nodiscard]] nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j);
 
 /// Whether it is a tensor of PyTorch's forward mode, which has a tangent and need not require a
 /// gradient.
 [[nodiscard]] bool is_dual(nb::handle object);
 /// `graph` for such a tensor, whose tangent would be lost.
 void refuse_dual(const char* op, nb::handle object);
+/// `graph` also for a tensor that another library's autograd tracks.
+void check_untracked(const char* op, nb::handle object);
 
 /// A copy with the values of an array whose memory holds others; null for any other object.
 /// `no_copy` where such a copy is forbidden.

@@ -13,7 +13,7 @@
 #include <string>
 #include <utility>
 
-#include "array_values.hpp"
+#include "dlpack.hpp"
 #include "objects.hpp"
 
 using st::ArrayView;
@@ -144,43 +144,6 @@ void check_no_time(const char* op, nb::handle object) {
   }
 }
 
-// Of its class: a frame has its columns as attributes too.
-bool has_method(nb::handle object, const char* name) {
-  return nb::hasattr(object, name) && nb::hasattr(object.type(), name);
-}
-
-// NumPy's masked arrays hold anything where elements are missing: NaN, then. Null for others.
-nb::object with_gaps(nb::handle object) {
-  if (!has_method(object, "filled") || !nb::hasattr(object, "mask")) return {};
-  const nb::object missing = nb::module_::import_("numpy").attr("any")(object.attr("mask"));
-  if (!nb::cast<bool>(nb::bool_(missing))) return {};
-  const bool is_complex = nb::str("c").equal(object.attr("dtype").attr("kind"));
-  return object.attr("astype")(is_complex ? "complex128" : "float64").attr("filled")(std::nan(""));
-}
-
-// PyTorch's conj() only sets a flag, and so does the imaginary part of that. DLPack loses both.
-nb::object with_signs(nb::handle object) {
-  if (!has_method(object, "resolve_neg")) return {};
-  const auto has = [object](const char* flag) { return nb::cast<bool>(object.attr(flag)()); };
-  if (!has("is_neg") && !has("is_conj")) return {};
-  return object.attr("resolve_conj")().attr("resolve_neg")();
-}
-
-[[noreturn]] void fail_tracked(const char* op, nb::handle object, const char* how) {
-  st::fail(st::Errc::graph, op,
-           st::text("array: got a ", class_name(object), ' ', how,
-                    ", expected a constant (detach() it)"));
-}
-
-// Another library's tensor that its own graph follows: neither graph would know of the other.
-void check_untracked(const char* op, nb::handle object) {
-  if (!nb::hasattr(object, "requires_grad")) return;
-  if (nb::object(object.attr("requires_grad")).is(nb::handle(Py_True))) {
-    fail_tracked(op, object, "that requires a gradient");
-  }
-  refuse_dual(op, object);
-}
-
 // An array whose elements are read; nothing for lists and other objects.
 std::optional<ReadOnly> try_read(const char* op, nb::handle object) {
   if (PyList_Check(object.ptr()) || PyTuple_Check(object.ptr())) return {};
@@ -243,60 +206,6 @@ st::Tensor from_sequence(nb::handle object) {
 }
 
 }  // namespace
-
-ArrayView layout_of(const char* op, const ReadOnly& array) {
-  const std::size_t axes = array.ndim();
-  if (axes > 2) {
-    st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
-  }
-  const nb::dlpack::dtype dtype = array.dtype();
-  const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);
-  if (!type) {
-    fail_dtype(op, st::text("DLPack type code ", dtype.code, " of ", dtype.bits, " bits"));
-  }
-  const auto bytes = static_cast<std::int64_t>(array.itemsize());
-  const auto side = [&](std::size_t axis) { return static_cast<std::int64_t>(array.shape(axis)); };
-  return {array.data(),
-          *type,
-          axes == 2 ? side(0) : 1,
-          axes >= 1 ? side(axes - 1) : 1,
-          axes == 2 ? array.stride(0) * bytes : 0,
-          axes >= 1 ? array.stride(axes - 1) * bytes : bytes};
-}
-
-bool is_dual(nb::handle object) {
-  if (PyFloat_CheckExact(object.ptr()) != 0 || PyLong_CheckExact(object.ptr()) != 0) return false;
-  const nb::object mode =
-      nb::borrow(PyDict_GetItemString(PyImport_GetModuleDict(), "torch.autograd.forward_ad"));
-  if (!mode.is_valid() || mode.is_none()) return false;
-  // The mode is off at level −1. What follows would cost half as much as taking the array.
-  if (nb::int_(-1).equal(nb::getattr(mode, "_current_level", nb::none()))) return false;
-  if (!nb::isinstance(object, nb::module_::import_("torch").attr("Tensor"))) return false;
-  const nb::object parts = mode.attr("unpack_dual")(object);
-  return !nb::object(parts.attr("tangent")).is_none();
-}
-
-void refuse_dual(const char* op, nb::handle object) {
-  if (is_dual(object)) fail_tracked(op, object, "with a tangent of forward mode");
-}
-
-nb::object written_out(nb::handle object, CopyPolicy copy) {
-  const nb::object filled = with_gaps(object);
-  nb::object values = filled.is_valid() ? filled : with_signs(object);
-  if (values.is_valid() && copy == CopyPolicy::never) {
-    st::fail(st::Errc::no_copy, "from_array",
-             st::text("copy=False: got ",
-                      filled.is_valid() ? "a masked array with missing values"
-                                        : "a conjugated or negated view",
-                      ", expected an array whose memory holds its values"));
-  }
-  return values;
-}
-
-CopyPolicy copy_policy(nb::handle copy) {
-  if (copy.is_none()) return CopyPolicy::if_needed;
-  return nb::cast<bool>(copy) ? CopyPolicy::always : CopyPolicy::never;
-}
 
 st::Tensor import_placed(nb::handle object, bool only_read) {
   const st::Tensor x = import_array(object, CopyPolicy::if_needed, false, only_read);

@@ -1,7 +1,5 @@
 #pragma once
 
-#include <nanobind/ndarray.h>
-
 #include <complex>
 #include <cstddef>
 #include <cstdint>
@@ -15,34 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "bind.hpp"
-
-/// Keeps a Python-owned object alive from any thread.
-template <class Owner>
-[[nodiscard]] std::shared_ptr<void> keep_alive(Owner owner) {
-  return {new Owner(std::move(owner)), [](void* p) {
-            if (Py_IsInitialized() == 0) {  // the process is ending: leave it, which is no leak
-              if (nb::is_alive()) nb::set_leak_warnings(false);
-              return;
-            }
-            const Lock lock;
-            delete static_cast<Owner*>(p);
-          }};
-}
+#include "array_values.hpp"
 
 /// Python's numbers, sequences, buffers and foreign arrays as tensors.
-
-/// What `copy` says: None shares where possible, True never, False shares or raises `no_copy`.
-using st::CopyPolicy;
-[[nodiscard]] CopyPolicy copy_policy(nb::handle copy);
-
-/// The type, shape and strides of an array on any device; read-only.
-[[nodiscard]] st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array);
-
-/// An array of another library on a CUDA or HIP device, ordered after the work on its library's
-/// current stream; nothing for other objects. With `only_read` immutable arrays are shared too.
-[[nodiscard]] std::optional<st::Tensor> try_gpu_array(nb::handle object, st::CopyPolicy copy,
-                                                      bool only_read = false);
 
 /// Any array, buffer or (nested) sequence: 0-D → (1,1), 1-D → (1,n). `only_dlpack` refuses the
 /// rest. `only_read`: the caller neither changes nor retains it, so an immutable GPU array is
@@ -67,9 +40,6 @@ using st::CopyPolicy;
 /// How many axes a buffer or an array by DLPack has; nothing for other objects.
 [[nodiscard]] std::optional<std::size_t> axes_of(nb::handle object);
 
-/// The Tensor that an object is; null for others.
-[[nodiscard]] st::Tensor* tensor_in(nb::handle object);
-
 /// Whether it stands for a tensor where a function takes one: an array or a sequence, no number.
 [[nodiscard]] bool is_array_like(nb::handle object);
 /// A Tensor as it is, what `is_array_like` as from_array makes it; nothing for other objects.
@@ -80,10 +50,6 @@ using st::CopyPolicy;
 
 /// A Tensor as it is, a number as (1,1); nothing for other objects.
 [[nodiscard]] std::optional<st::Tensor> try_operand(nb::handle object, const st::Tensor& beside);
-
-/// The (1, 1) tensor of an element that was read from a tracked tensor (_element.py).
-[[nodiscard]] std::optional<st::Tensor> tracked_number(nb::handle object);
-[[nodiscard]] nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j);
 
 /// A str or path-like object as the operating system's name.
 [[nodiscard]] std::string path_of(nb::handle path);

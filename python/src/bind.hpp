@@ -46,6 +46,10 @@ void bind_sot(nb::module_& m);
 void bind_dataset(nb::module_& m);
 void bind_dataset_arrow(nb::module_& m);
 void bind_nn(nb::module_& m);
+void bind_nn_layers(nb::module_& m);
+void bind_nn_ball(nb::module_& m);
+void bind_nn_losses(nb::module_& m);
+void bind_nn_sequences(nb::module_& m);
 void bind_train(nb::module_& m);
 void bind_metrics(nb::module_& m);        // before bind_train, whose fits take them
 void bind_train_answers(nb::module_& m);  // and methods of trainers and histories

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "arrays.hpp"
+#include "array_values.hpp"
 
 namespace {
 

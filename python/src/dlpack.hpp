@@ -1,8 +1,14 @@
 #pragma once
 
+#include <optional>
 #include <spiraltorch/tensor/exchange.hpp>
 
 #include "bind.hpp"
+
+/// An array of another library on a CUDA or HIP device, ordered after the work on its library's
+/// current stream; nothing for other objects. With `only_read` immutable arrays are shared too.
+[[nodiscard]] std::optional<st::Tensor> try_gpu_array(nb::handle object, st::CopyPolicy copy,
+                                                      bool only_read = false);
 
 /// `__dlpack__` of a tensor, with the protocol's keyword arguments.
 [[nodiscard]] nb::object dlpack_capsule(const st::Tensor& x, const nb::kwargs& options);

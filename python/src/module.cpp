@@ -22,6 +22,10 @@ NB_MODULE(_core, m) {
   bind_trace(m);
   bind_rank(m);
   bind_nn(m);
+  bind_nn_layers(m);
+  bind_nn_ball(m);
+  bind_nn_sequences(m);
+  bind_nn_losses(m);
   bind_optim(m);
   bind_sot(m);
   bind_dataset(m);

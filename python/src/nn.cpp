@@ -11,6 +11,7 @@
 #include "arrays.hpp"
 #include "nn_collections.hpp"
 #include "objects.hpp"
+#include "rank.hpp"
 #include "stored.hpp"
 
 using st::Tensor;
@@ -360,11 +361,25 @@ void bind_module_class(nb::module_& m) {
 
 }  // namespace
 
+std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows) {
+  if (lengths.is_none()) return {};
+  if (!nb::isinstance<nb::iterable>(lengths)) {
+    return st::Sequences::uniform(rows, integer("Sequences", "lengths", lengths));
+  }
+  std::vector<std::int64_t> all;
+  for (const nb::handle length : lengths) all.push_back(integer("Sequences", "lengths", length));
+  return all;
+}
+
+st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
+                                GivenLengths lengths) {
+  const st::SequenceScope scope(sequences_of(lengths, input.rows()));
+  const Unlock unlock;
+  return module.forward(input);
+}
+
 void bind_nn(nb::module_& m) {
   bind_parameter(m);
   bind_report(m);
   bind_module_class(m);
-  bind_nn_layers(m);
-  bind_nn_sequences(m);
-  bind_nn_losses(m);
 }

@@ -1,16 +1,15 @@
 #pragma once
 
+#include <optional>
 #include <spiraltorch/nn/module.hpp>
+#include <spiraltorch/ops/attention.hpp>
 #include <utility>
 
 #include "bind.hpp"
 
-void bind_nn_layers(nb::module_& m);
-void bind_nn_ball(nb::module_& m);
-void bind_nn_losses(nb::module_& m);
-void bind_nn_sequences(nb::module_& m);
-
 using GivenLengths = Given<"collections.abc.Iterable[int] | int">;
+/// Nothing for None. One number is the length of every sequence.
+[[nodiscard]] std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows);
 st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
                                 GivenLengths lengths);
 

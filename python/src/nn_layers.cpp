@@ -298,5 +298,4 @@ void bind_nn_layers(nb::module_& m) {
   bind_regularisers(m);
   bind_embeddings(m);
   bind_hyperbolic(m);
-  bind_nn_ball(m);
 }

@@ -10,16 +10,6 @@ using st::nn::ModulePtr;
 
 namespace {
 
-std::optional<st::Sequences> sequences_of(nb::handle lengths, std::int64_t rows) {
-  if (lengths.is_none()) return {};
-  if (!nb::isinstance<nb::iterable>(lengths)) {
-    return st::Sequences::uniform(rows, integer("Sequences", "lengths", lengths));
-  }
-  std::vector<std::int64_t> all;
-  for (const nb::handle length : lengths) all.push_back(integer("Sequences", "lengths", length));
-  return all;
-}
-
 template <class Layer>
 nb::class_<Layer, Module> sequence_layer(nb::module_& m, const char* name, const char* doc) {
   nb::class_<Layer, Module> c(m, name, nb::is_final(), doc);
@@ -76,12 +66,6 @@ void bind_packed(nb::module_& m) {
 }
 
 }  // namespace
-
-Tensor forward_with_lengths(Module& module, const Tensor& input, GivenLengths lengths) {
-  const st::SequenceScope scope(sequences_of(lengths, input.rows()));
-  const Unlock unlock;
-  return module.forward(input);
-}
 
 void bind_nn_sequences(nb::module_& m) {
   m.def(

@@ -9,57 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "array_values.hpp"
 #include "arrays.hpp"
 #include "objects.hpp"
-
-namespace {
-PyTypeObject* tracked_type = nullptr;  // once there is one
-bool is_tracked_number(nb::handle object) {
-  return tracked_type != nullptr && Py_TYPE(object.ptr()) == tracked_type;
-}
-}  // namespace
-
-nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j) {
-  const st::Tensor element = x.slice({.start = i, .stop = i + 1}, {.start = j, .stop = j + 1});
-  const nb::object type = nb::module_::import_("spiraltorch._element").attr("TrackedNumber");
-  tracked_type = reinterpret_cast<PyTypeObject*>(type.ptr());
-  nb::dict parts;  // an element of a leaf is the same each time it is read
-  const std::uintptr_t from = x.is_leaf() ? x.identity() : element.identity();
-  parts[nb::make_tuple(from, i, j)] = nb::make_tuple(element, 1.0);
-  return type(element.item(), parts);
-}
-
-std::optional<st::Tensor> tracked_number(nb::handle object) {
-  if (!is_tracked_number(object)) return {};
-  return nb::cast<st::Tensor>(object.attr("tensor"));
-}
-
-bool warn_of_constant(nb::handle number) {
-  if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return true;
-  if (is_dual(number)) {
-    return PyErr_WarnEx(PyExc_RuntimeWarning,
-                        "a tensor with a tangent of forward mode is used as a plain number here: "
-                        "the tangent is lost (detach() it if that is meant)",
-                        1) == 0;
-  }
-  if (!is_tracked_number(number)) {
-    const st::Tensor* tensor = tensor_in(number);
-    if (tensor == nullptr || !st::is_recorded({tensor})) return true;
-  }
-  return PyErr_WarnEx(
-             PyExc_RuntimeWarning,
-             "a tracked tensor, or an element of one, is taken for a plain number here: its "
-             "gradient stays behind (float() it if that is meant)",
-             1) == 0;
-}
-
-st::Tensor* tensor_in(nb::handle object) {
-  st::Tensor* tensor = nullptr;
-  if (nb::try_cast(object, tensor, false)) return tensor;
-  PyErr_Clear();
-  return nullptr;
-}
 
 std::optional<st::Tensor> try_operand(nb::handle object, const st::Tensor& beside) {
   if (const st::Tensor* tensor = tensor_in(object)) return *tensor;

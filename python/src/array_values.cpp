@@ -1,0 +1,148 @@
+#include "array_values.hpp"
+
+#include <cmath>
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/tensor/autograd.hpp>
+
+#include "objects.hpp"
+
+namespace {
+
+PyTypeObject* tracked_type = nullptr;  // once there is one
+bool is_tracked_number(nb::handle object) {
+  return tracked_type != nullptr && Py_TYPE(object.ptr()) == tracked_type;
+}
+
+// Of its class: a frame has its columns as attributes too.
+bool has_method(nb::handle object, const char* name) {
+  return nb::hasattr(object, name) && nb::hasattr(object.type(), name);
+}
+
+// NumPy's masked arrays hold anything where elements are missing: NaN, then. Null for others.
+nb::object with_gaps(nb::handle object) {
+  if (!has_method(object, "filled") || !nb::hasattr(object, "mask")) return {};
+  const nb::object missing = nb::module_::import_("numpy").attr("any")(object.attr("mask"));
+  if (!nb::cast<bool>(nb::bool_(missing))) return {};
+  const bool is_complex = nb::str("c").equal(object.attr("dtype").attr("kind"));
+  return object.attr("astype")(is_complex ? "complex128" : "float64").attr("filled")(std::nan(""));
+}
+
+// PyTorch's conj() only sets a flag, and so does the imaginary part of that. DLPack loses both.
+nb::object with_signs(nb::handle object) {
+  if (!has_method(object, "resolve_neg")) return {};
+  const auto has = [object](const char* flag) { return nb::cast<bool>(object.attr(flag)()); };
+  if (!has("is_neg") && !has("is_conj")) return {};
+  return object.attr("resolve_conj")().attr("resolve_neg")();
+}
+
+[[noreturn]] void fail_tracked(const char* op, nb::handle object, const char* how) {
+  st::fail(st::Errc::graph, op,
+           st::text("array: got a ", class_name(object), ' ', how,
+                    ", expected a constant (detach() it)"));
+}
+
+}  // namespace
+
+void check_untracked(const char* op, nb::handle object) {
+  if (!nb::hasattr(object, "requires_grad")) return;
+  if (nb::object(object.attr("requires_grad")).is(nb::handle(Py_True))) {
+    fail_tracked(op, object, "that requires a gradient");
+  }
+  refuse_dual(op, object);
+}
+
+st::ArrayView layout_of(const char* op, const nb::ndarray<nb::ro>& array) {
+  const std::size_t axes = array.ndim();
+  if (axes > 2) {
+    st::fail(st::Errc::invalid_shape, op, st::text("axes: got ", axes, ", expected at most 2"));
+  }
+  const nb::dlpack::dtype dtype = array.dtype();
+  const auto type = st::number_type(dtype.code, dtype.bits, dtype.lanes);
+  if (!type) {
+    fail_dtype(op, st::text("DLPack type code ", dtype.code, " of ", dtype.bits, " bits"));
+  }
+  const auto bytes = static_cast<std::int64_t>(array.itemsize());
+  const auto side = [&](std::size_t axis) { return static_cast<std::int64_t>(array.shape(axis)); };
+  return {array.data(),
+          *type,
+          axes == 2 ? side(0) : 1,
+          axes >= 1 ? side(axes - 1) : 1,
+          axes == 2 ? array.stride(0) * bytes : 0,
+          axes >= 1 ? array.stride(axes - 1) * bytes : bytes};
+}
+
+bool is_dual(nb::handle object) {
+  if (PyFloat_CheckExact(object.ptr()) != 0 || PyLong_CheckExact(object.ptr()) != 0) return false;
+  const nb::object mode =
+      nb::borrow(PyDict_GetItemString(PyImport_GetModuleDict(), "torch.autograd.forward_ad"));
+  if (!mode.is_valid() || mode.is_none()) return false;
+  // The mode is off at level −1. What follows would cost half as much as taking the array.
+  if (nb::int_(-1).equal(nb::getattr(mode, "_current_level", nb::none()))) return false;
+  if (!nb::isinstance(object, nb::module_::import_("torch").attr("Tensor"))) return false;
+  const nb::object parts = mode.attr("unpack_dual")(object);
+  return !nb::object(parts.attr("tangent")).is_none();
+}
+
+void refuse_dual(const char* op, nb::handle object) {
+  if (is_dual(object)) fail_tracked(op, object, "with a tangent of forward mode");
+}
+
+nb::object written_out(nb::handle object, CopyPolicy copy) {
+  const nb::object filled = with_gaps(object);
+  nb::object values = filled.is_valid() ? filled : with_signs(object);
+  if (values.is_valid() && copy == CopyPolicy::never) {
+    st::fail(st::Errc::no_copy, "from_array",
+             st::text("copy=False: got ",
+                      filled.is_valid() ? "a masked array with missing values"
+                                        : "a conjugated or negated view",
+                      ", expected an array whose memory holds its values"));
+  }
+  return values;
+}
+
+CopyPolicy copy_policy(nb::handle copy) {
+  if (copy.is_none()) return CopyPolicy::if_needed;
+  return nb::cast<bool>(copy) ? CopyPolicy::always : CopyPolicy::never;
+}
+
+nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j) {
+  const st::Tensor element = x.slice({.start = i, .stop = i + 1}, {.start = j, .stop = j + 1});
+  const nb::object type = nb::module_::import_("spiraltorch._element").attr("TrackedNumber");
+  tracked_type = reinterpret_cast<PyTypeObject*>(type.ptr());
+  nb::dict parts;  // an element of a leaf is the same each time it is read
+  const std::uintptr_t from = x.is_leaf() ? x.identity() : element.identity();
+  parts[nb::make_tuple(from, i, j)] = nb::make_tuple(element, 1.0);
+  return type(element.item(), parts);
+}
+
+std::optional<st::Tensor> tracked_number(nb::handle object) {
+  if (!is_tracked_number(object)) return {};
+  return nb::cast<st::Tensor>(object.attr("tensor"));
+}
+
+bool warn_of_constant(nb::handle number) {
+  if (PyFloat_CheckExact(number.ptr()) != 0 || PyLong_CheckExact(number.ptr()) != 0) return true;
+  if (is_dual(number)) {
+    return PyErr_WarnEx(PyExc_RuntimeWarning,
+                        "a tensor with a tangent of forward mode is used as a plain number here: "
+                        "the tangent is lost (detach() it if that is meant)",
+                        1) == 0;
+  }
+  if (!is_tracked_number(number)) {
+    const st::Tensor* tensor = tensor_in(number);
+    if (tensor == nullptr || !st::is_recorded({tensor})) return true;
+  }
+  return PyErr_WarnEx(
+             PyExc_RuntimeWarning,
+             "a tracked tensor, or an element of one, is taken for a plain number here: its "
+             "gradient stays behind (float() it if that is meant)",
+             1) == 0;
+}
+
+st::Tensor* tensor_in(nb::handle object) {
+  st::Tensor* tensor = nullptr;
+  if (nb::try_cast(object, tensor, false)) return tensor;
+  PyErr_Clear();
+  return nullptr;
+}
