@@ -80,8 +80,9 @@ def pytest_runtest_makereport(item, call):
     the manual's programs reach these parts without a fixture."""
     report = yield
     if report.failed and call.excinfo:
+        causes = f"{call.excinfo.value} {call.excinfo.value.__context__}"
         for part, error in LACKS.items():
-            if error in str(call.excinfo.value) and (reason := why_missing(part)):
+            if error in causes and (reason := why_missing(part)):
                 report.outcome = "skipped"
                 report.longrepr = (str(item.path), item.location[1] or 0, reason)
     return report

@@ -10,6 +10,7 @@ import warnings
 
 import pytest
 from cli_walk import EDGES, QUICK, arguments, commands, contents, make_files, restore, run, words_of
+from conftest import skip_without
 
 import spiraltorch as st
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
@@ -265,6 +266,8 @@ def outcome(command, call, files):
 @pytest.mark.usefixtures("in_a_copy")
 @pytest.mark.parametrize("command", commands())
 def test_options_of_a_command(command, files):
+    if command == "serve":
+        skip_without("server")
     options = [one for one in arguments(command) if one.names[0].startswith("-")]
     usual = [outcome(command, call, files) for call in CALLS[command]]
     assert all(result[0] == 0 and "ignored" not in said for result, said in usual), usual
