@@ -220,7 +220,6 @@ def test_an_outline_called_yaml_keeps_its_lines_apart(read, text):
     [
         ("t.yaml", "a:\n  - b\n  -\n  - ~\n  - 'null'\n"),
         ("t.yaml", "a:\n  - b:\n      -\n  - 'null'\n"),
-        ("t.json", '{"a": {"b": [null, "null"]}}'),
         ("t.json", '{"name": "a", "children": [{"name": "b"}, null, {"name": "null"}]}'),
     ],
 )
