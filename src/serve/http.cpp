@@ -2,6 +2,7 @@
 
 #define CPPHTTPLIB_LISTEN_BACKLOG 1024
 #define CPPHTTPLIB_HEADER_MAX_LENGTH 131072  // the limits of `Connection` come first
+#define CPPHTTPLIB_HEADER_MAX_COUNT 128
 #define CPPHTTPLIB_MAX_LINE_LENGTH 131072
 #define httplib spiraltorch_httplib  // a program may link another version of its own
 #include <httplib.h>
