@@ -16,5 +16,6 @@ spiraltorch_sources(_core
   "embed_guess.cpp embed_points.cpp point_rows.cpp search.cpp"
   "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"
-  "filing.cpp filing_inputs.cpp filing_results.cpp")
+  "filing.cpp filing_inputs.cpp filing_results.cpp"
+  torch_kernels.cpp)
 target_precompile_headers(_core PRIVATE precompiled.hpp)

@@ -4,6 +4,7 @@
 #include "dlpack.hpp"
 #include "filing.hpp"
 #include "serve.hpp"
+#include "torch_kernels.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";
@@ -14,6 +15,7 @@ NB_MODULE(_core, m) {
   bind_device(m);
   bind_tensor(m);
   bind_bridge_call(m);
+  bind_torch_kernels(m);
   bind_complex_tensor(m);
   bind_geometry(m);
   bind_lorentz(m);

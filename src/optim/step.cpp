@@ -13,6 +13,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/clip.hpp"
+#include "spiraltorch/optim/detail.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -275,3 +276,11 @@ void Optimizer::load_state(const OptimizerState& state) {
 }
 
 }  // namespace spiraltorch::optim
+
+void spiraltorch::detail::step_on_ball(optim::Rule rule, const optim::ParamGroup& settings,
+                                       double count, const PoincareBall& ball,
+                                       const KernelOperand& gradient,
+                                       std::span<const KernelOperand> changed) {
+  launch(OpId::ball_optim_step, {&gradient, 1}, changed,
+         BallOptimStepCall{optim::call_of(rule, settings, count), {-ball.curvature(), ball.rim()}});
+}

@@ -475,6 +475,23 @@ def test_a_trace_takes_no_result_for_a_constant():
     assert torch.allclose(traced(x, y).double(), exact_dist(x, y, 1.0), atol=1e-6)
 
 
+@pytest.mark.filterwarnings("ignore:.*torch.jit", "error::torch.jit.TracerWarning")
+@pytest.mark.parametrize("kind", [PoincareBall, hyperbolic.geoopt.PoincareBall])
+def test_a_saved_trace_takes_another_batch_size(kind):
+    class Prototypes(torch.nn.Module):
+        def __init__(self):
+            super().__init__()
+            self.ball, self.points = kind(), torch.nn.Parameter(points(5))
+
+        def forward(self, x):
+            return self.ball.dist(x[:, None], self.points)
+
+    file, x = io.BytesIO(), points(4, seed=2)
+    torch.jit.save(torch.jit.trace(Prototypes(), points(6, seed=1)), file)
+    file.seek(0)
+    assert torch.allclose(torch.jit.load(file)(x).double(), exact_dist(x[:, None], points(5), 1.0))
+
+
 @pytest.mark.filterwarnings("ignore")  # of what the compiler leaves as it is
 def test_a_compiled_function_calls_the_core():
     ball, y = PoincareBall(-1.0), points(seed=1)

@@ -21,6 +21,31 @@ def test_the_formulas_and_the_kernels_agree(kind, name):
     torch.testing.assert_close(double, single, rtol=1e-4, atol=2e-5)
 
 
+@pytest.mark.parametrize("name", [name for kind, name in CASES if kind == "PoincareBall"])
+def test_the_float64_kernels_follow_the_formulas(name, monkeypatch):
+    found = outcome("PoincareBall", name, torch.float64)
+    monkeypatch.setattr(hyperbolic._operations, "_has_float64_kernel", lambda name: False)
+    torch.testing.assert_close(
+        found, outcome("PoincareBall", name, torch.float64), rtol=1e-12, atol=1e-12
+    )
+
+
+@pytest.mark.filterwarnings("ignore:.*torch.jit")
+@pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
+def test_second_derivatives_and_forward_mode(kind):
+    def distance(v, curvature):
+        space = kind(curvature)
+        x = space.expmap0(v)
+        return space.dist(x, space.expmap(x, v[0].flip(0)))
+
+    inputs = [torch.tensor(x).double().requires_grad_() for x in ([[0.1, 0.2, 0.4]] * 2, -0.7)]
+    assert torch.autograd.gradcheck(distance, inputs, check_forward_ad=True)
+    assert torch.autograd.gradgradcheck(distance, inputs)
+    torch.testing.assert_close(
+        *(torch.autograd.grad(distance(*inputs).sum(), inputs, create_graph=b) for b in (True, False))
+    )
+
+
 @pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
 def test_no_precision_is_lost(kind):
     """Geodesics have unit speed, transport is an isometry, and logmap inverts expmap."""
@@ -53,6 +78,16 @@ def test_gradients_at_the_origin_and_at_coincident_points(kind):
             x = torch.zeros(2, 3, dtype=dtype, requires_grad=True)
             found.append(torch.autograd.grad(call(x).sum(), x)[0].float())
         torch.testing.assert_close(*found)
+
+
+@pytest.mark.parametrize("radius", [14.0, 20.0])
+def test_midpoints_far_from_the_origin(radius):
+    torch.manual_seed(0)
+    space, ways = hyperbolic.Lorentz(), torch.randn(2, 50, 4, dtype=torch.float64)
+    ways[..., 0] = 0
+    x, y = space.expmap0(radius * torch.nn.functional.normalize(ways, dim=-1))
+    found = space.dist(x, space.geodesic(x, y, 0.5))
+    torch.testing.assert_close(found, space.dist(x, y) / 2, rtol=1e-9, atol=0)
 
 
 def test_a_float64_parameter_is_trained_in_float64():

@@ -1,6 +1,9 @@
 """Programs written for geoopt, with either library's import."""
 
 import copy
+import io
+import subprocess
+import sys
 
 import pytest
 
@@ -11,6 +14,7 @@ peer = pytest.importorskip("geoopt", reason="geoopt is not installed")
 
 from spiraltorch.torch import geoopt  # noqa: E402
 
+MODULES = {"PoincareBall": "stereographic", "Lorentz": "lorentz"}
 BOTH = [
     "m.dist(x, y, keepdim=True, dim=-1)",
     "m.dist0(x)",
@@ -24,6 +28,20 @@ BOTH = [
     "m.inner(x, v, keepdim=True)",
     "m.proju(x, w)",
     "m.origin(2, 3, dtype=x.dtype)",
+    "m.dist(x.T, y.T, dim=0) + m.dist0(x.T, dim=-2, keepdim=True)",
+    "m.expmap(x.T, v.T, dim=0)",
+    "m.expmap0(w)",
+    "m.egrad2rgrad(x, w.clone())",
+    "m.transp_follow_expmap(x, v, m.proju(x, w))",
+    "m.geodesic_unit(torch.tensor(0.7), x, v / m.inner(x, v, keepdim=True).sqrt())",
+    "m.component_inner(x, v)",
+    "[m.check_vector_on_tangent(x, u, atol=1e-4) for u in (v, w)]",
+    "m.random_normal(5, 3, std=0.5)",
+    "f.dist(x, y, k=m.k, keepdim=True) + f.dist0(x, k=m.k)",
+    "f.expmap(x, v, k=m.k) + f.logmap(x, y, k=m.k) + f.logmap0(y=y, k=m.k)",
+    "f.parallel_transport(x, y, v, k=m.k) + f.parallel_transport0back(x, v=v, k=m.k)",
+    "f.parallel_transport0(y, v=m.logmap0(x), k=m.k)",
+    "f.project(9 * w, k=m.k) + f.egrad2rgrad(x, grad=w.clone(), k=m.k)",
 ]
 BALL = [
     "m.c * m.k * m.radius",
@@ -46,9 +64,42 @@ BALL = [
     "m.weighted_midpoint(x.reshape(2, 3, 4), w[:2, :3].abs(), reducedim=[1], keepdim=True)",
     "m.dist2plane(x[:, None], y, w, signed=True)",
     "m.dist2plane(x, y, w, scaled=True, keepdim=True)",
-    "m.random_normal(5, 3, std=0.5)",
+    "m.dist2plane(x.T, y.T, w.T, dim=0)",
+    "m.wrapped_normal(6, 4, mean=x.float(), std=0.5)",
+    "m.mobius_matvec(w.reshape(6, 1, 4).cumsum(0), x)",
+    "m.mobius_fn_apply_chain(x, torch.relu, torch.sin)",
+    "m.mobius_coadd(x, y) + m.mobius_cosub(x, y)",
+    "m.expmap0(4 * w, project=False)",
+    "m.weighted_midpoint(x, w[:, 0], posweight=True, lincomb=True)",
+    "m.weighted_midpoint(x.T, w[:, 0].abs(), dim=0, lincomb=True)",
+    "f.mobius_add(x, y, k=m.k) + f.mobius_sub(x, y, k=m.k) + f.mobius_pointwise_mul(w, x, k=m.k)",
+    "f.mobius_fn_apply(torch.mul, f.mobius_matvec(w, x, k=m.k), 0.5, k=m.k)",
+    "f.mobius_scalar_mul(torch.tensor(2), f.geodesic(torch.tensor(0.3), x, y, k=m.k), k=m.k)",
+    "f.gyration(a=x, b=y, u=w, k=m.k) + f.weighted_midpoint(x, k=m.k)",
+    "f.lambda_x(x, k=m.k) + f.inner(x, v, w, k=m.k) + f.norm(x, v, k=m.k)",
+    "f.dist2plane(x, y, w, k=m.k, signed=True)",
+    "f.project(9 * w, k=m.k, eps=0.1)",
+    "f.tan_k(w, m.k) + f.artan_k(x, k=m.k) + f.sin_k(w, m.k) + f.arsin_k(w, m.k)",
+    "f.arsinh(w) + f.artanh(x) + f.tanh(w)",
+    "f.dist(x, y, k=m.c) + f.tan_k(w, m.c)[:, 0]",  # a sphere
+    "f.expmap0(w, k=-w[:, :1].abs())",  # a curvature for each point
 ]
-HYPERBOLOID = ["m.k", "m.norm(v)", "m.expmap(x, w)"]
+HYPERBOLOID = [
+    "m.k",
+    "m.norm(v)",
+    "m.expmap(x, w)",
+    "m.inner(None, x, y) + m.inner0(x)",
+    "m.logmap0back(x)",
+    "f.inner(x.T, y.T, dim=0) + f.norm(v) + f.arcosh(1 + w[:, 0].abs())",
+    "f.project_u(x, w, k=m.k) + f.expmap0(w, k=m.k)",
+    "f.lorentz_to_poincare(x, m.k)",
+    "f.poincare_to_lorentz(w / 3, m.k)",
+]
+EUCLIDEAN = [
+    "m.dist(x, y) + m.dist2(x, y) + m.norm(x, w) + m.inner(x, w, y)",
+    "m.expmap(x, w) + m.logmap(x, y) + m.transp(x, y, w[0]) + m.component_inner(x, w)",
+    "m.random(2, 3, std=0.5) + m.origin(2, 3)",
+]
 
 
 @pytest.mark.parametrize("dtype", [torch.float32, torch.float64])
@@ -66,8 +117,20 @@ def test_calls_have_geoopts_results(kind, call, dtype):
         a[:, 0] = b[:, 0] = 0
         x, y = m.expmap0(a), m.expmap0(b)
         names = {"torch": torch, "m": m, "x": x, "y": y, "w": w, "v": m.logmap(x, y) / 3}
+        names["f"] = getattr(library.manifolds, MODULES[kind]).math
         found.append(torch.as_tensor(eval(call, names)).detach().as_subclass(torch.Tensor))
     torch.testing.assert_close(*found, rtol=1e-4, atol=1e-4)
+
+
+@pytest.mark.parametrize("ndim", [0, 1])
+@pytest.mark.parametrize("call", EUCLIDEAN)
+def test_euclidean_space_has_geoopts_results(call, ndim):
+    found = []
+    for library in (peer, geoopt):
+        torch.manual_seed(0)
+        names = dict(zip("xyw", torch.randn(3, 6, 4), strict=True))
+        found.append(eval(call, names | {"m": library.Euclidean(ndim)}).as_subclass(torch.Tensor))
+    torch.testing.assert_close(*found)
 
 
 @pytest.mark.parametrize("kind", ["PoincareBall", "Lorentz"])
@@ -106,12 +169,171 @@ def test_a_learnable_curvature_follows_geoopts():
     torch.testing.assert_close(*found, rtol=1e-3, atol=1e-3)
 
 
-def test_parameters_and_axes():
+def train(library, kind, rule, steps=12, state=None, **options):
+    """A module with points of a manifold and a Euclidean parameter, and its optimiser."""
+    torch.manual_seed(0)
+    model, space = torch.nn.Module(), getattr(library, kind)()
+    model.space, model.flat = space, library.ManifoldParameter(torch.randn(4))
+    model.points = library.ManifoldParameter(space.projx(torch.randn(5, 4) / 4), manifold=space)
+    goal = space.projx(torch.randn(5, 4) / 4)
+    optimizer = getattr(library.optim, rule)(model.parameters(), lr=0.03, stabilize=5, **options)
+    if state:
+        model.load_state_dict(state[0])
+        optimizer.load_state_dict(state[1])
+    for _ in range(steps):
+        optimizer.zero_grad()
+        (space.dist(model.points, goal).square().sum() + model.flat.square().sum()).backward()
+        optimizer.step()
+    return model.state_dict(), optimizer.state_dict()
+
+
+@pytest.mark.parametrize("kind", ["PoincareBallExact", "Sphere", "Euclidean"])
+@pytest.mark.parametrize(
+    ("rule", "options"),
+    [
+        ("RiemannianSGD", {"weight_decay": 0.5}),
+        ("RiemannianSGD", {"momentum": 0.9, "nesterov": True}),
+        ("RiemannianSGD", {"momentum": 0.9, "dampening": 0.5, "weight_decay": 0.5}),
+        ("RiemannianAdam", {"weight_decay": 0.5}),
+        ("RiemannianAdam", {"amsgrad": True}),
+    ],
+    ids=str,
+)
+def test_steps_are_geoopts_and_resume_from_its_checkpoints(kind, rule, options):
+    expected = train(peer, kind, rule, **options)[0]
+    for state in (None, train(peer, kind, rule, 6, **options)):
+        found = train(geoopt, kind, rule, 6 if state else 12, state, **options)
+        torch.testing.assert_close(found[0], expected, rtol=1e-4, atol=1e-4)
+        assert found[1]["param_groups"][0]["stabilize"] == 5
+
+
+@pytest.mark.parametrize("kind", ["PoincareBall", "Lorentz"])
+@pytest.mark.parametrize("learnable", [False, True])
+def test_checkpoints_load_strictly_both_ways(kind, learnable):
+    for saving, loading in ((peer, geoopt), (geoopt, peer)):
+        saved, loaded = getattr(saving, kind)(0.25, learnable), getattr(loading, kind)(2, learnable)
+        loaded.load_state_dict(saved.state_dict())
+        x = saved.expmap0(torch.tensor([0.0, 0.5]))
+        assert loaded.dist0(x).item() == pytest.approx(saved.dist0(x).item(), rel=1e-5)
+
+
+def test_checkpoints_of_0_2_load():
+    geoopt.PoincareBall(0.5).load_state_dict({})
+    space = geoopt.Lorentz(learnable=True)
+    space.load_state_dict({"log_curvature": torch.tensor(0.25).log()})
+    assert space.k.item() == pytest.approx(4)
+    for kind, name, value in ((geoopt.PoincareBall, "c", 0.25), (geoopt.Lorentz, "k", 4)):
+        unpickled = kind.__new__(kind)
+        unpickled.__setstate__(vars(torch.nn.Module()) | {"_value": -0.25, "given_curvature": None})
+        assert getattr(unpickled, name).item() == pytest.approx(value)
+
+
+def test_the_curvature_is_a_parameter():
+    given = torch.nn.Parameter(torch.tensor(5.0))
+    space, x = geoopt.Lorentz(given), torch.tensor([0.0, 3.0])
+    for change, k in (
+        (lambda: given.data.fill_(4), 4),
+        (lambda: space.k.clamp_(max=3), 3),
+        (lambda: space.k.data.fill_(2), 2),
+    ):
+        change()
+        assert space.projx(x)[0].item() == pytest.approx((k + 9) ** 0.5)
+    kept = space.k.requires_grad_()
+    for _ in range(2):
+        space.projx(x)[0].backward()
+    assert kept.grad.item() == pytest.approx(2 * 0.5 / 11**0.5)
+    space, ball = space.double(), geoopt.PoincareBall().double()
+    assert {t.dtype for t in (space.k, space.origin(3), ball.c, ball.random(3))} == {torch.float64}
+
+
+@pytest.mark.parametrize(("dtype", "radius"), [(torch.float32, 6.0), (torch.float64, 12.0)])
+def test_the_midpoint_of_one_point_is_that_point(dtype, radius):
+    ball, x = geoopt.PoincareBall(), torch.tensor([[radius / 2, 0]], dtype=dtype).tanh()
+    distance = ball.dist0(ball.weighted_midpoint(x.requires_grad_()))
+    assert distance.item() == pytest.approx(radius, rel=1e-4)
+    (slope,) = torch.autograd.grad(distance, x)
+    assert slope[0, 0].item() == pytest.approx(2 / (1 - x[0, 0].item() ** 2), rel=1e-3)
+
+
+def test_a_subclass_changes_only_what_it_overrides():
+    class Ball(geoopt.PoincareBall):
+        def __init__(self):
+            super().__init__()
+            self.curvature = "mine"
+
+        @staticmethod
+        def project(x, dim=0):
+            return dim
+
+        def dist(self, x, y, *, dim=None):
+            return dim
+
+        def retr(self, x, u):
+            return x + u
+
+        @property
+        def c(self):
+            return torch.tensor(4.0)
+
+    ball, x = Ball(), torch.tensor([0.25, 0.0])
+    assert (ball.project(x, dim=1), ball.dist(x, x, dim=-1)) == (1, -1)
+    assert ball.dist0(ball.projx(x)).item() == pytest.approx(torch.tensor(0.5).atanh().item())
+    point = geoopt.ManifoldParameter(torch.zeros(2), ball)
+    point.grad = torch.tensor([-1.0, 0.0])
+    geoopt.optim.RiemannianSGD([point], lr=1.0).step()
+    assert point.tolist() == [0.25, 0]
+
+
+def test_geoopts_product_takes_our_manifolds():
+    space = geoopt.ProductManifold((geoopt.PoincareBall(), 2), (geoopt.Euclidean(1), 1))
+    x = geoopt.ManifoldParameter(torch.tensor([0.5, 0.0, 1.0]), space)
+    optimizer = geoopt.optim.RiemannianAdam([x], lr=0.1)
+    space.dist2(x, torch.zeros(3)).backward()
+    optimizer.step()
+    assert x.tolist() == pytest.approx([0.4625, 0, 0.9], abs=2e-3)
+
+
+def test_parameters():
     ball = geoopt.PoincareBall()
-    assert type(geoopt.ManifoldParameter(torch.ones(2))) is torch.nn.Parameter
+    assert geoopt.ManifoldParameter(geoopt.ManifoldTensor(2, 2)).manifold.name == "Euclidean"
     x = geoopt.ManifoldParameter(copy.deepcopy(geoopt.ManifoldTensor(2, 2, manifold=ball)))
     x.data.fill_(1.0)
+    file = io.BytesIO()
+    torch.save(x, file)
+    file.seek(0)
+    assert torch.equal(torch.load(file, weights_only=False), x)
     assert x.manifold.c == 1 and x.proj_().norm(dim=1).tolist() == pytest.approx([0.996] * 2)
-    for dim in (0, -2):
-        with pytest.raises(st.Unsupported, match="expected the last axis"):
-            ball.dist(x=x, y=x, dim=dim)
+    with pytest.raises(st.InvalidArgument, match="x differs from its projection"):
+        ball.assert_check_point_on_manifold(2 * x)
+
+
+INSTALLED = """
+from spiraltorch.torch import geoopt as ours
+ours.install()
+import geoopt.manifolds.stereographic.math as pmath
+from geoopt.manifolds.base import Manifold
+from geoopt.manifolds.lorentz.math import inner
+from geoopt.optim.radam import RiemannianAdam
+from geoopt.utils import size2shape
+import geoopt
+assert geoopt is ours and pmath is ours.manifolds.stereographic.math
+assert RiemannianAdam is ours.optim.RiemannianAdam
+try:
+    print(geoopt.manifolds.Sphere.__module__)
+    from geoopt.layers.stereographic import Distance2StereographicHyperplanes
+    from geoopt.optim.mixin import OptimMixin
+except AttributeError as error:
+    print(error)
+"""
+
+
+@pytest.mark.parametrize(
+    ("before", "printed"),
+    [
+        ("", "geoopt.manifolds.sphere"),
+        ("import sys; sys.modules['geoopt'] = None", "manifolds.Sphere is not provided: install"),
+    ],
+)
+def test_install_with_and_without_geoopt(before, printed):
+    command = [sys.executable, "-c", before + INSTALLED]
+    assert printed in subprocess.run(command, capture_output=True, text=True, check=True).stdout

@@ -58,3 +58,21 @@ def outcome(kind, name, dtype=torch.float32, device="cpu", learnable=False):
     weights = torch.linspace(-1, 2, result.numel()).reshape(result.shape).to(result)
     gradients = torch.autograd.grad(result, [*operands, *space.parameters()], weights)
     return [x.detach().cpu().double() for x in (result, *gradients)]
+
+
+TRAININGS = [(kind, rule) for kind in OWN for rule in ("RiemannianSGD", "RiemannianAdam")]
+
+
+def trained(kind, rule, device="cpu"):
+    """The parameters of a model of geoopt's after some steps, on the CPU."""
+    torch.manual_seed(0)
+    geoopt = hyperbolic.geoopt
+    space = getattr(geoopt, kind)(0.7).to(device)
+    start, inputs = (torch.randn(n, 5).to(device) / 4 for n in (3, 7))
+    points = geoopt.ManifoldParameter(space.expmap0(start), space)
+    optimizer = getattr(geoopt.optim, rule)([points], lr=0.05, weight_decay=0.01)
+    for _ in range(3):
+        optimizer.zero_grad()
+        space.dist(space.expmap0(inputs)[1:, None], points).square().mean().backward()
+        optimizer.step()
+    return points.detach().cpu()

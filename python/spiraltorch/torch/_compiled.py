@@ -11,6 +11,11 @@ import torch
 
 from .. import _bridge
 from ._functions import evaluate, gradients
+from ._operands import layout_of
+
+
+def _call(name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]) -> Any:
+    return name, rim, curvature, layout_of(name, rim is None, *(x.shape for x in operands))
 
 
 @torch.library.custom_op("spiraltorch::geometry", mutates_args=())
@@ -18,7 +23,7 @@ def geometry(
     name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]
 ) -> torch.Tensor:
     """An operation of the ball with this rim, or without one of the hyperboloid."""
-    return evaluate(_bridge.space_of(rim, curvature), name, operands)
+    return evaluate(_call(name, rim, curvature, operands), operands)
 
 
 @torch.library.custom_op("spiraltorch::geometry_backward", mutates_args=())
@@ -31,8 +36,7 @@ def _geometry_backward(
     arriving: torch.Tensor,
 ) -> list[torch.Tensor]:
     """The wanted gradients by the operands."""
-    space = _bridge.space_of(rim, curvature)
-    found = gradients(space, name, (None, *operands), (False, *wanted), arriving)
+    found = gradients(_call(name, rim, curvature, operands), operands, wanted, arriving)
     return [gradient for gradient in found if gradient is not None]
 
 

@@ -1,7 +1,6 @@
-"""The core's geometry at curvature −1 in PyTorch's own operations, for float64.
+"""The core's geometry at curvature −1 in PyTorch's own operations, for float64 and for traces.
 
-Operands are matrices whose rows are broadcast. Sources: Ungar (2005); Ganea, Bécigneul, Hofmann
-(2018); Nickel, Kiela (2018).
+Sources: Ungar (2005); Ganea, Bécigneul, Hofmann (2018); Nickel, Kiela (2018).
 """
 
 # mypy: disable-error-code="import-not-found, misc"
@@ -15,6 +14,7 @@ import torch
 from torch import Tensor
 
 from .._core import InvalidArgument, PoincareBall
+from ._curvature import rescaled
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -33,10 +33,18 @@ def _norm(x: Tensor) -> Tensor:
     return norm
 
 
+def is_readable(x: Tensor) -> bool:
+    """Whether a branch may depend on the values, without waiting for a GPU or being recorded."""
+    return not (x.is_cuda or torch.compiler.is_compiling() or torch._C._is_tracing())
+
+
 def _clipped(x: Tensor, most: float) -> Tensor:
     """A norm that only rounding has put beyond `most` stays, and so does its radial gradient."""
     norm = _norm(x)
-    return x * torch.where(norm <= most * (1 + 1e-13), 1.0, most / norm.clamp_min(most))
+    is_inside = norm <= most * (1 + 1e-13)
+    if is_readable(x) and is_inside.all():
+        return x
+    return x * torch.where(is_inside, 1.0, most / norm.clamp_min(most))
 
 
 def _gap(x: Tensor) -> Tensor:
@@ -46,8 +54,8 @@ def _gap(x: Tensor) -> Tensor:
 def _add(x: Tensor, y: Tensor) -> Tensor:
     """x ⊕ y, without cancellation where y is close to −x."""
     both = x + y
-    square = _dot(both, both)
-    return (_gap(x) * both + square * x) / (_gap(x) * _gap(y) + square)
+    square, gap = _dot(both, both), _gap(x)
+    return (gap * both + square * x) / (gap * _gap(y) + square)
 
 
 def _gyration(a: Tensor, b: Tensor, v: Tensor) -> Tensor:
@@ -139,6 +147,10 @@ class Ball(_Space):
         return g / self.conformal_factor(x) ** 2
 
     def gyromidpoint(self, x: Tensor, weights: Tensor) -> Tensor:
+        if is_readable(weights) and not (weights.min() >= 0 and 0 < weights.sum() < math.inf):
+            raise InvalidArgument(
+                "[gyromidpoint] weights must be finite, not negative and not all 0"
+            )
         factor = self.conformal_factor(x)
         twice = (weights * factor * self.project(x)).sum(0) / (weights * (factor - 1)).sum(0)
         return self.project(twice / (1 + _gap(twice).sqrt()))[None]
@@ -155,18 +167,18 @@ def _point(space: Tensor) -> Tensor:
 
 def _tangent(x: Tensor, space: Tensor) -> Tensor:
     """The tangent vector at the point x with these spatial coordinates."""
-    return torch.cat((_dot(x[:, 1:], space) / x[:, :1], space), -1)
+    return torch.cat((_dot(x[..., 1:], space) / x[..., :1], space), -1)
 
 
 class Hyperboloid(_Space):
     ball = Ball(_DEFAULT_RIM)
 
     def project(self, x: Tensor) -> Tensor:
-        return _point(x[:, 1:])
+        return _point(x[..., 1:])
 
     def _in_ball(self, x: Tensor) -> tuple[Tensor, Tensor]:
         x = self.project(x)
-        return x[:, 1:] / (1 + x[:, :1]), 2 / (1 + x[:, :1])
+        return x[..., 1:] / (1 + x[..., :1]), 2 / (1 + x[..., :1])
 
     def to_poincare(self, x: Tensor) -> Tensor:
         return self._in_ball(x)[0]
@@ -175,34 +187,40 @@ class Hyperboloid(_Space):
         return self.ball.to_lorentz(p)
 
     def expmap0(self, v: Tensor) -> Tensor:
-        return self.expmap(v.new_zeros(1, v.shape[1]), v)
+        return self.expmap(v.new_zeros(v.shape[-1:]), v)
 
     def logmap0(self, y: Tensor) -> Tensor:
-        return self.logmap(y.new_zeros(1, y.shape[1]), y)
+        return self.logmap(y.new_zeros(y.shape[-1:]), y)
 
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
-        x, space = self.project(x), v[:, 1:]
-        at_origin = space - _dot(x[:, 1:], space) / x[:, :1] * self.to_poincare(x)
+        x, space = self.project(x), v[..., 1:]
+        at_origin = space - _dot(x[..., 1:], space) / x[..., :1] * self.to_poincare(x)
         norm = _norm(at_origin).clamp_min(LEAST_NORM)
         reach = norm.clamp_max(100.0)  # beyond the hyperboloid's end from any point, yet finite
-        return _point(reach.cosh() * x[:, 1:] + reach.sinh() / norm * space)
+        return _point(reach.cosh() * x[..., 1:] + reach.sinh() / norm * space)
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
         sinh = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
         x, y = self.project(x), self.project(y)
-        toward = (y - x - 2 * sinh**2 * x)[:, 1:]
+        toward = (y - x - 2 * sinh**2 * x)[..., 1:]
         return _tangent(x, sinh.asinh() / (sinh * (1 + sinh**2).sqrt()) * toward)
 
     def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
         sinh = self._sinh_of_half_dist(x, y)
         x, y = self.project(x), self.project(y)
         step = y - x
-        product = _dot(step[:, 1:] - step[:, :1] * x[:, 1:] / x[:, :1], v[:, 1:])
-        return _tangent(y, (v + product / (2 + 2 * sinh**2) * (x + y))[:, 1:])
+        product = _dot(step[..., 1:] - step[..., :1] * x[..., 1:] / x[..., :1], v[..., 1:])
+        return _tangent(y, (v + product / (2 + 2 * sinh**2) * (x + y))[..., 1:])
+
+    def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
+        """A combination of both ends: a tangent vector at x would cancel against x."""
+        d = self.dist(x, y).clamp_min(LEAST_NORM)
+        of_x, of_y = ((share * d).clamp(-300, 300).sinh() / d.sinh() for share in (1 - t, t))
+        return _point((of_x * self.project(x) + of_y * self.project(y))[..., 1:])
 
     def egrad2rgrad(self, x: Tensor, g: Tensor) -> Tensor:
         x = self.project(x)
-        return _tangent(x, (g + _dot(x, g) * x)[:, 1:])
+        return _tangent(x, (g + _dot(x, g) * x)[..., 1:])
 
     def mobius_add(self, x: Tensor, y: Tensor) -> Tensor:
         return self.from_poincare(self.ball.mobius_add(self.to_poincare(x), self.to_poincare(y)))
@@ -217,25 +235,11 @@ class Hyperboloid(_Space):
         return self.from_poincare(self.ball.gyromidpoint(self.to_poincare(x), weights))
 
 
-def space(rim: float | None) -> Ball | Hyperboloid:
-    """The ball with this rim, or without one the hyperboloid."""
-    return Hyperboloid() if rim is None else Ball(rim)
-
-
-def check(name: str, operands: Sequence[Tensor], time: bool) -> None:
-    """Refuses the operands that the core refuses, where PyTorch would broadcast them."""
-    first, last = operands[0], operands[-1]
-    fits = all(x.ndim == 2 for x in operands)
-    if fits and name == "mobius_matvec":
-        fits = first.shape[0] + time == last.shape[1]
-    elif fits:
-        number = {"geodesic": 2, "gyromidpoint": 1, "mobius_scalar": 0}.get(name)
-        width = (last if number == 0 else first).shape[1]
-        fits = all(x.shape[1] == (1 if i == number else width) for i, x in enumerate(operands))
-        fits = fits and width >= 1 + (time and name != "from_poincare")
-    if not fits or (name == "gyromidpoint" and not 0 < first.shape[0] == last.shape[0]):
-        shapes = ", ".join(str(tuple(x.shape)) for x in operands)
-        raise InvalidArgument(f"[{name}] operands: got shapes {shapes}, which do not fit")
-    is_readable = name == "gyromidpoint" and last.is_cpu and not torch.compiler.is_compiling()
-    if is_readable and not (last.min() >= 0 and 0 < last.sum() < math.inf):
-        raise InvalidArgument("[gyromidpoint] weights must be finite, not negative and not all 0")
+def by_formula(
+    name: str, rim: float | None, curvature: float | Tensor, operands: Sequence[Tensor]
+) -> Tensor:
+    """In float64, an operation of the ball with this rim, or without one of the hyperboloid."""
+    if not isinstance(curvature, Tensor) and not curvature < 0:
+        PoincareBall(curvature)  # raises the core's error
+    formula = getattr(Hyperboloid() if rim is None else Ball(rim), name)
+    return rescaled(formula, name, curvature, [x.double() for x in operands])

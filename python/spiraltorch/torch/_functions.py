@@ -4,19 +4,29 @@
 
 from __future__ import annotations
 
+import itertools
 from typing import TYPE_CHECKING, Any
 
 import torch
 from torch.autograd import forward_ad
 
 from .. import _bridge
-from .._core import DeviceError, DTypeError, InvalidArgument, Tensor, Unsupported
-from ._native import call
+from .._core import (  # type: ignore[attr-defined]
+    Tensor,
+    Unsupported,
+    _torch_backward,
+    _torch_forward,
+)
+from ._formulas import by_formula
+from ._native import call, dense, gpu_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
-    Space = _bridge.Space
+    from ._operands import Layout
+
+    # The name, the ball's rim, the curvature, and the layout if one kernel computes the operation.
+    Call = tuple[str, float | None, float, Layout | None]
 
 HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
 
@@ -24,32 +34,6 @@ HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
 def is_compiling() -> bool:
     """Whether `torch.compile` traces this call, and can use the custom operations."""
     return bool(HAS_CUSTOM_OPS and torch.compiler.is_compiling())
-
-
-def checked(name: str, x: Any) -> torch.Tensor:
-    """x in float32 or float64, or one clear sentence for what the core cannot take."""
-    if not isinstance(x, torch.Tensor):
-        raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
-    if not is_compiling() and torch._C._functorch.peek_interpreter_stack() is not None:
-        raise Unsupported(
-            f"[{name}] torch.func transformations are not supported: call this "
-            "with whole batches, and use backward() for gradients"
-        )
-    if x.layout is not torch.strided:
-        raise InvalidArgument(
-            f"[{name}] the layout {x.layout} is not supported: pass a dense tensor (x.to_dense())"
-        )
-    if x.dtype in (torch.float16, torch.bfloat16):
-        x = x.float()
-    if x.dtype is not torch.float32 and x.dtype is not torch.float64:
-        raise DTypeError(
-            f"[{name}] operand: got {x.dtype}, expected a floating-point tensor (x.float())"
-        )
-    if not (x.is_cpu or x.is_cuda):
-        raise DeviceError(
-            f"[{name}] the tensor is on {x.device}: move it to the CPU (x.cpu()) or to CUDA"
-        )
-    return x
 
 
 def is_transformed(x: torch.Tensor) -> bool:
@@ -61,19 +45,78 @@ def is_transformed(x: torch.Tensor) -> bool:
     )
 
 
-def _refuse_tangents(name: str, what: str, *tensors: torch.Tensor) -> None:
+def _refuse_tangents(name: str, what: str, *tensors: Any) -> None:
     """Forward mode needs no `requires_grad`, and the core sees values alone."""
     for x in tensors:
-        if forward_ad.unpack_dual(x).tangent is not None:
+        if isinstance(x, torch.Tensor) and forward_ad.unpack_dual(x).tangent is not None:
             raise Unsupported(
                 f"[{name}] {what}: got a dual tensor of forward mode, expected one without a "
                 "tangent: use backward() for gradients, or detach() it"
             )
 
 
-def _space_at(rim: float | None, curvature: float | torch.Tensor) -> Space:
-    value = curvature.item() if isinstance(curvature, torch.Tensor) else curvature
-    return _bridge.space_of(rim, value)
+def _laid_out(layout: Layout, operands: Sequence[torch.Tensor]) -> list[torch.Tensor]:
+    return [
+        dense(x.expand(shape) if is_expanded else x)
+        for x, shape, is_expanded in zip(operands, *layout[1:], strict=True)
+    ]
+
+
+def evaluate(operation: Call, operands: Sequence[torch.Tensor]) -> torch.Tensor:
+    name, rim, curvature, layout = operation
+    if layout is None:
+        space = _bridge.space_of(rim, curvature)
+        result: torch.Tensor = call(lambda own: (_bridge.run(space, name, own),), operands)[0]
+        return result
+    result = operands[0].new_empty(layout.result)
+    _torch_forward(gpu_of(result), name, rim, curvature, _laid_out(layout, operands), result)
+    return result
+
+
+def gradients(
+    operation: Call,
+    operands: Sequence[torch.Tensor],
+    wanted: Sequence[bool],
+    arriving: torch.Tensor,
+) -> list[torch.Tensor | None]:
+    """By the operands, not summed over broadcast axes; None where not wanted."""
+    name, rim, curvature, layout = operation
+    if layout is None:
+        space = _bridge.space_of(rim, curvature)
+
+        def run(own: list[Tensor]) -> list[Tensor | None]:
+            return _bridge.gradients(space, name, own[:-1], own[-1], wanted, False)[0]
+
+        return call(run, (*operands, arriving))
+    found = [
+        arriving.new_empty(shape) if is_wanted else None
+        for shape, is_wanted in zip(layout.gradients, wanted, strict=True)
+    ]
+    given = _laid_out(layout, operands)
+    _torch_backward(gpu_of(arriving), name, rim, curvature, given, dense(arriving), found)
+    return found
+
+
+def _with_curvature_gradient(
+    operation: Call, operands: Sequence[torch.Tensor], arriving: torch.Tensor
+) -> list[Any]:
+    """The gradient by the curvature, then the others, from which it follows by homogeneity."""
+    powers = _bridge.OPERATIONS[operation[0]]
+    found: list[Any] = gradients(operation, operands, [True] * len(operands), arriving)
+    terms = [*zip(powers.operands, found, operands, strict=True)]
+    terms.append((-powers.result, arriving, evaluate(operation, operands)))
+    total = sum(n * (a * b).sum(dtype=torch.float64).item() for n, a, b in terms if n)
+    return [total / (2 * operation[2]), *found]
+
+
+def _differentiable_gradients(operation: Call, inputs: Sequence[Any], arriving: Any) -> list[Any]:
+    """By the curvature and the operands. Views keep inputs apart that depend on each other."""
+    is_tracked = [isinstance(x, torch.Tensor) and x.requires_grad for x in inputs]
+    views = [x.view_as(x) if tracked else x for x, tracked in zip(inputs, is_tracked, strict=True)]
+    result = by_formula(operation[0], operation[1], views[0], views[1:])
+    wanted = list(itertools.compress(views, is_tracked))
+    found = iter(torch.autograd.grad(result, wanted, arriving, create_graph=True))
+    return [next(found) if tracked else None for tracked in is_tracked]
 
 
 class _Gradients(torch.autograd.Function):
@@ -93,93 +136,47 @@ class _Gradients(torch.autograd.Function):
 
 class _Apply(torch.autograd.Function):
     @staticmethod
-    def forward(
-        ctx: Any,
-        rim: float | None,
-        name: str,
-        curvature: float | torch.Tensor,
-        *operands: torch.Tensor,
-    ) -> torch.Tensor:
-        space = _space_at(rim, curvature)  # here, since a traced function calls nothing else again
-        ctx.call = space, name, curvature  # not saved: `space` has its value, should it change
+    def forward(ctx: Any, operation: Call, curvature: Any, *operands: torch.Tensor) -> torch.Tensor:
+        ctx.call = operation, curvature  # not saved: `operation` has its value, should it change
         ctx.save_for_backward(*operands)
-        result = evaluate(space, name, operands)
-        return result.clone() if torch.jit.is_tracing() else result
+        return evaluate(operation, operands)
 
     @staticmethod
     def backward(ctx: Any, arriving: torch.Tensor) -> Any:
-        space, name, curvature = ctx.call
-        operands = ctx.saved_tensors
-        wanted = ctx.needs_input_grad[2:]
-        _refuse_tangents(name, "gradient", arriving)
+        (operation, curvature), operands = ctx.call, ctx.saved_tensors
+        if forward_ad._current_level >= 0:
+            _refuse_tangents(operation[0], "gradient", arriving)
 
         def make() -> tuple[torch.Tensor | None, ...]:
-            return gradients(space, name, (curvature, *operands), wanted, arriving)
+            if not ctx.needs_input_grad[1]:
+                return None, *gradients(operation, operands, ctx.needs_input_grad[2:], arriving)
+            slope, *found = _with_curvature_gradient(operation, operands, arriving)
+            return torch.full_like(curvature, slope), *found
 
-        if torch.is_grad_enabled():
-            return None, None, *_Gradients.apply(make, arriving, curvature, *operands)
-        return None, None, *make()
+        if not torch.is_grad_enabled():
+            return None, *make()
+        if arriving.dtype is torch.float64:
+            return None, *_differentiable_gradients(operation, (curvature, *operands), arriving)
+        return None, *_Gradients.apply(make, arriving, curvature, *operands)
 
 
-def evaluate(space: Space, name: str, operands: Sequence[torch.Tensor]) -> torch.Tensor:
-    result: torch.Tensor = call(lambda own: (_bridge.run(space, name, own),), operands)[0]
-    return result
-
-
-def gradients(
-    space: Space, name: str, inputs: Sequence[Any], wanted: Sequence[bool], arriving: torch.Tensor
-) -> tuple[torch.Tensor | None, ...]:
-    """By the inputs, which are the curvature and the operands; None where not wanted."""
-    slope = 0.0
-
-    def run(own: list[Tensor]) -> list[Tensor | None]:
-        nonlocal slope
-        found, slope = _bridge.gradients(space, name, own[:-1], own[-1], wanted[1:], wanted[0])
-        return found
-
-    by_operands = call(run, (*inputs[1:], arriving))
-    return torch.full_like(inputs[0], slope) if wanted[0] else None, *by_operands
+# Without the wrapper for `torch.func`, which is refused before and costs as much as a small kernel.
+_record = super(torch.autograd.Function, _Apply).apply  # type: ignore[attr-defined,unused-ignore]
 
 
 def apply(
-    rim: float | None,
     name: str,
+    rim: float | None,
     curvature: float | torch.Tensor,
-    operands: tuple[torch.Tensor, ...],
+    layout: Layout | None,
+    operands: Sequence[torch.Tensor],
 ) -> torch.Tensor:
-    """An operation on matrices, which PyTorch is told of where it records anything."""
-    _refuse_tangents(name, "operand", *operands)
-    tracked = any(x.requires_grad for x in operands)
-    if isinstance(curvature, torch.Tensor):
+    """An operation of the core, which PyTorch is told of where it records anything."""
+    if forward_ad._current_level >= 0:
+        _refuse_tangents(name, "operand", *operands)
         _refuse_tangents(name, "curvature", curvature)
-        tracked = tracked or curvature.requires_grad
-    if not (tracked and torch.is_grad_enabled()) and not torch.jit.is_tracing():
-        return evaluate(_space_at(rim, curvature), name, operands)
-    result: torch.Tensor = _Apply.apply(rim, name, curvature, *operands)
+    value = curvature.item() if isinstance(curvature, torch.Tensor) else curvature
+    if not torch.is_grad_enabled():
+        return evaluate((name, rim, value, layout), operands)
+    result: torch.Tensor = _record((name, rim, value, layout), curvature, *operands)
     return result
-
-
-def rows_of(name: str, operands: tuple[torch.Tensor, ...]) -> tuple[list[torch.Tensor], torch.Size]:
-    """The operands as matrices of equally many rows, and the axes that these rows stand for. Points
-    are along the last axis, the others are broadcast."""
-    first = operands[0]
-    if all(x.ndim == 2 and x.shape[0] == first.shape[0] for x in operands):
-        return list(operands), first.shape[:-1]
-    try:
-        leading = torch.broadcast_shapes(*(x.shape[:-1] for x in operands))
-    except RuntimeError as error:
-        shapes = ", ".join(str(tuple(x.shape)) for x in operands)
-        raise InvalidArgument(
-            f"[{name}] operands: got shapes {shapes}, which do not fit"
-        ) from error
-    count = leading.numel()
-    out = []
-    for x in operands:
-        width = x.shape[-1] if x.ndim else 1
-        if count and x.numel() == width:
-            out.append(x.reshape(1, width))  # repeated by the core
-        else:
-            out.append(x.expand(*leading, width).reshape(count, width))
-    if count != 1 and all(x.shape[0] == 1 for x in out):
-        out[0] = out[0].expand(count, -1)
-    return out, leading

@@ -5,19 +5,16 @@
 from __future__ import annotations
 
 import math
-from typing import TYPE_CHECKING, ClassVar
+from typing import Any, ClassVar
 
 import torch
 
 from .. import _bridge, _core
-from . import _formulas
-from ._functions import HAS_CUSTOM_OPS, apply, checked, is_compiling, rows_of
+from ._formulas import LEAST_NORM
+from ._operands import checked
+from ._operations import Rim, matvec, operate
 
-if TYPE_CHECKING:
-    from collections.abc import Callable, Sequence
-
-if HAS_CUSTOM_OPS:
-    from ._compiled import geometry
+FIXED_CURVATURE = "fixed_curvature"  # its key in a `state_dict`
 
 
 class Manifold(torch.nn.Module):
@@ -33,7 +30,7 @@ class Manifold(torch.nn.Module):
     name: ClassVar[str] = ""
     ndim: ClassVar[int] = 1
     reversible: ClassVar[bool] = False
-    _rim: float | None = None  # of a ball
+    _rim: Rim = None
 
     def __init__(self, curvature: float | torch.Tensor = -1.0, *, learnable: bool = False) -> None:
         super().__init__()
@@ -43,7 +40,7 @@ class Manifold(torch.nn.Module):
                 f"{tuple(curvature.shape)}, expected one number"
             )
         value = curvature.item() if isinstance(curvature, torch.Tensor) else float(curvature)
-        _bridge.space_of(self._rim, value)  # checks both
+        _bridge.space_of(self._rim, value)  # type: ignore[arg-type]  # checks both
         self._value = value
         self.given_curvature: torch.Tensor | None = None
         if learnable:
@@ -58,42 +55,34 @@ class Manifold(torch.nn.Module):
             return -self.log_curvature.exp()
         return self._value if self.given_curvature is None else self.given_curvature
 
-    def _rim_for(self, name: str, dtype: torch.dtype) -> float | None:
+    def _curvature(self) -> float | torch.Tensor:
+        return self.curvature
+
+    def _step_rim(self) -> Rim:
+        """Where an optimiser's step is clipped."""
         return self._rim
 
-    def _run(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
-        """An operation on matrices."""
-        first, curvature = operands[0], self.curvature
-        is_double = False
-        for x in operands:
-            is_double = is_double or x.dtype is torch.float64
-            if x.device != first.device:
-                raise _core.DeviceError(
-                    f"[{name}] operands: got tensors on {first.device} and {x.device}, expected "
-                    "one device"
-                )
-        dtype = torch.float64 if is_double else torch.float32
-        rim = self._rim_for(name, dtype)
-        if is_double or (first.is_cuda and name == "gyromidpoint"):  # the core reads its weights
-            _formulas.check(name, operands, time=rim is None)
-            formula = getattr(_formulas.space(rim), name)
-            return _rescaled(formula, name, curvature, [x.double() for x in operands]).to(dtype)
+    def _is_fixed(self) -> bool:
+        given = self.given_curvature
+        return not self._parameters and (given is None or not given.requires_grad)
 
-        def run(at: float | torch.Tensor, *matrices: torch.Tensor) -> torch.Tensor:
-            if is_compiling():
-                return geometry(name, rim, at, list(matrices))
-            return apply(rim, name, at, matrices)
+    def _save_to_state_dict(self, destination: Any, prefix: str, keep_vars: bool) -> None:
+        super()._save_to_state_dict(destination, prefix, keep_vars)
+        if self._is_fixed():  # no buffer, which `half()` would round
+            value = float(self.curvature)
+            destination[prefix + FIXED_CURVATURE] = torch.tensor(value, dtype=torch.float64)
 
-        # Reading a tensor's value would break a compiled graph, or wait for the GPU.
-        if isinstance(curvature, torch.Tensor) and (first.is_cuda or is_compiling()):
-            return _rescaled(lambda *scaled: run(-1.0, *scaled), name, curvature, operands)
-        return run(curvature, *operands)
+    def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        if self._is_fixed() and prefix + FIXED_CURVATURE in state:  # 0.2.0 did not store it
+            value = float(state.pop(prefix + FIXED_CURVATURE))
+            _bridge.space_of(None, value)  # checks it
+            self._value = value
+            if self.given_curvature is not None:
+                self.given_curvature.fill_(value)
+        super()._load_from_state_dict(state, prefix, *rest)
 
     def _rows(self, name: str, *operands: torch.Tensor) -> torch.Tensor:
-        """An operation that gives a row for each row."""
-        rows, leading = rows_of(name, tuple(checked(name, x) for x in operands))
-        result = self._run(name, *rows)
-        return result if len(leading) == 1 else result.reshape(*leading, result.shape[-1])
+        return operate(name, self._rim, self._curvature(), *operands)
 
     def _numbers(self, name: str, keepdim: bool, *operands: torch.Tensor) -> torch.Tensor:
         """An operation that gives a number for each row."""
@@ -108,8 +97,7 @@ class Manifold(torch.nn.Module):
 
     def dist_matrix(self, x: torch.Tensor, y: torch.Tensor | None = None) -> torch.Tensor:
         """Distances of all rows of a matrix x to all of y, or to each other."""
-        other = x if y is None else y
-        return self._run("dist_matrix", checked("dist_matrix", x), checked("dist_matrix", other))
+        return self._rows("dist_matrix", x, x if y is None else y)
 
     def expmap(self, x: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
         """Where the geodesic from x in the direction v is after the length of v."""
@@ -141,7 +129,7 @@ class Manifold(torch.nn.Module):
 
     def geodesic(self, x: torch.Tensor, y: torch.Tensor, t: float | torch.Tensor) -> torch.Tensor:
         """The point at t of the geodesic from x (0) to y (1)."""
-        return self._rows("geodesic", x, y, _column("geodesic", t, x))
+        return self._rows("geodesic", x, y, column("geodesic", t, x))
 
     def conformal_factor(self, x: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
         """The length of a vector at x, divided by that of its coordinates in the ball."""
@@ -153,20 +141,22 @@ class Manifold(torch.nn.Module):
 
     def mobius_scalar(self, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
         """t ⊗ x."""
-        return self._rows("mobius_scalar", _column("mobius_scalar", t, x), x)
+        return self._rows("mobius_scalar", column("mobius_scalar", t, x), x)
 
     def mobius_matvec(self, m: torch.Tensor, x: torch.Tensor) -> torch.Tensor:
         """m ⊗ x for a matrix m (outputs, inputs), as torch.nn.Linear has it."""
-        rows, leading = rows_of("mobius_matvec", (checked("mobius_matvec", x),))
-        result = self._run("mobius_matvec", checked("mobius_matvec", m).mT, rows[0])
-        return result.reshape(*leading, result.shape[-1])
+        if self._rim is not None:
+            return matvec(self._rim, self._curvature(), m, x)
+        m, x = checked("mobius_matvec", m), checked("mobius_matvec", x)
+        result = self._rows("mobius_matvec", m.mT, x.reshape(-1, x.shape[-1]))
+        return result.reshape(*x.shape[:-1], result.shape[-1])
 
     def gyromidpoint(self, x: torch.Tensor, weights: torch.Tensor | None = None) -> torch.Tensor:
         """The centroid of the rows of x, weighted by a number each."""
         x = checked("gyromidpoint", x)
         if weights is None:
             weights = x.new_ones(x.shape[0])
-        return self._run("gyromidpoint", x, checked("gyromidpoint", weights).reshape(-1, 1))[0]
+        return self._rows("gyromidpoint", x, checked("gyromidpoint", weights).reshape(-1, 1))[0]
 
     # What optimisers ask, by geoopt's names.
 
@@ -191,12 +181,13 @@ class Manifold(torch.nn.Module):
     def component_inner(
         self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor | None = None
     ) -> torch.Tensor:
-        """`inner` with an axis kept."""
+        """`inner` of tangent vectors, with an axis kept."""
         return self.inner(x, u, v, keepdim=True)
 
     def norm(self, x: torch.Tensor, u: torch.Tensor, *, keepdim: bool = False) -> torch.Tensor:
         """The length of tangent vectors at x."""
-        return self.inner(x, u, keepdim=keepdim).clamp_min(_formulas.LEAST_NORM**2).sqrt()
+        length = self.component_inner(x, u).clamp_min(LEAST_NORM**2).sqrt()
+        return length if keepdim else length.squeeze(-1)
 
     def transp(self, x: torch.Tensor, y: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
         """`parallel_transport`."""
@@ -220,35 +211,16 @@ class Manifold(torch.nn.Module):
         return self.expmap_transp(x, u, v)
 
     def extra_repr(self) -> str:
-        curvature = self.curvature
+        curvature = self._curvature()
         return f"{curvature.item() if isinstance(curvature, torch.Tensor) else curvature:g}"
 
 
-def _rescaled(
-    at_unit: Callable[..., torch.Tensor],
-    name: str,
-    curvature: float | torch.Tensor,
-    operands: Sequence[torch.Tensor],
-) -> torch.Tensor:
-    """An operation at any curvature from the one at −1, by a change of the unit of length."""
-    if isinstance(curvature, torch.Tensor):
-        curvature = curvature.reshape(()).to(operands[0].dtype)
-    elif curvature == -1.0:
-        return at_unit(*operands)
-    unit, operation = (-curvature) ** 0.5, _bridge.OPERATIONS[name]
-    powers = zip(operands, operation.operands, strict=True)
-    result = at_unit(*(x * unit if power else x for x, power in powers))
-    for _ in range(operation.result):
-        result = result / unit
-    return result
-
-
-def _product(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:
+def products(u: torch.Tensor, v: torch.Tensor | None) -> torch.Tensor:
     """u·v, or u², of each coordinate, in at least float32."""
     return u.to(torch.promote_types(u.dtype, torch.float32)) * (u if v is None else v)
 
 
-def _column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
+def column(name: str, t: float | torch.Tensor, x: torch.Tensor) -> torch.Tensor:
     """A number for all rows, or one for each, as an operand beside x."""
     x = checked(name, x)
     if not isinstance(t, torch.Tensor):
@@ -273,7 +245,7 @@ class PoincareBall(Manifold):
         learnable: bool = False,
         rim: float = _core.PoincareBall().rim(),
     ) -> None:
-        self._rim: float = rim
+        self._rim = rim
         super().__init__(curvature, learnable=learnable)
 
     def gyration(self, a: torch.Tensor, b: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
@@ -293,7 +265,7 @@ class PoincareBall(Manifold):
         keepdim: bool = False,
     ) -> torch.Tensor:
         """λ²⟨u, v⟩."""
-        product = _product(u, v).sum(-1, keepdim=keepdim)
+        product = products(u, v).sum(-1, keepdim=keepdim)
         return self.conformal_factor(x, keepdim=keepdim) ** 2 * product
 
     def proju(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
@@ -304,7 +276,8 @@ class PoincareBall(Manifold):
 class Lorentz(Manifold):
     """The hyperboloid: (…, n + 1) tensors of points, time first.
 
-    Gradients arrive in the columns of space: time follows from them.
+    Gradients arrive in the columns of space: time follows from them. The Möbius operations and
+    `gyromidpoint` go through the ball, and clip points at radius 12.2/√κ.
     """
 
     name: ClassVar[str] = "Lorentz"
@@ -326,11 +299,35 @@ class Lorentz(Manifold):
         keepdim: bool = False,
     ) -> torch.Tensor:
         """The space's ⟨u, v⟩ less the product of the times."""
-        product = _product(u, v)
-        return product[..., 1:].sum(-1, keepdim=keepdim) - (
-            product[..., :1] if keepdim else product[..., 0]
-        )
+        return minkowski(u, v, keepdim)
+
+    def component_inner(
+        self, x: torch.Tensor, u: torch.Tensor, v: torch.Tensor | None = None
+    ) -> torch.Tensor:
+        """`inner` of tangent vectors, with an axis kept. They are carried to the origin first,
+        where space and time do not cancel."""
+        origin = x.new_zeros(x.shape[-1])
+        u, w = (w if w is None else self._rows("parallel_transport", x, origin, w) for w in (u, v))
+        return products(u, w).sum(-1, keepdim=True)
 
     def proju(self, x: torch.Tensor, u: torch.Tensor) -> torch.Tensor:
         """The part of u that is tangent at x: ⟨x, u⟩ = 0 afterwards."""
-        return u - self.curvature * self.inner(x, x, u, keepdim=True) * x
+        return tangent_part(x, u, self._curvature())
+
+
+def minkowski(u: torch.Tensor, v: torch.Tensor | None, keepdim: bool, dim: int = -1) -> torch.Tensor:
+    """The Minkowski product along an axis that begins with time."""
+    product = products(u, v)
+    time, space = product.split((1, product.shape[dim] - 1), dim)
+    result = space.sum(dim, keepdim=True) - time
+    return result if keepdim else result.squeeze(dim)
+
+
+def tangent_part(
+    x: torch.Tensor, u: torch.Tensor, curvature: float | torch.Tensor, dim: int = -1
+) -> torch.Tensor:
+    """Far from the origin, rounding alone gives a tangent vector a large ⟨x, u⟩. That counts as 0."""
+    normal = minkowski(x, u, True, dim)
+    rounding = products(x.detach(), u.detach()).abs().sum(dim, keepdim=True)
+    is_noise = normal.detach().abs() <= rounding * (4 * torch.finfo(normal.dtype).eps)
+    return u - curvature * (normal - normal.detach() * is_noise) * x

@@ -44,3 +44,23 @@ def call(
     stream = torch._C._cuda_getCurrentRawStream(device.index)
     results: list[Any] = _bridge_call(function, capsules, stream, _allocator(device))
     return results
+
+
+@functools.cache
+def _dlpack_device(device: torch.device) -> tuple[int, int]:
+    kind, index = torch.empty(0, device=device).__dlpack_device__()
+    return int(kind), index
+
+
+def gpu_of(x: torch.Tensor) -> tuple[int, int, int, Any] | None:
+    """Where the core's `_torch_*` functions run for x; None on the CPU."""
+    if not x.is_cuda:
+        return None
+    device = x.device
+    stream = torch._C._cuda_getCurrentRawStream(device.index)
+    return *_dlpack_device(device), stream, _allocator(device)
+
+
+def dense(x: torch.Tensor) -> torch.Tensor:
+    """x as these functions read it: contiguous, with values in place of flags."""
+    return (x.clone() if x.is_neg() or x._is_zerotensor() else x).contiguous()

@@ -4,28 +4,61 @@
 
 from __future__ import annotations
 
+import functools
 from typing import Any
 
 import torch
 
-from ._functions import checked
+from .._core import Unsupported, _torch_step  # type: ignore[attr-defined]
+from ._curvature import constant
+from ._native import dense, gpu_of
+from ._operands import checked
+from ._operations import operate
 from ._parameters import ManifoldParameter
+
+Group = dict[str, Any]
+_STEP_METHODS = "egrad2rgrad inner component_inner expmap retr transp parallel_transport".split()
+
+
+@functools.cache
+def steps_by_kernels(kind: type) -> bool:
+    """Whether a class of manifolds is ours, or a subclass that overrides nothing of a step."""
+    names = ("_step_rim", "expmap_transp", "retr_transp", *_STEP_METHODS)
+    modules = (getattr(getattr(kind, name, None), "__module__", "") for name in names)
+    return all(module.startswith("spiraltorch.") for module in modules)
+
+
+def is_curved(parameter: torch.Tensor) -> bool:
+    """Whether a parameter, of any library, lies on a manifold other than Euclidean space."""
+    manifold = getattr(parameter, "manifold", None)
+    return manifold is not None and getattr(manifold, "name", "") != "Euclidean"
 
 
 class _Riemannian(torch.optim.Optimizer):
     """Euclidean parameters take the step of the base optimiser."""
+
+    # `fused=True` sets this. Without it a `GradScaler` unscales, and skips steps, by itself.
+    _step_supports_amp_scaling = property(lambda self: False, lambda self, value: None)
 
     def step(self, closure: Any = None) -> Any:
         loss = None
         if closure is not None:
             with torch.enable_grad():
                 loss = closure()
-        held = []
-        for group in self.param_groups:
-            for parameter in group["params"]:
-                if isinstance(parameter, ManifoldParameter) and parameter.grad is not None:
-                    checked("step", parameter.grad)
-                    held.append((group, parameter, parameter.grad))
+        found = [(g, x) for g in self.param_groups for x in g["params"] if x.grad is not None]
+        held = [(group, x, x.grad) for group, x in found if is_curved(x)]
+        for group, x, gradient in held:
+            checked("step", gradient)
+            _check_options(group, x.manifold)
+        self._prepare(found)
+        if len(held) < len(found):
+            self._step_euclidean(held)
+        with torch.no_grad():
+            for group, x, gradient in held:
+                self._move(group, x, -gradient if group["maximize"] else gradient)
+        return loss
+
+    def _step_euclidean(self, held: list[Any]) -> None:
         for _, parameter, _ in held:
             parameter.grad = None
         flat = super().step.__func__  # type: ignore[attr-defined,unused-ignore]
@@ -36,81 +69,143 @@ class _Riemannian(torch.optim.Optimizer):
         finally:
             for _, parameter, gradient in held:
                 parameter.grad = gradient
-        with torch.no_grad():
-            for group, parameter, gradient in held:
-                self._move(group, parameter, gradient)
-        return loss
 
-    def add_param_group(self, param_group: dict[str, Any]) -> None:
+    def add_param_group(self, param_group: Group) -> None:
         super().add_param_group(param_group)
         for parameter in self.param_groups[-1]["params"]:
-            manifold = getattr(parameter, "manifold", None)
-            if isinstance(parameter, ManifoldParameter) or manifold is None:
-                continue
-            if getattr(manifold, "name", "") != "Euclidean":
+            if is_curved(parameter) and not self._takes(parameter):
                 self.param_groups.pop()
                 raise TypeError(
-                    f"[{type(self).__name__}] a parameter on {manifold} belongs to another "
-                    "library: use a spiraltorch.torch.ManifoldParameter"
+                    f"[{type(self).__name__}] a parameter on {parameter.manifold} belongs to "
+                    "another library: use a spiraltorch.torch.ManifoldParameter"
                 )
 
-    def _move(self, group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> None:
+    def _takes(self, parameter: torch.Tensor) -> bool:
+        return isinstance(parameter, ManifoldParameter)
+
+    def _prepare(self, parameters: list[tuple[Group, Any]]) -> None:
+        """Called with all parameters that have a gradient, before any of them moves."""
+
+    def _move(self, group: Group, x: Any, gradient: torch.Tensor) -> None:
         raise NotImplementedError
 
 
-def _rising(group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> torch.Tensor:
-    """The Riemannian gradient, or its reverse to maximise. Weight decay pulls to the origin."""
+def _check_options(group: Group, manifold: Any) -> None:
+    refused = ["capturable", "differentiable"]
+    if not hasattr(manifold, "expmap0"):  # it has no origin to decay to
+        refused.append("decoupled_weight_decay")
+    for option in refused:
+        if group.get(option):
+            raise Unsupported(f"[step] {option}: got True, expected False for points of {manifold}")
+
+
+def _step_in_one_launch(
+    group: Group, x: Any, gradient: torch.Tensor, state: list[torch.Tensor], *rule: Any
+) -> bool:
+    """Takes the whole step with the ball's kernel, unless that cannot serve x."""
+    manifold, changed = x.manifold, [x, *state]
+    rim = manifold._step_rim() if steps_by_kernels(type(manifold)) else None
+    if rim is None or not x.numel():
+        return False
+    # A loaded state may have any shape and device. What does not fit is left to PyTorch's errors.
+    shapes = x.shape, x.shape, *[(*x.shape[:-1], 1)] * 2
+    for part, shape in zip(changed, shapes, strict=False):
+        fits = part.dtype is torch.float32 and part.shape == shape and part.device == x.device
+        if not fits or not part.is_contiguous() or part.data_ptr() % 16:
+            return False
+    curvature, lr = constant(manifold._curvature()), constant(group["lr"])
+    if curvature is None or lr is None:
+        return False
+    rim, decay = rim[0] if isinstance(rim, tuple) else rim, group["weight_decay"]
+    _torch_step(gpu_of(x), rim, curvature, dense(gradient), changed, lr, decay, *rule)
+    torch.autograd.graph.increment_version(x)
+    return True
+
+
+def _toward_origin(x: Any) -> torch.Tensor:
+    vector: torch.Tensor = x.manifold.logmap(x, x.manifold.expmap0(torch.zeros_like(x)))
+    return vector
+
+
+def _rising(x: Any, gradient: torch.Tensor, decay: float) -> torch.Tensor:
+    """The Riemannian gradient. Weight decay pulls to the origin."""
+    rising: torch.Tensor = x.manifold.egrad2rgrad(x, gradient)
+    return rising - decay * _toward_origin(x) if decay else rising
+
+
+def _follow(x: Any, step: torch.Tensor, carried: torch.Tensor | None = None) -> Any:
+    """Moves x in place, and returns the vector that is carried along."""
     manifold = x.manifold
-    rising = manifold.egrad2rgrad(x, -gradient if group["maximize"] else gradient)
-    if group["weight_decay"]:
-        origin = manifold.expmap0(torch.zeros_like(x))
-        rising = rising - group["weight_decay"] * manifold.logmap(x, origin)
-    return rising
+    if steps_by_kernels(type(manifold)):
+        point = operate("expmap", manifold._step_rim(), manifold._curvature(), x, step)
+        carried = None if carried is None else manifold.transp(x, point, carried)
+    elif carried is None:
+        point = manifold.retr(x, step)
+    else:
+        point, carried = manifold.retr_transp(x, step, carried)
+    x.copy_(point)
+    return carried
 
 
 class RiemannianSGD(_Riemannian, torch.optim.SGD):
     """`torch.optim.SGD`, along geodesics where a parameter is a `ManifoldParameter` (Bonnabel
     2013)."""
 
-    def _move(self, group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> None:
-        direction = _rising(group, x, gradient)
+    def _move(self, group: Group, x: Any, gradient: torch.Tensor) -> None:
         momentum, state = group["momentum"], self.state[x]
+        before = state.get("momentum_buffer") if momentum else None
+        if not momentum or (before is not None and not group["dampening"]):
+            buffers = [before] if momentum else []
+            if _step_in_one_launch(group, x, gradient, buffers, momentum, group["nesterov"]):
+                return
+        moving = direction = _rising(x, gradient, group["weight_decay"])
         if not momentum:
-            x.copy_(x.manifold.retr(x, -group["lr"] * direction))
+            _follow(x, -group["lr"] * direction)
             return
-        before = state.get("momentum_buffer")
-        moving = (
-            direction
-            if before is None
-            else momentum * before + (1 - group["dampening"]) * direction
-        )
+        if before is not None:
+            moving = momentum * before + (1 - group["dampening"]) * direction
         direction = direction + momentum * moving if group["nesterov"] else moving
-        point, state["momentum_buffer"] = x.manifold.expmap_transp(
-            x, -group["lr"] * direction, moving
-        )
-        x.copy_(point)
+        state["momentum_buffer"] = _follow(x, -group["lr"] * direction, moving.clone())
 
 
 class RiemannianAdam(_Riemannian, torch.optim.Adam):
     """`torch.optim.Adam`, along geodesics where a parameter is a `ManifoldParameter` (Bécigneul &
     Ganea 2019): one second moment for each point."""
 
-    def _move(self, group: dict[str, Any], x: ManifoldParameter, gradient: torch.Tensor) -> None:
-        rising, state = _rising(group, x, gradient), self.state[x]
+    def _moments(self, group: Group, x: Any) -> list[torch.Tensor]:
+        """The first, the second and, for AMSGrad, the largest second moment."""
+        state, is_ours = self.state[x], steps_by_kernels(type(x.manifold))
         if not state:
             state["step"] = torch.zeros((), device="cpu")
-            state["exp_avg"] = torch.zeros_like(rising)
-            state["exp_avg_sq"] = torch.zeros_like(rising[..., :1])
-        state["step"] += 1
-        first, second = group["betas"]
-        count = state["step"].item()
-        mean = state["exp_avg"].mul_(first).add_(rising, alpha=1 - first)
-        square = x.manifold.inner(x, rising, keepdim=True)
-        largest = state["exp_avg_sq"].mul_(second).add_(square, alpha=1 - second)
+            state["exp_avg"] = torch.zeros_like(checked("step", x))
+        if state["step"].is_cuda:  # `load_state_dict` moves it there for `fused=True`
+            state["step"] = state["step"].cpu()
+        names = ("exp_avg_sq", "max_exp_avg_sq")[: 1 + group["amsgrad"]]
+        for name in names:
+            if name not in state:
+                state[name] = torch.zeros_like(state["exp_avg"])
+            if is_ours and state[name].shape[-1] > 1:  # geoopt repeats it for each coordinate
+                state[name] = state[name][..., :1].contiguous()
+        return [state[name] for name in ("exp_avg", *names)]
+
+    def _move(self, group: Group, x: Any, gradient: torch.Tensor) -> None:
+        moments, state = self._moments(group, x), self.state[x]
+        count = state["step"].item() + 1
+        state["step"].fill_(count)
+        first, second = map(float, group["betas"])
+        decay, is_decoupled = group["weight_decay"], bool(group.get("decoupled_weight_decay"))
+        rule = first, False, second, group["eps"], count, is_decoupled
+        if _step_in_one_launch(group, x, gradient, moments, *rule):
+            return
+        rising = _rising(x, gradient, 0 if is_decoupled else decay)
+        mean = moments[0].mul_(first).add_(rising, alpha=1 - first)
+        square = x.manifold.component_inner(x, rising)
+        largest = moments[1].mul_(second).add_(square, alpha=1 - second)
         if group["amsgrad"]:
-            largest = torch.maximum(largest, state.get("max_exp_avg_sq", largest))
-            state["max_exp_avg_sq"] = largest.clone()
-        scale = (largest / (1 - second**count)).sqrt() + group["eps"]
-        step = mean / (scale * (1 - first**count) / -group["lr"])
-        point, state["exp_avg"] = x.manifold.expmap_transp(x, step, mean)
-        x.copy_(point)
+            largest = torch.maximum(largest, moments[2], out=moments[2])
+        correction = (1 - second**count) ** 0.5
+        step = mean / largest.sqrt().add_(group["eps"] * correction)
+        step *= -group["lr"] * correction / (1 - first**count)
+        if is_decoupled and decay:
+            step += group["lr"] * decay * _toward_origin(x)
+        state["exp_avg"] = _follow(x, step, mean)

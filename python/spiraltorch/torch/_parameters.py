@@ -6,11 +6,11 @@ from __future__ import annotations
 
 import copy
 import warnings
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, TypeVar, cast
 
 import torch
 
-from ._functions import checked
+from ._operands import checked
 
 if TYPE_CHECKING:
     from ._manifolds import Manifold
@@ -24,6 +24,8 @@ with warnings.catch_warnings():
     except Exception:  # noqa: BLE001
         from torch.nn import Parameter as _Parameter
 
+_T = TypeVar("_T", bound=torch.Tensor)
+
 
 class ManifoldParameter(_Parameter):
     """A `torch.nn.Parameter` of points of a manifold; those outside come to its edge."""
@@ -35,16 +37,21 @@ class ManifoldParameter(_Parameter):
     ) -> ManifoldParameter:
         with torch.no_grad():
             points = manifold.project(checked("ManifoldParameter", data).detach())
-        out: ManifoldParameter = torch.Tensor._make_subclass(cls, points, requires_grad)
-        out.manifold = manifold
-        return out
+        return on_manifold(cls, points, manifold, requires_grad)
 
     def __deepcopy__(self, memo: dict[int, Any]) -> ManifoldParameter:
         manifold = copy.deepcopy(self.manifold, memo)
-        return type(self)(self.detach().clone(), manifold, self.requires_grad)
+        return on_manifold(type(self), self.detach().clone(), manifold, self.requires_grad)
 
     def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
-        return type(self), (self.detach().clone(), self.manifold, self.requires_grad)
+        return on_manifold, (type(self), self.detach(), self.manifold, self.requires_grad)
 
     def __repr__(self, **options: Any) -> str:
         return f"ManifoldParameter on {self.manifold}:\n{self.detach()!r}"
+
+
+def on_manifold(kind: type[_T], data: torch.Tensor, manifold: Any, requires_grad: bool) -> _T:
+    """A tensor of this class in the memory of `data`. Pickles name this function."""
+    points: Any = torch.Tensor._make_subclass(kind, data.detach(), requires_grad)
+    points.manifold = manifold
+    return cast("_T", points)

@@ -10,6 +10,7 @@ import torch
 
 from .. import _core, nn
 from .._core import _parameter_identity  # type: ignore[attr-defined]
+from ._manifolds import FIXED_CURVATURE
 
 if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
@@ -93,6 +94,7 @@ def state_to_torch(module: nn.Module) -> dict[str, torch.Tensor]:
 def state_from_torch(module: nn.Module, state: Mapping[str, Any]) -> None:
     """Copies the weights of a `state_dict` of PyTorch in. Both must have the same names."""
     places = {place.name: place for place in _places(module)}
+    state = {name: x for name, x in state.items() if name.rpartition(".")[2] != FIXED_CURVATURE}
     missing, unexpected = sorted(places.keys() - state.keys()), sorted(state.keys() - places.keys())
     if missing or unexpected:
         raise _core.InvalidArgument(

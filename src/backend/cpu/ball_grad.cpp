@@ -5,6 +5,8 @@
 #include <cmath>
 #include <limits>
 #include <optional>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "backend/cpu/ball_stage.hpp"
@@ -13,6 +15,7 @@
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Gradients of the row-wise operations of the ball: each is one stage, some followed by a ⊕.
+// The stages compute in double, so they also give the results and gradients of float64 operands.
 namespace spiraltorch::cpu {
 namespace {
 
@@ -95,15 +98,19 @@ Plan plan_of(OpId op, bool squared) {
   }
 }
 
+template <class Number>
 struct Input {
-  const float* data = nullptr;
+  const Number* data = nullptr;
   std::int64_t stride = 0;
-  float* gradient = nullptr;  // null where it is not wanted
+  Number* gradient = nullptr;  // null where it is not wanted
 };
 
 // Works through rows of one operation; one object a thread.
+template <class Number>
 class RowGradient {
  public:
+  using Inputs = std::array<Input<Number>, 3>;
+
   RowGradient(const Plan& plan, std::int64_t cols, const BallSpace& ball)
       : plan_(plan), cols_(cols), ball_(ball), stage_(cols), sum_(cols) {
     for (auto* row : {&g_, &out_, &step_, &step_gradient_}) row->resize(width());
@@ -113,13 +120,9 @@ class RowGradient {
     }
   }
 
-  void run(std::int64_t i, const std::array<Input, 3>& inputs, const float* g) {
-    const bool finite = load(i, inputs);
-    std::fill(factors_.begin(), factors_.end(), 1.0);
-    for (std::size_t k = 0; k < 3; ++k) {
-      if (plan_.is_point[k]) factors_[k] = clamp_row(rows_[k].data(), cols_, ball_);
-      std::fill(gradients_[k].begin(), gradients_[k].end(), 0.0);
-    }
+  void run(std::int64_t i, const Inputs& inputs, const Number* g) {
+    const bool finite = evaluate(i, inputs);
+    for (auto& gradient : gradients_) std::fill(gradient.begin(), gradient.end(), 0.0);
     differentiate(g);
     for (std::size_t k = 0; k < 3; ++k) {
       clamp_gradient(rows_[k].data(), factors_[k], cols_, gradients_[k].data());
@@ -127,14 +130,54 @@ class RowGradient {
     store(i, inputs, finite);
   }
 
+  // Writes row i of the result.
+  void value(std::int64_t i, const Inputs& inputs, double* result) {
+    const bool finite = evaluate(i, inputs);
+    const std::int64_t cols = plan_.result == Result::number ? 1 : cols_;
+    double* out = result + i * cols;
+    if (!finite) {
+      std::fill_n(out, cols, std::numeric_limits<double>::quiet_NaN());
+    } else if (plan_.result == Result::number) {
+      *out = stage_.result().number.value;
+    } else {
+      (plan_.adds ? sum_ : stage_).value(out);
+      if (plan_.clamps) clamp(out);
+    }
+  }
+
  private:
+  // `clamp_row`, which for float64 tolerates only float64's rounding.
+  double clamp(double* row) const {
+    if (std::is_same_v<Number, float>) return clamp_row(row, cols_, ball_);
+    const double norm = std::sqrt(ball_.kappa * dot(row, row, cols_));
+    if (norm <= ball_.rim * (1.0 + 1e-13)) return 1.0;
+    const double factor = ball_.rim / norm;
+    for (std::int64_t j = 0; j < cols_; ++j) row[j] *= factor;
+    return factor;
+  }
+
+  // Loads and clamps the rows, and evaluates the stages. Returns whether the rows are finite.
+  bool evaluate(std::int64_t i, const Inputs& inputs) {
+    const bool finite = load(i, inputs);
+    for (std::size_t k = 0; k < 3; ++k) {
+      factors_[k] = plan_.is_point[k] ? clamp(rows_[k].data()) : 1.0;
+    }
+    const auto row = [&](Role k) { return has(k) ? rows_[k].data() : nullptr; };
+    stage_.evaluate(plan_.f, {row(kA), row(kB), row(kV), t_}, ball_.kappa);
+    if (plan_.adds) {
+      stage_.value(step_.data());
+      sum_.evaluate(coefficients::mobius_sum, {rows_[kA].data(), step_.data()}, ball_.kappa);
+    }
+    return finite;
+  }
+
   [[nodiscard]] std::size_t width() const { return static_cast<std::size_t>(cols_); }
 
-  bool load(std::int64_t i, const std::array<Input, 3>& inputs) {
+  bool load(std::int64_t i, const Inputs& inputs) {
     double squares = 0.0;
     for (std::size_t k = 0; k < 3; ++k) {
       if (plan_.roles[k] == kNone) continue;
-      const float* from = inputs[k].data + i * inputs[k].stride;
+      const Number* from = inputs[k].data + i * inputs[k].stride;
       if (plan_.roles[k] == kT) {
         t_ = *from;
         continue;
@@ -154,10 +197,8 @@ class RowGradient {
   }
 
   // Gradients by the rows as they stand, clamped.
-  void differentiate(const float* g) {
-    const auto row = [&](Role k) { return has(k) ? rows_[k].data() : nullptr; };
+  void differentiate(const Number* g) {
     const auto gradient = [&](Role k) { return has(k) ? gradients_[k].data() : nullptr; };
-    stage_.evaluate(plan_.f, {row(kA), row(kB), row(kV), t_}, ball_.kappa);
     StageGradients into{gradient(kA), gradient(kB), gradient(kV), 0.0};
     if (plan_.result == Result::number) {
       stage_.pull_back(nullptr, *g, into);
@@ -169,14 +210,10 @@ class RowGradient {
   }
 
   void pull_back_row(StageGradients& into) {
-    if (plan_.adds) {
-      stage_.value(step_.data());
-      sum_.evaluate(coefficients::mobius_sum, {rows_[kA].data(), step_.data()}, ball_.kappa);
-    }
     Stage& last = plan_.adds ? sum_ : stage_;
     if (plan_.clamps) {
       last.value(out_.data());
-      const double factor = clamp_row(out_.data(), cols_, ball_);
+      const double factor = clamp(out_.data());
       clamp_gradient(out_.data(), factor, cols_, g_.data());
     }
     if (!plan_.adds) return stage_.pull_back(g_.data(), 0.0, into);
@@ -186,19 +223,19 @@ class RowGradient {
     stage_.pull_back(step_gradient_.data(), 0.0, into);
   }
 
-  void store(std::int64_t i, const std::array<Input, 3>& inputs, bool finite) const {
+  void store(std::int64_t i, const Inputs& inputs, bool finite) const {
     const double scale = finite ? 1.0 : std::numeric_limits<double>::quiet_NaN();
     for (std::size_t k = 0; k < 3; ++k) {
       const Role role = plan_.roles[k];
       if (role == kNone || inputs[k].gradient == nullptr) continue;
       if (role == kT) {
-        inputs[k].gradient[i] = static_cast<float>(scale * t_gradient_);
+        inputs[k].gradient[i] = static_cast<Number>(scale * t_gradient_);
         continue;
       }
       const double sign = role == kB && plan_.negates_b ? -scale : scale;
-      float* to = inputs[k].gradient + i * cols_;
+      Number* to = inputs[k].gradient + i * cols_;
       for (std::size_t j = 0; j < width(); ++j) {
-        to[j] = static_cast<float>(sign * gradients_[role][j]);
+        to[j] = static_cast<Number>(sign * gradients_[role][j]);
       }
     }
   }
@@ -215,7 +252,7 @@ class RowGradient {
 };
 
 // `import` is exp at the origin for a row far outside, else `project`.
-bool is_far(const Input& x, std::int64_t i, std::int64_t cols, double kappa) {
+bool is_far(const Input<float>& x, std::int64_t i, std::int64_t cols, double kappa) {
   double squares = 0.0;
   const float* row = x.data + i * x.stride;
   for (std::int64_t j = 0; j < cols; ++j) squares += static_cast<double>(row[j]) * row[j];
@@ -244,8 +281,9 @@ std::optional<BallGradOp> fast_op(OpId op) {
 
 // Rows [begin, end) by the SIMD kernel; says which ones it leaves.
 std::vector<std::uint8_t> run_fast(BallGradOp op, const BallGradCall& call,
-                                   const std::array<Input, 3>& inputs, const KernelOperand& g,
-                                   std::int64_t cols, std::int64_t begin, std::int64_t end) {
+                                   const std::array<Input<float>, 3>& inputs,
+                                   const KernelOperand& g, std::int64_t cols, std::int64_t begin,
+                                   std::int64_t end) {
   std::vector<std::uint8_t> left(static_cast<std::size_t>(end - begin));
   BallGradJob job{.g = data<const float>(g) + begin * g.row_stride,
                   .g_stride = g.row_stride,
@@ -264,19 +302,48 @@ std::vector<std::uint8_t> run_fast(BallGradOp op, const BallGradCall& call,
   return left;
 }
 
+// The operands, and the columns of those that are rows.
+template <class Number>
+std::pair<std::array<Input<Number>, 3>, std::int64_t> inputs_of(const KernelArgs& args,
+                                                                const Plan& plan,
+                                                                std::int64_t wanted) {
+  std::array<Input<Number>, 3> inputs;
+  std::int64_t cols = 0;
+  for (std::size_t k = 0, next = 0; k < 3 && plan.roles[k] != kNone; ++k) {
+    inputs[k] = {data<const Number>(args.in[k]), args.in[k].row_stride};
+    if (plan.roles[k] != kT) cols = args.in[k].cols;
+    if ((wanted >> k & 1) != 0) inputs[k].gradient = data<Number>(args.out[next++]);
+  }
+  return {inputs, cols};
+}
+
+// The wanted gradients, or without any the result.
+void in_float64(const KernelArgs& args, const BallGradCall& call) {
+  const Plan plan = plan_of(call.op, call.squared);
+  const auto found = inputs_of<double>(args, plan, call.wanted);
+  const KernelOperand& g = args.in.back();
+  const auto grain = std::max<std::int64_t>(1, 8192 / (found.second + 32));
+  parallel_for(g.rows, grain, [&](std::int64_t begin, std::int64_t end) {
+    RowGradient<double> rows(plan, found.second, call.ball);
+    for (std::int64_t i = begin; i < end; ++i) {
+      if (call.wanted == 0) {
+        rows.value(i, found.first, data<double>(args.out[0]));
+      } else {
+        rows.run(i, found.first, data<const double>(g) + i * g.row_stride);
+      }
+    }
+  });
+}
+
 void ball_grad(const KernelArgs& args) {
   const auto call = read_call<BallGradCall>(args);
   if (call.op == OpId::ball_to_lorentz) return ball_to_lorentz_grad(args);
-  const std::size_t operands = args.in.size() - 1;
-  const KernelOperand& g = args.in[operands];
-  std::array<Input, 3> inputs;
-  std::int64_t cols = 0;
+  if (args.in[0].type == ElementType::f64) return in_float64(args, call);
+  const KernelOperand& g = args.in.back();
   const Plan plan = plan_of(call.op, call.squared);
-  for (std::size_t k = 0, next = 0; k < operands; ++k) {
-    inputs[k] = {data<const float>(args.in[k]), args.in[k].row_stride};
-    if (plan.roles[k] != kT) cols = args.in[k].cols;
-    if ((call.wanted >> k & 1) != 0) inputs[k].gradient = data<float>(args.out[next++]);
-  }
+  const auto found = inputs_of<float>(args, plan, call.wanted);
+  const auto& inputs = found.first;
+  const std::int64_t cols = found.second;
   const auto fast = fast_op(call.op);
   const auto grain = std::max<std::int64_t>(1, 8192 / (cols + (fast ? 8 : 32)));
   parallel_for(g.rows, grain, [&](std::int64_t begin, std::int64_t end) {
@@ -285,8 +352,8 @@ void ball_grad(const KernelArgs& args) {
       left = run_fast(*fast, call, inputs, g, cols, begin, end);
       if (std::find(left.begin(), left.end(), 1) == left.end()) return;
     }
-    RowGradient rows(plan, cols, call.ball);
-    RowGradient far(plan_of(OpId::ball_expmap0, false), cols, call.ball);
+    RowGradient<float> rows(plan, cols, call.ball);
+    RowGradient<float> far(plan_of(OpId::ball_expmap0, false), cols, call.ball);
     for (std::int64_t i = begin; i < end; ++i) {
       if (fast && left[static_cast<std::size_t>(i - begin)] == 0) continue;
       const bool import =

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/runtime/kernel.hpp"
+
+/// The geometry's kernels for libraries that allocate and differentiate by themselves. Not part of
+/// the stable API: nothing is recorded, and the caller checks shapes and devices.
+namespace spiraltorch::detail {
+
+/// A row-wise operation, or `dist_matrix` of the ball. An operand of one row is repeated.
+/// Operands are float32; on the CPU, those of the ball's row-wise operations other than
+/// `to_lorentz` may be float64.
+struct GeometryCall {
+  std::string_view name;  ///< as in Python; `squared_dist` for the square of `dist`
+  double curvature = -1.0;
+  std::optional<double> rim;  ///< of the ball; none for the hyperboloid
+  std::span<const KernelOperand> operands;
+};
+
+/// Writes the result.
+SPIRALTORCH_API void geometry_forward(const GeometryCall& call, const KernelOperand& result);
+
+/// Writes the gradients by those operands that have a place in `gradients`, without the forward
+/// pass. A repeated operand has a row for each row of the result.
+SPIRALTORCH_API void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
+                                       std::span<const std::optional<KernelOperand>> gradients);
+
+}  // namespace spiraltorch::detail

@@ -1,0 +1,73 @@
+"""Curvatures that are tensors. Kernels take a number, and reading one would wait for the GPU."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch.autograd import forward_ad
+
+from .. import _bridge
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+
+class CurvatureParameter(torch.nn.Parameter):
+    """A parameter that is read from the GPU once for each change, unless it is trained."""
+
+    @property
+    def data(self) -> Any:
+        # Unlike `data`, `detach` shares the count of changes.
+        return self.detach() if self.is_cuda and not self.requires_grad else super().data
+
+    @data.setter
+    def data(self, values: torch.Tensor) -> None:
+        vars(self).pop("_cached", None)
+        torch._C.TensorBase.data.__set__(self, values)  # type: ignore[attr-defined,unused-ignore]
+
+
+def filled(like: torch.Tensor, value: float) -> torch.Tensor:
+    """A tensor whose value `constant` knows."""
+    out = torch.full_like(like, value)
+    if out.is_cuda and not out.is_inference():
+        vars(out)["_cached"] = (out._version, out.data_ptr()), value
+    return out
+
+
+def constant(x: float | torch.Tensor) -> float | None:
+    """The value, unless PyTorch must follow the tensor or the host would wait for it."""
+    if not isinstance(x, torch.Tensor):
+        return x
+    if torch.compiler.is_compiling() or torch._C._is_tracing() or forward_ad._current_level >= 0:
+        return None
+    if not x.is_cuda:
+        return None if x.requires_grad and torch.is_grad_enabled() else float(x.item())
+    if x.requires_grad or x.is_inference():
+        vars(x).pop("_cached", None)  # fused optimisers do not count their changes
+        return None
+    stamp, (cached_at, value) = (x._version, x.data_ptr()), vars(x).get("_cached", (None, None))
+    if cached_at != stamp and isinstance(x, CurvatureParameter):
+        cached_at, value = vars(x)["_cached"] = stamp, x.item()
+    return value if cached_at == stamp else None
+
+
+def rescaled(
+    at_unit: Callable[..., torch.Tensor],
+    name: str,
+    curvature: float | torch.Tensor,
+    operands: Sequence[torch.Tensor],
+) -> torch.Tensor:
+    """An operation at any curvature from the one at −1, by a change of the unit of length."""
+    if isinstance(curvature, torch.Tensor):
+        curvature = curvature.reshape(()).to(operands[0].dtype)
+    elif curvature == -1.0:
+        return at_unit(*operands)
+    unit, operation = (-curvature) ** 0.5, _bridge.OPERATIONS[name]
+    powers = zip(operands, operation.operands, strict=True)
+    result = at_unit(*(x * unit if power else x for x, power in powers))
+    for _ in range(operation.result):
+        result = result / unit
+    return result

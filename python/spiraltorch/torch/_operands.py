@@ -1,0 +1,97 @@
+"""Types and shapes of operands. Points are along the last axis, and the others are broadcast."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import functools
+import math
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import torch
+
+from .. import _bridge
+from .._core import DeviceError, DTypeError, InvalidArgument
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+OF_MATRICES = ("dist_matrix", "gyromidpoint", "mobius_matvec")  # the others work row by row
+_NUMBER_OPERAND = {"geodesic": 2, "gyromidpoint": 1, "mobius_scalar": 0}
+
+
+def checked(name: str, x: Any) -> torch.Tensor:
+    """x in float32 or float64, or one clear sentence for what the core cannot take."""
+    if not isinstance(x, torch.Tensor):
+        raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
+    if x.layout is not torch.strided:
+        raise InvalidArgument(
+            f"[{name}] the layout {x.layout} is not supported: pass a dense tensor (x.to_dense())"
+        )
+    if not (x.is_cpu or x.is_cuda):
+        raise DeviceError(
+            f"[{name}] the tensor is on {x.device}: move it to the CPU (x.cpu()) or to CUDA"
+        )
+    if x.dtype is torch.float32 or x.dtype is torch.float64:
+        return x
+    if x.dtype in (torch.float16, torch.bfloat16):
+        return x.float()
+    raise DTypeError(
+        f"[{name}] operand: got {x.dtype}, expected a floating-point tensor (x.float())"
+    )
+
+
+def misfit(name: str, shapes: Sequence[Sequence[int]]) -> InvalidArgument:
+    """The error for operands of these shapes."""
+    found = ", ".join(str(tuple(shape)) for shape in shapes)
+    return InvalidArgument(f"[{name}] operands: got shapes {found}, which do not fit")
+
+
+def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> Sequence[int]:
+    """The broadcast axes of a row-wise operation. Refuses the operands that the core refuses."""
+    first, last, number = shapes[0], shapes[-1], _NUMBER_OPERAND.get(name)
+    fits = name not in OF_MATRICES or all(len(shape) == 2 for shape in shapes)
+    if fits and name == "mobius_matvec":
+        fits = first[0] + has_time == last[1]
+    elif fits:
+        width = (last if number == 0 else first)[-1]
+        fits = all(shape[-1] == (1 if i == number else width) for i, shape in enumerate(shapes))
+        fits = fits and width >= 1 + (has_time and name != "from_poincare")
+    if not fits or (name == "gyromidpoint" and not 0 < first[0] == last[0]):
+        raise misfit(name, shapes)
+    try:
+        return () if name in OF_MATRICES else torch.broadcast_shapes(*(s[:-1] for s in shapes))
+    except RuntimeError as error:
+        raise misfit(name, shapes) from error
+
+
+class Layout(NamedTuple):
+    """How one launch sees its operands."""
+
+    result: tuple[int, ...]
+    gradients: tuple[tuple[int, ...], ...]  # PyTorch sums them over broadcast axes
+    is_expanded: tuple[bool, ...]  # of each operand; the kernels repeat a single row themselves
+
+
+@functools.lru_cache(maxsize=4096)
+def layout_of(name: str, has_time: bool, *shapes: tuple[int, ...]) -> Layout | None:
+    """None if the operation is composed of several kernels, or has no rows."""
+    leading = leading_axes(name, has_time, shapes)
+    if any(0 in shape for shape in shapes):
+        return None
+    if name == "dist_matrix" and not has_time:
+        return Layout((shapes[0][0], shapes[1][0]), shapes, (False, False))
+    if name in OF_MATRICES or (has_time and name.startswith(("mobius", "from"))):
+        return None
+    width = _bridge.result_shape(name, [torch.empty(1, s[-1], device="meta") for s in shapes])[1]
+    return Layout(
+        (*leading, width),
+        tuple((*leading, shape[-1]) for shape in shapes),
+        tuple(math.prod(shape[:-1]) not in (1, math.prod(leading)) for shape in shapes),
+    )
+
+
+def rows_of(operands: Sequence[torch.Tensor], leading: Sequence[int]) -> list[torch.Tensor]:
+    """The operands as matrices with a row for each element of the leading axes."""
+    count = math.prod(leading)
+    return [x.expand(*leading, x.shape[-1]).reshape(count, x.shape[-1]) for x in operands]

@@ -1,0 +1,90 @@
+"""Chooses what computes an operation: a kernel, a custom operation or PyTorch's own operations."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import functools
+from typing import Any
+
+import torch
+from torch.autograd import forward_ad
+
+from .._core import DeviceError, Unsupported
+from ._curvature import constant, rescaled
+from ._formulas import by_formula
+from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
+from ._operands import OF_MATRICES, checked, layout_of, leading_axes, misfit, rows_of
+
+if HAS_CUSTOM_OPS:
+    from ._compiled import geometry
+
+# Where a ball's points are clipped, or that for float32 and for float64. The hyperboloid has none.
+Rim = float | tuple[float, float] | None
+
+
+def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -> torch.Tensor:
+    """An operation of `_bridge.OPERATIONS`. Numbers for each row keep a last axis."""
+    compiling = is_compiling()
+    if not compiling and torch._C._functorch.peek_interpreter_stack() is not None:
+        raise Unsupported(
+            f"[{name}] torch.func transformations are not supported: call this "
+            "with whole batches, and use backward() for gradients"
+        )
+    operands, shapes, is_double = [], [], False
+    for x in given:
+        x = checked(name, x)
+        operands.append(x if x.ndim else x[None])
+        shapes.append(operands[-1].shape)
+        is_double = is_double or x.dtype is torch.float64
+        if x is not given[0] and x.device != given[0].device:
+            raise DeviceError(
+                f"[{name}] operands: got tensors on {given[0].device} and {x.device}, expected "
+                "one device"
+            )
+    rim, is_cuda = rim[is_double] if isinstance(rim, tuple) else rim, operands[0].is_cuda
+    dtype = torch.float64 if is_double else torch.float32
+    if not compiling and torch._C._is_tracing():  # a trace with Python's functions cannot be saved
+        return by_formula(name, rim, curvature, operands).to(dtype)
+    layout = None if compiling else layout_of(name, rim is None, *shapes)
+    leading = () if layout else leading_axes(name, rim is None, shapes)
+    if isinstance(curvature, torch.Tensor):
+        curvature = constant(curvature) or curvature
+    if is_double and layout and rim and not is_cuda and _has_float64_kernel(name):
+        return apply(name, rim, curvature, layout, [x.double() for x in operands])
+    if is_double or (is_cuda and name == "gyromidpoint"):  # the core reads its weights
+        return by_formula(name, rim, curvature, operands).to(dtype)
+    if (is_cuda or compiling) and isinstance(curvature, torch.Tensor):
+        return rescaled(functools.partial(operate, name, rim, -1.0), name, curvature, operands)
+    if layout:
+        return apply(name, rim, curvature, layout, operands)
+    rows = operands if name in OF_MATRICES else rows_of(operands, leading)
+    if compiling:
+        result: torch.Tensor = geometry(name, rim, curvature, rows)
+    else:
+        result = apply(name, rim, curvature, None, rows)
+    is_matrix = name in OF_MATRICES or len(leading) == 1
+    return result if is_matrix else result.reshape(*leading, result.shape[-1])
+
+
+def _has_float64_kernel(name: str) -> bool:
+    """Of the ball, on the CPU. Forward mode needs the formulas."""
+    return name not in ("dist_matrix", "to_lorentz") and forward_ad._current_level < 0
+
+
+def matvec(rim: Rim, curvature: float | torch.Tensor, m: Any, x: Any) -> torch.Tensor:
+    """m ⊗ x in the ball, for a matrix (outputs, inputs) or a batch of them."""
+    m, x = checked("mobius_matvec", m), checked("mobius_matvec", x)
+    if not torch.jit.is_tracing() and (m.ndim < 2 or m.shape[-1:] != x.shape[-1:]):
+        raise misfit("mobius_matvec", (m.shape, x.shape))
+    if m.dtype is not x.dtype:
+        m, x = m.double(), x.double()
+    v = operate("logmap0", rim, curvature, x)
+    if torch._C._is_any_autocast_enabled():  # half precision cannot resolve the boundary
+        with torch.autocast(x.device.type, enabled=False):
+            return operate("expmap0", rim, curvature, _product(m, v))
+    return operate("expmap0", rim, curvature, _product(m, v))
+
+
+def _product(m: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
+    return torch.nn.functional.linear(v, m) if m.ndim == 2 else (m @ v[..., None]).squeeze(-1)

@@ -1,0 +1,37 @@
+"""geoopt's names and signatures for the ball, the hyperboloid and the optimisers.
+
+Call `install()` before anything imports geoopt, or import this package in its place. Other names
+come from geoopt, if it is installed.
+"""
+
+import sys
+
+from . import manifolds, optim, tensor, utils
+from ._borrowed import fallback
+from .manifolds import Euclidean, Lorentz, Manifold, PoincareBall, PoincareBallExact
+from .tensor import ManifoldParameter, ManifoldTensor
+
+__all__ = [
+    "Euclidean",
+    "Lorentz",
+    "Manifold",
+    "ManifoldParameter",
+    "ManifoldTensor",
+    "PoincareBall",
+    "PoincareBallExact",
+    "install",
+    "manifolds",
+    "optim",
+    "tensor",
+    "utils",
+]
+
+
+def install() -> None:
+    """Makes `import geoopt` and the imports of its modules give this package from now on."""
+    for name, module in list(sys.modules.items()):
+        if name == __name__ or name.startswith(f"{__name__}."):
+            sys.modules["geoopt" + name.removeprefix(__name__)] = module
+
+
+__getattr__ = fallback(__name__)

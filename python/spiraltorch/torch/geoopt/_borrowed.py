@@ -1,0 +1,34 @@
+"""Names that this package lacks, from geoopt itself."""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import importlib
+import sys
+from typing import TYPE_CHECKING, Any
+
+from .. import _parameters  # noqa: F401  # imports geoopt, if it is installed
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+if sys.modules.get("geoopt") is not None:
+    with contextlib.suppress(ImportError):  # `install` hides the folder in which it is found
+        importlib.import_module("geoopt.layers.stereographic")
+THEIRS = {name: x for name, x in sys.modules.items() if x and name.partition(".")[0] == "geoopt"}
+
+
+def borrowed(module: str, name: str) -> Any:
+    """What geoopt has under this name in its counterpart of one of our modules."""
+    path = module.removeprefix("spiraltorch.torch.")
+    is_private = name.startswith("__") and name != "__version__"
+    if not is_private and hasattr(THEIRS.get(path), name):
+        return getattr(THEIRS[path], name)
+    remedy = "nor is it in geoopt" if THEIRS else "install geoopt to use its own"
+    raise AttributeError(f"[spiraltorch.torch.geoopt] {path}.{name} is not provided: {remedy}")
+
+
+def fallback(module: str) -> Callable[[str], Any]:
+    """The `__getattr__` of one of our modules."""
+    return functools.partial(borrowed, module)

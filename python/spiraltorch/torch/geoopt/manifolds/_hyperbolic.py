@@ -1,0 +1,177 @@
+"""What the ball and the hyperboloid share.
+
+Their operations need only `_curvature`, and call no public method. So they serve the functions of
+`math` too, and a subclass that overrides one of them changes no other.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+
+from ...._core import InvalidArgument, Unsupported
+from ... import _manifolds
+from ..._curvature import CurvatureParameter, constant
+from ..._formulas import is_readable
+from ..._operations import Rim, operate
+from .._borrowed import THEIRS, borrowed
+from .base import Manifold
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+def along(dim: int, function: Callable[..., Tensor], *operands: Tensor) -> Tensor:
+    """A function of points along the last axis, for points along `dim`."""
+    axes = max(x.ndim for x in operands)
+    if dim in (-1, axes - 1):
+        return function(*operands)
+    moved = (x[(None,) * (axes - x.ndim)].movedim(dim, -1) for x in operands)
+    return function(*moved).movedim(-1, dim)
+
+
+class Operations:
+    """geoopt's methods that are one kernel in both models."""
+
+    _rim: Rim = None
+    _projected_rim: Rim = None
+    _curvature: Callable[[], float | Tensor]
+
+    def _run(self, name: str, dim: int, *operands: Tensor, project: bool = False) -> Tensor:
+        rim, curvature = self._projected_rim if project else self._rim, self._curvature()
+        if dim == -1:
+            return operate(name, rim, curvature, *operands)
+        return along(dim, lambda *moved: operate(name, rim, curvature, *moved), *operands)
+
+    def _number(self, name: str, dim: int, keepdim: bool, *operands: Tensor) -> Tensor:
+        result = self._run(name, dim, *operands)
+        return result if keepdim else result.squeeze(dim)
+
+    def _origin(self, x: Tensor, dim: int) -> Tensor:
+        shape = [1] * x.ndim
+        shape[dim] = x.shape[dim]
+        return x.new_zeros(shape)  # the hyperboloid recomputes the time
+
+    def _step_rim(self) -> Rim:
+        return self._projected_rim
+
+    def dist(
+        self, x: Tensor, y: Tensor, squared: bool = False, *, keepdim: bool = False, dim: int = -1
+    ) -> Tensor:
+        """The distance."""
+        return self._number("squared_dist" if squared else "dist", dim, keepdim, x, y)
+
+    def dist0(self, x: Tensor, *, dim: int = -1, keepdim: bool = False) -> Tensor:
+        """The distance from the origin."""
+        return self._number("dist", dim, keepdim, x, self._origin(x, dim))
+
+    def logmap(self, x: Tensor, y: Tensor, *, dim: int = -1) -> Tensor:
+        """The tangent vector at x that leads to y."""
+        return self._run("logmap", dim, x, y)
+
+    def logmap0(self, x: Any = None, *, y: Any = None, dim: int = -1) -> Tensor:
+        """The tangent vector at the origin that leads to a point, which geoopt calls x or y."""
+        return self._run("logmap0", dim, y if x is None else x)
+
+    def projx(self, x: Tensor, *, dim: int = -1) -> Tensor:
+        """Each point, or the nearest one of the manifold."""
+        return self._run("project", dim, x, project=True)
+
+    def egrad2rgrad(self, x: Tensor, u: Tensor, *, dim: int = -1) -> Tensor:
+        """The Riemannian gradient."""
+        return self._run("egrad2rgrad", dim, x, u)
+
+    def transp(self, x: Tensor, y: Tensor, v: Tensor, *, dim: int = -1) -> Tensor:
+        """v carried along the geodesic from x to y."""
+        return self._run("parallel_transport", dim, x, y, v)
+
+    def transp0(self, y: Tensor, u: Tensor, *, dim: int = -1) -> Tensor:
+        """u carried from the origin to y."""
+        return self._run("parallel_transport", dim, self._origin(y, dim), y, u)
+
+    def transp0back(self, y: Any = None, u: Any = None, *, x: Any = None, dim: int = -1) -> Tensor:
+        """u carried to the origin from a point, which geoopt calls x or y."""
+        y = x if y is None else y
+        return self._run("parallel_transport", dim, y, self._origin(y, dim), u)
+
+    project = projx
+
+
+class _Curvature:
+    """A negative number, or a tensor. Unlike a property, it lets a subclass assign the name."""
+
+    def __get__(self, manifold: Any, kind: Any = None) -> Any:
+        return self if manifold is None else manifold._curvature()
+
+
+class Hyperbolic(Manifold, _manifolds.Manifold):
+    """A manifold whose curvature is one parameter, named `_stored`, as in geoopt's checkpoints."""
+
+    ndim, reversible = 1, False
+    curvature: Any = _Curvature()
+    _stored: str
+
+    def _store(self, value: Tensor, learnable: bool) -> None:
+        # Memory that is shared with a tensor on a GPU may change unnoticed.
+        kind = torch.nn.Parameter if learnable or value.is_cuda else CurvatureParameter
+        self.register_parameter(self._stored, kind(value.detach(), learnable))
+
+    def _given(self, name: str, value: float | Tensor) -> Tensor:
+        number = torch.as_tensor(value)
+        if number.numel() != 1 or not 1e-12 <= number.item() <= 1e12:
+            raise InvalidArgument(
+                f"[{type(self).__name__}] {name}: got {value}, expected one number in [1e-12, 1e12]"
+            )
+        return number if number.is_floating_point() else number.to(torch.get_default_dtype())
+
+    def _is_fixed(self) -> bool:
+        return False  # the parameter is in the `state_dict` in any case
+
+    def _load_from_state_dict(self, state: Any, prefix: str, *rest: Any) -> None:
+        """0.2.0 stored no fixed curvature, and the logarithm of a learnable hyperboloid's."""
+        key, stored = prefix + self._stored, getattr(self, self._stored)
+        if self._stored == "k" and prefix + "log_curvature" in state:
+            state[key] = (-state.pop(prefix + "log_curvature")).exp()
+        elif not stored.requires_grad:
+            state.setdefault(key, stored)
+        super()._load_from_state_dict(state, prefix, *rest)
+
+    def __setstate__(self, state: dict[str, Any]) -> None:
+        """The same for a pickle."""
+        curvature, _ = state.pop("_value", None), state.pop("_rim", None)
+        super().__setstate__(state)
+        if curvature is not None and self._stored not in self._parameters:
+            logarithm = self._parameters.pop("log_curvature", None)
+            curvature = curvature if logarithm is None else -logarithm.exp().item()
+            self._set_curvature(curvature, logarithm is not None)
+
+
+def _has_sign(k: float | Tensor, sign: int) -> bool:
+    """Presumed where the value cannot be read."""
+    if isinstance(k, Tensor):
+        return not is_readable(k) or k.item() * sign > 0
+    return k * sign > 0
+
+
+def function_of(space: Any, module: str, name: str, method: Any, **renamed: str) -> Any:
+    """A method as a function of a `math` module. `space` is made of its argument `k`; a value that
+    is not hyperbolic, or several, are left to geoopt. `renamed` has the method's keywords."""
+
+    def function(*operands: Any, k: Any, **options: Any) -> Any:
+        is_one = not isinstance(k, Tensor) or k.numel() == 1
+        value = constant(k) if is_one else None
+        if not is_one or not _has_sign(k if value is None else value, space.sign):
+            if not THEIRS:
+                raise Unsupported(f"[{name}] k: got {k}, which needs geoopt itself: install it")
+            return borrowed(module, name)(*operands, k=k, **options)
+        if renamed and options:
+            options = {renamed.get(key, key): given for key, given in options.items()}
+        return method(space(k if value is None else value), *operands, **options)
+
+    function.__name__ = function.__qualname__ = name
+    function.__module__, function.__doc__ = module, method.__doc__
+    return function

@@ -1,0 +1,150 @@
+"""What every manifold derives from its own methods."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import itertools
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ...._core import InvalidArgument
+from .._borrowed import THEIRS, fallback
+
+Verdict = tuple[bool, str | None]  # and the reason against
+
+
+class Manifold(torch.nn.Module):
+    """A subclass provides `ndim`, `inner`, `egrad2rgrad`, `projx`, `proju`, `retr` and `expmap`."""
+
+    name: Any = None
+    ndim: Any = None
+    reversible: Any = None
+
+    def __init__(self, **options: Any) -> None:
+        torch.nn.Module.__init__(self)
+
+    def _first_tensor(self) -> Tensor | None:
+        return next(itertools.chain(self.buffers(), self.parameters()), None)
+
+    @property
+    def device(self) -> torch.device | None:
+        """That of the manifold's tensors, if it has any."""
+        return getattr(self._first_tensor(), "device", None)
+
+    @property
+    def dtype(self) -> torch.dtype | None:
+        """That of the manifold's tensors, if it has any."""
+        return getattr(self._first_tensor(), "dtype", None)
+
+    def _placed(self, dtype: Any, device: Any) -> dict[str, Any]:
+        """The options of a new tensor, which follow the manifold's unless they are given."""
+        default = torch.get_default_dtype()
+        dtype = dtype or torch.promote_types(self.dtype or default, default)
+        return {"dtype": dtype, "device": self.device if device is None else device}
+
+    def _points(self, x: Tensor) -> Tensor:
+        from ..tensor import ManifoldTensor  # noqa: PLC0415  # which imports the manifolds
+
+        return ManifoldTensor(x, manifold=self)
+
+    def origin(self: Any, *size: Any, dtype: Any = None, device: Any = None, seed: int = 42) -> Any:
+        """Copies of the origin."""
+        return self._points(self.projx(torch.zeros(*size, **self._placed(dtype, device))))
+
+    def dist2(self: Any, x: Tensor, y: Tensor, **options: Any) -> Any:
+        """The squared distance."""
+        return self.dist(x, y, **options) ** 2
+
+    def norm(self: Any, x: Tensor, u: Tensor, **options: Any) -> Any:
+        """The length of tangent vectors at x."""
+        return self.inner(x, u, **options) ** 0.5
+
+    def component_inner(self: Any, x: Tensor, u: Tensor, v: Tensor | None = None) -> Any:
+        """`inner` with its axes kept."""
+        return self.inner(x, u, v, keepdim=True)
+
+    def transp(self: Any, x: Tensor, y: Tensor, v: Tensor) -> Any:
+        """v carried from x to y."""
+        return self.proju(y, v)
+
+    def expmap_transp(self: Any, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
+        """The point that `expmap` gives, and v carried there."""
+        y = self.expmap(x, u, **options)
+        options.pop("project", None)
+        return y, self.transp(x, y, v, **options)
+
+    def retr_transp(self: Any, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
+        """The point that `retr` gives, and v carried there."""
+        y = self.retr(x, u, **options)
+        return y, self.transp(x, y, v, **options)
+
+    def transp_follow_expmap(self, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
+        """The vector of `expmap_transp`."""
+        return self.expmap_transp(x, u, v, **options)[1]
+
+    def transp_follow_retr(self, x: Tensor, u: Tensor, v: Tensor, **options: Any) -> Any:
+        """The vector of `retr_transp`."""
+        return self.retr_transp(x, u, v, **options)[1]
+
+    def _check_shape(self, shape: tuple[int, ...], name: str) -> Verdict:
+        fits = len(shape) >= (self.ndim or 0)
+        return fits, None if fits else f"{name} needs at least {self.ndim} axes"
+
+    def _check_point_on_manifold(self: Any, x: Tensor, **tolerances: float) -> Verdict:
+        fits = torch.allclose(x, self.projx(x).to(x.dtype), **tolerances)
+        return fits, None if fits else "x differs from its projection"
+
+    def _check_vector_on_tangent(self: Any, x: Tensor, u: Tensor, **tolerances: float) -> Verdict:
+        fits = torch.allclose(u, self.proju(x, u).to(u.dtype), **tolerances)
+        return fits, None if fits else "u differs from its projection"
+
+    def check_point(self, x: Tensor, *, explain: bool = False) -> Any:
+        """Whether x has the shape of points; with `explain` also the reason against."""
+        verdict = self._check_shape(x.shape, "x")
+        return verdict if explain else verdict[0]
+
+    def check_point_on_manifold(
+        self, x: Tensor, *, explain: bool = False, atol: float = 1e-5, rtol: float = 1e-5
+    ) -> Any:
+        """Whether the points lie on the manifold."""
+        verdict = self._check_shape(x.shape, "x")
+        if verdict[0]:
+            verdict = self._check_point_on_manifold(x, atol=atol, rtol=rtol)
+        return verdict if explain else verdict[0]
+
+    def check_vector_on_tangent(
+        self, x: Tensor, u: Tensor, *, ok_point: bool = False, explain: bool = False, **given: float
+    ) -> Any:
+        """Whether u is tangent at x; `atol` and `rtol` as for points."""
+        tolerances: dict[str, Any] = {"atol": 1e-5, "rtol": 1e-5} | given
+        verdict = ok_point or self.check_point_on_manifold(x, explain=True, **tolerances)
+        if verdict is True or verdict[0]:
+            verdict = self._check_vector_on_tangent(x, u, **tolerances)
+        return verdict if explain else verdict[0]
+
+    def _require(self, verdict: Verdict) -> None:
+        if not verdict[0]:
+            raise InvalidArgument(f"[{type(self).__name__}] not on the manifold: {verdict[1]}")
+
+    def _assert_check_shape(self, shape: tuple[int, ...], name: str) -> None:
+        self._require(self._check_shape(shape, name))
+
+    def assert_check_point(self, x: Tensor) -> None:
+        """Raises `ValueError` unless `check_point` holds."""
+        self._require(self.check_point(x, explain=True))
+
+    def assert_check_point_on_manifold(self, x: Tensor, **tolerances: float) -> None:
+        """Raises `ValueError` unless `check_point_on_manifold` holds."""
+        self._require(self.check_point_on_manifold(x, explain=True, **tolerances))
+
+    def assert_check_vector_on_tangent(self, x: Tensor, u: Tensor, **options: Any) -> None:
+        """Raises `ValueError` unless `check_vector_on_tangent` holds."""
+        self._require(self.check_vector_on_tangent(x, u, explain=True, **options))
+
+
+if "geoopt" in THEIRS:  # `ProductManifold` and `ismanifold` check for it
+    THEIRS["geoopt"].Manifold.register(Manifold)
+__getattr__ = fallback(__name__)

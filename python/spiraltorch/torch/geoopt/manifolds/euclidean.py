@@ -1,0 +1,73 @@
+"""Euclidean space."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from .base import Manifold
+
+
+def _broadcast(result: Tensor, *others: Tensor) -> Tensor:
+    return result.expand(torch.broadcast_shapes(result.shape, *(x.shape for x in others)))
+
+
+class Euclidean(Manifold):
+    """A point is the last `ndim` axes of a tensor; by default each number is one."""
+
+    name, reversible = "Euclidean", True
+
+    def __init__(self, ndim: int = 0) -> None:
+        super().__init__()
+        self.ndim = ndim
+
+    def _sum(self, x: Tensor, keepdim: bool) -> Tensor:
+        return x.sum(tuple(range(-self.ndim, 0)), keepdim=keepdim) if self.ndim else x
+
+    def component_inner(self, x: Tensor, u: Tensor, v: Tensor | None = None) -> Tensor:
+        """The product of each coordinate."""
+        return _broadcast(u * (u if v is None else v), x)
+
+    def inner(self, x: Tensor, u: Tensor, v: Any = None, *, keepdim: bool = False) -> Tensor:
+        """The dot product."""
+        return self._sum(self.component_inner(x, u, v), keepdim)
+
+    def norm(self, x: Tensor, u: Tensor, *, keepdim: bool = False) -> Any:  # type: ignore[override]
+        """The length of u."""
+        axes = tuple(range(-self.ndim, 0))
+        return torch.linalg.vector_norm(u, dim=axes, keepdim=keepdim) if axes else u.abs()
+
+    def dist(self, x: Tensor, y: Tensor, *, keepdim: bool = False) -> Any:
+        """The length of x − y."""
+        return self.norm(x, x - y, keepdim=keepdim)
+
+    def expmap(self, x: Tensor, u: Tensor) -> Tensor:
+        """x + u."""
+        return x + u
+
+    def logmap(self, x: Tensor, y: Tensor) -> Tensor:
+        """y − x."""
+        return y - x
+
+    def projx(self, x: Tensor) -> Tensor:
+        """x itself."""
+        return x
+
+    def proju(self, x: Tensor, u: Tensor) -> Tensor:
+        """u itself."""
+        return _broadcast(u, x)
+
+    def random_normal(
+        self, *size: Any, mean: Any = 0.0, std: Any = 1.0, device: Any = None, dtype: Any = None
+    ) -> Tensor:
+        """Normally distributed points."""
+        return self._points(torch.randn(*size, device=device, dtype=dtype) * std + mean)
+
+    retr, egrad2rgrad, random = expmap, proju, random_normal
+
+    def extra_repr(self) -> str:
+        return f"ndim={self.ndim}"

@@ -1,0 +1,246 @@
+"""The Poincaré ball with geoopt's methods."""
+
+# mypy: disable-error-code="import-not-found, misc, override"
+
+from __future__ import annotations
+
+import functools
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+from torch.nn.functional import softplus
+
+from .... import _manifolds
+from ...._curvature import constant, filled
+from ...._formulas import LEAST_NORM
+from ...._operands import checked
+from ...._operations import matvec
+from ..._borrowed import fallback
+from .._hyperbolic import Hyperbolic, Operations, along
+
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+
+
+def _factor(t: float | Tensor, x: Tensor) -> Tensor:
+    """A number, or one for each point, as an operand beside x."""
+    if not isinstance(t, Tensor):
+        return checked("t", x).new_full((1,), t)
+    return t if t.ndim and t.is_floating_point() else t.to(checked("t", x), non_blocking=True)
+
+
+class BallOperations(Operations):
+    """With `project`, operands and results are clipped where geoopt clips results."""
+
+    _rim = (0.999999, 1 - 1e-7)  # where float32 ends; where geoopt's artanh does
+    _projected_rim = (1 - 4e-3, 1 - 1e-5)
+
+    def lambda_x(self, x: Tensor, *, dim: int = -1, keepdim: bool = False) -> Tensor:
+        """The conformal factor."""
+        return self._number("conformal_factor", dim, keepdim, x)
+
+    def inner(
+        self, x: Tensor, u: Tensor, v: Any = None, *, keepdim: bool = False, dim: int = -1
+    ) -> Tensor:
+        """The inner product of tangent vectors at x."""
+        product = _manifolds.products(u, v).sum(dim, keepdim=keepdim)
+        return self._number("conformal_factor", dim, keepdim, x) ** 2 * product
+
+    def norm(self, x: Tensor, u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Any:
+        """The length of tangent vectors at x."""
+        return self._number("conformal_factor", dim, keepdim, x) * u.norm(dim=dim, keepdim=keepdim)
+
+    def dist2(self, x: Tensor, y: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
+        """The squared distance."""
+        return self._number("squared_dist", dim, keepdim, x, y)
+
+    def proju(self, x: Tensor, u: Tensor, *, dim: int = -1) -> Tensor:
+        """Every vector is a tangent vector."""
+        return u.expand(torch.broadcast_shapes(x.shape, u.shape))
+
+    def expmap(self, x: Tensor, u: Tensor, *, project: bool = True, dim: int = -1) -> Tensor:
+        """Where the geodesic from x in the direction u is after the length of u."""
+        return self._run("expmap", dim, x, u, project=project)
+
+    def expmap0(self, u: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
+        """The exponential map at the origin."""
+        return self._run("expmap0", dim, u, project=project)
+
+    def geodesic(self, t: float | Tensor, x: Tensor, y: Tensor, *, dim: int = -1) -> Tensor:
+        """The point at t of the geodesic from x (0) to y (1)."""
+        return self._run("geodesic", dim, x, y, _factor(t, x))
+
+    def geodesic_unit(
+        self, t: Any, x: Tensor, u: Tensor, *, dim: int = -1, project: bool = True
+    ) -> Tensor:
+        """The point at the distance t from x in the direction u."""
+        length = BallOperations.norm(self, x, u, keepdim=True, dim=dim).clamp_min(LEAST_NORM)
+        return self._run("expmap", dim, x, t / length * u, project=project)
+
+    def gyration(self, x: Tensor, y: Tensor, z: Tensor, *, dim: int = -1) -> Tensor:
+        """The rotation gyr[x, y]z."""
+        return self._run("gyration", dim, x, y, z)
+
+    def mobius_add(self, x: Tensor, y: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
+        """x ⊕ y."""
+        return self._run("mobius_add", dim, x, y, project=project)
+
+    def mobius_sub(self, x: Tensor, y: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
+        """x ⊕ −y."""
+        return self._run("mobius_add", dim, x, -y, project=project)
+
+    def mobius_coadd(self, x: Tensor, y: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
+        """x ⊕ gyr[x, −y]y, which is commutative."""
+        return self._run("mobius_add", dim, x, self._run("gyration", dim, x, -y, y), project=project)
+
+    def mobius_cosub(self, x: Tensor, y: Tensor, **options: Any) -> Tensor:
+        """`mobius_coadd` of −y."""
+        return BallOperations.mobius_coadd(self, x, -y, **options)
+
+    def mobius_scalar_mul(self, r: Any, x: Tensor, *, dim: int = -1, project: bool = True) -> Any:
+        """r ⊗ x."""
+        return self._run("mobius_scalar", dim, _factor(r, x), x, project=project)
+
+    def mobius_matvec(self, m: Tensor, x: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
+        """m ⊗ x for a matrix (outputs, inputs), or a batch of them."""
+        rim = self._projected_rim if project else self._rim
+        return along(dim, functools.partial(matvec, rim, self._curvature(), m), x)
+
+    def mobius_pointwise_mul(
+        self, w: Tensor, x: Tensor, *, dim: int = -1, project: bool = True
+    ) -> Tensor:
+        """diag(w) ⊗ x."""
+        return self._run("expmap0", dim, w * self._run("logmap0", dim, x), project=project)
+
+    def mobius_fn_apply(
+        self, fn: Callable[..., Tensor], x: Tensor, *args: Any, dim: int = -1, **options: Any
+    ) -> Tensor:
+        """A function of the tangent space at the origin. It gets the options except `project`."""
+        project, v = options.pop("project", True), self._run("logmap0", dim, x)
+        return self._run("expmap0", dim, fn(v, *args, **options), project=project)
+
+    def mobius_fn_apply_chain(self, x: Tensor, *fns: Any, **options: Any) -> Tensor:
+        """Functions of the tangent space at the origin, one after the other."""
+        chain = functools.partial(functools.reduce, lambda v, fn: fn(v), fns)
+        return BallOperations.mobius_fn_apply(self, chain, x, **options)
+
+    def weighted_midpoint(
+        self,
+        xs: Tensor,
+        weights: Tensor | None = None,
+        *,
+        reducedim: Sequence[int] | None = None,
+        dim: int = -1,
+        keepdim: bool = False,
+        lincomb: bool = False,
+        posweight: bool = False,
+        project: bool = True,
+    ) -> Tensor:
+        """The gyromidpoint along some axes, by default all but `dim`. In float64, because the sum
+        is a point at twice the distance from the origin (Ungar 2005)."""
+        others = [axis for axis in range(xs.ndim) if axis != dim % xs.ndim]
+        axes, xs = tuple(others if reducedim is None else reducedim), checked("xs", xs)
+        c, x = -self._curvature(), xs.double()
+        weight = x.new_ones(()) if weights is None else weights.unsqueeze(dim).double()
+        factor = 2 / (1 - c * x.square().sum(dim, keepdim=True)).clamp_min(LEAST_NORM)
+        size = weight.abs() if posweight else weight
+        total = (size * (factor - 1)).sum(axes, keepdim=True)
+        total = torch.where(total.abs() < 1e-10, 1e-10, total)  # a padding mask gives the origin
+        twice = (weight * factor * x).sum(axes, keepdim=True) / total
+        gap = (1 - c * twice.square().sum(dim, keepdim=True)).clamp_min(LEAST_NORM**2)
+        point = (twice / (1 + gap.sqrt())).to(xs.dtype)
+        if lincomb:
+            scale = (size * torch.ones_like(factor)).sum(axes, keepdim=True)
+            point = self._run("mobius_scalar", dim, scale.to(xs.dtype), point)
+        point = self._run("project", dim, point, project=project)
+        return point if keepdim else point.squeeze(axes)
+
+    def dist2plane(
+        self,
+        x: Tensor,
+        p: Tensor,
+        a: Tensor,
+        *,
+        dim: int = -1,
+        keepdim: bool = False,
+        signed: bool = False,
+        scaled: bool = False,
+    ) -> Tensor:
+        """The distance from x to the hyperplane through p with the normal a (Ganea et al. 2018)."""
+        c, step = -self._curvature(), x - p
+        length = a.norm(dim=dim, keepdim=True).clamp_min(LEAST_NORM)
+        bend = c / 2 * self._run("conformal_factor", dim, p) * (p * a).sum(dim, keepdim=True)
+        height = (step * torch.addcmul(a, bend, step, value=-1)).sum(dim, keepdim=True)
+        distance = (self._run("conformal_factor", dim, x) * height * (c**0.5 / length)).asinh()
+        distance = (distance if signed else distance.abs()) * ((length if scaled else 1) / c**0.5)
+        return distance if keepdim else distance.squeeze(dim)
+
+    retr = expmap
+
+
+@functools.lru_cache(maxsize=64)
+def _softplus(x: float, dtype: torch.dtype) -> float:
+    return float(softplus(torch.tensor(x, dtype=dtype, device="cpu")).item())
+
+
+class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
+    """The ball of curvature −c. Its parameter `isp_c` is the inverse softplus of c."""
+
+    _stored = "isp_c"
+    name = "PoincareBall"
+
+    def __init__(self, c: float | Tensor = 1.0, learnable: bool = False) -> None:
+        super().__init__()
+        given = self._given("c", c).detach()
+        value = given.double()
+        self._store((value + torch.log(-torch.expm1(-value))).to(given.dtype), learnable)
+
+    def _set_curvature(self, curvature: float, learnable: bool) -> None:
+        self.isp_c = PoincareBall(-curvature, learnable).isp_c
+
+    def _c(self) -> float | Tensor:
+        stored = self.isp_c
+        value = constant(stored)
+        return softplus(stored) if value is None else _softplus(value, stored.dtype)
+
+    def _curvature(self) -> float | Tensor:
+        kind = type(self)
+        return -self._c() if kind.c is PoincareBall.c and kind.k is PoincareBall.k else self.k
+
+    @property
+    def c(self) -> Tensor:
+        """The negated curvature."""
+        c = self._c()
+        return c if isinstance(c, Tensor) else filled(self.isp_c, c)
+
+    @property
+    def k(self) -> Tensor:
+        """The curvature."""
+        c = self._c() if type(self).c is PoincareBall.c else self.c
+        return -c if isinstance(c, Tensor) else filled(self.isp_c, -c)
+
+    @property
+    def radius(self) -> Tensor:
+        """The Euclidean radius of the ball."""
+        return self.c.rsqrt()
+
+    def random_normal(
+        self, *size: Any, mean: Any = 0, std: Any = 1, dtype: Any = None, device: Any = None
+    ) -> Tensor:
+        """The images of normal tangent vectors at the origin, whose expected length is `std`."""
+        noise = torch.randn(*size, **self._placed(dtype, device))
+        return self._points(self.expmap0(noise * std / noise.shape[-1] ** 0.5 + mean))
+
+    def wrapped_normal(
+        self, *size: Any, mean: Tensor, std: Any = 1, dtype: Any = None, device: Any = None
+    ) -> Tensor:
+        """The images of normal tangent vectors at `mean` (Mathieu et al. 2019)."""
+        noise = torch.randn(*size, **self._placed(dtype, device)) * std
+        return self._points(self.expmap(mean, noise / self.lambda_x(mean, keepdim=True)))
+
+    random = random_normal
+
+
+PoincareBallExact = PoincareBall
+__getattr__ = fallback(__name__)

@@ -1,0 +1,73 @@
+"""The optimisers with geoopt's weight decay and first momentum, for points of any manifold."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import sys
+from typing import Any
+
+import torch
+
+from .. import _optim
+from .._functions import HAS_CUSTOM_OPS
+from ._borrowed import fallback
+
+
+class _Geoopt(_optim._Riemannian):
+    def __init__(self, *args: Any, stabilize: int | None = None, **options: Any) -> None:
+        super().__init__(*args, **options)
+        for settings in (self.defaults, *self.param_groups):
+            settings.setdefault("stabilize", stabilize)
+
+    def _takes(self, parameter: torch.Tensor) -> bool:
+        return True
+
+    def _move(self, group: _optim.Group, x: Any, gradient: torch.Tensor) -> None:
+        if group["weight_decay"] and not group.get("decoupled_weight_decay"):
+            gradient = gradient.add(x, alpha=group["weight_decay"])
+            group = group | {"weight_decay": 0.0}
+        super()._move(group, x, gradient)  # type: ignore[safe-super]
+        if group.get("stabilize") and not _optim.steps_by_kernels(type(x.manifold)):
+            self._stabilize(x, group["stabilize"])
+
+    def _stabilize(self, x: Any, interval: int) -> None:
+        state = self.state[x]
+        state["unstabilized"] = (state.get("unstabilized", 0) + 1) % interval
+        if not state["unstabilized"]:
+            x.copy_(x.manifold.projx(x))
+            for name in state.keys() & {"exp_avg", "momentum_buffer"}:
+                state[name] = x.manifold.proju(x, state[name])
+
+
+class RiemannianSGD(_Geoopt, _optim.RiemannianSGD):
+    """Every `stabilize` steps, points of geoopt's own manifolds are projected. Ours always are."""
+
+    def _prepare(self, parameters: list[tuple[_optim.Group, Any]]) -> None:
+        for group, x in parameters:
+            if group["momentum"] and self.state[x].get("momentum_buffer") is None:
+                first = -x.grad if group["maximize"] else x.grad
+                self.state[x]["momentum_buffer"] = first.detach().clone()
+
+
+class RiemannianAdam(_Geoopt, _optim.RiemannianAdam):
+    """`stabilize` is as in `RiemannianSGD`. Euclidean parameters take PyTorch's fused step, unless
+    an option selects another."""
+
+    def add_param_group(self, param_group: _optim.Group) -> None:
+        super().add_param_group(param_group)
+        group = self.param_groups[-1]
+        is_open = group["fused"] is None and group["foreach"] is None
+        if is_open and HAS_CUSTOM_OPS and not group["differentiable"]:  # on the CPU from 2.4 on
+            group["fused"] = all(map(_is_fusable, group["params"])) or None
+
+
+def _is_fusable(x: torch.Tensor) -> bool:
+    is_dense = x.layout is torch.strided and x.is_contiguous()
+    return bool(is_dense and x.is_floating_point() and (x.is_cpu or x.is_cuda))
+
+
+# geoopt has a module for each optimiser.
+radam = sys.modules[f"{__name__}.radam"] = sys.modules[__name__]
+rsgd = sys.modules[f"{__name__}.rsgd"] = sys.modules[__name__]
+__getattr__ = fallback(__name__)

@@ -1,0 +1,53 @@
+"""Tensors and parameters with their manifold."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from .. import _parameters
+from ._borrowed import fallback
+from .manifolds import euclidean
+
+
+def _at_point(name: str) -> Any:
+    return lambda self, *others, **options: getattr(self.manifold, name)(self, *others, **options)
+
+
+class ManifoldTensor(Tensor):
+    """A tensor, or the arguments of `torch.Tensor`, with a manifold: that of the data, or else
+    Euclidean space. The data are not projected."""
+
+    manifold: Any
+    __torch_function__ = torch._C._disabled_torch_function_impl
+    __deepcopy__ = _parameters.ManifoldParameter.__deepcopy__
+    __reduce_ex__ = _parameters.ManifoldParameter.__reduce_ex__
+
+    def __new__(cls, *data: Any, manifold: Any = None, requires_grad: bool = False, **to: Any) -> Any:
+        values = data[0] if len(data) == 1 and isinstance(data[0], Tensor) else Tensor(*data)
+        if manifold is None:
+            manifold = getattr(values, "manifold", None) or euclidean.Euclidean()
+        return _parameters.on_manifold(cls, values.to(**to), manifold, requires_grad)
+
+    def proj_(self) -> Any:
+        """Projects the points onto the manifold in place."""
+        with torch.no_grad():
+            return self.copy_(self.manifold.projx(self))
+
+    dist, expmap, inner, logmap = map(_at_point, ("dist", "expmap", "inner", "logmap"))
+    proju, retr, transp = map(_at_point, ("proju", "retr", "transp"))
+
+
+class ManifoldParameter(ManifoldTensor, _parameters.ManifoldParameter):
+    """A `ManifoldTensor` that is a `torch.nn.Parameter`."""
+
+    def __new__(cls, data: Any = None, manifold: Any = None, requires_grad: bool = True) -> Any:
+        data = Tensor() if data is None else data
+        return ManifoldTensor.__new__(cls, data, manifold=manifold, requires_grad=requires_grad)
+
+
+__getattr__ = fallback(__name__)

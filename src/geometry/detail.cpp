@@ -1,0 +1,87 @@
+#include "spiraltorch/geometry/detail.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "runtime/calls/ball.hpp"
+#include "runtime/calls/lorentz.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/geometry/poincare_ball.hpp"
+
+namespace spiraltorch::detail {
+namespace {
+
+OpId ball_op_named(std::string_view name) {
+  if (name == "squared_dist") return OpId::ball_dist;
+  const auto* found = std::ranges::find_if(kOps, [name](const auto& info) {
+    return info.name.starts_with("ball_") && info.name.substr(5) == name;
+  });
+  require(found != kOps.end(), Errc::internal, name, "the ball has no such kernel");
+  return found->id;
+}
+
+LorentzOp lorentz_op_named(std::string_view name) {
+  if (name == "squared_dist") return LorentzOp::squared_dist;
+  const auto* found = std::ranges::find(kLorentzOps, name, &LorentzInfo::name);
+  require(found != kLorentzOps.end(), Errc::internal, name, "the hyperboloid has no such kernel");
+  return found->op;
+}
+
+std::vector<KernelOperand> operands_with_rows(const GeometryCall& call, std::int64_t rows) {
+  check_curvature(call.name, call.curvature);
+  std::vector<KernelOperand> in(call.operands.begin(), call.operands.end());
+  for (KernelOperand& x : in) {
+    if (x.rows == rows || call.name == "dist_matrix") continue;
+    x.rows = rows;
+    x.row_stride = 0;
+  }
+  return in;
+}
+
+}  // namespace
+
+void geometry_forward(const GeometryCall& call, const KernelOperand& result) {
+  const std::vector<KernelOperand> in = operands_with_rows(call, result.rows);
+  const std::array out{result};
+  if (!call.rim) {
+    return launch(OpId::lorentz_rows, in, out,
+                  LorentzRowsCall{-call.curvature, lorentz_op_named(call.name)});
+  }
+  const BallSpace ball{-call.curvature, *call.rim};
+  const OpId op = ball_op_named(call.name);
+  const bool squared = call.name == "squared_dist";
+  if (result.type == ElementType::f32) return launch(op, in, out, BallDistCall{ball, squared});
+  launch(OpId::ball_grad, in, out, BallGradCall{ball, op, squared, 0});
+}
+
+void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
+                       std::span<const std::optional<KernelOperand>> gradients) {
+  std::vector<KernelOperand> in = operands_with_rows(call, arriving.rows);
+  in.push_back(arriving);
+  std::vector<KernelOperand> out;
+  std::int64_t wanted = 0;
+  for (std::size_t k = 0; const std::optional<KernelOperand>& gradient : gradients) {
+    wanted |= std::int64_t{gradient.has_value()} << k++;
+    if (gradient) out.push_back(*gradient);
+  }
+  if (wanted == 0) return;
+  if (!call.rim) {
+    return launch(OpId::lorentz_rows_grad, in, out,
+                  LorentzRowsGradCall{-call.curvature, lorentz_op_named(call.name), wanted});
+  }
+  const BallSpace ball{-call.curvature, *call.rim};
+  if (call.name != "dist_matrix") {
+    return launch(
+        OpId::ball_grad, in, out,
+        BallGradCall{ball, ball_op_named(call.name), call.name == "squared_dist", wanted});
+  }
+  if (gradients[0]) launch(OpId::ball_dist_matrix_grad, in, {&out.front(), 1}, ball);
+  std::swap(in[0], in[1]);
+  std::swap(in[2].rows, in[2].cols);
+  std::swap(in[2].row_stride, in[2].col_stride);
+  if (gradients[1]) launch(OpId::ball_dist_matrix_grad, in, {&out.back(), 1}, ball);
+}
+
+}  // namespace spiraltorch::detail
