@@ -42,7 +42,10 @@ def test_second_derivatives_and_forward_mode(kind):
     assert torch.autograd.gradcheck(distance, inputs, check_forward_ad=True)
     assert torch.autograd.gradgradcheck(distance, inputs)
     torch.testing.assert_close(
-        *(torch.autograd.grad(distance(*inputs).sum(), inputs, create_graph=b) for b in (True, False))
+        *(
+            torch.autograd.grad(distance(*inputs).sum(), inputs, create_graph=b)
+            for b in (True, False)
+        )
     )
 
 
@@ -88,6 +91,20 @@ def test_midpoints_far_from_the_origin(radius):
     x, y = space.expmap0(radius * torch.nn.functional.normalize(ways, dim=-1))
     found = space.dist(x, space.geodesic(x, y, 0.5))
     torch.testing.assert_close(found, space.dist(x, y) / 2, rtol=1e-9, atol=0)
+
+
+@pytest.mark.parametrize(("start", "end"), [(16, 0.5), (22, -5), (38, 37.5), (38, 1)])
+def test_steps_along_an_axis_far_from_the_origin(start, end):
+    space, radii = hyperbolic.Lorentz(), torch.tensor([start, end], dtype=torch.float64)
+    x, y = torch.stack((radii.cosh(), radii.sinh(), 0 * radii), 1)
+    outward = x[[1, 0, 2]]
+    for found, expected in (
+        (space.dist(x, y).item(), start - end),
+        (space.dist_matrix(x[None], y[None]).item(), start - end),
+        (space.expmap(x, (end - start) * outward).tolist(), y.tolist()),
+        (space.parallel_transport(x, y, outward).tolist(), y[[1, 0, 2]].tolist()),
+    ):
+        assert found == pytest.approx(expected, rel=1e-12)
 
 
 def test_a_float64_parameter_is_trained_in_float64():

@@ -29,13 +29,13 @@ BOTH = [
     "m.proju(x, w)",
     "m.origin(2, 3, dtype=x.dtype)",
     "m.dist(x.T, y.T, dim=0) + m.dist0(x.T, dim=-2, keepdim=True)",
-    "m.expmap(x.T, v.T, dim=0)",
+    "m.logmap0(x.T, dim=0)",
     "m.expmap0(w)",
     "m.egrad2rgrad(x, w.clone())",
     "m.transp_follow_expmap(x, v, m.proju(x, w))",
     "m.geodesic_unit(torch.tensor(0.7), x, v / m.inner(x, v, keepdim=True).sqrt())",
     "m.component_inner(x, v)",
-    "[m.check_vector_on_tangent(x, u, atol=1e-4) for u in (v, w)]",
+    "[m.to(x.dtype).check_vector_on_tangent(x, u, atol=1e-4) for u in (v, w)]",
     "m.random_normal(5, 3, std=0.5)",
     "f.dist(x, y, k=m.k, keepdim=True) + f.dist0(x, k=m.k)",
     "f.expmap(x, v, k=m.k) + f.logmap(x, y, k=m.k) + f.logmap0(y=y, k=m.k)",
@@ -76,7 +76,7 @@ BALL = [
     "f.mobius_fn_apply(torch.mul, f.mobius_matvec(w, x, k=m.k), 0.5, k=m.k)",
     "f.mobius_scalar_mul(torch.tensor(2), f.geodesic(torch.tensor(0.3), x, y, k=m.k), k=m.k)",
     "f.gyration(a=x, b=y, u=w, k=m.k) + f.weighted_midpoint(x, k=m.k)",
-    "f.lambda_x(x, k=m.k) + f.inner(x, v, w, k=m.k) + f.norm(x, v, k=m.k)",
+    "f.lambda_x(x, k=m.k) + f.norm(x, v, k=m.k) + f.inner(x, v, w, k=m.k, keepdim=True)",
     "f.dist2plane(x, y, w, k=m.k, signed=True)",
     "f.project(9 * w, k=m.k, eps=0.1)",
     "f.tan_k(w, m.k) + f.artan_k(x, k=m.k) + f.sin_k(w, m.k) + f.arsin_k(w, m.k)",
@@ -91,7 +91,7 @@ HYPERBOLOID = [
     "m.inner(None, x, y) + m.inner0(x)",
     "m.logmap0back(x)",
     "f.inner(x.T, y.T, dim=0) + f.norm(v) + f.arcosh(1 + w[:, 0].abs())",
-    "f.project_u(x, w, k=m.k) + f.expmap0(w, k=m.k)",
+    "f.project_u(x, w, k=m.k) + f.expmap0(m.logmap0(x), k=m.k)",
     "f.lorentz_to_poincare(x, m.k)",
     "f.poincare_to_lorentz(w / 3, m.k)",
 ]
@@ -226,6 +226,29 @@ def test_checkpoints_of_0_2_load():
         unpickled = kind.__new__(kind)
         unpickled.__setstate__(vars(torch.nn.Module()) | {"_value": -0.25, "given_curvature": None})
         assert getattr(unpickled, name).item() == pytest.approx(value)
+
+
+def test_an_optimisers_checkpoint_of_0_2_loads():
+    ball = geoopt.PoincareBall()
+    x = geoopt.ManifoldParameter(torch.zeros(2), ball)
+    old, new = (geoopt.optim.RiemannianAdam([*first, x]) for first in ([], ball.parameters()))
+    x.grad = torch.ones(2)
+    old.step()
+    new.load_state_dict(old.state_dict())
+    assert list(new.state) == [x] and new.state[x]["step"] == 1
+
+
+@pytest.mark.filterwarnings("ignore")  # of PyTorch about its own
+@pytest.mark.parametrize("kind", ["PoincareBall", "Lorentz"])
+def test_a_compiled_model_is_one_graph(kind):
+    space, functions = getattr(geoopt, kind)(0.7), getattr(geoopt.manifolds, MODULES[kind]).math
+
+    def distance(v):
+        return functions.dist0(space.expmap0(v), k=space.k)
+
+    v = torch.tensor([[0.0, 0.3, 0.4]])
+    found = torch.compile(distance, backend="eager", fullgraph=True)(v)
+    assert found.item() == pytest.approx(1 if kind == "PoincareBall" else 0.5)
 
 
 def test_the_curvature_is_a_parameter():

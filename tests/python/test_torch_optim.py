@@ -46,7 +46,10 @@ def test_adams_steps_keep_their_length_far_from_the_origin(kind):
 @pytest.mark.parametrize("rule", ["RiemannianSGD", "RiemannianAdam"])
 def test_a_grad_scaler_with_fused_steps(rule):
     def step(factor):
-        x, flat = ManifoldParameter(torch.zeros(1), PoincareBall()), torch.zeros(1, requires_grad=True)
+        x, flat = (
+            ManifoldParameter(torch.zeros(1), PoincareBall()),
+            torch.zeros(1, requires_grad=True),
+        )
         optimizer = getattr(hyperbolic, rule)([x, flat], lr=0.1, fused=True)
         scaler = torch.amp.GradScaler("cpu", init_scale=1024.0)
         scaler.scale((x + flat) * factor).backward()

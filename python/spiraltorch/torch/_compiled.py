@@ -10,12 +10,13 @@ from typing import Any
 import torch
 
 from .. import _bridge
-from ._functions import evaluate, gradients
+from ._functions import evaluate, gradients, laid_out
 from ._operands import layout_of
 
 
 def _call(name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]) -> Any:
-    return name, rim, curvature, layout_of(name, rim is None, *(x.shape for x in operands))
+    operation = name, rim, curvature, layout_of(name, rim is None, *(x.shape for x in operands))
+    return operation, laid_out(operation, operands)
 
 
 @torch.library.custom_op("spiraltorch::geometry", mutates_args=())
@@ -23,7 +24,7 @@ def geometry(
     name: str, rim: float | None, curvature: float, operands: list[torch.Tensor]
 ) -> torch.Tensor:
     """An operation of the ball with this rim, or without one of the hyperboloid."""
-    return evaluate(_call(name, rim, curvature, operands), operands)
+    return evaluate(*_call(name, rim, curvature, operands))
 
 
 @torch.library.custom_op("spiraltorch::geometry_backward", mutates_args=())
@@ -36,7 +37,8 @@ def _geometry_backward(
     arriving: torch.Tensor,
 ) -> list[torch.Tensor]:
     """The wanted gradients by the operands."""
-    found = gradients(_call(name, rim, curvature, operands), operands, wanted, arriving)
+    operation, given = _call(name, rim, curvature, operands)
+    found = gradients(operation, given, wanted, arriving)
     return [gradient for gradient in found if gradient is not None]
 
 

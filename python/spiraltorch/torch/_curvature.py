@@ -25,15 +25,15 @@ class CurvatureParameter(torch.nn.Parameter):
 
     @data.setter
     def data(self, values: torch.Tensor) -> None:
-        vars(self).pop("_cached", None)
-        torch._C.TensorBase.data.__set__(self, values)  # type: ignore[attr-defined,unused-ignore]
+        self.__dict__.pop("_cached", None)
+        torch.Tensor.data.__set__(self, values)
 
 
 def filled(like: torch.Tensor, value: float) -> torch.Tensor:
     """A tensor whose value `constant` knows."""
     out = torch.full_like(like, value)
     if out.is_cuda and not out.is_inference():
-        vars(out)["_cached"] = (out._version, out.data_ptr()), value
+        out.__dict__["_cached"] = (out._version, out.data_ptr()), value
     return out
 
 
@@ -46,11 +46,11 @@ def constant(x: float | torch.Tensor) -> float | None:
     if not x.is_cuda:
         return None if x.requires_grad and torch.is_grad_enabled() else float(x.item())
     if x.requires_grad or x.is_inference():
-        vars(x).pop("_cached", None)  # fused optimisers do not count their changes
+        x.__dict__.pop("_cached", None)  # fused optimisers do not count their changes
         return None
-    stamp, (cached_at, value) = (x._version, x.data_ptr()), vars(x).get("_cached", (None, None))
+    stamp, (cached_at, value) = (x._version, x.data_ptr()), x.__dict__.get("_cached", (None, None))
     if cached_at != stamp and isinstance(x, CurvatureParameter):
-        cached_at, value = vars(x)["_cached"] = stamp, x.item()
+        cached_at, value = x.__dict__["_cached"] = stamp, x.item()
     return value if cached_at == stamp else None
 
 

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
 _FARTHEST = math.sinh(40.0)  # the spatial norm at which the core's hyperboloid ends
+_LONGEST_STEP = 100.0  # beyond the hyperboloid's end from any point, yet finite
 _DEFAULT_RIM = PoincareBall().rim()
 LEAST_NORM = 1e-15  # of a vector with a direction; below it tanh(n)/n and its like are 1
 
@@ -65,7 +66,7 @@ def _gyration(a: Tensor, b: Tensor, v: Tensor) -> Tensor:
 
 
 class _Space:
-    """Both models compute distances from coordinates in the ball and their gaps 1 − ‖x‖²."""
+    """What follows from coordinates in the ball and their gaps 1 − ‖x‖²."""
 
     def _in_ball(self, x: Tensor) -> tuple[Tensor, Tensor]:
         raise NotImplementedError
@@ -170,6 +171,27 @@ def _tangent(x: Tensor, space: Tensor) -> Tensor:
     return torch.cat((_dot(x[..., 1:], space) / x[..., :1], space), -1)
 
 
+def _axis(x: Tensor) -> Tensor:
+    """The direction of the point x as a constant, or 0 near the origin."""
+    space = x[..., 1:].detach()
+    norm = _norm(space)
+    return torch.where(norm > 1, space / norm, 0.0)
+
+
+def _split(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
+    """x₀ + ⟨x, axis⟩ of a point or tangent vector, and its part across the axis."""
+    along = _dot(x[..., 1:], axis)
+    return x[..., :1] + along, x[..., 1:] - along * axis
+
+
+def _in_half_space(axis: Tensor, x: Tensor) -> tuple[Tensor, Tensor]:
+    """1/height and position/height of a point in the half-space model whose vertical is the axis.
+    There the large terms of points along the axis do not cancel."""
+    total, across = _split(axis, x)
+    mirrored = (2 * x[..., :1] - total).clamp_min(0.5)
+    return torch.where(total >= x[..., :1], total, (1 + _dot(across, across)) / mirrored), across
+
+
 class Hyperboloid(_Space):
     ball = Ball(_DEFAULT_RIM)
 
@@ -187,17 +209,37 @@ class Hyperboloid(_Space):
         return self.ball.to_lorentz(p)
 
     def expmap0(self, v: Tensor) -> Tensor:
-        return self.expmap(v.new_zeros(v.shape[-1:]), v)
+        norm = _norm(v[..., 1:]).clamp_min(LEAST_NORM)
+        return _point(norm.clamp_max(_LONGEST_STEP).sinh() / norm * v[..., 1:])
 
     def logmap0(self, y: Tensor) -> Tensor:
         return self.logmap(y.new_zeros(y.shape[-1:]), y)
 
     def expmap(self, x: Tensor, v: Tensor) -> Tensor:
-        x, space = self.project(x), v[..., 1:]
-        at_origin = space - _dot(x[..., 1:], space) / x[..., :1] * self.to_poincare(x)
-        norm = _norm(at_origin).clamp_min(LEAST_NORM)
-        reach = norm.clamp_max(100.0)  # beyond the hyperboloid's end from any point, yet finite
-        return _point(reach.cosh() * x[..., 1:] + reach.sinh() / norm * space)
+        x = self.project(x)
+        axis = _axis(x)
+        (total, across), (rate, drift) = _split(axis, x), _split(axis, _tangent(x, v[..., 1:]))
+        up = -rate / total
+        sideways = drift + up * across
+        square = _dot(sideways, sideways)
+        norm = (square + up * up).clamp_min(LEAST_NORM**2).sqrt()
+        reach = norm.clamp_max(_LONGEST_STEP)
+        cosh, ratio = reach.cosh(), reach.sinh() / norm
+        upward = (-reach).exp() + ratio * square / (norm + up.clamp_min(0))  # without cancellation
+        total = total * torch.where(up > 1, upward, cosh - ratio * up)
+        across = cosh * across + ratio * drift
+        return _point(across + (total - (1 + _dot(across, across)) / total) / 2 * axis)
+
+    def _sinh_of_half_dist(self, x: Tensor, y: Tensor) -> Tensor:
+        x, y = self.project(x), self.project(y)
+        axis = _axis(x)
+        (s, p), (t, q) = _split(axis, x), _in_half_space(axis, y)
+        return _norm(torch.cat((p / s - q / t, 1 / s - 1 / t), -1)) * (s * t).sqrt() / 2
+
+    def dist_matrix(self, x: Tensor, y: Tensor) -> Tensor:
+        if is_readable(x) and (x.abs() > 1e8).any():  # there the ball's coordinates are too coarse
+            return self.dist(x[:, None], y).squeeze(-1)
+        return super().dist_matrix(x, y)
 
     def logmap(self, x: Tensor, y: Tensor) -> Tensor:
         sinh = self._sinh_of_half_dist(x, y).clamp_min(LEAST_NORM)
@@ -206,11 +248,18 @@ class Hyperboloid(_Space):
         return _tangent(x, sinh.asinh() / (sinh * (1 + sinh**2).sqrt()) * toward)
 
     def parallel_transport(self, x: Tensor, y: Tensor, v: Tensor) -> Tensor:
-        sinh = self._sinh_of_half_dist(x, y)
+        """In the half-space: two reflections, of the vertical and along y − (x mirrored)."""
         x, y = self.project(x), self.project(y)
-        step = y - x
-        product = _dot(step[..., 1:] - step[..., :1] * x[..., 1:] / x[..., :1], v[..., 1:])
-        return _tangent(y, (v + product / (2 + 2 * sinh**2) * (x + y))[..., 1:])
+        axis = _axis(x)
+        (s, p), (t, q) = _split(axis, x), _in_half_space(axis, y)
+        rate, drift = _split(axis, _tangent(x, v[..., 1:]))
+        down = rate / s
+        sideways, shift, height = drift - down * p, q / t - p / s, 1 / s + 1 / t
+        share = 2 * (_dot(sideways, shift) + down * height) / (_dot(shift, shift) + height**2)
+        up = down - share * height
+        across = sideways - share * shift - up * q
+        along = -(up * t + (2 * _dot(q, across) + up * (1 + _dot(q, q))) / t) / 2
+        return _tangent(y, across + along * axis)
 
     def geodesic(self, x: Tensor, y: Tensor, t: Tensor) -> Tensor:
         """A combination of both ends: a tangent vector at x would cancel against x."""

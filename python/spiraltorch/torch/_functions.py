@@ -5,6 +5,7 @@
 from __future__ import annotations
 
 import itertools
+import operator
 from typing import TYPE_CHECKING, Any
 
 import torch
@@ -55,7 +56,11 @@ def _refuse_tangents(name: str, what: str, *tensors: Any) -> None:
             )
 
 
-def _laid_out(layout: Layout, operands: Sequence[torch.Tensor]) -> list[torch.Tensor]:
+def laid_out(operation: Call, operands: Sequence[torch.Tensor]) -> Sequence[torch.Tensor]:
+    """The operands as `evaluate` and `gradients` take them."""
+    layout = operation[3]
+    if layout is None:
+        return operands
     return [
         dense(x.expand(shape) if is_expanded else x)
         for x, shape, is_expanded in zip(operands, *layout[1:], strict=True)
@@ -69,7 +74,7 @@ def evaluate(operation: Call, operands: Sequence[torch.Tensor]) -> torch.Tensor:
         result: torch.Tensor = call(lambda own: (_bridge.run(space, name, own),), operands)[0]
         return result
     result = operands[0].new_empty(layout.result)
-    _torch_forward(gpu_of(result), name, rim, curvature, _laid_out(layout, operands), result)
+    _torch_forward(gpu_of(result), name, rim, curvature, operands, result)
     return result
 
 
@@ -92,8 +97,7 @@ def gradients(
         arriving.new_empty(shape) if is_wanted else None
         for shape, is_wanted in zip(layout.gradients, wanted, strict=True)
     ]
-    given = _laid_out(layout, operands)
-    _torch_backward(gpu_of(arriving), name, rim, curvature, given, dense(arriving), found)
+    _torch_backward(gpu_of(arriving), name, rim, curvature, operands, dense(arriving), found)
     return found
 
 
@@ -138,19 +142,26 @@ class _Apply(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, operation: Call, curvature: Any, *operands: torch.Tensor) -> torch.Tensor:
         ctx.call = operation, curvature  # not saved: `operation` has its value, should it change
-        ctx.save_for_backward(*operands)
-        return evaluate(operation, operands)
+        given = laid_out(operation, operands)
+        is_copied = any(map(operator.is_not, given, operands))
+        ctx.save_for_backward(*operands, *(given if is_copied else ()))
+        return evaluate(operation, given)
 
     @staticmethod
     def backward(ctx: Any, arriving: torch.Tensor) -> Any:
-        (operation, curvature), operands = ctx.call, ctx.saved_tensors
+        (operation, curvature), saved, wanted = (
+            ctx.call,
+            ctx.saved_tensors,
+            ctx.needs_input_grad[2:],
+        )
+        operands, given = saved[: len(wanted)], saved[-len(wanted) :]
         if forward_ad._current_level >= 0:
             _refuse_tangents(operation[0], "gradient", arriving)
 
         def make() -> tuple[torch.Tensor | None, ...]:
             if not ctx.needs_input_grad[1]:
-                return None, *gradients(operation, operands, ctx.needs_input_grad[2:], arriving)
-            slope, *found = _with_curvature_gradient(operation, operands, arriving)
+                return None, *gradients(operation, given, wanted, arriving)
+            slope, *found = _with_curvature_gradient(operation, given, arriving)
             return torch.full_like(curvature, slope), *found
 
         if not torch.is_grad_enabled():
@@ -176,7 +187,8 @@ def apply(
         _refuse_tangents(name, "operand", *operands)
         _refuse_tangents(name, "curvature", curvature)
     value = curvature.item() if isinstance(curvature, torch.Tensor) else curvature
+    operation = name, rim, value, layout
     if not torch.is_grad_enabled():
-        return evaluate((name, rim, value, layout), operands)
-    result: torch.Tensor = _record((name, rim, value, layout), curvature, *operands)
+        return evaluate(operation, laid_out(operation, operands))
+    result: torch.Tensor = _record(operation, curvature, *operands)
     return result

@@ -315,7 +315,9 @@ class Lorentz(Manifold):
         return tangent_part(x, u, self._curvature())
 
 
-def minkowski(u: torch.Tensor, v: torch.Tensor | None, keepdim: bool, dim: int = -1) -> torch.Tensor:
+def minkowski(
+    u: torch.Tensor, v: torch.Tensor | None, keepdim: bool, dim: int = -1
+) -> torch.Tensor:
     """The Minkowski product along an axis that begins with time."""
     product = products(u, v)
     time, space = product.split((1, product.shape[dim] - 1), dim)
@@ -326,7 +328,7 @@ def minkowski(u: torch.Tensor, v: torch.Tensor | None, keepdim: bool, dim: int =
 def tangent_part(
     x: torch.Tensor, u: torch.Tensor, curvature: float | torch.Tensor, dim: int = -1
 ) -> torch.Tensor:
-    """Far from the origin, rounding alone gives a tangent vector a large ⟨x, u⟩. That counts as 0."""
+    """Far from the origin, rounding gives a tangent vector a large ⟨x, u⟩, which counts as 0."""
     normal = minkowski(x, u, True, dim)
     rounding = products(x.detach(), u.detach()).abs().sum(dim, keepdim=True)
     is_noise = normal.detach().abs() <= rounding * (4 * torch.finfo(normal.dtype).eps)

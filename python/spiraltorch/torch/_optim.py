@@ -17,13 +17,13 @@ from ._operations import operate
 from ._parameters import ManifoldParameter
 
 Group = dict[str, Any]
-_STEP_METHODS = "egrad2rgrad inner component_inner expmap retr transp parallel_transport".split()
+_STEP_METHODS = ("egrad2rgrad", "inner", "component_inner", "expmap", "retr", "transp")
 
 
 @functools.cache
 def steps_by_kernels(kind: type) -> bool:
     """Whether a class of manifolds is ours, or a subclass that overrides nothing of a step."""
-    names = ("_step_rim", "expmap_transp", "retr_transp", *_STEP_METHODS)
+    names = ("_step_rim", "expmap_transp", "retr_transp", "parallel_transport", *_STEP_METHODS)
     modules = (getattr(getattr(kind, name, None), "__module__", "") for name in names)
     return all(module.startswith("spiraltorch.") for module in modules)
 
@@ -104,7 +104,7 @@ def _step_in_one_launch(
 ) -> bool:
     """Takes the whole step with the ball's kernel, unless that cannot serve x."""
     manifold, changed = x.manifold, [x, *state]
-    rim = manifold._step_rim() if steps_by_kernels(type(manifold)) else None
+    rim = manifold._step_rim() if steps_by_kernels(manifold.__class__) else None
     if rim is None or not x.numel():
         return False
     # A loaded state may have any shape and device. What does not fit is left to PyTorch's errors.
@@ -136,7 +136,7 @@ def _rising(x: Any, gradient: torch.Tensor, decay: float) -> torch.Tensor:
 def _follow(x: Any, step: torch.Tensor, carried: torch.Tensor | None = None) -> Any:
     """Moves x in place, and returns the vector that is carried along."""
     manifold = x.manifold
-    if steps_by_kernels(type(manifold)):
+    if steps_by_kernels(manifold.__class__):
         point = operate("expmap", manifold._step_rim(), manifold._curvature(), x, step)
         carried = None if carried is None else manifold.transp(x, point, carried)
     elif carried is None:
@@ -158,14 +158,16 @@ class RiemannianSGD(_Riemannian, torch.optim.SGD):
             buffers = [before] if momentum else []
             if _step_in_one_launch(group, x, gradient, buffers, momentum, group["nesterov"]):
                 return
-        moving = direction = _rising(x, gradient, group["weight_decay"])
+        direction = _rising(x, gradient, group["weight_decay"])
         if not momentum:
             _follow(x, -group["lr"] * direction)
             return
-        if before is not None:
+        if before is None:
+            moving = direction.clone()  # it may be the gradient itself
+        else:
             moving = momentum * before + (1 - group["dampening"]) * direction
         direction = direction + momentum * moving if group["nesterov"] else moving
-        state["momentum_buffer"] = _follow(x, -group["lr"] * direction, moving.clone())
+        state["momentum_buffer"] = _follow(x, -group["lr"] * direction, moving)
 
 
 class RiemannianAdam(_Riemannian, torch.optim.Adam):
@@ -174,7 +176,7 @@ class RiemannianAdam(_Riemannian, torch.optim.Adam):
 
     def _moments(self, group: Group, x: Any) -> list[torch.Tensor]:
         """The first, the second and, for AMSGrad, the largest second moment."""
-        state, is_ours = self.state[x], steps_by_kernels(type(x.manifold))
+        state, is_ours = self.state[x], steps_by_kernels(x.manifold.__class__)
         if not state:
             state["step"] = torch.zeros((), device="cpu")
             state["exp_avg"] = torch.zeros_like(checked("step", x))

@@ -121,8 +121,15 @@ class RowGradient {
   }
 
   void run(std::int64_t i, const Inputs& inputs, const Number* g) {
-    const bool finite = evaluate(i, inputs);
-    for (auto& gradient : gradients_) std::fill(gradient.begin(), gradient.end(), 0.0);
+    const bool finite = load_points(i, inputs);
+    if (finite && is_unchanged() && inputs[0].gradient != nullptr) {
+      std::copy_n(g, cols_, inputs[0].gradient + i * cols_);
+      return;
+    }
+    evaluate();
+    for (const Role k : {kA, kB, kV}) {
+      if (has(k)) std::fill(gradients_[k].begin(), gradients_[k].end(), 0.0);
+    }
     differentiate(g);
     for (std::size_t k = 0; k < 3; ++k) {
       clamp_gradient(rows_[k].data(), factors_[k], cols_, gradients_[k].data());
@@ -132,14 +139,18 @@ class RowGradient {
 
   // Writes row i of the result.
   void value(std::int64_t i, const Inputs& inputs, double* result) {
-    const bool finite = evaluate(i, inputs);
+    const bool finite = load_points(i, inputs);
     const std::int64_t cols = plan_.result == Result::number ? 1 : cols_;
     double* out = result + i * cols;
     if (!finite) {
       std::fill_n(out, cols, std::numeric_limits<double>::quiet_NaN());
+    } else if (plan_.f == coefficients::identity) {
+      std::copy_n(rows_[kA].data(), cols, out);
     } else if (plan_.result == Result::number) {
+      evaluate();
       *out = stage_.result().number.value;
     } else {
+      evaluate();
       (plan_.adds ? sum_ : stage_).value(out);
       if (plan_.clamps) clamp(out);
     }
@@ -156,19 +167,27 @@ class RowGradient {
     return factor;
   }
 
-  // Loads and clamps the rows, and evaluates the stages. Returns whether the rows are finite.
-  bool evaluate(std::int64_t i, const Inputs& inputs) {
+  // Loads the rows and clamps the points. Returns whether they are finite.
+  bool load_points(std::int64_t i, const Inputs& inputs) {
     const bool finite = load(i, inputs);
     for (std::size_t k = 0; k < 3; ++k) {
       factors_[k] = plan_.is_point[k] ? clamp(rows_[k].data()) : 1.0;
     }
+    return finite;
+  }
+
+  // `project` of a point inside the ball.
+  [[nodiscard]] bool is_unchanged() const {
+    return plan_.f == coefficients::identity && factors_[kA] == 1.0;
+  }
+
+  void evaluate() {
     const auto row = [&](Role k) { return has(k) ? rows_[k].data() : nullptr; };
     stage_.evaluate(plan_.f, {row(kA), row(kB), row(kV), t_}, ball_.kappa);
     if (plan_.adds) {
       stage_.value(step_.data());
       sum_.evaluate(coefficients::mobius_sum, {rows_[kA].data(), step_.data()}, ball_.kappa);
     }
-    return finite;
   }
 
   [[nodiscard]] std::size_t width() const { return static_cast<std::size_t>(cols_); }
@@ -184,10 +203,8 @@ class RowGradient {
       }
       double* row = rows_[plan_.roles[k]].data();
       const double sign = plan_.roles[k] == kB && plan_.negates_b ? -1.0 : 1.0;
-      for (std::int64_t j = 0; j < cols_; ++j) {
-        row[j] = sign * from[j];
-        squares += row[j] * row[j];
-      }
+      for (std::int64_t j = 0; j < cols_; ++j) row[j] = sign * from[j];
+      squares += dot(row, row, cols_);
     }
     return std::isfinite(squares);
   }

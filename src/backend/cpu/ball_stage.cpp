@@ -1,6 +1,7 @@
 #include "backend/cpu/ball_stage.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <limits>
 
@@ -21,9 +22,13 @@ double product(const double* a, const double* b, std::int64_t cols) {
 }  // namespace
 
 double dot(const double* a, const double* b, std::int64_t cols) {
-  double sum = 0.0;
-  for (std::int64_t j = 0; j < cols; ++j) sum += a[j] * b[j];
-  return sum;
+  std::array<double, 4> sums{};  // one sum would wait for each addition
+  std::int64_t j = 0;
+  for (; j + 4 <= cols; j += 4) {
+    for (std::size_t k = 0; k < 4; ++k) sums[k] += (a + j)[k] * (b + j)[k];
+  }
+  for (; j < cols; ++j) sums[0] += a[j] * b[j];
+  return (sums[0] + sums[1]) + (sums[2] + sums[3]);
 }
 
 double clamp_row(double* row, std::int64_t cols, const BallSpace& ball) {

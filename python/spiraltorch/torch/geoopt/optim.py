@@ -10,6 +10,7 @@ from typing import Any
 import torch
 
 from .. import _optim
+from .._curvature import CurvatureParameter
 from .._functions import HAS_CUSTOM_OPS
 from ._borrowed import fallback
 
@@ -20,6 +21,17 @@ class _Geoopt(_optim._Riemannian):
         for settings in (self.defaults, *self.param_groups):
             settings.setdefault("stabilize", stabilize)
 
+    def load_state_dict(self, state_dict: dict[str, Any]) -> None:
+        """Also takes a state of 0.2.0, where a fixed curvature was not a parameter."""
+        groups = [dict(saved) for saved in state_dict["param_groups"]]
+        for saved, group in zip(groups, self.param_groups, strict=False):
+            saved.setdefault("stabilize", group.get("stabilize"))
+            is_new = [isinstance(x, CurvatureParameter) for x in group["params"]]
+            if len(saved["params"]) == is_new.count(False):
+                numbers = iter(saved["params"])
+                saved["params"] = [None if new else next(numbers) for new in is_new]
+        super().load_state_dict(state_dict | {"param_groups": groups})
+
     def _takes(self, parameter: torch.Tensor) -> bool:
         return True
 
@@ -27,8 +39,8 @@ class _Geoopt(_optim._Riemannian):
         if group["weight_decay"] and not group.get("decoupled_weight_decay"):
             gradient = gradient.add(x, alpha=group["weight_decay"])
             group = group | {"weight_decay": 0.0}
-        super()._move(group, x, gradient)  # type: ignore[safe-super]
-        if group.get("stabilize") and not _optim.steps_by_kernels(type(x.manifold)):
+        super()._move(group, x, gradient)
+        if group.get("stabilize") and not _optim.steps_by_kernels(x.manifold.__class__):
             self._stabilize(x, group["stabilize"])
 
     def _stabilize(self, x: Any, interval: int) -> None:

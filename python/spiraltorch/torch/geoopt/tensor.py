@@ -27,7 +27,9 @@ class ManifoldTensor(Tensor):
     __deepcopy__ = _parameters.ManifoldParameter.__deepcopy__
     __reduce_ex__ = _parameters.ManifoldParameter.__reduce_ex__
 
-    def __new__(cls, *data: Any, manifold: Any = None, requires_grad: bool = False, **to: Any) -> Any:
+    def __new__(
+        cls, *data: Any, manifold: Any = None, requires_grad: bool = False, **to: Any
+    ) -> Any:
         values = data[0] if len(data) == 1 and isinstance(data[0], Tensor) else Tensor(*data)
         if manifold is None:
             manifold = getattr(values, "manifold", None) or euclidean.Euclidean()

@@ -30,6 +30,22 @@ def _factor(t: float | Tensor, x: Tensor) -> Tensor:
     return t if t.ndim and t.is_floating_point() else t.to(checked("t", x), non_blocking=True)
 
 
+def _dist2plane(c: float | Tensor, scaled: bool, x: Tensor, p: Tensor, a: Tensor) -> Any:
+    """All pairs of points and planes are one matrix product. Its terms cancel near the boundary,
+    so it runs in float64."""
+    dtype = torch.promote_types(torch.promote_types(x.dtype, p.dtype), a.dtype)
+    x, p, a, unit = x.double(), p.double(), a.double(), c**0.5
+    length = torch.linalg.vector_norm(a, dim=-1, keepdim=True).clamp_min(LEAST_NORM)
+    normal = a * (2 * unit / length)
+    xx, pp, offset = ((u * v).sum(-1, keepdim=True) for u, v in ((x, x), (p, p), (p, normal)))
+    bend = c * offset / (1 - c * pp).clamp_min(LEAST_NORM)
+    # ⟨x − p, normal⟩ − bend·‖x − p‖², as the product of one vector of x and one of the plane.
+    of_x = torch.cat((x, xx, torch.ones_like(xx)), -1) / (1 - c * xx).clamp_min(LEAST_NORM)
+    of_plane = torch.cat((normal + 2 * bend * p, -bend, -offset - bend * pp), -1)
+    sinh = torch.einsum("...i,...i->...", of_x, of_plane).unsqueeze(-1).to(dtype)
+    return sinh.asinh() * ((length.to(dtype) if scaled else 1) / unit)
+
+
 class BallOperations(Operations):
     """With `project`, operands and results are clipped where geoopt clips results."""
 
@@ -92,7 +108,9 @@ class BallOperations(Operations):
 
     def mobius_coadd(self, x: Tensor, y: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
         """x ⊕ gyr[x, −y]y, which is commutative."""
-        return self._run("mobius_add", dim, x, self._run("gyration", dim, x, -y, y), project=project)
+        return self._run(
+            "mobius_add", dim, x, self._run("gyration", dim, x, -y, y), project=project
+        )
 
     def mobius_cosub(self, x: Tensor, y: Tensor, **options: Any) -> Tensor:
         """`mobius_coadd` of −y."""
@@ -168,12 +186,9 @@ class BallOperations(Operations):
         scaled: bool = False,
     ) -> Tensor:
         """The distance from x to the hyperplane through p with the normal a (Ganea et al. 2018)."""
-        c, step = -self._curvature(), x - p
-        length = a.norm(dim=dim, keepdim=True).clamp_min(LEAST_NORM)
-        bend = c / 2 * self._run("conformal_factor", dim, p) * (p * a).sum(dim, keepdim=True)
-        height = (step * torch.addcmul(a, bend, step, value=-1)).sum(dim, keepdim=True)
-        distance = (self._run("conformal_factor", dim, x) * height * (c**0.5 / length)).asinh()
-        distance = (distance if signed else distance.abs()) * ((length if scaled else 1) / c**0.5)
+        signed_distance = functools.partial(_dist2plane, -self._curvature(), scaled)
+        distance = along(dim, signed_distance, *(checked("dist2plane", t) for t in (x, p, a)))
+        distance = distance if signed else distance.abs()
         return distance if keepdim else distance.squeeze(dim)
 
     retr = expmap
@@ -187,6 +202,7 @@ def _softplus(x: float, dtype: torch.dtype) -> float:
 class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
     """The ball of curvature −c. Its parameter `isp_c` is the inverse softplus of c."""
 
+    isp_c: Tensor
     _stored = "isp_c"
     name = "PoincareBall"
 
