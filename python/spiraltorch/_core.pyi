@@ -935,8 +935,9 @@ class Lorentz:
     """
     The hyperboloid of a negative curvature, time first; operations work row by row.
 
-    They are exact to float32 up to radius 40/√κ. In several columns of space float32 itself
-    moves points at radius 12/√κ by 0.005/√κ, at 17/√κ by 0.7/√κ.
+    Most are exact to float32 up to radius 40/√κ. In several columns of space float32 itself
+    moves points at radius 12/√κ by 0.005/√κ, at 17/√κ by 0.7/√κ. The Möbius operations,
+    `gyration` and the means go through the ball, and clip points at radius 12.2/√κ.
 
     >>> Lorentz(-1.0).expmap0(Tensor(1, 2)).tolist()
     [[1.0, 0.0]]

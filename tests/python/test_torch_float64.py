@@ -7,9 +7,12 @@ import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
-from torch_cases import CASES, outcome  # noqa: E402
+from torch_cases import CASES, operands_of, outcome  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
+
+OF_MATRICES = ("dist_matrix", "gyromidpoint", "mobius_matvec")
+ROW_WISE = [case for case in CASES if case[1] not in OF_MATRICES]
 
 
 @pytest.mark.parametrize(("kind", "name"), CASES)
@@ -19,6 +22,17 @@ def test_the_formulas_and_the_kernels_agree(kind, name):
         outcome(kind, name, t, learnable=True) for t in (torch.float64, torch.float32)
     )
     torch.testing.assert_close(double, single, rtol=1e-4, atol=2e-5)
+
+
+@pytest.mark.parametrize(("kind", "name"), ROW_WISE)
+def test_any_operand_may_be_broadcast(kind, name):
+    function = getattr(getattr(hyperbolic, kind)(-0.7), name)
+    operands = [x.reshape(1, 7, -1) for x in operands_of(kind, name)]
+    for k, x in enumerate(operands):
+        for part in (x[0, 0], x[0, :2, None]):
+            given = [*operands[:k], part, *operands[k + 1 :]]
+            double = function(*(y.double() for y in given))
+            torch.testing.assert_close(double.float(), function(*given), rtol=1e-4, atol=2e-5)
 
 
 @pytest.mark.parametrize("name", [name for kind, name in CASES if kind == "PoincareBall"])

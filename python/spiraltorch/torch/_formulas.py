@@ -168,7 +168,8 @@ def _point(space: Tensor) -> Tensor:
 
 def _tangent(x: Tensor, space: Tensor) -> Tensor:
     """The tangent vector at the point x with these spatial coordinates."""
-    return torch.cat((_dot(x[..., 1:], space) / x[..., :1], space), -1)
+    position, space = torch.broadcast_tensors(x[..., 1:], space)
+    return torch.cat((_dot(position, space) / x[..., :1], space), -1)
 
 
 def _axis(x: Tensor) -> Tensor:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import functools
 import math
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import torch
@@ -59,8 +60,11 @@ def leading_axes(name: str, has_time: bool, shapes: Sequence[Sequence[int]]) -> 
         fits = fits and width >= 1 + (has_time and name != "from_poincare")
     if not fits or (name == "gyromidpoint" and not 0 < first[0] == last[0]):
         raise misfit(name, shapes)
+    axes = [shape[:-1] for shape in shapes if len(shape) > 1 and name not in OF_MATRICES] or [()]
+    if all(other == axes[0] for other in axes):  # `broadcast_shapes` is slow, and imports SymPy
+        return axes[0]
     try:
-        return () if name in OF_MATRICES else torch.broadcast_shapes(*(s[:-1] for s in shapes))
+        return tuple(torch.broadcast_shapes(*axes))
     except RuntimeError as error:
         raise misfit(name, shapes) from error
 
@@ -83,7 +87,7 @@ def layout_of(name: str, has_time: bool, *shapes: tuple[int, ...]) -> Layout | N
         return Layout((shapes[0][0], shapes[1][0]), shapes, (False, False))
     if name in OF_MATRICES or (has_time and name.startswith(("mobius", "from"))):
         return None
-    width = _bridge.result_shape(name, [torch.empty(1, s[-1], device="meta") for s in shapes])[1]
+    width = _bridge.result_shape(name, [SimpleNamespace(shape=(1, s[-1])) for s in shapes])[1]
     return Layout(
         (*leading, width),
         tuple((*leading, shape[-1]) for shape in shapes),

@@ -115,9 +115,11 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
     curvature: Any = _Curvature()
     _stored: str
 
-    def _store(self, value: Tensor, learnable: bool) -> None:
+    def _store(self, value: Tensor, learnable: bool, is_shared: bool = False) -> None:
         # Memory that is shared with a tensor on a GPU may change unnoticed.
-        kind = torch.nn.Parameter if learnable or value.is_cuda else CurvatureParameter
+        kind = (
+            torch.nn.Parameter if learnable or (is_shared and value.is_cuda) else CurvatureParameter
+        )
         self.register_parameter(self._stored, kind(value.detach(), learnable))
 
     def _given(self, name: str, value: float | Tensor) -> Tensor:

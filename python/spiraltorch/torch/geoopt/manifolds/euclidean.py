@@ -12,10 +12,6 @@ from torch import Tensor
 from .base import Manifold
 
 
-def _broadcast(result: Tensor, *others: Tensor) -> Tensor:
-    return result.expand(torch.broadcast_shapes(result.shape, *(x.shape for x in others)))
-
-
 class Euclidean(Manifold):
     """A point is the last `ndim` axes of a tensor; by default each number is one."""
 
@@ -30,7 +26,7 @@ class Euclidean(Manifold):
 
     def component_inner(self, x: Tensor, u: Tensor, v: Tensor | None = None) -> Tensor:
         """The product of each coordinate."""
-        return _broadcast(u * (u if v is None else v), x)
+        return torch.broadcast_tensors(x, u * (u if v is None else v))[1]
 
     def inner(self, x: Tensor, u: Tensor, v: Any = None, *, keepdim: bool = False) -> Tensor:
         """The dot product."""
@@ -59,7 +55,7 @@ class Euclidean(Manifold):
 
     def proju(self, x: Tensor, u: Tensor) -> Tensor:
         """u itself."""
-        return _broadcast(u, x)
+        return torch.broadcast_tensors(x, u)[1]
 
     def random_normal(
         self, *size: Any, mean: Any = 0.0, std: Any = 1.0, device: Any = None, dtype: Any = None

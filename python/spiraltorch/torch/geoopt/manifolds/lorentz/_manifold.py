@@ -87,7 +87,7 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
 
     def __init__(self, k: float | Tensor = 1.0, learnable: bool = False) -> None:
         super().__init__()
-        self._store(self._given("k", k), learnable)
+        self._store(self._given("k", k), learnable, is_shared=isinstance(k, Tensor))
 
     def _set_curvature(self, curvature: float, learnable: bool) -> None:
         self._store(torch.tensor(-1 / curvature), learnable)

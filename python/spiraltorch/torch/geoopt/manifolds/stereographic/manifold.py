@@ -73,7 +73,7 @@ class BallOperations(Operations):
 
     def proju(self, x: Tensor, u: Tensor, *, dim: int = -1) -> Tensor:
         """Every vector is a tangent vector."""
-        return u.expand(torch.broadcast_shapes(x.shape, u.shape))
+        return torch.broadcast_tensors(x, u)[1]
 
     def expmap(self, x: Tensor, u: Tensor, *, project: bool = True, dim: int = -1) -> Tensor:
         """Where the geodesic from x in the direction u is after the length of u."""
