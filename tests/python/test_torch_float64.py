@@ -7,9 +7,12 @@ import spiraltorch as st
 
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 
-from torch_cases import CASES, outcome  # noqa: E402
+from torch_cases import CASES, operands_of, outcome  # noqa: E402
 
 import spiraltorch.torch as hyperbolic  # noqa: E402
+
+OF_MATRICES = ("dist_matrix", "gyromidpoint", "mobius_matvec")
+ROW_WISE = [case for case in CASES if case[1] not in OF_MATRICES]
 
 
 @pytest.mark.parametrize(("kind", "name"), CASES)
@@ -19,6 +22,45 @@ def test_the_formulas_and_the_kernels_agree(kind, name):
         outcome(kind, name, t, learnable=True) for t in (torch.float64, torch.float32)
     )
     torch.testing.assert_close(double, single, rtol=1e-4, atol=2e-5)
+
+
+@pytest.mark.parametrize(("kind", "name"), ROW_WISE)
+def test_any_operand_may_be_broadcast(kind, name):
+    function = getattr(getattr(hyperbolic, kind)(-0.7), name)
+    operands = [x.reshape(1, 7, -1) for x in operands_of(kind, name)]
+    for k, x in enumerate(operands):
+        for part in (x[0, 0], x[0, :2, None]):
+            given = [*operands[:k], part, *operands[k + 1 :]]
+            double = function(*(y.double() for y in given))
+            torch.testing.assert_close(double.float(), function(*given), rtol=1e-4, atol=2e-5)
+
+
+@pytest.mark.parametrize("name", [name for kind, name in CASES if kind == "PoincareBall"])
+def test_the_float64_kernels_follow_the_formulas(name, monkeypatch):
+    found = outcome("PoincareBall", name, torch.float64)
+    monkeypatch.setattr(hyperbolic._operations, "_has_float64_kernel", lambda name: False)
+    torch.testing.assert_close(
+        found, outcome("PoincareBall", name, torch.float64), rtol=1e-12, atol=1e-12
+    )
+
+
+@pytest.mark.filterwarnings("ignore:.*torch.jit")
+@pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
+def test_second_derivatives_and_forward_mode(kind):
+    def distance(v, curvature):
+        space = kind(curvature)
+        x = space.expmap0(v)
+        return space.dist(x, space.expmap(x, v[0].flip(0)))
+
+    inputs = [torch.tensor(x).double().requires_grad_() for x in ([[0.1, 0.2, 0.4]] * 2, -0.7)]
+    assert torch.autograd.gradcheck(distance, inputs, check_forward_ad=True)
+    assert torch.autograd.gradgradcheck(distance, inputs)
+    torch.testing.assert_close(
+        *(
+            torch.autograd.grad(distance(*inputs).sum(), inputs, create_graph=b)
+            for b in (True, False)
+        )
+    )
 
 
 @pytest.mark.parametrize("kind", [hyperbolic.PoincareBall, hyperbolic.Lorentz])
@@ -53,6 +95,30 @@ def test_gradients_at_the_origin_and_at_coincident_points(kind):
             x = torch.zeros(2, 3, dtype=dtype, requires_grad=True)
             found.append(torch.autograd.grad(call(x).sum(), x)[0].float())
         torch.testing.assert_close(*found)
+
+
+@pytest.mark.parametrize("radius", [14.0, 20.0])
+def test_midpoints_far_from_the_origin(radius):
+    torch.manual_seed(0)
+    space, ways = hyperbolic.Lorentz(), torch.randn(2, 50, 4, dtype=torch.float64)
+    ways[..., 0] = 0
+    x, y = space.expmap0(radius * torch.nn.functional.normalize(ways, dim=-1))
+    found = space.dist(x, space.geodesic(x, y, 0.5))
+    torch.testing.assert_close(found, space.dist(x, y) / 2, rtol=1e-9, atol=0)
+
+
+@pytest.mark.parametrize(("start", "end"), [(16, 0.5), (22, -5), (38, 37.5), (38, 1)])
+def test_steps_along_an_axis_far_from_the_origin(start, end):
+    space, radii = hyperbolic.Lorentz(), torch.tensor([start, end], dtype=torch.float64)
+    x, y = torch.stack((radii.cosh(), radii.sinh(), 0 * radii), 1)
+    outward = x[[1, 0, 2]]
+    for found, expected in (
+        (space.dist(x, y).item(), start - end),
+        (space.dist_matrix(x[None], y[None]).item(), start - end),
+        (space.expmap(x, (end - start) * outward).tolist(), y.tolist()),
+        (space.parallel_transport(x, y, outward).tolist(), y[[1, 0, 2]].tolist()),
+    ):
+        assert found == pytest.approx(expected, rel=1e-12)
 
 
 def test_a_float64_parameter_is_trained_in_float64():
