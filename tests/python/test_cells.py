@@ -31,7 +31,9 @@ def as_text(value):
 
 def as_category(value):
     column = np.array([[value], ["other"]], dtype=object)
-    nodes = HierarchyEncoder(method="ancestors").fit(column).hierarchy_.nodes
+    nodes = (
+        HierarchyEncoder(method="ancestors", handle_unknown="origin").fit(column).hierarchy_.nodes
+    )
     return next((name for name in nodes if name not in ("all", "other")), "")
 
 
