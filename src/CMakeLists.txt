@@ -1,7 +1,7 @@
 # Private headers are included as "<layer>/<file>.hpp" from here.
 target_include_directories(spiraltorch PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_precompile_headers(spiraltorch PRIVATE precompiled.hpp)
-foreach(layer IN ITEMS system base io hierarchy rank runtime tensor ops dist geometry zspace sot data nn optim train search construct embed view sharded semantic filing serve session command)
+foreach(layer IN ITEMS system base io hierarchy rank runtime tensor ops dist geometry zspace sot data nn optim train search construct embed view sharded semantic classify serve session command)
   add_subdirectory(${layer})
 endforeach()
 if(NOT SPIRALTORCH_BACKENDS STREQUAL "cpu")

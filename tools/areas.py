@@ -22,7 +22,7 @@ class Area(NamedTuple):
 AREAS = {
     "base": Area(
         "system base runtime",
-        "device errors interruptions open_places processes progress* scopes writers",
+        "device errors interruptions special_files processes progress* scopes writers",
     ),
     "tensor": Area(
         "cpu tensor ops",
@@ -34,17 +34,17 @@ AREAS = {
     "nn": Area("nn optim", "copies learnable_ball losses nn* optim schedules state_files"),
     "data": Area("data", "dataset* table_cells tables"),
     "train": Area("train", "fit* metrics prediction roundtable table_rules table_training train*"),
-    "io": Area("io forms", "forms* reader_values"),
+    "io": Area("io formats", "formats* reader_values"),
     "hierarchy": Area("hierarchy", "hierarchy*"),
-    "embed": Area("embed", "answers distances embed* growth relatives"),
+    "embed": Area("embed", "distances embed* growth relatives"),
     "search": Area("search", "search"),
     "view": Area("view", "view*"),
     "semantic": Area("semantic", "semantic* sentence_encoder"),
-    "filing": Area("filing", "classifier* filing*"),
+    "classify": Area("classify", "classifier*"),
     "serve": Area("serve", "serve*", "src/command"),
     "command": Area("command", "cli* unused_options"),
     "dist": Area("dist", "dist dist_*"),
-    "gpu": Area("gpu rtc wgpu", "cards gpu_exchange wgpu*"),
+    "gpu": Area("gpu rtc wgpu", "gpu_* wgpu*"),
     "bridges": Area("", "encoder_rules jax sklearn* torch*"),
     "random": Area("", "random_programs round_trips", "tests/fuzz"),
     "docs": Area(

@@ -20,10 +20,10 @@ export SPIRALTORCH_LONG_TESTS=1
 texts=$PWD/build/cuda13/texts
 fake=$PWD/build/dev/tests/fakes/libfake_hip.so
 rm -rf "$texts" && mkdir -p "$texts"
-FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTORCH_TEST_WGPU=1 \
+FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=hip SPIRALTORCH_TEST_WGPU=1 \
   SPIRALTORCH_LIB_AMDHIP64=$fake SPIRALTORCH_LIB_HIPRTC=$fake SPIRALTORCH_LIB_ROCBLAS=$fake \
   build/dev/tests/unit/gpu/unit_gpu
-FAKE_CARD_TEXTS=$texts FAKE_CARD_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
+FAKE_GPU_TEXTS=$texts FAKE_GPU_VENDOR=hip build/dev/tests/unit/rtc/unit_rtc -ns -tc='*of another library'
 nvrtc_of() { find "$1" -name 'libnvrtc.so.*' | head -n 1; }
 check=(build/cuda13/bin/python tools/check_kernels.py "$texts")
 "${check[@]}" --hiprtc libamdhip64.so.5 --nvrtc "$(nvrtc_of build/cuda13)"
@@ -33,10 +33,10 @@ check=(build/cuda13/bin/python tools/check_kernels.py "$texts")
 # Kernels that use warps run on NVIDIA GPUs alone, from sm_80 on.
 fake=$PWD/build/dev/tests/fakes/libfake_cuda.so
 rm -rf "$texts" && mkdir -p "$texts"
-FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_CARD_UNITS=5 SPIRALTORCH_LIB_CUDA=$fake \
+FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= FAKE_GPU_UNITS=5 SPIRALTORCH_LIB_CUDA=$fake \
   SPIRALTORCH_LIB_NVRTC=$fake build/dev/tests/unit/rtc/unit_dense -tc='*layers in*'
-FAKE_CARD_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 \
-  SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake FAKE_CARD_SHARED=232448 \
+FAKE_GPU_TEXTS=$texts SPIRALTORCH_CACHE_DIR= SPIRALTORCH_TEST_CARD=cuda SPIRALTORCH_TEST_WGPU=1 \
+  SPIRALTORCH_LIB_CUDA=$fake SPIRALTORCH_LIB_NVRTC=$fake FAKE_GPU_SHARED=232448 \
   build/dev/tests/unit/gpu/unit_gpu -tc='*rank: native*,ball: tiles in*,ball: *by the formula'
 for compilers in build/cuda13 build/cuda12 build/cuda11; do
   "${check[@]}" --nvrtc "$(nvrtc_of $compilers)" --oldest 80

@@ -3,7 +3,7 @@
 
     check_kernels.py FOLDER [--nvrtc LIBRARY] [--hiprtc LIBRARY] [--every N] [--oldest SM]
 
-FOLDER holds what an emulated card had to compile (FAKE_CARD_TEXTS, tests/fakes/card/card.hpp).
+FOLDER holds what an emulated card had to compile (FAKE_GPU_TEXTS, tests/fakes/gpu/gpu.hpp).
 """
 
 import argparse

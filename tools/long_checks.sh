@@ -27,7 +27,7 @@ threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src
 fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
-lengths    ^src/(system|backend/cpu|embed|train|data|filing|semantic|serve)/|^src/base/atomic_file|^examples/
+lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
 openrefine ^src/serve/|test_serve_openrefine
 mutations  ^tools/check_tests'
@@ -171,7 +171,7 @@ check_ontologies() {
   current_package
   ensure_packages r-bioc-go.db
   ensure_venv build/venv simple-icd-10-cm==1.5.0 sssom==0.4.21
-  "$python" -m pytest -q -rs tests/python/test_forms_{json_xml,ontologies}.py
+  "$python" -m pytest -q -rs tests/python/test_formats_{json_xml,ontologies}.py
   python_tier ontologies
 }
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // Hierarchical text classification: `PathClassifier`, its options and its report.
-#include "spiraltorch/filing/classifier.hpp"
-#include "spiraltorch/filing/options.hpp"
-#include "spiraltorch/filing/report.hpp"
-#include "spiraltorch/filing/texts.hpp"
+#include "spiraltorch/classify/classifier.hpp"
+#include "spiraltorch/classify/options.hpp"
+#include "spiraltorch/classify/report.hpp"
+#include "spiraltorch/classify/texts.hpp"

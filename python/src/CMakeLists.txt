@@ -9,13 +9,13 @@ spiraltorch_sources(_core
   "columnar.cpp command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
   "embed_exchange.cpp embed_report.cpp module.cpp optim_schedulers.cpp trace.cpp train_inputs.cpp"
   "train_copies.cpp train_roundtable.cpp"
-  "metrics.cpp train_answers.cpp train_rows.cpp"
+  "metrics.cpp train_predictions.cpp train_rows.cpp"
   "cells.cpp dataset_table.cpp table_rows.cpp"
   train_table.cpp embed_construction.cpp embed_growth.cpp "hierarchy_queries.cpp node_arguments.cpp"
   nn_sequences.cpp "semantic.cpp serve.cpp"
-  "embed_guess.cpp embed_points.cpp point_rows.cpp search.cpp"
+  "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
   "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
   "dist.cpp dist_cost.cpp dist_shards.cpp"
-  "filing.cpp filing_inputs.cpp filing_results.cpp"
+  "classify.cpp classify_inputs.cpp classify_results.cpp"
   torch_kernels.cpp)
 target_precompile_headers(_core PRIVATE precompiled.hpp)

@@ -20,7 +20,7 @@ bool has_method(nb::handle object, const char* name) {
 }
 
 // NumPy's masked arrays hold anything where elements are missing: NaN, then. Null for others.
-nb::object with_gaps(nb::handle object) {
+nb::object with_missing_as_nan(nb::handle object) {
   if (!has_method(object, "filled") || !nb::hasattr(object, "mask")) return {};
   const nb::object missing = nb::module_::import_("numpy").attr("any")(object.attr("mask"));
   if (!nb::cast<bool>(nb::bool_(missing))) return {};
@@ -89,7 +89,7 @@ void refuse_dual(const char* op, nb::handle object) {
 }
 
 nb::object written_out(nb::handle object, CopyPolicy copy) {
-  const nb::object filled = with_gaps(object);
+  const nb::object filled = with_missing_as_nan(object);
   nb::object values = filled.is_valid() ? filled : with_signs(object);
   if (values.is_valid() && copy == CopyPolicy::never) {
     st::fail(st::Errc::no_copy, "from_array",

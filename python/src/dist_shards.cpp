@@ -38,7 +38,7 @@ void def_selection(nb::module_& m, const char* name, const char* first_line) {
       "sorted"_a = true, "nan"_a = "last", help.c_str());
 }
 
-void bind_sharded_questions(nb::module_& m) {
+void bind_sharded_queries(nb::module_& m) {
   def_selection<st::distributed::topk>(m, "topk",
                                        "The k largest elements of each row of a matrix in shards.");
   def_selection<st::distributed::midk>(m, "midk",
@@ -49,9 +49,9 @@ void bind_sharded_questions(nb::module_& m) {
       "sharded_nearest",
       [](const st::search::Index* local, GivenPoints points, std::int64_t k,
          const GivenCommunicator& comm) {
-        const auto asked = points_of("nearest", points);
+        const auto requested = points_of("nearest", points);
         const Unlock unlock;
-        const auto found = st::distributed::nearest(local, asked, k, or_current(comm));
+        const auto found = st::distributed::nearest(local, requested, k, or_current(comm));
         return std::pair(found.rows, found.distances);
       },
       "local"_a.none(), "points"_a, "k"_a = 10, nb::kw_only(), "comm"_a = nb::none(),
@@ -203,7 +203,7 @@ void bind_sharded_embedding(nb::module_& m) {
 }  // namespace
 
 void bind_dist_shards(nb::module_& m) {
-  bind_sharded_questions(m);
+  bind_sharded_queries(m);
   bind_sharded_hierarchy(m);
   bind_sharded_embedding(m);
 }

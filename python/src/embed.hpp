@@ -15,7 +15,7 @@ void bind_embed_queries(nb::module_& m, nb::class_<st::HierarchyEmbedding>& c);
 void bind_embed_report(nb::module_& m, nb::class_<st::HierarchyEmbedding>& c);
 
 /// Questions about a node's relatives, and their answers.
-void bind_embed_guess(nb::module_& m, nb::class_<st::HierarchyEmbedding>& c);
+void bind_embed_predictions(nb::module_& m, nb::class_<st::HierarchyEmbedding>& c);
 
 /// Points from elsewhere, and points for vector databases.
 void bind_embed_points(nb::module_& m, nb::class_<st::HierarchyEmbedding>& c);

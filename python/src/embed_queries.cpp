@@ -159,6 +159,6 @@ void bind_embed_queries(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   bind_embed_report(m, c);
   bind_neighbours(m, c);
   bind_pairs(c);
-  bind_embed_guess(m, c);
+  bind_embed_predictions(m, c);
   bind_exports(c);
 }

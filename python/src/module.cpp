@@ -3,7 +3,7 @@
 #include "columnar.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
-#include "filing.hpp"
+#include "classify.hpp"
 #include "serve.hpp"
 #include "torch_kernels.hpp"
 
@@ -37,7 +37,7 @@ NB_MODULE(_core, m) {
   bind_cells(m);
   bind_metrics(m);
   bind_train(m);
-  bind_train_answers(m);
+  bind_train_predictions(m);
   bind_train_table(m);
   bind_session(m);
   bind_hierarchy(m);
@@ -48,7 +48,7 @@ NB_MODULE(_core, m) {
   bind_dist_cost(m);
   bind_dist_shards(m);
   bind_semantic(m);
-  bind_filing(m);
+  bind_classify(m);
   bind_hierarchy_view(m);
   bind_serve(m);
   bind_command(m);

@@ -93,41 +93,41 @@ Among among_of(const Index& index, bool ancestors, Rows rows) {
 using Pair = std::pair<st::IndexTensor, st::Tensor>;
 
 template <class Name>
-Index::Found nearest_to(const Index& index, const Name& asked, std::int64_t k, bool ancestors,
+Index::Found nearest_to(const Index& index, const Name& requested, std::int64_t k, bool ancestors,
                         Rows rows) {
-  const std::string name = node_name("nearest", asked);
+  const std::string name = node_name("nearest", requested);
   const Unlock unlock;
   return index.nearest(name, k, among_of(index, ancestors, std::move(rows)));
 }
 
-using GivenQuestions = Given<"spiraltorch.typing.Points | collections.abc.Sequence[str]">;
+using GivenQueries = Given<"spiraltorch.typing.Points | collections.abc.Sequence[str]">;
 
-Pair nearest(const Index& index, GivenQuestions asked, std::int64_t k, bool ancestors, Rows rows) {
+Pair nearest(const Index& index, GivenQueries requested, std::int64_t k, bool ancestors, Rows rows) {
   constexpr const char* kOp = "nearest";
   const Among among = among_of(index, ancestors, std::move(rows));
-  const bool is_list = PyList_Check(asked.ptr()) != 0 || PyTuple_Check(asked.ptr()) != 0;
-  if (is_list && nb::len(asked) > 0 && PyUnicode_Check(nb::object(asked[0]).ptr()) != 0) {
+  const bool is_list = PyList_Check(requested.ptr()) != 0 || PyTuple_Check(requested.ptr()) != 0;
+  if (is_list && nb::len(requested) > 0 && PyUnicode_Check(nb::object(requested[0]).ptr()) != 0) {
     std::vector<std::string> names;
-    for (nb::handle name : asked) names.push_back(node_name(kOp, name));
+    for (nb::handle name : requested) names.push_back(node_name(kOp, name));
     const Unlock unlock;
     auto found = index.nearest_many(names, k, among);
     return {std::move(found.rows), std::move(found.distances)};
   }
-  const auto points = points_of(kOp, asked);
+  const auto points = points_of(kOp, requested);
   const Unlock unlock;
   auto found = index.nearest(points, k, among);
   return {std::move(found.rows), std::move(found.distances)};
 }
 
-Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Points"> asked,
+Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Points"> requested,
                     double radius, bool ancestors, Rows rows) {
   const Among among = among_of(index, ancestors, std::move(rows));
-  if (is_name(asked)) {
-    const std::string name = node_name("within", asked);
+  if (is_name(requested)) {
+    const std::string name = node_name("within", requested);
     const Unlock unlock;
     return index.within(name, radius, among);
   }
-  const auto point = points_of("within", asked);
+  const auto point = points_of("within", requested);
   const Unlock unlock;
   return index.within(point, radius, among);
 }

@@ -147,7 +147,7 @@ void fill(nb::list& column, std::size_t count) {
 ColumnBatch of_records(const char* op, nb::handle rows) {
   Texts names;
   std::vector<nb::list> columns;
-  const nb::dict places;
+  const nb::dict positions;
   std::size_t count = 0;
   for (nb::handle row : rows) {
     if (!PyDict_Check(row.ptr())) {
@@ -156,12 +156,12 @@ ColumnBatch of_records(const char* op, nb::handle rows) {
                                .c_str());
     }
     for (auto [key, value] : nb::borrow<nb::dict>(row)) {
-      if (!places.contains(key)) {
-        places[key] = names.size();
+      if (!positions.contains(key)) {
+        positions[key] = names.size();
         names.push_back(nb::cast<std::string>(nb::str(key)));
         columns.emplace_back();
       }
-      nb::list& column = columns[nb::cast<std::size_t>(places[key])];
+      nb::list& column = columns[nb::cast<std::size_t>(positions[key])];
       fill(column, count);
       column.append(value);
     }

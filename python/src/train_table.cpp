@@ -149,7 +149,7 @@ void bind_report(nb::module_& m) {
 
 // A Table, or what from_table makes one of.
 const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& columns,
-                      nb::object& kept) {
+                      nb::object& retained) {
   if (nb::isinstance<Table>(rows)) {
     if (!target.is_none() || columns.size() > 0) {
       throw nb::type_error("[fit_table] rows: got a Table and choices for one, expected either");
@@ -157,8 +157,8 @@ const Table& table_of(nb::handle rows, nb::handle target, const nb::kwargs& colu
     return nb::cast<const Table&>(rows);
   }
   if (target.is_none()) throw nb::type_error("[fit_table] target: got None, expected a column");
-  kept = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **columns);
-  return nb::cast<const Table&>(kept);
+  retained = nb::module_::import_("spiraltorch._core").attr("from_table")(rows, target, **columns);
+  return nb::cast<const Table&>(retained);
 }
 
 // The default of `test_rows`. It prints as [], but only an empty list of the caller's warns.
@@ -194,8 +194,8 @@ TableFit fit_table(Given<"Table | spiraltorch.typing.TableRows"> rows, GivenColu
                         options.holdout, " draws the test rows. holdout=0 holds out no rows"));
     }
   }
-  nb::object kept;
-  const Table& table = table_of(rows, target, columns, kept);
+  nb::object retained;
+  const Table& table = table_of(rows, target, columns, retained);
   const Unlock unlock;
   return st::fit_table(table, options);
 }

@@ -99,17 +99,17 @@ const std::string* repeated(const std::vector<JsonMember>& members) {
 
 // Keeps the last value of each name, at the place of the first.
 void merge(std::vector<JsonMember>& members) {
-  std::map<std::string, std::size_t> places;
-  std::vector<JsonMember> kept;
+  std::map<std::string, std::size_t> positions;
+  std::vector<JsonMember> retained;
   for (JsonMember& member : members) {
-    const auto [place, is_new] = places.emplace(member.name, kept.size());
+    const auto [position, is_new] = positions.emplace(member.name, retained.size());
     if (is_new) {
-      kept.push_back(std::move(member));
+      retained.push_back(std::move(member));
     } else {
-      kept[place->second].value = std::move(member.value);
+      retained[position->second].value = std::move(member.value);
     }
   }
-  members = std::move(kept);
+  members = std::move(retained);
 }
 
 void append_number(std::string& out, double value) {
@@ -173,12 +173,12 @@ class Json::Builder {
     open_.pop_back();
     return add(std::move(done));
   }
-  bool parse_error(std::size_t place, const std::string& /*token*/,
+  bool parse_error(std::size_t position, const std::string& /*token*/,
                    const Library::exception& error) {
     if (dynamic_cast<const Library::out_of_range*>(&error) != nullptr) {
-      throw JsonTextError("a number beyond double", place);
+      throw JsonTextError("a number beyond double", position);
     }
-    throw JsonTextError("a syntax error", place, reason(error.what()));
+    throw JsonTextError("a syntax error", position, reason(error.what()));
   }
 
  private:

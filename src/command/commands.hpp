@@ -2,7 +2,7 @@
 
 #include "command/encoder.hpp"
 #include "command/parser.hpp"
-#include "spiraltorch/filing/options.hpp"
+#include "spiraltorch/classify/options.hpp"
 
 /// One function a group of commands, which adds them to the parser.
 namespace spiraltorch::command {
@@ -16,7 +16,7 @@ void add_info(Parser& parser);        // info
 void add_export(Parser& parser);      // export
 void add_view(Parser& parser);        // view
 void add_convert(Parser& parser);     // convert
-void add_filing(Parser& parser);      // learn, label
+void add_classify(Parser& parser);      // learn, label
 void add_semantic(Parser& parser);    // search, suggest, audit, match
 void add_serve(Parser& parser);       // serve
 void add_system(Parser& parser);      // wordnet, devices, tune
@@ -31,7 +31,7 @@ int eval_classifier(const std::string& model, const std::string& table, const Pa
 inline void add_commands(Parser& parser) {
   for (const auto add :
        {add_training, add_extend, add_use, add_relatives, add_diff, add_info, add_export, add_view,
-        add_convert, add_filing, add_semantic, add_serve, add_system, add_completion}) {
+        add_convert, add_classify, add_semantic, add_serve, add_system, add_completion}) {
     add(parser);
   }
 }

@@ -89,9 +89,9 @@ Before look_back(const CLI::App& command, const std::vector<std::string>& words)
 
 std::vector<Candidate> arguments_here(const CLI::App& command, const Before& before,
                                       const std::string& word) {
-  std::size_t place = 0;
+  std::size_t position = 0;
   for (const CLI::Option* option : command.get_options()) {
-    if (!option->get_positional() || place++ != before.positionals.size()) continue;
+    if (!option->get_positional() || position++ != before.positionals.size()) continue;
     if (option->get_type_name() == kNode) return nodes(before.positionals.front(), word);
     return beginning(listed_values(*option), word);
   }

@@ -120,7 +120,7 @@ class Checkpoint {
 };
 
 // The library cannot tell an option that is given from its default.
-bool asks_for_training(const CLI::App& command) {
+bool requests_training(const CLI::App& command) {
   bool out = command.count("--checkpoint-every") > 0;
   detail::for_each_embedding_option([&](const auto& field) {
     out = out || (field.is_for_training() && command.count("--" + flag_name(field.name)) > 0);
@@ -133,7 +133,7 @@ HierarchyEmbedding fresh(EmbedArguments& a) {
   if (a.out.empty()) a.out = default_out(a.edges, kSafetensors, "\"spiraltorch.embedding/");
   a.saved.hierarchy = a.hierarchy.value_or(true);
   if (a.dim) a.options.dim = *a.dim;
-  if (a.command->count("--method") == 0 && asks_for_training(*a.command)) {
+  if (a.command->count("--method") == 0 && requests_training(*a.command)) {
     a.options.method = EmbeddingMethod::train;
   }
   if (a.options.method == EmbeddingMethod::construct) {

@@ -115,7 +115,7 @@ std::pair<DataLoader, DataLoader> DataLoader::holdout(double share, std::uint64_
   const std::shared_ptr<const Plan> all = plan_->order == nullptr
                                               ? std::shared_ptr<const Plan>(plan_)
                                               : part(data::sorted_places(*plan_));
-  auto [rest, held] = data::holdout_places(all, share, seed, stratify);
+  auto [rest, held] = data::holdout_positions(all, share, seed, stratify);
   std::shared_ptr<const Plan> first = part(std::move(rest));
   if (shuffled != nullptr) {
     Order again = *shuffled;

@@ -158,7 +158,7 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
   return out;
 }
 
-std::pair<Numbers, Numbers> holdout_places(const std::shared_ptr<const Plan>& plan, double share,
+std::pair<Numbers, Numbers> holdout_positions(const std::shared_ptr<const Plan>& plan, double share,
                                            std::uint64_t seed, std::optional<bool> stratify) {
   const Positions places = positions(plan->order, plan->source->size(), 0);
   const std::int64_t count = places.count;
@@ -172,8 +172,8 @@ std::pair<Numbers, Numbers> holdout_places(const std::shared_ptr<const Plan>& pl
   const auto classes = classes_of(plan, places, stratify);
   Numbers left = classes ? held_of_classes(classes->sizes, held) : Numbers{held};
   std::vector<bool> is_held(static_cast<std::size_t>(count));
-  for (const std::int64_t place : permutation(count, seed, 0, PhiloxDomain::split)) {
-    const auto i = static_cast<std::size_t>(place);
+  for (const std::int64_t position : permutation(count, seed, 0, PhiloxDomain::split)) {
+    const auto i = static_cast<std::size_t>(position);
     std::int64_t& of_class = left[classes ? static_cast<std::size_t>(classes->of[i]) : 0];
     if (of_class == 0) continue;
     --of_class;

@@ -14,7 +14,7 @@ namespace spiraltorch::data {
 [[nodiscard]] std::vector<std::int64_t> sorted_places(const DataLoader::Plan& plan);
 
 /// Those of the samples that stay, and of those held out, of a loader whose samples ascend.
-[[nodiscard]] std::pair<std::vector<std::int64_t>, std::vector<std::int64_t>> holdout_places(
+[[nodiscard]] std::pair<std::vector<std::int64_t>, std::vector<std::int64_t>> holdout_positions(
     const std::shared_ptr<const DataLoader::Plan>& plan, double share, std::uint64_t seed,
     std::optional<bool> stratify);
 

@@ -34,7 +34,7 @@ void Control::run() {
   std::vector<const system::Socket*> sockets;
   sockets.reserve(peers_.size());
   for (const Peer& peer : peers_) sockets.push_back(&peer.line.socket());
-  for (double last = seconds_now(), told = 0; !is_over_;) {
+  for (double last = seconds_now(), reported = 0; !is_over_;) {
     system::Socket::wait(sockets, 100);
     {
       const std::scoped_lock lock(mutex_);
@@ -42,9 +42,9 @@ void Control::run() {
       // Time in which this process was suspended does not count: the whole job may have been.
       const double passed = std::min(now - std::exchange(last, now), 2 * kBeat);
       for (Peer& peer : peers_) listen(peer, passed);
-      if (std::exchange(has_news_, false) || now - told >= kBeat) {
+      if (std::exchange(has_news_, false) || now - reported >= kBeat) {
         tell();
-        told = now;
+        reported = now;
       }
     }
     // With many ranks something comes all the time, and one round takes all of it.

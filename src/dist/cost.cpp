@@ -76,9 +76,9 @@ class Model {
 
   void evaluation() {
     constexpr double kAtOnce = 32768;  // pairs
-    const double asked = std::min(n_, real(w_.sample)), pairs = asked * w_.ancestors;
+    const double requested = std::min(n_, real(w_.sample)), pairs = requested * w_.ancestors;
     const double rounds = std::ceil(pairs / kAtOnce), guests = std::min(n_, 0.45 * pairs / rounds);
-    const double each = asked * width(2) / c_.ranked_pairs;
+    const double each = requested * width(2) / c_.ranked_pairs;
     out_.divided_seconds = each * n_ / p_;
     out_.repeated_seconds = each * guests * 5 * others_ + host_pass(100 * n_);
     out_.bytes_sent = (rounds * guests * (point_ + 24) + 8 * pairs) * others_;

@@ -36,8 +36,8 @@ std::string words_of_exception() {
   }
 }
 
-std::string line_at(std::string_view all, std::size_t place) {
-  all.remove_prefix(all.substr(0, place).rfind('\n') + 1);
+std::string line_at(std::string_view all, std::size_t position) {
+  all.remove_prefix(all.substr(0, position).rfind('\n') + 1);
   return all.empty() ? "nothing more" : std::string(all.substr(0, all.find('\n')));
 }
 
@@ -143,10 +143,10 @@ void Group::refuse_facts(const std::string& facts) {
   for (std::size_t rank = 1; rank < all.size(); ++rank) {
     const std::string_view other = all[rank].take_text();
     if (other == first) continue;
-    const auto place =
+    const auto position =
         static_cast<std::size_t>(std::ranges::mismatch(first, other).in1 - first.begin());
-    control_->fail(text("rank ", rank, ": got ", line_at(other, place), ", expected ",
-                        line_at(first, place), " as on rank 0"));
+    control_->fail(text("rank ", rank, ": got ", line_at(other, position), ", expected ",
+                        line_at(first, position), " as on rank 0"));
     break;
   }
   fail(Errc::device, op_, control_->failure());
@@ -303,13 +303,13 @@ Packets Group::gather(const Packet& own) {
 }
 
 void Group::exchange(Packets& out, Packets& in) {
-  Packets told = empty_packets(), heard = empty_packets();
+  Packets reported = empty_packets(), heard = empty_packets();
   in.resize(out.size());
   for (std::size_t r = 0; r < out.size(); ++r) {
-    told[r].put<std::uint64_t>(out[r].size());
+    reported[r].put<std::uint64_t>(out[r].size());
     heard[r].put<std::uint64_t>(0);
   }
-  send_and_receive(told, heard);
+  send_and_receive(reported, heard);
   for (std::size_t r = 0; r < in.size(); ++r) {
     in[r].clear();
     (void)in[r].add<std::byte>(heard[r].take<std::uint64_t>());
@@ -321,7 +321,7 @@ void Group::exchange(Packets& out, Packets& in) {
 
 // With all other ranks; the packets of `in` have their sizes. Each rank begins with its successor.
 void Group::send_and_receive(const Packets& out, Packets& in) {
-  const bool on_card = !memory().is_cpu();
+  const bool on_gpu = !memory().is_cpu();
   std::vector<Parcel> parcels;
   std::vector<Words> buffers;
   std::size_t sent = 0;
@@ -332,16 +332,16 @@ void Group::send_and_receive(const Packets& out, Packets& in) {
       if (packet.size() == 0) continue;
       const std::size_t size = packet.size();
       buffers.push_back(
-          on_card ? Buffer::allocate(memory(), size)
+          on_gpu ? Buffer::allocate(memory(), size)
                   : Buffer::adopt_host(packet.data(), size, {packet.memory(), packet.data()}));
-      if (on_card && is_sent) upload(*buffers.back(), 0, packet.data(), size);
+      if (on_gpu && is_sent) upload(*buffers.back(), 0, packet.data(), size);
       parcels.push_back({other, is_sent, buffers.back(), size});
       sent += is_sent ? size : 0;
     }
   }
   transfer(buffers, sent, [&] { transport_->exchange(parcels); });
   for (const Parcel& p : parcels) {
-    if (on_card && !p.is_sent)
+    if (on_gpu && !p.is_sent)
       download(*p.buffer, 0, in[static_cast<std::size_t>(p.rank)].data(), p.size);
   }
 }

@@ -203,14 +203,14 @@ DeviceId device_for(const InitOptions& o, int local_rank) {
   return resolve_device("init", to_text(device), true);
 }
 
-std::string backend_for(const std::string& asked, DeviceId device) {
+std::string backend_for(const std::string& requested, DeviceId device) {
   const char* own = device.type == DeviceType::cuda  ? "nccl"
                     : device.type == DeviceType::hip ? "rccl"
                                                      : "mpi";
-  if (asked == "mpi" || asked == own) return asked;
-  if (asked == "auto" && device.type != DeviceType::wgpu) return own;
+  if (requested == "mpi" || requested == own) return requested;
+  if (requested == "auto" && device.type != DeviceType::wgpu) return own;
   fail(Errc::device, "init",
-       text("backend: got '", asked, "' for the device ", to_text(device), ", expected '", own,
+       text("backend: got '", requested, "' for the device ", to_text(device), ", expected '", own,
             '\''));
 }
 

@@ -42,13 +42,13 @@ bool constructs(const EmbeddingOptions& options) {
     return options.method == EmbeddingMethod::construct;
   }
   const EmbeddingOptions usual;
-  bool asks_for_training = options.device != usual.device;
+  bool requests_training = options.device != usual.device;
   detail::for_each_embedding_option([&](const auto& field) {
     if (field.is_for_training() && options.*field.member != usual.*field.member) {
-      asks_for_training = true;
+      requests_training = true;
     }
   });
-  return can_construct(options) && !asks_for_training;
+  return can_construct(options) && !requests_training;
 }
 
 EmbeddingOptions with_goal(EmbeddingOptions options) {

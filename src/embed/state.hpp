@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "embed/options_json.hpp"
-#include "embed/query/guess_cache.hpp"
+#include "embed/query/prediction_cache.hpp"
 #include "embed/query/index_cache.hpp"
 #include "embed/query/table_cache.hpp"
 #include "embed/train/training.hpp"
@@ -63,7 +63,7 @@ struct EmbeddingState {
   std::int64_t epochs_done = 0;
   std::shared_ptr<IndexCache> tree = std::make_shared<IndexCache>();  ///< of the table
   std::shared_ptr<const Hierarchy> hierarchy{};  ///< trained on; null if unknown
-  std::shared_ptr<GuessCache> guesses = std::make_shared<GuessCache>();  ///< of the table
+  std::shared_ptr<PredictionCache> guesses = std::make_shared<PredictionCache>();  ///< of the table
   std::shared_ptr<TableCache> cache = std::make_shared<TableCache>();
   std::string stored_checksum{};  ///< of the edges, as the file had it
   /// Of a constructed embedding: at most so many nodes are not exact.

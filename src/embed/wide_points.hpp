@@ -17,7 +17,7 @@ class WidePoints {
  public:
   WidePoints() = default;
   WidePoints(std::vector<double> values);  // NOLINT(google-explicit-constructor)
-  explicit WidePoints(std::shared_ptr<Buffer> on_card);
+  explicit WidePoints(std::shared_ptr<Buffer> on_gpu);
 
   [[nodiscard]] bool empty() const noexcept { return shared_ == nullptr; }
   /// On the host, row by row.

@@ -50,8 +50,8 @@ Groups sorted(const std::vector<std::int64_t>& group) {
   }
   std::vector<std::int64_t> next = out.first;
   for (std::int64_t i = 0; i < rows; ++i) {
-    auto& place = next[static_cast<std::size_t>(group[static_cast<std::size_t>(i)])];
-    out.rows[static_cast<std::size_t>(place++)] = i;
+    auto& position = next[static_cast<std::size_t>(group[static_cast<std::size_t>(i)])];
+    out.rows[static_cast<std::size_t>(position++)] = i;
   }
   return out;
 }

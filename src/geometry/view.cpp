@@ -12,7 +12,7 @@
 
 #include "base/number_text.hpp"
 #include "base/svg.hpp"
-#include "geometry/name_places.hpp"
+#include "geometry/label_layout.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
@@ -101,7 +101,7 @@ class Drawing {
     const auto data = points.host();
     const double crowd = std::sqrt(static_cast<double>(points.rows()));
     const double largest = std::clamp(0.25 * radius_ / crowd, 1.5, 5.0);
-    NamePlaces places(options_.size, kFontSize);
+    LabelLayout places(options_.size, kFontSize);
     std::vector<std::pair<Point, double>> dots;
     for (std::int64_t i = 0; i < points.rows(); ++i) {
       const Point at = place(data.get() + i * points.cols());
@@ -141,7 +141,7 @@ class Drawing {
   }
 
   // A name that the rim crosses is hard to read.
-  void keep_rim_clear(NamePlaces& places) const {
+  void keep_rim_clear(LabelLayout& places) const {
     const double middle = 0.5 * options_.size;
     const auto pieces = static_cast<std::int64_t>(std::ceil(2.0 * std::numbers::pi * radius_));
     for (std::int64_t k = 0; k < pieces; ++k) {
@@ -151,7 +151,7 @@ class Drawing {
   }
 
   // In the corner that the disc leaves free.
-  void legend(NamePlaces& places) {
+  void legend(LabelLayout& places) {
     constexpr int kSteps = 16;
     constexpr double kStep = 5.0;
     const double top = options_.size - 16.0;

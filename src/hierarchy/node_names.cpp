@@ -17,17 +17,17 @@ std::int32_t NodeNames::intern_alias(std::int32_t node, std::string_view name) {
 }
 
 void NodeNames::set_label(std::int32_t node, std::string_view label) {
-  const auto place = static_cast<std::size_t>(node);
-  if (place >= labels_.size()) labels_.resize(place + 1, -1);
+  const auto position = static_cast<std::size_t>(node);
+  if (position >= labels_.size()) labels_.resize(position + 1, -1);
   const std::int32_t id = intern_alias(node, label);
-  if (labels_[place] < 0) labels_[place] = id;
-  if (labels_[place] != id) synonyms_.emplace_back(id, node);
+  if (labels_[position] < 0) labels_[position] = id;
+  if (labels_[position] != id) synonyms_.emplace_back(id, node);
 }
 
 const std::string& NodeNames::label(std::int32_t node) const {
-  const auto place = static_cast<std::size_t>(node);
-  if (place >= labels_.size() || labels_[place] < 0) return names()[place];
-  return others_.names()[static_cast<std::size_t>(labels_[place])];
+  const auto position = static_cast<std::size_t>(node);
+  if (position >= labels_.size() || labels_[position] < 0) return names()[position];
+  return others_.names()[static_cast<std::size_t>(labels_[position])];
 }
 
 bool NodeNames::has_id(std::int32_t node) const {
@@ -43,9 +43,9 @@ void NodeNames::set_has_id(std::int32_t node, bool is_id) {
 // Readers derive "Men/Shoes", "Shoes'" and "Shoes (3)". Stored files rely on this exact rule.
 bool NodeNames::is_spelled_as_id(std::int32_t node) const {
   const std::string_view name = (*this)[node], own = label(node);
-  const std::size_t place = name.rfind(own);
-  if (place == std::string_view::npos || (place > 0 && name[place - 1] != '/')) return true;
-  const std::string_view rest = name.substr(place + own.size());
+  const std::size_t position = name.rfind(own);
+  if (position == std::string_view::npos || (position > 0 && name[position - 1] != '/')) return true;
+  const std::string_view rest = name.substr(position + own.size());
   return !rest.empty() && rest != "'" && !rest.starts_with(" (");
 }
 

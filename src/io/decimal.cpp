@@ -30,8 +30,8 @@ bool looks_like_data(const Table& record) {
     const auto number = io::number_of(cell);
     if (!number) return false;
     some = true;
-    const auto place = static_cast<double>(i);
-    counted = counted && (*number == place || *number == place + 1 || *number == place - 1);
+    const auto position = static_cast<double>(i);
+    counted = counted && (*number == position || *number == position + 1 || *number == position - 1);
   }
   return some && !counted;
 }

@@ -14,8 +14,8 @@ class MergedEvents final : public XmlEvents {
     if (name.local != "mergeCell") return;
     const std::string_view range = attributes.value("ref");  // "A2:B4"
     const std::size_t sign = std::min(range.find(':'), range.size());
-    const SheetPlace first = sheet_place(range.substr(0, sign));
-    const SheetPlace last = sheet_place(range.substr(std::min(sign + 1, range.size())));
+    const SheetPosition first = sheet_position(range.substr(0, sign));
+    const SheetPosition last = sheet_position(range.substr(std::min(sign + 1, range.size())));
     if (first.row < last.row) found.push_back({first.column, first.row, last.row});
   }
   void end(XmlName) override {}

@@ -154,7 +154,7 @@ void SheetTable::begin_row(const XmlAttributes& attributes) {
 void SheetTable::begin_cell(const XmlAttributes& attributes) {
   const std::string_view type = attributes.value("t");
   const std::string_view place = attributes.value("r");
-  if (!place.empty()) column_ = sheet_place(place).column;
+  if (!place.empty()) column_ = sheet_position(place).column;
   if (column_ >= kMostSheetColumns) {
     refuse_cell(spiraltorch::text("a cell in column ", column_ + 1), "one of 16384 columns");
   }

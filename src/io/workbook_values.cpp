@@ -26,13 +26,13 @@ std::string clock_text(std::int64_t seconds) {
 
 }  // namespace
 
-SheetPlace sheet_place(std::string_view reference) {
+SheetPosition sheet_position(std::string_view reference) {
   std::size_t column = 0, at = 0;
   for (; at < reference.size() && column <= kMostSheetColumns; ++at) {
     if (reference[at] < 'A' || reference[at] > 'Z') break;
     column = column * 26 + static_cast<std::size_t>(reference[at] - 'A') + 1;
   }
-  SheetPlace out;
+  SheetPosition out;
   if (column > 0) out.column = column - 1;
   std::from_chars(reference.data() + at, reference.data() + reference.size(), out.row);
   return out;

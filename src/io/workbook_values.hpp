@@ -10,12 +10,12 @@ namespace spiraltorch::io {
 
 constexpr std::size_t kMostSheetColumns = 16384;  // of Excel
 
-struct SheetPlace {
+struct SheetPosition {
   std::size_t column = kMostSheetColumns;
   std::int64_t row = 0;
 };
 /// "AB12" is column 27, counted from 0, and row 12. What is no column is beyond the last.
-[[nodiscard]] SheetPlace sheet_place(std::string_view reference);
+[[nodiscard]] SheetPosition sheet_position(std::string_view reference);
 
 /// A number as a sheet shows it, with 15 digits at most: "0.3" of "0.30000000000000004", "1" of
 /// "1.0". Whole numbers stay as they are, and so does what is no number.

@@ -1,6 +1,6 @@
 #include <cstdint>
 
-#include "base/element_place.hpp"
+#include "base/element_index.hpp"
 #include "ops/launch.hpp"
 #include "ops/range.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -113,7 +113,7 @@ void Tensor::fill_(double value) {
 }
 
 void Tensor::set(std::int64_t i, std::int64_t j, double value) {
-  const auto [r, c] = element_place("set", shape(), i, j);
+  const auto [r, c] = element_index("set", shape(), i, j);
   void* view = host_view(*buffer());
   if (view == nullptr || requires_grad() || has_history(*this, nullptr)) {
     set(Slice{r, r + 1}, Slice{c, c + 1}, value);

@@ -75,16 +75,16 @@ class Cutter {
     sample(begin, count);
     std::size_t best_axis = 0;
     double best = std::numeric_limits<double>::infinity();
-    std::int32_t place = taken_ / 2;
+    std::int32_t position = taken_ / 2;
     for (const std::size_t axis : widest_axes()) {
       const auto [cost, at] = cheapest(axis);
       if (!(cost < best)) continue;
       best = cost;
       best_axis = axis;
-      place = at;
+      position = at;
     }
     constexpr auto kEach = static_cast<std::int32_t>(kGroup);
-    const auto wanted = static_cast<std::int32_t>(std::int64_t{place} * count / taken_);
+    const auto wanted = static_cast<std::int32_t>(std::int64_t{position} * count / taken_);
     const std::int32_t most = (count - 1) / kEach * kEach;
     const std::int32_t middle =
         std::clamp((wanted + kEach / 2) / kEach * kEach, std::min(kEach, most), most);
@@ -300,7 +300,7 @@ constexpr float kFar = 1e15F;  // where there is no point; its square is finite
 
 struct Arrays {
   std::vector<float> boxes, groups;
-  std::vector<std::int32_t> children, places;
+  std::vector<std::int32_t> children, positions;
   std::shared_ptr<const void> owner;  // of `wide`
 };
 
@@ -312,8 +312,8 @@ void put_groups(const TreePoints& x, const std::vector<float>& inverses,
     for (std::int64_t g = begin; g < end; ++g) {
       float* to = &out.groups[at(g * size)];
       for (std::int64_t i = 0; i < kGroup; ++i) {
-        const std::int64_t place = g * kGroup + i;
-        const std::int32_t row = place < x.count ? order[at(place)] : -1;
+        const std::int64_t position = g * kGroup + i;
+        const std::int32_t row = position < x.count ? order[at(position)] : -1;
         for (std::int64_t j = 0; j < x.dim; ++j) {
           to[j * kGroup + i] = row < 0 ? kFar : x.narrow[at(row * x.dim + j)];
         }
@@ -387,17 +387,17 @@ void put_nodes(const Cuts& cuts, std::int64_t dim, Arrays& out) {
 
 // What most rows' neighbours do not exceed, asked of the tree itself.
 void measure_reaches(Tree& tree) {
-  constexpr std::int64_t kAsked = 100;
+  constexpr std::int64_t kRequested = 100;
   tree.reaches.fill(std::numeric_limits<float>::max());
   if (tree.root < 0) return;
   std::array<std::vector<float>, Tree::kReaches> found;
-  for (std::vector<float>& orders : found) orders.resize(at(kAsked));
+  for (std::vector<float>& orders : found) orders.resize(at(kRequested));
   const std::int64_t most = std::min(std::int64_t{1} << (2 * (Tree::kReaches - 1)), tree.count - 1);
-  parallel_for(kAsked, 4, [&](std::int64_t begin, std::int64_t end) {
+  parallel_for(kRequested, 4, [&](std::int64_t begin, std::int64_t end) {
     std::vector<double> point(at(tree.dim));
     std::vector<Hit> hits;
     for (std::int64_t q = begin; q < end; ++q) {
-      const std::int64_t row = q * tree.count / kAsked;
+      const std::int64_t row = q * tree.count / kRequested;
       tree.point(row, point.data());
       search_tree(tree, {.point = point.data(), .k = most, .skip = row}, hits);
       for (std::size_t r = 0; r < found.size(); ++r) {
@@ -407,7 +407,7 @@ void measure_reaches(Tree& tree) {
     }
   });
   for (std::size_t r = 0; r < found.size(); ++r) {
-    const auto last = found[r].begin() + kAsked * 9 / 10;
+    const auto last = found[r].begin() + kRequested * 9 / 10;
     std::nth_element(found[r].begin(), last, found[r].end());
     tree.reaches[r] = std::max(*last, std::numeric_limits<float>::min());
   }
@@ -420,9 +420,9 @@ Tree build_tree(const TreePoints& points, std::shared_ptr<const void> owner) {
   Cuts cuts = cut_points(points, inverses);
   const auto arrays = std::make_shared<Arrays>();
   arrays->owner = std::move(owner);
-  arrays->places.resize(cuts.order.size());
+  arrays->positions.resize(cuts.order.size());
   for (std::size_t i = 0; i < cuts.order.size(); ++i) {
-    arrays->places[at(cuts.order[i])] = static_cast<std::int32_t>(i);
+    arrays->positions[at(cuts.order[i])] = static_cast<std::int32_t>(i);
   }
   put_groups(points, inverses, cuts.order, *arrays);
   put_nodes(cuts, points.dim, *arrays);
@@ -434,7 +434,7 @@ Tree build_tree(const TreePoints& points, std::shared_ptr<const void> owner) {
   out.boxes = arrays->boxes;
   out.children = arrays->children;
   out.groups = arrays->groups;
-  out.places = arrays->places;
+  out.positions = arrays->positions;
   out.wide = points.wide;
   out.memory = arrays;
   measure_reaches(out);

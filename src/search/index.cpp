@@ -98,9 +98,9 @@ Neighbours answer(const SegmentedTree& segments, double radius, std::int64_t que
   std::vector<std::int64_t> rows(at(queries * like.k), -1);
   std::vector<float> distances(rows.size(), std::numeric_limits<float>::infinity());
   search_many(segments, queries, like, point_of,
-              [&](std::size_t place, const Hit& hit, double order) {
-                rows[place] = hit.row;
-                distances[place] = rounded_distance(segments, radius, order);
+              [&](std::size_t position, const Hit& hit, double order) {
+                rows[position] = hit.row;
+                distances[position] = rounded_distance(segments, radius, order);
               });
   return {IndexTensor::from_values(queries, like.k, rows, ElementType::i32, DeviceId{}),
           Tensor(queries, like.k, std::span<const float>(distances), kOnHost)};
@@ -161,20 +161,20 @@ Neighbours Index::nearest_many(List<std::string> names, std::int64_t k, const Am
   constexpr const char* kOp = "nearest_many";
   check_count(kOp, "k", k, 1);
   require(!names.empty(), Errc::empty_input, kOp, "names must not be empty");
-  std::vector<std::int64_t> asked;
-  for (const std::string& name : names) asked.push_back(row(name));
+  std::vector<std::int64_t> requested;
+  for (const std::string& name : names) requested.push_back(row(name));
   const auto state = parts_->get();
   const SegmentedTree& segments = state->segments;
   const Chosen chosen(kOp, among, segments.count);
   const std::int64_t most = std::min(k, segments.count - 1);
   if (most == 0) {
-    return {IndexTensor::empty(std::ssize(asked), 0, ElementType::i32),
-            Tensor::empty(std::ssize(asked), 0)};
+    return {IndexTensor::empty(std::ssize(requested), 0, ElementType::i32),
+            Tensor::empty(std::ssize(requested), 0)};
   }
   const Query like{.k = most, .inner = among.ancestors, .among = chosen.get()};
-  return answer(segments, state->space.radius, std::ssize(asked), like,
+  return answer(segments, state->space.radius, std::ssize(requested), like,
                 [&](std::int64_t q, std::vector<double>& room, std::int64_t& skip) {
-                  skip = asked[at(q)];
+                  skip = requested[at(q)];
                   segments.point(skip, room.data());
                   return room.data();
                 });

@@ -10,7 +10,7 @@
 namespace spiraltorch::search {
 
 /// Runs queries on all threads. `point_of(q, room, skip)` gives the point of query q, and may name
-/// a row to leave out. `take(place, hit, order)` gets hit i at the place q · k + i, with its order
+/// a row to leave out. `take(position, hit, order)` gets hit i at the place q · k + i, with its order
 /// over the query's own gap, as `rounded_distance` takes it. `like` has k ≥ 1 and no slack.
 template <class PointOf, class Take>
 void search_many(const SegmentedTree& segments, std::int64_t queries, const Query& like,
@@ -24,8 +24,8 @@ void search_many(const SegmentedTree& segments, std::int64_t queries, const Quer
       query.point = point_of(q, room, query.skip);
       search_segments(segments, query, hits);
       const double gap = segments.flat ? 1.0 : gap_of(query.point, segments.dim);
-      std::size_t place = at(q * like.k);
-      for (const Hit& hit : hits) take(place++, hit, hit.order / gap);
+      std::size_t position = at(q * like.k);
+      for (const Hit& hit : hits) take(position++, hit, hit.order / gap);
     }
   });
 }

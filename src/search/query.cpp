@@ -27,9 +27,9 @@ struct Scratch {
 };
 
 // A place's coordinates as they are in the tree; `wide` ones by row.
-const double* coordinates(const Tree& tree, std::int64_t place, std::vector<double>& room) {
-  if (!tree.wide.empty()) return &tree.wide[at(tree.row(place) * tree.dim)];
-  const float* from = tree.groups.data() + place / kGroup * group_floats(tree.dim) + place % kGroup;
+const double* coordinates(const Tree& tree, std::int64_t position, std::vector<double>& room) {
+  if (!tree.wide.empty()) return &tree.wide[at(tree.row(position) * tree.dim)];
+  const float* from = tree.groups.data() + position / kGroup * group_floats(tree.dim) + position % kGroup;
   for (std::int64_t j = 0; j < tree.dim; ++j) room[static_cast<std::size_t>(j)] = from[j * kGroup];
   return room.data();
 }
@@ -50,9 +50,9 @@ struct Asked {
   Scratch& scratch;
 };
 
-bool is_inner(const Walk& walk, std::int32_t place) {
+bool is_inner(const Walk& walk, std::int32_t position) {
   const auto& asked = *static_cast<const Asked*>(walk.asked);
-  const double* v = coordinates(asked.tree, place, asked.scratch.row);
+  const double* v = coordinates(asked.tree, position, asked.scratch.row);
   return square_of(v, asked.tree.dim) < asked.square;
 }
 
@@ -146,8 +146,8 @@ void compare(const Tree& tree, const Query& q, Scratch& s, std::vector<Hit>& out
   const auto& rows = q.among->rows;
   auto at = std::lower_bound(rows.begin(), rows.end(), q.first);
   for (; at != rows.end() && *at < q.first + tree.count; ++at) {
-    const std::int32_t place = tree.places[static_cast<std::size_t>(*at - q.first)];
-    const double* v = coordinates(tree, place, s.row);
+    const std::int32_t position = tree.positions[static_cast<std::size_t>(*at - q.first)];
+    const double* v = coordinates(tree, position, s.row);
     if (*at == q.skip || (q.inner && !(square_of(v, tree.dim) < own))) continue;
     const double order = order_between(q.point, v, tree.dim, tree.flat);
     if (order <= q.limit) out.push_back({order, *at});
@@ -176,12 +176,12 @@ void walk_tree(const Tree& tree, const Query& query, Scratch& s, std::vector<Hit
   set_inner(tree, asked, w);
   find(tree, query, s, w);
   for (std::int64_t i = 0; i < w.seen_count; ++i) {
-    const auto [rounded, place] = s.seen[static_cast<std::size_t>(i)];
+    const auto [rounded, position] = s.seen[static_cast<std::size_t>(i)];
     if (rounded > w.limit) continue;
-    const double* v = coordinates(tree, place, s.row);
+    const double* v = coordinates(tree, position, s.row);
     const double order = order_between(query.point, v, tree.dim, tree.flat);
     if (order > query.limit) continue;
-    out.push_back({order, query.first + tree.row(place)});
+    out.push_back({order, query.first + tree.row(position)});
   }
 }
 
@@ -208,7 +208,7 @@ void search_tree(const Tree& tree, const Query& query, std::vector<Hit>& out) {
 double distance_to(const Tree& tree, const double* point, std::int64_t row) {
   std::vector<double>& room = scratch_here().row;
   room.resize(static_cast<std::size_t>(tree.dim));
-  const double* v = coordinates(tree, tree.places[static_cast<std::size_t>(row)], room);
+  const double* v = coordinates(tree, tree.positions[static_cast<std::size_t>(row)], room);
   const double apart = order_between(point, v, tree.dim, true);
   if (tree.flat) return std::sqrt(apart);
   const double gaps = (1.0 - square_of(point, tree.dim)) * (1.0 - square_of(v, tree.dim));

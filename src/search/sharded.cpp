@@ -30,8 +30,8 @@ void put_nearest(const search::IndexState& index, const search::PointRows& point
   out.put(segments.count);
   auto* found = out.add<Neighbour>(at(points.rows * k));
   search_many(segments, points.rows, {.k = k}, search::each_row_of(placed, segments.dim),
-              [&](std::size_t place, const search::Hit& hit, double order) {
-                found[place] = {hit, search::rounded_distance(segments, index.space.radius, order)};
+              [&](std::size_t position, const search::Hit& hit, double order) {
+                found[position] = {hit, search::rounded_distance(segments, index.space.radius, order)};
               });
 }
 

@@ -48,20 +48,20 @@ struct Tree {
   /// By group: for each coordinate those of 16 points, the inverses of 1−|v|², then their rows as
   /// int32; −1 where there is no point. So a group is one stretch of memory.
   std::span<const float> groups;
-  std::span<const std::int32_t> places;  ///< of rows in the groups
+  std::span<const std::int32_t> positions;  ///< of rows in the groups
   std::span<const double> wide;          ///< by row, as in `TreePoints`
   std::shared_ptr<const void> memory;    ///< of all these
 
   [[nodiscard]] std::size_t bytes() const noexcept {
-    return boxes.size_bytes() + children.size_bytes() + groups.size_bytes() + places.size_bytes() +
+    return boxes.size_bytes() + children.size_bytes() + groups.size_bytes() + positions.size_bytes() +
            wide.size_bytes();
   }
   /// Of a place.
-  [[nodiscard]] std::int32_t row(std::int64_t place) const noexcept {
+  [[nodiscard]] std::int32_t row(std::int64_t position) const noexcept {
     std::int32_t out = 0;
     std::memcpy(
         &out,
-        &groups[at(place / kGroup * (dim + 2) * kGroup + (dim + 1) * kGroup + place % kGroup)],
+        &groups[at(position / kGroup * (dim + 2) * kGroup + (dim + 1) * kGroup + position % kGroup)],
         sizeof out);
     return out;
   }
@@ -78,8 +78,8 @@ inline void Tree::point(std::int64_t row, double* out) const {
     std::copy_n(&wide[at(row * dim)], dim, out);
     return;
   }
-  const std::int64_t place = places[at(row)];
-  const float* from = &groups[at(place / kGroup * group_floats(dim) + place % kGroup)];
+  const std::int64_t position = positions[at(row)];
+  const float* from = &groups[at(position / kGroup * group_floats(dim) + position % kGroup)];
   for (std::int64_t j = 0; j < dim; ++j) out[j] = from[j * kGroup];
 }
 

@@ -44,7 +44,7 @@ class Children {
 bool is_whole(const Tree& t) {
   const std::int64_t nodes = std::ssize(t.children) / kGroup;
   const std::int64_t groups = std::ssize(t.groups) / group_floats(t.dim);
-  if (t.count < 1 || std::ssize(t.places) != t.count || groups * kGroup < t.count ||
+  if (t.count < 1 || std::ssize(t.positions) != t.count || groups * kGroup < t.count ||
       std::ssize(t.boxes) != nodes * box_floats(t.dim) ||
       std::ssize(t.groups) != groups * group_floats(t.dim) ||
       (!t.wide.empty() && std::ssize(t.wide) != t.count * t.dim)) {
@@ -57,10 +57,10 @@ bool is_whole(const Tree& t) {
   }
   if (!children.are_all(nodes)) return false;
   std::int64_t found = 0;
-  for (std::int64_t place = 0; place < groups * kGroup; ++place) {
-    const std::int32_t row = t.row(place);
+  for (std::int64_t position = 0; position < groups * kGroup; ++position) {
+    const std::int32_t row = t.row(position);
     if (row == -1) continue;
-    if (row < 0 || row >= t.count || t.places[static_cast<std::size_t>(row)] != place) return false;
+    if (row < 0 || row >= t.count || t.positions[static_cast<std::size_t>(row)] != position) return false;
     ++found;
   }
   return found == t.count;
@@ -73,7 +73,7 @@ void put_tree(const Tree& tree, const Space& space, std::vector<SafetensorsEntry
   entries.push_back(entry_of("search.boxes", tree.boxes, box_floats(tree.dim)));
   entries.push_back(entry_of("search.children", tree.children, kGroup));
   entries.push_back(entry_of("search.groups", tree.groups, group_floats(tree.dim)));
-  entries.push_back(entry_of("search.places", tree.places, 1));
+  entries.push_back(entry_of("search.places", tree.positions, 1));
   if (!tree.wide.empty()) {
     const auto is_wide = [](const SafetensorsEntry& e) { return e.name == "wide_vectors"; };
     if (std::none_of(entries.begin(), entries.end(), is_wide)) {
@@ -113,7 +113,7 @@ StoredTree tree_in(const SafetensorsFile& file, const std::string& path) {
     tree->boxes = stored.view<float>("search.boxes", box_floats(tree->dim));
     tree->children = stored.view<std::int32_t>("search.children", kGroup);
     tree->groups = stored.view<float>("search.groups", group_floats(tree->dim));
-    tree->places = stored.view<std::int32_t>("search.places", 1);
+    tree->positions = stored.view<std::int32_t>("search.places", 1);
     if (all.at("wide").get<bool>()) {
       tree->wide = stored.view<double>("wide_vectors", tree->dim);
     }
@@ -124,7 +124,7 @@ StoredTree tree_in(const SafetensorsFile& file, const std::string& path) {
   } catch (const JsonError& e) {
     stored.refuse(text("metadata without what is needed (", e.what(), ")"));
   }
-  tree->count = std::ssize(tree->places);
+  tree->count = std::ssize(tree->positions);
   if (!is_whole(*tree)) stored.refuse("numbers that lead out of its arrays");
   tree->memory = stored.owner();
   return {std::move(tree), space};

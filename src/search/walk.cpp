@@ -168,14 +168,14 @@ HWY_INLINE void keep(Walk& w, float bound) {
   w.limit = HWY_MIN(w.limit, best[0] * w.reach + w.least);
 }
 
-HWY_INLINE void take(Walk& w, float order, float inverse, std::int32_t row, std::int32_t place) {
+HWY_INLINE void take(Walk& w, float order, float inverse, std::int32_t row, std::int32_t position) {
   if (order > w.limit || row < 0 || row == w.skip) return;
   if (w.allowed != nullptr) {
     const std::int64_t bit = row + w.allowed_from;
     if ((w.allowed[bit / 64] >> (bit % 64) & 1) == 0) return;
   }
-  if (inverse >= w.doubtful && !w.admits(w, place)) return;
-  w.seen[w.seen_count++] = {order, place};
+  if (inverse >= w.doubtful && !w.admits(w, position)) return;
+  w.seen[w.seen_count++] = {order, position};
   if (w.k > 0) keep(w, order * w.up + inverse * w.more);
 }
 

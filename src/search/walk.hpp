@@ -10,7 +10,7 @@ namespace spiraltorch::search {
 /// A point that passed: its order in float32, and its place in the tree's groups.
 struct Seen {
   float order;
-  std::int32_t place;
+  std::int32_t position;
 };
 
 /// One query on its way through one tree.
@@ -31,7 +31,7 @@ struct Walk {
   /// Of 1−|v|²: points with a greater inverse do not pass, and `admits` is asked from `doubtful`
   /// on.
   float most_inverse = 0, doubtful = 0;
-  bool (*admits)(const Walk& walk, std::int32_t place) = nullptr;
+  bool (*admits)(const Walk& walk, std::int32_t position) = nullptr;
   const void* asked = nullptr;  ///< for `admits`
 
   /// Upper bounds of the k least orders so far, with room for 16: ascending up to kSorted, a heap

@@ -13,7 +13,7 @@
 
 #include "base/lazy.hpp"
 #include "spiraltorch/embed/embedding.hpp"
-#include "spiraltorch/filing/classifier.hpp"
+#include "spiraltorch/classify/classifier.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
 #include "spiraltorch/serve/server.hpp"
 

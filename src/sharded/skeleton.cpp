@@ -95,8 +95,8 @@ Ids Skeleton::nodes_of(tiles::Partition partition) const {
 
 std::vector<std::uint16_t> Skeleton::owners(tiles::Partition partition) const {
   std::vector<std::uint16_t> out(at(size()));
-  for (std::int64_t place = 0; place < size(); ++place) {
-    out[at(forest.preorder[at(place)])] = static_cast<std::uint16_t>(partition.owner(place));
+  for (std::int64_t position = 0; position < size(); ++position) {
+    out[at(forest.preorder[at(position)])] = static_cast<std::uint16_t>(partition.owner(position));
   }
   return out;
 }

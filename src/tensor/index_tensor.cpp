@@ -6,7 +6,7 @@
 #include <span>
 #include <utility>
 
-#include "base/element_place.hpp"
+#include "base/element_index.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -144,7 +144,7 @@ std::int64_t IndexTensor::item() const {
 }
 
 std::int64_t IndexTensor::at(std::int64_t i, std::int64_t j) const {
-  const auto [r, c] = element_place("at", shape_, i, j);
+  const auto [r, c] = element_index("at", shape_, i, j);
   const auto offset = static_cast<std::size_t>(r * cols() + c);
   if (type_ == ElementType::i64) {
     std::int64_t value = 0;

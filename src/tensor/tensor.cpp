@@ -5,7 +5,7 @@
 #include <cmath>
 #include <limits>
 
-#include "base/element_place.hpp"
+#include "base/element_index.hpp"
 #include "runtime/calls/data.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -280,7 +280,7 @@ double Tensor::item() const {
 }
 
 double Tensor::at(std::int64_t i, std::int64_t j) const {
-  const auto [r, c] = element_place("at", shape(), i, j);
+  const auto [r, c] = element_index("at", shape(), i, j);
   if (const void* view = host_view(*buffer())) {
     return static_cast<const float*>(view)[r * cols() + c];
   }

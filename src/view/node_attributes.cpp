@@ -100,13 +100,13 @@ Json sizes_of(const ShownColumn& column, const std::string& title, io::Decimal d
 
 Json view_cells(const ViewOptions& options, const std::vector<std::string>& names,
                 const FindNode& find, const Hierarchy* hierarchy) {
-  const ViewColumns& asked = options.columns;
+  const ViewColumns& requested = options.columns;
   const std::array<std::pair<const char*, const std::optional<std::string>*>, 5> uses{
-      {{"link", &asked.link},
-       {"image", &asked.image},
-       {"text", &asked.text},
-       {"colour", &asked.colour},
-       {"size", &asked.size}}};
+      {{"link", &requested.link},
+       {"image", &requested.image},
+       {"text", &requested.text},
+       {"colour", &requested.colour},
+       {"size", &requested.size}}};
   Json out = Json::object();
   if (std::none_of(uses.begin(), uses.end(),
                    [](const auto& use) { return use.second->has_value(); })) {
@@ -145,7 +145,7 @@ Json view_cells(const ViewOptions& options, const std::vector<std::string>& name
   for (ShownColumn& column : columns) {
     const std::string_view use = column.use;
     if (use == "colour") write_plainly(column, decimal_in(sample, column));
-    out.set(use, use == "size" ? sizes_of(column, *asked.size, decimal_in(sample, column))
+    out.set(use, use == "size" ? sizes_of(column, *requested.size, decimal_in(sample, column))
                                : Json(column.cells));
   }
   return out;

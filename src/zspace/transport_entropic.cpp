@@ -17,9 +17,9 @@ constexpr double kFar = 200.0;   // in units of ε
 constexpr double kLeast = 1e-9;  // share of a stage below which a density does not take part
 
 // Σ exp(−(z − place)²/ε) over all whole z, up to a constant (Poisson's summation).
-double ripple(double place, double epsilon) {
+double ripple(double position, double epsilon) {
   constexpr double kPi = 3.14159265358979323846;
-  return 1.0 + 2.0 * std::exp(-kPi * kPi * epsilon) * std::cos(2.0 * kPi * place);
+  return 1.0 + 2.0 * std::exp(-kPi * kPi * epsilon) * std::cos(2.0 * kPi * position);
 }
 
 // Weights of whole numbers around 0 and 1 with the mean `part`, 0 ≤ part < 1, and this variance, or
@@ -164,10 +164,10 @@ void EntropicBarycenter::deposit(double mass, const std::array<Spread, 2>& sprea
   std::array<Numbers, 2> weights;
   for (std::size_t axis = 0; axis < 2; ++axis) {
     const double last = static_cast<double>(sides[axis] - 1);
-    const double place = std::clamp(spread[axis].mean - static_cast<double>(kMargin), 0.0, last);
-    weights[axis] = spread_weights(place - std::floor(place), spread[axis].variance);
+    const double position = std::clamp(spread[axis].mean - static_cast<double>(kMargin), 0.0, last);
+    weights[axis] = spread_weights(position - std::floor(position), spread[axis].variance);
     begin[axis] =
-        static_cast<std::int64_t>(place) - static_cast<std::int64_t>(weights[axis].size() / 2 - 1);
+        static_cast<std::int64_t>(position) - static_cast<std::int64_t>(weights[axis].size() / 2 - 1);
   }
   const auto cell = [&](std::size_t axis, std::size_t k) {
     return std::clamp<std::int64_t>(begin[axis] + static_cast<std::int64_t>(k), 0, sides[axis] - 1);
@@ -334,9 +334,9 @@ EntropicBarycenter::Pair EntropicBarycenter::between(const Numbers& a, const Num
 }
 
 const EntropicBarycenter::Pair& EntropicBarycenter::pair(std::size_t u, std::size_t v) {
-  const auto [place, added] = pairs_.try_emplace({std::min(u, v), std::max(u, v), blur_});
-  if (added) place->second = between(shares_[std::min(u, v)], shares_[std::max(u, v)]);
-  return place->second;
+  const auto [position, added] = pairs_.try_emplace({std::min(u, v), std::max(u, v), blur_});
+  if (added) position->second = between(shares_[std::min(u, v)], shares_[std::max(u, v)]);
+  return position->second;
 }
 
 TransportStage EntropicBarycenter::solve(const Numbers& shares_of_stage) {

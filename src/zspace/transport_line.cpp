@@ -38,9 +38,9 @@ class Quantiles {
 };
 
 // Rounding would leak a trace of mass into the next cell.
-double snapped(double place) {
-  const double border = std::floor(place) + 0.5;
-  return std::abs(place - border) < 1e-9 ? border : place;
+double snapped(double position) {
+  const double border = std::floor(position) + 0.5;
+  return std::abs(position - border) < 1e-9 ? border : position;
 }
 
 // Spreads mass evenly over [from, to].

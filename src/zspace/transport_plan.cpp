@@ -101,16 +101,16 @@ void TransportPlan::settle(double enough, std::size_t most) {
   relaxation_ = 1.0;
   most_relaxation_ = 2.0;
   std::vector<double> errors;
-  std::vector<Numbers> kept;
+  std::vector<Numbers> retained;
   double error_kept = 0.0;
   while (errors.size() < most) {
     errors.push_back(step());
     if (errors.back() < enough) return;
     if (errors.size() % kEvery != 6) continue;
-    if (!kept.empty() && !(errors.back() < error_kept)) {
+    if (!retained.empty() && !(errors.back() < error_kept)) {
       most_relaxation_ = 1.0 + 0.5 * (relaxation_ - 1.0);
       relaxation_ = 1.0;
-      potentials_ = kept;
+      potentials_ = retained;
       refresh();
       continue;
     }
@@ -118,7 +118,7 @@ void TransportPlan::settle(double enough, std::size_t most) {
     // own.
     const double before = errors[errors.size() - 5];
     if (relaxation_ == 1.0 && std::abs(errors.back() - before) < 1e-3 * before) return;
-    kept = potentials_;
+    retained = potentials_;
     error_kept = errors.back();
     relaxation_ = relaxed(errors);
   }

@@ -3,7 +3,7 @@
 #include <spiraltorch/spiraltorch.hpp>
 
 int main() {
-  const auto [values, places] = spiraltorch::topk({1, 3, {1, 3, 2}}, 2).pair();
+  const auto [values, positions] = spiraltorch::topk({1, 3, {1, 3, 2}}, 2).pair();
   std::cout << "SpiralTorch " << spiraltorch::version() << ": " << values << '\n';
-  return values.at(0, 1) == 2 && places.at(0, 0) == 1 ? 0 : 1;
+  return values.at(0, 1) == 2 && positions.at(0, 0) == 1 ? 0 : 1;
 }

@@ -1,16 +1,16 @@
 # Stand-ins for vendors' run-time libraries, opened by tests.
-function(fake_card name)
-  add_library(${name} MODULE card/blas.cpp card/collectives.cpp card/compiler.cpp card/driver.cpp
-    card/streams.cpp card/threads.cpp)
+function(fake_gpu name)
+  add_library(${name} MODULE gpu/blas.cpp gpu/collectives.cpp gpu/compiler.cpp gpu/driver.cpp
+    gpu/streams.cpp gpu/threads.cpp)
   target_compile_features(${name} PRIVATE cxx_std_20)
   target_compile_definitions(${name} PRIVATE ${ARGN})
   target_compile_options(${name} PRIVATE -Wno-maybe-uninitialized)  # getcontext fills what it is given
 endfunction()
-fake_card(fake_cuda)
-fake_card(fake_cuda12 FAKE_NVRTC=12)
-fake_card(fake_hip FAKE_HIP)
+fake_gpu(fake_cuda)
+fake_gpu(fake_cuda12 FAKE_NVRTC=12)
+fake_gpu(fake_hip FAKE_HIP)
 file(GENERATE OUTPUT rocblas/library/TensileLibrary_lazy_gfx90a.dat CONTENT "")
-fake_card(fake_hip_no_count FAKE_HIP FAKE_HIP_NO_COUNT)
+fake_gpu(fake_hip_no_count FAKE_HIP FAKE_HIP_NO_COUNT)
 
 if(NOT wgpu IN_LIST SPIRALTORCH_BACKENDS)
   return()

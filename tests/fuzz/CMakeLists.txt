@@ -2,7 +2,7 @@
 add_executable(fuzz_readers driver.cpp readers.cpp tables.cpp)
 target_link_libraries(fuzz_readers PRIVATE spiraltorch::spiraltorch)
 target_compile_definitions(fuzz_readers PRIVATE
-  SPIRALTORCH_FORMS="${PROJECT_SOURCE_DIR}/tests/files/forms")
+  SPIRALTORCH_FORMATS="${PROJECT_SOURCE_DIR}/tests/files/formats")
 target_include_directories(fuzz_readers PRIVATE
   ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests/support)
 add_test(NAME fuzz_readers COMMAND fuzz_readers --runs 20000)
@@ -15,7 +15,7 @@ if(CMAKE_CXX_COMPILER_ID MATCHES "Clang")
   target_link_libraries(libfuzzer_readers PRIVATE spiraltorch::spiraltorch)
   target_link_options(libfuzzer_readers PRIVATE -fsanitize=fuzzer)
   target_compile_definitions(libfuzzer_readers PRIVATE
-    SPIRALTORCH_FORMS="${PROJECT_SOURCE_DIR}/tests/files/forms")
+    SPIRALTORCH_FORMATS="${PROJECT_SOURCE_DIR}/tests/files/formats")
   target_include_directories(libfuzzer_readers PRIVATE
     ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests/support)
 endif()

@@ -231,7 +231,7 @@ std::vector<std::string> good_inputs() {
       add(reader, good);
     }
   }
-  for (const auto& file : std::filesystem::directory_iterator(SPIRALTORCH_FORMS)) {
+  for (const auto& file : std::filesystem::directory_iterator(SPIRALTORCH_FORMATS)) {
     std::ifstream in(file.path(), std::ios::binary);
     add(any_form, {std::istreambuf_iterator<char>(in), {}});
   }

@@ -18,7 +18,7 @@ import polars as pl
 import pyarrow as pa
 import pytest
 import yaml
-from table_forms import FILES
+from table_formats import FILES
 
 import spiraltorch as st
 from spiraltorch.filing import PathClassifier

@@ -109,10 +109,10 @@ def installed_wheel():
 
 
 BUILT_FAKES = {  # by the folder of their sources and their definitions
-    "card": "cuda",
-    "card -DFAKE_NVRTC=12": "cuda12",
-    "card -DFAKE_HIP": "hip",
-    "card -DFAKE_HIP -DFAKE_HIP_NO_COUNT": "hip_no_count",
+    "gpu": "cuda",
+    "gpu -DFAKE_NVRTC=12": "cuda12",
+    "gpu -DFAKE_HIP": "hip",
+    "gpu -DFAKE_HIP -DFAKE_HIP_NO_COUNT": "hip_no_count",
     "wgpu": "wgpu",
     "wgpu -DFAKE_WGPU_OLD": "wgpu_old",
     "wgpu -DFAKE_WGPU_NO_EVENTS": "wgpu_no_events",
@@ -133,9 +133,9 @@ def build_shared(out, *arguments):
     subprocess.run([compiler, "-shared", "-fPIC", *arguments, "-o", str(out)], check=True)
 
 
-def build_card(root, out, *flags):
-    """An emulated card's driver and compiler (tests/fakes/card): CUDA's, with -DFAKE_HIP HIP's."""
-    sources = sorted((root / "tests" / "fakes" / "card").glob("*.cpp"))
+def build_fake_gpu(root, out, *flags):
+    """An emulated card's driver and compiler (tests/fakes/gpu): CUDA's, with -DFAKE_HIP HIP's."""
+    sources = sorted((root / "tests" / "fakes" / "gpu").glob("*.cpp"))
     build_shared(out, "-std=c++20", "-O1", *flags, *map(str, sources))
 
 

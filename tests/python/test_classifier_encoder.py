@@ -205,7 +205,7 @@ def test_lists_of_labels_in_files(tmp_path, name):
 
 
 def test_the_second_format_opens(root, sentence_encoder):
-    classifier = PathClassifier.load(root / "tests/compat/filing/second-format.safetensors")
+    classifier = PathClassifier.load(root / "tests/compat/classify/second-format.safetensors")
     (answers,) = classifier.predict_labels(["banana milkshake"], threshold=0.1)
     assert {answer.path for answer in answers} == {("fruit",), ("dairy",)}
 

@@ -115,7 +115,7 @@ def test_the_first_negative_examples_in_a_small_update_cause_a_warning():
 
 
 def test_the_third_format_opens(root):
-    classifier = PathClassifier.load(root / "tests/compat/filing/third-format.safetensors")
+    classifier = PathClassifier.load(root / "tests/compat/classify/third-format.safetensors")
     assert predicted(classifier, ["red hat", "no idea", "hat"]) == [{"red", "hat"}, set(), {"hat"}]
 
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 import pytest
-from conftest import build_card, installed_wheel, run_program
+from conftest import build_fake_gpu, installed_wheel, run_program
 
 import spiraltorch as st
 
@@ -72,7 +72,7 @@ def evaluate(expression, **env):
 @pytest.fixture(scope="module")
 def fake_hip(root, tmp_path_factory):
     out = tmp_path_factory.mktemp("fake") / "libfake_hip.so"
-    build_card(root, out, "-DFAKE_HIP")
+    build_fake_gpu(root, out, "-DFAKE_HIP")
     return {"SPIRALTORCH_LIB_AMDHIP64": str(out)}
 
 
@@ -176,7 +176,7 @@ def test_hints_of_the_environment(case, tmp_path):
 
 
 def test_a_runtime_with_devices(fake_hip):
-    assert evaluate("st.hip_probe()", **fake_hip, FAKE_CARD_DEVICES="2") == {
+    assert evaluate("st.hip_probe()", **fake_hip, FAKE_GPU_DEVICES="2") == {
         "available": True,
         "initialized": True,
         "simulated": False,
@@ -192,7 +192,7 @@ def test_a_runtime_with_devices(fake_hip):
 
 @pytest.mark.parametrize("visible, names", [("1", [1]), ("1,0", [1, 0])])
 def test_a_runtime_shows_the_visible_devices(fake_hip, visible, names):
-    env = {"FAKE_CARD_DEVICES": "2", "HIP_VISIBLE_DEVICES": visible}
+    env = {"FAKE_GPU_DEVICES": "2", "HIP_VISIBLE_DEVICES": visible}
     found = evaluate("st.hip_probe()['devices']", **fake_hip, **env)
     assert [(d["id"], d["name"]) for d in found] == [
         (i, f"Fake Instinct {name}") for i, name in enumerate(names)
@@ -200,14 +200,14 @@ def test_a_runtime_shows_the_visible_devices(fake_hip, visible, names):
 
 
 def test_a_runtime_whose_devices_are_hidden(fake_hip):
-    env = {"FAKE_CARD_DEVICES": "2", "HIP_VISIBLE_DEVICES": "7"}
+    env = {"FAKE_GPU_DEVICES": "2", "HIP_VISIBLE_DEVICES": "7"}
     probe, caps = evaluate("[st.hip_probe(), st.describe_device('hip')]", **fake_hip, **env)
     assert probe["error"] == caps["error"] == "hipGetDeviceCount: hipErrorNoDevice (100)"
     assert probe["initialized"] is caps["available"] is False
 
 
 def test_a_runtime_describes_its_devices(fake_hip):
-    caps = evaluate("st.describe_device('hip:1')", **fake_hip, FAKE_CARD_DEVICES="2")
+    caps = evaluate("st.describe_device('hip:1')", **fake_hip, FAKE_GPU_DEVICES="2")
     assert list(caps) == KEYS
     assert caps["available"] is True and caps["source"] == "queried" and caps["error"] is None
     assert (caps["lane_width"], caps["max_workgroup"], caps["compute_units"]) == (64, 512, 104)
@@ -215,7 +215,7 @@ def test_a_runtime_describes_its_devices(fake_hip):
     assert caps["driver"] == "driver 6.2.41134, runtime 6.3.42131"
     assert caps["libraries"]["libamdhip64"] == "6.3.42131"
     assert NOWHERE in caps["libraries"]["librocblas"]
-    found = evaluate("st.devices()", **fake_hip, FAKE_CARD_DEVICES="2")
+    found = evaluate("st.devices()", **fake_hip, FAKE_GPU_DEVICES="2")
     assert [d["device"] for d in found] == ["cpu", "hip", "hip:1"]
     assert found[2] == caps
 
@@ -223,9 +223,9 @@ def test_a_runtime_describes_its_devices(fake_hip):
 @pytest.mark.parametrize(
     "env, step",
     [
-        ({"FAKE_CARD_FAIL": "hipInit:100"}, "hipInit: hipErrorNoDevice (100)"),
-        ({"FAKE_CARD_FAIL": "hipGetDeviceCount:3"}, "hipGetDeviceCount: hipErrorUnknown (3)"),
-        ({"FAKE_CARD_DEVICES": "0"}, "hipGetDeviceCount: no device"),
+        ({"FAKE_GPU_FAIL": "hipInit:100"}, "hipInit: hipErrorNoDevice (100)"),
+        ({"FAKE_GPU_FAIL": "hipGetDeviceCount:3"}, "hipGetDeviceCount: hipErrorUnknown (3)"),
+        ({"FAKE_GPU_DEVICES": "0"}, "hipGetDeviceCount: no device"),
     ],
 )
 def test_the_failing_step_is_named(fake_hip, env, step):
@@ -263,7 +263,7 @@ def test_libraries_beside_the_package_and_in_runtime_packages(root, tmp_path):
     shutil.copytree(pathlib.Path(st.__file__).parent, tmp_path / "spiraltorch")
     packaged = tmp_path / "nvidia" / "rocm" / "lib" / "libamdhip64.so.7"
     packaged.parent.mkdir(parents=True)
-    build_card(root, packaged, "-DFAKE_HIP", "-DFAKE_HIP_NO_COUNT")
+    build_fake_gpu(root, packaged, "-DFAKE_HIP", "-DFAKE_HIP_NO_COUNT")
     env = {"PYTHONPATH": str(tmp_path), "SPIRALTORCH_LIB_AMDHIP64": ""}
     missing = "{}: no symbol hipGetDeviceCount"
     assert evaluate("st.hip_probe()['error']", **env) == missing.format(packaged)

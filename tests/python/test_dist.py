@@ -15,7 +15,7 @@ import sys
 import time
 
 import pytest
-from conftest import ROOT, build_card
+from conftest import ROOT, build_fake_gpu
 
 import spiraltorch as st
 
@@ -41,9 +41,9 @@ print(comm.device, comm.all_gather([[comm.rank]]).data())
 @pytest.fixture(scope="module")
 def cards(root, tmp_path_factory):
     library = tmp_path_factory.mktemp("cards") / "card.so"
-    build_card(root, library)
+    build_fake_gpu(root, library)
     own = {f"SPIRALTORCH_LIB_{name}": str(library) for name in ("CUDA", "NVRTC", "NCCL")}
-    return own | {"FAKE_CARD_DEVICES": "8", "SPIRALTORCH_CACHE_DIR": str(library.parent)}
+    return own | {"FAKE_GPU_DEVICES": "8", "SPIRALTORCH_CACHE_DIR": str(library.parent)}
 
 
 def run(launcher, count, program, settings=None):
@@ -321,8 +321,8 @@ def test_ranks_of_slurm_divide_the_cores_of_their_node(cards, nodes, tasks, node
         ({"WORLD_SIZE": "2"}, "rank 1 did not connect within 0.3 s"),
         ({"WORLD_SIZE": "2", "MASTER_ADDR": ""}, "expected mpirun, or MASTER_ADDR"),
         ({"WORLD_SIZE": "2", "MASTER_ADDR": "host.invalid"}, "SPIRALTORCH_TOKEN is not set"),
-        ({"WORLD_SIZE": "2", "FAKE_CARD_NCCL": "21300"}, "older than 2.27"),
-        ({"WORLD_SIZE": "2", "FAKE_CARD_FAIL": "ncclGetUniqueId:2"}, "unhandled system error (2)"),
+        ({"WORLD_SIZE": "2", "FAKE_GPU_NCCL": "21300"}, "older than 2.27"),
+        ({"WORLD_SIZE": "2", "FAKE_GPU_FAIL": "ncclGetUniqueId:2"}, "unhandled system error (2)"),
         ({"WORLD_SIZE": "2", "SPIRALTORCH_LIB_NCCL": "/nonexistent"}, "libnccl is not available"),
         (
             {"WORLD_SIZE": "2", "SPIRALTORCH_DEVICE": "cpu"},

@@ -3,7 +3,7 @@
 import pathlib
 
 import pytest
-from test_cards import card, run  # noqa: F401
+from test_gpu_emulated import card, run  # noqa: F401
 
 
 def check(card, program):  # noqa: F811
@@ -11,7 +11,7 @@ def check(card, program):  # noqa: F811
     head = (
         f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
     )
-    assert run(card, f"{head}{program}\nprint(1)", FAKE_CARD_LATE="1") == 1
+    assert run(card, f"{head}{program}\nprint(1)", FAKE_GPU_LATE="1") == 1
 
 
 def test_memory_is_shared_both_ways(card):  # noqa: F811
@@ -139,7 +139,7 @@ for _ in range(40):
     st.Tensor(np.ones((512, 1024), "float32"), device=device).__dlpack__()
 print(1)
 """
-    assert run(card, f"import numpy as np{program}", FAKE_CARD_MEMORY=str(2**24)) == 1
+    assert run(card, f"import numpy as np{program}", FAKE_GPU_MEMORY=str(2**24)) == 1
 
 
 def test_selection_between_the_callers_arrays(card):  # noqa: F811

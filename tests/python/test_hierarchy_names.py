@@ -121,7 +121,7 @@ def test_an_update_keeps_the_names_of_classes_that_its_hierarchy_lacks(read):
 
 def test_a_model_without_its_hierarchy_finds_derived_names_by_their_paths():
     """The file is `fitted(labels, LEVELS, dim=32)` of version 0.2.0."""
-    classifier = PathClassifier.load(ROOT / "tests/compat/filing/derived-names.safetensors")
+    classifier = PathClassifier.load(ROOT / "tests/compat/classify/derived-names.safetensors")
     labels = ["Phones > Accessories > Cases", "Cameras > Accessories > Cases", "Belts", "Lenses"]
     assert classifier.evaluate(texts_for(labels), labels).accuracy == 1
     with pytest.raises(st.InvalidArgument, match="expected a node"):

@@ -348,7 +348,7 @@ def read_database_file(engine, path):
     return [name for name, _ in rows], np.float32([vector for _, vector in rows])
 
 
-TABLES = {*TEXT_WRITERS, "parquet", "feather"}  # the last two: test_forms_parquet.py
+TABLES = {*TEXT_WRITERS, "parquet", "feather"}  # the last two: test_formats_parquet.py
 
 
 @pytest.mark.parametrize("engine", [e for e in listed("export", "--for") if e not in TABLES])

@@ -17,7 +17,7 @@ import pandas as pd
 import pyarrow as pa
 import pytest
 from sklearn import metrics
-from table_forms import FILES, FORMS, OBJECTS, in_form
+from table_formats import FILES, FORMS, OBJECTS, in_form
 
 import spiraltorch as st
 from spiraltorch import dataset

@@ -113,7 +113,7 @@ class Job:
 
     def library(self):
         if self.is_victim:
-            os.environ["FAKE_CARD_FAIL"] = os.environ["FAILS"]
+            os.environ["FAKE_GPU_FAIL"] = os.environ["FAILS"]
         self.comm.reduce_scatter(self.comm.all_gather(self.x))
         self.comm.broadcast(self.x)
         self.embedding()

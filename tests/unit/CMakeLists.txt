@@ -1,4 +1,4 @@
-foreach(layer IN ITEMS system base io hierarchy runtime rank cpu tensor ops geometry zspace sot data nn optim train search semantic embed view forms dist filing serve session command)
+foreach(layer IN ITEMS system base io hierarchy runtime rank cpu tensor ops geometry zspace sot data nn optim train search semantic embed view formats dist classify serve session command)
   add_subdirectory(${layer})
 endforeach()
 if(cuda IN_LIST SPIRALTORCH_BACKENDS AND hip IN_LIST SPIRALTORCH_BACKENDS)

@@ -60,10 +60,10 @@ const gpu::Shader& shader_with(std::string macros) {
   };
   static auto& known = *new Known;
   const std::lock_guard lock(known.mutex);
-  auto& [kept, shader] = *known.shaders.try_emplace(std::move(macros)).first;
+  auto& [retained, shader] = *known.shaders.try_emplace(std::move(macros)).first;
   if (shader.parts.empty()) {
     shader = {"dense_steps",
-              {kept, native::dense_network, native::dense_tile, native::dense_tail,
+              {retained, native::dense_network, native::dense_tile, native::dense_tail,
                native::dense_update, native::dense_steps},
               true};
   }

@@ -44,7 +44,7 @@ DenseSettings settings_of(const dense::Training& training, std::size_t steps) {
           .clip = single(training.clip_norm.value_or(0.0))};
 }
 
-const void* on_card(const Buffer* buffer) { return address(gpu::block_of(*buffer), 0); }
+const void* on_gpu(const Buffer* buffer) { return address(gpu::block_of(*buffer), 0); }
 
 // One block of the card for all that a launch needs. Its first parts come from the host.
 class Parcel {
@@ -70,7 +70,7 @@ class Parcel {
   }
   /// Where the kernel finds a buffer of the card or of the host.
   const void* place(const Buffer* buffer) {
-    if (buffer->device() == device_.id()) return on_card(buffer);
+    if (buffer->device() == device_.id()) return on_gpu(buffer);
     return address(memory_.block(), add(host_view(*buffer), buffer->bytes()).offset);
   }
   void send() { device_.upload(memory_.block(), 0, packed_.data(), packed_.size()); }
@@ -86,8 +86,8 @@ std::vector<const void*> tensors_of(const dense::Training& training) {
   std::vector<const void*> all;
   for (const dense::Layer& layer : training.layers) {
     for (std::size_t plane = 0; plane < layer.weight.size(); ++plane) {
-      all.push_back(on_card(layer.weight[plane]));
-      all.push_back(layer.bias.empty() ? nullptr : on_card(layer.bias[plane]));
+      all.push_back(on_gpu(layer.weight[plane]));
+      all.push_back(layer.bias.empty() ? nullptr : on_gpu(layer.bias[plane]));
     }
   }
   return all;

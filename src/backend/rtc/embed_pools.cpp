@@ -17,7 +17,7 @@ namespace {
 
 using gpu::Shader;
 
-const Shader kPlaces{"embed_pools", {native::pool_rows, native::pool_places}, true};
+const Shader kPlaces{"embed_pools", {native::pool_rows, native::pool_positions}, true};
 const Shader kWeights{"embed_pools", {native::pool_rows, native::pool_weights}, true};
 const Shader kBegin{"embed_pools", {native::pool_rows, native::pool_begin}, true};
 const Shader kStep{"embed_pools",

@@ -79,11 +79,11 @@ void ranks(const KernelArgs& args) {
 
 void nearest_nodes(const KernelArgs& args) {
   const KernelOperand& found = args.out[0];
-  const auto places = static_cast<std::uint64_t>(found.size());
-  if (places == 0) return;
+  const auto positions = static_cast<std::uint64_t>(found.size());
+  if (positions == 0) return;
   gpu::Device& device = gpu::device_of(args);
   const RankedTable table(device, args.in[0]);
-  const gpu::Scratch orders(device, 8 * places), kept(device, 4 * places);
+  const gpu::Scratch orders(device, 8 * positions), kept(device, 4 * positions);
   gpu::Task task(device, kNearest, {{"WG", kQueryThreads}, table.dim, table.width});
   task.bind(args.in[0]).bind(args.in[1]).bind(table.gaps).bind(orders).bind(kept).bind(found);
   task.u(table.nodes).u(found.rows).u(found.cols).u(args.ints[0]);

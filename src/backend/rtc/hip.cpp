@@ -72,11 +72,11 @@ class Hip final : public Platform {
   void leave(void* former) const noexcept override { set_device_(as_index(former)); }
 
  private:
-  static void* as_pointer(int index) noexcept { return places + index; }
+  static void* as_pointer(int index) noexcept { return positions + index; }
   static int as_index(void* pointer) noexcept {
-    return static_cast<int>(static_cast<char*>(pointer) - places);
+    return static_cast<int>(static_cast<char*>(pointer) - positions);
   }
-  static inline char places[256];  // one a device
+  static inline char positions[256];  // one a device
   void* find(std::string_view call) const noexcept override {
     return runtime_.library.find(name_of(call).data());
   }

@@ -59,9 +59,9 @@ class BatchTable final : public io::Table {
   }
   template <class Number>
   void read(Number number, std::size_t column) {
-    const bool gap = !std::isfinite(static_cast<double>(number));
+    const bool missing = !std::isfinite(static_cast<double>(number));
     texts_[column] = spiraltorch::text(number);
-    cells_[column] = {texts_[column], gap ? io::Cell::Kind::null : io::Cell::Kind::number};
+    cells_[column] = {texts_[column], missing ? io::Cell::Kind::null : io::Cell::Kind::number};
   }
 
   using Column = std::variant<std::vector<float>, std::vector<std::int64_t>,

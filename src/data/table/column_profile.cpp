@@ -4,7 +4,7 @@
 #include <cmath>
 #include <unordered_map>
 
-#include "data/table/cell_form.hpp"
+#include "data/table/cell_format.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/unicode.hpp"
@@ -59,8 +59,8 @@ ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
   check_interrupt();
   signs_ = indices.contains("+");
   const auto is_missing = [&](const auto& value) {
-    return (literal ? value.first.empty() : is_usual_gap(value.first, signs_)) ||
-           is_given_gap(value.first, choices.gaps, true);
+    return (literal ? value.first.empty() : is_usual_missing(value.first, signs_)) ||
+           is_given_missing(value.first, choices.gaps, true);
   };
   values_.erase(std::remove_if(values_.begin(), values_.end(), is_missing), values_.end());
   for (const auto& [value, count] : values_) filled_ += count;

@@ -57,9 +57,9 @@ class Finder {
   void settle_number(FoundColumn& column) const;
   void settle_date(FoundColumn& column) const;
   template <class F>
-  void take_words_for_gaps(FoundColumn& column, const char* what, F&& is_value) const;
+  void take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const;
   [[nodiscard]] char decimal_of(const FoundColumn& column) const;
-  [[nodiscard]] bool asks_for_classes(const FoundColumn& column) const;
+  [[nodiscard]] bool requests_classes(const FoundColumn& column) const;
   [[nodiscard]] std::string at(const FoundColumn& column, std::string_view value) const {
     return rows_.where(column.place, looks_[column.place].record_of(value));
   }
@@ -72,9 +72,9 @@ class Finder {
 };
 
 FoundColumn Finder::begin(std::size_t place) const {
-  FoundColumn out{.name = rows_.names()[place], .place = place, .form = {}};
-  out.form.gaps = choices_.gaps;
-  out.form.signs = looks_[place].signs();
+  FoundColumn out{.name = rows_.names()[place], .place = place, .format = {}};
+  out.format.missing_values = choices_.gaps;
+  out.format.signs = looks_[place].signs();
   constexpr std::size_t kExamples = 3;
   for (const auto& [value, count] : looks_[place].values()) {
     if (out.examples.size() == kExamples) break;
@@ -105,16 +105,16 @@ FoundColumn Finder::input(std::size_t place) const {
 }
 
 void Finder::settle(FoundColumn& column, ColumnKind kind) const {
-  column.form.kind = kind;
+  column.format.kind = kind;
   if (kind == ColumnKind::number) settle_number(column);
   if (kind == ColumnKind::date) settle_date(column);
   if (kind == ColumnKind::number || kind == ColumnKind::date) return;
-  column.form.literal = !choices_.default_gaps;
+  column.format.literal = !choices_.default_gaps;
   if (kind != ColumnKind::category) return;
   const ColumnProfile& look = looks_[column.place];
-  column.form.numeric = look.numbers();
-  column.form.integers = look.numbers() && look.integers();
-  if (decimal_of(column) == ',') column.form.decimal = ',';
+  column.format.numeric = look.numbers();
+  column.format.integers = look.numbers() && look.integers();
+  if (decimal_of(column) == ',') column.format.decimal = ',';
 }
 
 // '.' or ',' by the caller, the cells or the other columns; 0 where nothing decides.
@@ -129,7 +129,7 @@ char Finder::decimal_of(const FoundColumn& column) const {
 // "unknown" among numbers or dates is a gap; "3o" may be a slip of the keys. `is_value` tells
 // whether a text is `what`.
 template <class F>
-void Finder::take_words_for_gaps(FoundColumn& column, const char* what, F&& is_value) const {
+void Finder::take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const {
   const auto refuse = [&](std::string_view value, const std::string& way_out) {
     throw FormatError(rows_.op(), text(at(column, value), ": got '", shown(value), "', expected ",
                                        what, way_out));
@@ -147,7 +147,7 @@ void Finder::take_words_for_gaps(FoundColumn& column, const char* what, F&& is_v
                          shown(column.name), "\": \"category\"} the column for names"));
     }
     if (words.empty()) first = value;
-    column.form.gaps.emplace_back(value);
+    column.format.missing_values.emplace_back(value);
     words += text(words.empty() ? "" : ", ", "'", shown(value), "'");
   }
   if (words.empty()) return;
@@ -157,16 +157,16 @@ void Finder::take_words_for_gaps(FoundColumn& column, const char* what, F&& is_v
 
 void Finder::settle_number(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
-  column.form.decimal = decimal_of(column);
-  if (column.form.decimal == 0) {
+  column.format.decimal = decimal_of(column);
+  if (column.format.decimal == 0) {
     const std::string_view cell = look.decimal().doubtful();
     rows_.refuse(text("column '", shown(column.name), "': got '", shown(cell), "', which is ",
                       read_number(cell, '.').value_or(0.0), " or ",
                       read_number(cell, ',').value_or(0.0),
                       ", expected decimal=\".\" or decimal=\",\" with it"));
   }
-  take_words_for_gaps(column, "a number", [&](std::string_view value) {
-    return look.number(value, column.form.decimal).has_value();
+  take_words_as_missing(column, "a number", [&](std::string_view value) {
+    return look.number(value, column.format.decimal).has_value();
   });
 }
 
@@ -174,7 +174,7 @@ void Finder::settle_date(FoundColumn& column) const {
   const DateEvidence& evidence = looks_[column.place].order();
   const std::string_view doubtful = evidence.doubtful();
   if (choices_.dates == "dmy") {
-    column.form.order = DateOrder::day_first;
+    column.format.order = DateOrder::day_first;
   } else if (choices_.dates) {
     // A column with "15.01.2023" begins with the day, whatever the others do.
     const auto& values = looks_[column.place].values();
@@ -182,26 +182,26 @@ void Finder::settle_date(FoundColumn& column) const {
       return !read_date(value.first, DateOrder::month_always) &&
              read_date(value.first, DateOrder::month_first);
     });
-    column.form.order = dotted_days ? DateOrder::month_first : DateOrder::month_always;
+    column.format.order = dotted_days ? DateOrder::month_first : DateOrder::month_always;
     if (dotted_days) column.why += text(column.why.empty() ? "" : ", ", "day first with points");
   } else if (evidence.sure()) {
-    column.form.order = *evidence.sure();
+    column.format.order = *evidence.sure();
   } else if (days_ != months_) {
-    column.form.order = days_ ? DateOrder::day_first : DateOrder::month_first;
+    column.format.order = days_ ? DateOrder::day_first : DateOrder::month_first;
   } else if (!doubtful.empty()) {
     rows_.refuse(text("column '", shown(column.name), "': got '", shown(doubtful),
                       "', whose first number is a day or a month, expected dates=\"dmy\" or "
                       "dates=\"mdy\" with it"));
   }
-  take_words_for_gaps(column, "a date", [&column](std::string_view value) {
-    return read_date(value, column.form.order).has_value();
+  take_words_as_missing(column, "a date", [&column](std::string_view value) {
+    return read_date(value, column.format.order).has_value();
   });
 }
 
 // A first column without a name whose numbers tell rows apart, as frames write their index.
 bool is_index(const FoundColumn& column, const ColumnProfile& look) {
   if (column.place != 0 || !look.numbers() || !look.whole()) return false;
-  if (column.name != name_of_place(0) && column.name != "Unnamed: 0") return false;
+  if (column.name != name_of_column(0) && column.name != "Unnamed: 0") return false;
   return look.values().size() == look.filled() || look.counts_rows();
 }
 
@@ -296,7 +296,7 @@ void Finder::find_out_text(FoundColumn& column) const {
 }
 
 // Whether the target's numbers name classes.
-bool Finder::asks_for_classes(const FoundColumn& column) const {
+bool Finder::requests_classes(const FoundColumn& column) const {
   constexpr std::size_t kFewestEach = 5;  // rows
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
@@ -332,7 +332,7 @@ FoundColumn Finder::target(std::size_t place) const {
   } else if (kind != choices_.kinds.end() && kind->second != ColumnKind::skip) {
     classes = kind->second != ColumnKind::number;
   } else {
-    classes = asks_for_classes(out);
+    classes = requests_classes(out);
     out.provisional = classes && look.numbers() && !look.inexact();
   }
   settle(out, classes ? ColumnKind::category : ColumnKind::number);
@@ -364,7 +364,7 @@ void check_names(const NamedRows& rows, const TableChoices& choices) {
   for (const std::string& name : choices.skip) check(name, "skip");
 }
 
-std::size_t target_place(const NamedRows& rows, const dataset::Column& target) {
+std::size_t target_index(const NamedRows& rows, const dataset::Column& target) {
   if (const auto* name = std::get_if<std::string>(&target)) return place_of(rows, *name, "target");
   const auto count = std::ssize(rows.names());
   const std::int64_t number = std::get<std::int64_t>(target);
@@ -384,7 +384,7 @@ FoundTable find_columns(NamedRows& rows, const dataset::Column& target,
   if (choices.weight) wanted.push_back(*choices.weight);
   FoundTable out;
   out.positional = !find_titles(rows, wanted, choices.header);
-  const std::size_t answer = target_place(rows, target);
+  const std::size_t answer = target_index(rows, target);
   check_names(rows, choices);
   const Finder finder(rows, choices);
   out.target = finder.target(answer);

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "data/table/cell_form.hpp"
+#include "data/table/cell_format.hpp"
 #include "data/table/rows.hpp"
 #include "spiraltorch/data/table.hpp"
 
@@ -22,7 +22,7 @@ inline constexpr std::size_t kMostCodes = 6;
 struct FoundColumn {
   std::string name;
   std::size_t place = 0;  ///< of the table's columns
-  CellForm form{};
+  CellFormat format{};
   std::vector<std::string> examples{};
   std::string why{};
   bool provisional = false;  ///< the kind rests on how few values the first rows have

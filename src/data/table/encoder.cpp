@@ -25,10 +25,10 @@ T load(const char* from) {
   return out;
 }
 
-float* put_cycle(double turns, bool gap, float* to) {
+float* put_cycle(double turns, bool missing, float* to) {
   const double angle = 2.0 * std::numbers::pi * (turns - std::floor(turns));
-  *to++ = gap ? 0.0F : static_cast<float>(std::sin(angle));
-  *to++ = gap ? 0.0F : static_cast<float>(std::cos(angle));
+  *to++ = missing ? 0.0F : static_cast<float>(std::sin(angle));
+  *to++ = missing ? 0.0F : static_cast<float>(std::cos(angle));
   return to;
 }
 
@@ -36,10 +36,10 @@ float* put_cycle(double turns, bool gap, float* to) {
 class Places {
  public:
   explicit Places(bool by_value) : by_value_(by_value) {}
-  void add(const std::string& name, std::int32_t place) {
-    exact_.emplace(name, place);
-    const auto [same, is_new] = small_.emplace(loose(name), place);
-    if (!is_new && same->second != place) same->second = -1;  // "a" and "A" are two names
+  void add(const std::string& name, std::int32_t position) {
+    exact_.emplace(name, position);
+    const auto [same, is_new] = small_.emplace(loose(name), position);
+    if (!is_new && same->second != position) same->second = -1;  // "a" and "A" are two names
   }
   [[nodiscard]] std::vector<std::int32_t> of(const std::vector<std::string>& texts) const {
     std::vector<std::int32_t> out(texts.size());
@@ -94,8 +94,8 @@ std::string point_meant(const std::string& text, const dataset::NamedPoints& poi
 }
 
 std::int64_t LearntColumn::width() const {
-  const std::int64_t marks = gaps ? 1 : 0;
-  switch (form.kind) {
+  const std::int64_t marks = missing_values ? 1 : 0;
+  switch (format.kind) {
     case ColumnKind::number:
       return marks + (deviation > 0.0 ? 1 : 0);
     case ColumnKind::date:
@@ -119,51 +119,51 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
     const auto field = std::find_if(fields.begin(), fields.end(),
                                     [&](const Field& one) { return one.name == column.name; });
     Step step{&column, field->offset};
-    if (column.form.kind == ColumnKind::category) {
-      step.places = places_of(field->names.texts(), column.categories, column.form.by_value);
-    } else if (column.form.kind == ColumnKind::points) {
-      step.places = places_of(field->names.texts(), *column.points, column.form.by_value);
+    if (column.format.kind == ColumnKind::category) {
+      step.places = places_of(field->names.texts(), column.categories, column.format.by_value);
+    } else if (column.format.kind == ColumnKind::points) {
+      step.places = places_of(field->names.texts(), *column.points, column.format.by_value);
     }
     steps_.push_back(std::move(step));
   }
 }
 
 float* Encoder::encode_number(const LearntColumn& column, double value, float* to) {
-  const bool gap = std::isnan(value);
-  double x = gap ? column.median : value;
+  const bool missing = std::isnan(value);
+  double x = missing ? column.median : value;
   if (column.spread > 0.0) x = std::asinh((x - column.centre) / column.spread);
   if (column.deviation > 0.0) *to++ = static_cast<float>((x - column.mean) / column.deviation);
-  if (column.gaps) *to++ = gap ? 1.0F : 0.0F;
+  if (column.missing_values) *to++ = missing ? 1.0F : 0.0F;
   return to;
 }
 
 float* Encoder::encode_date(const LearntColumn& column, double seconds, float* to) {
   to = encode_number(column, seconds, to);
-  const bool gap = std::isnan(seconds);
-  if (column.years) to = put_cycle(seconds / kYear, gap, to);
-  if (column.weeks) to = put_cycle(seconds / (7.0 * kDay), gap, to);
-  if (column.days) to = put_cycle(seconds / kDay, gap, to);
+  const bool missing = std::isnan(seconds);
+  if (column.years) to = put_cycle(seconds / kYear, missing, to);
+  if (column.weeks) to = put_cycle(seconds / (7.0 * kDay), missing, to);
+  if (column.days) to = put_cycle(seconds / kDay, missing, to);
   return to;
 }
 
 float* Encoder::encode_name(const Step& step, std::int32_t name, float* to) {
   const LearntColumn& column = *step.column;
-  const std::int32_t place = name < 0 ? -1 : step.places[static_cast<std::size_t>(name)];
-  if (column.form.kind == ColumnKind::points) {
+  const std::int32_t position = name < 0 ? -1 : step.places[static_cast<std::size_t>(name)];
+  if (column.format.kind == ColumnKind::points) {
     const std::int64_t width = column.points->points.cols();
-    if (place < 0) return std::fill_n(to, width, 0.0F);
-    return std::copy_n(column.points->points.host().get() + place * width, width, to);
+    if (position < 0) return std::fill_n(to, width, 0.0F);
+    return std::copy_n(column.points->points.host().get() + position * width, width, to);
   }
   if (column.indices) {
-    *to = static_cast<float>(place + 1);
+    *to = static_cast<float>(position + 1);
     return to + 1;
   }
   const auto count = std::ssize(column.categories);
   float* end = std::fill_n(to, column.width(), 0.0F);
-  if (place >= 0) {
-    to[place] = 1.0F;
+  if (position >= 0) {
+    to[position] = 1.0F;
   } else if (name == -1) {
-    if (column.gaps) end[-1] = 1.0F;
+    if (column.missing_values) end[-1] = 1.0F;
   } else if (column.others) {
     to[count] = 1.0F;
   }
@@ -175,8 +175,8 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
     const LearntColumn& column = *step.column;
     // Users expect a model to interpolate between numbers, which it cannot do for categories.
     const bool counts =
-        column.form.numeric && (!column.others || column.categories.size() <= kMostCodes);
-    if (column.form.kind != ColumnKind::points && !counts) continue;
+        column.format.numeric && (!column.others || column.categories.size() <= kMostCodes);
+    if (column.format.kind != ColumnKind::points && !counts) continue;
     const auto unknown = std::count(step.places.begin(), step.places.end(), -1);
     if (unknown == 0) continue;
     const auto field = std::find_if(fields.begin(), fields.end(),
@@ -199,7 +199,7 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
 void Encoder::encode(const char* record, float* to) const {
   for (const Step& step : steps_) {
     const char* from = record + step.offset;
-    switch (step.column->form.kind) {
+    switch (step.column->format.kind) {
       case ColumnKind::number:
         to = encode_number(*step.column, load<double>(from), to);
         break;

@@ -18,13 +18,13 @@ namespace spiraltorch::table {
 /// 1; with `spread`, asinh((x − centre)/spread) is.
 struct LearntColumn {
   std::string name;
-  CellForm form{};
+  CellFormat format{};
   double median = 0.0;  ///< fills gaps
   double centre = 0.0;
   double spread = 0.0;
   double mean = 0.0;
   double deviation = 0.0;  ///< 0: the number has no input column
-  bool gaps = false;       ///< an input column marks them
+  bool missing_values = false;       ///< an input column marks them
   bool years = false;      ///< sine and cosine of a date's place in the year
   bool weeks = false;      ///< in the week
   bool days = false;       ///< in the day
@@ -38,7 +38,7 @@ struct LearntColumn {
 
 /// The place of each text among the names; −1 where it is none. "true" is "True" as well, and 1;
 /// "9606.0", as frames with gaps have it, is "9606", and "1,5" is "1.5". `by_value`: as in
-/// `CellForm`.
+/// `CellFormat`.
 [[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                                   const std::vector<std::string>& names,
                                                   bool by_value);
@@ -100,7 +100,7 @@ struct TableEncoding::State {
   EncodedTarget target;
   bool positional = false;       ///< the table's columns have no names but their numbers
   std::size_t table_width = 0;   ///< columns of the table
-  std::size_t target_place = 0;  ///< of them
+  std::size_t target_index = 0;  ///< of them
   char delimiter = 0;            ///< of the training file, if it had one
   std::string text_encoding{};   ///< of that file, if it was given
   bool first_version = false;    ///< it was stored in format version 1, whose rules it keeps

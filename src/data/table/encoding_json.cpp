@@ -53,34 +53,34 @@ std::shared_ptr<const NamedPoints> points_of(const Json& json) {
 template <class Column, class F>
 void each_member(Column& column, F&& f) {
   f("name", column.name);
-  f("numeric", column.form.numeric);
-  f("signs", column.form.signs);
-  f("gap texts", column.form.gaps);
+  f("numeric", column.format.numeric);
+  f("signs", column.format.signs);
+  f("gap texts", column.format.missing_values);
   f("median", column.median);
   f("centre", column.centre);
   f("spread", column.spread);
   f("mean", column.mean);
   f("deviation", column.deviation);
-  f("gaps", column.gaps);
+  f("gaps", column.missing_values);
   f("years", column.years);
   f("weeks", column.weeks);
   f("days", column.days);
   f("categories", column.categories);
   f("others", column.others);
   f("indices", column.indices);
-  f("fixed decimal", column.form.fixed_decimal);
-  if (column.form.by_value) return;  // version 1
-  f("integers", column.form.integers);
-  f("literal", column.form.literal);
-  f("smallest", column.form.smallest);
-  f("largest", column.form.largest);
+  f("fixed decimal", column.format.fixed_decimal);
+  if (column.format.by_value) return;  // version 1
+  f("integers", column.format.integers);
+  f("literal", column.format.literal);
+  f("smallest", column.format.smallest);
+  f("largest", column.format.largest);
 }
 
 Json written(const LearntColumn& column) {
-  Json out{{"kind", kind_name(column.form.kind)},
-           {"decimal", std::string(1, column.form.decimal)},
-           {"month first", column.form.order != DateOrder::day_first}};
-  if (column.form.order == DateOrder::month_always) out.set("month always", true);
+  Json out{{"kind", kind_name(column.format.kind)},
+           {"decimal", std::string(1, column.format.decimal)},
+           {"month first", column.format.order != DateOrder::day_first}};
+  if (column.format.order == DateOrder::month_always) out.set("month always", true);
   // What is not there says false, 0 or none.
   each_member(column, [&out](const char* name, const auto& value) {
     Json json(value);
@@ -99,22 +99,22 @@ void estimate_range(LearntColumn& column) {
     const double x = column.mean + deviations * column.deviation;
     return column.spread > 0.0 ? column.centre + column.spread * std::sinh(x) : x;
   };
-  column.form.set_range(at(-kDeviations), at(kDeviations));
+  column.format.set_range(at(-kDeviations), at(kDeviations));
 }
 
 LearntColumn column_of(const Json& json, bool first_version) {
   LearntColumn out;
-  out.form.by_value = first_version;
+  out.format.by_value = first_version;
   const ColumnKind* kind = dataset::find_kind(json.at("kind").string());
   if (kind == nullptr || *kind == ColumnKind::skip) throw JsonError("an unknown kind of column");
-  out.form.kind = *kind;
-  out.form.decimal = json.at("decimal").string() == "," ? ',' : '.';
-  if (json.at("month first").get<bool>()) out.form.order = DateOrder::month_first;
-  if (json.find("month always") != nullptr) out.form.order = DateOrder::month_always;
+  out.format.kind = *kind;
+  out.format.decimal = json.at("decimal").string() == "," ? ',' : '.';
+  if (json.at("month first").get<bool>()) out.format.order = DateOrder::month_first;
+  if (json.find("month always") != nullptr) out.format.order = DateOrder::month_always;
   each_member(out, [&json](const char* name, auto& value) {
     if (const Json* found = json.find(name)) found->get_to(value);
   });
-  if (out.form.kind == ColumnKind::points) out.points = points_of(json.at("points"));
+  if (out.format.kind == ColumnKind::points) out.points = points_of(json.at("points"));
   if (first_version) estimate_range(out);
   return out;
 }
@@ -132,7 +132,7 @@ std::string dataset::TableEncoding::to_json() const {
                            {"classes", target.classes},
                            {"mean", target.mean},
                            {"deviation", target.deviation},
-                           {"place", state_->target_place}}},
+                           {"place", state_->target_index}}},
            {"positional", state_->positional},
            {"width", state_->table_width},
            {"columns", std::move(columns)}};
@@ -157,7 +157,7 @@ dataset::TableEncoding dataset::TableEncoding::from_json(std::string_view json) 
     state->target = {target.at("name").string(),
                      target.at("classes").get<std::vector<std::string>>(),
                      target.at("mean").get<double>(), target.at("deviation").get<double>()};
-    target.at("place").get_to(state->target_place);
+    target.at("place").get_to(state->target_index);
     all.at("positional").get_to(state->positional);
     all.at("width").get_to(state->table_width);
     for (const Json& column : all.at("columns")) {

@@ -83,26 +83,26 @@ struct ColumnStatistics {
   Moments moments{};
   std::vector<double> sample{};
   std::vector<std::int64_t> counts{};  // of names
-  std::int64_t gaps = 0;
+  std::int64_t missing_values = 0;
   bool hours = false;  // some date has a time of the day
 };
 
 void accumulate(const Field& field, const char* record, bool sampled, ColumnStatistics& out) {
-  if (field.form.kind == ColumnKind::category) {
+  if (field.format.kind == ColumnKind::category) {
     std::int32_t name = 0;
     std::memcpy(&name, record + field.offset, sizeof name);
     if (name >= 0) ++out.counts[static_cast<std::size_t>(name)];
-    if (name == -1) ++out.gaps;
-  } else if (field.form.kind == ColumnKind::number || field.form.kind == ColumnKind::date) {
+    if (name == -1) ++out.missing_values;
+  } else if (field.format.kind == ColumnKind::number || field.format.kind == ColumnKind::date) {
     double value = 0.0;
     std::memcpy(&value, record + field.offset, sizeof value);
     if (std::isnan(value)) {
-      ++out.gaps;
+      ++out.missing_values;
       return;
     }
     out.moments.add(value);
     if (sampled) out.sample.push_back(value);
-    out.hours = out.hours || (field.form.kind == ColumnKind::date && std::fmod(value, kDay) != 0);
+    out.hours = out.hours || (field.format.kind == ColumnKind::date && std::fmod(value, kDay) != 0);
   }
 }
 
@@ -128,8 +128,8 @@ void fit_numeric(ColumnStatistics& statistics, LearntColumn& out) {
   out.median = median_of(statistics.sample);
   out.mean = statistics.moments.mean();
   out.deviation = statistics.moments.deviation();
-  out.gaps = statistics.gaps > 0 && statistics.moments.count > 0;
-  if (out.form.kind == ColumnKind::number) return fit_heavy_tail(statistics, out);
+  out.missing_values = statistics.missing_values > 0 && statistics.moments.count > 0;
+  if (out.format.kind == ColumnKind::number) return fit_heavy_tail(statistics, out);
   // Days that lie close together say little of the season, and look like other times.
   const double span = statistics.moments.most - statistics.moments.least;
   constexpr double kFewestWeeks = 2.0, kFewestDays = 60.0;
@@ -162,11 +162,11 @@ void fit_categories(const Field& field, const ColumnStatistics& statistics, std:
     }
     out.categories.push_back(texts[i]);
   }
-  out.gaps = statistics.gaps > 0;
-  const std::size_t different = out.categories.size() + (out.others ? 1 : 0) + (out.gaps ? 1 : 0);
+  out.missing_values = statistics.missing_values > 0;
+  const std::size_t different = out.categories.size() + (out.others ? 1 : 0) + (out.missing_values ? 1 : 0);
   if (different < 2) {  // every row has the same
     out.categories.clear();
-    out.others = out.gaps = out.indices = false;
+    out.others = out.missing_values = out.indices = false;
   }
 }
 
@@ -201,10 +201,10 @@ std::vector<LearntColumn> fit_encoding(const RecordStore& records, std::span<con
   });
   std::vector<LearntColumn> out;
   for (std::size_t f = 0; f < fields.size(); ++f) {
-    LearntColumn column{.name = fields[f].name, .form = fields[f].form};
-    if (column.form.kind == ColumnKind::number)
-      column.form.set_range(fields[f].least, fields[f].most);
-    switch (column.form.kind) {
+    LearntColumn column{.name = fields[f].name, .format = fields[f].format};
+    if (column.format.kind == ColumnKind::number)
+      column.format.set_range(fields[f].least, fields[f].most);
+    switch (column.format.kind) {
       case ColumnKind::number:
       case ColumnKind::date:
         fit_numeric(statistics[f], column);

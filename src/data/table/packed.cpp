@@ -29,18 +29,18 @@ void store(char* to, T value) {
 // "1,143" where the file's delimiter goes with that mark and only that reading is near the
 // training rows' numbers.
 std::optional<double> new_number(Field& field, std::string_view text) {
-  const CellForm& form = field.form;
-  const auto own = read_number(text, form.decimal);
-  if (form.fixed_decimal || text.find_first_of(".,") == std::string_view::npos) return own;
+  const CellFormat& format = field.format;
+  const auto own = read_number(text, format.decimal);
+  if (format.fixed_decimal || text.find_first_of(".,") == std::string_view::npos) return own;
   const auto other =
-      !own || may_have_thousands(text) ? read_number(text, form.other_decimal()) : std::nullopt;
+      !own || may_have_thousands(text) ? read_number(text, format.other_decimal()) : std::nullopt;
   if (own && other) {
-    const bool changes = field.foreign && form.is_far(*own) && !form.is_far(*other);
+    const bool changes = field.foreign && format.is_far(*own) && !format.is_far(*other);
     std::string& first = changes ? field.notes.changed : field.notes.kept;
     if (first.empty()) first = text;
     return changes ? other : own;
   }
-  const char mark = own ? form.decimal : form.other_decimal();
+  const char mark = own ? format.decimal : format.other_decimal();
   (mark == '.' ? field.notes.points : field.notes.commas) = true;
   return own ? own : other;
 }
@@ -82,7 +82,7 @@ std::int32_t Names::number_of(std::string_view text) {
 }
 
 std::size_t Field::bytes() const noexcept {
-  switch (form.kind) {
+  switch (format.kind) {
     case ColumnKind::number:
     case ColumnKind::date:
       return sizeof(double);
@@ -98,10 +98,10 @@ std::size_t Field::bytes() const noexcept {
 }
 
 bool Field::varies() const noexcept {
-  if (form.kind == ColumnKind::text) return true;
-  const bool by_name = form.has_names();
+  if (format.kind == ColumnKind::text) return true;
+  const bool by_name = format.has_names();
   const bool some = by_name ? !names.texts().empty() : least <= most;
-  return (by_name ? names.texts().size() > 1 : least < most) || (some && gaps > 0);
+  return (by_name ? names.texts().size() > 1 : least < most) || (some && missing_values > 0);
 }
 
 class Packer::Texts {
@@ -137,8 +137,8 @@ std::string_view Packer::next() {
   while (count < kPieceRows && rows_.next()) {
     if (target_ >= 0) {
       const Field& target = fields_[static_cast<std::size_t>(target_)];
-      if (target.form.is_gap(rows_[target.place])) {
-        if (first_gap_.empty()) first_gap_ = rows_[target.place];
+      if (target.format.is_missing(rows_[target.place])) {
+        if (first_missing_.empty()) first_missing_ = rows_[target.place];
         ++left_out_;
         continue;
       }
@@ -154,16 +154,16 @@ std::string_view Packer::next() {
 std::optional<double> Packer::number_of(Field& field, std::string_view text) const {
   if (rows_.is_number(field.place)) return read_number(text, '.');
   field.written = true;
-  const auto out = target_ < 0 ? new_number(field, text) : read_number(text, field.form.decimal);
+  const auto out = target_ < 0 ? new_number(field, text) : read_number(text, field.format.decimal);
   return out ? out : read_truth(text);
 }
 
 double Packer::value_of(Field& field, std::string_view text) const {
   std::optional<double> value;
-  if (field.form.kind == ColumnKind::number) {
+  if (field.format.kind == ColumnKind::number) {
     value = number_of(field, text);
-  } else if (const auto moment = read_date(text, field.form.order)) {
-    const bool as_date = field.form.by_value && !moment->day && rows_.format() == "Excel";
+  } else if (const auto moment = read_date(text, field.format.order)) {
+    const bool as_date = field.format.by_value && !moment->day && rows_.format() == "Excel";
     value = as_date ? as_sheet_date(moment->seconds) : moment->seconds;
   }
   if (!value) {
@@ -178,35 +178,35 @@ double Packer::value_of(Field& field, std::string_view text) const {
 
 std::int32_t Packer::name_of(Field& field, std::string_view text) const {
   const bool typed = rows_.is_number(field.place);
-  if (!typed && !field.form.numeric) return field.names.number_of(text);
-  const std::string name = field.form.name_of(text, typed);
+  if (!typed && !field.format.numeric) return field.names.number_of(text);
+  const std::string name = field.format.name_of(text, typed);
   const auto spelt = typed ? field.spellings.find(name) : field.spellings.end();
   return field.names.number_of(spelt == field.spellings.end() ? name : spelt->second);
 }
 
 void Packer::pack(Field& field, char* to) {
-  if (field.form.kind == ColumnKind::skip && !field.lenient) return;
+  if (field.format.kind == ColumnKind::skip && !field.lenient) return;
   const std::string_view text = rows_[field.place];
-  const bool gap = field.form.is_gap(text);
-  field.gaps += gap ? 1 : 0;
-  switch (field.form.kind) {
+  const bool missing = field.format.is_missing(text);
+  field.missing_values += missing ? 1 : 0;
+  switch (field.format.kind) {
     case ColumnKind::number:
     case ColumnKind::date:
-      return store(to, gap ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
+      return store(to, missing ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
     case ColumnKind::text:
-      if (!gap) return texts_->encode(text, to);
+      if (!missing) return texts_->encode(text, to);
       std::memset(to, 0, field.bytes());
       return;
     case ColumnKind::category:
     case ColumnKind::points:
-      return store(to, gap ? std::int32_t{-1} : name_of(field, text));
+      return store(to, missing ? std::int32_t{-1} : name_of(field, text));
     case ColumnKind::skip:
-      field.unread += gap ? 0 : 1;
+      field.unread += missing ? 0 : 1;
   }
 }
 
 void Packer::refuse(const Field& field, std::string_view text) const {
-  const bool number = field.form.kind == ColumnKind::number;
+  const bool number = field.format.kind == ColumnKind::number;
   rows_.refuse(
       field.place,
       spiraltorch::text(

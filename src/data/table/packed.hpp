@@ -50,10 +50,10 @@ struct DecimalNotes {
 struct Field {
   std::string name{};
   std::size_t place = 0;  ///< of the table's columns
-  CellForm form{};
+  CellFormat format{};
   std::size_t offset = 0;
   Names names{};
-  std::int64_t gaps = 0;
+  std::int64_t missing_values = 0;
   double least = std::numeric_limits<double>::infinity();
   double most = -std::numeric_limits<double>::infinity();
   bool written = false;     ///< some number was a text
@@ -83,7 +83,7 @@ class Packer final : public io::ByteSource {
   [[nodiscard]] std::size_t record() const noexcept { return record_; }
   [[nodiscard]] std::int64_t left_out() const noexcept { return left_out_; }
   /// The first target that was a gap and not empty, such as "NA".
-  [[nodiscard]] const std::string& first_gap() const noexcept { return first_gap_; }
+  [[nodiscard]] const std::string& first_missing() const noexcept { return first_missing_; }
 
  private:
   void pack(Field& field, char* to);
@@ -98,7 +98,7 @@ class Packer final : public io::ByteSource {
   std::ptrdiff_t target_;
   std::size_t record_ = 0;
   std::int64_t left_out_ = 0;
-  std::string first_gap_;
+  std::string first_missing_;
   std::string piece_;
   std::unique_ptr<Texts> texts_;
 };

@@ -33,7 +33,7 @@ bool NamedRows::is_blank(std::size_t record) const noexcept {
   return true;
 }
 
-std::string name_of_place(std::size_t column) { return text("column ", column + 1); }
+std::string name_of_column(std::size_t column) { return text("column ", column + 1); }
 
 void NamedRows::take_names(std::size_t record) {
   first_ = record + 1;
@@ -47,7 +47,7 @@ void NamedRows::take_names(std::size_t record) {
   if (one_more) names_.emplace_back();
   for (std::size_t i = 0; i < count; ++i) names_.emplace_back(seen(record, i));
   for (std::size_t i = 0; i < names_.size(); ++i) {
-    if (names_[i].empty()) names_[i] = name_of_place(i);
+    if (names_[i].empty()) names_[i] = name_of_column(i);
   }
 }
 

@@ -15,7 +15,7 @@ namespace spiraltorch::table {
 
 /// Says which columns of a data frame will be read: one of a type that no cell has is refused.
 template <class F>
-void ask_for(io::Table& table, F&& wanted) {
+void select_columns(io::Table& table, F&& wanted) {
   std::vector<std::size_t> places;
   for (std::size_t i = 0; i < table.names().size(); ++i) {
     const std::string& name = table.names()[i];
@@ -25,7 +25,7 @@ void ask_for(io::Table& table, F&& wanted) {
 }
 
 /// What a column is called whose name is blank.
-[[nodiscard]] std::string name_of_place(std::size_t column);
+[[nodiscard]] std::string name_of_column(std::size_t column);
 
 /// The rows of an `io::FlatTable` below its header. The first records can be examined before
 /// reading begins. Cells that a sparse row omits are "0".

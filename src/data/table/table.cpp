@@ -67,11 +67,11 @@ void sort_classes(Table::State& state) {
   }
   std::vector<std::size_t> order(names.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
-  const CellForm& form = state.target.form;
+  const CellFormat& format = state.target.format;
   std::vector<std::optional<double>> values(names.size());
-  for (std::size_t i = 0; form.numeric && i < names.size(); ++i) {
-    values[i] = read_number(names[i], form.decimal);
-    if (!values[i]) values[i] = read_number(names[i], form.other_decimal());
+  for (std::size_t i = 0; format.numeric && i < names.size(); ++i) {
+    values[i] = read_number(names[i], format.decimal);
+    if (!values[i]) values[i] = read_number(names[i], format.other_decimal());
   }
   std::sort(order.begin(), order.end(), [&](std::size_t a, std::size_t b) {
     return std::tuple(!values[a], values[a].value_or(0.0), std::string_view(names[a])) <
@@ -89,7 +89,7 @@ void describe(Table::State& state) {
   for (std::size_t i = 0; i < state.inputs.size(); ++i) {
     const FoundColumn& found = state.found.inputs[i];
     const Field& field = state.inputs[i];
-    TableColumn out{found.name, found.form.kind, field.gaps, found.examples, found.why};
+    TableColumn out{found.name, found.format.kind, field.missing_values, found.examples, found.why};
     if (out.kind != ColumnKind::skip && !field.varies()) {
       out.kind = ColumnKind::skip;
       out.why = "the same in every row";
@@ -98,9 +98,9 @@ void describe(Table::State& state) {
       const dataset::NamedPoints& points = state.choices.points.at(found.name);
       const std::vector<std::string>& known = points.names;
       const std::vector<std::string>& texts = field.names.texts();
-      const std::vector<std::int32_t> places = places_of(texts, points, false);
-      const auto unknown = std::count(places.begin(), places.end(), -1);
-      const auto at = std::find(places.begin(), places.end(), -1) - places.begin();
+      const std::vector<std::int32_t> positions = places_of(texts, points, false);
+      const auto unknown = std::count(positions.begin(), positions.end(), -1);
+      const auto at = std::find(positions.begin(), positions.end(), -1) - positions.begin();
       const std::string first = unknown > 0 ? texts[static_cast<std::size_t>(at)] : "";
       if (unknown > 0 && unknown == std::ssize(texts)) {
         fail(Errc::invalid_value, kName,
@@ -118,7 +118,7 @@ void describe(Table::State& state) {
 }
 
 Field field_of(const FoundColumn& found) {
-  return {.name = found.name, .place = found.place, .form = found.form};
+  return {.name = found.name, .place = found.place, .format = found.format};
 }
 
 // A second reading of a column whose kind is provisional: a category as numbers, and an empty
@@ -126,8 +126,8 @@ Field field_of(const FoundColumn& found) {
 Field trial_of(const FoundColumn& found) {
   Field out = field_of(found);
   out.lenient = true;
-  if (out.form.kind == ColumnKind::category) {
-    out.form = {.kind = ColumnKind::number, .decimal = found.form.decimal, .gaps = found.form.gaps};
+  if (out.format.kind == ColumnKind::category) {
+    out.format = {.kind = ColumnKind::number, .decimal = found.format.decimal, .missing_values = found.format.missing_values};
   }
   return out;
 }
@@ -135,7 +135,7 @@ Field trial_of(const FoundColumn& found) {
 // Corrects a provisional kind by all rows.
 void revise(FoundColumn& found, Field& field, Field trial) {
   const std::size_t different = field.names.texts().size();
-  if (field.form.kind == ColumnKind::skip) {
+  if (field.format.kind == ColumnKind::skip) {
     if (trial.unread == 0) return;
     warn(text("[from_table] column '", shown(found.name), "' is left out, because it has ",
               found.why, ", but ", trial.unread, " later rows have one: name its kind in kinds"));
@@ -148,16 +148,16 @@ void revise(FoundColumn& found, Field& field, Field trial) {
               ": name its kind in kinds"));
   } else {
     found.why = "numbers";
-    found.form = trial.form;
+    found.format = trial.format;
     field = std::move(trial);
   }
 }
 
 Field checked_weight(Field weight) {
-  if (weight.gaps == 0 && weight.least >= 0.0) return weight;
+  if (weight.missing_values == 0 && weight.least >= 0.0) return weight;
   fail(Errc::invalid_value, kName,
        text("weight: got ",
-            weight.gaps > 0 ? text(weight.gaps, " missing values") : text(weight.least),
+            weight.missing_values > 0 ? text(weight.missing_values, " missing values") : text(weight.least),
             " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
 }
 
@@ -182,7 +182,7 @@ std::string read_records(Table::State& state, NamedRows& rows) {
     if (inputs[i].provisional) revise(inputs[i], fields[i], std::move(fields[trial++]));
     state.inputs.push_back(std::move(fields[i]));
   }
-  return packer.first_gap();
+  return packer.first_missing();
 }
 
 std::shared_ptr<const TableEncoding::State> learn_encoding(const Table::State& state,
@@ -196,7 +196,7 @@ std::shared_ptr<const TableEncoding::State> learn_encoding(const Table::State& s
   }
   out->positional = state.found.positional;
   out->table_width = state.width;
-  out->target_place = state.target.place;
+  out->target_index = state.target.place;
   out->delimiter = state.delimiter;
   out->text_encoding = state.choices.encoding.value_or("");
   out->count();
@@ -234,7 +234,7 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   const auto skipped = [&choices](const std::string& name) {
     return std::find(choices.skip.begin(), choices.skip.end(), name) != choices.skip.end();
   };
-  ask_for(*opened, [&](const std::string& name) {
+  select_columns(*opened, [&](const std::string& name) {
     return !skipped(name) || name == choices.weight || dataset::Column(name) == target;
   });
   NamedRows rows(kName, path, std::move(opened), choices.most_columns);
@@ -244,10 +244,10 @@ Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
   state->found = find_columns(rows, target, choices);
   state->width = rows.names().size();
   state->delimiter = rows.delimiter();
-  const std::string first_gap = read_records(*state, rows);
+  const std::string first_missing = read_records(*state, rows);
   rows.warn_of_skipped();
-  warn_of_left_out(*state, first_gap);
-  if (state->target.form.kind == ColumnKind::category) sort_classes(*state);
+  warn_of_left_out(*state, first_missing);
+  if (state->target.format.kind == ColumnKind::category) sort_classes(*state);
   describe(*state);
   warn_of_spellings(*state);
   warn_of_unused_choices(*state, rows);
@@ -281,7 +281,7 @@ std::pair<DataLoader, DataLoader> Table::holdout(double share, std::uint64_t see
   // What the rows become has no say in how they are chosen.
   auto plan = std::make_shared<DataLoader::Plan>();
   plan->source = table::source_of(state_, std::make_shared<TableEncoding::State>(), nullptr);
-  auto [first, second] = data::holdout_places(plan, share, seed, stratify);
+  auto [first, second] = data::holdout_positions(plan, share, seed, stratify);
   return table::loaders_of(state_, std::move(first), std::move(second));
 }
 

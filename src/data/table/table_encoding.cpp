@@ -35,9 +35,9 @@ bool is_foreign(const NamedRows& rows, const TableEncoding::State& encoding, cha
 // A frame that was read from the training file has 7 for "007". Equal values name no category.
 std::unordered_map<std::string, std::string> spellings_of(const LearntColumn& column) {
   std::unordered_map<std::string, std::string> out;
-  if (column.form.by_value) return out;
+  if (column.format.by_value) return out;
   for (const std::string& category : column.categories) {
-    const auto number = read_number(category, column.form.decimal);
+    const auto number = read_number(category, column.format.decimal);
     if (!number || !is_exact(*number)) continue;
     const auto [place, is_new] = out.emplace(name_of_number(to_text(*number)), category);
     if (!is_new) place->second = place->first;
@@ -52,7 +52,7 @@ void warn_of_decimals(const std::vector<Field>& fields) {
                        [mark](const Field& field) { return field.notes.needs(mark); });
   };
   for (const Field& field : fields) {
-    const char own = field.form.decimal, other = field.form.other_decimal();
+    const char own = field.format.decimal, other = field.format.other_decimal();
     const auto tell = [&field](const std::string& cell, char taken, char instead) {
       warn(text("[encode] column '", shown(field.name), "': '", shown(cell), "' is read as ",
                 read_number(cell, taken).value_or(0.0), ", but may be ",
@@ -67,7 +67,7 @@ void warn_of_decimals(const std::vector<Field>& fields) {
 }
 
 // The column of that name, blanks around it or not: CSV's have none, a frame's may.
-std::optional<std::size_t> place_of_learnt(const NamedRows& rows, const std::string& name) {
+std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::string& name) {
   const auto& names = rows.names();
   auto found = std::find(names.begin(), names.end(), name);
   if (found == names.end()) {
@@ -96,8 +96,8 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
   std::vector<std::string> wanted;
   for (const LearntColumn& column : encoding.learnt) {
     out.push_back({.name = column.name,
-                   .form = column.form,
-                   .foreign = is_foreign(rows, encoding, column.form.decimal),
+                   .format = column.format,
+                   .foreign = is_foreign(rows, encoding, column.format.decimal),
                    .spellings = spellings_of(column)});
     wanted.emplace_back(io::trimmed(column.name));
   }
@@ -114,9 +114,9 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
   for (Field& field : out) {
     if (by_place) {
       field.place = static_cast<std::size_t>(std::stoull(field.name));
-      if (lacks_target && field.place > encoding.target_place) --field.place;
+      if (lacks_target && field.place > encoding.target_index) --field.place;
     } else {
-      const auto place = place_of_learnt(rows, field.name);
+      const auto place = index_of_learnt(rows, field.name);
       if (!place) missing.push_back(field.name);
       field.place = place.value_or(0);
     }
@@ -128,12 +128,12 @@ std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& enco
 void add_names(const LearntColumn& column, std::vector<std::string>& out) {
   const std::string& name = column.name;
   const auto add = [&](const auto&... parts) { out.push_back(text(name, parts...)); };
-  switch (column.form.kind) {
+  switch (column.format.kind) {
     case ColumnKind::category:
       if (column.indices) return add();
       for (const std::string& category : column.categories) add("=", category);
       if (column.others) add(" is another");
-      if (column.gaps) add(" is a gap");
+      if (column.missing_values) add(" is a gap");
       return;
     case ColumnKind::text:
     case ColumnKind::points:
@@ -141,7 +141,7 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
       return;
     default:
       if (column.deviation > 0.0) add();
-      if (column.gaps) add(" is a gap");
+      if (column.missing_values) add(" is a gap");
       for (const auto& [cycle, given] :
            {std::pair(" year", column.years), {" week", column.weeks}, {" day", column.days}}) {
         if (given) add(cycle, " sine");
@@ -155,7 +155,7 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
   constexpr std::int64_t kMostColumns = std::int64_t{1} << 20;  // those not asked for are left out
-  ask_for(*opened, [&](const std::string& name) {
+  select_columns(*opened, [&](const std::string& name) {
     return std::any_of(encoding->learnt.begin(), encoding->learnt.end(),
                        [&](const LearntColumn& column) { return is_like(column.name, name); });
   });
@@ -204,7 +204,7 @@ void TableEncoding::State::count() {
   width = 0;
   for (const table::LearntColumn& column : learnt) {
     columns.push_back({.name = column.name,
-                       .kind = column.form.kind,
+                       .kind = column.format.kind,
                        .first = width,
                        .width = column.width(),
                        .categories = column.categories,
@@ -253,16 +253,16 @@ TableEncoding TableEncoding::with_decimal(char mark) const {
           "decimal must be '.' or ','");
   auto out = std::make_shared<State>(*state_);
   for (table::LearntColumn& column : out->learnt) {
-    if (column.form.kind != ColumnKind::number && !column.form.by_value) continue;
-    column.form.decimal = mark;
-    column.form.fixed_decimal = true;
+    if (column.format.kind != ColumnKind::number && !column.format.by_value) continue;
+    column.format.decimal = mark;
+    column.format.fixed_decimal = true;
   }
   return TableEncoding(std::move(out));
 }
 
 bool TableEncoding::agrees_with(const TableEncoding& other) const {
   const auto facts = [](const table::LearntColumn& c) {
-    return std::tie(c.name, c.form.kind, c.median, c.centre, c.spread, c.mean, c.deviation, c.gaps,
+    return std::tie(c.name, c.format.kind, c.median, c.centre, c.spread, c.mean, c.deviation, c.missing_values,
                     c.years, c.weeks, c.days, c.categories, c.others, c.indices);
   };
   const auto same = [&facts](const auto& a, const auto& b) { return facts(a) == facts(b); };

@@ -25,10 +25,10 @@ bool is_value(std::string_view cell) {
          read_date(cell, DateOrder::day_first) || read_date(cell, DateOrder::month_first);
 }
 
-bool is_name_of_place(const std::string& name) {
+bool is_name_of_column(const std::string& name) {
   constexpr std::size_t kMost = 3;  // blank names of a table, as a rule one
   for (std::size_t i = 0; i < kMost; ++i) {
-    if (name == name_of_place(i)) return true;
+    if (name == name_of_column(i)) return true;
   }
   return false;
 }
@@ -70,7 +70,7 @@ std::string record_of(const NamedRows& rows, std::size_t record) {
 std::optional<std::size_t> record_with(const NamedRows& rows, std::span<const std::string> wanted) {
   if (wanted.empty()) return {};
   io::Titles names(wanted.begin(), wanted.end());
-  std::erase_if(names, is_name_of_place);
+  std::erase_if(names, is_name_of_column);
   const auto below_top = io::find_header(
       [&](std::size_t r) {
         return rows.top() + r < rows.seen() ? std::optional(cells_of(rows, rows.top() + r))

@@ -46,7 +46,7 @@ void warn_of_unused_names(const dataset::Table::State& state) {
   for (const auto& [name, kind] : choices.kinds) {
     if (!role(name).empty()) {
       const Field& field = name == state.target.name ? state.target : *state.weight;
-      if (kind != field.form.kind) tell("kinds", name, role(name));
+      if (kind != field.format.kind) tell("kinds", name, role(name));
     } else if (skipped(name)) {
       if (kind != ColumnKind::skip) tell("kinds", name, "in skip");
     } else if (choices.points.contains(name) && kind != ColumnKind::points) {
@@ -59,7 +59,7 @@ void warn_of_unused_names(const dataset::Table::State& state) {
 
 void warn_of_spellings(const dataset::Table::State& state) {
   const auto check = [](const Field& field) {
-    if (field.form.kind != ColumnKind::category) return;
+    if (field.format.kind != ColumnKind::category) return;
     const auto warning = io::find_spellings(field.names.texts(), "categories");
     if (warning) warn(text("[from_table] column '", shown(field.name), "': ", *warning));
   };
@@ -69,11 +69,11 @@ void warn_of_spellings(const dataset::Table::State& state) {
 
 void warn_of_left_out(const dataset::Table::State& state, const std::string& first) {
   if (state.left_out == 0) return;
-  const CellForm& form = state.target.form;
+  const CellFormat& format = state.target.format;
   std::string advice;
-  if (!first.empty() && !is_given_gap(first, state.choices.gaps, true)) {
-    const bool usual = is_usual_gap(first, form.signs);
-    if (usual == (form.kind == ColumnKind::category)) {
+  if (!first.empty() && !is_given_missing(first, state.choices.gaps, true)) {
+    const bool usual = is_usual_missing(first, format.signs);
+    if (usual == (format.kind == ColumnKind::category)) {
       advice = text("; if '", shown(first), "' is a class, pass ",
                     usual ? "default_gaps=False" : "task=\"classes\"");
     }
@@ -92,7 +92,7 @@ void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows&
     return input(has) || has(state.target) || (state.weight && has(*state.weight));
   };
   const auto of_kind = [](ColumnKind kind) {
-    return [kind](const Field& field) { return field.form.kind == kind; };
+    return [kind](const Field& field) { return field.format.kind == kind; };
   };
   warn_of_unused_formats(choices, rows);
   warn_of_unused_names(state);
@@ -104,7 +104,7 @@ void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows&
     unused("categories", "no input is a category");
   }
   const auto literal = [](const Field& f) {
-    return f.form.literal && f.form.kind != ColumnKind::skip;
+    return f.format.literal && f.format.kind != ColumnKind::skip;
   };
   if (!choices.default_gaps && !any(literal)) {
     unused("default_gaps", "all columns are numbers or dates (in Python, gaps=[] implies it)");

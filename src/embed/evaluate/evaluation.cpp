@@ -286,9 +286,9 @@ NodeRanks rank_ancestors(std::string_view op, const PointTable& places, const Hi
   NodeRows links =
       renamed(ranked == Ranked::parents ? rows_of_parents(hierarchy) : ancestors_of(op, hierarchy),
               rows, nodes);
-  std::vector<std::int32_t> asked = linked_nodes(links);
-  const bool sampled = draw_sample(asked, sample, seed);
-  if (sampled) links = links_of(links, asked);
+  std::vector<std::int32_t> requested = linked_nodes(links);
+  const bool sampled = draw_sample(requested, sample, seed);
+  if (sampled) links = links_of(links, requested);
   std::vector<std::int64_t> depths(static_cast<std::size_t>(nodes), 0);
   const std::vector<std::int64_t> theirs = hierarchy.depths();
   for (std::size_t i = 0; i < rows.size(); ++i) {

@@ -323,17 +323,17 @@ struct Extension {
   NodeRows links = links_of("extend", whole, model.closure);
   std::vector<std::int32_t> order = training_order("extend", whole, model.closure);
 
-  [[nodiscard]] std::vector<std::int32_t> nodes_without_point(const Ids& kept) const {
+  [[nodiscard]] std::vector<std::int32_t> nodes_without_point(const Ids& retained) const {
     std::vector<std::int32_t> out;
     std::ranges::copy_if(order, std::back_inserter(out),
-                         [&](std::int32_t node) { return kept[at(node)] < 0; });
+                         [&](std::int32_t node) { return retained[at(node)] < 0; });
     return out;
   }
 
-  void place_by_ranks(const Ids& kept, EmbeddingState& next) const {
-    const std::vector<std::int32_t> new_nodes = nodes_without_point(kept);
+  void place_by_ranks(const Ids& retained, EmbeddingState& next) const {
+    const std::vector<std::int32_t> new_nodes = nodes_without_point(retained);
     LongCall call("extend", std::ssize(new_nodes));
-    grow::GrowingTable rows(former.table, kept, links, model);
+    grow::GrowingTable rows(former.table, retained, links, model);
     for (const std::int32_t node : new_nodes) {
       rows.place(node);
       call.advance();
@@ -354,16 +354,16 @@ struct Extension {
 
   // A leaf that gets children needs a larger cap, and the descendants of a new node a place in its
   // cap.
-  void release_neighbours(Ids& kept) const {
+  void release_neighbours(Ids& retained) const {
     const NodeRows below = transpose(links);
-    const auto is_new = [&](std::int32_t node) { return kept[at(node)] < 0; };
+    const auto is_new = [&](std::int32_t node) { return retained[at(node)] < 0; };
     for (const std::int32_t node : order) {
       const bool was_leaf = below.size(node) > 0 && std::ranges::all_of(below.row(node), is_new);
-      if (was_leaf || std::ranges::any_of(links.row(node), is_new)) kept[at(node)] = -1;
+      if (was_leaf || std::ranges::any_of(links.row(node), is_new)) retained[at(node)] = -1;
     }
   }
 
-  void place_in_caps(Ids kept, EmbeddingState& next) const {
+  void place_in_caps(Ids retained, EmbeddingState& next) const {
     if (options.epochs) warn("[extend] epochs is ignored with a constructed embedding");
     if (options.refine == "all") {
       EmbeddingOptions again = model;
@@ -371,11 +371,11 @@ struct Extension {
       next = state_of(construct_by_method("extend", whole, again), whole, again);
       return;
     }
-    if (options.refine == "near") release_neighbours(kept);
-    const std::vector<std::int32_t> new_nodes = nodes_without_point(kept);
+    if (options.refine == "near") release_neighbours(retained);
+    const std::vector<std::int32_t> new_nodes = nodes_without_point(retained);
     const LongCall call("extend", std::ssize(new_nodes));
     const bool is_partial = options.add && !former.hierarchy;
-    grow::grow_constructed(former, kept, {links, is_partial, new_nodes}, model, next);
+    grow::grow_constructed(former, retained, {links, is_partial, new_nodes}, model, next);
   }
 };
 
@@ -402,17 +402,17 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
       grow::former_rows(*former->nodes, whole, options.add ? nullptr : former->hierarchy.get());
   const bool closure = uses_closure(kOp, options_);
   const Extension extension{*former, whole, options_, options};
-  Ids kept = before;
+  Ids retained = before;
   if (former->hierarchy) {
     for (const std::int32_t node :
          find_relinked_nodes(*former->hierarchy, extension.links, before, closure)) {
-      kept[at(node)] = -1;
+      retained[at(node)] = -1;
     }
   }
   EmbeddingState next{std::make_shared<const EmbeddedNodes>(whole), {}, former->epochs_done};
   next.by_tiles = former->by_tiles;
-  former->inexact_nodes ? extension.place_in_caps(std::move(kept), next)
-                        : extension.place_by_ranks(kept, next);
+  former->inexact_nodes ? extension.place_in_caps(std::move(retained), next)
+                        : extension.place_by_ranks(retained, next);
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
   // New edges alone are not its hierarchy.
   if (!options.add || former->hierarchy) next.hierarchy = std::make_shared<const Hierarchy>(whole);

@@ -13,8 +13,8 @@ namespace {
 constexpr std::int64_t kTile = 16;  // a loop of fixed length becomes vector code
 constexpr double kOutside = 1e30;   // coordinates of no point
 
-void put_in_tiles(std::vector<double>& tiles, std::int64_t place, std::span<const double> x) {
-  double* tile = tiles.data() + place / kTile * kTile * std::ssize(x) + place % kTile;
+void put_in_tiles(std::vector<double>& tiles, std::int64_t position, std::span<const double> x) {
+  double* tile = tiles.data() + position / kTile * kTile * std::ssize(x) + position % kTile;
   for (std::size_t j = 0; j < x.size(); ++j) tile[j * kTile] = x[j];
 }
 

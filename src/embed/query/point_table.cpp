@@ -69,7 +69,7 @@ PointTable::PointTable(const Tensor& narrow, const WidePoints& wide, double radi
     table_ = detail::operand_of(narrow_);
     return;
   }
-  const DeviceId device = is_ranked_on_card(narrow) ? narrow.device() : DeviceId{};
+  const DeviceId device = is_ranked_on_gpu(narrow) ? narrow.device() : DeviceId{};
   if (flat) {
     std::vector<double> scaled = wide.values();
     for (double& x : scaled) x *= flat_scale_;
@@ -200,7 +200,7 @@ IndexTensor PointTable::nearest(const std::vector<std::int64_t>& queries, std::i
   return out;
 }
 
-bool is_ranked_on_card(const Tensor& narrow) {
+bool is_ranked_on_gpu(const Tensor& narrow) {
   const DeviceId device = narrow.device();
   return !device.is_cpu() && narrow.cols() <= kMostRankedDim &&
          supports(*find_backend(device.type), OpId::embed_nearest);

@@ -62,7 +62,7 @@ class PointTable {
 };
 
 /// Whether a table lies on a GPU that orders its points in double, as fast as it can.
-[[nodiscard]] bool is_ranked_on_card(const Tensor& narrow);
+[[nodiscard]] bool is_ranked_on_gpu(const Tensor& narrow);
 
 /// Rows of points of the unit ball in float32. What lies beyond the widest rim, where float32 ends,
 /// comes to it: rounded as it is it could lie outside the ball.

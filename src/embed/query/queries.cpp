@@ -61,9 +61,9 @@ Found found_from(const PointTable& places, const std::vector<std::string>& names
 
 // A card compares each query with every node, a thread a query, and sorts by insertion. So it wants
 // many queries and short lists, and the host's tree overtakes it in very large tables.
-bool pays_on_card(const Tensor& table, std::int64_t queries, std::int64_t k) {
+bool pays_on_gpu(const Tensor& table, std::int64_t queries, std::int64_t k) {
   constexpr std::int64_t kMostNodes = 1 << 17, kMostNeighbours = 32, kNodesAQuery = 2;
-  return is_ranked_on_card(table) && table.rows() <= kMostNodes && k <= kMostNeighbours &&
+  return is_ranked_on_gpu(table) && table.rows() <= kMostNodes && k <= kMostNeighbours &&
          queries * kNodesAQuery >= table.rows();
 }
 
@@ -148,7 +148,7 @@ EmbeddingNeighbours HierarchyEmbedding::nearest_many(List<std::string> names,
   const PointTable places = this->places(now);
   const std::int64_t most = std::min<std::int64_t>(k, std::ssize(now->nodes->names) - 1);
   const DeviceId device = now->table.narrow.device();
-  const IndexTensor found = pays_on_card(now->table.narrow, std::ssize(queries), most)
+  const IndexTensor found = pays_on_gpu(now->table.narrow, std::ssize(queries), most)
                                 ? this->places(now, false).nearest(queries, most)
                                 : nearest_rows(*now, places, is_euclidean(), queries, most);
   if (most == 0) return {found.to(device), Tensor::empty(found.rows(), found.cols(), device)};

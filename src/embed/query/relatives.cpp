@@ -18,7 +18,7 @@
 // the nearest of its inner nodes, and a gap follows. How many they are is told by the gap together
 // with the way up: from each node to the one that `parent_score` prefers, up to a root. The parent
 // is then the lowest ancestor: the farthest from the origin, or where parents are drawn nearest,
-// the one that `parent_score` prefers. bench/bench_questions.py measures what these rules and
+// the one that `parent_score` prefers. bench/bench_relatives.py measures what these rules and
 // constants find. Constructed points need none of this: their caps say which nodes are ancestors.
 namespace spiraltorch {
 namespace {
@@ -41,7 +41,7 @@ Relatives::Rows rows_of(const std::vector<Relatives::Candidate>& near) {
 }
 
 // A node of radius r is tanh(r/2) from the middle of the unit ball.
-GuessCache::Nodes make_nodes(std::vector<double> radii, double far) {
+PredictionCache::Nodes make_nodes(std::vector<double> radii, double far) {
   std::vector<double> limits;
   limits.reserve(radii.size());
   for (const double r : radii) {
@@ -93,8 +93,8 @@ std::vector<Relatives::Candidate> Relatives::find_inner(std::int64_t node, doubl
 std::int64_t Relatives::choose_step(std::int64_t node, const std::vector<Candidate>& near) const {
   std::atomic<std::int32_t>& known = cache_.entries[at(node)].step;
   std::int32_t out = known.load(std::memory_order_relaxed);
-  if (out != GuessCache::kUnknown) return out;
-  out = GuessCache::kNone;
+  if (out != PredictionCache::kUnknown) return out;
+  out = PredictionCache::kNone;
   const double radius = radius_of(node);
   double best = std::numeric_limits<double>::infinity();
   for (const Candidate& one : near) {
@@ -109,7 +109,7 @@ std::int64_t Relatives::choose_step(std::int64_t node, const std::vector<Candida
 
 std::int64_t Relatives::step(std::int64_t node) const {
   const std::int32_t known = cache_.entries[at(node)].step.load(std::memory_order_relaxed);
-  if (known != GuessCache::kUnknown) return known;
+  if (known != PredictionCache::kUnknown) return known;
   return choose_step(node, find_inner(node, far_ * radius_of(node)));
 }
 
@@ -120,7 +120,7 @@ Relatives::Rows Relatives::path_to_root(std::int64_t node) const {
 }
 
 double Relatives::choose_reach(std::int64_t node, const std::vector<Candidate>& near) const {
-  if (choose_step(node, near) < 0) return GuessCache::kNone;
+  if (choose_step(node, near) < 0) return PredictionCache::kNone;
   Rows above = path_to_root(node);
   std::sort(above.begin(), above.end());
   const double radius = radius_of(node);
@@ -141,12 +141,12 @@ double Relatives::choose_reach(std::int64_t node, const std::vector<Candidate>& 
 }
 
 double Relatives::reach(std::int64_t node) const {
-  GuessCache::Entry& known = cache_.entries[at(node)];
+  PredictionCache::Entry& known = cache_.entries[at(node)];
   double out = known.reach.load(std::memory_order_acquire);
-  if (out != GuessCache::kUnknown) return out;
+  if (out != PredictionCache::kUnknown) return out;
   const std::vector<Candidate> near = find_inner(node, far_ * radius_of(node));
   out = choose_reach(node, near);
-  std::int64_t lowest = GuessCache::kNone;
+  std::int64_t lowest = PredictionCache::kNone;
   double least = std::numeric_limits<double>::infinity();
   for (const Candidate& one : near) {
     if (one.distance > out) break;
@@ -279,7 +279,7 @@ std::int64_t Relatives::lowest_common_ancestor(const Rows& nodes) const {
       return std::find(mine.begin(), mine.end(), row) == mine.end();
     });
   }
-  std::int64_t lowest = GuessCache::kNone;
+  std::int64_t lowest = PredictionCache::kNone;
   double least = std::numeric_limits<double>::infinity();
   for (const std::int64_t row : common) {
     double sum = 0.0;

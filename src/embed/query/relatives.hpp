@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "embed/query/guess_cache.hpp"
+#include "embed/query/prediction_cache.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
 
@@ -78,7 +78,7 @@ class Relatives {
   double unit_;
   RelativesRule rule_;
   double far_;
-  const GuessCache::Nodes& cache_;
+  const PredictionCache::Nodes& cache_;
 };
 
 }  // namespace spiraltorch

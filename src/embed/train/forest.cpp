@@ -82,10 +82,10 @@ Forest::Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
   std::int32_t next_root = 0;
   for (const std::int32_t node : order) {
     check_interrupt();
-    std::int32_t& place = parent[at(node)] < 0 ? next_root : counts[at(parent[at(node)])];
-    preorder[at(place)] = node;
-    sizes[at(place)] = std::exchange(counts[at(node)], place + 1);
-    place += sizes[at(place)];
+    std::int32_t& position = parent[at(node)] < 0 ? next_root : counts[at(parent[at(node)])];
+    preorder[at(position)] = node;
+    sizes[at(position)] = std::exchange(counts[at(node)], position + 1);
+    position += sizes[at(position)];
   }
 }
 

@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* kName = "HierarchyEmbedding";
 constexpr std::int64_t kLargeHierarchy = 5000;  // nodes; below it the mammals' settings hold
-constexpr std::int64_t kMostCardDims = 1024;    // of embed_pools on a card
+constexpr std::int64_t kMostGpuDims = 1024;    // of embed_pools on a card
 constexpr std::int64_t kPoolNodes = 20480;      // from here on the focused rate is constant
 constexpr double kUsualRun = 150;               // epochs in tiles
 
@@ -87,14 +87,14 @@ std::string device_of(const EmbeddingOptions& o) {
 }
 
 // CUDA and HIP have a kernel for pools, WebGPU has none.
-bool is_pool_card(const std::string& device) {
+bool is_pool_gpu(const std::string& device) {
   return device.starts_with("cuda") || device.starts_with("hip");
 }
 
 // The CPU, and those cards: their workgroups hold rows.
 bool has_pools(const EmbeddingOptions& o) {
   const std::string device = device_of(o);
-  return device == "cpu" || (is_pool_card(device) && o.dim <= kMostCardDims);
+  return device == "cpu" || (is_pool_gpu(device) && o.dim <= kMostGpuDims);
 }
 
 bool changes_loss(const EmbeddingOptions& o) {
@@ -110,14 +110,14 @@ bool has_short_schedule(const EmbeddingOptions& o) {
 }
 
 // More dimensions than a card's pools hold are trained in batches, where these do.
-void check_card_dims(const EmbeddingOptions& o) {
+void check_gpu_dims(const EmbeddingOptions& o) {
   const bool batches_do = o.goal == "ancestors" && o.manifold != "euclidean" &&
                           o.dtype == "float32" && !changes_loss(o);
-  if (o.dim <= kMostCardDims || o.mode == "batch" || (o.mode == "auto" && batches_do)) return;
-  if (!is_pool_card(device_of(o))) return;
+  if (o.dim <= kMostGpuDims || o.mode == "batch" || (o.mode == "auto" && batches_do)) return;
+  if (!is_pool_gpu(device_of(o))) return;
   fail(Errc::unsupported, kName,
        text("dim: got ", o.dim, " for training in pools on '", o.device, "', expected at most ",
-            kMostCardDims, " there, or the cpu"));
+            kMostGpuDims, " there, or the cpu"));
 }
 
 // Batches, the devices' way, have the papers' objective in the ball in float32.
@@ -322,7 +322,7 @@ void check_embedding_options(const EmbeddingOptions& o) {
   check_choice("objective", o.objective, {"papers", "focused"});
   check_choice("goal", o.goal, {"ancestors", "parent", "links", "distances"});
   check_method(o);
-  check_card_dims(o);
+  check_gpu_dims(o);
   check_goal(o);
   check_parent(o);
   if (o.goal != "distances") check_together(o);

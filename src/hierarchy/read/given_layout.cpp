@@ -16,8 +16,8 @@ using LayoutKind = TableLayout::Kind;
 
 constexpr std::size_t kAnyNumber = 1000;
 
-std::optional<std::size_t> optional_column(const Columns& columns, std::size_t place) {
-  return place < columns.size() ? std::optional(columns[place]) : std::nullopt;
+std::optional<std::size_t> optional_column(const Columns& columns, std::size_t position) {
+  return position < columns.size() ? std::optional(columns[position]) : std::nullopt;
 }
 
 TableLayout given_edges(const Evidence& e, const Columns& c) {

@@ -294,11 +294,11 @@ void GraphRows::name_by_labels(GraphTable::Names names) {
       const std::int32_t other = nodes_[at(node)].second_label;
       const std::string_view second_label = other >= 0 ? texts_[other] : std::string_view{};
       const std::string& text = label >= 0 ? texts_[label] : keys_[node];
-      const std::int32_t place =
+      const std::int32_t position =
           parent < 0 ? TreeNames::kNoParent : std::max(places[at(parent)], TreeNames::kNoParent);
       places[at(node)] = names == GraphTable::Names::paths
-                             ? tree.path(place, text, second_label)
-                             : tree.add(place, text, second_label, weights[at(node)]);
+                             ? tree.path(position, text, second_label)
+                             : tree.add(position, text, second_label, weights[at(node)]);
     }
   }
   const std::vector<std::int32_t> ids = tree.finish(builder_);

@@ -30,38 +30,38 @@ bool refers_to_column(const io::TableHead& sample, std::size_t column) {
 
 // Titles say which column holds paths; ranks need none, nor does " > " in a table without titles.
 // The title may be in the first record.
-std::optional<io::PathForm> detect_path_form(const io::TableHead& sample, std::size_t column,
+std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, std::size_t column,
                                              const Header& known, bool stated) {
   std::string lines;
   for (std::size_t r = known.skip; r < sample.rows(); ++r) {
     for (const char c : sample.value(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
     lines += '\n';
   }
-  auto form = io::path_form(lines);
-  if (form && form->ranks) return form;
+  auto dialect = io::path_dialect(lines);
+  if (dialect && dialect->ranks) return dialect;
   const bool titled = column < known.titles.size();
   const std::string title(titled ? known.titles[column] : lines.substr(0, lines.find('\n')));
   const bool named = stated || io::names_paths(title);
-  if (!form && named) {
-    form = io::told_path_form(lines);
+  if (!dialect && named) {
+    dialect = io::declared_path_dialect(lines);
     const io::PathShape shape =
-        form ? io::path_shape(io::first_lines(lines), *form) : io::PathShape{};
+        dialect ? io::path_shape(io::first_lines(lines), *dialect) : io::PathShape{};
     if (2 * shape.joined < shape.lines) return {};
   }
-  if (!form) return {};
+  if (!dialect) return {};
   const bool is_titled =
       known.titles.empty() ? !refers_to_column(sample, column) : io::names_category(title);
-  const bool clear = is_titled && io::joins_paths_alone(form->separator);
-  return named || clear ? form : std::nullopt;
+  const bool clear = is_titled && io::joins_paths_alone(dialect->separator);
+  return named || clear ? dialect : std::nullopt;
 }
 
 // Whether each path has a record, its parents' among them: then ids are those of nodes.
 bool has_record_per_node(const io::TableHead& sample, std::size_t column, std::size_t first,
-                         const io::PathForm& form) {
+                         const io::PathDialect& dialect) {
   std::unordered_set<std::string> paths, parents;
   io::TextLines names;
   for (std::size_t r = first; r < sample.rows(); ++r) {
-    io::split_path(sample.value(r, column), form, names);
+    io::split_path(sample.value(r, column), dialect, names);
     std::string path;
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (i > 0 && i + 1 == names.size()) parents.insert(path);
@@ -86,10 +86,10 @@ std::optional<std::size_t> find_id_column(const io::TableHead& sample, std::size
 }
 
 // "Shop value" above "All > Food": one name that begins no path, where all other cells are paths.
-bool begins_with_title(const io::TableHead& sample, std::size_t column, const io::PathForm& form) {
+bool begins_with_title(const io::TableHead& sample, std::size_t column, const io::PathDialect& dialect) {
   io::TextLines names;
   for (std::size_t r = 0; r < sample.rows(); ++r) {
-    io::split_path(sample.value(r, column), form, names);
+    io::split_path(sample.value(r, column), dialect, names);
     if (r == 0 ? names.size() != 1 : names.size() == 1) return false;
     if (r > 0 && !names.empty() && names[0] == sample.value(0, column)) return false;
   }
@@ -111,11 +111,11 @@ std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::
   for (const auto& one : options.columns) given.push_back(find_given_column(sample, header, one));
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     if (!given.empty() && c != given[0]) continue;
-    const auto form = detect_path_form(sample, c, header, stated);
-    if (!form) continue;
-    if (header.maybe_header && !form->titled && begins_with_title(sample, c, *form))
+    const auto dialect = detect_path_dialect(sample, c, header, stated);
+    if (!dialect) continue;
+    if (header.maybe_header && !dialect->titled && begins_with_title(sample, c, *dialect))
       header = {1, sample.values(0)};
-    const bool has_ids = !form->ranks && has_record_per_node(sample, c, header.skip, *form);
+    const bool has_ids = !dialect->ranks && has_record_per_node(sample, c, header.skip, *dialect);
     auto id = has_ids ? find_id_column(sample, c, header.skip) : std::nullopt;
     if (given.size() > 1) id = given[1];
     const auto next = [&sample, &rest, c, id]() -> std::optional<io::PathRecord> {
@@ -128,7 +128,7 @@ std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::
     const std::string title =
         text("paths in ", header.title(c).empty() ? "" : "column ", header.describe(c));
     return io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
-                               {*form, id.has_value(), next});
+                               {*dialect, id.has_value(), next});
   }
   if (stated) sample.fail_file("no column of paths, such as 'Food > Fruit', was found");
   return nullptr;

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "hierarchy/readers.hpp"
-#include "io/graph/paths_form.hpp"
+#include "io/graph/paths_dialect.hpp"
 #include "io/table_head.hpp"
 
 /// Tables with a column whose cells are paths from a root down: "Pets > Dogs", "d__Bacteria;

@@ -8,7 +8,7 @@
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/graph/outline_line.hpp"
-#include "io/graph/paths_form.hpp"
+#include "io/graph/paths_dialect.hpp"
 #include "io/graph/paths_mermaid.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
@@ -89,7 +89,7 @@ std::string_view without_arrow_note(std::string_view line) {
 }
 
 /// How the first lines join names.
-enum class ArrowForm : std::uint8_t { none, arrows, angles, colons, mermaid };
+enum class ArrowDialect : std::uint8_t { none, arrows, angles, colons, mermaid };
 
 // The names of "dog, cat", where a comma is the sign between them; without a sign the text is one.
 TextLines listed_names(std::string_view list, char sign) {
@@ -160,21 +160,21 @@ char colon_list_sign(std::string_view head) {
   return lines.size() > 1 && (linked || grouped) ? sign : '\0';
 }
 
-ArrowForm arrow_form(std::string_view head) {
-  if (begins_mermaid(head)) return ArrowForm::mermaid;
+ArrowDialect arrow_dialect(std::string_view head) {
+  if (begins_mermaid(head)) return ArrowDialect::mermaid;
   TextLines lines = first_lines(head);
   drop_remarks(lines, "->");
   for (std::string_view& line : lines) line.remove_suffix(line.ends_with(';') ? 1 : 0);
   const bool arrows = all_joined(lines, false);
-  if (!arrows && colon_list_sign(head) != 0) return ArrowForm::colons;
-  if (lines.empty() || (have_cells(lines) && !have_lists(lines))) return ArrowForm::none;
+  if (!arrows && colon_list_sign(head) != 0) return ArrowDialect::colons;
+  if (lines.empty() || (have_cells(lines) && !have_lists(lines))) return ArrowDialect::none;
   if (arrows) {
-    const auto paths = path_form(head);
-    return paths && next_arrow(paths->separator, false) ? ArrowForm::none : ArrowForm::arrows;
+    const auto paths = path_dialect(head);
+    return paths && next_arrow(paths->separator, false) ? ArrowDialect::none : ArrowDialect::arrows;
   }
-  if (!all_joined(lines, true)) return ArrowForm::none;
+  if (!all_joined(lines, true)) return ArrowDialect::none;
   const PathShape shape = path_shape(lines, {.separator = kAngle});
-  return shape.rises() || shape.chained() ? ArrowForm::angles : ArrowForm::none;
+  return shape.rises() || shape.chained() ? ArrowDialect::angles : ArrowDialect::none;
 }
 
 // "mammal -> dog, cat": most arrows lead to lists, or parts of these stand before arrows elsewhere.
@@ -204,10 +204,10 @@ bool arrows_lead_to_lists(std::string_view head, char sign) {
 }
 
 // What stands between names behind an arrow or a colon; 0: there is one.
-char list_sign(ArrowForm form, std::string_view head) {
-  if (form == ArrowForm::colons) return colon_list_sign(head);
+char list_sign(ArrowDialect dialect, std::string_view head) {
+  if (dialect == ArrowDialect::colons) return colon_list_sign(head);
   for (const char sign : {';', ','}) {
-    if (form == ArrowForm::arrows && arrows_lead_to_lists(head, sign)) return sign;
+    if (dialect == ArrowDialect::arrows && arrows_lead_to_lists(head, sign)) return sign;
   }
   return 0;
 }
@@ -239,8 +239,8 @@ class ArrowTable final : public GraphTable {
       : GraphTable(opening),
         lines_(opening.op, opening.path, std::move(opening.bytes),
                {.longest = opening.options.longest, .code = opening.options.code}),
-        form_(arrow_form(lines_.ahead_lines(kArrowsHead))),
-        list_sign_(list_sign(form_, lines_.ahead_lines(kArrowsHead))),
+        dialect_(arrow_dialect(lines_.ahead_lines(kArrowsHead))),
+        list_sign_(list_sign(dialect_, lines_.ahead_lines(kArrowsHead))),
         joint_(remark_joint(lines_.ahead_lines(kArrowsHead))) {}
 
   [[nodiscard]] Ends ends() const noexcept override { return Ends::drawn; }
@@ -255,7 +255,7 @@ class ArrowTable final : public GraphTable {
   void read_statements(std::string_view line);
 
   LineReader lines_;
-  ArrowForm form_;
+  ArrowDialect dialect_;
   char list_sign_;          // "mammal -> dog, cat"
   std::string_view joint_;  // before remarks
   MermaidLines mermaid_;
@@ -268,11 +268,11 @@ bool ArrowTable::read() {
   const std::string_view line = trimmed(lines_.line());
   if (line.empty()) {
     ++skipped_.blank;
-  } else if (form_ == ArrowForm::mermaid) {
+  } else if (dialect_ == ArrowDialect::mermaid) {
     read_statements(line);
   } else if (is_remark(line, "->")) {
     ++skipped_.comments;
-  } else if (form_ == ArrowForm::colons) {
+  } else if (dialect_ == ArrowDialect::colons) {
     read_children(line);
   } else {
     read_lines(without_arrow_note(line));
@@ -293,7 +293,7 @@ void ArrowTable::read_lines(std::string_view line) {
 // "dog -> mammal -> animal : is_a". An edge leads from the name at an arrow's tail to that at its
 // head; what "a > b" says is read as "b -> a", for who writes so puts the parent first.
 void ArrowTable::read_line(std::string_view line) {
-  const bool angles = form_ == ArrowForm::angles;
+  const bool angles = dialect_ == ArrowDialect::angles;
   if (line.ends_with(';')) line.remove_suffix(1);
   line = without_mark(line, false);
   const std::string_view relation = remark_of(line, angles, joint_);
@@ -350,7 +350,7 @@ void ArrowTable::read_statements(std::string_view line) {
 
 }  // namespace
 
-bool is_arrows(std::string_view head) { return arrow_form(head) != ArrowForm::none; }
+bool is_arrows(std::string_view head) { return arrow_dialect(head) != ArrowDialect::none; }
 
 std::unique_ptr<Table> open_arrows(Opening opening) {
   return std::make_unique<ArrowTable>(std::move(opening));

@@ -20,26 +20,26 @@ bool GraphTable::next() {
     if (finished_) return false;
     finished_ = !read();
   }
-  const Told& told = records_[at_++];
-  line_ = told.line;
+  const StoredRecord& reported = records_[at_++];
+  line_ = reported.line;
   for (std::size_t c = 0; c < kColumns; ++c) {
-    const std::string& text = told.texts[c];
+    const std::string& text = reported.texts[c];
     cells_[c] = text.empty() ? kAbsent : Cell{.text = text};
   }
   return true;
 }
 
-GraphTable::Told& GraphTable::add(Record kind, std::string_view node) {
+GraphTable::StoredRecord& GraphTable::add(Record kind, std::string_view node) {
   if (count_ == records_.size()) records_.emplace_back();
-  Told& told = records_[count_++];
-  told.kind = kind;
-  told.line = line_;
-  for (std::string& text : told.texts) text.clear();
-  put(told, kNode, node);
-  return told;
+  StoredRecord& reported = records_[count_++];
+  reported.kind = kind;
+  reported.line = line_;
+  for (std::string& text : reported.texts) text.clear();
+  put(reported, kNode, node);
+  return reported;
 }
 
-void GraphTable::put(Told& record, Column column, std::string_view text) {
+void GraphTable::put(StoredRecord& record, Column column, std::string_view text) {
   if (const auto byte = find_invalid_utf8(text)) {
     refuse(spiraltorch::text("a name with invalid UTF-8 at its byte ", *byte),
            "UTF-8, or encoding= (such as windows-1252)");
@@ -54,16 +54,16 @@ void GraphTable::add_node(std::string_view node, std::string_view label) {
 
 void GraphTable::add_edge(std::string_view node, std::string_view parent, std::string_view relation,
                           std::string_view weight) {
-  Told& told = add(Record::edge, node);
-  put(told, kParent, parent);
-  put(told, kRelation, relation);
-  put(told, kWeight, weight);
+  StoredRecord& reported = add(Record::edge, node);
+  put(reported, kParent, parent);
+  put(reported, kRelation, relation);
+  put(reported, kWeight, weight);
 }
 
 void GraphTable::add_child(std::string_view node, std::string_view parent, std::string_view label) {
-  Told& told = add(Record::edge, node);
-  put(told, kParent, parent);
-  put(told, kLabel, label);
+  StoredRecord& reported = add(Record::edge, node);
+  put(reported, kParent, parent);
+  put(reported, kLabel, label);
 }
 
 void GraphTable::add_label(std::string_view node, std::string_view label) {

@@ -79,16 +79,16 @@ class GraphTable : public Table {
   void set_line(std::int64_t line) noexcept { line_ = line; }
 
  private:
-  struct Told {
+  struct StoredRecord {
     Record kind = Record::node;
     std::int64_t line = 0;
     std::array<std::string, kColumns> texts;
   };
-  Told& add(Record kind, std::string_view node);
-  void put(Told& record, Column column, std::string_view text);
+  StoredRecord& add(Record kind, std::string_view node);
+  void put(StoredRecord& record, Column column, std::string_view text);
 
   std::string title_;
-  std::vector<Told> records_;  // used again and again
+  std::vector<StoredRecord> records_;  // used again and again
   std::size_t count_ = 0;      // of those read
   std::size_t at_ = 0;         // behind the record at hand
   std::int64_t line_ = 0;

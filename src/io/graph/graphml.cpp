@@ -37,9 +37,9 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
 
     void take(std::string_view attribute, const std::string& text) {
       if (attribute == "weight") weight = text;
-      const std::size_t place = find_word(kGraphmlRelations, attribute);
-      if (place == std::string::npos || place > rank) return;
-      rank = place;
+      const std::size_t position = find_word(kGraphmlRelations, attribute);
+      if (position == std::string::npos || position > rank) return;
+      rank = position;
       relation = text;
     }
   };

@@ -12,7 +12,7 @@
 #include "io/graph/json_detection.hpp"
 #include "io/graph/json_item.hpp"
 #include "io/graph/json_neighbours.hpp"
-#include "io/graph/json_tree_form.hpp"
+#include "io/graph/json_tree_dialect.hpp"
 #include "io/json_tokenizer.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"

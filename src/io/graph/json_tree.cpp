@@ -5,7 +5,7 @@
 #include "base/shown.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/json_detection.hpp"
-#include "io/graph/json_tree_form.hpp"
+#include "io/graph/json_tree_dialect.hpp"
 #include "io/graph/nested_table.hpp"
 #include "io/json_tokenizer.hpp"
 #include "io/word_list.hpp"
@@ -19,11 +19,11 @@ constexpr std::size_t kFurther = kIdKeys.size() + kNameKeys.size();
 
 class JsonTreeTable final : public NestedTable {
  public:
-  JsonTreeTable(const Opening& opening, std::unique_ptr<ByteSource> bytes, JsonTreeForm form)
+  JsonTreeTable(const Opening& opening, std::unique_ptr<ByteSource> bytes, JsonTreeDialect dialect)
       : NestedTable(opening),
         json_(opening.op, opening.path, std::move(bytes), opening.options.longest_object,
               opening.options.code),
-        form_(std::move(form)) {}
+        dialect_(std::move(dialect)) {}
 
  private:
   using Kind = JsonTokenizer::Kind;
@@ -44,7 +44,7 @@ class JsonTreeTable final : public NestedTable {
   void take_name_key();
 
   JsonTokenizer json_;
-  JsonTreeForm form_;
+  JsonTreeDialect dialect_;
   std::vector<Open> open_;
   std::string place_;
 };
@@ -56,7 +56,7 @@ void JsonTreeTable::read_nodes() {
       if (open_.back().holds == Open::Holds::maybe) drop_node();
       place_.resize(open_.back().place);
       open_.pop_back();
-    } else if (form_.children.empty()) {
+    } else if (dialect_.children.empty()) {
       take_name_key();
     } else if (json_.kind() == Kind::object || json_.kind() == Kind::list) {
       begin_part();
@@ -69,8 +69,8 @@ void JsonTreeTable::read_nodes() {
 // {"roots": {"bar": {"children": []}, "other": {"children": []}}}: members of one object. `outside`
 // are the characters of place_ on the way to that.
 bool JsonTreeTable::is_beside_root(std::size_t outside) const {
-  return outside > 0 && form_.place.rfind('/') == outside && form_.place.size() > outside + 1 &&
-         place_.compare(0, outside, form_.place, 0, outside) == 0;
+  return outside > 0 && dialect_.place.rfind('/') == outside && dialect_.place.size() > outside + 1 &&
+         place_.compare(0, outside, dialect_.place, 0, outside) == 0;
 }
 
 void JsonTreeTable::begin_part() {
@@ -83,14 +83,14 @@ void JsonTreeTable::begin_part() {
   if (holds == Holds::way) {
     place_.append("/").append(json_.name());
     Holds now = Holds::way;
-    if (object && is_beside_root(place)) now = form_.keyed ? Holds::node : Holds::maybe;
-    if (object && place_ == form_.place) now = Holds::node;
-    if (!object && key == form_.children) leave_out("lists of children elsewhere");
+    if (object && is_beside_root(place)) now = dialect_.keyed ? Holds::node : Holds::maybe;
+    if (object && place_ == dialect_.place) now = Holds::node;
+    if (!object && key == dialect_.children) leave_out("lists of children elsewhere");
     open_.push_back({now, now == Holds::way ? kNoNode : begin_node(kNoNode), place});
-    if (form_.keyed && now == Holds::node) set_id(open_.back().node, json_.name(), 0);
+    if (dialect_.keyed && now == Holds::node) set_id(open_.back().node, json_.name(), 0);
   } else if (holds == Holds::nodes) {
     begin_in_nodes(node, object);
-  } else if (is_node && (key == form_.children || key == "children")) {
+  } else if (is_node && (key == dialect_.children || key == "children")) {
     open_.back().holds = Holds::node;
     open_.push_back({Holds::nodes, node, place});
   } else if (is_node && object && key == kNamesWithin) {
@@ -139,15 +139,15 @@ void JsonTreeTable::take_value() {
     set_name(node, json_.text(), other + further);
   }
   if (key.empty()) return;
-  if (key == form_.id) set_id(node, json_.text(), kFurther);
-  if (key == form_.name) set_name(node, json_.text(), find_word(kNameKeys, "description"));
+  if (key == dialect_.id) set_id(node, json_.text(), kFurther);
+  if (key == dialect_.name) set_name(node, json_.text(), find_word(kNameKeys, "description"));
 }
 
 void JsonTreeTable::take_name_key() {
   const Kind kind = json_.kind();
   const bool holds = kind == Kind::object || kind == Kind::list;
   std::int32_t node = open_.empty() ? kNoNode : open_.back().node;
-  const bool is_wrapper = form_.wrapped && open_.size() % 3 == 2;  // list, object, wrapper
+  const bool is_wrapper = dialect_.wrapped && open_.size() % 3 == 2;  // list, object, wrapper
   if (is_wrapper && json_.name() != "children") {
     if (holds) json_.skip();
     return;
@@ -168,18 +168,18 @@ void JsonTreeTable::take_name_key() {
 
 }  // namespace
 
-bool is_json_tree(std::string_view head) { return json_tree_form(head).has_value(); }
+bool is_json_tree(std::string_view head) { return json_tree_dialect(head).has_value(); }
 
 std::unique_ptr<Table> open_json_tree(Opening o) {
   constexpr std::size_t kHead = std::size_t{1} << 16;
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   const std::string_view head = bytes->ahead(kHead);
-  JsonTreeForm form = json_tree_form(head.substr(0, kHead)).value_or(JsonTreeForm{"children", "/"});
-  return std::make_unique<JsonTreeTable>(o, std::move(bytes), std::move(form));
+  JsonTreeDialect dialect = json_tree_dialect(head.substr(0, kHead)).value_or(JsonTreeDialect{"children", "/"});
+  return std::make_unique<JsonTreeTable>(o, std::move(bytes), std::move(dialect));
 }
 
 std::unique_ptr<Table> open_json_names(Opening o) {
-  return std::make_unique<JsonTreeTable>(o, std::move(o.bytes), JsonTreeForm{});
+  return std::make_unique<JsonTreeTable>(o, std::move(o.bytes), JsonTreeDialect{});
 }
 
 }  // namespace spiraltorch::io

@@ -39,9 +39,9 @@ class OboTable final : public GraphTable {
   void take_relation(std::string_view value, std::vector<Edge>& edges);
   void take_synonym(std::string_view value);
   void finish();
-  void tell_term();
+  void emit_term();
   void tell(const Edge& edge);
-  bool tell_numbered();
+  bool emit_numbered();
 
   LineReader lines_;
   std::string joined_;
@@ -146,7 +146,7 @@ bool OboTable::read() {
   if (!lines_.next()) {
     finish();
     stanza_ = Stanza::header;
-    return tell_numbered();
+    return emit_numbered();
   }
   const std::string_view line = this->line();
   set_line(lines_.number());
@@ -244,14 +244,14 @@ void OboTable::finish() {
   set_line(begun_);
   if (id_.empty()) refuse("a stanza without an id", "a line 'id: …'");
   if (stanza_ == Stanza::term) {
-    tell_term();
+    emit_term();
   } else if (!name_.empty()) {
     relation_names_.emplace(id_, name_);
   }
 }
 
 // What defines a term counts only where no "is a" does: it may lie several steps up.
-void OboTable::tell_term() {
+void OboTable::emit_term() {
   if (obsolete_) {
     remove_node(id_);
     leave_out("obsolete terms");
@@ -280,7 +280,7 @@ void OboTable::tell(const Edge& edge) {
 }
 
 // At the end, a few at a time; false when none is left.
-bool OboTable::tell_numbered() {
+bool OboTable::emit_numbered() {
   constexpr std::size_t kAtATime = 1000;
   for (std::size_t i = 0; i < kAtATime && !numbered_.empty(); ++i) {
     Edge& edge = numbered_.back();

@@ -7,7 +7,7 @@
 #include "io/delimiter.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
-#include "io/graph/outline_form.hpp"
+#include "io/graph/outline_dialect.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -16,7 +16,7 @@ namespace spiraltorch::io {
 namespace {
 
 constexpr std::size_t kOutlineHead = std::size_t{1} << 16;  // bytes that tell the form
-using OutlineKind = OutlineForm::Kind;
+using OutlineKind = OutlineDialect::Kind;
 
 class OutlineTable final : public GraphTable {
  public:
@@ -24,10 +24,10 @@ class OutlineTable final : public GraphTable {
       : GraphTable(opening),
         lines_(opening.op, opening.path, std::move(opening.bytes),
                {.longest = opening.options.longest, .code = opening.options.code}),
-        form_(outline_form(lines_.ahead_lines(kOutlineHead)).value_or(OutlineForm{})) {}
+        dialect_(outline_dialect(lines_.ahead_lines(kOutlineHead)).value_or(OutlineDialect{})) {}
 
   [[nodiscard]] Names node_names() const noexcept override {
-    return form_.kind == OutlineKind::numbered ? Names::keys : Names::paths;
+    return dialect_.kind == OutlineKind::numbered ? Names::keys : Names::paths;
   }
 
  protected:
@@ -47,7 +47,7 @@ class OutlineTable final : public GraphTable {
   void check_indent(const OutlineLine& line) const;
 
   LineReader lines_;
-  OutlineForm form_;
+  OutlineDialect dialect_;
   std::vector<Open> open_;
   std::unordered_set<std::string> numbers_;  // of the names before
   std::vector<std::string> open_numbers_;    // each begins the next
@@ -71,15 +71,15 @@ bool OutlineTable::read() {
   }
   if (is_ruling(line)) {
     const bool underlined = trimmed(line).find_first_not_of('=') == std::string_view::npos;
-    if (underlined && form_.kind == OutlineKind::indented) {
+    if (underlined && dialect_.kind == OutlineKind::indented) {
       refuse("a heading that is underlined", "headings that begin with '#'");
     }
     return true;
   }
-  const OutlineLine read = outline_line(line, form_);
+  const OutlineLine read = outline_line(line, dialect_);
   switch (read.kind) {
     case OutlineLine::Kind::name:
-      form_.kind == OutlineKind::numbered ? add_numbered(read) : add_name(read);
+      dialect_.kind == OutlineKind::numbered ? add_numbered(read) : add_name(read);
       break;
     case OutlineLine::Kind::remark:
       ++skipped_.comments;
@@ -88,7 +88,7 @@ bool OutlineTable::read() {
       leave_out("summary lines");
       break;
     case OutlineLine::Kind::text:
-      if (form_.kind == OutlineKind::numbered) refuse("a line without a number", "'1.1 name'");
+      if (dialect_.kind == OutlineKind::numbered) refuse("a line without a number", "'1.1 name'");
       leave_out("lines of text");
       break;
   }
@@ -98,7 +98,7 @@ bool OutlineTable::read() {
 // Whether it is code within a document, or opens or closes it.
 bool OutlineTable::is_fenced(std::string_view line) {
   const bool fence = trimmed(line).starts_with("```");
-  if (fence && form_.kind == OutlineKind::headings) fenced_ = !fenced_;
+  if (fence && dialect_.kind == OutlineKind::headings) fenced_ = !fenced_;
   return fence || fenced_;
 }
 
@@ -141,7 +141,7 @@ void OutlineTable::close_names(const OutlineLine& line) {
 
 void OutlineTable::check_indent(const OutlineLine& line) const {
   constexpr std::size_t kOneTab = kIndentStep * 5 - 1;
-  if (form_.kind == OutlineKind::headings) return;
+  if (dialect_.kind == OutlineKind::headings) return;
   if (line.depth / kIndentStep < first_depth_ / kIndentStep) {
     refuse("a name with less of an indent than the first one", "the first name at the root");
   }
@@ -153,7 +153,7 @@ void OutlineTable::check_indent(const OutlineLine& line) const {
 
 }  // namespace
 
-bool is_outline(std::string_view head) { return outline_form(head).has_value(); }
+bool is_outline(std::string_view head) { return outline_dialect(head).has_value(); }
 
 std::unique_ptr<Table> open_outline(Opening opening) {
   return std::make_unique<OutlineTable>(std::move(opening));

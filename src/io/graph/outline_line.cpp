@@ -43,8 +43,8 @@ void set_indent(OutlineLine& out, string_view& line, std::size_t tab) {
 }
 
 // "dog  # barks" where a form has notes.
-string_view without_note(string_view line, const OutlineForm& form) {
-  return trimmed(form.notes ? line.substr(0, line.find(" # ")) : line);
+string_view without_note(string_view line, const OutlineDialect& dialect) {
+  return trimmed(dialect.notes ? line.substr(0, line.find(" # ")) : line);
 }
 
 // What stands before a name in a list. Word writes an "o" or a "§" and a tab.
@@ -156,25 +156,25 @@ string_view without_shape(string_view name) {
   return begin < end ? name.substr(begin, end - begin) : name;
 }
 
-void read_indented(OutlineLine& out, string_view line, const OutlineForm& form) {
-  set_indent(out, line, form.tab);
-  line = without_note(line, form);
-  if (form.keys && line.starts_with("# ")) {
+void read_indented(OutlineLine& out, string_view line, const OutlineDialect& dialect) {
+  set_indent(out, line, dialect.tab);
+  line = without_note(line, dialect);
+  if (dialect.keys && line.starts_with("# ")) {
     out.kind = OutlineLine::Kind::remark;
     return;
   }
   const bool empty = line.find_first_not_of("*-_ ") == string_view::npos;  // "* * *"
   std::size_t marks = take_bullets(line);
-  if (marks == 0 && form.ordered && take_ordinal(line, out, form.lettered)) marks = 1;
+  if (marks == 0 && dialect.ordered && take_ordinal(line, out, dialect.lettered)) marks = 1;
   out.listed = marks > 0;
-  const bool headings = form.kind == OutlineForm::Kind::headings;
-  const bool is_text = !out.listed && (headings || (form.listed && out.depth > 0));
+  const bool headings = dialect.kind == OutlineDialect::Kind::headings;
+  const bool is_text = !out.listed && (headings || (dialect.listed && out.depth > 0));
   // A list may stand below a name without being indented.
   out.depth = kIndentStep * out.depth + marks;
   out.wide_depth = kIndentStep * out.wide_depth + marks;
   out.name = out.listed ? without_markup(line) : line;
-  if (form.keys) out.name = without_colon(out.name);
-  if (form.mindmap) out.name = line == "mindmap" ? string_view{} : without_shape(line);
+  if (dialect.keys) out.name = without_colon(out.name);
+  if (dialect.mindmap) out.name = line == "mindmap" ? string_view{} : without_shape(line);
   out.kind =
       is_text || empty || out.name.empty() ? OutlineLine::Kind::text : OutlineLine::Kind::name;
   if (!headings) return;
@@ -248,7 +248,7 @@ std::size_t typed_line(string_view text, bool& branch) {
 }
 
 // "│   ├── dog", "|   `-- dog", "+---dog".
-void read_drawn(OutlineLine& out, string_view line, const OutlineForm& form) {
+void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialect) {
   constexpr string_view kDashes = "\u2500\u2501\u2550\u2574";
   while (!line.empty()) {
     std::size_t size = blank_size(line);  // bytes
@@ -267,7 +267,7 @@ void read_drawn(OutlineLine& out, string_view line, const OutlineForm& form) {
   }
   out.depth *= kIndentStep;
   out.wide_depth = out.depth;
-  line = without_note(line.substr(0, line.find(" -> ")), form);
+  line = without_note(line.substr(0, line.find(" -> ")), dialect);
   if (line.size() > 1 && line.ends_with('/')) line.remove_suffix(1);
   out.name = line;
   out.kind = line.empty() ? OutlineLine::Kind::text : OutlineLine::Kind::name;
@@ -288,19 +288,19 @@ std::size_t heading_level(string_view line, char mark) noexcept {
   return level < line.size() && (closed || line[level] == ' ' || line[level] == '\t') ? level : 0;
 }
 
-OutlineLine outline_line(string_view line, const OutlineForm& form) {
+OutlineLine outline_line(string_view line, const OutlineDialect& dialect) {
   OutlineLine out;
-  const bool hash = line.starts_with('#') && !(form.hashes && heading_level(line, '#') == 0);
-  if (form.kind == OutlineForm::Kind::drawn) {
-    read_drawn(out, line, form);
-  } else if (form.kind == OutlineForm::Kind::headings && heading_level(line, form.heading) > 0) {
-    read_heading(out, line, heading_level(line, form.heading), form.heading);
-  } else if (hash && form.kind != OutlineForm::Kind::headings) {
+  const bool hash = line.starts_with('#') && !(dialect.hashes && heading_level(line, '#') == 0);
+  if (dialect.kind == OutlineDialect::Kind::drawn) {
+    read_drawn(out, line, dialect);
+  } else if (dialect.kind == OutlineDialect::Kind::headings && heading_level(line, dialect.heading) > 0) {
+    read_heading(out, line, heading_level(line, dialect.heading), dialect.heading);
+  } else if (hash && dialect.kind != OutlineDialect::Kind::headings) {
     out.kind = OutlineLine::Kind::remark;
-  } else if (form.kind == OutlineForm::Kind::numbered) {
+  } else if (dialect.kind == OutlineDialect::Kind::numbered) {
     read_numbered(out, line);
   } else {
-    read_indented(out, line, form);
+    read_indented(out, line, dialect);
   }
   return out;
 }

@@ -7,7 +7,7 @@
 namespace spiraltorch::io {
 
 /// How an outline shows depth and writes names, as its first lines tell.
-struct OutlineForm {
+struct OutlineDialect {
   enum class Kind : std::uint8_t {
     indented,  ///< by blanks or tabs, perhaps as a list
     headings,  ///< "## Dogs" below "# Animals", with lists below headings
@@ -49,7 +49,7 @@ struct OutlineLine {
 };
 
 /// `line` is not blank.
-[[nodiscard]] OutlineLine outline_line(std::string_view line, const OutlineForm& form);
+[[nodiscard]] OutlineLine outline_line(std::string_view line, const OutlineDialect& dialect);
 
 /// What a list's mark stands before, "Dogs" of "- Dogs" and, with `ordinals`, of "1. Dogs"; the
 /// line itself where it has none.

@@ -6,7 +6,7 @@
 #include "io/delimiter.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
-#include "io/graph/paths_form.hpp"
+#include "io/graph/paths_dialect.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -25,14 +25,14 @@ class PathTable final : public GraphTable {
  public:
   PathTable(const Opening& opening, PathSource source)
       : GraphTable(opening),
-        form_(source.form),
+        dialect_(source.dialect),
         has_id_cells_(source.has_ids),
         next_(std::move(source.next)) {
-    form_.ids = form_.ids || has_id_cells_;
+    dialect_.ids = dialect_.ids || has_id_cells_;
   }
 
   [[nodiscard]] Names node_names() const noexcept override {
-    return form_.ids ? Names::keys : Names::paths;
+    return dialect_.ids ? Names::keys : Names::paths;
   }
 
   [[noreturn]] void refuse_form() {
@@ -55,7 +55,7 @@ class PathTable final : public GraphTable {
   std::int32_t node(std::int32_t parent, std::string_view text);
   [[nodiscard]] std::string key(std::int32_t node) const;
 
-  PathForm form_;
+  PathDialect dialect_;
   bool has_id_cells_;
   std::function<std::optional<PathRecord>()> next_;
   std::string plain_;  // the path at hand, without quotes and line ends
@@ -80,10 +80,10 @@ bool PathTable::read() {
   std::string_view line = trimmed(record->path);
   if (line.empty()) {
     ++skipped_.blank;
-  } else if (is_fence(line) || (!has_id_cells_ && is_remark(line, form_.separator))) {
+  } else if (is_fence(line) || (!has_id_cells_ && is_remark(line, dialect_.separator))) {
     ++skipped_.comments;
-  } else if (form_.titled) {
-    form_.titled = false;
+  } else if (dialect_.titled) {
+    dialect_.titled = false;
     leave_out("headers");
   } else {
     const std::string_view inner = has_id_cells_ ? line : without_quotes(line);
@@ -92,24 +92,24 @@ bool PathTable::read() {
       plain_ += inner[i] == '\n' || inner[i] == '\r' ? ' ' : inner[i];
       if (inner[i] == '"' && inner.size() < line.size()) ++i;
     }
-    const bool numbered = form_.ids && !has_id_cells_;
+    const bool numbered = dialect_.ids && !has_id_cells_;
     read_path(numbered ? numbered_path(plain_) : NumberedPath{record->id, plain_});
   }
   return true;
 }
 
 void PathTable::read_path(const NumberedPath& numbered) {
-  split_path(numbered.path, form_, names_);
+  split_path(numbered.path, dialect_, names_);
   if (names_.size() > kDeepestPath) {
     refuse(spiraltorch::text("a path of ", names_.size(), " names"),
            spiraltorch::text("at most ", kDeepestPath));
   }
   const bool from_top =
-      form_.separator == "/" && numbered.id.empty() && numbered.path.starts_with('/');
+      dialect_.separator == "/" && numbered.id.empty() && numbered.path.starts_with('/');
   if (names_.empty() && from_top) top_ = node(kNoParent, "/");
   std::int32_t last = from_top ? top_ : kNoParent;
   for (const std::string_view name : names_) last = node(last, name);
-  if (form_.ids && last >= 0) take_id(last, numbered.id);
+  if (dialect_.ids && last >= 0) take_id(last, numbered.id);
 }
 
 void PathTable::take_id(std::int32_t node, std::string_view id) {
@@ -127,7 +127,7 @@ std::int32_t PathTable::node(std::int32_t parent, std::string_view text) {
   if (const auto found = known_.find(place_); found != known_.end()) return found->second;
   const auto fresh = static_cast<std::int32_t>(known_.size());
   known_.emplace(place_, fresh);
-  if (form_.ids) {
+  if (dialect_.ids) {
     nodes_.push_back({parent, std::string(text), {}});
   } else {
     add_child(to_text(static_cast<long long>(fresh)),
@@ -143,14 +143,14 @@ std::string PathTable::key(std::int32_t node) const {
   for (std::int32_t up = node; up >= 0; up = nodes_[path_index(up)].parent) path.push_back(up);
   std::string out;
   for (; !path.empty(); path.pop_back()) {
-    out.append(out.empty() ? "" : form_.separator).append(nodes_[path_index(path.back())].text);
+    out.append(out.empty() ? "" : dialect_.separator).append(nodes_[path_index(path.back())].text);
   }
   return out;
 }
 
 }  // namespace
 
-bool is_paths(std::string_view head) { return path_form(head).has_value(); }
+bool is_paths(std::string_view head) { return path_dialect(head).has_value(); }
 
 std::unique_ptr<GraphTable> open_path_cells(const Opening& opening, PathSource source) {
   return std::make_unique<PathTable>(opening, std::move(source));
@@ -161,16 +161,16 @@ std::unique_ptr<Table> open_paths(Opening opening) {
       opening.op, opening.path, std::move(opening.bytes),
       LineRules{.longest = opening.options.longest, .code = opening.options.code});
   const std::string_view head = lines->ahead_lines(kPathsHead);
-  auto form = path_form(head);
-  if (!form) form = told_path_form(head);
+  auto dialect = path_dialect(head);
+  if (!dialect) dialect = declared_path_dialect(head);
   const auto next = [lines]() -> std::optional<PathRecord> {
     if (!lines->next()) return {};
     lines->check_text();
     return PathRecord{{}, lines->line(), lines->number()};
   };
   auto table =
-      std::make_unique<PathTable>(opening, PathSource{form.value_or(PathForm{}), false, next});
-  if (!form) table->refuse_form();
+      std::make_unique<PathTable>(opening, PathSource{dialect.value_or(PathDialect{}), false, next});
+  if (!dialect) table->refuse_form();
   return table;
 }
 

@@ -28,9 +28,9 @@ bool RdfTable::read() {
   }
   for (std::size_t i = 0; i < kAtATime; ++i) {
     if (things_ < graph_.things().size()) {
-      tell_thing(things_++);
+      emit_thing(things_++);
     } else if (edges_ < graph_.edges().size()) {
-      tell_edge(graph_.edges()[edges_++]);
+      emit_edge(graph_.edges()[edges_++]);
     } else {
       return false;
     }
@@ -38,7 +38,7 @@ bool RdfTable::read() {
   return true;
 }
 
-void RdfTable::tell_thing(std::size_t number) {
+void RdfTable::emit_thing(std::size_t number) {
   const RdfThing& thing = graph_.things()[number];
   if (!thing.is_node && !thing.is_linked) return;
   const std::string& name = graph_.names()[static_cast<std::int32_t>(number)];
@@ -57,7 +57,7 @@ void RdfTable::tell_thing(std::size_t number) {
   for (const std::string& synonym : thing.synonyms) add_synonym(name, synonym);
 }
 
-void RdfTable::tell_edge(const RdfEdge& edge) {
+void RdfTable::emit_edge(const RdfEdge& edge) {
   const RdfNames& names = graph_.names();
   set_line(graph_.things()[static_cast<std::size_t>(edge.child)].line);
   add_edge(names[edge.child], names[edge.parent], graph_.relations()[edge.relation]);

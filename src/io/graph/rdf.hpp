@@ -30,8 +30,8 @@ class RdfTable : public GraphTable {
 
  private:
   bool read() final;
-  void tell_thing(std::size_t number);
-  void tell_edge(const RdfEdge& edge);
+  void emit_thing(std::size_t number);
+  void emit_edge(const RdfEdge& edge);
 
   RdfGraph graph_;
   std::int64_t blanks_ = 0;

@@ -50,20 +50,20 @@ std::string resolved(std::string_view base, std::string_view reference) {
   base = base.substr(0, base.find('#'));
   if (reference.empty() || reference[0] == '#') return std::string(base).append(reference);
   if (reference.starts_with("//")) return std::string(scheme).append(":").append(reference);
-  const std::string_view place = base.substr(0, base.find('?'));
-  if (reference[0] == '?') return std::string(place).append(reference);
+  const std::string_view position = base.substr(0, base.find('?'));
+  if (reference[0] == '?') return std::string(position).append(reference);
   std::size_t path = scheme.size() + 1;
-  const bool host = place.substr(path).starts_with("//");
-  if (host) path = std::min(place.find('/', path + 2), place.size());
+  const bool host = position.substr(path).starts_with("//");
+  if (host) path = std::min(position.find('/', path + 2), position.size());
   const std::size_t end = std::min(reference.find_first_of("?#"), reference.size());
   std::string whole;
   if (reference[0] != '/') {
-    const std::size_t folder = place.substr(path).rfind('/') + 1;  // 0 where there is none
-    whole = place.substr(path, folder);
+    const std::size_t folder = position.substr(path).rfind('/') + 1;  // 0 where there is none
+    whole = position.substr(path, folder);
     if (host && folder == 0) whole = "/";
   }
   whole += reference.substr(0, end);
-  std::string out(place.substr(0, path));
+  std::string out(position.substr(0, path));
   return out.append(path_without_dots(whole)).append(reference.substr(end));
 }
 

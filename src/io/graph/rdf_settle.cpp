@@ -88,7 +88,7 @@ void RdfGraph::spell_labels() {
 // A description stands for the classes and relations that it names. What defines a class, or names
 // its parts, counts only for classes above which none is named: it may lie several steps up.
 void RdfGraph::describe_classes() {
-  const std::vector<RdfEdge> told = std::exchange(edges_, {});
+  const std::vector<RdfEdge> reported = std::exchange(edges_, {});
   std::int64_t unsaid = 0;
   const auto describe = [&](std::int32_t child, std::int32_t description) {
     const std::vector<RdfClasses::Above> above = classes_.above(description, names_);
@@ -98,7 +98,7 @@ void RdfGraph::describe_classes() {
       edges_.push_back({child, of, predicate(name), RdfGroup::classes});
     }
   };
-  for (const RdfEdge& edge : told) {
+  for (const RdfEdge& edge : reported) {
     if (edge.group != RdfGroup::classes || !names_.is_blank(edge.parent)) {
       edges_.push_back(edge);
       const bool above = edge.group == RdfGroup::classes && !is_rdf_everything(names_[edge.parent]);
@@ -138,8 +138,8 @@ void RdfGraph::drop_nameless() {
       if (edge.group != RdfGroup::others) ++nameless;
       return true;
     }
-    const RdfGroup told = words_[static_cast<std::size_t>(edge.relation)].group;
-    if (told == RdfGroup::classes || told == RdfGroup::subclasses) {
+    const RdfGroup reported = words_[static_cast<std::size_t>(edge.relation)].group;
+    if (reported == RdfGroup::classes || reported == RdfGroup::subclasses) {
       thing(edge.child).is_class = thing(edge.parent).is_class = true;
     }
     return is_rdf_everything(names_[edge.child]) || is_rdf_everything(names_[edge.parent]);

@@ -61,7 +61,7 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
   void begin_object(const std::string& thing);
   void inherit(Level& level, const XmlAttributes& attributes);
   [[nodiscard]] Marks marks(const XmlAttributes& attributes) const;
-  void tell_others(const std::string& subject, const XmlAttributes& attributes);
+  void count_others(const std::string& subject, const XmlAttributes& attributes);
   void check_base(std::string_view base) const;
   [[nodiscard]] std::string address(XmlName name) const {
     check_base(name.space);
@@ -116,7 +116,7 @@ RdfXmlTable::Marks RdfXmlTable::marks(const XmlAttributes& attributes) const {
   return out;
 }
 
-void RdfXmlTable::tell_others(const std::string& subject, const XmlAttributes& attributes) {
+void RdfXmlTable::count_others(const std::string& subject, const XmlAttributes& attributes) {
   attributes.each([&](XmlName name, std::string_view value) {
     if (name.space == kXmlSpace) return;
     if (!is_rdf_attribute(name)) {
@@ -159,7 +159,7 @@ void RdfXmlTable::begin_thing(Level& level, XmlName name, const XmlAttributes& a
   if (name.space != kRdfSpace || name.local != "Description") {
     triple(level.subject, kRdfType, {.text = address(name)});
   }
-  tell_others(level.subject, attributes);
+  count_others(level.subject, attributes);
   if (levels_.back().holds != Holds::things) begin_object(level.subject);
 }
 
@@ -182,20 +182,20 @@ void RdfXmlTable::begin_relation(Level& level, XmlName name, const XmlAttributes
   level.holds = Holds::object;
   level.subject = levels_.back().subject;
   level.predicate = address(name);
-  Marks told = marks(attributes);
-  const bool nested = told.parse_type == "Resource";
-  if (!told.object && (nested || told.has_others)) told.object = new_blank();
-  if (told.object) {
-    triple(level.subject, level.predicate, {.text = *told.object});
-    tell_others(*told.object, attributes);
+  Marks reported = marks(attributes);
+  const bool nested = reported.parse_type == "Resource";
+  if (!reported.object && (nested || reported.has_others)) reported.object = new_blank();
+  if (reported.object) {
+    triple(level.subject, level.predicate, {.text = *reported.object});
+    count_others(*reported.object, attributes);
     level.has_object = true;
   }
   if (nested) {
     level.holds = Holds::relations;
-    level.subject = *told.object;
-  } else if (told.parse_type == "Collection") {
+    level.subject = *reported.object;
+  } else if (reported.parse_type == "Collection") {
     level.holds = Holds::list;
-  } else if (!told.parse_type.empty()) {
+  } else if (!reported.parse_type.empty()) {
     level.holds = Holds::markup;
   }
 }

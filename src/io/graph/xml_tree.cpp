@@ -6,7 +6,7 @@
 #include "io/graph/formats.hpp"
 #include "io/graph/json_detection.hpp"
 #include "io/graph/nested_table.hpp"
-#include "io/graph/xml_tree_form.hpp"
+#include "io/graph/xml_tree_dialect.hpp"
 #include "io/word_list.hpp"
 #include "io/xml.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -17,9 +17,9 @@ namespace {
 
 class XmlTreeTable final : public NestedTable, private XmlEvents {
  public:
-  XmlTreeTable(const Opening& o, std::unique_ptr<ByteSource> bytes, XmlTreeForm form)
+  XmlTreeTable(const Opening& o, std::unique_ptr<ByteSource> bytes, XmlTreeDialect dialect)
       : NestedTable(o),
-        form_(std::move(form)),
+        dialect_(std::move(dialect)),
         reader_(o.op, o.path, std::move(bytes), o.options, *this) {}
 
  private:
@@ -48,7 +48,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   void take_name(const std::string& by, std::string_view text, bool attribute);
   void tell_names(const Open& element);
 
-  XmlTreeForm form_;
+  XmlTreeDialect dialect_;
   XmlReader reader_;
   std::vector<Open> open_;
   int naming_ = 0;  // open elements from the one on whose text is a name
@@ -58,7 +58,7 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
 
 // Whether an element holds a name of the one around it.
 bool XmlTreeTable::begins_name(XmlName name, const XmlAttributes& attributes) {
-  if (open_.empty() || form_.is_node(name.local)) return false;
+  if (open_.empty() || dialect_.is_node(name.local)) return false;
   if (open_.back().node == kNoNode && !open_.back().in_node) return false;
   by_ = json_key(name.local);
   // Mind maps keep formatted text so, and notes of other types.
@@ -68,7 +68,7 @@ bool XmlTreeTable::begins_name(XmlName name, const XmlAttributes& attributes) {
 
 void XmlTreeTable::take_name(const std::string& by, std::string_view text, bool attribute) {
   Open& element = open_.back();
-  const bool named = element.in_node && by == form_.naming && attribute == form_.by_attribute;
+  const bool named = element.in_node && by == dialect_.naming && attribute == dialect_.by_attribute;
   if (element.node == kNoNode && named) {
     if (is_listed(kXmlLeaves, json_key(element.kind))) {
       element.node = begin_node(element.above);
@@ -103,7 +103,7 @@ void XmlTreeTable::begin(XmlName name, const XmlAttributes& attributes) {
     element.in_node = outer.node != kNoNode;
     element.above = element.in_node ? outer.node : outer.above;
   }
-  if (form_.is_node(name.local)) element.node = begin_node(element.above);
+  if (dialect_.is_node(name.local)) element.node = begin_node(element.above);
   open_.push_back(std::move(element));
   attributes.each([this](XmlName attribute, std::string_view value) {
     take_name(json_key(attribute.local), value, true);
@@ -132,26 +132,26 @@ void XmlTreeTable::tell_names(const Open& element) {
     set_name(element.node, element.note.text, 0);
     return;
   }
-  if (form_.naming != "text") set_id(element.node, element.id.text, 0);
+  if (dialect_.naming != "text") set_id(element.node, element.id.text, 0);
   set_name(element.node, name.empty() ? element.note.text : name, 0);
 }
 
 }  // namespace
 
-bool is_xml_tree(std::string_view head) { return xml_tree_form(head).has_value(); }
+bool is_xml_tree(std::string_view head) { return xml_tree_dialect(head).has_value(); }
 
 std::unique_ptr<Table> open_xml_tree(Opening o) {
   constexpr std::size_t kHead = std::size_t{1} << 16;
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
-  auto form = xml_tree_form(bytes->ahead(kHead).substr(0, kHead));
-  if (!form) {
+  auto dialect = xml_tree_dialect(bytes->ahead(kHead).substr(0, kHead));
+  if (!dialect) {
     throw FormatError(o.op,
                       spiraltorch::text(o.path, o.path.empty() ? "" : ": ",
                                         "got XML without named elements inside others of their "
                                         "kind, expected such a tree"),
                       o.options.code);
   }
-  return std::make_unique<XmlTreeTable>(o, std::move(bytes), *std::move(form));
+  return std::make_unique<XmlTreeTable>(o, std::move(bytes), *std::move(dialect));
 }
 
 }  // namespace spiraltorch::io

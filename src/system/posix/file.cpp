@@ -62,8 +62,8 @@ std::size_t pipe_part() noexcept { return PIPE_BUF; }
 
 bool is_ready(int file, Ready how) {
   constexpr int kMilliseconds = 100;
-  pollfd asked{file, static_cast<short>(how == Ready::to_read ? POLLIN : POLLOUT), 0};
-  const int found = ::poll(&asked, 1, kMilliseconds);
+  pollfd requested{file, static_cast<short>(how == Ready::to_read ? POLLIN : POLLOUT), 0};
+  const int found = ::poll(&requested, 1, kMilliseconds);
   return found > 0 || (found < 0 && errno != EINTR);
 }
 

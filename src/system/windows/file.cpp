@@ -88,11 +88,11 @@ std::int64_t read(int file, void* to, std::size_t bytes) {
 }
 
 std::int64_t read_at(int file, std::uint64_t offset, void* to, std::size_t bytes) {
-  OVERLAPPED place{};
-  place.Offset = static_cast<DWORD>(offset);
-  place.OffsetHigh = static_cast<DWORD>(offset >> 32);
+  OVERLAPPED position{};
+  position.Offset = static_cast<DWORD>(offset);
+  position.OffsetHigh = static_cast<DWORD>(offset >> 32);
   DWORD got = 0;
-  if (::ReadFile(handle_of(file), to, static_cast<DWORD>(std::min(bytes, kMost)), &got, &place) !=
+  if (::ReadFile(handle_of(file), to, static_cast<DWORD>(std::min(bytes, kMost)), &got, &position) !=
           0 ||
       ::GetLastError() == ERROR_HANDLE_EOF) {
     return got;

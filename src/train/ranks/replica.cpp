@@ -58,12 +58,12 @@ std::string settings_of(const ModuleTrainer::State& state) {
     out += text(g.params.size(), " parameters with lr ", g.lr, " and weight_decay ", g.weight_decay,
                 '\n');
   }
-  const optim::OptimizerState kept = o.optimizer->state();
+  const optim::OptimizerState retained = o.optimizer->state();
   std::uint64_t moments = 0;
-  for (const auto& slots : kept.slots) {
+  for (const auto& slots : retained.slots) {
     for (const auto& [name, x] : slots) moments += checksum_of(x);
   }
-  return text(out, "an optimizer after ", kept.step, " steps, whose state has the checksum ",
+  return text(out, "an optimizer after ", retained.step, " steps, whose state has the checksum ",
               moments, '\n');
 }
 
@@ -145,7 +145,7 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
       state_(state),
       module_(module),
       parameters_(in_backward_order(module, state.options.optimizer.get())) {
-  const DeviceId home = state.home_of(module), card = group.memory();
+  const DeviceId home = state.home_of(module), gpu = group.memory();
   nn::StateDict all = module.named_buffers();
   all.insert(all.end(), parameters_.begin(), parameters_.end());
   std::string facts =
@@ -162,10 +162,10 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
   check_encodings(group, module);
   group.agree(facts);
   group.alike([&] {
-    if (home.type != card.type || home == card) return;
+    if (home.type != gpu.type || home == gpu) return;
     fail(Errc::device, "distribute",
          text("the module is on ", to_text(home), ": move it to the communicator's device ",
-              to_text(card)));
+              to_text(gpu)));
   });
   take_first(all);
 }

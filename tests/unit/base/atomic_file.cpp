@@ -178,7 +178,7 @@ TEST_CASE("partial files of unknown origin go after a day, what only looks like 
     return folder.file(name);
   };
   const auto gone = {put("a.12.0.partial", true), put("a.12.0.00c0ffee.partial", true)};
-  const auto kept = {put("a.13.0.partial", false),
+  const auto retained = {put("a.13.0.partial", false),
                      put("a.13.0.00c0ffee.partial", false),
                      put("a.partial", true),
                      put("a.b.partial", true),
@@ -187,7 +187,7 @@ TEST_CASE("partial files of unknown origin go after a day, what only looks like 
                      put("a.12.0.part", true)};
   write_text(folder.file("a"), "new");
   for (const std::string& path : gone) CHECK(!std::filesystem::exists(path));
-  for (const std::string& path : kept) CHECK(std::filesystem::exists(path));
+  for (const std::string& path : retained) CHECK(std::filesystem::exists(path));
 }
 
 TEST_CASE("a path with a NUL is refused") {

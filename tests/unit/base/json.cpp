@@ -184,9 +184,9 @@ TEST_CASE("json: nesting has an end") {
         (void)Json::parse(text);
         FAIL_CHECK("nothing thrown");
       } catch (const JsonTextError& e) {
-        const std::size_t place = text.find("[[[") + Json::kDepth + (*before == '{' ? 0 : 1);
-        CHECK(e.byte() == place);
-        CHECK(e.what() == std::string(Json::kTooDeep) + " at byte " + std::to_string(place));
+        const std::size_t position = text.find("[[[") + Json::kDepth + (*before == '{' ? 0 : 1);
+        CHECK(e.byte() == position);
+        CHECK(e.what() == std::string(Json::kTooDeep) + " at byte " + std::to_string(position));
       }
     }
   }

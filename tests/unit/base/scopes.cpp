@@ -25,16 +25,16 @@ using namespace spiraltorch;
 using namespace std::chrono_literals;
 
 TEST_CASE("a DeviceScope is its thread's alone and gives back what was") {
-  const DeviceId card{DeviceType::cuda, 1};
+  const DeviceId gpu{DeviceType::cuda, 1};
   CHECK(default_device() == DeviceId{});
   {
-    const DeviceScope outer(card);
-    CHECK(default_device() == card);
+    const DeviceScope outer(gpu);
+    CHECK(default_device() == gpu);
     {
       const DeviceScope inner(DeviceId{});
       CHECK(default_device().is_cpu());
     }
-    CHECK(default_device() == card);
+    CHECK(default_device() == gpu);
     std::thread([] { CHECK(default_device().is_cpu()); }).join();
   }
   CHECK(default_device().is_cpu());
@@ -152,14 +152,14 @@ TEST_CASE("Ctrl-C ends one call, of the innermost scope; others do what they did
 }
 
 TEST_CASE("scopes may end in any order, and are not asked within themselves") {
-  int asked = 0;
-  auto first = std::make_unique<InterruptScope>([&] { ++asked; }, 1ms);
+  int requested = 0;
+  auto first = std::make_unique<InterruptScope>([&] { ++requested; }, 1ms);
   auto second = std::make_unique<InterruptScope>([] {}, 1ms);
   first.reset();
   second.reset();
   wait_for_look();
   wait_for_look();
-  CHECK(asked == 0);
+  CHECK(requested == 0);
   int depth = 0;
   int most = 0;
   const InterruptScope slow(

@@ -16,11 +16,11 @@ TEST_CASE("convert offers the forms that the library writes") {
   const std::vector<std::string> forms = listed_values(*convert->get_option("--to"));
   CHECK(forms.size() == 10);
   const auto tree = spiraltorch::Hierarchy::from_edges({{"dog", "mammal"}});
-  for (const std::string& form : forms) {
-    if (form == "parquet" || form == "feather") {
-      CHECK_THROWS_WITH((void)tree.write_text(form), doctest::Contains("need the Python package"));
+  for (const std::string& format : forms) {
+    if (format == "parquet" || format == "feather") {
+      CHECK_THROWS_WITH((void)tree.write_text(format), doctest::Contains("need the Python package"));
     } else {
-      CHECK_FALSE(tree.write_text(form).empty());
+      CHECK_FALSE(tree.write_text(format).empty());
     }
   }
   const std::vector<Candidate> found =

@@ -14,13 +14,13 @@ using dataset::Column;
 
 namespace {
 
-std::vector<std::string> told;
+std::vector<std::string> reported;
 
 // Collects warnings while it lives.
 class Warnings {
  public:
-  Warnings() : former_(set_warning_handler([](std::string_view m) { told.emplace_back(m); })) {
-    told.clear();
+  Warnings() : former_(set_warning_handler([](std::string_view m) { reported.emplace_back(m); })) {
+    reported.clear();
   }
   ~Warnings() { (void)set_warning_handler(former_); }
   Warnings(const Warnings&) = delete;
@@ -148,10 +148,10 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
   CHECK(loader.known_num_batches() == 3);
   CHECK(inputs_of(loader.skip(1)) == Rows{{2}, {6}});
   CHECK(inputs_of(loader.shard(1, 2)) == Rows{{2}});
-  REQUIRE(told.size() == 2);
-  CHECK(told[0].find("gaps.csv, line 9: ") != std::string::npos);  // the one without values
-  CHECK(told[1].find("gaps.csv: 5 of 8 rows are skipped") != std::string::npos);
-  CHECK(told[1].find("line 3, column 1: got '?'") != std::string::npos);
+  REQUIRE(reported.size() == 2);
+  CHECK(reported[0].find("gaps.csv, line 9: ") != std::string::npos);  // the one without values
+  CHECK(reported[1].find("gaps.csv: 5 of 8 rows are skipped") != std::string::npos);
+  CHECK(reported[1].find("line 3, column 1: got '?'") != std::string::npos);
 
   const auto lines =
       folder.write("gaps.jsonl",
@@ -159,7 +159,7 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
                    "{\"input\": null, \"target\": 0}\n{\"input\": 2, \"target\": 0}\n");
   CHECK(inputs_of(dataset::from_jsonl(lines, "input", "target", dataset::BadRows::skip)) ==
         Rows{{1}, {2}});
-  CHECK(told.size() == 3);
+  CHECK(reported.size() == 3);
   check_error(Errc::io, [&] { (void)dataset::from_jsonl(lines).batched(9).iter().next(); });
 }
 
@@ -173,18 +173,18 @@ TEST_CASE("numbers that float32 can't tell apart are told once a column") {
   for (int epoch = 0; epoch < 3; ++epoch) {
     for (const Batch& batch : loader.iter()) (void)batch;
   }
-  REQUIRE(told.size() == 1);
-  CHECK(told[0].find("days.csv, column 'day': 20230115 becomes 20230116") != std::string::npos);
+  REQUIRE(reported.size() == 1);
+  CHECK(reported[0].find("days.csv, column 'day': 20230115 becomes 20230116") != std::string::npos);
   const auto lines = folder.write("ids.jsonl", "{\"input\": 16777217, \"target\": 0.1}\n");
   (void)dataset::from_jsonl(lines).iter().next();
-  REQUIRE(told.size() == 2);
-  CHECK(told[1].find("ids.jsonl, 'input': 16777217 becomes 16777216") != std::string::npos);
+  REQUIRE(reported.size() == 2);
+  CHECK(reported[1].find("ids.jsonl, 'input': 16777217 becomes 16777216") != std::string::npos);
   // Fractions are rounded without a word, and so is what float32 holds.
   (void)dataset::from_csv(folder.write("f.csv", "day,n\n0.1,16777216\n1e30,20230116\n"), day, n)
       .batched(2)
       .iter()
       .next();
-  CHECK(told.size() == 2);
+  CHECK(reported.size() == 2);
 }
 
 TEST_CASE("parts of a shuffled loader keep their rows in every epoch") {
@@ -195,11 +195,11 @@ TEST_CASE("parts of a shuffled loader keep their rows in every epoch") {
     return out;
   };
   const DataLoader shuffled = dataset::from_tensors(x, x).shuffle(1);
-  const DataLoader kept = shuffled.take(5);
+  const DataLoader retained = shuffled.take(5);
   const DataLoader rest = shuffled.skip(5);
-  const std::set<float> first = rows(kept);
+  const std::set<float> first = rows(retained);
   for (int epoch = 0; epoch < 4; ++epoch) {
-    if (epoch > 0) CHECK(rows(kept) == first);
+    if (epoch > 0) CHECK(rows(retained) == first);
     for (const float row : rows(rest)) CHECK_FALSE(first.contains(row));
   }
 }

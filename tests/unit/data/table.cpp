@@ -60,7 +60,7 @@ TEST_CASE("money, shares, gaps and classes by name") {
   CHECK(table.rows() == 3);
   CHECK(table.classes() == std::vector<std::string>{"no", "yes"});
   CHECK(table.columns()[2].kind == ColumnKind::category);
-  CHECK(table.columns()[2].gaps == 1);
+  CHECK(table.columns()[2].missing_values == 1);
   const DataLoader loader = table.loader();
   const Batch batch = whole(loader);
   CHECK(batch.target.data() == std::vector<float>{1, 0, 1});
@@ -151,8 +151,8 @@ TEST_CASE("records in a file are those in memory") {
     table::NamedRows named("test", path, io::open_table("test", path), 10);
     named.take_names(0);
     std::vector<table::Field> fields{{.name = "x", .place = 0}, {.name = "name", .place = 1}};
-    fields[0].form.kind = ColumnKind::number;
-    fields[1].form.kind = ColumnKind::category;
+    fields[0].format.kind = ColumnKind::number;
+    fields[1].format.kind = ColumnKind::category;
     table::Packer packer(named, fields, -1);
     return std::make_unique<table::RecordStore>("test", packer, in_memory);
   };

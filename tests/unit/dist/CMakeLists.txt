@@ -27,7 +27,7 @@ function(on_fake_cards backend vendor count)
   list(TRANSFORM ARGN REPLACE "(.+)" "SPIRALTORCH_LIB_\\1=$<TARGET_FILE:fake_${vendor}>")
   # GCC 12's leak checker misreads where a loaded library has its thread-local data, and crashes.
   set_tests_properties(unit_dist.${backend} PROPERTIES PROCESSORS 2 ENVIRONMENT "${ARGN};\
-SPIRALTORCH_TEST_BACKEND=${backend};FAKE_CARD_DEVICES=${count};FAKE_CARD_UNITS=2;\
+SPIRALTORCH_TEST_BACKEND=${backend};FAKE_GPU_DEVICES=${count};FAKE_GPU_UNITS=2;\
 SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache;ASAN_OPTIONS=intercept_tls_get_addr=0")
 endfunction()
 on_fake_cards(nccl cuda 2 CUDA NVRTC CUBLASLT NCCL)

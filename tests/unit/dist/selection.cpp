@@ -77,13 +77,13 @@ TEST_CASE("dist: neighbours over shards have the bytes of one index") {
   std::mt19937 random(2);
   const Tensor some = Tensor::randn(300, 3, 1).project_to_poincare(-1),
                all = Tensor::cat_rows({some, some});
-  const Tensor asked = Tensor::randn(40, 3, 2).project_to_poincare(-1);
+  const Tensor requested = Tensor::randn(40, 3, 2).project_to_poincare(-1);
   for (const std::int64_t k : {1, 2, 7, 30, 599, 1000}) {
     const st::Slice own = random_share(all.rows(), random);
     const auto index =
         own.start == own.stop ? nullptr : std::make_unique<st::search::Index>(all.slice(own, {}));
-    const auto found = st::distributed::nearest(index.get(), asked, k),
-               expected = st::search::Index(all).nearest(asked, k);
+    const auto found = st::distributed::nearest(index.get(), requested, k),
+               expected = st::search::Index(all).nearest(requested, k);
     CHECK(found.rows.data() == expected.rows.data());
     CHECK(same_bits(found.distances, expected.distances));
   }

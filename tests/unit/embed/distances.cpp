@@ -21,9 +21,9 @@ const Hierarchy kChain =
 const Hierarchy kRound = Hierarchy::from_edges(
     {{"b", "a", 1.0}, {"a", "b", 2.0}, {"d", "b", 1.0}, {"d", "a", 5.0}, {"y", "x", 1.0}});
 
-std::vector<double> lengths_from(const PathLengths& paths, std::int32_t place) {
+std::vector<double> lengths_from(const PathLengths& paths, std::int32_t position) {
   std::vector<double> out(static_cast<std::size_t>(paths.vertices()));
-  paths.lengths_from(place, out);
+  paths.lengths_from(position, out);
   for (double& length : out) length *= paths.unit();
   return out;
 }

@@ -291,9 +291,9 @@ TEST_CASE("points from elsewhere take new nodes, too") {
 
 TEST_CASE("bytes keep the hierarchy, and a damaged one is refused") {
   const HierarchyEmbedding e = fitted(tree(9), quick());
-  const auto kept = HierarchyEmbedding::from_bytes(e.to_bytes()).hierarchy();
-  REQUIRE(kept != nullptr);
-  CHECK(kept->edges().size() == 8);
+  const auto retained = HierarchyEmbedding::from_bytes(e.to_bytes()).hierarchy();
+  REQUIRE(retained != nullptr);
+  CHECK(retained->edges().size() == 8);
   const SafetensorsFile file = parse_safetensors("test", "bytes", e.to_bytes());
   for (const char* name : {"hierarchy.edges", "hierarchy.texts"}) {
     for (const std::size_t size : {15U, 16U}) {  // less than an edge, and one of unknown nodes

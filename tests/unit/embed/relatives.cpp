@@ -173,11 +173,11 @@ TEST_CASE("most relatives of a trained tree are right") {
   e.fit(hierarchy);
   double found = 0, right = 0, own = 0, parents = 0;
   for (const std::string& name : e.names()) {
-    const EmbeddingGuess guess = e.ancestors(name, &hierarchy);
-    const auto both = std::count(guess.in_hierarchy->begin(), guess.in_hierarchy->end(), true);
-    found += static_cast<double>(guess.size());
+    const EmbeddingGuess prediction = e.ancestors(name, &hierarchy);
+    const auto both = std::count(prediction.in_hierarchy->begin(), prediction.in_hierarchy->end(), true);
+    found += static_cast<double>(prediction.size());
     right += static_cast<double>(both);
-    own += static_cast<double>(both) + static_cast<double>(guess.missing->size());
+    own += static_cast<double>(both) + static_cast<double>(prediction.missing->size());
     const EmbeddingGuess parent = e.closest_parents(name, 1, &hierarchy);
     parents += !parent.empty() && parent.in_hierarchy->front() ? 1 : 0;
   }
@@ -230,10 +230,10 @@ TEST_CASE("a hierarchy's own answer stands beside the guess") {
   // 2 below 1 and 3, these below 0, and a node that the embedding lacks.
   const auto own = Hierarchy::from_edges(
       {{"2", "1"}, {"2", "3"}, {"1", "0"}, {"3", "0"}, {"0", "top"}, {"4", "1"}});
-  const EmbeddingGuess guess = e.ancestors("2", &own);
-  REQUIRE(guess.names() == Names{"1", "0"});
-  CHECK(guess.in_hierarchy == std::vector<bool>{true, true});
-  CHECK(guess.missing == Names{"3", "top"});
+  const EmbeddingGuess prediction = e.ancestors("2", &own);
+  REQUIRE(prediction.names() == Names{"1", "0"});
+  CHECK(prediction.in_hierarchy == std::vector<bool>{true, true});
+  CHECK(prediction.missing == Names{"3", "top"});
   CHECK(e.closest_parents("2", 2, &own).in_hierarchy == std::vector<bool>{true, false});
   CHECK(e.children("1", &own).missing == Names{"4"});
   CHECK(e.descendants("3", &own).missing == Names{"2"});
@@ -241,7 +241,7 @@ TEST_CASE("a hierarchy's own answer stands beside the guess") {
   CHECK(common.best() == "0");
   CHECK(common.in_hierarchy == std::vector<bool>{false});
   CHECK(common.missing == Names{"3"});
-  CHECK(guess.text() ==
+  CHECK(prediction.text() ==
         "ancestors of 2, inferred from the geometry\n"
         "  2.0000  both       1\n"
         "  3.0000  both       0\n"

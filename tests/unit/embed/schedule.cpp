@@ -60,8 +60,8 @@ TEST_CASE("what a device trains by") {
     check_embedding_options({.objective = "focused", .device = device, .dtype = "float64"});
     CHECK(mode_of({.device = device, .mode = "batch"}) == TrainingMode::batch);
   }
-  for (const char* card : {"cuda", "cuda:1", "hip"}) {
-    CHECK(mode_of({.device = card}) == TrainingMode::pools);
+  for (const char* gpu : {"cuda", "cuda:1", "hip"}) {
+    CHECK(mode_of({.device = gpu}) == TrainingMode::pools);
   }
   CHECK(mode_of({.device = "wgpu"}) == TrainingMode::batch);
   check_fails(Errc::unsupported, {"hogwild", "cuda", "'pools' or 'batch'"},

@@ -36,18 +36,18 @@ std::vector<std::string> names_in(const std::vector<std::pair<std::string, doubl
 }
 
 // Each question again and again on a thread of its own while `work` runs; what went wrong.
-std::vector<std::string> asked_during(const std::vector<std::function<bool()>>& questions,
+std::vector<std::string> asked_during(const std::vector<std::function<bool()>>& queries,
                                       const std::function<void()>& work) {
   std::atomic<bool> done{false};
   std::mutex mutex;
   std::vector<std::string> wrong;
   std::vector<std::thread> threads;
-  for (std::size_t i = 0; i < questions.size(); ++i) {
+  for (std::size_t i = 0; i < queries.size(); ++i) {
     threads.emplace_back([&, i] {
       std::string what;
       while (!done && what.empty()) {
         try {
-          if (!questions[i]()) what = "a mixed answer";
+          if (!queries[i]()) what = "a mixed answer";
         } catch (const std::exception& e) {
           what = e.what();
         }
@@ -69,7 +69,7 @@ TEST_CASE("answers during a fit have names and points of one hierarchy") {
   HierarchyEmbedding e({.dim = 3, .epochs = 2, .burn_in = 0});
   e.fit(kLarge);
   const TemporaryFolder folder;
-  const std::vector<std::function<bool()>> questions{
+  const std::vector<std::function<bool()>> queries{
       [&] { return of_one_tree(names_in(e.nearest("top", 8))); },
       [&] { return of_one_tree(e.names()); },
       [&] {
@@ -86,7 +86,7 @@ TEST_CASE("answers during a fit have names and points of one hierarchy") {
         e.export_csv(folder.file("e.csv"));
         return e.contains("top") && e.vector("top").cols() == 3 && e.distance("top", "top") == 0;
       }};
-  const auto wrong = asked_during(questions, [&] {
+  const auto wrong = asked_during(queries, [&] {
     for (int i = 0; i < 150; ++i) e.fit(i % 2 == 0 ? kSmall : kLarge);
   });
   CHECK(wrong == std::vector<std::string>());

@@ -145,9 +145,9 @@ void check_epoch(const tiles::Objective& objective, std::int64_t dim, bool closu
   const tiles::Epoch epoch{.objective = objective, .rate = 0.02, .reach = 0.2};
   const Definition definition(links, objective, dim);
   Numbers want(start.size());
-  for (std::size_t place = 0; place < at(links.nodes()); ++place) {
-    const std::int64_t node = links.forest.preorder[place];
-    const double reach = epoch.reach * std::pow(links.forest.sizes[place], 0.05);
+  for (std::size_t position = 0; position < at(links.nodes()); ++position) {
+    const std::int64_t node = links.forest.preorder[position];
+    const double reach = epoch.reach * std::pow(links.forest.sizes[position], 0.05);
     std::ranges::copy(definition.step(start, node, epoch.rate, reach), want.begin() + node * dim);
   }
   const auto compare = [&]<class T>(std::vector<T> table, double tolerance) {

@@ -141,8 +141,8 @@ TEST_CASE("tiles find most parents, inside the rim of a default ball") {
   for (const std::int64_t epochs : {100, 600}) {
     const HierarchyEmbedding e = fitted(h, {.dim = 5, .epochs = epochs});
     const auto found = std::ranges::count_if(h.edges(), [&](const Edge& edge) {
-      const auto guess = e.closest_parents(std::to_string(edge.child), 1);
-      return !guess.nodes.empty() && guess.nodes[0].first == std::to_string(edge.parent);
+      const auto prediction = e.closest_parents(std::to_string(edge.child), 1);
+      return !prediction.nodes.empty() && prediction.nodes[0].first == std::to_string(edge.parent);
     });
     CHECK(found > 200);
     CHECK(PoincareBall(-1.0).project(e.vectors()).data() == e.vectors().data());

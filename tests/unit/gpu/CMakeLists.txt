@@ -32,7 +32,7 @@ SPIRALTORCH_LIB_WGPU_NATIVE=${SPIRALTORCH_TEST_WGPU_LIBRARY}")
     add_dependencies(unit_gpu fake_cuda)
     set(fake $<TARGET_FILE:fake_cuda>)
     set(emulated "SPIRALTORCH_TEST_WGPU=1;SPIRALTORCH_TEST_CARD=cuda;SPIRALTORCH_LIB_CUDA=${fake};\
-FAKE_CARD_SHARED=232448;\
+FAKE_GPU_SHARED=232448;\
 SPIRALTORCH_LIB_NVRTC=${fake};SPIRALTORCH_LIB_CUBLASLT=${fake};\
 SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")
     at_full_size(unit_gpu.cuda.full "${emulated}")

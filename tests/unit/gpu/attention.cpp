@@ -18,7 +18,7 @@ void check_attention(const Words& offsets, std::int64_t heads, std::int64_t widt
     CAPTURE(causal);
     const auto compare = [&](OpId op, const std::vector<Out>& out) {
       auto want = run(kCpu, op, in, out, {}, {heads, causal, longest});
-      const auto got = run(kCard, op, in, out, {}, {heads, causal, longest});
+      const auto got = run(kGpu, op, in, out, {}, {heads, causal, longest});
       for (std::size_t i = 0; i < out.size(); ++i) {
         check_close(as_floats(got[i]), as_floats(want[i]), 5e-6, 5e-6);
       }

@@ -27,7 +27,7 @@ double compare(const Case& c, const std::vector<In>& in, std::int64_t rows, std:
   std::vector<double> scalars{kappa};
   if (c.op == OpId::ball_sgd_step) scalars.push_back(0.3);
   if (rim > 0.0) scalars.push_back(rim);
-  const Words got = run(kCard, c.op, in, {out}, scalars, {squared})[0];
+  const Words got = run(kGpu, c.op, in, {out}, scalars, {squared})[0];
   const Words expected = run(kCpu, c.op, in, {out}, scalars, {squared})[0];
   // At the rim the CPU's own sums cancel: 1e-16 becomes 1e-6, and coincident points 1e-10 apart; a
   // hundred times as much at the widest.
@@ -81,7 +81,7 @@ TEST_CASE("ball: repeated rows, squares, float64 distances, all pairs") {
     for (const In* other : {&std::as_const(y), &x}) {
       const std::int64_t same = other == &x ? 1 : 0;
       const Out out{{37, other->rows}};
-      const auto got = as_floats(run(kCard, pairs.op, {x, *other}, {out}, {kappa}, {same})[0]);
+      const auto got = as_floats(run(kGpu, pairs.op, {x, *other}, {out}, {kappa}, {same})[0]);
       const auto expected = as_floats(run(kCpu, pairs.op, {x, *other}, {out}, {kappa}, {same})[0]);
       check_rows(got, expected, 1, kTolerance, kAbsolute);
       for (std::size_t i = 0; i < 37 && same == 1; ++i) CHECK(got[i * 37 + i] == 0.0F);
@@ -108,16 +108,16 @@ TEST_CASE("ball: rows that are not finite, and what stays bit for bit") {
   x.words[3] = 0x00000011U;
   const In zero = floats(rows, 5, std::vector<float>(static_cast<std::size_t>(rows * 5), 0.0F));
   const Out out{{rows, 5}};
-  CHECK(run(kCard, OpId::ball_project, {x}, {out}, {1.0})[0] == x.words);
-  CHECK(run(kCard, OpId::ball_import, {x}, {out}, {1.0})[0] == x.words);
-  CHECK(run(kCard, OpId::ball_expmap, {x, zero}, {out}, {1.0})[0] == x.words);
-  CHECK(run(kCard, OpId::ball_sgd_step, {x, zero}, {out}, {1.0, 0.1})[0] == x.words);
+  CHECK(run(kGpu, OpId::ball_project, {x}, {out}, {1.0})[0] == x.words);
+  CHECK(run(kGpu, OpId::ball_import, {x}, {out}, {1.0})[0] == x.words);
+  CHECK(run(kGpu, OpId::ball_expmap, {x, zero}, {out}, {1.0})[0] == x.words);
+  CHECK(run(kGpu, OpId::ball_sgd_step, {x, zero}, {out}, {1.0, 0.1})[0] == x.words);
   // What project gives is left alone.
   const In far = points(rows, 64, 1.0, 2);
-  const Words once = run(kCard, OpId::ball_project, {far}, {{{rows, 64}}}, {1.0})[0];
+  const Words once = run(kGpu, OpId::ball_project, {far}, {{{rows, 64}}}, {1.0})[0];
   In again = far;
   again.words = once;
-  CHECK(run(kCard, OpId::ball_project, {again}, {{{rows, 64}}}, {1.0})[0] == once);
+  CHECK(run(kGpu, OpId::ball_project, {again}, {{{rows, 64}}}, {1.0})[0] == once);
 }
 
 TEST_CASE("ball: a rim of one's own") {

@@ -21,7 +21,7 @@ double compare(const Case& c, const std::vector<In>& operands, std::int64_t rows
   }
   const std::vector<std::int64_t> ints{static_cast<std::int64_t>(c.op), squared,
                                        (1 << operands.size()) - 1};
-  const auto got = run(kCard, OpId::ball_grad, in, out, {kappa}, ints);
+  const auto got = run(kGpu, OpId::ball_grad, in, out, {kappa}, ints);
   const auto expected = run(kCpu, OpId::ball_grad, in, out, {kappa}, ints);
   double worst = 0.0;
   for (std::size_t k = 0; k < out.size(); ++k) {
@@ -86,7 +86,7 @@ TEST_CASE("ball: gradients of repeated rows, of some operands, of rows that are 
       in.push_back(repeated_row(normal(1, width(c, 5), 78), rows));
       const Out out{{rows, c.roles[k] == 't' ? 1 : 5}};
       const std::vector<std::int64_t> ints{static_cast<std::int64_t>(c.op), 0, 1 << k};
-      const Words got = run(kCard, OpId::ball_grad, in, {out}, {1.0}, ints)[0];
+      const Words got = run(kGpu, OpId::ball_grad, in, {out}, {1.0}, ints)[0];
       const Words expected = run(kCpu, OpId::ball_grad, in, {out}, {1.0}, ints)[0];
       check_rows(as_floats(got), as_floats(expected), out.shape.cols, 1e-5, 1e-5);
     }

@@ -20,7 +20,7 @@ double compare(OpId op, const std::vector<In>& in, double kappa, double toleranc
   CAPTURE(kappa);
   CAPTURE(in[0].rows);
   CAPTURE(in[0].cols);
-  const auto got = run(kCard, op, in, {out}, {kappa, 1e-9}, {1000})[0];
+  const auto got = run(kGpu, op, in, {out}, {kappa, 1e-9}, {1000})[0];
   const auto expected = run(kCpu, op, in, {out}, {kappa, 1e-9}, {1000})[0];
   return check_rows(as_floats(got), as_floats(expected), in[0].cols, tolerance, absolute);
 }
@@ -62,7 +62,7 @@ TEST_CASE("ball: Fréchet mean") {
   MESSAGE("Fréchet mean: " << worst);
   In x = points(40, 5, 1.0, 1);
   CHECK_THROWS_AS(
-      run(kCard, OpId::ball_frechet_mean, {x, weights(40)}, {{{1, 5}}}, {1.0, 1e-9}, {1}),
+      run(kGpu, OpId::ball_frechet_mean, {x, weights(40)}, {{{1, 5}}}, {1.0, 1e-9}, {1}),
       spiraltorch::Error);
   x.words[7] = 0x7fc00000U;
   compare(OpId::ball_frechet_mean, {x, weights(40)}, 1.0, 1e-6);
@@ -80,7 +80,7 @@ double compare_gradients(OpId op, OpId mean, const In& x, double kappa) {
   const Words m = run(kCpu, mean, {x, w}, {{{1, x.cols}}}, {kappa, 1e-9}, {1000})[0];
   const std::vector<In> in{x, w, {1, x.cols, m, x.cols}, normal(1, x.cols, 9)};
   const std::vector<Out> out{{{x.rows, x.cols}}, {{x.rows, 1}}};
-  const auto got = run(kCard, op, in, out, {kappa});
+  const auto got = run(kGpu, op, in, out, {kappa});
   const auto expected = run(kCpu, op, in, out, {kappa});
   const double worst = check_rows(as_floats(got[0]), as_floats(expected[0]), x.cols, 1e-5, 1e-7);
   return std::max(worst, check_rows(as_floats(got[1]), as_floats(expected[1]), 1, 1e-5, 1e-7));
@@ -123,7 +123,7 @@ TEST_CASE("ball: gradients of distances of all pairs") {
           if (clean) y.words[static_cast<std::size_t>(cols)] = 0;
           const std::vector<In> in{x, y, normal(rows, rows + 7, 5)};
           const Out out{{rows, cols}};
-          const auto got = run(kCard, OpId::ball_dist_matrix_grad, in, {out}, {kappa})[0];
+          const auto got = run(kGpu, OpId::ball_dist_matrix_grad, in, {out}, {kappa})[0];
           const auto expected = run(kCpu, OpId::ball_dist_matrix_grad, in, {out}, {kappa})[0];
           worst =
               std::max(worst, check_rows(as_floats(got), as_floats(expected), cols, 1e-5, 1e-4));

@@ -11,7 +11,7 @@ using spiraltorch::OpId;
 namespace {
 
 spiraltorch::gpu::Limits own_limits() {
-  return spiraltorch::gpu::Device::get(kCard, "test").limits();
+  return spiraltorch::gpu::Device::get(kGpu, "test").limits();
 }
 
 // The value, then the gradients that are `wanted`. The last operand is the gradient that arrives.
@@ -20,14 +20,14 @@ std::vector<Words> both_ways(const Case& c, const std::vector<In>& in, std::int6
   const std::int64_t rows = in[0].rows;
   const std::vector<In> given(in.begin(), in.end() - 1);
   const Out value{{rows, width(c, cols)}};
-  if (c.op == OpId::ball_sgd_step) return run(kCard, c.op, given, {value}, {kappa, 0.3});
+  if (c.op == OpId::ball_sgd_step) return run(kGpu, c.op, given, {value}, {kappa, 0.3});
   std::vector<Out> out;
   for (std::size_t k = 0; k < given.size(); ++k) {
     if ((wanted >> k & 1) != 0) out.push_back({{rows, given[k].cols}});
   }
   auto all =
-      run(kCard, OpId::ball_grad, in, out, {kappa}, {static_cast<std::int64_t>(c.op), 0, wanted});
-  all.insert(all.begin(), run(kCard, c.op, given, {value}, {kappa}, {0})[0]);
+      run(kGpu, OpId::ball_grad, in, out, {kappa}, {static_cast<std::int64_t>(c.op), 0, wanted});
+  all.insert(all.begin(), run(kGpu, c.op, given, {value}, {kappa}, {0})[0]);
   return all;
 }
 
@@ -110,7 +110,7 @@ TEST_CASE("ball: distances of many rows and of all pairs, by the formula") {
   for (const double kappa : {1.0, 3e-5}) {
     constexpr std::int64_t kRows = 27001;
     // WebGPU may flush each coordinate's difference below 2⁻¹²⁶, in the ball of radius 1.
-    const bool flushes = kCard.type == spiraltorch::DeviceType::wgpu;
+    const bool flushes = kGpu.type == spiraltorch::DeviceType::wgpu;
     const double flushed = flushes ? 0x1p-122 / std::sqrt(kappa) : 1e-44;
     const In x = points(kRows, 10, kappa, 1, norms);
     In y = points(kRows, 10, kappa, 6, norms);
@@ -120,7 +120,7 @@ TEST_CASE("ball: distances of many rows and of all pairs, by the formula") {
     std::vector<float> expected(kRows);
     for (std::size_t i = 0; i < kRows; ++i)
       expected[i] = exact_distance(&of_x[10 * i], &of_y[10 * i], 10, kappa);
-    const Words got = run(kCard, OpId::ball_dist, {x, y}, {{{kRows, 1}}}, {kappa}, {0})[0];
+    const Words got = run(kGpu, OpId::ball_dist, {x, y}, {{{kRows, 1}}}, {kappa}, {0})[0];
     check_rows(as_floats(got), expected, 1, 2e-7, flushed);
 
     expected.resize(std::size_t{33} * 70);
@@ -128,7 +128,7 @@ TEST_CASE("ball: distances of many rows and of all pairs, by the formula") {
       expected[i] = exact_distance(&of_x[i / 70 * 10], &of_y[i % 70 * 10], 10, kappa);
     }
     const std::vector<In> few{{33, 10, x.words, 10}, {70, 10, y.words, 10}};
-    const Words pairs = run(kCard, OpId::ball_dist_matrix, few, {{{33, 70}}}, {kappa}, {0})[0];
+    const Words pairs = run(kGpu, OpId::ball_dist_matrix, few, {{{33, 70}}}, {kappa}, {0})[0];
     check_rows(as_floats(pairs), expected, 1, 2e-7, flushed);
   }
 }
@@ -147,7 +147,7 @@ TEST_CASE("ball: all pairs of rows outside, huge and not finite") {
         return as_floats(
             run(device, OpId::ball_dist_matrix, {x, y}, {{{rows, 97}}}, {2.0}, {0})[0]);
       };
-      check_rows(on(kCard), on(kCpu), 1, 1e-6);
+      check_rows(on(kGpu), on(kCpu), 1, 1e-6);
     }
   }
 }
@@ -163,6 +163,6 @@ TEST_CASE("ball: sums whose blocks have several chunks of rows") {
     const auto on = [&](spiraltorch::DeviceId device) {
       return as_floats(run(device, OpId::ball_dist_matrix_grad, in, {{{kRows, cols}}}, {1.0})[0]);
     };
-    check_rows(on(kCard), on(kCpu), cols, 1e-5, 1e-4);
+    check_rows(on(kGpu), on(kCpu), cols, 1e-5, 1e-4);
   }
 }

@@ -25,7 +25,7 @@ namespace conformance {
 using Words = std::vector<std::uint32_t>;
 inline constexpr spiraltorch::DeviceId kCpu{};
 /// The card under test: the one that SPIRALTORCH_TEST_CARD names, such as "cuda", else WebGPU's.
-inline const spiraltorch::DeviceId kCard = [] {
+inline const spiraltorch::DeviceId kGpu = [] {
   const char* name = std::getenv("SPIRALTORCH_TEST_CARD");
   return spiraltorch::parse_device("test", name == nullptr ? "wgpu" : name).device;
 }();
@@ -33,7 +33,7 @@ inline constexpr std::uint32_t kSentinel = 0xF2B6A5C3U;  // also a float, of siz
 
 /// False, with a message, where there is no adapter. SPIRALTORCH_TEST_WGPU=1 makes that a failure.
 inline bool adapter_here() {
-  const spiraltorch::DeviceStatus status = spiraltorch::device_status(kCard);
+  const spiraltorch::DeviceStatus status = spiraltorch::device_status(kGpu);
   if (status.available) return true;
   const char* needed = std::getenv("SPIRALTORCH_TEST_WGPU");
   INFO(status.reason);
@@ -45,7 +45,7 @@ inline bool adapter_here() {
 /// Calls body() while the device believes in other limits.
 template <class F>
 void with_limits(const spiraltorch::gpu::Limits& limits, F&& body) {
-  auto& device = spiraltorch::gpu::Device::get(kCard, "test");
+  auto& device = spiraltorch::gpu::Device::get(kGpu, "test");
   const auto own = device.limits();
   device.pretend(limits);
   body();
@@ -55,7 +55,7 @@ void with_limits(const spiraltorch::gpu::Limits& limits, F&& body) {
 /// Calls body() with subgroup operations, where the adapter has them, and without.
 template <class F>
 void each_variant(F&& body) {
-  auto limits = spiraltorch::gpu::Device::get(kCard, "test").limits();
+  auto limits = spiraltorch::gpu::Device::get(kGpu, "test").limits();
   if (limits.subgroups) body();
   limits.subgroups = false;
   const bool subgroups = false;
@@ -68,7 +68,7 @@ void each_variant(F&& body) {
 template <class F>
 void each_subgroup_size(F&& body) {
   each_variant(body);
-  auto limits = spiraltorch::gpu::Device::get(kCard, "test").limits();
+  auto limits = spiraltorch::gpu::Device::get(kGpu, "test").limits();
   for (const std::uint32_t measured : {limits.subgroup_min / 2, 2 * limits.subgroup_min}) {
     if (!limits.subgroups) return;
     limits.subgroup_min = measured;
@@ -80,7 +80,7 @@ void each_subgroup_size(F&& body) {
 /// Calls body() with bindings so small that operands are worked on in parts.
 template <class F>
 void with_bindings(std::uint64_t bytes, F&& body) {
-  auto limits = spiraltorch::gpu::Device::get(kCard, "test").limits();
+  auto limits = spiraltorch::gpu::Device::get(kGpu, "test").limits();
   limits.binding_bytes = bytes;
   with_limits(limits, body);
 }

@@ -20,7 +20,7 @@ void check(OpId op, const std::vector<In>& in, const Out& out,
   CAPTURE(std::string(spiraltorch::op_info(op).name));
   CAPTURE(out.shape.rows);
   CAPTURE(out.shape.cols);
-  CHECK(run(kCard, op, in, {out}, {}, ints) == run(kCpu, op, in, {out}, {}, ints));
+  CHECK(run(kGpu, op, in, {out}, {}, ints) == run(kCpu, op, in, {out}, {}, ints));
 }
 
 const std::vector<Shape> kShapes{{1, 1},    {1, 7},     {5, 3},     {3, 1000},
@@ -94,10 +94,10 @@ TEST_CASE("an upload into released memory waits for what still reads it") {
   for (const std::int64_t side : {64, 1024}) {  // a small upload travels within the batch
     const Tensor ones = Tensor::ones(side, side), fives = Tensor::full(side, side, 5);
     const Tensor sum = [&] {
-      const Tensor x = ones.to(kCard);
+      const Tensor x = ones.to(kGpu);
       return x.add(x);
     }();
-    const Tensor next = fives.to(kCard);  // takes the memory of x
+    const Tensor next = fives.to(kGpu);  // takes the memory of x
     CHECK(sum.data() == ones.scale(2).data());
     CHECK(next.data() == fives.data());
   }

@@ -18,7 +18,7 @@ std::vector<float> counted(std::int64_t n) {
 }
 
 bool lacks_nearest() {
-  return adapter_here() && !supports(*find_backend(kCard.type), OpId::embed_nearest);
+  return adapter_here() && !supports(*find_backend(kGpu.type), OpId::embed_nearest);
 }
 
 // The four nearest nodes of two.
@@ -34,47 +34,47 @@ TEST_CASE("an operation without a kernel goes over the host, counted and with on
   if (!lacks_nearest()) return;
   std::vector<std::string> warnings;
   const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
-  const std::uint64_t before = host_detours(kCard);
-  const auto got = nearest(kCard);
+  const std::uint64_t before = host_detours(kGpu);
+  const auto got = nearest(kGpu);
   CHECK(got == nearest(kCpu));
-  CHECK(got == nearest(kCard));
-  CHECK(host_detours(kCard) == before + 2);
+  CHECK(got == nearest(kGpu));
+  CHECK(host_detours(kGpu) == before + 2);
   CHECK(host_detours(kCpu) == 0);
   REQUIRE(warnings.size() == 1);
   CHECK(warnings[0].find("embed_nearest") != std::string::npos);
-  CHECK(warnings[0].find("'" + to_text(kCard) + "'") != std::string::npos);
+  CHECK(warnings[0].find("'" + to_text(kGpu) + "'") != std::string::npos);
 }
 
 TEST_CASE("strict mode refuses an operation without a kernel") {
   if (!lacks_nearest()) return;
-  const std::uint64_t before = host_detours(kCard);
+  const std::uint64_t before = host_detours(kGpu);
   set_strict(true);
   try {
-    (void)nearest(kCard);
+    (void)nearest(kGpu);
     FAIL_CHECK("nothing thrown");
   } catch (const Unsupported& e) {
-    CHECK(std::string(e.what()).find("[embed_nearest] device: got " + to_text(kCard)) == 0);
+    CHECK(std::string(e.what()).find("[embed_nearest] device: got " + to_text(kGpu)) == 0);
   }
   set_strict(false);
-  CHECK(host_detours(kCard) == before);
+  CHECK(host_detours(kGpu) == before);
 }
 
 TEST_CASE("a detour over the host: in place, repeated operands, parts of a result") {
   if (!adapter_here()) return;
-  const auto a = put(kCard, floats(3, 4, counted(12)).words);
-  const auto b = put(kCard, floats(1, 4, {10, 20, 30, 40}).words);
+  const auto a = put(kGpu, floats(3, 4, counted(12)).words);
+  const auto b = put(kGpu, floats(1, 4, {10, 20, 30, 40}).words);
   const KernelOperand x = operand(*a, {3, 4});
   KernelOperand row = operand(*b, {3, 4});
   row.row_stride = 0;
   fall_back_to_cpu(OpId::add, {.in = std::array{x, row}, .out = {&x, 1}, .scalars = {}, .ints = {}},
-                   kCard);
+                   kGpu);
   CHECK(as_floats(get(*a)) == std::vector<float>{11, 22, 33, 44, 15, 26, 37, 48, 19, 30, 41, 52});
-  const auto c = put(kCard, floats(1, 1, {7}).words);
+  const auto c = put(kGpu, floats(1, 1, {7}).words);
   KernelOperand seven = operand(*c, {2, 1});
   seven.row_stride = 0;
   const std::array<std::int64_t, 6> second_column{0, 1, 2, 1, 1, 1};
   fall_back_to_cpu(OpId::slice_assign,
                    {.in = {&seven, 1}, .out = {&x, 1}, .scalars = {}, .ints = second_column},
-                   kCard);
+                   kGpu);
   CHECK(as_floats(get(*a)) == std::vector<float>{11, 7, 33, 44, 15, 7, 37, 48, 19, 30, 41, 52});
 }

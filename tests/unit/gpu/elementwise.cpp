@@ -62,7 +62,7 @@ void check(const Case& c, std::vector<In> in, spiraltorch::Shape shape) {
   CAPTURE(shape.cols);
   in.resize(c.operands);
   const auto expected = run(kCpu, c.op, in, {{shape}}, c.scalars);
-  const auto got = run(kCard, c.op, in, {{shape}}, c.scalars);
+  const auto got = run(kGpu, c.op, in, {{shape}}, c.scalars);
   // Sums with a difference (1 - y²) may lose relative accuracy where they nearly cancel.
   const double absolute = c.relative == 0.0 ? kTiny : 2e-7;
   check_close(as_floats(got[0]), as_floats(expected[0]), c.relative, absolute);
@@ -115,7 +115,7 @@ TEST_CASE("elementwise: functions of subnormal numbers") {
     CAPTURE(std::string(spiraltorch::op_info(op).name));
     std::vector<double> expected;
     for (const float v : values) expected.push_back(formula(static_cast<double>(v)));
-    const auto got = as_floats(run(kCard, op, in, {{{1, n}}}, scalars)[0]);
+    const auto got = as_floats(run(kGpu, op, in, {{{1, n}}}, scalars)[0]);
     check_close(std::vector<double>(got.begin(), got.end()), expected, 1e-6, 0.0);
   };
   compare(OpId::log, {x}, {}, [](double v) { return std::log(v); });
@@ -135,7 +135,7 @@ TEST_CASE("elementwise: the signs of zeros") {
     std::vector<In> in{x, y};
     in.resize(spiraltorch::op_info(op).inputs);
     const auto expected = as_floats(run(kCpu, op, in, {{{1, 4}}})[0]);
-    const auto got = as_floats(run(kCard, op, in, {{{1, 4}}})[0]);
+    const auto got = as_floats(run(kGpu, op, in, {{{1, 4}}})[0]);
     for (std::size_t i = 0; i < 4; ++i) CHECK(std::signbit(got[i]) == std::signbit(expected[i]));
   }
 }
@@ -169,7 +169,7 @@ TEST_CASE("elementwise: norm_grad") {
   const In g = normal(9, 1, 10);
   const std::vector<In> in{x, repeated_column(y, 11), repeated_column(g, 11)};
   const auto expected = run(kCpu, OpId::norm_grad, in, {{{9, 11}}});
-  check_close(as_floats(run(kCard, OpId::norm_grad, in, {{{9, 11}}})[0]), as_floats(expected[0]),
+  check_close(as_floats(run(kGpu, OpId::norm_grad, in, {{{9, 11}}})[0]), as_floats(expected[0]),
               5e-7, kTiny);
 }
 
@@ -179,8 +179,8 @@ TEST_CASE("elementwise: in place, and beyond one binding") {
   const In a = normal(33, 5, 11);
   const In b = normal(33, 5, 12);
   const auto expected = run(kCpu, OpId::add, {a, b}, {{{33, 5}}});
-  const auto x = put(kCard, a.words);
-  const auto y = put(kCard, b.words);
+  const auto x = put(kGpu, a.words);
+  const auto y = put(kGpu, b.words);
   const KernelOperand ox = operand(*x, {33, 5});
   const std::vector<KernelOperand> in{ox, operand(*y, {33, 5})};
   launch(OpId::add, {.in = in, .out = {&ox, 1}, .scalars = {}, .ints = {}});
@@ -190,7 +190,7 @@ TEST_CASE("elementwise: in place, and beyond one binding") {
 TEST_CASE("fill: any number") {
   if (!adapter_here()) return;
   for (const float value : {0.0F, -1.5F, kInf, kNan}) {
-    const auto got = run(kCard, OpId::fill, {}, {{{3, 700}}}, {static_cast<double>(value)});
+    const auto got = run(kGpu, OpId::fill, {}, {{{3, 700}}}, {static_cast<double>(value)});
     check_close(as_floats(got[0]), std::vector<float>(2100, value), 0.0, 0.0);
   }
 }

@@ -144,10 +144,10 @@ void check_training(const Case& c, double tolerance = 2e-7) {
   CAPTURE(c.weighted);
   CAPTURE(c.scale);
   const Trained expected = train(kCpu, c);
-  const Trained got = train(kCard, c);
+  const Trained got = train(kGpu, c);
   CHECK(distance(got.loss, expected.loss, 1e-11, 1e-30) <= 1.0);
   check_close(got.table, expected.table, 0.0, tolerance);
-  CHECK(train(kCard, c).table == got.table);
+  CHECK(train(kGpu, c).table == got.table);
 }
 
 }  // namespace
@@ -207,7 +207,7 @@ TEST_CASE("embed_ranks") {
                              ints(links.linked)};
     const std::vector<Out> out{{{1, nodes}, ElementType::i64}, {{1, nodes}, ElementType::f64}};
     const auto expected = run(kCpu, OpId::embed_ranks, in, out);
-    const auto got = run(kCard, OpId::embed_ranks, in, out);
+    const auto got = run(kGpu, OpId::embed_ranks, in, out);
     CHECK(as_u64(got[0]) == as_u64(expected[0]));
     check_close(as_doubles(got[1]), as_doubles(expected[1]), 1e-12, 0.0);
   };
@@ -216,8 +216,8 @@ TEST_CASE("embed_ranks") {
   check(300, 5, 150, 0.95);
   check(1200, 3, 600, 0.95);
   check(257, 64, -1, 0.99999);
-  if (kCard.type == spiraltorch::DeviceType::wgpu) return;
-  auto limits = spiraltorch::gpu::Device::get(kCard, "test").limits();
+  if (kGpu.type == spiraltorch::DeviceType::wgpu) return;
+  auto limits = spiraltorch::gpu::Device::get(kGpu, "test").limits();
   limits.max_groups = 12;  // the comparisons of 13 workgroups take two launches
   with_limits(limits, [&] { check(3073, 3, -1, 0.95); });
 }
@@ -240,7 +240,7 @@ TEST_CASE("embed_ranks: nodes left out") {
                            ints(links.linked)};
   const std::vector<Out> out{{{1, kNodes}, ElementType::i64}, {{1, kNodes}, ElementType::f64}};
   const auto expected = run(kCpu, OpId::embed_ranks, in, out);
-  const auto got = run(kCard, OpId::embed_ranks, in, out);
+  const auto got = run(kGpu, OpId::embed_ranks, in, out);
   CHECK(as_u64(got[0]) == as_u64(expected[0]));
   check_close(as_doubles(got[1]), as_doubles(expected[1]), 1e-12, 0.0);
   const std::vector<In> all{in[0], wide_ints({links.offsets.begin(), links.offsets.begin() + 301}),
@@ -265,7 +265,7 @@ TEST_CASE("embed_ranks: coincident nodes tie") {
   const std::vector<In> in{floats(kNodes, 2, values), wide_ints(links.offsets), ints(links.linked)};
   const std::vector<Out> out{{{1, kNodes}, ElementType::i64}, {{1, kNodes}, ElementType::f64}};
   const auto expected = run(kCpu, OpId::embed_ranks, in, out);
-  const auto got = run(kCard, OpId::embed_ranks, in, out);
+  const auto got = run(kGpu, OpId::embed_ranks, in, out);
   CHECK(as_u64(got[0]) == as_u64(expected[0]));
   check_close(as_doubles(got[1]), as_doubles(expected[1]), 1e-12, 0.0);
 }
@@ -279,14 +279,14 @@ void check_use(const spiraltorch::HierarchyEmbedding& there) {
   there.save(folder.file("e"));
   const HierarchyEmbedding here = HierarchyEmbedding::load(folder.file("e"));
   REQUIRE(here.to_poincare().device().is_cpu());
-  CHECK(there.to_lorentz().device() == kCard);
+  CHECK(there.to_lorentz().device() == kGpu);
   CHECK(there.to_lorentz().data() == here.to_lorentz().data());
   CHECK(there.to_poincare().data() == here.to_poincare().data());
-  CHECK(there.to_module()->weight().device() == kCard);
+  CHECK(there.to_module()->weight().device() == kGpu);
   const std::vector<std::string> some(here.names().begin(), here.names().begin() + 5);
   const auto got = there.nearest_many(some, 4);
   const auto want = here.nearest_many(some, 4);
-  CHECK(got.indices.device() == kCard);
+  CHECK(got.indices.device() == kGpu);
   CHECK(got.indices.data() == want.indices.data());
   const auto distances = got.distances.data();
   for (std::size_t i = 0; i < distances.size(); ++i) {
@@ -304,7 +304,7 @@ void check_use(const spiraltorch::HierarchyEmbedding& there) {
 }  // namespace
 
 TEST_CASE("embed_nearest: the CPU's nodes, with ties, at the rim and with too few") {
-  if (!adapter_here() || kCard.type == spiraltorch::DeviceType::wgpu) return;
+  if (!adapter_here() || kGpu.type == spiraltorch::DeviceType::wgpu) return;
   std::vector<std::int32_t> queries;
   for (std::int32_t i = 0; i < 70; ++i) queries.push_back(i * 29 % 203);
   for (const double radius : {0.999999, 1e-21}) {
@@ -316,7 +316,7 @@ TEST_CASE("embed_nearest: the CPU's nodes, with ties, at the rim and with too fe
           return run(device, OpId::embed_nearest, {table, ints(queries)},
                      {{{70, k}, ElementType::i32}}, {}, {inner});
         };
-        CHECK(found(kCard) == found(kCpu));
+        CHECK(found(kGpu) == found(kCpu));
       }
     }
   }
@@ -334,7 +334,7 @@ TEST_CASE("HierarchyEmbedding trains on a card as on the CPU") {
     if (!grouped) options.negatives = 10;
     std::vector<double> losses[2];
     std::vector<HierarchyEmbedding> trained;
-    for (const std::string& device : {to_text(kCpu), to_text(kCard)}) {
+    for (const std::string& device : {to_text(kCpu), to_text(kGpu)}) {
       options.device = device;
       auto& mine = losses[trained.size()];
       HierarchyEmbedding& embedding = trained.emplace_back(options);
@@ -343,7 +343,7 @@ TEST_CASE("HierarchyEmbedding trains on a card as on the CPU") {
         return true;
       });
     }
-    CHECK(trained[1].vectors().device() == kCard);
+    CHECK(trained[1].vectors().device() == kGpu);
     CHECK(losses[1].back() < losses[1].front());
     check_close(losses[1], losses[0], 1e-4, 0.0);
     const auto expected = trained[0].evaluate(mammals);
@@ -363,7 +363,7 @@ TEST_CASE("an embedding on a card has the same bytes at every fit") {
   for (int i = 1; i < 63; ++i) edges.emplace_back(std::to_string(i), std::to_string((i - 1) / 2));
   const Hierarchy tree = Hierarchy::from_edges(edges);
   const auto trained = [&] {
-    HierarchyEmbedding embedding({.dim = 5, .epochs = 5, .seed = 3, .device = to_text(kCard)});
+    HierarchyEmbedding embedding({.dim = 5, .epochs = 5, .seed = 3, .device = to_text(kGpu)});
     embedding.fit(tree);
     return embedding.vectors().data();
   };

@@ -38,9 +38,9 @@ void check_like_host(const Hierarchy& hierarchy, const char* dtype) {
   options.goal = "distances";
   options.dtype = dtype;
   const Trained host(hierarchy, options);
-  options.device = to_text(kCard);
+  options.device = to_text(kGpu);
   const Trained card(hierarchy, options);
-  CHECK(card.embedding.vectors().device() == kCard);
+  CHECK(card.embedding.vectors().device() == kGpu);
   for (std::size_t i = 0; i < 3; ++i) CHECK(std::abs(card.losses[i] - host.losses[i]) < 1e-5);
   const auto got = card.embedding.vectors().data(), wanted = host.embedding.vectors().data();
   CHECK(std::ranges::equal(got, wanted, [](float a, float b) { return std::abs(a - b) < 1e-5F; }));
@@ -56,7 +56,7 @@ void check_like_host(const Hierarchy& hierarchy, const char* dtype) {
 }  // namespace
 
 TEST_CASE("embed: distances train on CUDA and HIP as on the host") {
-  if (!adapter_here() || kCard.type == DeviceType::wgpu) return;
+  if (!adapter_here() || kGpu.type == DeviceType::wgpu) return;
   check_like_host(woods(2, 1, 0), "float32");
   check_like_host(woods(1100, 3, 0), "float32");
   check_like_host(woods(150, 1, 0), "float64");

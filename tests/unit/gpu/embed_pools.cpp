@@ -15,8 +15,8 @@ namespace {
 // False, with a message, where the card has no kernel of its own for it (WebGPU).
 bool has_pools() {
   if (!adapter_here()) return false;
-  const bool found = supports(*find_backend(kCard.type), OpId::embed_pools);
-  if (!found) MESSAGE("skipped: " << to_text(kCard) << " trains in batches");
+  const bool found = supports(*find_backend(kGpu.type), OpId::embed_pools);
+  if (!found) MESSAGE("skipped: " << to_text(kGpu) << " trains in batches");
   return found;
 }
 
@@ -173,15 +173,15 @@ Hierarchy dogs() {
 
 TEST_CASE("embed_pools: short steps follow the gradient") {
   if (!has_pools()) return;
-  check_gradient(kCard, {});
-  check_gradient(kCard, {.dim = 2, .power = 2.5});
-  check_gradient(kCard, {.dim = 20, .power = 2.0});
-  check_gradient(kCard, {.scale = 1.7});
-  check_gradient(kCard, {.grouped = false});
-  check_gradient(kCard, {.parent = 2.0});
-  check_gradient(kCard, {.power = 2.5, .scale = 1.7, .parent = 0.5});
-  check_gradient(kCard, {.euclidean = true});
-  check_gradient(kCard, {.euclidean = true, .unit = 0x1p20});
+  check_gradient(kGpu, {});
+  check_gradient(kGpu, {.dim = 2, .power = 2.5});
+  check_gradient(kGpu, {.dim = 20, .power = 2.0});
+  check_gradient(kGpu, {.scale = 1.7});
+  check_gradient(kGpu, {.grouped = false});
+  check_gradient(kGpu, {.parent = 2.0});
+  check_gradient(kGpu, {.power = 2.5, .scale = 1.7, .parent = 0.5});
+  check_gradient(kGpu, {.euclidean = true});
+  check_gradient(kGpu, {.euclidean = true, .unit = 0x1p20});
 }
 
 TEST_CASE("embed_pools: a card trains as well as the CPU") {
@@ -194,7 +194,7 @@ TEST_CASE("embed_pools: a card trains as well as the CPU") {
            {.dim = 5, .epochs = 60, .burn_in = 10, .goal = "parent"}}) {
     const double expected = map_of(some, options, kCpu);
     CHECK(expected > 0.5);
-    CHECK(map_of(some, options, kCard) >= expected - 0.03);
+    CHECK(map_of(some, options, kGpu) >= expected - 0.03);
   }
 }
 
@@ -205,7 +205,7 @@ TEST_CASE("embed_pools: a card finds held-out links as well as the CPU") {
   options.goal = "links";
   options.device = "cpu";
   HierarchyEmbedding here(options);
-  options.device = to_text(kCard);
+  options.device = to_text(kGpu);
   HierarchyEmbedding there(options);
   here.fit(train);
   there.fit(train);
@@ -221,7 +221,7 @@ TEST_CASE("embed_pools: a card stops, saves and goes on to the same bits") {
   if (!has_pools()) return;
   const Hierarchy some = dogs();
   const EmbeddingOptions options{
-      .dim = 4, .objective = "focused", .epochs = 6, .burn_in = 2, .device = to_text(kCard)};
+      .dim = 4, .objective = "focused", .epochs = 6, .burn_in = 2, .device = to_text(kGpu)};
   HierarchyEmbedding whole(options);
   std::vector<double> losses;
   whole.fit(some, [&](const EmbeddingProgress& p) {
@@ -235,7 +235,7 @@ TEST_CASE("embed_pools: a card stops, saves and goes on to the same bits") {
   CHECK(parts.epochs_done() == 3);
   HierarchyEmbedding again = HierarchyEmbedding::from_bytes(parts.to_bytes());
   again.resume(some);
-  CHECK(again.vectors().device() == kCard);
+  CHECK(again.vectors().device() == kGpu);
   CHECK(again.vectors().data() == whole.vectors().data());
 }
 
@@ -246,7 +246,7 @@ TEST_CASE("embed_pools: a float64 table on a card answers as its file does on th
     EmbeddingOptions options{.dim = 3, .epochs = 3, .burn_in = 1};
     options.manifold = manifold;
     options.dtype = "float64";
-    options.device = to_text(kCard);
+    options.device = to_text(kGpu);
     options.init_radius = 1 - 1e-9;  // beyond the rim of float32
     HierarchyEmbedding whole(options), parts(options);
     whole.fit(some);
@@ -286,7 +286,7 @@ TEST_CASE("embed_pools: a row follows more pulls than a sum of 2^-48ths holds") 
   const std::vector<Out> out{
       {{kLeaves + 1, 1}, ElementType::f64, words_of(start, ElementType::f64).words},
       {{1, 1}, ElementType::f64}};
-  const auto got = run(kCard, OpId::embed_pools, in, out, {1.0, 1.0, 1.0, 1.0, 0.0},
+  const auto got = run(kGpu, OpId::embed_pools, in, out, {1.0, 1.0, 1.0, 1.0, 0.0},
                        {7, 0, 1, 0, 1, 1, 1, 0, 0, 1});
   CHECK(as_doubles(got[0]).front() > 0.0);
 }
@@ -299,7 +299,7 @@ TEST_CASE("embed_pools: more negatives by weight than there are nodes are all of
                            .negatives = std::int64_t{3} << 30,
                            .burn_in = 1,
                            .sampling_power = 0.75,
-                           .device = to_text(kCard)};
+                           .device = to_text(kGpu)};
   double loss = 0.0;
   HierarchyEmbedding(options).fit(some, [&loss](const EmbeddingProgress& p) {
     loss = p.loss;

@@ -65,8 +65,8 @@ double check_scatter(const In& x, const In& source, const Numbers& rows, Element
   CAPTURE(rows.size());
   const std::vector<In> in{x, source, indices(rows, type)};
   const Out out{{x.rows, x.cols}};
-  const Words got = run(kCard, OpId::scatter_add_rows, in, {out})[0];
-  CHECK(run(kCard, OpId::scatter_add_rows, in, {out})[0] == got);
+  const Words got = run(kGpu, OpId::scatter_add_rows, in, {out})[0];
+  CHECK(run(kGpu, OpId::scatter_add_rows, in, {out})[0] == got);
   const double worst = worst_error(x, source, rows, got);
   CHECK(worst <= 1);
   CHECK(worst_error(x, source, rows, run(kCpu, OpId::scatter_add_rows, in, {out})[0]) <= 1);
@@ -85,7 +85,7 @@ TEST_CASE("gather_rows: bits of the CPU") {
         CAPTURE(count);
         const std::vector<In> in{x, indices(random_rows(count, 777, 2), type)};
         const Out out{{count, cols}};
-        CHECK(run(kCard, OpId::gather_rows, in, {out}) == run(kCpu, OpId::gather_rows, in, {out}));
+        CHECK(run(kGpu, OpId::gather_rows, in, {out}) == run(kCpu, OpId::gather_rows, in, {out}));
       }
     }
   }
@@ -126,11 +126,11 @@ TEST_CASE("scatter_add_rows: in place, extreme terms, untouched rows") {
   In x = any_bits(50, 5, 12);
   std::fill(x.words.begin(), x.words.begin() + 40 * 5, 0x3F800000U);
   const std::vector<In> in{x, source, indices(rows, ElementType::i32)};
-  const Words apart = run(kCard, OpId::scatter_add_rows, in, {{{50, 5}}})[0];
+  const Words apart = run(kGpu, OpId::scatter_add_rows, in, {{{50, 5}}})[0];
   CHECK(Words(apart.begin() + 200, apart.end()) == Words(x.words.begin() + 200, x.words.end()));
-  const auto table = put(kCard, x.words);
-  const auto terms = put(kCard, source.words);
-  const auto targets = put(kCard, in[2].words);
+  const auto table = put(kGpu, x.words);
+  const auto terms = put(kGpu, source.words);
+  const auto targets = put(kGpu, in[2].words);
   using spiraltorch::operand;
   const spiraltorch::KernelOperand both = operand(*table, {50, 5});
   const std::vector operands{both, operand(*terms, {3000, 5}),
@@ -146,7 +146,7 @@ TEST_CASE("scatter_add_rows: in place, extreme terms, untouched rows") {
   const std::vector<In> wild{floats(3, 2, {0, 0, 0, 0, 0, 0}), extreme,
                              indices({0, 0, 0, 1, 1, 1}, ElementType::i32)};
   const Out out{{3, 2}};
-  const auto got = as_floats(run(kCard, OpId::scatter_add_rows, wild, {out})[0]);
+  const auto got = as_floats(run(kGpu, OpId::scatter_add_rows, wild, {out})[0]);
   CHECK(got[0] == kMax);
   CHECK(std::isnan(got[2]));
   CHECK(got[3] == kInf);
@@ -167,20 +167,20 @@ TEST_CASE("index_select and index_add: results, gradients and errors of the CPU"
     (y.sum() + (z * z).sum()).backward();
     return std::vector{y.data(), z.data(), x.grad()->data(), source.grad()->data()};
   };
-  const auto got = results(kCard);
+  const auto got = results(kGpu);
   const auto expected = results(kCpu);
   for (std::size_t i = 0; i < got.size(); ++i) check_close(got[i], expected[i], 1e-5, 1e-5);
 
   using spiraltorch::Errc;
   const Tensor here = Tensor::ones(3, 2);
-  const Tensor there = here.to(kCard);
-  const IndexTensor rows = IndexTensor::from_values(1, 3, {0, 2, 1}, ElementType::i32, kCard);
+  const Tensor there = here.to(kGpu);
+  const IndexTensor rows = IndexTensor::from_values(1, 3, {0, 2, 1}, ElementType::i32, kGpu);
   check_error(Errc::device, [&] { (void)spiraltorch::ops::index_select(here, rows); });
   check_error(Errc::device, [&] { (void)spiraltorch::ops::index_select(there, rows.to(kCpu)); });
   check_error(Errc::device, [&] { (void)spiraltorch::ops::index_add(there, rows, here); });
-  const Tensor two = Tensor::ones(2, 2, {.requires_grad = false, .device = kCard});
+  const Tensor two = Tensor::ones(2, 2, {.requires_grad = false, .device = kGpu});
   check_error(Errc::out_of_range, [&] { (void)spiraltorch::ops::index_select(two, rows); });
-  const IndexTensor found = IndexTensor::empty(1, 2, ElementType::i32, kCard);
+  const IndexTensor found = IndexTensor::empty(1, 2, ElementType::i32, kGpu);
   const Words words{1, 0xFFFFFFFFU};
   spiraltorch::upload(*found.buffer(), 0, words.data(), 8);
   check_error(Errc::out_of_range, [&] { (void)spiraltorch::ops::index_select(two, found); });

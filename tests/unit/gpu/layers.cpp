@@ -23,7 +23,7 @@ std::vector<Out> wanted_of(std::int64_t wanted, const std::vector<Shape>& shapes
 void check_same(OpId op, const std::vector<In>& in, const std::vector<Out>& out, double kappa,
                 const std::vector<std::int64_t>& ints, double relative, double absolute) {
   const auto want = run(kCpu, op, in, out, {kappa}, ints);
-  const auto got = run(kCard, op, in, out, {kappa}, ints);
+  const auto got = run(kGpu, op, in, out, {kappa}, ints);
   for (std::size_t i = 0; i < out.size(); ++i) {
     CAPTURE(i);
     check_close(as_floats(got[i]), as_floats(want[i]), relative, absolute);
@@ -95,7 +95,7 @@ TEST_CASE("hyperplane logits and their gradients: shapes, curvatures, offsets, N
   const In r = floats(1, 3, {300, -300, 45});
   check_mlr(floats(2, 2, {0.3F, 0.4F, -0.5F, 0.1F}), z, r, 1.0, 2e-5, 2e-5);
   const auto y =
-      as_floats(run(kCard, OpId::poincare_mlr, {floats(2, 2, {0.3F, 0.4F, nan, 0.1F}), z, r},
+      as_floats(run(kGpu, OpId::poincare_mlr, {floats(2, 2, {0.3F, 0.4F, nan, 0.1F}), z, r},
                     {{{2, 3}}}, {1.0})[0]);
   CHECK(y[0] == 0);
   for (std::size_t i = 0; i < 6; ++i) CHECK(std::isnan(y[i]) == (i >= 3));
@@ -109,10 +109,10 @@ TEST_CASE("hyperplane logits on the rim: finite, and the same to float32's share
     const In r = floats(1, 4, {s, s, -s, -s});
     const std::vector<Out> out{{{3, 4}}};
     const auto want = as_floats(run(kCpu, OpId::poincare_mlr, {x, z, r}, out, {1.0})[0]);
-    const auto got = as_floats(run(kCard, OpId::poincare_mlr, {x, z, r}, out, {1.0})[0]);
+    const auto got = as_floats(run(kGpu, OpId::poincare_mlr, {x, z, r}, out, {1.0})[0]);
     CAPTURE(s);
     check_close(got, want, 2e-3, 2e-3);
-    const auto gradients = run(kCard, OpId::poincare_mlr_grad, {x, z, r, normal(3, 4, 5)},
+    const auto gradients = run(kGpu, OpId::poincare_mlr_grad, {x, z, r, normal(3, 4, 5)},
                                {{{3, 2}}, {{2, 4}}, {{1, 4}}}, {1.0}, {7});
     for (const auto& words : gradients) {
       for (const float v : as_floats(words)) CHECK(std::isfinite(v));
@@ -147,7 +147,7 @@ TEST_CASE("PoincareLinear near the rim: gradients by the bias") {
                            normal(1, kCols, 4, 0.2F), t, normal(kRows, kCols, 5)};
   const std::vector<Out> out{{{1, kCols}}};
   const auto want = as_floats(run(kCpu, OpId::poincare_linear_grad, in, out, {1.0}, {4})[0]);
-  const auto got = as_floats(run(kCard, OpId::poincare_linear_grad, in, out, {1.0}, {4})[0]);
+  const auto got = as_floats(run(kGpu, OpId::poincare_linear_grad, in, out, {1.0}, {4})[0]);
   double largest = 0.0;
   for (const float v : want) largest = std::max(largest, std::abs(static_cast<double>(v)));
   check_close(got, want, 0.0, 1e-5 * largest);

@@ -17,9 +17,9 @@ void check(std::int64_t rows, std::int64_t in, std::int64_t out) {
   for (const bool relu : {false, true}) {
     const std::vector<Out> result{{{rows, out}}};
     const auto y = run(kCpu, OpId::linear, {x, w, b}, result, {}, {relu});
-    check_close(as_floats(run(kCard, OpId::linear, {x, w, b}, result, {}, {relu})[0]),
+    check_close(as_floats(run(kGpu, OpId::linear, {x, w, b}, result, {}, {relu})[0]),
                 as_floats(y[0]), 1e-6, slack);
-    check_close(as_floats(run(kCard, OpId::linear, {x, w}, result, {}, {relu})[0]),
+    check_close(as_floats(run(kGpu, OpId::linear, {x, w}, result, {}, {relu})[0]),
                 as_floats(run(kCpu, OpId::linear, {x, w}, result, {}, {relu})[0]), 1e-6, slack);
     std::vector<In> operands{x, w, g};
     if (relu) operands.push_back({rows, out, y[0], out});
@@ -29,7 +29,7 @@ void check(std::int64_t rows, std::int64_t in, std::int64_t out) {
       if ((wanted & 2) != 0) outs.push_back({{in, out}});
       if ((wanted & 4) != 0) outs.push_back({{1, out}});
       const auto want = run(kCpu, OpId::linear_grad, operands, outs, {}, {wanted});
-      const auto got = run(kCard, OpId::linear_grad, operands, outs, {}, {wanted});
+      const auto got = run(kGpu, OpId::linear_grad, operands, outs, {}, {wanted});
       for (std::size_t i = 0; i < outs.size(); ++i) {
         check_close(as_floats(got[i]), as_floats(want[i]), 1e-6, slack);
       }
@@ -55,6 +55,6 @@ TEST_CASE("linear: the cut keeps NaN of either sign") {
   const float inf = std::numeric_limits<float>::infinity();
   const std::vector<In> in{floats(1, 1, {2}), floats(1, 5, {nan, -nan, -inf, 1, -1}),
                            floats(1, 5, {0, 0, 0, -3, 3})};
-  check_close(as_floats(run(kCard, OpId::linear, in, {{{1, 5}}}, {}, {1})[0]), {nan, nan, 0, 0, 1},
+  check_close(as_floats(run(kGpu, OpId::linear, in, {{{1, 5}}}, {}, {1})[0]), {nan, nan, 0, 0, 1},
               0, 0);
 }

@@ -57,7 +57,7 @@ std::array<double, 2> compare(const LorentzInfo& info, const std::vector<In>& in
   const auto op = static_cast<std::int64_t>(info.op);
   const std::int64_t cols = lorentz_result_cols(info, space);
   const Out out{{rows, cols}};
-  const Words got = run(kCard, OpId::lorentz_rows, in, {out}, {kappa}, {op})[0];
+  const Words got = run(kGpu, OpId::lorentz_rows, in, {out}, {kappa}, {op})[0];
   const Words expected = run(kCpu, OpId::lorentz_rows, in, {out}, {kappa}, {op})[0];
   std::array<double, 2> worst{};
   worst[0] = check_rows(as_floats(got), as_floats(expected), cols, tolerance, absolute * unit);
@@ -66,7 +66,7 @@ std::array<double, 2> compare(const LorentzInfo& info, const std::vector<In>& in
   std::vector<Out> gradients;
   for (const In& x : in) gradients.push_back({{rows, x.cols}});
   const std::vector<std::int64_t> ints{op, (1 << in.size()) - 1};
-  const auto g = run(kCard, OpId::lorentz_rows_grad, with_g, gradients, {kappa}, ints);
+  const auto g = run(kGpu, OpId::lorentz_rows_grad, with_g, gradients, {kappa}, ints);
   const auto h = run(kCpu, OpId::lorentz_rows_grad, with_g, gradients, {kappa}, ints);
   for (std::size_t k = 0; k < g.size(); ++k) {
     CAPTURE(k);
@@ -126,25 +126,25 @@ TEST_CASE("lorentz: far points, and what stays bit for bit") {
   const Out out{{37, 6}};
   const In far = timed(rows_of_norms(37, 5, 1.0, kFar, 3), 4);
   const std::vector<std::int64_t> project{static_cast<std::int64_t>(LorentzOp::project)};
-  const Words once = run(kCard, OpId::lorentz_rows, {far}, {out}, {1.0}, project)[0];
+  const Words once = run(kGpu, OpId::lorentz_rows, {far}, {out}, {1.0}, project)[0];
   const Words expected = run(kCpu, OpId::lorentz_rows, {far}, {out}, {1.0}, project)[0];
   check_rows(as_floats(once), as_floats(expected), 6, 1e-6, 1e-9);
   In again = far;
   again.words = once;
-  CHECK(run(kCard, OpId::lorentz_rows, {again}, {out}, {1.0}, project)[0] == once);
+  CHECK(run(kGpu, OpId::lorentz_rows, {again}, {out}, {1.0}, project)[0] == once);
   const In zero = floats(37, 6, std::vector<float>(37 * 6, 0.0F));
   const std::vector<std::int64_t> expmap{static_cast<std::int64_t>(LorentzOp::expmap)};
-  CHECK(run(kCard, OpId::lorentz_rows, {again, zero}, {out}, {1.0}, expmap)[0] == once);
+  CHECK(run(kGpu, OpId::lorentz_rows, {again, zero}, {out}, {1.0}, expmap)[0] == once);
   const In other = timed(rows_of_norms(37, 5, 1.0, {1e3, 1.0, 1e12, 1e16, 0.5}, 8), 4);
   const std::vector<std::int64_t> dist{static_cast<std::int64_t>(LorentzOp::dist)};
   const Out number{{37, 1}};
-  check_rows(as_floats(run(kCard, OpId::lorentz_rows, {far, other}, {number}, {1.0}, dist)[0]),
+  check_rows(as_floats(run(kGpu, OpId::lorentz_rows, {far, other}, {number}, {1.0}, dist)[0]),
              as_floats(run(kCpu, OpId::lorentz_rows, {far, other}, {number}, {1.0}, dist)[0]), 1,
              1e-5, 1e-6);
   const Out pairs{{37, 37}};
   const In near = timed(points(37, 5, 1.0, 3, kSpaces), 9);
   for (const In* y : {&near, &other}) {
-    check_rows(as_floats(run(kCard, OpId::lorentz_dist_matrix, {near, *y}, {pairs}, {1.0}, {})[0]),
+    check_rows(as_floats(run(kGpu, OpId::lorentz_dist_matrix, {near, *y}, {pairs}, {1.0}, {})[0]),
                as_floats(run(kCpu, OpId::lorentz_dist_matrix, {near, *y}, {pairs}, {1.0}, {})[0]),
                1, 4e-6, 1e-7);
   }

@@ -18,11 +18,11 @@ void check(OpId op, const In& p, const In& t, const std::vector<double>& scalars
   CAPTURE(p.cols);
   const std::vector<Out> both{{{1, 1}}, {{p.rows, p.cols}}};
   const auto want = run(kCpu, op, {p, t}, both, scalars, ints);
-  const auto got = run(kCard, op, {p, t}, both, scalars, ints);
+  const auto got = run(kGpu, op, {p, t}, both, scalars, ints);
   const double size = 1.0 / static_cast<double>(p.rows);
   check_close(as_floats(got[0]), as_floats(want[0]), 2e-6, 2e-7);
   check_close(as_floats(got[1]), as_floats(want[1]), 2e-6, 3e-7 * size);
-  const auto alone = run(kCard, op, {p, t}, {{{1, 1}}}, scalars, ints);
+  const auto alone = run(kGpu, op, {p, t}, {{{1, 1}}}, scalars, ints);
   CHECK(alone[0] == got[0]);
 }
 
@@ -53,7 +53,7 @@ TEST_CASE("cross entropy: classes that are ruled out, and a loss near 0") {
   each_variant([] {
     const float inf = std::numeric_limits<float>::infinity();
     const auto loss = [](const In& p, const In& t) {
-      return as_floats(run(kCard, OpId::cross_entropy, {p, t}, {{{1, 1}}})[0]);
+      return as_floats(run(kGpu, OpId::cross_entropy, {p, t}, {{{1, 1}}})[0]);
     };
     const In p = floats(1, 3, {1, -inf, 1});
     check_close(loss(p, floats(1, 1, {2})), {std::log(2.0F)}, 1e-6, 0);
@@ -73,7 +73,7 @@ TEST_CASE("squared error: one large error among many") {
   p[7] = 3e19F;
   const In x = floats(1, 1000, p);
   const In zeros = floats(1, 1000, std::vector<float>(1000));
-  const auto got = run(kCard, OpId::squared_error, {x, zeros}, {{{1, 1}}, {{1, 1000}}});
+  const auto got = run(kGpu, OpId::squared_error, {x, zeros}, {{{1, 1}}, {{1, 1000}}});
   CHECK(as_floats(got[0])[0] == doctest::Approx(9e35).epsilon(1e-6));
   CHECK(as_floats(got[1])[7] == doctest::Approx(6e16).epsilon(1e-6));
 }
@@ -81,14 +81,14 @@ TEST_CASE("squared error: one large error among many") {
 TEST_CASE("losses: what does not fit is NaN, and told when the value is read") {
   if (!adapter_here()) return;
   const float nan = std::numeric_limits<float>::quiet_NaN();
-  const Tensor p = Tensor(2, 3, {1, 2, 3, 4, 5, 6}).to(kCard);
+  const Tensor p = Tensor(2, 3, {1, 2, 3, 4, 5, 6}).to(kGpu);
   const auto refused = [&](const nn::Loss& loss, const Tensor& x, const Tensor& t) {
-    const nn::LossResult result = loss.value_and_gradient(x, t.to(kCard));
+    const nn::LossResult result = loss.value_and_gradient(x, t.to(kGpu));
     check_error(Errc::invalid_value, [&] { (void)result.value.item(); });
     check_error(Errc::invalid_value, [&] { (void)result.value.at(0, 0); });
     Tensor leaf = x.detach();
     leaf.requires_grad_();
-    const Tensor value = loss.forward(leaf, t.to(kCard));
+    const Tensor value = loss.forward(leaf, t.to(kGpu));
     check_error(Errc::invalid_value, [&] { (void)value.item(); });
   };
   for (const float k : {-1.0F, 3.0F, 0.5F, nan}) {
@@ -98,7 +98,7 @@ TEST_CASE("losses: what does not fit is NaN, and told when the value is read") {
   refused(nn::CrossEntropy(), p, Tensor(2, 3, {1, 0, 0, .5F, 0, 0}));
   refused(nn::FermiDiracLoss(), p, Tensor(2, 3, {0, 0, 0, 0, 0, 2}));
   refused(nn::FermiDiracLoss(), p.neg(), Tensor(2, 3));
-  const Tensor lost = Tensor(1, 2, {nan, 1}).to(kCard);
-  const auto value = nn::CrossEntropy().forward(lost, Tensor(1, 1).to(kCard));
+  const Tensor lost = Tensor(1, 2, {nan, 1}).to(kGpu);
+  const auto value = nn::CrossEntropy().forward(lost, Tensor(1, 1).to(kGpu));
   CHECK(std::isnan(value.item()));  // the prediction's fault is no error here
 }

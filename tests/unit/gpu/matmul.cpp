@@ -16,7 +16,7 @@ void check(std::int64_t m, std::int64_t n, std::int64_t k, bool trans_a, bool tr
   const In a = trans_a ? normal(k, m, 1) : normal(m, k, 1);
   const In b = trans_b ? normal(n, k, 2) : normal(k, n, 2);
   const In start = normal(m, n, 3);
-  const auto words = run(kCard, OpId::matmul, {a, b}, {{{m, n}, {}, start.words}}, {},
+  const auto words = run(kGpu, OpId::matmul, {a, b}, {{{m, n}, {}, start.words}}, {},
                          {trans_a, trans_b, accumulate});
   const auto got = as_floats(words[0]);
   const auto av = as_floats(a.words);
@@ -87,7 +87,7 @@ TEST_CASE("matmul: few tiles share a long inner length") {
   for (const std::int64_t side : {1, 9}) {
     const In ones =
         floats(kInner, side, std::vector<float>(static_cast<std::size_t>(kInner * side), 1));
-    const auto got = run(kCard, OpId::matmul, {ones, ones}, {{{side, side}}}, {}, {1, 0, 0});
+    const auto got = run(kGpu, OpId::matmul, {ones, ones}, {{{side, side}}}, {}, {1, 0, 0});
     for (const float sum : as_floats(got[0])) CHECK(sum == static_cast<float>(kInner));
   }
 }
@@ -107,6 +107,6 @@ TEST_CASE("matmul: not-a-number stays") {
   In a = normal(4, 8, 1);
   a.words[9] = 0x7fc00000U;
   const In b = normal(8, 4, 2);
-  const auto got = as_floats(run(kCard, OpId::matmul, {a, b}, {{{4, 4}}}, {}, {0, 0, 0})[0]);
+  const auto got = as_floats(run(kGpu, OpId::matmul, {a, b}, {{{4, 4}}}, {}, {0, 0, 0})[0]);
   for (std::size_t i = 0; i < 16; ++i) CHECK(std::isnan(got[i]) == (i / 4 == 1));
 }

@@ -15,7 +15,7 @@ void check(std::int64_t rows, std::int64_t cols) {
   const std::vector<double> eps{1e-5};
   const std::vector<Out> result{{{rows, cols}}};
   for (const auto& in : {std::vector<In>{x}, {x, w, b}}) {
-    check_close(as_floats(run(kCard, OpId::layer_norm, in, result, eps)[0]),
+    check_close(as_floats(run(kGpu, OpId::layer_norm, in, result, eps)[0]),
                 as_floats(run(kCpu, OpId::layer_norm, in, result, eps)[0]), 4e-6, 4e-6);
     std::vector<In> operands{x, g};
     if (in.size() > 1) operands.push_back(w);
@@ -25,7 +25,7 @@ void check(std::int64_t rows, std::int64_t cols) {
       if ((wanted & 2) != 0) outs.push_back({{1, cols}});
       if ((wanted & 4) != 0) outs.push_back({{1, cols}});
       const auto want = run(kCpu, OpId::layer_norm_grad, operands, outs, eps, {wanted});
-      const auto got = run(kCard, OpId::layer_norm_grad, operands, outs, eps, {wanted});
+      const auto got = run(kGpu, OpId::layer_norm_grad, operands, outs, eps, {wanted});
       for (std::size_t i = 0; i < outs.size(); ++i) {
         check_close(as_floats(got[i]), as_floats(want[i]), 1e-5,
                     1e-5 + 1e-6 * static_cast<double>(rows));
@@ -59,7 +59,7 @@ TEST_CASE("layer norm: constant, vast and far shifted rows beside each other") {
         expected.push_back(deviation == 0 ? 0 : sign);
       }
     }
-    const auto got = run(kCard, OpId::layer_norm, {floats(5, cols, x)}, {{{5, cols}}}, {1e-9});
+    const auto got = run(kGpu, OpId::layer_norm, {floats(5, cols, x)}, {{{5, cols}}}, {1e-9});
     check_close(as_floats(got[0]), expected, 1e-5, 0);
   }
 }
@@ -75,7 +75,7 @@ TEST_CASE("layer norm: gradients whose products with the row are beyond float32"
       const auto gradient = [&](spiraltorch::DeviceId device) {
         return as_floats(run(device, OpId::layer_norm_grad, in, {{{2, cols}}}, {1e-5}, {1})[0]);
       };
-      check_close(gradient(kCard), gradient(kCpu), 1e-5, 1e-5 * double{kSteep / size});
+      check_close(gradient(kGpu), gradient(kCpu), 1e-5, 1e-5 * double{kSteep / size});
     }
   }
 }
@@ -89,10 +89,10 @@ TEST_CASE("layer norm: rows whose squares are beyond float32") {
   for (const float size : {1.0F, 0x1p60F, 0x1p66F, 0x1p100F, 0x1p125F}) {
     CAPTURE(size);
     const In x = floats(1, 4, {size, 2 * size, 3 * size, 4 * size * 0.999999F});
-    const auto got = as_floats(run(kCard, OpId::layer_norm, {x}, {{{1, 4}}}, {1e-5})[0]);
+    const auto got = as_floats(run(kGpu, OpId::layer_norm, {x}, {{{1, 4}}}, {1e-5})[0]);
     check_close(std::vector<double>(got.begin(), got.end()), unit, 1e-4, 0.0);
     const auto grad =
-        as_floats(run(kCard, OpId::layer_norm_grad, {x, g}, {{{1, 4}}}, {1e-5}, {1})[0]);
+        as_floats(run(kGpu, OpId::layer_norm_grad, {x, g}, {{{1, 4}}}, {1e-5}, {1})[0]);
     std::vector<double> expected;
     for (std::size_t j = 0; j < 4; ++j) {
       expected.push_back(((j == 0 ? 1.0 : 0.0) - 0.25 - unit[j] * unit[0] / 4.0) / root /
@@ -102,7 +102,7 @@ TEST_CASE("layer norm: rows whose squares are beyond float32") {
   }
   const float inf = std::numeric_limits<float>::infinity();
   const In lost = floats(1, 4, {1.0F, inf, 2.0F, 3.0F});
-  for (const float y : as_floats(run(kCard, OpId::layer_norm, {lost}, {{{1, 4}}}, {1e-5})[0])) {
+  for (const float y : as_floats(run(kGpu, OpId::layer_norm, {lost}, {{{1, 4}}}, {1e-5})[0])) {
     CHECK(std::isnan(y));
   }
 }

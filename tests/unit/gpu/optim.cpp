@@ -71,7 +71,7 @@ void compare(const Rule& rule, const In& w, double kappa, bool lazy, bool listed
   const std::vector<std::int64_t> ints{rule.adam, rule.nesterov, rule.decoupled, lazy, listed};
   const OpId op = ball ? OpId::ball_optim_step : OpId::optim_step;
   const auto want = run(kCpu, op, in, out, scalars, ints);
-  const auto got = run(kCard, op, in, out, scalars, ints);
+  const auto got = run(kGpu, op, in, out, scalars, ints);
   const double size = ball ? std::max(1.0, 1.0 / std::sqrt(kappa)) : 1.0;
   for (std::size_t k = 0; k < out.size(); ++k) {
     CAPTURE(k);
@@ -127,7 +127,7 @@ TEST_CASE("optim: rows are brought inside from the same norm on as on the CPU") 
       const Out out{{1, 1}, ElementType::f64};
       return as_doubles(run(device, OpId::optim_squares, in, {out}, {1.0, rim}, {0})[0]);
     };
-    check_rows(on(kCard), on(kCpu), 1, 1e-6);
+    check_rows(on(kGpu), on(kCpu), 1, 1e-6);
   }
 }
 
@@ -141,7 +141,7 @@ TEST_CASE("optim: a step too long for float32 ends on the rim") {
                            {{.shape = {40, 10}, .start = x.words}},
                            {1.0, rate, 0.0, 0.0, 0.0, 1e-8, 1.0, 1.0}, {0, 0, 0, 0, 0})[0]);
     };
-    check_rows(on(kCard), on(kCpu), 10, 1e-6);
+    check_rows(on(kGpu), on(kCpu), 10, 1e-6);
   }
 }
 
@@ -162,7 +162,7 @@ TEST_CASE("optim: a row on the ball learns again after a long rest") {
       }
       return all;
     };
-    const std::vector<Out> got = on(kCard);
+    const std::vector<Out> got = on(kGpu);
     const std::vector<Out> want = on(kCpu);
     for (std::size_t k = 0; k < got.size(); ++k) {
       CAPTURE(k);
@@ -180,9 +180,9 @@ TEST_CASE("optim: squares of gradients in slots") {
       if (kappa > 0.0) in.push_back(points(77, cols, kappa, 1));
       const std::vector<Out> out{{{1, 3}, ElementType::f64}};
       const auto want = as_doubles(run(kCpu, OpId::optim_squares, in, out, {kappa}, {1})[0]);
-      const auto got = as_doubles(run(kCard, OpId::optim_squares, in, out, {kappa}, {1})[0]);
+      const auto got = as_doubles(run(kGpu, OpId::optim_squares, in, out, {kappa}, {1})[0]);
       CHECK(got[1] == doctest::Approx(want[1]).epsilon(1e-6));
-      CHECK(as_u64(run(kCard, OpId::optim_squares, in, out, {kappa}, {1})[0])[2] ==
+      CHECK(as_u64(run(kGpu, OpId::optim_squares, in, out, {kappa}, {1})[0])[2] ==
             (static_cast<std::uint64_t>(kSentinel) << 32U | kSentinel));
     }
   }
@@ -199,7 +199,7 @@ TEST_CASE("optim: squares of gradients that are not finite are not either") {
       for (const double kappa : {0.0, 1.0}) {
         std::vector<In> in{g};
         if (kappa > 0.0) in.push_back(points(77, cols, kappa, 1));
-        for (const auto device : {kCpu, kCard}) {
+        for (const auto device : {kCpu, kGpu}) {
           const Out out{{1, 1}, ElementType::f64};
           const auto got = as_doubles(run(device, OpId::optim_squares, in, {out}, {kappa}, {0})[0]);
           CHECK_FALSE(std::isfinite(got[0]));

@@ -31,7 +31,7 @@ void check(const Case& c) {
   CAPTURE(c.out.shape.cols);
   const Words expected = run(kCpu, c.op, c.in, {c.out}, {}, c.ints)[0];
   Words got;
-  with_bindings(kSmall, [&] { got = run(kCard, c.op, c.in, {c.out}, {}, c.ints)[0]; });
+  with_bindings(kSmall, [&] { got = run(kGpu, c.op, c.in, {c.out}, {}, c.ints)[0]; });
   if (c.relative == 0.0) {
     const bool same = got == expected;
     CHECK(same);
@@ -78,7 +78,7 @@ TEST_CASE("parts: elementwise work with rows, columns and numbers repeated") {
       CAPTURE(other.row_stride);
       CAPTURE(other.col_stride);
       Words got;
-      with_bindings(kSmall, [&] { got = run(kCard, OpId::add, {x, other}, {{s}})[0]; });
+      with_bindings(kSmall, [&] { got = run(kGpu, OpId::add, {x, other}, {{s}})[0]; });
       const bool same = as_floats(got) == sums;
       CHECK(same);
     }
@@ -140,7 +140,7 @@ TEST_CASE("parts: sums and extremes") {
   const std::vector<double> weights(1100, 0.25);
   Words got;
   with_bindings(kSmall, [&] {
-    got = run(kCard, OpId::weighted_sum, {x}, {{{1, 1000}}}, weights)[0];
+    got = run(kGpu, OpId::weighted_sum, {x}, {{{1, 1000}}}, weights)[0];
   });
   check_close(as_floats(got),
               as_floats(run(kCpu, OpId::weighted_sum, {x}, {{{1, 1000}}}, weights)[0]), 0x1p-22,
@@ -161,7 +161,7 @@ TEST_CASE("parts: softmax and its gradients") {
     }
   }
   with_bindings(kSmall, [] {
-    const Tensor x = Tensor::ones(2, kLong).to(kCard);
+    const Tensor x = Tensor::ones(2, kLong).to(kGpu);
     check_error(Errc::unsupported, [&] { (void)x.softmax(); });
   });
 }
@@ -179,7 +179,7 @@ TEST_CASE("parts: searches") {
       const std::vector<double> tolerances{1e-5, 1e-8};
       Words got;
       with_bindings(kSmall, [&] {
-        got = run(kCard, OpId::all_close, {x, other}, {flag}, tolerances, {0})[0];
+        got = run(kGpu, OpId::all_close, {x, other}, {flag}, tolerances, {0})[0];
       });
       CHECK(got == run(kCpu, OpId::all_close, {x, other}, {flag}, tolerances, {0})[0]);
     }

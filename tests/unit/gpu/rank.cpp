@@ -24,7 +24,7 @@ const char* const kFamilies[] = {"uniform",  "bits",      "anybits",   "equal", 
                                  "nan",      "allnan",    "fewnonnan", "subnormal",  "crowded",
                                  "crowded2", "digit",     "late",      "sawtooth"};
 
-DeviceCaps caps() { return describe_device(conformance::kCard); }
+DeviceCaps caps() { return describe_device(conformance::kGpu); }
 
 // One selection against the oracle, and its launches against the plan's.
 void check(const RankPlan& plan, const Tensor& x, const Bits& bits, bool sorted, NanPolicy nan) {
@@ -82,7 +82,7 @@ struct Size {
 void check_family(const char* family, const Size& size, const std::vector<std::int64_t>& ks,
                   int& turn) {
   const Bits bits = rank_data::make(family, 7, size.rows, size.cols);
-  const Tensor x = rank_data::tensor(size.rows, size.cols, bits).to(conformance::kCard);
+  const Tensor x = rank_data::tensor(size.rows, size.cols, bits).to(conformance::kGpu);
   for (const RankKind kind : kKinds) {
     for (const std::int64_t k : ks) {
       ++turn;
@@ -117,7 +117,7 @@ void check_native(const Size& most, const std::array<std::int64_t, 2>& ks) {
       const RankProblem q{turn < 2 ? RankKind::topk : RankKind::bottomk, most.rows, cols, k};
       const Bits bits = rank_data::make(family, drawn, q.rows, cols);
       check(planned(q, caps(), most.layout),
-            rank_data::tensor(q.rows, cols, bits).to(conformance::kCard), bits, below(3) != 0,
+            rank_data::tensor(q.rows, cols, bits).to(conformance::kGpu), bits, below(3) != 0,
             kPolicies[turn % 2]);
     }
   }
@@ -157,7 +157,7 @@ TEST_CASE("card, rank: native, chunks that take a warp several loads") {
   for (const std::int64_t cols : {70001, 150002, 600003}) {
     for (const std::string family : {"nan", "ascending"}) {
       const Bits bits = rank_data::make(family, 2, 2, cols);
-      const Tensor x = rank_data::tensor(2, cols, bits).to(conformance::kCard);
+      const Tensor x = rank_data::tensor(2, cols, bits).to(conformance::kGpu);
       const RankPlan p = planned({RankKind::topk, 2, cols, 2}, caps(), {kChunks, 32, 0});
       CHECK(p->choice.tile > 128);
       check(p, x, bits, true, NanPolicy::last);
@@ -221,7 +221,7 @@ TEST_CASE("card, rank: the sort of many survivors") {
 TEST_CASE("card, rank: many rows") {
   if (!conformance::adapter_here()) return;
   const Bits bits = rank_data::make("few", 3, 70000, 6);
-  const Tensor x = rank_data::tensor(70000, 6, bits).to(conformance::kCard);
+  const Tensor x = rank_data::tensor(70000, 6, bits).to(conformance::kGpu);
   const RankProblem tall{RankKind::topk, 70000, 6, 2};
   check(planned(tall, caps(), {RankAlgorithm::tile_sort, 0, -1}), x, bits, true, NanPolicy::last);
   if (has_native_kernels()) {
@@ -230,7 +230,7 @@ TEST_CASE("card, rank: many rows") {
   }
   // More pieces than workgroups go in one direction, more counters than one binding holds here.
   const Bits wide = rank_data::make("few", 3, 8200, 24);
-  const Tensor y = rank_data::tensor(8200, 24, wide).to(conformance::kCard);
+  const Tensor y = rank_data::tensor(8200, 24, wide).to(conformance::kGpu);
   check(planned({RankKind::midk, 8200, 24, 9}, caps(), {kRadix, caps().lane_width, 3}), y, wide,
         false, NanPolicy::last);
 }
@@ -241,12 +241,12 @@ TEST_CASE("card, rank: NaN that raises is named by its place, and nothing is wri
     Bits bits = rank_data::make("uniform", 5, 4, cols);
     const Shape shape{4, 3};
     const auto outcome = [&] {
-      const Tensor x = rank_data::tensor(4, cols, bits).to(conformance::kCard);
+      const Tensor x = rank_data::tensor(4, cols, bits).to(conformance::kGpu);
       const RankPlan p = plan({RankKind::topk, 4, cols, 3}, caps());
-      const auto values = conformance::put(conformance::kCard, Bits(12, conformance::kSentinel));
-      const auto indices = conformance::put(conformance::kCard, Bits(12, conformance::kSentinel));
+      const auto values = conformance::put(conformance::kGpu, Bits(12, conformance::kSentinel));
+      const auto indices = conformance::put(conformance::kGpu, Bits(12, conformance::kSentinel));
       const auto room =
-          Buffer::allocate(conformance::kCard,
+          Buffer::allocate(conformance::kGpu,
                            static_cast<std::size_t>(std::max<std::int64_t>(4, p->workspace_bytes)));
       RankCall call{&p, true, NanPolicy::raise};
       const std::array in{detail::operand_of(x)};
@@ -277,7 +277,7 @@ TEST_CASE("card, rank: NaN that raises is named by its place, and nothing is wri
 TEST_CASE("card, rank: repeats give the same bytes") {
   if (!conformance::adapter_here()) return;
   const Tensor x =
-      rank_data::tensor(3, 20000, rank_data::make("nan", 1, 3, 20000)).to(conformance::kCard);
+      rank_data::tensor(3, 20000, rank_data::make("nan", 1, 3, 20000)).to(conformance::kGpu);
   const auto once = [&] {
     const RankResult r = midk(x, 500);
     return rank_data::answer(r.values, r.indices);

@@ -5,12 +5,12 @@
 // tests/golden/rank.json on a card.
 TEST_CASE("card, rank: golden selections") {
   if (!conformance::adapter_here()) return;
-  CHECK(rank_golden::check_selections(conformance::kCard, std::int64_t{1} << 22) >= 900);
+  CHECK(rank_golden::check_selections(conformance::kGpu, std::int64_t{1} << 22) >= 900);
 }
 
 TEST_CASE("card, rank: golden ranges") {
   if (!conformance::adapter_here()) return;
-  rank_golden::check_ranges(conformance::kCard);
+  rank_golden::check_ranges(conformance::kGpu);
 }
 
 TEST_CASE("card, rank: golden bands") {
@@ -19,7 +19,7 @@ TEST_CASE("card, rank: golden bands") {
     const auto bits = rank_data::parse_bits(c.at("bits").get<std::string>());
     const auto n = std::ssize(bits);
     const auto got = conformance::run(
-        conformance::kCard, spiraltorch::OpId::band_split, {{1, n, bits, n}},
+        conformance::kGpu, spiraltorch::OpId::band_split, {{1, n, bits, n}},
         {{{1, n}, spiraltorch::ElementType::i32}, {{1, 3}, spiraltorch::ElementType::f64}},
         {c.at("tolerance").get<double>()},
         {c.at("above").get<std::int64_t>(), c.at("beneath").get<std::int64_t>()});
@@ -34,7 +34,7 @@ TEST_CASE("card, rank: bands and gradients of tensors") {
   using namespace spiraltorch;
   const Tensor g = Tensor::randn(3, 700, 5);
   const BandSplit want = band_split(g, 100, 900, 0.1);
-  const BandSplit got = band_split(g.to(conformance::kCard), 100, 900, 0.1);
+  const BandSplit got = band_split(g.to(conformance::kGpu), 100, 900, 0.1);
   CHECK(got.bands == want.bands);
   for (std::size_t i = 0; i < 3; ++i) CHECK(got.sums[i] == doctest::Approx(want.sums[i]));
   const auto gradient = [&](DeviceId device) {
@@ -43,5 +43,5 @@ TEST_CASE("card, rank: bands and gradients of tensors") {
     topk(x, 7).values.backward(Tensor::randn(2, 7, 8).to(device));
     return x.grad()->to(conformance::kCpu).tolist();
   };
-  CHECK(gradient(conformance::kCard) == gradient(conformance::kCpu));
+  CHECK(gradient(conformance::kGpu) == gradient(conformance::kCpu));
 }

@@ -22,7 +22,7 @@ void check_range(const In& x, double low, double high, std::int64_t piece, Eleme
   const std::int64_t pieces = (x.cols + piece - 1) / piece;
   const std::vector<Out> counts{{{x.rows, pieces}, ElementType::i64}};
   const auto counted =
-      run(conformance::kCard, OpId::range_count, {x}, counts, {low, high}, {piece});
+      run(conformance::kGpu, OpId::range_count, {x}, counts, {low, high}, {piece});
   CHECK(counted == run(conformance::kCpu, OpId::range_count, {x}, counts, {low, high}, {piece}));
   In offsets{1, x.rows * pieces + 1, {0, 0}, x.rows * pieces + 1, 1, ElementType::i64};
   std::uint32_t total = 0;
@@ -33,7 +33,7 @@ void check_range(const In& x, double low, double high, std::int64_t piece, Eleme
   if (total == 0) return;
   const std::vector<Out> kept{{{1, total}}, {{1, total}, index}};
   const auto got =
-      run(conformance::kCard, OpId::range_emit, {x, offsets}, kept, {low, high}, {piece});
+      run(conformance::kGpu, OpId::range_emit, {x, offsets}, kept, {low, high}, {piece});
   CHECK(got == run(conformance::kCpu, OpId::range_emit, {x, offsets}, kept, {low, high}, {piece}));
 }
 
@@ -45,7 +45,7 @@ void check_bands(const In& g, std::int64_t above, std::int64_t beneath, double t
   const std::int64_t n = g.rows * g.cols;
   const std::vector<Out> out{{{1, n}, ElementType::i32}, {{1, 3}, ElementType::f64}};
   const auto got =
-      run(conformance::kCard, OpId::band_split, {g}, out, {tolerance}, {above, beneath});
+      run(conformance::kGpu, OpId::band_split, {g}, out, {tolerance}, {above, beneath});
   const auto want =
       run(conformance::kCpu, OpId::band_split, {g}, out, {tolerance}, {above, beneath});
   const bool same = got[0] == want[0];
@@ -60,7 +60,7 @@ void check_scaled(const In& g, const std::array<double, 3>& weights) {
   for (std::int64_t i = 0; i < n; ++i) bands.words.push_back(static_cast<std::uint32_t>(i % 3));
   const std::vector<Out> out{{{g.rows, g.cols}}};
   const std::vector<double> scalars(weights.begin(), weights.end());
-  const auto got = run(conformance::kCard, OpId::band_scale, {g, bands}, out, scalars, {});
+  const auto got = run(conformance::kGpu, OpId::band_scale, {g, bands}, out, scalars, {});
   const auto want = run(conformance::kCpu, OpId::band_scale, {g, bands}, out, scalars, {});
   const bool same = got[0] == want[0];
   CHECK(same);
@@ -110,7 +110,7 @@ TEST_CASE("card, rank: gradients go to their columns") {
         }
         const std::vector<In> in{input("anybits", rows, k), index};
         const std::vector<Out> out{{{rows, cols}}};
-        CHECK(run(conformance::kCard, OpId::rank_grad, in, out) ==
+        CHECK(run(conformance::kGpu, OpId::rank_grad, in, out) ==
               run(conformance::kCpu, OpId::rank_grad, in, out));
       }
     }

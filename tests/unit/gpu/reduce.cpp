@@ -46,8 +46,8 @@ void check_sum(const In& x, std::int64_t axis) {
   const Shape shape = reduced({x.rows, x.cols}, axis);
   const auto expected = as_floats(run(kCpu, OpId::sum, {x}, {{shape}}, {}, {axis})[0]);
   const auto sizes = as_floats(run(kCpu, OpId::sum, {sizes_of(x)}, {{shape}}, {}, {axis})[0]);
-  const Words words = run(kCard, OpId::sum, {x}, {{shape}}, {}, {axis})[0];
-  CHECK(words == run(kCard, OpId::sum, {x}, {{shape}}, {}, {axis})[0]);
+  const Words words = run(kGpu, OpId::sum, {x}, {{shape}}, {}, {axis})[0];
+  CHECK(words == run(kGpu, OpId::sum, {x}, {{shape}}, {}, {axis})[0]);
   const auto got = as_floats(words);
   for (std::size_t i = 0; i < got.size(); ++i) {
     const double bound = 0x1p-22 * static_cast<double>(sizes[i]) + kTiny;
@@ -66,8 +66,8 @@ void check_same(OpId op, const In& x, std::int64_t axis, double relative) {
   CAPTURE(axis);
   const Shape shape = reduced({x.rows, x.cols}, axis);
   const auto expected = run(kCpu, op, {x}, {{shape}}, {}, {axis})[0];
-  const auto got = run(kCard, op, {x}, {{shape}}, {}, {axis})[0];
-  CHECK(got == run(kCard, op, {x}, {{shape}}, {}, {axis})[0]);
+  const auto got = run(kGpu, op, {x}, {{shape}}, {}, {axis})[0];
+  CHECK(got == run(kGpu, op, {x}, {{shape}}, {}, {axis})[0]);
   check_close(as_floats(got), as_floats(expected), relative, relative == 0.0 ? 0.0 : kTiny);
 }
 
@@ -101,7 +101,7 @@ TEST_CASE("reductions: cancelling sums") {
   x.words[0] = std::bit_cast<std::uint32_t>(0.25F);
   x.words[40000] = std::bit_cast<std::uint32_t>(0.5F);
   for (const std::int64_t axis : {-1, 0, 1}) check_sum(x, axis);
-  CHECK(as_floats(run(kCard, OpId::sum, {x}, {{{1, 1}}}, {}, {-1})[0])[0] ==
+  CHECK(as_floats(run(kGpu, OpId::sum, {x}, {{{1, 1}}}, {}, {-1})[0])[0] ==
         doctest::Approx(0.75).epsilon(1e-3));
 }
 
@@ -137,10 +137,10 @@ TEST_CASE("reductions: signalling and negative not-a-numbers") {
     In x = normal(40, 50, 6);
     x.words[777] = nan;
     for (const OpId op : {OpId::sum, OpId::norm, OpId::max, OpId::min}) {
-      CHECK(std::isnan(as_floats(run(kCard, op, {x}, {{{1, 1}}}, {}, {-1})[0])[0]));
-      const auto columns = as_floats(run(kCard, op, {x}, {{{1, 50}}}, {}, {0})[0]);
+      CHECK(std::isnan(as_floats(run(kGpu, op, {x}, {{{1, 1}}}, {}, {-1})[0])[0]));
+      const auto columns = as_floats(run(kGpu, op, {x}, {{{1, 50}}}, {}, {0})[0]);
       for (std::size_t j = 0; j < 50; ++j) CHECK(std::isnan(columns[j]) == (j == 27));
-      const auto lines = as_floats(run(kCard, op, {x}, {{{40, 1}}}, {}, {1})[0]);
+      const auto lines = as_floats(run(kGpu, op, {x}, {{{40, 1}}}, {}, {1})[0]);
       for (std::size_t i = 0; i < 40; ++i) CHECK(std::isnan(lines[i]) == (i == 15));
     }
   }
@@ -151,8 +151,8 @@ TEST_CASE("squared_norm: double results") {
   const auto check = [](const In& x) {
     const Out out{{1, 1}, ElementType::f64};
     const auto expected = as_doubles(run(kCpu, OpId::squared_norm, {x}, {out})[0]);
-    const Words words = run(kCard, OpId::squared_norm, {x}, {out})[0];
-    CHECK(words == run(kCard, OpId::squared_norm, {x}, {out})[0]);
+    const Words words = run(kGpu, OpId::squared_norm, {x}, {out})[0];
+    CHECK(words == run(kGpu, OpId::squared_norm, {x}, {out})[0]);
     check_close(as_doubles(words), expected, 1e-9, 0.0);
   };
   for (const Shape shape : kShapes) {
@@ -183,7 +183,7 @@ TEST_CASE("weighted_sum") {
       const Out out{{1, shape.cols}};
       const auto expected = as_floats(run(kCpu, OpId::weighted_sum, {x}, {out}, weights)[0]);
       const auto bound = as_floats(run(kCpu, OpId::weighted_sum, {sizes_of(x)}, {out}, sizes)[0]);
-      const auto got = as_floats(run(kCard, OpId::weighted_sum, {x}, {out}, weights)[0]);
+      const auto got = as_floats(run(kGpu, OpId::weighted_sum, {x}, {out}, weights)[0]);
       for (std::size_t j = 0; j < got.size(); ++j) {
         const double error =
             std::abs(static_cast<double>(got[j]) - static_cast<double>(expected[j]));
@@ -196,7 +196,7 @@ TEST_CASE("weighted_sum") {
                                        {0.0, 0.0},
                                        {std::numeric_limits<double>::infinity(), 1.0}}) {
     const auto expected = as_floats(run(kCpu, OpId::weighted_sum, {x}, {{{1, 3}}}, w)[0]);
-    check_close(as_floats(run(kCard, OpId::weighted_sum, {x}, {{{1, 3}}}, w)[0]), expected, 1e-7,
+    check_close(as_floats(run(kGpu, OpId::weighted_sum, {x}, {{{1, 3}}}, w)[0]), expected, 1e-7,
                 0.0);
   }
 }

@@ -71,18 +71,18 @@ TEST_CASE("few rows of a long table stay rows on a card, the same ones each time
     return *rows;
   };
   const auto expected = found(kCpu);
-  const auto got = found(kCard);
+  const auto got = found(kGpu);
   CHECK(got.rows.data() == expected.rows.data());
   check_close(got.values.data(), expected.values.data(), 1.2e-7, 1e-7);
-  CHECK(found(kCard).values.data() == got.values.data());
+  CHECK(found(kGpu).values.data() == got.values.data());
 }
 
 TEST_CASE("a card's rows join a dense gradient, and become one where somebody reads it") {
   if (!adapter_here()) return;
-  Tensor table = Tensor::zeros(100, 2, {.requires_grad = true, .device = kCard});
-  const auto rows = IndexTensor::from_values(1, 3, {9, 3, 9}, ElementType::i32, kCard);
+  Tensor table = Tensor::zeros(100, 2, {.requires_grad = true, .device = kGpu});
+  const auto rows = IndexTensor::from_values(1, 3, {9, 3, 9}, ElementType::i32, kGpu);
   ops::index_select(table, rows).sum().backward();
-  CHECK(table.grad()->device() == kCard);
+  CHECK(table.grad()->device() == kGpu);
   CHECK(detail::row_gradient(table) == nullptr);
   ops::index_select(table, rows).sum().backward();
   CHECK(table.grad()->at(9, 1) == 4.0);
@@ -95,8 +95,8 @@ TEST_CASE("steps of few rows on a card") {
   for (const Manifold& manifold : {Manifold(Euclidean()), Manifold(PoincareBall(-1.0))}) {
     for (const bool adam : {false, true}) {
       CAPTURE(adam);
-      const Tensor got = trained(kCard, manifold, adam, false);
-      CHECK(got.data() == trained(kCard, manifold, adam, true).data());
+      const Tensor got = trained(kGpu, manifold, adam, false);
+      CHECK(got.data() == trained(kGpu, manifold, adam, true).data());
       check_close(got.data(), trained(kCpu, manifold, adam, false).data(), 1e-6, 1e-6);
     }
   }
@@ -104,7 +104,7 @@ TEST_CASE("steps of few rows on a card") {
 
 TEST_CASE("steps after a look-up without rows") {
   if (!adapter_here()) return;
-  for (const DeviceId device : {kCpu, kCard}) {
+  for (const DeviceId device : {kCpu, kGpu}) {
     for (const Manifold& manifold : {Manifold(Euclidean()), Manifold(PoincareBall(-1.0))}) {
       nn::Parameter table(table_on(device), manifold);
       const auto before = table.data();

@@ -42,13 +42,13 @@ TEST_CASE("extremum_grad: the first of equal elements") {
         const std::vector<In> in{
             x, {small.rows, small.cols, y, small.cols}, normal(small.rows, small.cols, 2)};
         const auto expected = run(kCpu, OpId::extremum_grad, in, {{shape}}, {}, {axis});
-        CHECK(run(kCard, OpId::extremum_grad, in, {{shape}}, {}, {axis}) == expected);
+        CHECK(run(kGpu, OpId::extremum_grad, in, {{shape}}, {}, {axis}) == expected);
       }
     }
   }
   const In zeros = floats(1, 3, {-0.0F, 0.0F, 1e-44F});
   const std::vector<In> in{zeros, floats(1, 1, {0.0F}), floats(1, 1, {5.0F})};
-  CHECK(run(kCard, OpId::extremum_grad, in, {{{1, 3}}}, {}, {1}) ==
+  CHECK(run(kGpu, OpId::extremum_grad, in, {{{1, 3}}}, {}, {1}) ==
         run(kCpu, OpId::extremum_grad, in, {{{1, 3}}}, {}, {1}));
 }
 
@@ -68,14 +68,14 @@ TEST_CASE("all_close: special values") {
         CAPTURE(b);
         CAPTURE(tolerance[0]);
         CAPTURE(tolerance[1]);
-        CHECK(run(kCard, OpId::all_close, in, {out}, tolerance, {1}) ==
+        CHECK(run(kGpu, OpId::all_close, in, {out}, tolerance, {1}) ==
               run(kCpu, OpId::all_close, in, {out}, tolerance, {1}));
       }
     }
   }
   const std::vector<In> nans{floats(1, 2, {kNan, 1.0F}), floats(1, 2, {kNan, 1.0F})};
-  CHECK(run(kCard, OpId::all_close, nans, {out}, {0.0, 0.0}, {0})[0][0] == 0);
-  CHECK(run(kCard, OpId::all_close, nans, {out}, {0.0, 0.0}, {1})[0][0] == 1);
+  CHECK(run(kGpu, OpId::all_close, nans, {out}, {0.0, 0.0}, {0})[0][0] == 0);
+  CHECK(run(kGpu, OpId::all_close, nans, {out}, {0.0, 0.0}, {1})[0][0] == 1);
 }
 
 TEST_CASE("all_close: near the limit, at every size") {
@@ -95,7 +95,7 @@ TEST_CASE("all_close: near the limit, at every size") {
     CAPTURE(b);
     CAPTURE(rtol);
     CAPTURE(atol);
-    CHECK(run(kCard, OpId::all_close, in, {out}, {rtol, atol}, {0}) ==
+    CHECK(run(kGpu, OpId::all_close, in, {out}, {rtol, atol}, {0}) ==
           run(kCpu, OpId::all_close, in, {out}, {rtol, atol}, {0}));
   }
 }
@@ -105,11 +105,11 @@ TEST_CASE("all_close: one different element anywhere") {
   const Out out{{1, 1}, ElementType::i32};
   for (const std::int64_t n : {1, 5, 1023, 70001}) {
     const In a = normal(1, n, 4);
-    CHECK(run(kCard, OpId::all_close, {a, a}, {out}, {0.0, 0.0}, {0})[0][0] == 1);
+    CHECK(run(kGpu, OpId::all_close, {a, a}, {out}, {0.0, 0.0}, {0})[0][0] == 1);
     for (const std::int64_t at : {std::int64_t{0}, n / 2, n - 1}) {
       In b = a;
       b.words[static_cast<std::size_t>(at)] += 1;
-      CHECK(run(kCard, OpId::all_close, {a, b}, {out}, {0.0, 0.0}, {0})[0][0] == 0);
+      CHECK(run(kGpu, OpId::all_close, {a, b}, {out}, {0.0, 0.0}, {0})[0][0] == 0);
     }
   }
 }
@@ -120,14 +120,14 @@ TEST_CASE("first_non_finite: the first of several") {
   for (const std::int64_t n : {1, 2, 3, 6, 1025, 70003}) {
     for (const std::int64_t nan_only : {0, 1}) {
       const In x = normal(1, n, 5);
-      CHECK(as_u64(run(kCard, OpId::first_non_finite, {x}, {out}, {}, {nan_only})[0])[0] ==
+      CHECK(as_u64(run(kGpu, OpId::first_non_finite, {x}, {out}, {}, {nan_only})[0])[0] ==
             ~std::uint64_t{0});
       for (const std::int64_t at : {std::int64_t{0}, n / 3, n / 2, n - 1}) {
         for (const std::uint32_t value : {0x7F800000U, 0xFF800000U, 0x7F800001U, 0xFFC00000U}) {
           In y = x;
           y.words[static_cast<std::size_t>(at)] = value;
           y.words.back() = 0x7FC00000U;
-          CHECK(run(kCard, OpId::first_non_finite, {y}, {out}, {}, {nan_only}) ==
+          CHECK(run(kGpu, OpId::first_non_finite, {y}, {out}, {}, {nan_only}) ==
                 run(kCpu, OpId::first_non_finite, {y}, {out}, {}, {nan_only}));
         }
       }

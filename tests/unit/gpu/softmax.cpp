@@ -31,8 +31,8 @@ Words check(OpId op, const std::vector<In>& in, double relative, double absolute
   CAPTURE(in[0].cols);
   const Out out{{in[0].rows, in[0].cols}};
   const Words expected = run(kCpu, op, in, {out})[0];
-  const Words got = run(kCard, op, in, {out})[0];
-  CHECK(got == run(kCard, op, in, {out})[0]);
+  const Words got = run(kGpu, op, in, {out})[0];
+  CHECK(got == run(kGpu, op, in, {out})[0]);
   check_close(as_floats(got), as_floats(expected), relative, absolute);
   return expected;
 }
@@ -101,7 +101,7 @@ TEST_CASE("softmax gradients: values that are not finite spread over their row")
       for (const OpId op : {OpId::softmax_grad, OpId::log_softmax_grad}) {
         const Out out{{3, cols}};
         const auto expected = as_floats(run(kCpu, op, {y, g}, {out})[0]);
-        const auto got = as_floats(run(kCard, op, {y, g}, {out})[0]);
+        const auto got = as_floats(run(kGpu, op, {y, g}, {out})[0]);
         for (std::size_t i = 0; i < got.size(); ++i) {
           if (std::isfinite(expected[i])) {
             CHECK(std::isfinite(got[i]));
@@ -118,7 +118,7 @@ TEST_CASE("softmax gradients: values that are not finite spread over their row")
 TEST_CASE("softmax: rows sum to one") {
   if (!adapter_here()) return;
   const In x = normal(7, 3000, 6, 10.0F);
-  const auto got = as_floats(run(kCard, OpId::softmax, {x}, {{{7, 3000}}})[0]);
+  const auto got = as_floats(run(kGpu, OpId::softmax, {x}, {{{7, 3000}}})[0]);
   for (std::size_t i = 0; i < 7; ++i) {
     double sum = 0.0;
     for (std::size_t j = 0; j < 3000; ++j) sum += static_cast<double>(got[i * 3000 + j]);

@@ -39,10 +39,10 @@ bool submits(WGPUQueue queue) {
 }  // namespace
 
 TEST_CASE("a submission to a lost device is survived, again and again") {
-  if (!adapter_here() || kCard.type != DeviceType::wgpu) return;
+  if (!adapter_here() || kGpu.type != DeviceType::wgpu) return;
   WGPUQueue queue = lost_queue(wgpu::Device::get(0, "test").adapter().handle);
   for (int i = 0; i < 3; ++i) CHECK(!submits(queue));
   std::thread([&] { CHECK(!submits(queue)); }).join();
-  const Tensor x = Tensor::ones(3, 4).to(kCard);  // on a device that is well
+  const Tensor x = Tensor::ones(3, 4).to(kGpu);  // on a device that is well
   CHECK(x.add(x).to(kCpu).data() == std::vector<float>(12, 2));
 }

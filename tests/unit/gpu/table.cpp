@@ -4,12 +4,12 @@
 // the host (embed_nearest), and trains embeddings in batches, not in pools.
 TEST_CASE("the op table is complete on cards") {
   using namespace spiraltorch;
-  using conformance::kCard;
-  const BackendInfo* backend = find_backend(kCard.type);
+  using conformance::kGpu;
+  const BackendInfo* backend = find_backend(kGpu.type);
   REQUIRE(backend != nullptr);
   for (const OpInfo& op : kOps) {
     CAPTURE(std::string(op.name));
-    const bool on_host = kCard.type == DeviceType::wgpu &&
+    const bool on_host = kGpu.type == DeviceType::wgpu &&
                          (op.id == OpId::embed_nearest || op.id == OpId::embed_pools);
     CHECK(supports(*backend, op.id) == !on_host);
   }

@@ -36,12 +36,12 @@ std::set<std::pair<std::string, std::string>> called(const Hierarchy& h) {
 }
 
 // By the content, as `read` sees it, and by the format's name.
-void check_back(const Hierarchy& h, const std::string& form) {
-  CAPTURE(form);
-  const std::string text = h.write_text(form);
+void check_back(const Hierarchy& h, const std::string& format) {
+  CAPTURE(format);
+  const std::string text = h.write_text(format);
   CAPTURE(text);
-  const std::string path = kFolder.file("h." + (form.starts_with("json") ? "json" : form));
-  h.write(path, form);
+  const std::string path = kFolder.file("h." + (format.starts_with("json") ? "json" : format));
+  h.write(path, format);
   CHECK(read_text(path) == text);
   const Hierarchy back = Hierarchy::read(path);
   CHECK(links(back) == links(h));
@@ -84,7 +84,7 @@ TEST_CASE("written texts are those of their formats") {
 }
 
 TEST_CASE("the suffix tells the form") {
-  for (const auto& [name, form] :
+  for (const auto& [name, format] :
        std::initializer_list<std::pair<const char*, const char*>>{{"a.csv", "csv"},
                                                                   {"a.TSV", "tsv"},
                                                                   {"a.b.json", "json"},
@@ -94,7 +94,7 @@ TEST_CASE("the suffix tells the form") {
                                                                   {"a.nwk", "newick"},
                                                                   {"a.newick", "newick"}}) {
     kTree.write(kFolder.file(name));
-    CHECK(read_text(kFolder.file(name)) == kTree.write_text(form));
+    CHECK(read_text(kFolder.file(name)) == kTree.write_text(format));
   }
   kTree.write(kFolder.file("a.txt"), "csv");
   CHECK(read_text(kFolder.file("a.txt")) == kTree.write_text("csv"));
@@ -117,13 +117,13 @@ TEST_CASE("a file is replaced whole or not at all") {
 TEST_CASE("what a form cannot hold is refused") {
   const auto refuses = [](const std::string& name, std::initializer_list<const char*> forms) {
     const Hierarchy h = Hierarchy::from_edges({{name, "b"}, {"c", "b"}});
-    for (const std::string_view form :
+    for (const std::string_view format :
          {"csv", "tsv", "json", "jsongraph", "dot", "graphml", "newick"}) {
-      CAPTURE(form);
-      if (std::find(forms.begin(), forms.end(), form) == forms.end()) {
-        CHECK_NOTHROW((void)h.write_text(std::string(form)));
+      CAPTURE(format);
+      if (std::find(forms.begin(), forms.end(), format) == forms.end()) {
+        CHECK_NOTHROW((void)h.write_text(std::string(format)));
       } else {
-        check_error(Errc::invalid_value, [&] { (void)h.write_text(std::string(form)); });
+        check_error(Errc::invalid_value, [&] { (void)h.write_text(std::string(format)); });
       }
     }
   };
@@ -138,9 +138,9 @@ TEST_CASE("what a form cannot hold is refused") {
   refuses("a\\\nb", {"dot"});
   refuses("a ", {"csv", "tsv", "json", "jsongraph", "dot", "graphml", "newick"});
   const Hierarchy cycle = Hierarchy::from_edges({{"a", "b"}, {"b", "a"}, {"c", "b"}, {"x", "y"}});
-  for (const char* form : {"newick", "jsontree"}) {
-    check_error(Errc::invalid_value, [&] { (void)kTwoParents.write_text(form); });
-    check_error(Errc::invalid_value, [&] { (void)cycle.write_text(form); });
+  for (const char* format : {"newick", "jsontree"}) {
+    check_error(Errc::invalid_value, [&] { (void)kTwoParents.write_text(format); });
+    check_error(Errc::invalid_value, [&] { (void)cycle.write_text(format); });
   }
   check_error(Errc::invalid_value, [] {
     (void)labelled({{"a", "b"}}, {{"a", "x]y"}}).write_text("newick");
@@ -148,16 +148,16 @@ TEST_CASE("what a form cannot hold is refused") {
 }
 
 TEST_CASE("every form is read back") {
-  for (const std::string& form : kForms) {
-    check_back(kTree, form);
-    check_back(kTwoParents, form);
+  for (const std::string& format : kForms) {
+    check_back(kTree, format);
+    check_back(kTwoParents, format);
     // Fewer children than parents, and as many: no form leaves it to a guess which is which.
-    check_back(Hierarchy::from_edges({{"a", "b"}, {"a", "c"}, {"a", "d"}}), form);
-    check_back(Hierarchy::from_edges({{"a", "b"}}), form);
-    check_back(Hierarchy::from_edges({{"a", "b"}, {"b", "c"}, {"x", "y"}}), form);
-    check_back(Hierarchy::from_edges({{"a", "b"}, {"b", "a"}, {"c", "b"}}), form);
-    check_back(labelled({{"GO:2", "GO:1"}, {"GO:3", "GO:1"}}, {{"GO:2", "cell (part)"}}), form);
-    check_back(labelled({{"2", "1"}, {"3", "1"}}, {{"1", "2"}, {"2", "One \"&\" <all>"}}), form);
+    check_back(Hierarchy::from_edges({{"a", "b"}, {"a", "c"}, {"a", "d"}}), format);
+    check_back(Hierarchy::from_edges({{"a", "b"}}), format);
+    check_back(Hierarchy::from_edges({{"a", "b"}, {"b", "c"}, {"x", "y"}}), format);
+    check_back(Hierarchy::from_edges({{"a", "b"}, {"b", "a"}, {"c", "b"}}), format);
+    check_back(labelled({{"GO:2", "GO:1"}, {"GO:3", "GO:1"}}, {{"GO:2", "cell (part)"}}), format);
+    check_back(labelled({{"2", "1"}, {"3", "1"}}, {{"1", "2"}, {"2", "One \"&\" <all>"}}), format);
   }
   check_back(kTree, "newick");
   check_back(Hierarchy::from_edges({{"a", "b"}, {"b", "c"}, {"x", "y"}}), "newick");
@@ -172,7 +172,7 @@ TEST_CASE("users' text stays text") {
       "=1+1~é~日本 語~\xF0\x9F\x90\xB6~[&label=\"x\"]");
   for (std::string name; std::getline(names, name, '~');) {
     const Hierarchy h = Hierarchy::from_edges({{name, "mammal"}, {"cat", name}, {"cow", name}});
-    for (const std::string& form : kForms) check_back(h, form);
+    for (const std::string& format : kForms) check_back(h, format);
     check_back(h, "newick");
   }
 }
@@ -180,7 +180,7 @@ TEST_CASE("users' text stays text") {
 TEST_CASE("numbers are names") {
   for (const char* name : {"0", "-1", "007", "1.5", "1e3"}) {
     const Hierarchy h = Hierarchy::from_edges({{name, "mammal"}, {"cat", name}, {"cow", name}});
-    for (const std::string& form : kForms) check_back(h, form);
+    for (const std::string& format : kForms) check_back(h, format);
     // There it would be the support of a branch.
     check_error(Errc::invalid_value, [&] { (void)h.write_text("newick"); });
     check_back(Hierarchy::from_edges({{name, "mammal"}, {"cat", "mammal"}}), "newick");
@@ -189,10 +189,10 @@ TEST_CASE("numbers are names") {
 
 TEST_CASE("a name that tables change is refused there") {
   const Hierarchy floats = Hierarchy::from_edges({{"1.0", "2.0"}, {"3.0", "2.0"}});
-  for (const char* form : {"csv", "tsv"}) {
-    check_error(Errc::invalid_value, [&] { (void)floats.write_text(form); });
+  for (const char* format : {"csv", "tsv"}) {
+    check_error(Errc::invalid_value, [&] { (void)floats.write_text(format); });
   }
-  for (const char* form : {"json", "jsongraph", "dot", "graphml"}) check_back(floats, form);
+  for (const char* format : {"json", "jsongraph", "dot", "graphml"}) check_back(floats, format);
 }
 
 TEST_CASE("no table is read as another form") {
@@ -202,8 +202,8 @@ TEST_CASE("no table is read as another form") {
   CHECK(links(Hierarchy::read(path)) == links(path_like));
   // What `tree` prints: read as an outline, the header would be a root.
   const Hierarchy drawn = Hierarchy::from_edges({{"├─ a", "b"}});
-  for (const char* form : {"csv", "tsv"}) {
-    check_error(Errc::invalid_value, [&] { (void)drawn.write_text(form); });
+  for (const char* format : {"csv", "tsv"}) {
+    check_error(Errc::invalid_value, [&] { (void)drawn.write_text(format); });
   }
   check_error(Errc::invalid_value, [&] { drawn.write_tsv(path); });
   CHECK(links(Hierarchy::read(path)) == links(path_like));

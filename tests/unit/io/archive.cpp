@@ -14,7 +14,7 @@ using tables::Rows;
 namespace {
 
 std::string form(const std::string& name) {
-  std::ifstream file(std::string(SPIRALTORCH_SOURCE_DIR "/tests/files/forms/") + name,
+  std::ifstream file(std::string(SPIRALTORCH_SOURCE_DIR "/tests/files/formats/") + name,
                      std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -25,9 +25,9 @@ io::TableOptions part(const std::string& name) {
   return out;
 }
 
-void put(std::string& bytes, std::size_t place, std::uint64_t value, std::size_t size) {
+void put(std::string& bytes, std::size_t position, std::uint64_t value, std::size_t size) {
   for (std::size_t i = 0; i < size; ++i) {
-    bytes[place + i] = static_cast<char>(value >> (8 * i) & 0xFF);
+    bytes[position + i] = static_cast<char>(value >> (8 * i) & 0xFF);
   }
 }
 
@@ -103,9 +103,9 @@ TEST_CASE("what a directory says of a file is checked") {
   const auto names = zip.rfind("animals/names.csv") - 46;  // the file's record in the directory
   REQUIRE(entry != std::string::npos);
   REQUIRE(zip.compare(names, 4, "PK\x01\x02") == 0);
-  const auto changed = [&](std::size_t place, std::uint64_t value, std::size_t size) {
+  const auto changed = [&](std::size_t position, std::uint64_t value, std::size_t size) {
     std::string bytes = zip;
-    put(bytes, names + place, value, size);
+    put(bytes, names + position, value, size);
     return tables::failure(bytes, part("names.csv"));
   };
   check_says(changed(8, 1, 2), {"t: animals/names.csv: got a file with a password"});

@@ -12,7 +12,7 @@ using tables::Rows;
 namespace {
 
 std::string workbook(const std::string& name) {
-  std::ifstream file(std::string(SPIRALTORCH_SOURCE_DIR "/tests/files/forms/workbook_") + name,
+  std::ifstream file(std::string(SPIRALTORCH_SOURCE_DIR "/tests/files/formats/workbook_") + name,
                      std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
@@ -62,12 +62,12 @@ TEST_CASE("prefixes, absolute targets, texts in runs, gaps, and a first sheet wi
 }
 
 TEST_CASE("places of cells") {
-  CHECK(io::sheet_place("A1").column == 0);
-  CHECK(io::sheet_place("AB12").column == 27);
-  CHECK(io::sheet_place("AB12").row == 12);
-  CHECK(io::sheet_place("XFD1048576").column == io::kMostSheetColumns - 1);
+  CHECK(io::sheet_position("A1").column == 0);
+  CHECK(io::sheet_position("AB12").column == 27);
+  CHECK(io::sheet_position("AB12").row == 12);
+  CHECK(io::sheet_position("XFD1048576").column == io::kMostSheetColumns - 1);
   for (const char* none : {"", "7", "a1", "AAAA1"}) {
-    CHECK(io::sheet_place(none).column >= io::kMostSheetColumns);
+    CHECK(io::sheet_position(none).column >= io::kMostSheetColumns);
   }
 }
 

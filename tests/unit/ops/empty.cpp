@@ -69,7 +69,7 @@ TEST_CASE("gradients through selections that found nothing") {
 
 TEST_CASE("the elements that a range keeps carry their gradients") {
   const Tensor w(2, 3, {1, 5, 2, 6, 7, 1}, {.requires_grad = true});
-  const CompactResult kept = compact_range(w, 2, 6);  // 5, 2 and 6
-  (kept.values * Tensor(1, 3, {10, 20, 30})).sum().backward();
+  const CompactResult retained = compact_range(w, 2, 6);  // 5, 2 and 6
+  (retained.values * Tensor(1, 3, {10, 20, 30})).sum().backward();
   CHECK(w.grad()->data() == std::vector<float>{0, 10, 20, 30, 0, 0});
 }

@@ -1,5 +1,5 @@
 # CUDA and HIP on emulated cards. Each case has a card in a state of its own, and so a process.
-spiraltorch_test(unit_rtc unit SOURCES "errors.cpp kept_kernels.cpp translate.cpp" "products.cpp sharing.cpp")
+spiraltorch_test(unit_rtc unit SOURCES "errors.cpp kernel_cache.cpp translate.cpp" "products.cpp sharing.cpp")
 target_compile_definitions(unit_rtc PRIVATE
   SPIRALTORCH_FAKE_CUDA="$<TARGET_FILE:fake_cuda>" SPIRALTORCH_FAKE_HIP="$<TARGET_FILE:fake_hip>")
 add_dependencies(unit_rtc fake_cuda fake_hip)
@@ -18,7 +18,7 @@ foreach(process IN ITEMS
   string(REPLACE " " "_" name ${process})
   foreach(vendor IN ITEMS cuda hip)
     spiraltorch_case(unit_rtc.${name}.${vendor} unit unit_rtc -ns "-tc=process: ${process}")
-    set_tests_properties(unit_rtc.${name}.${vendor} PROPERTIES ENVIRONMENT FAKE_CARD_VENDOR=${vendor})
+    set_tests_properties(unit_rtc.${name}.${vendor} PROPERTIES ENVIRONMENT FAKE_GPU_VENDOR=${vendor})
   endforeach()
 endforeach()
 
@@ -27,6 +27,6 @@ spiraltorch_test(unit_dense unit SOURCES dense_steps.cpp)
 add_dependencies(unit_dense fake_cuda)
 spiraltorch_case(unit_dense.refused unit unit_dense -ns "-tc=process: *")
 set(fake $<TARGET_FILE:fake_cuda>)
-set_tests_properties(unit_dense unit_dense.refused PROPERTIES ENVIRONMENT "FAKE_CARD_UNITS=5;\
+set_tests_properties(unit_dense unit_dense.refused PROPERTIES ENVIRONMENT "FAKE_GPU_UNITS=5;\
 SPIRALTORCH_LIB_CUDA=${fake};SPIRALTORCH_LIB_NVRTC=${fake};SPIRALTORCH_LIB_CUBLASLT=${fake};\
 SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache")

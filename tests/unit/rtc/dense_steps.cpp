@@ -22,7 +22,7 @@ using namespace spiraltorch;
 
 namespace {
 
-constexpr DeviceId kCard{DeviceType::cuda, 0};
+constexpr DeviceId kGpu{DeviceType::cuda, 0};
 using Counts = std::vector<std::size_t>;
 using MakeOptimizer = std::function<std::shared_ptr<optim::Optimizer>(std::vector<nn::Parameter>)>;
 
@@ -31,15 +31,15 @@ std::size_t batches_sent = 0;
 // The steps that each launch has taken since the last call.
 Counts launches() {
   static Counts seen;
-  REQUIRE(device_status(kCard).available);
-  static const dense::Trainer own = offer_of<dense::Trainer>(kCard.type);
+  REQUIRE(device_status(kGpu).available);
+  static const dense::Trainer own = offer_of<dense::Trainer>(kGpu.type);
   const auto counted = [](const dense::Training& training) {
     batches_sent += training.batches.size();
     auto taken = own.train(training);
     seen.push_back(taken.size());
     return taken;
   };
-  offer_of<dense::Trainer>(kCard.type) = {own.serves, counted};
+  offer_of<dense::Trainer>(kGpu.type) = {own.serves, counted};
   return std::exchange(seen, {});
 }
 
@@ -68,7 +68,7 @@ struct Network {
     return {out.input, Tensor(count, 1, classes)};
   }
   // Three full ones, the second on `device`, and a shorter one.
-  [[nodiscard]] std::vector<Batch> batches(DeviceId device = kCard) const {
+  [[nodiscard]] std::vector<Batch> batches(DeviceId device = kGpu) const {
     const Batch second = batch(2, rows);
     return {batch(1, rows),
             {second.input.to(device), second.target.to(device)},
@@ -140,7 +140,7 @@ void check_close(const Run& card, const Run& cpu) {
 }
 
 void check_network(const Network& network) {
-  Run cpu(network, {}), single(network, kCard), several(network, kCard, 8);
+  Run cpu(network, {}), single(network, kGpu), several(network, kGpu, 8);
   const EpochStats wanted = cpu.epoch(network.batches({}));
   const EpochStats got = several.epoch(network.batches());
   CHECK(launches() == Counts{3, 1});
@@ -174,7 +174,7 @@ TEST_CASE("dense steps: layers in tiles") {
   check_network({{133, 130, 101, 5}, "trs", 70, dense::Loss::squares, heavy(true)});
   check_network({{260, 60, 256}, "t-", 20, dense::Loss::classes, heavy(false), 100.0, false});
   check_network({{700, 18}, "-", 15, dense::Loss::squares, nullptr});
-  if (std::getenv("FAKE_CARD_UNITS") != nullptr) return;
+  if (std::getenv("FAKE_GPU_UNITS") != nullptr) return;
   check_network({{784, 512, 10}, "t-", 256, dense::Loss::classes});
   check_network({{100, 300, 300, 7}, "tt-", 3000, dense::Loss::squares, heavy(false), 0.01});
 }
@@ -182,7 +182,7 @@ TEST_CASE("dense steps: layers in tiles") {
 TEST_CASE("dense steps: an eps below float32 divides no zero by zero") {
   const Network network{.optimizer = rule<optim::Adam>(optim::AdamOptions{.eps = 1e-50})};
   for (const bool by_operations : {false, true}) {
-    Run run(network, kCard);
+    Run run(network, kGpu);
     run.model->parameters().back().requires_grad_(!by_operations);
     const std::vector<float> before = run.state().front();
     run.epoch({Batch{Tensor(7, 6), Tensor(7, 1)}});  // no gradient for the first weights
@@ -193,11 +193,11 @@ TEST_CASE("dense steps: an eps below float32 divides no zero by zero") {
 TEST_CASE("dense steps: a bad batch is named, and those before it count") {
   const Network network;
   const Batch good = network.batch(1, 7);
-  Run before(network, kCard);
+  Run before(network, kGpu);
   before.epoch({good});
   const auto check_refused = [&](const Batch& bad, Errc code, const std::string& words) {
     for (const std::int64_t at_once : {2, 8}) {
-      Run run(network, kCard, at_once);
+      Run run(network, kGpu, at_once);
       check_fails(code, {words}, [&] { run.epoch({good, bad, good, good}); });
       CHECK(run.trainer.last_stats()->batches == 1);
       CHECK(run.state() == before.state());
@@ -222,18 +222,18 @@ TEST_CASE("dense steps: a source that fills one tensor again and again") {
       });
     });
   };
-  Run single(network, kCard), several(network, kCard, 8);
-  CHECK_THROWS_AS(single.epoch(source(kCard)), std::range_error);
+  Run single(network, kGpu), several(network, kGpu, 8);
+  CHECK_THROWS_AS(single.epoch(source(kGpu)), std::range_error);
   CHECK_THROWS_AS(several.epoch(source({})), std::range_error);
   CHECK(several.trainer.step() == 3);
   CHECK(several.state() == single.state());
-  check_error(Errc::graph, [&] { several.epoch(source(kCard)); });
+  check_error(Errc::graph, [&] { several.epoch(source(kGpu)); });
   check_error(Errc::invalid_value, [&] { several.trainer.set_batches_at_once(0); });
 }
 
 TEST_CASE("dense steps: an interrupted epoch resumes to the same bits") {
   const Network network;
-  Run whole(network, kCard, 8), first(network, kCard, 2), second(network, kCard, 3);
+  Run whole(network, kGpu, 8), first(network, kGpu, 2), second(network, kGpu, 3);
   whole.epoch(network.batches());
   first.trainer.set_interrupt_check([&] {
     if (first.trainer.step() > 0) throw std::range_error("enough");
@@ -241,9 +241,9 @@ TEST_CASE("dense steps: an interrupted epoch resumes to the same bits") {
   CHECK_THROWS_AS(first.epoch(network.batches()), std::range_error);
   CHECK(first.trainer.step() == 2);
   first.trainer.set_interrupt_check({});
-  std::stringstream kept;
-  first.trainer.checkpoint(kept);
-  second.trainer.resume(kept, second.model);
+  std::stringstream retained;
+  first.trainer.checkpoint(retained);
+  second.trainer.resume(retained, second.model);
   CHECK(second.epoch(network.batches()).total_loss == whole.trainer.last_stats()->total_loss);
   CHECK(second.state() == whole.state());
 }
@@ -253,7 +253,7 @@ TEST_CASE("dense steps: rates of single steps and frozen parameters are heeded")
   const auto halving = [] {
     return std::make_shared<optim::StepLR>(1, 0.5, optim::Interval::step);
   };
-  Run cpu(network, {}, 8, halving()), card(network, kCard, 8, halving());
+  Run cpu(network, {}, 8, halving()), card(network, kGpu, 8, halving());
   for (Run* run : {&cpu, &card}) {
     run->trainer.fit(run->model, nn::CrossEntropy(), network.batches({}), 1, {}, {.progress = {}});
     run->model->parameters().front().requires_grad_(false);
@@ -264,9 +264,9 @@ TEST_CASE("dense steps: rates of single steps and frozen parameters are heeded")
 }
 
 TEST_CASE("process: a card that cannot run all workgroups at once" * doctest::skip()) {
-  setenv("FAKE_CARD_FAIL", "cuLaunchCooperativeKernel:720", 1);
+  setenv("FAKE_GPU_FAIL", "cuLaunchCooperativeKernel:720", 1);
   const Network network;
-  Run cpu(network, {}), card(network, kCard, 8);
+  Run cpu(network, {}), card(network, kGpu, 8);
   for (Run* run : {&cpu, &card}) run->epoch(network.batches({}));
   CHECK(launches() == Counts{0, 0, 0, 0});
   CHECK(batches_sent == 3 + 1 + 1 + 1);

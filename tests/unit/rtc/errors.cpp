@@ -3,14 +3,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "fake_card.hpp"
+#include "fake_gpu.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/ops/rank.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/probe.hpp"
 
 using namespace spiraltorch;
-using namespace fake_card;
+using namespace fake_gpu;
 
 namespace {
 
@@ -34,7 +34,7 @@ std::vector<float> doubled(const Tensor& x) { return x.add(x).to(DeviceId{}).dat
 }  // namespace
 
 TEST_CASE("process: no driver" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   setenv(vendor().driver, "/nonexistent/driver.so", 1);
   check_absent("/nonexistent/driver.so");
   setenv(vendor().driver, vendor().library, 1);  // one that comes later is found
@@ -43,7 +43,7 @@ TEST_CASE("process: no driver" * doctest::skip()) {
 }
 
 TEST_CASE("process: no compiler" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   setenv(vendor().compiler, "/nonexistent/compiler.so", 1);
   if (card().type == DeviceType::hip) {  // older runtimes have the compiler within
     CHECK(describe_device("hip").available);
@@ -53,20 +53,20 @@ TEST_CASE("process: no compiler" * doctest::skip()) {
 }
 
 TEST_CASE("process: no device" * doctest::skip()) {
-  const Card fake;
-  setenv("FAKE_CARD_DEVICES", "0", 1);
+  const FakeGpu fake;
+  setenv("FAKE_GPU_DEVICES", "0", 1);
   check_absent("Count: no device");
 }
 
 TEST_CASE("process: a driver that does not start" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   fake.fail("cuInit:999,hipInit:999");
   check_absent("Init: ");
 }
 
 TEST_CASE("process: two devices" * doctest::skip()) {
-  const Card fake;
-  setenv("FAKE_CARD_DEVICES", "2", 1);
+  const FakeGpu fake;
+  setenv("FAKE_GPU_DEVICES", "2", 1);
   const Tensor x = Tensor::ones(2, 3).to(card(1));
   CHECK(x.device() == card(1));
   CHECK(doubled(x) == std::vector<float>(6, 2));
@@ -77,30 +77,30 @@ TEST_CASE("process: two devices" * doctest::skip()) {
 }
 
 TEST_CASE("process: a card that the compiler does not know" * doctest::skip()) {
-  const Card fake;
-  setenv("FAKE_CARD_ARCH", "50", 1);
+  const FakeGpu fake;
+  setenv("FAKE_GPU_ARCH", "50", 1);
   if (card().type == DeviceType::hip) return;
   check_absent("NVRTC 13.0 does not support sm_50; pip install nvidia-cuda-nvrtc-cu12");
 }
 
 TEST_CASE("process: a driver that does not name the architecture" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   if (card().type == DeviceType::cuda) return;
   const std::string newer = "hipGetDevicePropertiesR0600:1";  // ROCm 5 has the older one alone
   fake.fail(newer);
   check_absent("does not name the GPU's architecture");
-  setenv("FAKE_CARD_ARCH", "gfx906:sramecc+:xnack-", 1);
+  setenv("FAKE_GPU_ARCH", "gfx906:sramecc+:xnack-", 1);
   CHECK(describe_device(card()).arch == "gfx906");
 }
 
 TEST_CASE("process: a card newer than the compiler" * doctest::skip()) {
-  const Card fake;
-  setenv("FAKE_CARD_ARCH", "120", 1);
+  const FakeGpu fake;
+  setenv("FAKE_GPU_ARCH", "120", 1);
   CHECK(doubled(Tensor::ones(2, 3).to(card())) == std::vector<float>(6, 2));
 }
 
 TEST_CASE("process: native kernels are turned off" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   const RankProblem problem{RankKind::topk, 1, 4, 2};
   const DeviceCaps before = describe_device(card());
   const bool is_native = plan(problem, before)->algorithm == RankAlgorithm::warp_rounds;
@@ -115,8 +115,8 @@ TEST_CASE("process: native kernels are turned off" * doctest::skip()) {
 }
 
 TEST_CASE("process: memory runs out" * doctest::skip()) {
-  const Card fake;
-  setenv("FAKE_CARD_MEMORY", "100000000", 1);
+  const FakeGpu fake;
+  setenv("FAKE_GPU_MEMORY", "100000000", 1);
   const Tensor x = Tensor::ones(3000, 5000).to(card());
   check_fails(Errc::out_of_memory, {vendor().device, "60000000", "OutOfMemory"}, [] {
     try {
@@ -136,7 +136,7 @@ TEST_CASE("process: memory runs out" * doctest::skip()) {
 }
 
 TEST_CASE("process: a kernel that does not compile" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   const Tensor x = Tensor::ones(2, 3).to(card());
   fake.fail("nvrtcCompileProgram:6,hiprtcCompileProgram:6");
   check_fails(Errc::device, {"[add]", "does not compile", "Fake ", "kernel.cu(7): error"},
@@ -147,7 +147,7 @@ TEST_CASE("process: a kernel that does not compile" * doctest::skip()) {
 }
 
 TEST_CASE("process: a call that fails once" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   const Tensor x = Tensor::ones(2, 3).to(card());
   CHECK(doubled(x) == std::vector<float>(6, 2));
   fake.fail("cuLaunchKernel:1,hipModuleLaunchKernel:1");
@@ -157,7 +157,7 @@ TEST_CASE("process: a call that fails once" * doctest::skip()) {
 }
 
 TEST_CASE("process: a card that is full when it is opened" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   fake.fail("cuDevicePrimaryCtxRetain:2,hipSetDevice:2");
   check_fails(Errc::out_of_memory, {"(2)"}, [] { (void)Tensor::ones(2, 3).to(card()); });
   fake.fail("");
@@ -165,7 +165,7 @@ TEST_CASE("process: a card that is full when it is opened" * doctest::skip()) {
 }
 
 TEST_CASE("process: a thread that cannot use the card" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   const Tensor x = Tensor::ones(2, 3).to(card());
   fake.fail("cuCtxPushCurrent_v2:3,hipSetDevice:3");
   check_fails(Errc::device, {"[allocate]", "(3)"}, [&] { (void)x.add(x); });
@@ -174,7 +174,7 @@ TEST_CASE("process: a thread that cannot use the card" * doctest::skip()) {
 }
 
 TEST_CASE("process: a kernel that cannot be loaded" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   const Tensor x = Tensor::ones(2, 3).to(card());
   fake.fail("cuModuleLoadData:2,hipModuleLoadData:2");
   check_fails(Errc::out_of_memory, {"[add]", "ModuleLoadData"}, [&] { (void)x.add(x); });
@@ -185,7 +185,7 @@ TEST_CASE("process: a kernel that cannot be loaded" * doctest::skip()) {
 }
 
 TEST_CASE("process: a lost device" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   const Tensor x = Tensor::ones(2, 3).to(card());
   fake.fail("cuLaunchKernel:719,hipModuleLaunchKernel:719");
   const std::vector<std::string> parts{"has failed", "LaunchKernel", "(719)",
@@ -205,14 +205,14 @@ TEST_CASE("process: a lost device" * doctest::skip()) {
 }
 
 TEST_CASE("process: a child of one that looked for cards" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   CHECK(describe_device(vendor().device).available);
   const pid_t child = fork();
   if (child == 0) {
     const DeviceCaps caps = describe_device(vendor().device);
-    const bool told = !caps.available && caps.error.find("forked") != std::string::npos;
+    const bool reported = !caps.available && caps.error.find("forked") != std::string::npos;
     set_warning_handler([](std::string_view) {});
-    _exit(told && resolve_device("test", vendor().device).is_cpu() ? 0 : 1);
+    _exit(reported && resolve_device("test", vendor().device).is_cpu() ? 0 : 1);
   }
   int status = -1;
   waitpid(child, &status, 0);
@@ -221,15 +221,15 @@ TEST_CASE("process: a child of one that looked for cards" * doctest::skip()) {
 }
 
 TEST_CASE("process: a forked child" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   const Tensor x = Tensor::ones(2, 3).to(card());
   const pid_t child = fork();
   if (child == 0) {
     try {
       (void)x.add(x);
     } catch (const Error& e) {
-      const bool told = std::string(e.what()).find("forked process") != std::string::npos;
-      _exit(told && Tensor::ones(2, 3).sum().item() == 6 ? 0 : 1);
+      const bool reported = std::string(e.what()).find("forked process") != std::string::npos;
+      _exit(reported && Tensor::ones(2, 3).sum().item() == 6 ? 0 : 1);
     }
     _exit(2);
   }

@@ -1,13 +1,13 @@
 // Large products by cuBLASLt and rocBLAS. Small whole numbers make every sum exact.
 #include <cmath>
 
-#include "fake_card.hpp"
+#include "fake_gpu.hpp"
 #include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/precision.hpp"
 
 using namespace spiraltorch;
-using namespace fake_card;
+using namespace fake_gpu;
 
 namespace {
 
@@ -27,7 +27,7 @@ bool multiplies_right(bool trans_a = false, bool trans_b = false) {
 }  // namespace
 
 TEST_CASE("process: products by the vendor" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   for (const bool trans_a : {false, true}) {
     for (const bool trans_b : {false, true}) CHECK(multiplies_right(trans_a, trans_b));
   }
@@ -49,14 +49,14 @@ TEST_CASE("process: products by the vendor" * doctest::skip()) {
 }
 
 TEST_CASE("process: products without the vendor" * doctest::skip()) {
-  const Card fake;
+  const FakeGpu fake;
   setenv(vendor().blas, "/nowhere", 1);
   CHECK(multiplies_right());
   CHECK(fake.compiled() > 0);
 }
 
 TEST_CASE("process: a product that fails" * doctest::skip()) {
-  Card fake;
+  FakeGpu fake;
   fake.fail("cublasLtMatmul:13,rocblas_sgemm:13");
   check_fails(Errc::device, {"[matmul]", "blas", "(13)"}, [] { (void)multiplies_right(); });
   fake.fail("cublasLtMatmulAlgoGetHeuristic:15,rocblas_sgemm:2");  // it has no kernel

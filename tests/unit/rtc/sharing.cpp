@@ -1,15 +1,15 @@
 // Memory and streams of another library, on emulated GPUs whose work runs as late as it may.
-#include "fake_card.hpp"
+#include "fake_gpu.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/stream.hpp"
 #include "spiraltorch/tensor/exchange.hpp"
 
 using namespace spiraltorch;
-using namespace fake_card;
+using namespace fake_gpu;
 
 TEST_CASE("process: memory of another library" * doctest::skip()) {
-  const Card fake;
-  setenv("FAKE_CARD_LATE", "1", 1);
+  const FakeGpu fake;
+  setenv("FAKE_GPU_LATE", "1", 1);
   const Tensor x = Tensor(2, 3, {1, 2, 3, 4, 5, 6}).to(card());
   const Tensor shared = from_dlpack(to_dlpack(x), CopyPolicy::never);
   CHECK(shared.device() == card());

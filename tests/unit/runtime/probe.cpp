@@ -24,7 +24,7 @@ void use_hip(Environment& env, const char* runtime, const char* rccl = kNowhere)
   for (const char* name :
        {"SPIRALTORCH_FORCE_HIP", "ROCM_PATH", "HIP_PATH", "ROCM_VISIBLE_DEVICES",
         "ROCR_VISIBLE_DEVICES", "GPU_DEVICE_ORDINAL", "CUDA_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES",
-        "SPIRALTORCH_DEVICE", "FAKE_CARD_DEVICES", "FAKE_CARD_FAIL"}) {
+        "SPIRALTORCH_DEVICE", "FAKE_GPU_DEVICES", "FAKE_GPU_FAIL"}) {
     env.set(name);
   }
   env.set("SPIRALTORCH_LIB_AMDHIP64", runtime).set("SPIRALTORCH_LIB_RCCL", rccl);
@@ -123,7 +123,7 @@ TEST_CASE("device strings, golden") {
 TEST_CASE("an initialised runtime's devices are enumerated") {
   Environment env;
   use_hip(env, SPIRALTORCH_FAKE_HIP);
-  env.set("FAKE_CARD_DEVICES", "2").set("HIP_VISIBLE_DEVICES", "0,1");
+  env.set("FAKE_GPU_DEVICES", "2").set("HIP_VISIBLE_DEVICES", "0,1");
   const HipProbe probe = hip_probe();
   CHECK(probe.available);
   CHECK(probe.initialized);
@@ -135,20 +135,20 @@ TEST_CASE("an initialised runtime's devices are enumerated") {
   CHECK(!probe.devices[1].multi_node);
   env.set("SPIRALTORCH_LIB_RCCL", SPIRALTORCH_FAKE_HIP);
   CHECK(hip_probe().devices[0].multi_node);
-  env.set("FAKE_CARD_FAIL", "hipDeviceGetName:1");
+  env.set("FAKE_GPU_FAIL", "hipDeviceGetName:1");
   CHECK(hip_probe().devices[1].name == "hip:1");
 }
 
 TEST_CASE("the failing step of the HIP runtime is named") {
   Environment env;
   use_hip(env, SPIRALTORCH_FAKE_HIP);
-  env.set("FAKE_CARD_FAIL", "hipInit:100");
+  env.set("FAKE_GPU_FAIL", "hipInit:100");
   CHECK(hip_probe().error == "hipInit: hipErrorNoDevice (100)");
   CHECK(!hip_probe().initialized);
   CHECK(hip_probe().devices.empty());
-  env.set("FAKE_CARD_FAIL", "hipGetDeviceCount:3");
+  env.set("FAKE_GPU_FAIL", "hipGetDeviceCount:3");
   CHECK(hip_probe().error == "hipGetDeviceCount: hipErrorUnknown (3)");
-  env.set("FAKE_CARD_FAIL").set("FAKE_CARD_DEVICES", "0");
+  env.set("FAKE_GPU_FAIL").set("FAKE_GPU_DEVICES", "0");
   CHECK(hip_probe().error == "hipGetDeviceCount: no device");
   CHECK(describe_device("hip").error == "hipGetDeviceCount: no device");
   env.set("SPIRALTORCH_LIB_AMDHIP64", SPIRALTORCH_FAKE_HIP_NO_COUNT);
@@ -210,7 +210,7 @@ TEST_CASE("an absent device is described by its template, with the reason and it
 TEST_CASE("process: a described HIP device" * doctest::skip()) {
   Environment env;
   use_hip(env, SPIRALTORCH_FAKE_HIP, SPIRALTORCH_FAKE_HIP);
-  env.set("FAKE_CARD_DEVICES", "2").set("SPIRALTORCH_LIB_HIPRTC", kNowhere);
+  env.set("FAKE_GPU_DEVICES", "2").set("SPIRALTORCH_LIB_HIPRTC", kNowhere);
   const DeviceCaps caps = describe_device("hip:1");
   CHECK(to_text(caps.device) == "hip:1");
   CHECK(caps.available);
@@ -239,7 +239,7 @@ TEST_CASE("process: a described HIP device" * doctest::skip()) {
 TEST_CASE("process: a HIP runtime with failing calls" * doctest::skip()) {
   Environment env;
   use_hip(env, SPIRALTORCH_FAKE_HIP);
-  env.set("FAKE_CARD_FAIL",
+  env.set("FAKE_GPU_FAIL",
           "hipDeviceGetAttribute:1,hipDeviceTotalMem:1,hipDriverGetVersion:1,"
           "hipRuntimeGetVersion:1");
   const DeviceCaps caps = describe_device("hip");

@@ -63,15 +63,15 @@ void check(const plain::Rows& x, std::int64_t dim, const SegmentedTree& segments
       if (engine() % share == 0) rows.push_back(i);
     }
     const RowSet some = row_set("test", rows, count);
-    const Asked asked{x, dim, segments, some};
+    const Asked requested{x, dim, segments, some};
     for (int q = 0; q < 4; ++q) {
       const std::int64_t self = engine() % count;
-      asked.ask(&x[std::size_t(self * dim)], self);
+      requested.ask(&x[std::size_t(self * dim)], self);
       plain::Rows between(static_cast<std::size_t>(dim));  // no row's, and not a float32
       for (std::size_t j = 0; j < between.size(); ++j) {
         between[j] = 0.7 * x[std::size_t(self * dim) + j] + 0.3 * x[j];
       }
-      asked.ask(between.data(), -1);
+      requested.ask(between.data(), -1);
     }
   }
 }

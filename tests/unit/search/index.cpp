@@ -38,7 +38,7 @@ std::vector<double> lifted(const std::vector<double>& unit, double radius) {
 
 TEST_CASE("rows and distances in either model, of any curvature") {
   const plain::Rows x = plain::points(plain::Kind::spread, kCount, kDim, false, 2);
-  const plain::Rows asked = plain::points(plain::Kind::near, 20, kDim, true, 7);
+  const plain::Rows requested = plain::points(plain::Kind::near, 20, kDim, true, 7);
   for (const double curvature : {-1.0, -4.0, -0.3}) {
     const double radius = 1 / std::sqrt(-curvature);
     for (const bool lorentz : {false, true}) {
@@ -52,10 +52,10 @@ TEST_CASE("rows and distances in either model, of any curvature") {
                         {.manifold = lorentz ? "lorentz" : "poincare", .curvature = curvature});
       CHECK(index.size() == kCount);
       CHECK(index.width() == kDim + (lorentz ? 1 : 0));
-      const auto [rows, distances] = index.nearest(given(asked), 7);
+      const auto [rows, distances] = index.nearest(given(requested), 7);
       REQUIRE(rows.shape() == Shape{20, 7});
       for (std::int64_t q = 0; q < 20; ++q) {
-        const double* u = &asked[std::size_t(q * kDim)];
+        const double* u = &requested[std::size_t(q * kDim)];
         const auto want = plain::scan(x, kDim, u, -1, [](std::int64_t) { return true; });
         for (std::int64_t i = 0; i < 7; ++i) {
           const double distance = radius * plain::distance(want[std::size_t(i)].order, u, kDim);

@@ -1,1 +1,1 @@
-spiraltorch_test(unit_session unit SOURCES short_ways.cpp spiral_session.cpp)
+spiraltorch_test(unit_session unit SOURCES shortcuts.cpp spiral_session.cpp)

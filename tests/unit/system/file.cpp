@@ -159,14 +159,14 @@ TEST_CASE("A number stands for another file, and for its own again") {
   const Folder folder;
   const std::string path = folder.file("out");
   const int file = system::create(path, false);
-  const int kept = system::duplicate(file);
-  REQUIRE(kept > system::kError);
+  const int retained = system::duplicate(file);
+  REQUIRE(retained > system::kError);
   const int nowhere = system::open_nowhere();
   system::redirect(nowhere, file);
   CHECK(system::write(file, "lost", 4) == 4);
-  system::redirect(kept, file);
+  system::redirect(retained, file);
   CHECK(system::write(file, "kept", 4) == 4);
-  for (const int each : {file, kept, nowhere}) CHECK(system::close(each));
+  for (const int each : {file, retained, nowhere}) CHECK(system::close(each));
   CHECK(text_in(path) == "kept");
   CHECK(system::own_file(path) == -1);
 }

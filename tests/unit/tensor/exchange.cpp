@@ -252,16 +252,16 @@ TEST_CASE("a DLPack consumer sees the elements, and may not write what a graph n
   tracked->deleter(tracked);
   CHECK(code_of([&] { return to_dlpack_unversioned(w); }) == Errc::graph);
   const Tensor z = w * w;
-  for (const Tensor& kept : {z, w}) {
-    auto* copy = to_dlpack(kept);
+  for (const Tensor& retained : {z, w}) {
+    auto* copy = to_dlpack(retained);
     CHECK(copy->flags == (DLPACK_FLAG_BITMASK_READ_ONLY | DLPACK_FLAG_BITMASK_IS_COPIED));
-    CHECK(copy->dl_tensor.data != kept.span().data());
+    CHECK(copy->dl_tensor.data != retained.span().data());
     copy->deleter(copy);
-    CHECK(code_of([&] { return to_dlpack(kept, CopyPolicy::never); }) == Errc::no_copy);
-    auto* own = to_dlpack_unversioned(kept, CopyPolicy::always);
+    CHECK(code_of([&] { return to_dlpack(retained, CopyPolicy::never); }) == Errc::no_copy);
+    auto* own = to_dlpack_unversioned(retained, CopyPolicy::always);
     static_cast<float*>(own->dl_tensor.data)[0] = -1;
     release_dlpack(own);
-    CHECK(kept.at(0, 0) == 1.0);
+    CHECK(retained.at(0, 0) == 1.0);
   }
 }
 

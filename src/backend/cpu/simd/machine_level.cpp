@@ -42,9 +42,9 @@ SimdLevel machine_level() {
       bit_AVX512F | bit_AVX512VL | bit_AVX512DQ | bit_AVX512BW | bit_AVX512CD;
   constexpr unsigned kYmm = 0x06, kZmm = 0xE6;
   const unsigned first = ask(1).c, seventh = ask(7).b;
-  const unsigned kept = has(first, bit_OSXSAVE) ? kept_registers() : 0;
-  if (has(first, kAvx) && has(seventh, kAvx2) && has(kept, kYmm)) {
-    return has(seventh, kAvx512) && has(kept, kZmm) ? SimdLevel::avx512 : SimdLevel::avx2;
+  const unsigned retained = has(first, bit_OSXSAVE) ? kept_registers() : 0;
+  if (has(first, kAvx) && has(seventh, kAvx2) && has(retained, kYmm)) {
+    return has(seventh, kAvx512) && has(retained, kZmm) ? SimdLevel::avx512 : SimdLevel::avx2;
   }
   // The SSE4 versions are compiled with pclmul and aes, as Highway's target asks.
   return has(first, bit_SSE4_2 | bit_PCLMUL) ? SimdLevel::sse4 : SimdLevel::baseline;

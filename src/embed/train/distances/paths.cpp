@@ -110,7 +110,7 @@ void PathLengths::join(const Hierarchy& hierarchy) {
 
 // Of the edges between two vertices the shortest stays. `ends`: of each vertex's edges.
 void PathLengths::sort_edges(const std::vector<std::int64_t>& ends) {
-  auto kept = edges_.begin();
+  auto retained = edges_.begin();
   for (std::size_t i = 0; i + 1 < begins_.size(); ++i) {
     check_interrupt();
     const auto first = edges_.begin() + begins_[i], last = edges_.begin() + ends[i];
@@ -122,10 +122,10 @@ void PathLengths::sort_edges(const std::vector<std::int64_t>& ends) {
     std::sort(first, end, [](const Neighbour& x, const Neighbour& y) {
       return std::pair(x.length, x.vertex) < std::pair(y.length, y.vertex);
     });
-    begins_[i] = kept - edges_.begin();
-    kept = kept == first ? end : std::move(first, end, kept);
+    begins_[i] = retained - edges_.begin();
+    retained = retained == first ? end : std::move(first, end, retained);
   }
-  edges_.erase(kept, edges_.end());
+  edges_.erase(retained, edges_.end());
   begins_.back() = std::ssize(edges_);
 }
 

@@ -1,0 +1,156 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/classify/options.hpp"
+#include "spiraltorch/classify/report.hpp"
+#include "spiraltorch/classify/texts.hpp"
+
+namespace spiraltorch {
+
+namespace classify {
+struct Model;
+struct Answers;
+}  // namespace classify
+
+/// Where a text belongs.
+struct SPIRALTORCH_API PathAnswer {
+  std::vector<std::string> path{};    ///< from the top; empty if no level reaches the threshold
+  std::vector<double> confidences{};  ///< for each level: that the text belongs there or below
+  double confidence = 0.0;  ///< of the class if `complete`, else of the last level; 0 without one
+  bool complete = false;  ///< whether the path names a class, and the threshold did not shorten it
+  std::vector<std::string> labels{};  ///< of the path's nodes; a node without one has its id
+  bool calibrated = true;  ///< false if too few texts were held out; confidences then only rank
+
+  /// What printing shows.
+  [[nodiscard]] std::string repr() const;
+};
+
+/// The predictions for many texts.
+class SPIRALTORCH_API PathAnswers {
+ public:
+  /// The number of texts.
+  [[nodiscard]] std::int64_t size() const noexcept;
+  /// A text's prediction; `out_of_range` for no row.
+  [[nodiscard]] PathAnswer operator[](std::int64_t row) const;
+  /// For each text a number of its path: equal paths have equal ones, the empty path has 0.
+  [[nodiscard]] std::vector<std::int64_t> nodes() const;
+  /// For each text its prediction's `confidence`.
+  [[nodiscard]] std::vector<double> confidences() const;
+  /// What printing shows.
+  [[nodiscard]] std::string repr() const;
+
+ private:
+  friend class PathClassifier;
+  PathAnswers() = default;
+  std::shared_ptr<const classify::Answers> all_;
+};
+
+/// A hierarchical text classifier: trains on labelled texts, and predicts a path and a
+/// confidence for each level. Results are bit-identical for any number of threads. Copies are
+/// cheap, and many threads may query at once.
+///
+/// @code
+///   PathClassifier classifier;
+///   classifier.fit({"claw hammer", "green tea"}, {"Tools > Hammers", "Food > Tea"});
+///   const PathAnswer answer = classifier.predict("black tea", {.threshold = 0.6});
+/// @endcode
+class SPIRALTORCH_API PathClassifier {
+ public:
+  explicit PathClassifier(PathClassifierOptions options = {});
+
+  /// Learns, and reports on texts that it held out. A label is the names of its levels, or one
+  /// string with separators. What fails or is interrupted changes nothing.
+  PathReport fit(const TextRows& texts, const TextRows& labels, const PathFitOptions& options = {});
+  /// The same from a table with a header, which may be larger than memory.
+  PathReport fit_file(const std::string& path, const PathColumns& columns,
+                      const PathFitOptions& options = {});
+
+  /// The path of the most likely class, as far as its confidence reaches the threshold.
+  [[nodiscard]] PathAnswer predict(const TextRow& text, const PathQuestion& question = {}) const;
+  /// The same for many texts, on all threads.
+  [[nodiscard]] PathAnswers predict_many(const TextRows& texts,
+                                         const PathQuestion& question = {}) const;
+  /// Of a multi-label classifier: for each text the classes, at most 32, whose confidence reaches
+  /// the question's threshold or else `threshold()`. None of them is an ancestor of another.
+  [[nodiscard]] std::vector<std::vector<PathAnswer>> predict_labels(
+      const TextRows& texts, const PathQuestion& question = {}) const;
+  /// A row for each text with the confidence of each of `classes()`.
+  [[nodiscard]] Tensor predict_proba(const TextRows& texts,
+                                     const std::optional<Tensor>& features = {}) const;
+  /// The k most likely classes, the best first.
+  [[nodiscard]] std::vector<PathAnswer> top(const TextRow& text, std::int64_t k = 5,
+                                            const std::optional<Tensor>& features = {}) const;
+  /// The words that decided, the strongest first: each with what the most likely class loses in
+  /// confidence without it. The first 256 different words are tried.
+  [[nodiscard]] std::vector<std::pair<std::string, double>> why(
+      const TextRow& text, const std::optional<Tensor>& features = {}) const;
+  /// Compares predictions with labels.
+  [[nodiscard]] PathReport evaluate(const TextRows& texts, const TextRows& labels,
+                                    const std::optional<Tensor>& features = {},
+                                    std::int64_t suspects = 20) const;
+  /// The same for a table, whose columns are by default those of the training.
+  [[nodiscard]] PathReport evaluate_file(const std::string& path, const PathColumns& columns = {},
+                                         std::int64_t suspects = 20) const;
+  /// The text columns of a table, or the lines of a file.
+  [[nodiscard]] static TextRows read_texts(const std::string& path, const PathColumns& columns);
+  /// Copies a table of any size as CSV (TSV for a name that ends so), with columns for the
+  /// predictions. Returns the number of rows.
+  std::int64_t label_file(const std::string& path, const std::string& out,
+                          const PathLabelOptions& options = {}) const;
+  /// The same for a function that takes the CSV piece by piece.
+  std::int64_t label_file(const std::string& path, const std::function<void(std::string_view)>& put,
+                          const PathLabelOptions& options = {}) const;
+
+  /// Whether it is trained.
+  [[nodiscard]] bool is_fitted() const noexcept { return model_ != nullptr; }
+  /// What it was made with.
+  [[nodiscard]] PathClassifierOptions options() const { return options_; }
+  /// The paths of all classes.
+  [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
+  /// The columns that it was trained on, if they had names.
+  [[nodiscard]] PathColumnNames column_names() const;
+  /// What scores are divided by, so that confidences fit the held-out texts.
+  [[nodiscard]] double temperature() const;
+  /// Whether enough texts were held out to calibrate the confidences.
+  [[nodiscard]] bool is_calibrated() const noexcept;
+  /// Of a multi-label classifier: the confidence from which a label is predicted.
+  [[nodiscard]] std::optional<double> threshold() const noexcept;
+  /// What printing shows.
+  [[nodiscard]] std::string repr() const;
+
+  /// Writes safetensors, with vectors in half precision. What is loaded gives bit-identical
+  /// results.
+  void save(const std::string& path) const;
+  /// Reads what `save` wrote.
+  [[nodiscard]] static PathClassifier load(const std::string& path);
+  /// With `mmap` the file is memory-mapped, so that processes share the vectors. It may then be
+  /// replaced (`save`, `mv`), but overwriting it in place (`cp`) can crash the process.
+  /// The encoder that the file records is opened unless it is given; another one is refused.
+  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap,
+                                           std::optional<SentenceEncoder> encoder);
+  /// The same with the recorded encoder.
+  [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap);
+  /// The file's bytes; of one that is not trained, its options.
+  [[nodiscard]] std::vector<std::byte> to_bytes() const;
+  /// What `to_bytes` gave.
+  [[nodiscard]] static PathClassifier from_bytes(std::span<const std::byte> bytes);
+
+ private:
+  [[nodiscard]] const classify::Model& model(const char* op) const;
+
+  PathClassifierOptions options_;
+  std::shared_ptr<const classify::Model> model_;
+};
+
+}  // namespace spiraltorch

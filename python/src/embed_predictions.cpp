@@ -1,0 +1,158 @@
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/embed/embedding.hpp>
+
+#include "embed.hpp"
+#include "hierarchy_edges.hpp"
+#include "spiraltorch/base/text.hpp"
+
+using st::EmbeddingGuess;
+using st::Hierarchy;
+using st::HierarchyEmbedding;
+
+namespace {
+
+std::string repr_of(const EmbeddingGuess& prediction) {
+  constexpr std::size_t kShown = 3;
+  nb::list first;
+  for (std::size_t i = 0; i < std::min(kShown, prediction.size()); ++i) first.append(prediction[i].first);
+  const std::string names = nb::cast<std::string>(nb::repr(first));
+  return st::text("EmbeddingGuess(question='", prediction.question, "', nodes=", prediction.size(),
+                  ", first=", names, ")");
+}
+
+void bind_pickles(nb::class_<EmbeddingGuess>& prediction) {
+  bind_state(prediction, &EmbeddingGuess::question, &EmbeddingGuess::of, &EmbeddingGuess::nodes,
+             &EmbeddingGuess::labels, &EmbeddingGuess::in_hierarchy, &EmbeddingGuess::missing,
+             &EmbeddingGuess::of_labels, &EmbeddingGuess::missing_labels);
+  using Former =
+      std::tuple<std::string, std::vector<std::string>, std::vector<EmbeddingGuess::Node>,
+                 std::vector<std::string>, std::optional<std::vector<bool>>,
+                 std::optional<std::vector<std::string>>>;
+  prediction.def("__setstate__", [](EmbeddingGuess& x, const Former& state) {  // without the last two
+    std::apply([&x](const auto&... values) { new (&x) EmbeddingGuess{values...}; }, state);
+  });
+}
+
+void bind_predicted_nodes(nb::module_& m) {
+  auto prediction =
+      nb::class_<EmbeddingGuess>(
+          m, "EmbeddingGuess",
+          "The result of a query that is inferred from the vectors, as pairs of name and distance. "
+          "It is exact for the exact nodes of a constructed embedding, and otherwise a prediction.")
+          .def_ro("question", &EmbeddingGuess::question, "\"ancestors\", \"closest parents\", …")
+          .def_ro("of", &EmbeddingGuess::of, "The queried nodes.")
+          .def_ro("nodes", &EmbeddingGuess::nodes,
+                  "Names, and their distances from the first queried node.")
+          .def_ro("labels", &EmbeddingGuess::labels, "What the hierarchy calls them, else names.")
+          .def_ro("in_hierarchy", &EmbeddingGuess::in_hierarchy,
+                  "For each node, whether the hierarchy confirms it; None without a hierarchy.")
+          .def_ro(
+              "missing", &EmbeddingGuess::missing,
+              "The nodes that the hierarchy has and the result lacks; None without a hierarchy.")
+          .def_ro("of_labels", &EmbeddingGuess::of_labels, "The labels of the queried nodes.")
+          .def_ro("missing_labels", &EmbeddingGuess::missing_labels, "As labels, of missing.")
+          .def_prop_ro("names", &EmbeddingGuess::names, "The names alone.")
+          .def_prop_ro("best", &EmbeddingGuess::best, "The first name; None if nothing was found.")
+          .def("__len__", &EmbeddingGuess::size)
+          .def("__iter__",
+               [](const EmbeddingGuess& g)
+                   -> nb::typed<nb::iterator, nb::typed<nb::tuple, nb::str, nb::float_>> {
+                 return nb::iter(nb::cast(g.nodes));
+               })
+          .def(
+              "__getitem__",
+              [](const EmbeddingGuess& g, std::int64_t i) {
+                const auto count = static_cast<std::int64_t>(g.size());
+                if (i < -count || i >= count) {
+                  st::fail(st::Errc::out_of_range, "EmbeddingGuess",
+                           st::text("index: got ", i, ", expected one of its ", count, " nodes"));
+                }
+                return g[static_cast<std::size_t>(i < 0 ? i + count : i)];
+              },
+              "index"_a)
+          .def(
+              "__getitem__",
+              [](const EmbeddingGuess& g, const nb::slice& range) {
+                const auto [start, stop, step, count] = range.compute(g.size());
+                std::vector<EmbeddingGuess::Node> out;
+                for (std::size_t i = 0; i < count; ++i) {
+                  out.push_back(
+                      g[static_cast<std::size_t>(start + static_cast<Py_ssize_t>(i) * step)]);
+                }
+                return out;
+              },
+              "range"_a)
+          .def("__repr__", repr_of);
+  bind_forms(prediction);
+  bind_pickles(prediction);
+}
+
+using Question = EmbeddingGuess (HierarchyEmbedding::*)(std::string_view, const Hierarchy*) const;
+
+template <Question kAsk>
+void bind_query(nb::class_<HierarchyEmbedding>& c, const char* function, const char* about) {
+  c.def(
+      function,
+      [function](const HierarchyEmbedding& e, const NodeArgument& name,
+                 const Hierarchy* hierarchy) {
+        const std::string node = name.text(function);
+        const Unlock unlock;
+        return (e.*kAsk)(node, hierarchy);
+      },
+      "name"_a, "hierarchy"_a = nb::none(), about);
+}
+
+}  // namespace
+
+void bind_embed_predictions(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
+  bind_predicted_nodes(m);
+  c.def(
+      "is_ancestor",
+      [](const HierarchyEmbedding& e, const NodeArgument& ancestor, const NodeArgument& node) {
+        const std::string above = ancestor.text("is_ancestor"), below = node.text("is_ancestor");
+        const Unlock unlock;
+        return e.is_ancestor(above, below);
+      },
+      "ancestor"_a, "node"_a,
+      "Whether the vectors put `ancestor` above `node`. For a constructed embedding this is one "
+      "inner product, and correct for every exact node; for a trained one it is a prediction.");
+  c.def(
+      "closest_parents",
+      [](const HierarchyEmbedding& e, const NodeArgument& name, std::int64_t k,
+         const Hierarchy* hierarchy) {
+        const std::string node = name.text("closest_parents");
+        const Unlock unlock;
+        return e.closest_parents(node, k, hierarchy);
+      },
+      "name"_a, "k"_a = 10, "hierarchy"_a = nb::none(),
+      "Inferred from the vectors: the k most likely parents, best first. With a hierarchy the "
+      "result is compared with it.");
+  bind_query<&HierarchyEmbedding::ancestors>(
+      c, "ancestors",
+      "Inferred from the vectors: the path to the root, the lowest ancestor first. With a "
+      "hierarchy the result is compared with it.");
+  bind_query<&HierarchyEmbedding::children>(
+      c, "children",
+      "Inferred from the vectors: the nodes whose most likely parent is this one, nearest first. "
+      "With a hierarchy the result is compared with it.");
+  bind_query<&HierarchyEmbedding::descendants>(
+      c, "descendants",
+      "Inferred from the vectors: the nodes that have this one among their ancestors, nearest "
+      "first. With a hierarchy the result is compared with it.");
+  c.def(
+      "lowest_common_ancestor",
+      [](const HierarchyEmbedding& e, const nb::args& names, const Hierarchy* hierarchy) {
+        std::vector<std::string> nodes;
+        for (const nb::handle name : names) {
+          nodes.push_back(node_name("lowest_common_ancestor", name));
+        }
+        const Unlock unlock;
+        return e.lowest_common_ancestor(nodes, hierarchy);
+      },
+      "names"_a, "hierarchy"_a = nb::none(),
+      nb::sig("def lowest_common_ancestor(self, *names: str | int, hierarchy: Hierarchy | None = "
+              "None) -> EmbeddingGuess"),
+      "Inferred from the vectors: the lowest node that is an ancestor of all, or one of them "
+      "itself. With a hierarchy the result is compared with it.");
+}

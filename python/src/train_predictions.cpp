@@ -1,0 +1,240 @@
+#include <span>
+#include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
+#include <spiraltorch/train/confusion.hpp>
+#include <spiraltorch/train/learning_curve.hpp>
+#include <spiraltorch/train/prediction.hpp>
+#include <spiraltorch/train/trainer.hpp>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "arrays.hpp"
+#include "dataset.hpp"
+#include "drawing.hpp"
+#include "lists.hpp"
+#include "train.hpp"
+#include "train_rows.hpp"
+
+using st::ConfusionMatrix;
+using st::LearningCurve;
+using st::ModuleTrainer;
+using st::Prediction;
+using st::Tensor;
+
+namespace {
+
+constexpr const char* kPredict =
+    "A module's prediction for each row, as a Prediction: in evaluation mode, without a graph. "
+    "rows are a Tensor or anything that Tensor.from_array takes, a DataLoader (its epoch 0, "
+    "without the targets), or an iterable of batches. A module that was trained with a table's "
+    "loader takes new rows of it as well: a path, a data frame, a dict of columns or a list of "
+    "dicts.";
+
+st::Scores scores_of(const std::string& name) {
+  if (name == "logits") return st::Scores::logits;
+  if (name == "probabilities") return st::Scores::probabilities;
+  st::fail(st::Errc::invalid_value, "Prediction",
+           st::text("scores: got '", name, "', expected 'logits' or 'probabilities'"));
+}
+
+// (label, probability) pairs; without names the class' number is the label.
+Result<"list[list[tuple[str | int, float]]]"> choices_of(const Prediction& prediction,
+                                                         std::int64_t count) {
+  const auto all = unlocked([&] { return prediction.top(count); });
+  nb::list out;
+  for (const auto& row : all) {
+    nb::list choices;
+    for (const st::Choice& choice : row) {
+      const nb::object label =
+          prediction.names().empty() ? nb::cast(choice.class_number) : nb::cast(choice.label);
+      choices.append(nb::make_tuple(label, choice.probability));
+    }
+    out.append(choices);
+  }
+  return out;
+}
+
+void bind_prediction(nb::module_& m) {
+  nb::class_<Prediction>(m, "Prediction",
+                         "A module's predictions: classes with names and probabilities, or "
+                         "numbers. What has no meaning for its outputs raises Unsupported.")
+      .def(
+          "__init__",
+          [](Prediction* self, GivenArray outputs, std::vector<std::string> names,
+             const std::string& scores) {
+            new (self) Prediction(rows_or_column(outputs), std::move(names), scores_of(scores));
+          },
+          "outputs"_a, "names"_a = std::vector<std::string>(), "scores"_a = "logits")
+      .def_prop_ro("outputs", &Prediction::outputs, "As the module gave them, on the CPU.")
+      .def_prop_ro("names", &Prediction::names, "Of the classes; empty if they are not known.")
+      .def_prop_ro(
+          "classes",
+          [](const Prediction& p) {
+            const auto numbers = p.classes();
+            return NumberLists<nb::int_>().flat(std::span(numbers));
+          },
+          "The number of each row's most likely class.")
+      .def_prop_ro("labels", &Prediction::labels, "The name of each row's most likely class.")
+      .def_prop_ro("probabilities", &Prediction::probabilities,
+                   "A column for each class: the softmax of logits, else the outputs themselves.")
+      .def_prop_ro(
+          "values",
+          [](const Prediction& p) {
+            const auto numbers = p.values();
+            return NumberLists<nb::float_>().flat(std::span(numbers));
+          },
+          "The number that a regression gives each row.")
+      .def("top", choices_of, "count"_a = 3,
+           "The most likely classes of each row as (label, probability), the most likely first.")
+      .def("__len__", &Prediction::rows)
+      .def("__repr__", &Prediction::repr);
+}
+
+using GivenRows = Given<"spiraltorch.typing.AnyRows">;
+
+template <class Predict>
+Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&& predict) {
+  auto encoded = encoded_rows(*module, rows);
+  const auto source = encoded ? std::move(*encoded) : rows_to_predict(rows);
+  const Unlock unlock;
+  return std::visit(predict, source);
+}
+
+void bind_predict(nb::module_& m) {
+  m.def(
+      "predict",
+      [](const st::nn::ModulePtr& module, GivenRows rows) {
+        return predicted(module, rows,
+                         [&module](const auto& source) { return st::predict(module, source); });
+      },
+      "module"_a, "rows"_a, kPredict);
+  nb::borrow<nb::class_<ModuleTrainer>>(nb::type<ModuleTrainer>())
+      .def(
+          "predict",
+          [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
+            const TrainerUse use(self, "predict");
+            return predicted(module, rows,
+                             [&](const auto& source) { return self.predict(module, source); });
+          },
+          "module"_a, "rows"_a, kPredict);
+}
+
+bool has_names(nb::handle targets) {
+  if (nb::isinstance<Tensor>(targets) || !nb::hasattr(targets, "__len__")) return false;
+  if (nb::len(targets) == 0) return false;
+  for (const nb::handle first : nb::iter(targets)) return PyUnicode_Check(first.ptr()) != 0;
+  return false;
+}
+
+// With classes "1", "2" and "3" a 2 may be the second or the third. A Tensor, as a loader gives it,
+// has their places.
+void check_meaning(const Prediction& prediction, nb::handle targets) {
+  const auto& names = prediction.names();
+  if (names.empty() || nb::isinstance<Tensor>(targets)) return;
+  bool positions = true;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const bool number =
+        !names[i].empty() && names[i].find_first_not_of("-0123456789") == std::string::npos;
+    if (!number) return;
+    positions = positions && names[i] == std::to_string(i);
+  }
+  if (positions) return;
+  st::fail(st::Errc::invalid_value, "confusion_matrix",
+           st::text("targets: got numbers for classes that have numbers as names, '", names[0],
+                    "' and so on, expected the names as texts, or a Tensor of class indices"));
+}
+
+using GivenTruth =
+    Given<"spiraltorch.typing.ArrayLike | spiraltorch.typing.ListLike[str] | DataLoader">;
+
+ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets,
+                          std::int64_t ignore_index) {
+  if (nb::isinstance<PyDataLoader>(targets)) {
+    const auto& loader = nb::cast<const PyDataLoader&>(targets).loader;
+    const Unlock unlock;
+    return st::confusion_matrix(prediction, loader, ignore_index);
+  }
+  if (has_names(targets)) {
+    std::vector<std::string> names;
+    for (const nb::handle name : nb::iter(targets)) {
+      names.push_back(nb::cast<std::string>(nb::str(name)));
+    }
+    return st::confusion_matrix(prediction, names);
+  }
+  check_meaning(prediction, targets);
+  return st::confusion_matrix(prediction, rows_or_column(targets), ignore_index);
+}
+
+void bind_confusion(nb::module_& m) {
+  nb::class_<ConfusionMatrix> c(m, "ConfusionMatrix",
+                                "How many rows of each class were taken for which.");
+  def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
+  c.def_prop_ro("names", &ConfusionMatrix::names, "Of the classes.")
+      .def_prop_ro("rows", &ConfusionMatrix::rows, "How many rows were compared.")
+      .def_prop_ro("counts", &ConfusionMatrix::counts, "`counts[true class][predicted class]`.")
+      .def_prop_ro("weighted", &ConfusionMatrix::weighted,
+                   "Whether accuracy, precision and recall count rows by their weights.")
+      .def_prop_ro("weighted_counts", &ConfusionMatrix::weighted_counts,
+                   "The sums of the rows' weights, laid out as counts.")
+      .def_prop_ro("accuracy", &ConfusionMatrix::accuracy,
+                   "The fraction of rows that were classified correctly.")
+      .def_prop_ro("precision", &ConfusionMatrix::precision,
+                   "For each class, the fraction of the rows predicted as it that belong to it.")
+      .def_prop_ro("recall", &ConfusionMatrix::recall,
+                   "For each class, the fraction of its rows that were predicted as it.")
+      .def(
+          "most_confused",
+          [](const ConfusionMatrix& matrix,
+             std::int64_t count) -> Result<"list[tuple[str, str, int]]"> {
+            nb::list out;
+            for (const st::Confusion& pair : matrix.most_confused(count)) {
+              out.append(nb::make_tuple(matrix.names()[static_cast<std::size_t>(pair.truth)],
+                                        matrix.names()[static_cast<std::size_t>(pair.said)],
+                                        pair.rows));
+            }
+            return out;
+          },
+          "count"_a = 10, "(truth, taken for, rows) of different classes, most rows first.")
+
+      .def("__str__", &ConfusionMatrix::text)
+      .def("__repr__", &ConfusionMatrix::text);
+  m.def("confusion_matrix", confusion, "prediction"_a, "targets"_a, nb::kw_only(),
+        "ignore_index"_a = -100,
+        "Compares a Prediction with what is true: class numbers, names, or the loader that was "
+        "predicted. Class numbers may be (B, T) of tokens; those equal to ignore_index are left "
+        "out.");
+}
+
+void bind_curve(nb::module_& m) {
+  nb::class_<LearningCurve> c(m, "LearningCurve",
+                              "How the loss and each metric of a fit went, the best epoch marked.");
+  def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
+  c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The marked one, or None.")
+      .def_prop_ro(
+          "series",
+          [](const LearningCurve& curve) -> Result<"dict[str, tuple[list[float], list[float]]]"> {
+            nb::dict out;
+            for (const auto& s : curve.series()) {
+              out[nb::str(s.name.c_str())] = nb::make_tuple(s.training, s.validation);
+            }
+            return out;
+          },
+          "(training, validation) by name, a number an epoch; NaN where there is none.")
+
+      .def("__str__", &LearningCurve::text)
+      .def("__repr__", &LearningCurve::text);
+  m.def("learning_curve", st::learning_curve, "history"_a, "The learning curve of a fit.");
+  nb::borrow<nb::class_<st::History>>(nb::type<st::History>())
+      .def("curve", st::learning_curve, "The learning curve: str() for a terminal, view() a file.")
+      .def("_repr_svg_", [](const st::History& h) { return st::learning_curve(h).svg(); });
+}
+
+}  // namespace
+
+void bind_train_predictions(nb::module_& m) {
+  bind_prediction(m);
+  bind_predict(m);
+  bind_confusion(m);
+  bind_curve(m);
+}

@@ -1,0 +1,245 @@
+#include "classify/calibration.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <map>
+#include <utility>
+
+#include "base/long_call.hpp"
+#include "base/shown.hpp"
+#include "classify/scorer.hpp"
+
+namespace spiraltorch::classify {
+namespace {
+
+constexpr std::array kConfidenceThresholds{0.5, 0.8, 0.9, 0.95, 0.99};
+constexpr std::size_t kMostConfusions = 10;
+constexpr float kSuspectOdds = 3.0F;  // an answer so many times as likely as the label
+constexpr int kBisectionSteps = 9;
+// With a temperature alone, high confidences are mostly too high and low ones too low. Chosen on
+// parts of the training texts of bench/bench_classify.py.
+constexpr float kDamping = 0.5F;
+constexpr double kClearEvidence = 2.0;  // against damping: odds of e² to 1
+
+struct ScoredText {
+  NodeScore guess{};  // none for a learnt text whose label is likely enough
+  float label_confidence = 0.0F;
+};
+
+template <class F>
+void for_each_prediction(const Model& model, const Corpus& corpus, Corpus::Part part, F&& f) {
+  corpus.each(part, [&](std::span<const Record> records) {
+    std::vector<ScoredText> all(records.size());
+    score_all(
+        model, records.size(), [&](std::size_t i, Item& item) { records[i].unpack(item); },
+        [&](std::size_t i, Scorer& scorer, std::size_t position) {
+          all[i].label_confidence = scorer.confidence(position, records[i].facts.label);
+          if (part == Corpus::Part::held ||
+              all[i].label_confidence * (1.0F + kSuspectOdds) < 1.0F) {
+            all[i].guess = scorer.best(position);
+          }
+        });
+    for (std::size_t i = 0; i < all.size(); ++i) f(records[i], all[i]);
+    LongCall::step(std::ssize(all));
+  });
+}
+
+class MetricAccumulator {
+ public:
+  explicit MetricAccumulator(const LabelTree& tree) : tree_(tree), nodes_(tree.size()) {}
+
+  void add(Node label, NodeScore guess) {
+    const Node common = tree_.common(label, guess.node);
+    const double is_correct = label == guess.node ? 1.0 : 0.0;
+    ++texts_;
+    correct_ += is_correct;
+    edges_ += tree_.depths[label] + tree_.depths[guess.node] - 2 * tree_.depths[common];
+    calibration_bins_[static_cast<std::size_t>(std::min(9.0F, guess.confidence * 10.0F))] +=
+        guess.confidence - is_correct;
+    if (label != guess.node) ++confusions_[std::minmax(label, guess.node)];
+    for (Node node = label; node != kTop; node = tree_.parents[node]) ++nodes_[node].texts;
+    for (Node node = common; node != kTop; node = tree_.parents[node]) ++nodes_[node].right;
+    for (std::size_t i = 0; i < kConfidenceThresholds.size(); ++i) {
+      guess.stop_at(tree_, kConfidenceThresholds[i]);
+      if (guess.node == kTop) break;
+      ++by_threshold_[i].texts;
+      by_threshold_[i].right += tree_.depths[guess.node] <= tree_.depths[common] ? 1 : 0;
+      complete_[i] += guess.complete ? 1.0 : 0.0;
+    }
+  }
+
+  void report(PathReport& out) const {
+    if (texts_ == 0.0) return;
+    out.accuracy = correct_ / texts_;
+    out.distance = edges_ / texts_;
+    double gaps = 0.0;
+    for (const double gap : calibration_bins_) gaps += std::abs(gap);
+    out.calibration_error = gaps / texts_;
+    for (std::size_t i = 0; i < kConfidenceThresholds.size(); ++i) {
+      out.sure.push_back({kConfidenceThresholds[i],
+                          static_cast<double>(by_threshold_[i].texts) / texts_,
+                          complete_[i] / texts_});
+      if (by_threshold_[i].texts > 0) out.sure.back().right = by_threshold_[i].share();
+    }
+    report_nodes(out);
+    std::vector<std::pair<std::int64_t, std::pair<Node, Node>>> pairs;
+    pairs.reserve(confusions_.size());
+    for (const auto& [pair, texts] : confusions_) pairs.emplace_back(-texts, pair);
+    std::sort(pairs.begin(), pairs.end());
+    pairs.resize(std::min(pairs.size(), kMostConfusions));
+    for (const auto& [texts, pair] : pairs) {
+      out.confusions.push_back({tree_.path(pair.first), tree_.path(pair.second), -texts});
+    }
+  }
+
+ private:
+  struct Count {
+    std::int64_t texts, right;
+    [[nodiscard]] double share() const {
+      return static_cast<double>(right) / static_cast<double>(texts);
+    }
+  };
+
+  void report_nodes(PathReport& out) const {
+    std::map<std::uint32_t, Count> levels;
+    for (Node node = 1; node < tree_.size(); ++node) {
+      const auto [texts, right] = nodes_[node];
+      if (texts == 0) continue;
+      out.nodes.push_back({tree_.path(node), texts, right});
+      levels[tree_.depths[node]].texts += texts;
+      levels[tree_.depths[node]].right += right;
+    }
+    for (const auto& level : levels) out.levels.push_back(level.second.share());
+    std::sort(out.nodes.begin(), out.nodes.end(),
+              [](const auto& a, const auto& b) { return a.path < b.path; });
+  }
+
+  const LabelTree& tree_;
+  std::vector<Count> nodes_;
+  double texts_ = 0.0, correct_ = 0.0, edges_ = 0.0;
+  std::array<double, 10> calibration_bins_{};
+  std::array<Count, kConfidenceThresholds.size()> by_threshold_{};
+  std::array<double, kConfidenceThresholds.size()> complete_{};
+  std::map<std::pair<Node, Node>, std::int64_t> confusions_;
+};
+
+PathReport::Suspect make_suspect(const LabelTree& tree, const Record& record, const ScoredText& v) {
+  Item item;
+  record.unpack(item);
+  return {record.facts.row,
+          shown(join({item.cells.begin(), item.cells.end()}, " | ")),
+          tree.path(record.facts.label),
+          tree.path(v.guess.node),
+          v.label_confidence,
+          v.guess.confidence};
+}
+
+// Whether confidences promise more than the held-out texts keep: on average, or where they are
+// high. The labels' likelihood would hang on the few texts that are filed far off.
+bool is_overconfident(const Model& model, const Corpus& corpus) {
+  constexpr double kHigh = 0.9;
+  const LabelTree& tree = model.tree;
+  double excess = 1.0;  // one error more than was seen, as by Laplace's rule
+  double given = 0.0, right = 0.0;
+  for_each_prediction(model, corpus, Corpus::Part::held, [&](const Record& record, ScoredText& v) {
+    excess += v.guess.confidence - (v.guess.node == record.facts.label ? 1.0 : 0.0);
+    v.guess.stop_at(tree, kHigh);
+    if (v.guess.node == kTop) return;
+    ++given;
+    if (tree.common(v.guess.node, record.facts.label) == v.guess.node) ++right;
+  });
+  return excess > 0.0 || right + 1.0 < given * kHigh;
+}
+
+// Minus the logarithm of the chance that the held-out texts' answers are right where they are.
+double log_loss(const Model& model, const Corpus& corpus) {
+  double out = 0.0;
+  for_each_prediction(
+      model, corpus, Corpus::Part::held, [&](const Record& record, const ScoredText& v) {
+        const double claimed = v.guess.confidence;
+        out -=
+            std::log(std::max(v.guess.node == record.facts.label ? claimed : 1.0 - claimed, 1e-6));
+      });
+  return out;
+}
+
+// By halving a range of its logarithm.
+void fit_temperature(const Corpus& corpus, Model& model) {
+  float cold = -2.0F, warm = 3.0F;
+  for (int i = 0; i < kBisectionSteps; ++i) {
+    const float middle = (cold + warm) / 2;
+    model.temperature = std::exp(middle);
+    (is_overconfident(model, corpus) ? cold : warm) = middle;
+  }
+  model.temperature = std::exp(warm);
+}
+
+}  // namespace
+
+bool may_calibrate(const Corpus& corpus, std::size_t texts, const Model& model) {
+  const std::size_t classes = corpus.classes().size() - corpus.classes().count(kTop);
+  return texts >= std::max(kLeastToCalibrate, model.calibrated_by / 2) &&
+         (model.calibrated_by == 0 || 2 * classes >= model.tree.classes());
+}
+
+void calibrate(const Corpus& corpus, Model& model) {
+  if (!may_calibrate(corpus, corpus.held(), model)) return;
+  const std::int64_t passes = model.head.flat ? 2 * (kBisectionSteps + 1) : kBisectionSteps;
+  const LongCall call("calibrate", passes * static_cast<std::int64_t>(corpus.held()));
+  model.calibrated_by = corpus.held();
+  model.damping = 0.0F;
+  fit_temperature(corpus, model);
+  if (!model.head.flat) return;  // damped, its first forks are far too modest
+  const float plain_temperature = model.temperature;
+  const double plain_loss = log_loss(model, corpus);
+  model.damping = kDamping;
+  fit_temperature(corpus, model);
+  if (log_loss(model, corpus) < plain_loss + kClearEvidence) return;
+  model.damping = 0.0F;
+  model.temperature = plain_temperature;
+}
+
+PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpus& corpus,
+                          std::size_t suspects) {
+  const LongCall call("evaluate",
+                      static_cast<std::int64_t>(suspects > 0 ? corpus.size() : corpus.held()));
+  std::multimap<float, PathReport::Suspect> worst;  // by the label's lead, which is negative
+  const auto examine = [&](const Record& record, const ScoredText& v) {
+    const float lead = v.label_confidence - v.guess.confidence;
+    const bool is_suspect =
+        record.facts.row >= 0 && v.guess.confidence > kSuspectOdds * v.label_confidence;
+    if (suspects == 0 || !is_suspect) return;
+    if (worst.size() == suspects && lead >= worst.rbegin()->first) return;
+    worst.emplace(lead, make_suspect(tree, record, v));
+    if (worst.size() > suspects) worst.erase(std::prev(worst.end()));
+  };
+  MetricAccumulator metrics(tree);
+  std::vector<std::uint8_t> is_untested = model.tree.is_class;
+  std::int64_t unknown = 0;
+  for_each_prediction(model, corpus, Corpus::Part::held,
+                      [&](const Record& record, const ScoredText& v) {
+                        const Node label = record.facts.label;
+                        metrics.add(label, v.guess);
+                        if (label < model.tree.size() && model.tree.is_class[label] != 0) {
+                          is_untested[label] = 0;
+                        } else {
+                          ++unknown;
+                        }
+                        examine(record, v);
+                      });
+  if (suspects > 0) for_each_prediction(model, corpus, Corpus::Part::learnt, examine);
+  PathReport out{
+      .learnt = static_cast<std::int64_t>(corpus.size() - corpus.held() - corpus.names()),
+      .tested = static_cast<std::int64_t>(corpus.held()),
+      .classes = static_cast<std::int64_t>(model.tree.classes()),
+      .untested_classes = std::count(is_untested.begin(), is_untested.end(), 1),
+      .from_names = corpus.classes_without_texts(),
+      .unknown_labels = unknown};
+  out.labels = tree.labels;
+  metrics.report(out);
+  for (auto& one : worst) out.suspects.push_back(std::move(one.second));
+  return out;
+}
+
+}  // namespace spiraltorch::classify

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+// What a classifier does with rows of `dim` numbers, one version per instruction set.
+namespace spiraltorch::classify {
+
+/// `dim` and the room for scores are multiples of it: two of the widest vectors.
+inline constexpr std::size_t kStride = 32;
+[[nodiscard]] constexpr std::size_t padded(std::size_t count) {
+  return (count + kStride - 1) / kStride * kStride;
+}
+
+using Half = std::uint16_t;
+
+/// A row, and what it is multiplied by.
+struct Term {
+  std::uint32_t row;
+  float weight;
+};
+
+/// Rows under Adagrad (Duchi, Hazan, Singer 2011), with one sum of squared gradients a row.
+struct Descent {
+  float* rows;
+  float* squares;
+  std::size_t dim;
+  float rate;
+};
+
+template <class T>
+struct RowKernels {
+  /// out = the sum of the terms.
+  void (*sum)(const T* rows, std::size_t dim, std::span<const Term> terms, float* out);
+  /// out[i] = rows[i]·x.
+  void (*dots)(const T* rows, std::size_t dim, const float* x, std::span<float> out);
+};
+
+struct Kernels {
+  RowKernels<float> floats;
+  RowKernels<Half> halves;
+  /// One step for each term in turn, whose gradient is its weight times `direction`.
+  void (*descend)(const Descent& descent, std::span<const Term> terms, const float* direction);
+  /// In place, times `factor`, with room for `padded(count)`. Returns where the first largest is.
+  std::size_t (*softmax)(float* scores, std::size_t count, float factor);
+  /// Divides by √(1 + damping·lead), where lead is the largest score less their mean. Needs the
+  /// same room.
+  void (*damp)(float* scores, std::size_t count, float damping);
+  /// To half precision; what is too large becomes the largest.
+  void (*narrow)(std::span<const float> from, Half* to);
+};
+
+[[nodiscard]] const Kernels& kernels();
+
+}  // namespace spiraltorch::classify

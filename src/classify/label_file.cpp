@@ -1,0 +1,271 @@
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "base/number_text.hpp"
+#include "base/shown.hpp"
+#include "classify/scorer.hpp"
+#include "classify/table_reader.hpp"
+#include "io/bytes.hpp"
+#include "io/columnar.hpp"
+#include "io/csv_quoting.hpp"
+#include "io/formats.hpp"
+#include "spiraltorch/base/safetensors.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/classify/classifier.hpp"
+#include "system/file.hpp"
+
+// A table's copy with answers, some thousand rows at a time.
+namespace spiraltorch::classify {
+namespace {
+
+constexpr const char* kLabelFile = "label_file";
+constexpr std::size_t kChunkRows = 16384, kChunkBytes = std::size_t{1} << 24;
+
+// "parquet" or "feather", by a file's name; empty for any other.
+std::string_view columnar_format(const std::string& path) {
+  const std::string suffix = io::suffix_of(path);
+  if (suffix == ".parquet") return "parquet";
+  return suffix == ".feather" || suffix == ".arrow" ? "feather" : "";
+}
+
+class Labeller {
+ public:
+  Labeller(const Model& model, const PathClassifierOptions& trained,
+           const PathLabelOptions& options, char delimiter)
+      : model_(model),
+        label_separator_(trained.label_separator.empty() ? std::string_view("; ")
+                                                         : trained.label_separator),
+        options_(options),
+        delimiter_(delimiter),
+        depth_(*std::max_element(model.tree.depths.begin(), model.tree.depths.end())),
+        top_(std::min(static_cast<std::size_t>(options.top), model.tree.classes())) {
+    check_range(kLabelFile, "threshold", options.threshold.value_or(options.sure), 0.0, 1.0);
+    check_count(kLabelFile, "top", options.top, 0, 100);
+    check_count(kLabelFile, "why", options.why, 0, 100);
+    if (options.why > 0 && model.vocabulary.columns() == 0) {
+      warn("label_file: why has no effect: the classifier reads no text");
+    }
+    if (!options.columns.label.empty() || options.columns.weight) {
+      warn("label_file: the columns of label and weight have no effect in prediction");
+    }
+    for (Node node = 0; node < model.tree.size(); ++node) {
+      paths_.push_back(model.tree.path_text(node, trained.separator, false));
+      if (!model.tree.labels.empty())
+        labelled_paths_.push_back(model.tree.path_text(node, trained.separator, true));
+    }
+  }
+
+  std::int64_t run(const std::string& path, const std::function<void(std::string_view)>& put) {
+    PathColumns columns = options_.columns;
+    columns.label.clear();
+    columns.weight.reset();
+    TableReader reader(kLabelFile, path, std::move(columns), &model_, TableReader::Labels::none);
+    rows_ = 0;
+    bool has_more = read_chunk(reader);
+    width_ = reader.names().size();
+    put(header(reader.names()));
+    for (put(labelled()); has_more; put(labelled())) has_more = read_chunk(reader);
+    if (reader.names().size() > width_) {
+      warn(text("label_file: '", shown(reader.names()[width_]),
+                "' is not copied, nor any other key that the first records lack"));
+    }
+    return rows_;
+  }
+
+  /// The same as a Parquet or Feather file, which is made in memory.
+  std::int64_t run(const std::string& path, const std::string& out, std::string_view format) {
+    io::require_columnar_codec(kLabelFile);
+    std::string csv;
+    (void)run(path, [&csv](std::string_view piece) { csv += piece; });
+    ColumnarTable table{format, csv};
+    for (std::size_t i = 0; i <= depth_ + top_; ++i) table.numbers.push_back(width_ + 2 * i + 1);
+    if (!columnar_format(path).empty() && io::is_regular(path)) table.source = path;
+    const std::string bytes = io::encode_columnar(kLabelFile, table);
+    write_file(kLabelFile, out, std::array{std::as_bytes(std::span(bytes))});
+    return rows_;
+  }
+
+ private:
+  bool read_chunk(TableReader& reader) {
+    records_ = texts_ = {};
+    features_.clear();
+    Example example;
+    for (std::size_t bytes = 0; records_.size() < kChunkRows && bytes < kChunkBytes;) {
+      if (!reader.next(example)) return false;
+      const bool is_empty = reader.is_empty_row();
+      check_item(kLabelFile, example.item, rows_++, model_.columns_for(example.item),
+                 is_empty ? 0 : model_.vocabulary.features());
+      const io::Table& record = reader.record();
+      records_.add_row();
+      for (std::size_t i = 0; !is_empty && i < record.size(); ++i) {
+        records_.add_cell(record.missing(i) ? "" : record.text(i));
+        bytes += record.text(i).size() + sizeof bytes;
+      }
+      texts_.add_row();
+      for (const std::string_view cell : example.item.cells) texts_.add_cell(cell);
+      features_.push_back(example.item.features);
+    }
+    return true;
+  }
+
+  void add(std::string& line, std::string_view cell) const {
+    std::string guarded;
+    if (options_.guard_formulas)
+      cell = guarded = io::without_formula(io::without_inner_formulas(cell));
+    const auto needs_quotes = [](char c) {
+      return c == ',' || c == ';' || c == '"' || static_cast<unsigned char>(c) < ' ';
+    };
+    if (std::any_of(cell.begin(), cell.end(), needs_quotes)) {
+      io::put_quoted(line, cell);
+    } else {
+      line += cell;
+    }
+    line += delimiter_;
+  }
+
+  void add(std::string& line, std::string_view name, float confidence) const {
+    add(line, name);
+    if (!name.empty()) line += fixed(confidence, 4);
+    line += delimiter_;
+  }
+
+  [[nodiscard]] std::string header(const std::vector<std::string>& given) const {
+    std::vector<std::string> own{"path", "confidence"};
+    for (std::size_t i = 1; i <= depth_ + top_; ++i) {
+      const std::string name = i <= depth_ ? text("level_", i) : text("choice_", i - depth_);
+      own.insert(own.end(), {name, name + "_confidence"});
+    }
+    if (options_.why > 0) own.emplace_back("why");
+    if (!model_.tree.labels.empty()) own.emplace_back("path_labels");
+    if (model_.multilabel) own.emplace_back("labels");
+    if (marks_calibration()) own.emplace_back("calibrated");
+    while (std::find_first_of(own.begin(), own.end(), given.begin(), given.end()) != own.end()) {
+      for (std::string& name : own) name.insert(0, "new_");
+    }
+    own.insert(own.begin(), given.begin(), given.end());
+    std::string line;
+    for (const std::string& name : own) add(line, name);
+    line.back() = '\n';
+    return line;
+  }
+
+  void fill(std::size_t row, Item& item) const {
+    texts_.cells(row, item.cells);
+    item.features = features_[row];
+  }
+
+  [[nodiscard]] std::string line_of(std::size_t row, Scorer& scorer, std::size_t position) const {
+    std::string line;
+    std::vector<std::string_view> cells;
+    records_.cells(row, cells);
+    cells.resize(width_);
+    for (const std::string_view cell : cells) add(line, cell);
+    NodeScore prediction = scorer.best(position);
+    prediction.stop_at(model_.tree, options_.threshold.value_or(options_.sure));
+    const std::vector<std::string> path = model_.tree.path(prediction.node);
+    add(line, paths_[prediction.node], prediction.confidence);
+    for (std::size_t i = 0; i < path.size(); ++i) add(line, path[i], prediction.levels[i]);
+    line.append(2 * (depth_ - path.size()), delimiter_);
+    if (top_ > 0) {
+      for (const NodeScore& choice : scorer.top(position, top_)) {
+        add(line, paths_[choice.node], choice.confidence);
+      }
+    }
+    if (options_.why > 0) {
+      Item item;
+      fill(row, item);
+      std::vector<std::string> words;
+      for (const auto& [word, loss] : deciding_words(model_, item)) {
+        if (loss > 0.0 && std::ssize(words) < options_.why) words.push_back(word);
+      }
+      add(line, join(words, " "));
+    }
+    if (!model_.tree.labels.empty()) add(line, labelled_paths_[prediction.node]);
+    if (model_.multilabel) add(line, label_list(scorer, position));
+    if (marks_calibration()) add(line, "false");
+    line.back() = '\n';
+    return line;
+  }
+
+  // The tables of single-label n-gram models keep their released columns.
+  [[nodiscard]] bool marks_calibration() const {
+    return model_.calibrated_by == 0 && (model_.encoder || model_.multilabel);
+  }
+
+  [[nodiscard]] std::string label_list(Scorer& scorer, std::size_t position) const {
+    const double threshold =
+        options_.threshold.value_or(options_.sure > 0 ? options_.sure : model_.threshold);
+    std::vector<std::string> labels;
+    for (const NodeScore& prediction : chosen_labels(model_, scorer.top(position, kMostLabels), threshold)) {
+      labels.push_back(paths_[prediction.node]);
+    }
+    return join(labels, label_separator_);
+  }
+
+  [[nodiscard]] std::string labelled() const {
+    std::vector<std::string> lines(records_.size());
+    score_all(
+        model_, lines.size(), [this](std::size_t row, Item& item) { fill(row, item); },
+        [&](std::size_t row, Scorer& scorer, std::size_t position) {
+          lines[row] = line_of(row, scorer, position);
+        });
+    return join(lines, "");
+  }
+
+  const Model& model_;
+  std::string_view label_separator_;
+  std::vector<std::string> paths_, labelled_paths_;  // by node
+  const PathLabelOptions& options_;
+  char delimiter_;
+  std::size_t depth_, top_, width_ = 0;
+  std::int64_t rows_ = 0;
+  TextRows records_, texts_;
+  std::vector<std::vector<float>> features_;
+};
+
+char delimiter_for(const std::string& out) {
+  const std::string suffix = io::suffix_of(out);
+  if (suffix == ".tsv") return '\t';
+  if (suffix.empty() || suffix == ".csv" || suffix == ".txt" || !columnar_format(out).empty())
+    return ',';
+  fail(Errc::invalid_value, kLabelFile,
+       text("out: got '", shown(out),
+            "', expected a name that ends in .csv, .tsv, .parquet or .feather"));
+}
+
+}  // namespace
+}  // namespace spiraltorch::classify
+
+namespace spiraltorch {
+
+std::int64_t PathClassifier::label_file(const std::string& path,
+                                        const std::function<void(std::string_view)>& put,
+                                        const PathLabelOptions& options) const {
+  return classify::Labeller(model(classify::kLabelFile), options_, options, ',').run(path, put);
+}
+
+std::int64_t PathClassifier::label_file(const std::string& path, const std::string& out,
+                                        const PathLabelOptions& options) const {
+  using classify::kLabelFile;
+  classify::Labeller labeller(model(kLabelFile), options_, options, classify::delimiter_for(out));
+  std::error_code unknown;
+  require(!std::filesystem::equivalent(system::path_of(path), system::path_of(out), unknown),
+          Errc::invalid_value, kLabelFile,
+          "out: got the table that is read, expected another file");
+  if (const std::string_view format = classify::columnar_format(out); !format.empty()) {
+    return labeller.run(path, out, format);
+  }
+  std::int64_t rows = -1;
+  write_file(kLabelFile, out, [&](const PutBytes& put) {
+    require(rows < 0 || io::is_regular(path), Errc::io, kLabelFile,
+            "out: got a file that can't be replaced, expected another for a table from a pipe");
+    rows =
+        labeller.run(path, [&](std::string_view piece) { put(std::as_bytes(std::span(piece))); });
+  });
+  return rows;
+}
+
+}  // namespace spiraltorch

@@ -1,0 +1,421 @@
+#include "classify/labels.hpp"
+
+#include <algorithm>
+#include <numeric>
+#include <unordered_set>
+#include <utility>
+
+#include "base/json.hpp"
+#include "base/shown.hpp"
+#include "base/unicode_nfc.hpp"
+#include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/node_lookup.hpp"
+#include "io/number.hpp"
+#include "io/spellings.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/near_names.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
+
+namespace spiraltorch::classify {
+
+namespace {
+
+// "C>T" and "c.76A>T" name substitutions.
+bool joins_letters(std::string_view label, std::size_t sign) {
+  const auto is_letter = [label](std::size_t i) {
+    return i < label.size() &&
+           ((label[i] & 0x80) != 0 || ((label[i] | ' ') >= 'a' && (label[i] | ' ') <= 'z'));
+  };
+  return is_letter(sign - 1) && is_letter(sign + 1) && !is_letter(sign - 2) && !is_letter(sign + 2);
+}
+
+// The place of a '>' that separates levels, or npos. That of "->", ">=", "<b>" and "age >50" is a
+// part of a name.
+std::size_t find_level_sign(std::string_view label) {
+  if (label.find('<') != std::string_view::npos) return std::string_view::npos;
+  for (std::size_t i = 1; i + 1 < label.size(); ++i) {
+    const char before = label[i - 1], after = label[i + 1];
+    const bool compares =
+        after == '=' || (after >= '0' && after <= '9' && (before < '0' || before > '9'));
+    const bool is_arrow = before == '-' || before == '=' || before == '>' || after == '>';
+    if (label[i] == '>' && !compares && !is_arrow && !joins_letters(label, i)) return i;
+  }
+  return std::string_view::npos;
+}
+
+bool is_list(std::string_view cell) { return cell.starts_with('[') && cell.ends_with(']'); }
+
+using LabelList = std::vector<std::vector<std::string>>;  // each label with its levels
+
+// A column with missing values holds the number 3 as 3.0.
+std::string level_name(const Json& level) {
+  if (level.is_null()) return {};
+  if (!level.is_number() && !level.is_boolean()) return level.string();
+  std::string out = level.dump();
+  if (out.ends_with(".0")) out.resize(out.size() - 2);
+  return out;
+}
+
+// Of a JSON list, or of strings as Python and NumPy print them. Nothing for another cell.
+std::optional<LabelList> parsed_list(std::string_view cell) {
+  if (!is_list(cell)) return {};
+  LabelList out;
+  try {
+    for (const Json& label : Json::parse(cell)) {
+      std::vector<std::string>& levels = out.emplace_back();
+      for (const Json& level : label.is_array() ? label : Json::array({label}))
+        levels.push_back(level_name(level));
+    }
+    return out;
+  } catch (const JsonError&) {
+    out.clear();
+  }
+  for (std::size_t at = 1; (at = cell.find_first_not_of(", \r\n", at)) + 1 < cell.size();) {
+    const bool is_quoted = cell[at] == '\'' || cell[at] == '"';
+    const std::size_t end = is_quoted ? cell.find(cell[at], at + 1) : cell.find_first_of(", ]", at);
+    const std::string_view word = cell.substr(at, end - at);
+    if (end == cell.npos || !(is_quoted || word == "None" || word == "nan" || word == "NaN"))
+      return {};
+    if (is_quoted) out.push_back({std::string(word.substr(1))});
+    at = end + (is_quoted ? 1 : 0);
+  }
+  return out;
+}
+
+LabelList listed_labels(std::string_view cell, std::string_view between) {
+  if (auto list = parsed_list(cell)) return std::move(*list);
+  LabelList out;
+  while (!cell.empty()) {
+    const auto label =
+        cell.substr(0, between.empty() ? cell.find_first_of(";|") : cell.find(between));
+    out.push_back({std::string(label)});
+    cell.remove_prefix(
+        std::min(cell.size(), label.size() + std::max<std::size_t>(between.size(), 1)));
+  }
+  return out;
+}
+
+// Other separators than '>' count only where the hierarchy has that path.
+NodeIds nodes_of_label(const Hierarchy& hierarchy, std::string_view label,
+                       std::string_view separator) {
+  return nodes_meant(hierarchy, label, {separator == " > " ? ">" : separator, ">", "/"});
+}
+
+// For a file of an earlier release, which has the tree alone. It lacks the labels of derived names
+// such as "Hats/Women".
+Hierarchy hierarchy_of_tree(const LabelTree& tree) {
+  HierarchyParts parts{{tree.names.begin() + 1, tree.names.end()}};
+  parts.labels = labelled_path(tree.labels, parts.nodes);
+  for (Node node = 1; node < tree.size(); ++node) {
+    const Node parent = tree.parents[node];
+    if (parent == kTop) continue;
+    parts.edges.push_back(
+        {static_cast<std::int32_t>(node - 1), static_cast<std::int32_t>(parent - 1)});
+    const std::string &name = tree.names[node], above = parts.labels[parent - 1] + '/';
+    if (const std::size_t position = name.rfind(above);
+        position != name.npos && !tree.labels.contains(name))
+      parts.labels[node - 1] = name.substr(position + above.size());
+  }
+  return Hierarchy::from_parts(std::move(parts));
+}
+
+}  // namespace
+
+std::vector<std::string> labelled_path(const NodeLabels& labels, std::vector<std::string> path) {
+  for (std::string& name : path) {
+    if (const auto label = labels.find(name); label != labels.end()) name = label->second;
+  }
+  return path;
+}
+
+std::string shown_node(const NodeLabels& labels, const std::string& name) {
+  return label_and_name(labelled_path(labels, {name})[0], name);
+}
+
+std::size_t LabelTree::classes() const {
+  return static_cast<std::size_t>(std::count(is_class.begin() + 1, is_class.end(), 1));
+}
+
+std::vector<std::string> LabelTree::path(Node node) const {
+  std::vector<std::string> out(depths[node]);
+  for (; node != kTop; node = parents[node]) out[depths[node] - 1] = names[node];
+  return out;
+}
+
+std::string LabelTree::path_text(Node node, std::string_view separator, bool labelled) const {
+  std::string out = join(labelled ? labelled_path(labels, path(node)) : path(node), separator);
+  if (!hierarchy || !hierarchy->contains(names[node])) return out;
+  const std::int32_t meant = hierarchy->index(names[node]);
+  if (nodes_of_label(*hierarchy, out, separator) == NodeIds{meant}) return out;
+  return labelled ? hierarchy->path_text(meant) : names[node];
+}
+
+Node LabelTree::common(Node a, Node b) const {
+  while (a != b) {
+    Node& later = a > b ? a : b;
+    later = parents[later];
+  }
+  return a;
+}
+
+LabelReader::LabelReader(const char* op, LabelTree& tree, std::string separator)
+    : op_(op), tree_(tree), separator_(std::move(separator)) {
+  for (Node node = 1; node < tree.size(); ++node) {
+    nodes_[key_of(tree.parents[node], tree.names[node])] = node;
+  }
+  if (tree.by_name && !tree.hierarchy) tree.hierarchy = hierarchy_of_tree(tree);
+}
+
+const std::string& LabelReader::key_of(Node parent, std::string_view name) {
+  key_ = name;
+  if (may_compose(name) && !find_invalid_utf8(name)) key_ = composed(name);
+  if (!tree_.by_name) key_.append(reinterpret_cast<const char*>(&parent), sizeof parent);
+  return key_;
+}
+
+Node LabelReader::child(Node parent, std::string_view name) {
+  const auto [at, is_new] =
+      nodes_.try_emplace(key_of(parent, name), static_cast<Node>(tree_.size()));
+  if (is_new) {
+    if (find_invalid_utf8(name) || tree_.depths[parent] == kDeepest) {
+      fail(Errc::invalid_value, op_,
+           text("label: got '", shown(name), "' at level ", tree_.depths[parent] + 1,
+                ", expected UTF-8 and at most ", kDeepest, " levels"));
+    }
+    tree_.names.emplace_back(name);
+    tree_.parents.push_back(parent);
+    tree_.depths.push_back(tree_.depths[parent] + 1);
+    tree_.is_class.push_back(0);
+  } else if (tree_.parents[at->second] != parent) {
+    fail(Errc::invalid_value, op_,
+         text("hierarchy: got '", shown(name),
+              "' under another parent, expected it under the parent that it was trained with, or a "
+              "new training"));
+  }
+  return at->second;
+}
+
+// Adds a node of the hierarchy below its deepest parent, with the ancestors that the tree lacks.
+Node LabelReader::tree_node(std::int32_t node) {
+  const Hierarchy& h = *tree_.hierarchy;
+  NodeIds path{node};
+  for (auto up = graph_of(h)[node].up; up >= 0; up = graph_of(h)[up].up) {
+    if (nodes_.contains(key_of(kTop, h.nodes()[at(up)]))) break;
+    path.push_back(up);
+  }
+  const std::int32_t known = graph_of(h)[path.back()].up;
+  Node out = known < 0 ? kTop : nodes_.at(key_of(kTop, h.nodes()[at(known)]));
+  for (; !path.empty(); path.pop_back()) {
+    out = child(out, h.nodes()[at(path.back())]);
+    const std::string &name = tree_.names[out], label(short_label(h, path.back()));
+    const bool shows_label = !has_id(h, path.back()) && name.ends_with('/' + label);
+    if (label != name && !shows_label) tree_.labels[name] = label;
+  }
+  return out;
+}
+
+// An update keeps the classes that its hierarchy lacks, so they must still be found.
+Hierarchy LabelReader::with_former_nodes(const Hierarchy& given) {
+  const Hierarchy& former = *tree_.hierarchy;
+  HierarchyBuilder builder(op_);
+  builder.begin_with(given, [](const Edge&) { return true; });
+  builder.trust_names();
+  builder.root(0);
+  std::unordered_map<std::string, std::int32_t> ids;
+  for (std::int32_t i = 0; i < given.size(); ++i) ids[key_of(kTop, given.nodes()[at(i)])] = i;
+  NodeIds added(former.nodes().size(), -1);
+  for (const std::int32_t i : graph_of(former).order) {
+    const std::string &name = former.nodes()[at(i)], key = key_of(kTop, name);
+    const auto known = nodes_.find(key);
+    if (ids.contains(key) || known == nodes_.end()) continue;
+    const std::int32_t node = added[at(i)] = ids[key] = builder.node(name);
+    if (former.label(i) != name) builder.names().set_label(node, former.label(i));
+    const auto parent = ids.find(key_of(kTop, tree_.names[tree_.parents[known->second]]));
+    if (parent != ids.end()) builder.distinct_edge(node, parent->second);
+  }
+  builder.add_further_texts(former.parts(), added);
+  return builder.finish();
+}
+
+std::vector<std::pair<Node, std::string>> LabelReader::add(const Hierarchy& hierarchy) {
+  require(tree_.by_name || tree_.size() == 1, Errc::invalid_value, op_,
+          "this classifier was trained without a hierarchy: pass whole paths as labels instead");
+  const std::vector<std::int64_t> depths = hierarchy.depths();
+  tree_.by_name = true;
+  tree_.hierarchy = tree_.hierarchy ? with_former_nodes(hierarchy) : hierarchy;
+  const NodeGraph& graph = graph_of(hierarchy);
+  NodeIds order(depths.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::stable_sort(order, {}, [&](std::int32_t node) { return depths[at(node)]; });
+  // In a DAG, all children of a node may be below other parents. It is then added only by examples.
+  std::vector<bool> has_leaf(depths.size());
+  for (std::size_t i = order.size(); i-- > 0;) {
+    const std::int32_t node = order[i], up = graph[node].up;
+    if (graph.children.size(node) == 0) has_leaf[at(node)] = true;
+    if (up >= 0 && has_leaf[at(node)]) has_leaf[at(up)] = true;
+  }
+  std::vector<std::pair<Node, std::string>> leaves;
+  for (const std::int32_t i : order) {
+    if (!has_leaf[at(i)] && !nodes_.contains(key_of(kTop, hierarchy.nodes()[at(i)]))) continue;
+    const Node node = tree_node(i);
+    if (graph.children.size(i) == 0) leaves.emplace_back(node, hierarchy.label(i));
+  }
+  return leaves;
+}
+
+// `cell` is the whole label; it is empty if the label was given as its levels.
+Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
+  const Hierarchy& h = *tree_.hierarchy;
+  const std::string path = join({levels_.begin(), levels_.end()}, " > ");
+  const std::string label = cell.empty() ? path : std::string(cell);
+  NodeIds nodes;
+  if (!find_invalid_utf8(label)) {
+    nodes = cell.empty() ? nodes_at_path(h, levels_) : nodes_of_label(h, cell, separator_);
+    if (nodes.empty()) nodes = nodes_of_label(h, path, separator_);  // without its empty levels
+  }
+  if (nodes.size() == 1) {
+    const std::vector<NodeMatch> matches = h.resolve(label);
+    if (matches.size() > 1 && has_id(h, nodes[0])) id_and_label_ = label;
+    if (matches.size() == 1 && matches[0].kind == MatchKind::label) label_alone_ = label;
+    return tree_node(nodes[0]);
+  }
+  if (nodes.size() > 1) {
+    constexpr std::size_t kShown = 8;
+    std::vector<std::string> paths;
+    for (const auto node : std::span(nodes).first(std::min(kShown, nodes.size())))
+      paths.push_back(path_and_name(h, node));
+    fail(Errc::invalid_value, op_,
+         text("label of row ", row, ": '", shown(label), "' names ", nodes.size(),
+              " nodes; use an id or a path, such as ", join(paths, " or ")));
+  }
+  const std::string last(levels_.back());
+  const std::vector<std::string>& known = labels_of(h).labels.names();
+  const NodeIds elsewhere = find_invalid_utf8(last) ? NodeIds() : nodes_meant(h, last);
+  fail(Errc::invalid_value, op_,
+       text("label of row ", row, ": got '", shown(label), "', expected a node of the hierarchy",
+            elsewhere.empty() ? did_you_mean(last, known)
+                              : "; it has only " + listed_candidates(h, elsewhere)));
+}
+
+Node LabelReader::named(std::string_view cell, std::int64_t row) {
+  const std::string key =
+      cell.empty() ? '\0' + join({levels_.begin(), levels_.end()}, {"\0", 1}) : std::string(cell);
+  const auto [known, is_new] = resolved_.try_emplace(key);
+  if (is_new) known->second = resolved(cell, row);
+  return known->second;
+}
+
+// The default separator may have any spacing, unless the classifier has a class of that name.
+Node LabelReader::descend(Node parent, std::string_view level) {
+  for (std::size_t sign = find_level_sign(level);
+       sign != std::string_view::npos && !nodes_.contains(key_of(parent, level));
+       sign = find_level_sign(level)) {
+    parent = child(parent, io::trimmed(level.substr(0, sign)));
+    level = io::trimmed(level.substr(sign + 1));
+  }
+  return child(parent, level);
+}
+
+void LabelReader::warn_of_labels() const {
+  if (!id_and_label_.empty() && !label_alone_.empty()) {
+    warn(text(op_, ": '", shown(id_and_label_),
+              "' is read as an id, although it is also the label of another node and '",
+              shown(label_alone_), "' is read as a label; use only ids, or paths"));
+  }
+  if (tree_.by_name) return;
+  std::vector<std::vector<std::string>> siblings(tree_.size());
+  for (Node node = 1; node < tree_.size(); ++node) {
+    siblings[tree_.parents[node]].push_back(tree_.names[node]);
+  }
+  for (const std::vector<std::string>& names : siblings) {
+    if (const auto warning = io::find_spellings(names, "classes"))
+      return warn(text(op_, ": ", *warning));
+  }
+  if (const auto list = std::ranges::find_if(siblings[kTop], is_list);
+      list != siblings[kTop].end()) {
+    return warn(text(op_, ": '", shown(*list),
+                     "' is read as one label; for lists, pass multilabel=True (--multilabel) and "
+                     "write them as JSON"));
+  }
+  if (siblings[kTop].size() + 1 < tree_.size()) return;
+  std::unordered_set<std::string_view> tops;
+  for (const std::string& name : siblings[kTop]) {
+    const std::size_t slash = name.find_first_of("/>", 1);
+    if (slash == std::string::npos || tops.insert({name.data(), slash}).second) continue;
+    return warn(text(op_, ": labels such as '", shown(name),
+                     "' are read as single names; if they are paths, pass separator='", name[slash],
+                     "' (--separator)"));
+  }
+}
+
+Node LabelReader::node_of(std::span<const std::string_view> cells, std::int64_t row) {
+  levels_.clear();
+  for (std::string_view rest : cells) {
+    while (!rest.empty()) {
+      const std::string_view level =
+          cells.size() == 1 ? rest.substr(0, rest.find(separator_)) : rest;
+      if (!io::trimmed(level).empty()) levels_.push_back(io::trimmed(level));
+      rest.remove_prefix(std::min(rest.size(), level.size() + separator_.size()));
+    }
+  }
+  if (tree_.by_name && !levels_.empty())
+    return named(cells.size() == 1 ? io::trimmed(cells[0]) : "", row);
+  Node node = kTop;
+  const bool is_path = cells.size() == 1 && separator_ == " > ";
+  for (const std::string_view level : levels_)
+    node = is_path ? descend(node, level) : child(node, level);
+  return node;
+}
+
+std::vector<Node> LabelReader::nodes_of(std::span<const std::string_view> cells,
+                                        std::string_view between, std::int64_t row) {
+  std::vector<Node> all;
+  for (const std::string_view cell : cells) {
+    for (const auto& levels : listed_labels(io::trimmed(cell), between)) {
+      all.push_back(node_of(std::vector<std::string_view>(levels.begin(), levels.end()), row));
+    }
+  }
+  std::ranges::sort(all);
+  all.erase(std::unique(all.begin(), all.end()), all.end());
+  std::unordered_set<Node> above{kTop};
+  for (Node node : all) {
+    while (above.insert(node = tree_.parents[node]).second) continue;
+  }
+  std::erase_if(all, [&](Node node) { return above.contains(node); });
+  return all;
+}
+
+Head::Head(const LabelTree& tree, bool is_flat)
+    : flat(is_flat), below(tree.size()), stay_rows(tree.size(), kNoRow), way_rows(stay_rows) {
+  below[kTop].size = tree.is_class[kTop];
+  for (std::size_t node = tree.size() - 1; node > 0; --node) {
+    if (flat || below[node].size > 0) below[node].size += tree.is_class[node];
+    below[tree.parents[node]].size += flat ? below[node].size : 1;
+  }
+  std::vector<std::uint32_t> next(tree.size());  // of each node's rows, the first free one
+  choices.resize(below[kTop].size);
+  widest = choices.size();
+  if (tree.is_class[kTop] != 0) choices[stay_rows[kTop] = next[kTop]++] = {kTop, true};
+  for (Node node = 1; node < tree.size(); ++node) {
+    Range& range = below[node];
+    std::uint32_t& free = next[tree.parents[node]];
+    if (flat) {
+      range.begin = std::exchange(free, free + range.size);
+    } else {
+      way_rows[node] = free++;
+      choices[way_rows[node]] = {node, false};
+      range.begin = static_cast<std::uint32_t>(choices.size());
+      choices.resize(choices.size() + range.size);
+    }
+    next[node] = range.begin;
+    if (tree.is_class[node] != 0 && range.size > 0) {
+      stay_rows[node] = next[node]++;
+      choices[stay_rows[node]] = {node, true};
+    }
+    widest = std::max<std::size_t>(widest, range.size);
+  }
+}
+
+}  // namespace spiraltorch::classify

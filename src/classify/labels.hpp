@@ -1,0 +1,122 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "base/strings.hpp"
+#include "spiraltorch/hierarchy/hierarchy.hpp"
+
+// The tree of labels, and the rows that score it.
+namespace spiraltorch::classify {
+
+using Node = std::uint32_t;
+/// Stands above the first level, and has the empty path.
+inline constexpr Node kTop = 0;
+inline constexpr std::uint32_t kDeepest = 255;
+
+/// By a node's name, its label, where it has one.
+using NodeLabels = std::map<std::string, std::string>;
+
+/// A path with labels in place of the names that have one.
+[[nodiscard]] std::vector<std::string> labelled_path(const NodeLabels& labels,
+                                                     std::vector<std::string> path);
+/// "Saws (2)", or the name alone.
+[[nodiscard]] std::string shown_node(const NodeLabels& labels, const std::string& name);
+
+/// Nodes keep their numbers while the tree grows; parents come first.
+struct LabelTree {
+  std::vector<std::string> names{""};
+  std::vector<Node> parents{kTop};
+  std::vector<std::uint32_t> depths{0};
+  std::vector<std::uint8_t> is_class{0};  ///< kTop is the hidden class of texts without labels
+  bool by_name = false;  ///< it is a Hierarchy's, where a name alone tells the node
+  NodeLabels labels{};   ///< of that hierarchy
+  /// That hierarchy, in which labels are resolved. Files of earlier releases lack it.
+  std::optional<Hierarchy> hierarchy{};
+
+  [[nodiscard]] std::size_t size() const { return parents.size(); }
+  [[nodiscard]] std::size_t classes() const;
+  [[nodiscard]] std::vector<std::string> path(Node node) const;
+  /// The path of names or of labels for a cell, such that it is read back as this node.
+  [[nodiscard]] std::string path_text(Node node, std::string_view separator, bool labelled) const;
+  /// The deepest node on both paths.
+  [[nodiscard]] Node common(Node a, Node b) const;
+};
+
+/// Finds the nodes of labels, and adds those that the tree lacks.
+class LabelReader {
+ public:
+  LabelReader(const char* op, LabelTree& tree, std::string separator);
+  /// Returns the leaves, each with what it is called.
+  std::vector<std::pair<Node, std::string>> add(const Hierarchy& hierarchy);
+  /// Empty levels are left out: kTop for a label without any.
+  [[nodiscard]] Node node_of(std::span<const std::string_view> cells, std::int64_t row);
+  /// The nodes of cells that each hold a label or a list of labels, without those that are
+  /// ancestors of another. `between` separates the labels of a cell; empty: ';' or '|'.
+  [[nodiscard]] std::vector<Node> nodes_of(std::span<const std::string_view> cells,
+                                           std::string_view between, std::int64_t row);
+  /// Warns of labels that are spelled in two ways, of paths that were not split, and of ids that
+  /// may have been meant as labels.
+  void warn_of_labels() const;
+
+ private:
+  const std::string& key_of(Node parent, std::string_view name);
+  Node child(Node parent, std::string_view name);
+  Node tree_node(std::int32_t node);
+  Node named(std::string_view cell, std::int64_t row);
+  Node resolved(std::string_view cell, std::int64_t row);
+  Node descend(Node parent, std::string_view level);
+  Hierarchy with_former_nodes(const Hierarchy& given);
+
+  const char* op_;
+  LabelTree& tree_;
+  std::string separator_, key_;
+  std::vector<std::string_view> levels_;
+  std::unordered_map<std::string, Node> nodes_;
+  std::unordered_map<std::string, Node> resolved_;  // by the label as it is written
+  std::string id_and_label_, label_alone_;  // examples of labels that were read in these ways
+};
+
+/// What each row of the last layer scores. The flat head has a row for each class, so that those
+/// below a node are neighbours. The tree head has, for each node, a row for each way on from it.
+struct Head {
+  struct Choice {
+    Node node;
+    bool stays;  ///< the class of the node itself, not all below it
+  };
+  struct Range {
+    std::uint32_t begin = 0, size = 0;
+  };
+  static constexpr std::uint32_t kNoRow = 0xFFFFFFFFU;
+
+  Head() = default;
+  Head(const LabelTree& tree, bool is_flat);
+  [[nodiscard]] std::uint32_t row_of(Choice choice) const {
+    return (choice.stays ? stay_rows : way_rows)[choice.node];
+  }
+
+  bool flat = true;
+  std::vector<Choice> choices;
+  std::vector<Range> below;                        ///< by node; the tree head has none for a leaf
+  std::vector<std::uint32_t> stay_rows, way_rows;  ///< by node
+  std::size_t widest = 0;                          ///< of `below`
+};
+
+/// Calls `f(range, row)` for each softmax of the tree head on the way to a class, last first.
+template <class F>
+void each_fork(const LabelTree& tree, const Head& head, Node node, F&& f) {
+  if (head.below[node].size > 1) f(head.below[node], head.stay_rows[node]);
+  for (; node != kTop; node = tree.parents[node]) {
+    const Head::Range range = head.below[tree.parents[node]];
+    if (range.size > 1) f(range, head.way_rows[node]);
+  }
+}
+
+}  // namespace spiraltorch::classify

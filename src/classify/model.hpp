@@ -1,0 +1,129 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "classify/dense.hpp"
+#include "classify/labels.hpp"
+#include "classify/words.hpp"
+#include "semantic/centred_encoder.hpp"
+#include "spiraltorch/classify/options.hpp"
+
+namespace spiraltorch::classify {
+
+/// A hash of a text's words. The lowest are held out, so equal texts are held out together.
+using Lot = std::uint32_t;
+
+/// What is filed.
+struct Item {
+  std::vector<std::string_view> cells{};
+  std::vector<float> features{};  ///< none: the mean ones
+
+  [[nodiscard]] bool has_text() const {
+    return std::ranges::any_of(cells, [](std::string_view cell) {
+      return cell.find_first_not_of(" \t\r\n") != std::string_view::npos;
+    });
+  }
+};
+
+/// The first layer's rows: one for each feature, then one for each key. Keys are n-grams, and
+/// behind these the sums of known words.
+struct Vocabulary {
+  std::vector<float> column_weights{};
+  std::vector<float> feature_means{}, feature_scales{};
+  float feature_weight = 1.0F;
+  KeyIndex index{};
+  std::vector<float> weights{};      ///< by key: rare n-grams weigh more
+  std::size_t ngrams = 0;            ///< of the keys
+  std::vector<std::string> words{};  ///< by column: those with sums, between blanks
+
+  [[nodiscard]] std::size_t columns() const { return column_weights.size(); }
+  [[nodiscard]] std::size_t features() const { return feature_means.size(); }
+  /// Rows that are trained.
+  [[nodiscard]] std::size_t learnt() const { return features() + ngrams; }
+};
+
+/// Rows that are trained, with Adagrad's sums.
+struct Layer {
+  Numbers rows{};
+  std::vector<float> squares{};
+};
+struct Layers {
+  Layer inputs{}, outputs{};
+};
+
+/// The same after training.
+struct StoredLayer {
+  std::span<const Half> rows{};
+  std::vector<float> squares{};
+  std::shared_ptr<const void> owner{};
+};
+
+/// The probability of a label, from its share of the softmax and the largest share.
+struct LabelOdds {
+  std::array<float, 3> weights{2.0F, 0.0F, 2.0F};
+
+  [[nodiscard]] static std::array<float, 3> inputs(float share, float largest) {
+    return {std::log(std::max(share, 1e-12F) / largest), std::log(largest), 1.0F};
+  }
+  [[nodiscard]] float operator()(const std::array<float, 3>& x) const {
+    return 1 / (1 + std::exp(-(weights[0] * x[0] + weights[1] * x[1] + weights[2] * x[2])));
+  }
+};
+
+/// An item's vector is a weighted sum of rows of `inputs`; a score is its product with a row of
+/// `outputs`. Nothing changes once a classifier has it.
+struct Model {
+  std::size_t dim = 0;
+  LabelTree tree{};
+  Head head{};
+  Vocabulary vocabulary{};
+  StoredLayer inputs{}, outputs{};
+  ClassPanels panels{};  ///< of the flat head
+  float temperature = 1.0F;
+  float damping = 0.0F;            ///< of the flat head's scores, see Kernels::damp
+  std::size_t calibrated_by = 0;   ///< so many held-out texts
+  double held_share = 0.0;         ///< no update holds out more
+  std::vector<Lot> learnt_lots{};  ///< within that share: an update does not hold these out
+  std::int64_t texts = 0;          ///< learnt so far
+  std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
+
+  std::optional<semantic::CentredEncoder> encoder{};  ///< takes the place of `inputs`
+  std::int64_t sentence_dim = 0;
+  bool multilabel = false;
+  LabelOdds odds{};
+  float threshold = 0.5F;
+  float least_evidence = 0.0F;  ///< below it, a text is off-topic; see Scorer::evidence
+
+  /// Sets what follows from the options alone.
+  void configure(const PathClassifierOptions& options) {
+    multilabel = options.multilabel;
+    if (options.encoder) encoder.emplace(*options.encoder);
+    sentence_dim = options.encoder ? options.encoder->dim().value_or(0) : 0;
+    dim = padded(static_cast<std::size_t>(encoder ? sentence_dim + 1 : options.dim));
+  }
+  /// How many columns of text an item must have; an encoder joins any number.
+  [[nodiscard]] std::size_t columns_for(const Item& item) const {
+    return encoder ? item.cells.size() : vocabulary.columns();
+  }
+  /// Makes `panels` of `outputs`.
+  void lay_panels() {
+    if (!head.flat) return;
+    Numbers rows(outputs.rows.size());
+    widen(outputs.rows, rows.data());
+    panels = {rows, dim};
+  }
+};
+
+/// Options as a model's file has them.
+[[nodiscard]] std::string options_text(const PathClassifierOptions& options);
+
+}  // namespace spiraltorch::classify

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "classify/encoder.hpp"
+#include "classify/model.hpp"
+
+namespace spiraltorch::classify {
+
+/// A class for an item, or the part of its path that is sure.
+struct NodeScore {
+  Node node = kTop;
+  float confidence = 0.0F;
+  std::vector<float> levels{};
+  bool complete = true;
+
+  void stop_at(const LabelTree& tree, double sure);
+};
+
+inline constexpr std::size_t kMostLabels = 32;
+
+/// Of a multi-label model's `top` classes, those whose probability reaches the threshold and that
+/// are no ancestor of another such one.
+[[nodiscard]] std::vector<NodeScore> chosen_labels(const Model& model, std::vector<NodeScore> likely,
+                                               double threshold);
+
+/// Asks a model about up to kTogether items at a time, on one thread.
+class Scorer {
+ public:
+  explicit Scorer(const Model& model);
+
+  /// The items that the calls below count from 0.
+  void take(std::span<const Item> items);
+  [[nodiscard]] NodeScore best(std::size_t item);
+  [[nodiscard]] std::vector<NodeScore> top(std::size_t item, std::size_t k);
+  /// The same with the softmax's shares, which in a multi-label model are no probabilities yet, and
+  /// may include that of kTop.
+  [[nodiscard]] std::vector<NodeScore> shares(std::size_t item, std::size_t k);
+  /// How much a multi-label model recognises in an item: 0 for the empty text. A softmax cannot
+  /// show this, since its shares sum to 1 for any text.
+  [[nodiscard]] float evidence(std::size_t item) const { return evidence_[item]; }
+  /// Of a class; 0 of other nodes, also of those that the model lacks.
+  [[nodiscard]] float confidence(std::size_t item, Node node);
+
+ private:
+  struct Visit {
+    Head::Choice choice;
+    float confidence;
+    std::size_t from;
+  };
+  [[nodiscard]] float evidence_of(const Item& item, std::span<const float> vector);
+  [[nodiscard]] NodeScore flat_prediction(std::size_t item, std::size_t row) const;
+  [[nodiscard]] NodeScore tree_prediction(std::size_t visit) const;
+  std::size_t fork(std::size_t item, Head::Range range, float confidence);
+  [[nodiscard]] std::vector<NodeScore> search(std::size_t item, std::size_t k);
+
+  const Model& model_;
+  const Kernels& kernels_ = kernels();
+  Encoder encoder_;
+  std::vector<Term> terms_;
+  Numbers vectors_, shares_;
+  std::vector<float> evidence_;
+  std::vector<std::size_t> best_rows_;
+  std::vector<Visit> visits_;
+  std::vector<std::pair<float, std::size_t>> waiting_;
+};
+
+/// Scores items on all threads: `fill(i, item)` says what the i-th is, and `use(i, scorer, place)`
+/// asks about it.
+void score_all(const Model& model, std::size_t count,
+               const std::function<void(std::size_t, Item&)>& fill,
+               const std::function<void(std::size_t, Scorer&, std::size_t)>& use);
+
+/// See PathClassifier::why.
+[[nodiscard]] std::vector<std::pair<std::string, double>> deciding_words(const Model& model,
+                                                                         const Item& item);
+
+}  // namespace spiraltorch::classify

@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/long_call.hpp"
+#include "classify/training.hpp"
+#include "io/table.hpp"
+
+namespace spiraltorch::classify {
+
+/// The records of a table with a header, as examples.
+class TableReader {
+ public:
+  /// Columns that `model` has learnt are the default, and keep its order.
+  /// `labels` says how many a row has.
+  enum class Labels : std::uint8_t { none, one, several };
+  TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model,
+              Labels labels);
+
+  /// False at the end. The example's texts hold until the next call.
+  bool next(Example& out);
+  /// Without label columns, empty rows are examples too, so that
+  /// predictions keep their rows' positions. They have no features and no `record`.
+  [[nodiscard]] bool is_empty_row() const { return is_empty_row_; }
+  [[nodiscard]] const io::Table& record() const { return *table_; }
+  /// So far: objects of JSON may bring further keys.
+  [[nodiscard]] const std::vector<std::string>& names() const;
+  /// With patterns written out.
+  [[nodiscard]] const PathColumns& columns() const { return columns_; }
+
+ private:
+  [[nodiscard]] std::vector<std::size_t> places_of(const char* what,
+                                                   const std::vector<std::string>& wanted,
+                                                   bool must_exist) const;
+  [[nodiscard]] bool is_predicting() const { return labels_wanted_ == Labels::none; }
+  void read_record(Example& out) const;
+  void count_lines();
+  void warn_of_columns() const;
+  void warn_of_omissions() const;
+  void find_columns(bool must_exist);
+  [[nodiscard]] double number(std::string_view cell, std::size_t place) const;
+  void add_features(std::size_t place, std::vector<float>& out) const;
+
+  const char* op_;
+  PathColumns columns_;
+  Labels labels_wanted_;
+  LongCall call_;
+  std::unique_ptr<io::Table> table_;
+  std::vector<std::string> header_, patterns_;
+  std::vector<std::size_t> texts_, labels_, features_, weights_;
+  std::size_t known_names_ = 0;
+  std::int64_t records_ = 0, last_line_ = 0, blank_lines_ = 0;  // so far, with the header
+  std::int64_t dropped_rows_ = 0, rulings_ = 0;
+  bool is_ahead_ = false;  // the record at hand is still to give
+  bool is_empty_row_ = false;
+};
+
+}  // namespace spiraltorch::classify

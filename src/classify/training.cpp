@@ -1,0 +1,425 @@
+#include "classify/training.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "base/checksum.hpp"
+#include "base/long_call.hpp"
+#include "base/process_limits.hpp"
+#include "classify/calibration.hpp"
+#include "classify/checkpoint.hpp"
+#include "classify/corpus.hpp"
+#include "classify/indicators.hpp"
+#include "classify/multilabel.hpp"
+#include "classify/sentences.hpp"
+#include "classify/step.hpp"
+#include "classify/vocabulary.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/philox.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+
+namespace spiraltorch::classify {
+namespace {
+
+constexpr std::size_t kMostFlatClasses = 5000;
+
+// Checks the user's rows and finds their nodes. Behind them come the names of leaves without texts.
+class Intake {
+ public:
+  Intake(const Task& task, LabelTree& tree, bool is_training)
+      : task_(task),
+        tree_(tree),
+        examples_(task),
+        labels_(task.op, tree, task.options.separator),
+        is_training_(is_training) {
+    check_count(task.op, "suspects", task.fit.suspects, 0, kMostCount);
+    if (task.fit.hierarchy) leaves_ = labels_.add(*task.fit.hierarchy);
+    // The classes of an indicator matrix have the order of its columns.
+    for (const std::string_view cell : examples_.labels()) {
+      for (const Node node : labels_.nodes_of({&cell, 1}, "", 0)) {
+        if (!tree.by_name) tree.is_class[node] = 1;
+      }
+    }
+    if (task.before == nullptr) return;
+    columns = task.before->vocabulary.columns();
+    features = task.before->vocabulary.features();
+  }
+
+  Corpus read(const Model& model) {
+    const Corpus::Next next = [this](Item& item, Facts& facts) {
+      if (has_rows_ && !next_row(item, facts)) end_rows();
+      if (!has_rows_ && !next_leaf(item, facts)) return false;
+      tree_.is_class[facts.label] = 1;
+      return true;
+    };
+    Corpus out(task_.op, model.encoder ? with_sentences(model, next) : next);
+    require(out.size() > 0 && tree_.classes() > 0, Errc::empty_input, task_.op,
+            "no text has both a label and a weight above 0");
+    labels_.warn_of_labels();
+    if (task_.options.multilabel && task_.options.label_separator.empty() && !tree_.by_name) {
+      warn_of_comma_lists(task_.op, tree_);
+    }
+    if (unlabelled_ > 0) {
+      warn(text(task_.op, ": left out rows without a label: ", unlabelled_, " (the first is row ",
+                first_unlabelled_, ", counted from 0)"));
+    }
+    return out;
+  }
+
+  std::size_t columns = 1, features = 0;
+  std::int64_t skipped = 0;
+  [[nodiscard]] std::int64_t texts() const { return rows_ - skipped; }
+  bool is_weighted = false;
+
+ private:
+  bool next_row(Item& item, Facts& facts) {
+    if (!pending_.empty()) {
+      item = example_.item;
+      facts = {.row = rows_ - 1, .weight = example_.weight, .label = next_label()};
+      return true;
+    }
+    for (; examples_.next(example_); ++skipped) {
+      check_interrupt();
+      const std::int64_t row = rows_++;
+      item = example_.item;
+      if (row == 0 && task_.before == nullptr) {
+        features = item.features.size();
+        columns = std::max<std::size_t>(item.cells.size(), features == 0 ? 1 : 0);
+      }
+      check_item(task_.op, item, row, task_.options.encoder ? item.cells.size() : columns,
+                 features);
+      require(features == 0 || !task_.options.encoder, Errc::invalid_value, task_.op,
+              "features cannot be combined with an encoder: leave one of them out");
+      if (example_.weight == 0.0) continue;
+      if (!(example_.weight > 0.0 && example_.weight <= 1e30)) {
+        check_range(task_.op, text("weight of row ", row), example_.weight, 0.0, 1e30);
+      }
+      if (task_.options.multilabel) {
+        pending_ = labels_.nodes_of(example_.label, task_.options.label_separator, row);
+      }
+      facts = {
+          .row = row,
+          .weight = example_.weight,
+          .label = task_.options.multilabel ? next_label() : labels_.node_of(example_.label, row)};
+      // With several labels, a text that has none is a negative example.
+      const bool is_negative = task_.options.multilabel && (item.has_text() || features > 0);
+      if (facts.label == kTop && !is_negative) {
+        if (unlabelled_++ == 0) first_unlabelled_ = row;
+        continue;
+      }
+      is_weighted = is_weighted || (mean_weight_ > 0.0 && facts.weight != mean_weight_);
+      mean_weight_ += (facts.weight - mean_weight_) / static_cast<double>(rows_ - skipped);
+      return true;
+    }
+    return false;
+  }
+
+  // Of the present row's several ones.
+  Node next_label() {
+    const Node label = pending_.empty() ? kTop : pending_.back();
+    if (!pending_.empty()) pending_.pop_back();
+    return label;
+  }
+
+  // With an encoder, all new classes are described, with or without texts.
+  void end_rows() {
+    has_rows_ = false;
+    std::erase_if(leaves_, [this](const auto& leaf) { return tree_.is_class[leaf.first] != 0; });
+    if (!task_.options.encoder || !is_training_) return;
+    for (const auto& leaf : leaves_) tree_.is_class[leaf.first] = 1;
+    std::vector<Node> added;
+    for (Node node = 1; node < tree_.size(); ++node) {
+      const LabelTree* before = task_.before == nullptr ? nullptr : &task_.before->tree;
+      const bool is_old = before != nullptr && node < before->size() && before->is_class[node] != 0;
+      if (tree_.is_class[node] != 0 && !is_old) added.push_back(node);
+    }
+    leaves_ = class_texts(tree_, added, task_.fit.hierarchy);
+  }
+
+  bool next_leaf(Item& item, Facts& facts) {
+    if (leaf_ == leaves_.size()) return false;
+    item = {
+        std::vector<std::string_view>(task_.options.encoder ? 1 : columns, leaves_[leaf_].second)};
+    facts = {.row = -1,
+             .weight = mean_weight_ > 0.0 ? mean_weight_ : 1.0,
+             .label = leaves_[leaf_].first};
+    ++leaf_;
+    return true;
+  }
+
+  const Task& task_;
+  LabelTree& tree_;
+  IndicatorReader examples_;
+  LabelReader labels_;
+  bool is_training_;
+  Example example_;
+  std::vector<Node> pending_;
+  std::vector<std::pair<Node, std::string>> leaves_;
+  std::size_t leaf_ = 0;
+  std::int64_t rows_ = 0, unlabelled_ = 0, first_unlabelled_ = 0;
+  double mean_weight_ = 0.0;
+  bool has_rows_ = true;
+};
+
+// An update holds out no text that was learnt before.
+void hold_out(const Task& task, Corpus& corpus, Model& model) {
+  const auto all = static_cast<double>(corpus.size());
+  const double wanted =
+      task.options.hold.value_or(std::min(std::clamp(1000.0 / all, 0.05, 0.15), 10000.0 / all));
+  model.held_share = task.before == nullptr ? wanted : std::min(wanted, model.held_share);
+  const bool are_few = !task.options.hold && model.held_share * all < 30.0;
+  corpus.hold_out(are_few ? 0.0 : model.held_share, model.learnt_lots);
+  model.learnt_lots = corpus.learnt_lots(model.held_share);
+}
+
+Vocabulary first_vocabulary(const Task& task, const Intake& intake, const Corpus& corpus) {
+  std::vector<double> weights = task.options.column_weights;
+  if (weights.empty()) weights.assign(intake.columns, 1.0);
+  if (weights.size() != intake.columns) {
+    fail(Errc::length_mismatch, task.op,
+         text("column_weights: got ", weights.size(), ", expected ", intake.columns,
+              ", one for each column of text"));
+  }
+  double length = 0.0;
+  for (const double weight : weights) length = std::hypot(length, weight);
+  Vocabulary out{.feature_weight = static_cast<float>(task.options.feature_weight)};
+  for (const double weight : weights) {
+    out.column_weights.push_back(static_cast<float>(weight / length));
+  }
+  out.words.resize(intake.columns);
+  measure_features(corpus, intake.features, out);
+  return out;
+}
+
+Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
+  Layer out{Numbers(rows * dim), std::vector<float>(rows)};
+  const float width = 2.0F / std::sqrt(static_cast<float>(dim));
+  for (std::size_t i = 0; i < out.rows.size(); ++i) {
+    out.rows[i] = width * (uniform_from_word(static_cast<std::uint32_t>(hashed(seed, i))) - 0.5F);
+  }
+  return out;
+}
+
+Layers first_layers(const Task& task, const Model& model) {
+  const std::size_t dim = model.dim, inputs = model.vocabulary.learnt();
+  const std::size_t outputs = model.head.choices.size();
+  const std::size_t bytes = (inputs + outputs) * dim * (sizeof(float) + sizeof(Half));
+  if (std::cmp_greater(bytes, usable_memory())) {
+    fail(Errc::out_of_memory, task.op,
+         text("model: got ", bytes, " bytes, expected at most ", usable_memory(),
+              ": lower dim or ngrams"));
+  }
+  Layers out{random_layer(inputs, dim, task.options.seed),
+             {Numbers(outputs * dim), std::vector<float>(outputs)}};
+  if (task.before == nullptr) return out;
+  const Model& before = *task.before;
+  const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to, std::size_t position) {
+    widen(from.rows.subspan(row * dim, dim), &to.rows[position * dim]);
+    to.squares[position] = from.squares[row];
+  };
+  const std::size_t features = before.vocabulary.features();
+  for (std::size_t row = 0; row < features; ++row) keep(before.inputs, row, out.inputs, row);
+  for (std::size_t i = 0; i < before.vocabulary.ngrams; ++i) {
+    const std::uint32_t now = model.vocabulary.index.find(before.vocabulary.index.keys()[i]);
+    if (now != KeyIndex::kAbsent) keep(before.inputs, features + i, out.inputs, features + now);
+  }
+  for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
+    keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
+  }
+  return out;
+}
+
+// Few texts get more epochs, for some hundred steps in all. So does the tree head, whose last
+// forks see few texts. With several labels an epoch sees a text once for each.
+std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
+  if (task.options.epochs) return static_cast<std::size_t>(*task.options.epochs);
+  const std::size_t least = !head.flat                                         ? 15
+                            : task.options.multilabel && !task.options.encoder ? 2
+                                                                               : 5;
+  return std::clamp<std::size_t>(30000 / texts, least, 50);
+}
+
+Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
+  Layers layers = first_layers(task, model);
+  if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
+  if (model.encoder && corpus.names() == corpus.size()) return layers;
+  const std::size_t texts = corpus.size() - corpus.held(),
+                    all = texts * epochs_for(task, model.head, texts);
+  const std::size_t resumed = checkpoint.resume(layers);
+  LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
+  Stepper stepper(model, task.options, corpus, layers);
+  std::size_t looks = resumed / texts * texts;
+  bool is_whole = true;
+  const auto learn = [&](std::span<const Record> records) {
+    while (!records.empty()) {
+      const auto batch = records.first(std::min(records.size(), stepper.batch_size()));
+      records = records.subspan(batch.size());
+      const std::size_t before = std::exchange(looks, looks + batch.size());
+      if (before < resumed) continue;
+      is_whole = false;
+      stepper.step(batch, 1.0 - static_cast<double>(before) / static_cast<double>(all),
+                   hashed(task.options.seed, looks));
+      if (checkpoint.is_due()) checkpoint.save(layers, looks);
+      is_whole = true;
+      call.advance(std::ssize(batch));
+      check_interrupt();
+    }
+  };
+  try {
+    while (looks < all) corpus.each(Corpus::Part::learnt, learn, hashed(looks, task.options.seed));
+  } catch (...) {
+    if (is_whole && looks > resumed) checkpoint.save(layers, looks);
+    throw;
+  }
+  checkpoint.save(layers, looks);
+  return layers;
+}
+
+// Of options that differ from their defaults. An update has no options of its own.
+void warn_of_idle_options(const Task& task, const Model& model) {
+  const auto idle = [&](bool is_idle, const char* option, const char* when) {
+    if (is_idle) warn(text(task.op, ": ", option, " has no effect ", when));
+  };
+  idle(!task.fit.checkpoint && task.fit.checkpoint_seconds != PathFitOptions().checkpoint_seconds,
+       "checkpoint_seconds", "without a checkpoint");
+  idle(task.fit.unlabelled.size() > 0 && task.before != nullptr, "unlabelled",
+       "on the classes of an update");
+  if (task.before != nullptr) return;
+  const PathClassifierOptions &given = task.options, usual;
+  const std::size_t columns = model.vocabulary.columns();
+  idle(given.soft != usual.soft && !has_soft_targets(model.head), "soft",
+       model.head.flat ? "on these labels: no parent has a small group of classes"
+                       : "with the tree head");
+  idle(columns == 1 && !given.column_weights.empty(), "column_weights", "on a single text column");
+  idle(model.vocabulary.features() == 0 && given.feature_weight != usual.feature_weight,
+       "feature_weight", "without features");
+  const bool encodes = model.encoder.has_value();
+  idle(encodes && given.soft != usual.soft && has_soft_targets(model.head), "soft",
+       "with an encoder");
+  idle(encodes && given.dim != usual.dim, "dim", "with an encoder");
+  idle(encodes && given.dropout != usual.dropout, "dropout", "with an encoder");
+  idle(encodes && given.ngrams != usual.ngrams, "ngrams", "with an encoder");
+  idle(encodes && columns > 1 && !given.column_weights.empty(), "column_weights",
+       "with an encoder");
+  idle(!given.multilabel && !given.label_separator.empty(), "label_separator",
+       "without multilabel");
+  idle(columns == 0 && given.dropout != usual.dropout, "dropout", "without text columns");
+  idle(columns == 0 && given.ngrams != usual.ngrams, "ngrams", "without text columns");
+}
+
+void count_single_texts(const Corpus& corpus, PathReport& report) {
+  std::size_t texts = 0;
+  for (const auto& [label, own] : corpus.classes()) {
+    if (own.texts == 0 || own.lowest != own.highest) continue;
+    ++report.single_text_classes;
+    texts += own.texts;
+  }
+  if (texts == 0) return;
+  report.single_text_share =
+      static_cast<double>(texts) / static_cast<double>(corpus.size() - corpus.names());
+}
+
+PathReport report_on(const Model& model, const LabelTree& tree, const Corpus& corpus,
+                     const Task& task) {
+  return model.multilabel
+             ? evaluate_labels(model, corpus)
+             : evaluate_model(model, tree, corpus, static_cast<std::size_t>(task.fit.suspects));
+}
+
+void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) {
+  const bool is_recalibrated = calibrate_labels(corpus, model);
+  model.least_evidence = least_evidence(model, corpus);
+  if (task.before == nullptr) return;
+  model.least_evidence = std::min(model.least_evidence, task.before->least_evidence);
+  if (!is_recalibrated && model.calibrated_by > 0 &&
+      model.tree.is_class[kTop] > task.before->tree.is_class[kTop]) {
+    warn(text(task.op,
+              ": the classifier's first texts without labels come in an update that is too small "
+              "or too narrow to calibrate it again, so it may miss labels; mix in old texts"));
+  }
+}
+
+// With an encoder the output layer is all there is to train, and examples are often few. So it is
+// trained again, with the held-out texts.
+void train_on_all(const Task& task, Corpus& corpus, Model& model) {
+  corpus.hold_out(0.0, model.learnt_lots);
+  const PathFitOptions without_file;
+  Checkpoint none(task.op, without_file, 0);
+  store_layers(descend(task, model, corpus, none), model);
+  model.learnt_lots = corpus.learnt_lots(model.held_share);
+}
+
+}  // namespace
+
+Trained train(const Task& task) {
+  const PathClassifierOptions& options = task.options;
+  check_range(task.op, "checkpoint_seconds", task.fit.checkpoint_seconds, 0.0, 1e9);
+  const auto made = std::make_shared<Model>(task.before == nullptr ? Model() : *task.before);
+  Model& model = *made;
+  require(task.fit.unlabelled.size() == 0 || (options.encoder && options.head != "tree"),
+          Errc::invalid_value, task.op,
+          "unlabelled texts need an encoder (--encoder) and the flat head");
+  if (task.before == nullptr) model.configure(options);
+  Intake intake(task, model.tree, true);
+  Corpus corpus = intake.read(model);
+  hold_out(task, corpus, model);
+  model.texts += static_cast<std::int64_t>(corpus.size() - corpus.held());
+  if (task.before == nullptr) {
+    const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
+    model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
+    if (model.encoder && intake.texts() == 0) model.temperature = kZeroShotTemperature;
+    model.vocabulary = first_vocabulary(task, intake, corpus);
+  }
+  model.head = {model.tree, model.head.flat};
+  warn_of_idle_options(task, model);
+  if (!model.encoder) add_ngrams(task.op, corpus, static_cast<std::size_t>(options.ngrams), model);
+
+  const std::string settings = options_text(options);
+  Checkpoint checkpoint(
+      task.op, task.fit,
+      checksum_of(std::as_bytes(std::span(settings)),
+                  checksum_of(std::as_bytes(std::span(model.tree.parents)), corpus.checksum())));
+  store_layers(descend(task, model, corpus, checkpoint), model);
+  model.multilabel ? calibrate_multilabel(task, corpus, model) : calibrate(corpus, model);
+  PathReport report = report_on(model, model.tree, corpus, task);
+  report.learnt = intake.texts() - report.tested;
+  report.from_names = corpus.classes_without_texts();
+  report.skipped = intake.skipped;
+  report.weighted_training = intake.is_weighted;
+  if (!model.encoder && !model.multilabel) count_single_texts(corpus, report);
+  if (model.encoder && corpus.held() > 0) train_on_all(task, corpus, model);
+  checkpoint.remove();
+  return {made, std::move(report)};
+}
+
+PathReport evaluate(const Task& task) {
+  LabelTree tree = task.before->tree;
+  Intake intake(task, tree, false);
+  Corpus corpus = intake.read(*task.before);
+  corpus.hold_out_all();
+  PathReport out = report_on(*task.before, tree, corpus, task);
+  out.skipped = intake.skipped;
+  return out;
+}
+
+void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
+                std::size_t features) {
+  if (item.cells.size() != columns) {
+    fail(Errc::length_mismatch, op,
+         text("columns of text in row ", row, ": got ", item.cells.size(), ", expected ", columns));
+  }
+  if (item.features.size() != features) {
+    fail(Errc::shape_mismatch, op,
+         text("features of row ", row, ": got ", item.features.size(), ", expected ", features));
+  }
+  for (const float feature : item.features) {
+    if (std::isfinite(feature)) continue;
+    fail(Errc::non_finite, op,
+         text("features of row ", row, ": got ", feature, ", expected finite numbers"));
+  }
+}
+
+}  // namespace spiraltorch::classify

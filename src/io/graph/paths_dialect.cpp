@@ -1,0 +1,343 @@
+#include "io/graph/paths_dialect.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+
+#include "io/delimiter.hpp"
+#include "io/number.hpp"
+
+namespace spiraltorch::io {
+namespace {
+
+using std::string_view;
+
+// How a separator shows that lines are paths. The first that does counts.
+enum class PathProof : std::uint8_t {
+  itself,   // it stands for little else
+  arrow,    // pairs joined so are edges
+  cells,    // it separates a table's cells too
+  branches  // it is common in names: most paths have to branch off from others
+};
+struct PathSeparator {
+  string_view text;
+  PathProof proof;
+};
+constexpr std::array kPathSeparators{PathSeparator{" > ", PathProof::itself},
+                                     PathSeparator{" \xC2\xBB ", PathProof::itself},
+                                     PathSeparator{" \xE2\x80\xBA ", PathProof::itself},
+                                     PathSeparator{" -> ", PathProof::arrow},
+                                     PathSeparator{" => ", PathProof::arrow},
+                                     PathSeparator{" \xE2\x86\x92 ", PathProof::arrow},
+                                     PathSeparator{";", PathProof::cells},
+                                     PathSeparator{"|", PathProof::cells},
+                                     PathSeparator{"::", PathProof::branches},
+                                     PathSeparator{" / ", PathProof::branches},
+                                     PathSeparator{"/", PathProof::branches},
+                                     PathSeparator{"\\", PathProof::branches},
+                                     PathSeparator{">", PathProof::branches},
+                                     PathSeparator{"\xC2\xBB", PathProof::branches},
+                                     PathSeparator{"\xE2\x80\xBA", PathProof::branches}};
+
+bool is_path_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
+bool is_path_digit(char c) { return c >= '0' && c <= '9'; }
+
+// Length of the mark of a rank: "g__", "D_5__", "__"; 0: there is none.
+std::size_t rank_length(string_view name) {
+  constexpr std::size_t kMost = 3;
+  const std::size_t at = name.find("__");
+  return at == kNone || at > kMost || (at > 0 && !is_path_letter(name[0])) ? 0 : at + 2;
+}
+
+bool have_ranks(const TextLines& lines, const PathDialect& dialect) {
+  std::size_t ranked = 0;
+  TextLines names;
+  for (const string_view line : lines) {
+    split_path(line, dialect, names);
+    const bool all = std::all_of(names.begin(), names.end(),
+                                 [](string_view name) { return rank_length(name) > 0; });
+    ranked += all && !names.empty() ? 1 : 0;
+  }
+  return 2 * ranked > lines.size();
+}
+
+// "Bacteria(100)" without how sure a classifier is; the name itself where it does not say, as in
+// "Alien (1979)".
+string_view without_share(string_view name) {
+  const std::size_t open = name.rfind('(');
+  if (open == kNone || open == 0 || name[open - 1] == ' ' || !name.ends_with(')')) return name;
+  const string_view share = name.substr(open + 1, name.size() - open - 2);
+  const bool digits = !share.empty() && std::all_of(share.begin(), share.end(), is_path_digit);
+  return digits ? name.substr(0, open) : name;
+}
+
+bool have_shares(const TextLines& lines, const PathDialect& dialect) {
+  TextLines names;
+  return std::all_of(lines.begin(), lines.end(), [&](string_view line) {
+    split_path(line, dialect, names);
+    return std::all_of(names.begin(), names.end(),
+                       [](string_view name) { return without_share(name).size() < name.size(); });
+  });
+}
+
+// "/usr/bin", "./a", "C:\a", "https://example.org/a": no name of a thing begins so.
+bool is_absolute(string_view line) {
+  const bool drive = line.size() > 2 && is_path_letter(line[0]) && line[1] == ':' &&
+                     (line[2] == '\\' || line[2] == '/');
+  return drive || line.starts_with('/') || line.starts_with("./") || line.starts_with("~/") ||
+         line.starts_with("\\\\") || line.substr(0, line.find('/') + 2).ends_with("://");
+}
+
+// "example.org/a example.org/b": a table between blanks whose cells are paths.
+bool pairs_of_paths(const TextLines& lines, string_view separator) {
+  std::unordered_set<string_view> hosts;
+  std::size_t pairs = 0;
+  const std::size_t width = count_cells(lines[0], ' ', true);
+  if (width == 1) return false;
+  for (const string_view line : lines) {
+    if (count_cells(line, ' ', true) != width) return false;
+    hosts.insert(line.substr(0, std::min(line.find(' '), line.find(separator))));
+  }
+  for (const string_view line : lines) {
+    string_view second = trimmed(line.substr(line.find(' ')));
+    second = second.substr(0, second.find(' '));
+    const string_view host = second.substr(0, second.find(separator));
+    const bool has_host = second.size() > host.size() && host.find('.') != kNone;
+    const bool known = (has_host || hosts.contains(host)) && !is_absolute(line);
+    pairs += known || is_absolute(second) ? 1 : 0;
+  }
+  return 2 * pairs >= lines.size();
+}
+
+// The last word of a title in small letters.
+std::string last_word(string_view title) {
+  std::string word;
+  for (const char c : title) {
+    if (is_path_letter(c)) {
+      word += static_cast<char>(c | 0x20);
+    } else {
+      word.clear();
+    }
+  }
+  return word;
+}
+
+// What people call a column of paths that stands alone.
+bool is_path_title(string_view title) {
+  constexpr std::array<string_view, 14> kWords{
+      "category", "categories", "name",     "names",     "url",  "urls", "file",
+      "files",    "filename",   "location", "kategorie", "pfad", "type", "categoria"};
+  return names_paths(title) ||
+         std::find(kWords.begin(), kWords.end(), last_word(title)) != kWords.end();
+}
+
+bool has_path_title(const TextLines& lines, string_view separator) {
+  return lines.size() > 1 && lines[0].find(trimmed(separator)) == kNone &&
+         is_path_title(lines[0]) &&
+         std::none_of(lines.begin() + 1, lines.end(),
+                      [&](string_view line) { return line.starts_with(lines[0]); });
+}
+
+bool paths_have_ids(const TextLines& lines) {
+  std::unordered_set<string_view> ids;
+  for (const string_view line : lines) {
+    const string_view id = numbered_path(line).id;
+    if (id.empty() || !ids.insert(id).second) return false;
+  }
+  return !lines.empty();
+}
+
+// ">" within an arrow joins nothing.
+bool is_joined(string_view line, string_view separator) {
+  const std::size_t at = line.find(separator);
+  return at != kNone &&
+         (separator != ">" || at == 0 || (line[at - 1] != '-' && line[at - 1] != '='));
+}
+
+// "src/main.c" beside "LICENSE": most last names have a suffix.
+bool are_files(const TextLines& lines, const PathDialect& dialect) {
+  if (dialect.separator != "/" && dialect.separator != "\\") return false;
+  const std::size_t words = count_cells(lines[0], ' ', true);
+  if (words > 1 && std::all_of(lines.begin(), lines.end(), [&](string_view line) {
+        return count_cells(line, ' ', true) == words;
+      })) {
+    return false;  // a table: "M src/main.c"
+  }
+  constexpr std::size_t kLongest = 5;
+  const auto files = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
+    const string_view suffix = line.substr(std::min(line.rfind('.'), line.size() - 1) + 1);
+    return !suffix.empty() && suffix.size() <= kLongest && is_path_letter(suffix[0]) &&
+           std::all_of(suffix.begin(), suffix.end(),
+                       [](char c) { return is_path_letter(c) || is_path_digit(c); });
+  });
+  return 2 * static_cast<std::size_t>(files) >= lines.size();
+}
+
+bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof proof) {
+  const PathShape s = path_shape(lines, dialect);
+  if (proof == PathProof::branches) {
+    if (s.joined == 0 || pairs_of_paths(lines, dialect.separator)) return false;
+    if (std::all_of(lines.begin(), lines.end(), is_absolute) || are_files(lines, dialect)) return true;
+    if (s.lines == 1) return s.longest > 2;
+  }
+  const bool grows = proof == PathProof::itself && s.shared == s.joined;
+  if (s.joined == 0 || (2 * s.joined < s.lines && !grows)) return false;
+  if (proof == PathProof::arrow) {
+    return s.joined == s.lines && s.longest > 2 && s.firsts < s.lasts && 2 * s.again < s.firsts;
+  }
+  // Folders have the names of others at any depth.
+  if (s.chained() && (proof != PathProof::branches || s.longest == 2)) return false;
+  if (proof == PathProof::itself) return !s.rises();
+  if (s.lines > 1 && s.firsts + s.lasts == 2) return false;  // "N/A" again and again
+  // The first line of a table names its columns.
+  if (proof == PathProof::cells && (s.shortest == s.longest || !s.first_shared)) return false;
+  return 3 * s.alone <= s.lines && 3 * s.shared >= 2 * s.joined;
+}
+
+}  // namespace
+
+bool joins_paths_alone(string_view separator) noexcept {
+  return std::any_of(kPathSeparators.begin(), kPathSeparators.end(), [&](const auto& s) {
+    return s.text == separator && s.proof == PathProof::itself;
+  });
+}
+
+bool names_paths(string_view title) {
+  constexpr std::array<string_view, 9> kWords{"path",       "paths",       "taxonomy",
+                                              "taxon",      "lineage",     "hierarchy",
+                                              "breadcrumb", "breadcrumbs", "classification"};
+  return std::find(kWords.begin(), kWords.end(), last_word(title)) != kWords.end();
+}
+
+bool names_category(string_view title) {
+  constexpr std::array<string_view, 4> kWords{"category", "type", "kategorie", "categoria"};
+  return std::find(kWords.begin(), kWords.end(), last_word(title)) != kWords.end();
+}
+
+string_view without_quotes(string_view line) noexcept {
+  if (line.size() < 2 || line.front() != '"' || line.back() != '"') return line;
+  const string_view inner = line.substr(1, line.size() - 2);
+  for (std::size_t i = inner.find('"'); i != kNone; i = inner.find('"', i + 2)) {
+    if (i + 1 == inner.size() || inner[i + 1] != '"') return line;
+  }
+  return inner;
+}
+
+bool is_path_id(string_view id) noexcept {
+  return id.find_first_of(" \t") == kNone &&
+         (std::any_of(id.begin(), id.end(), is_path_digit) || id.find("://") != kNone);
+}
+
+NumberedPath numbered_path(string_view line) noexcept {
+  const string_view id = line.substr(0, line.find_first_of(" \t"));
+  const string_view behind = trimmed(line.substr(id.size()));
+  if (!is_path_id(id) || (!behind.starts_with("- ") && !behind.starts_with(": ")))
+    return {{}, line};
+  return {id, trimmed(behind.substr(2))};
+}
+
+void split_path(string_view path, const PathDialect& dialect, TextLines& names) {
+  const string_view separator = trimmed(dialect.separator);
+  const bool spaced = separator.size() < dialect.separator.size();
+  if (spaced && path.ends_with(separator)) path.remove_suffix(separator.size());
+  names.clear();
+  std::size_t begin = 0;
+  std::size_t from = 0;
+  if (separator == "/" && !spaced) {
+    const std::size_t scheme = path.find("://");
+    if (scheme != kNone && scheme < path.find('/')) from = scheme + 3;
+  }
+  while (begin <= path.size()) {
+    const std::size_t end = std::min(path.find(dialect.separator, from), path.size());
+    string_view name = trimmed(path.substr(begin, end - begin));
+    if (dialect.shares) name = without_share(name);
+    const bool nameless = dialect.ranks && rank_length(name) == name.size();
+    if (!name.empty() && !nameless) names.push_back(name);
+    begin = from = end + dialect.separator.size();
+  }
+}
+
+bool PathShape::rises() const noexcept { return joined > 1 && firsts == joined && lasts < firsts; }
+
+bool PathShape::chained() const noexcept {
+  return longest == 2 ? again > 0 && 2 * again >= firsts : 2 * again > firsts;
+}
+
+PathShape path_shape(const TextLines& lines, const PathDialect& dialect) {
+  std::unordered_map<string_view, std::size_t> begins;
+  std::unordered_set<string_view> firsts, lasts, below;
+  std::vector<std::pair<string_view, std::size_t>> paths;  // first name and length
+  PathShape out;
+  TextLines names;
+  for (const string_view line : lines) {
+    split_path(line, dialect, names);
+    if (names.empty()) continue;
+    ++out.lines;
+    ++begins[names[0]];
+    paths.emplace_back(names[0], names.size());
+    if (names.size() == 1) continue;
+    out.shortest = ++out.joined == 1 ? names.size() : std::min(out.shortest, names.size());
+    out.longest = std::max(out.longest, names.size());
+    firsts.insert(names[0]);
+    lasts.insert(names.back());
+    below.insert(names.begin() + 1, names.end());
+  }
+  for (const auto& [first, length] : paths) {
+    const bool others = begins[first] > 1;
+    out.alone += length == 1 && !others ? 1 : 0;
+    out.shared += length > 1 && others ? 1 : 0;
+  }
+  out.first_shared = !paths.empty() && begins[paths[0].first] > 1;
+  out.firsts = firsts.size();
+  out.lasts = lasts.size();
+  for (const string_view first : firsts) out.again += below.contains(first) ? 1 : 0;
+  return out;
+}
+
+std::optional<PathDialect> path_dialect(string_view head) {
+  const TextLines all = first_lines(head);
+  for (const PathSeparator& candidate : kPathSeparators) {
+    TextLines lines = all;
+    drop_remarks(lines, candidate.text);
+    const auto joined = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
+      return is_joined(line, candidate.text);
+    });
+    const bool few = 2 * static_cast<std::size_t>(joined) < lines.size();
+    if (joined == 0 || (few && candidate.proof == PathProof::cells)) continue;
+    PathDialect dialect{.separator = candidate.text};
+    dialect.ranks = candidate.proof == PathProof::cells && have_ranks(lines, dialect);
+    if (have_cells(lines, dialect.ranks ? candidate.text : string_view{})) continue;
+    for (string_view& line : lines) line = trimmed(without_quotes(trimmed(line)));
+    dialect.titled = has_path_title(lines, candidate.text);
+    if (dialect.titled) lines.erase(lines.begin());
+    dialect.ids = paths_have_ids(lines);
+    if (dialect.ids) {
+      for (string_view& line : lines) line = numbered_path(line).path;
+    }
+    dialect.shares = have_shares(lines, dialect);
+    if (dialect.ranks || are_paths(lines, dialect, candidate.proof)) return dialect;
+  }
+  return {};
+}
+
+std::optional<PathDialect> declared_path_dialect(string_view head) {
+  std::ptrdiff_t most = 0;
+  PathDialect out;
+  for (const PathSeparator& candidate : kPathSeparators) {
+    TextLines lines = first_lines(head);
+    drop_remarks(lines, candidate.text);
+    const auto joined = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
+      return is_joined(line, candidate.text);
+    });
+    if (joined <= most) continue;
+    most = joined;
+    out = {.separator = candidate.text, .titled = has_path_title(lines, candidate.text)};
+    if (out.titled) lines.erase(lines.begin());
+    out.shares = have_shares(lines, out);
+  }
+  return most > 0 ? std::optional(out) : std::nullopt;
+}
+
+}  // namespace spiraltorch::io

@@ -1,0 +1,132 @@
+// NVRTC or hipRTC, by the host's compiler. Code is a shared library with its size in front.
+#include <unistd.h>
+
+#include <cstdint>
+#include <cstdlib>
+#include <cstring>
+#include <fstream>
+#include <functional>
+#include <sstream>
+#include <string>
+#include <string_view>
+
+#include "gpu.hpp"
+
+#ifndef FAKE_NVRTC
+#define FAKE_NVRTC 13
+#endif
+
+namespace {
+
+constexpr const char* kShim =
+#include "shim.inc"
+    ;
+
+struct Program {
+  std::string name;
+  std::string text;
+  std::string code;
+  std::string log;
+};
+
+Program& program(void* handle) { return *static_cast<Program*>(handle); }
+
+std::string content(const std::string& path) {
+  std::ifstream in(path, std::ios::binary);
+  std::stringstream all;
+  all << in.rdbuf();
+  return std::move(all).str();
+}
+
+int give(const std::string& from, char* to) {
+  std::memcpy(to, from.data(), from.size());
+  return 0;
+}
+
+void note(const Program& made) {
+  if (const char* folder = std::getenv("FAKE_GPU_TEXTS")) {
+    const std::size_t hash = std::hash<std::string>()(made.text);
+    std::ofstream(std::string(folder) + '/' + made.name + '-' + std::to_string(hash) + ".cu")
+        << made.text;
+  }
+  if (const char* file = std::getenv("FAKE_GPU_COMPILED")) {
+    std::ofstream(file, std::ios::app) << made.name << '\n';
+  }
+}
+
+}  // namespace
+
+CALL NAMED(nvrtcVersion, hiprtcVersion)(int* major, int* minor) {
+  *major = NAMED(FAKE_NVRTC, 9);
+  *minor = 0;
+  return fake::failure(__func__);
+}
+
+CALL NAMED(nvrtcCreateProgram, hiprtcCreateProgram)(void** out, const char* text, const char* name,
+                                                    int, const char* const*, const char* const*) {
+  *out = new Program{name, text, {}, {}};
+  return fake::failure(__func__);
+}
+
+CALL NAMED(nvrtcCompileProgram, hiprtcCompileProgram)(void* handle, int, const char* const*) {
+  Program& made = program(handle);
+  note(made);
+  if (const int failed = fake::failure(__func__)) {
+    made.log = "kernel.cu(7): error: as the test wants it";
+    return failed;
+  }
+  const char* temporary = std::getenv("TMPDIR");
+  std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_card_XXXXXX";
+  if (mkdtemp(folder.data()) == nullptr) return 1;
+  std::ofstream(folder + "/kernel.cpp") << kShim << made.text;
+  const std::string command = "cd '" + folder +
+                              "' && c++ -std=c++20 -O1 -w -fPIC -shared -ffp-contract=off "
+                              "-fno-strict-aliasing -o kernel.so kernel.cpp 2>log";
+  const int failed = std::system(command.c_str());
+  made.log = content(folder + "/log");
+  const std::string library = content(folder + "/kernel.so");
+  const std::uint64_t bytes = library.size();
+  made.code.assign(reinterpret_cast<const char*>(&bytes), sizeof bytes);
+  made.code += library;
+  if (std::system(("rm -r '" + folder + "'").c_str()) != 0) return 1;
+  return failed == 0 ? 0 : 6;  // …_ERROR_COMPILATION
+}
+
+CALL NAMED(nvrtcGetProgramLogSize, hiprtcGetProgramLogSize)(void* handle, std::size_t* bytes) {
+  *bytes = program(handle).log.size();
+  return 0;
+}
+CALL NAMED(nvrtcGetProgramLog, hiprtcGetProgramLog)(void* handle, char* to) {
+  return give(program(handle).log, to);
+}
+CALL NAMED(nvrtcGetCUBINSize, hiprtcGetCodeSize)(void* handle, std::size_t* bytes) {
+  *bytes = program(handle).code.size();
+  return 0;
+}
+CALL NAMED(nvrtcGetCUBIN, hiprtcGetCode)(void* handle, char* to) {
+  return give(program(handle).code, to);
+}
+CALL NAMED(nvrtcDestroyProgram, hiprtcDestroyProgram)(void** handle) {
+  delete static_cast<Program*>(*handle);
+  *handle = nullptr;
+  return 0;
+}
+extern "C" __attribute__((visibility("default"))) const char* NAMED(nvrtcGetErrorString,
+                                                                    hiprtcGetErrorString)(int) {
+  return NAMED("NVRTC_ERROR_COMPILATION", "HIPRTC_ERROR_COMPILATION");
+}
+
+#ifndef FAKE_HIP
+CALL nvrtcGetNumSupportedArchs(int* count) {
+  *count = 3;
+  return 0;
+}
+CALL nvrtcGetSupportedArchs(int* known) {
+  known[0] = FAKE_NVRTC >= 13 ? 75 : 61;
+  known[1] = 80;
+  known[2] = 90;
+  return 0;
+}
+CALL nvrtcGetPTXSize(void* handle, std::size_t* bytes) { return nvrtcGetCUBINSize(handle, bytes); }
+CALL nvrtcGetPTX(void* handle, char* to) { return nvrtcGetCUBIN(handle, to); }
+#endif

@@ -1,0 +1,1 @@
+spiraltorch_test(unit_classify unit SOURCES "classifier.cpp parts.cpp")

@@ -1,1 +1,0 @@
-spiraltorch_test(unit_filing unit SOURCES "classifier.cpp parts.cpp")

@@ -1,0 +1,16 @@
+spiraltorch_test(unit_formats unit SOURCES
+  "arrows.cpp"
+  "dot.cpp"
+  "gexf.cpp"
+  "graph_rows.cpp"
+  "graphml.cpp"
+  "json_graph.cpp"
+  "json_tree.cpp"
+  "layouts.cpp"
+  "newick.cpp"
+  "obo.cpp"
+  "outline.cpp"
+  "paths.cpp"
+  "rdf_xml.cpp"
+  "turtle.cpp"
+  "xml_tree.cpp")

@@ -1,0 +1,86 @@
+#include <string>
+
+#include "formats.hpp"
+
+using formats::Edges;
+using formats::Hierarchy;
+
+TEST_CASE("XML: outlines in OPML") {
+  CHECK(formats::edges(R"(<?xml version="1.0" encoding="UTF-8"?>
+      <opml version="2.0"><head><title>Beasts</title></head><body>
+        <outline text="animal"><outline text="mammal" _note="warm">
+          <outline text="dog"/><outline text="cat"/></outline><outline text="bird"/></outline>
+      </body></opml>)") ==
+        Edges{{"mammal", "animal"}, {"dog", "mammal"}, {"cat", "mammal"}, {"bird", "animal"}});
+}
+
+TEST_CASE("XML: mind maps") {
+  CHECK(formats::edges(R"(<map version="freeplane 1.9.13">
+      <node TEXT="animal" ID="ID_1"><hook NAME="MapStyle"><map_styles>
+          <stylenode LOCALIZED_TEXT="styles.root_node" ID="ID_8"><stylenode TEXT="mine" ID="ID_9"/>
+          </stylenode></map_styles></hook>
+        <node ID="ID_2"><richcontent TYPE="NODE"><html><head/><body><p>mammal</p></body></html>
+          </richcontent><richcontent TYPE="NOTE"><html><body>warm</body></html></richcontent>
+          <font NAME="SansSerif" SIZE="12"/><node TEXT="dog" ID="ID_3"/></node>
+        <node TEXT="bird" ID="ID_4"/></node></map>)") ==
+        Edges{{"mammal", "animal"}, {"dog", "mammal"}, {"bird", "animal"}});
+}
+
+TEST_CASE("XML: a classification with codes and descriptions, its blocks and its chapters") {
+  const Hierarchy h = Hierarchy::read_text(R"(<?xml version="1.0" encoding="utf-8"?>
+      <ICD10CM.tabular><version>2026</version>
+      <introduction><introSection type="title"><title>LIST</title></introSection></introduction>
+      <chapter><name>1</name><desc>Infections (A00-B99)</desc>
+        <sectionIndex><sectionRef first="A00" last="A09" id="A00-A09">Gut</sectionRef></sectionIndex>
+        <section id="A00-A09"><desc>Infections of the gut</desc>
+          <diag><name>A00</name><desc>Cholera</desc><inclusionTerm><note>x</note></inclusionTerm>
+            <diag><name>A00.0</name><desc>Classical cholera</desc></diag></diag></section>
+        <section id="B99"><desc>Other infections</desc>
+          <diag><name>B99</name><desc>Unspecified infections</desc>
+            <diag><name>B99.8</name><desc>Other infection</desc></diag></diag></section>
+      </chapter></ICD10CM.tabular>)");
+  CHECK(
+      formats::edges(h) ==
+      Edges{
+          {"A00-A09", "1"}, {"A00", "A00-A09"}, {"A00.0", "A00"}, {"B99", "1"}, {"B99.8", "B99"}});
+  CHECK(h.label(h.index("A00")) == "Cholera");
+  CHECK(h.label(h.index("A00-A09")) == "Infections of the gut");
+}
+
+TEST_CASE("XML: folders with leaves of another kind") {
+  CHECK(formats::edges(R"(<xbel version="1.0"><folder id="f0"><title>News</title>
+      <bookmark href="http://a.example/"><title>Today</title><desc>Daily</desc></bookmark>
+      <folder id="f1"><title>Sport</title><separator/>
+        <bookmark href="http://b.example/"><title>Chess</title></bookmark></folder>
+      </folder></xbel>)") == Edges{{"Today", "News"}, {"Sport", "News"}, {"Chess", "Sport"}});
+  CHECK(formats::edges(R"(<tree><directory name="."><file name="a.txt"/><directory name="b">
+      <file name="c.txt"/></directory></directory><report><files>2</files></report></tree>)") ==
+        Edges{{"a.txt", "."}, {"b", "."}, {"c.txt", "b"}});
+  CHECK(formats::edges(R"(<categories><category name="Dogs"><subcategories><category name="Pugs"/>
+      </subcategories></category></categories>)") == Edges{{"Pugs", "Dogs"}});
+}
+
+TEST_CASE("XML: what tells of a node is none, however it is named") {
+  const Hierarchy h = Hierarchy::read_text(R"(<company><employee name="Ann"><phone name="work"/>
+      <employee name="Bob"><phone name="work"/><phone name="home"/></employee>
+      <team name="Sales"><employee name="Eve"/></team><group name="Labs"><employee name="Joe"/></group>
+      </employee></company>)");
+  CHECK(
+      formats::edges(h) ==
+      Edges{{"Bob", "Ann"}, {"Sales", "Ann"}, {"Eve", "Sales"}, {"Labs", "Ann"}, {"Joe", "Labs"}});
+  REQUIRE(h.report().skipped.size() == 1);
+  CHECK(h.report().skipped[0] == std::pair<std::string, std::int64_t>("'phone' elements", 3));
+}
+
+TEST_CASE("XML: other documents are refused by name") {
+  for (const char* text :
+       {"<html><body><div id='a'><div id='b'/></div></body></html>",
+        "<records><record><child>dog</child><parent>mammal</parent></record></records>",
+        "<plist><dict><key>a</key><dict><key>b</key></dict></dict></plist>"}) {
+    INFO(formats::failure(text));
+    CHECK(formats::failure(text).find("an XML document") != std::string::npos);
+  }
+  CHECK(formats::failure("<opml><body><outline text='a'>\n<outline text='b'/>\n"
+                       "<outline><outline text='c'/></outline></outline></body></opml>")
+            .find("line 3: got a node without a name that holds others") != std::string::npos);
+}
