@@ -188,7 +188,9 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--onet", type=pathlib.Path, required=True)
     parser.add_argument("--wordnet", type=pathlib.Path, default="/usr/share/wordnet")
-    parser.add_argument("--sets", nargs="*", choices=classify_sets.NAMES, default=classify_sets.NAMES)
+    parser.add_argument(
+        "--sets", nargs="*", choices=classify_sets.NAMES, default=classify_sets.NAMES
+    )
     parser.add_argument("--who", nargs="+", choices=runners, default=["ours", "fasttext"])
     parser.add_argument("--most", type=int, help="learn and test so many texts only")
     parser.add_argument("--large", metavar="PROGRAM", help="times its commands on a million texts")

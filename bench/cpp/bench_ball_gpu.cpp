@@ -197,8 +197,7 @@ int main(int argc, char** argv) {
     return 2;
   }
   try {
-    const Bench bench{st::resolve_device("bench_ball_gpu", argv[1], true),
-                      {argv + 2, argv + argc}};
+    const Bench bench{st::resolve_device("bench_ball_gpu", argv[1], true), {argv + 2, argv + argc}};
     bench.copy();
     for (const std::int64_t cols : {10, 64}) {
       bench.row_wise(cols);

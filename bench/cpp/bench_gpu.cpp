@@ -77,8 +77,8 @@ Figure layer_figure(const std::string& label, st::OpId op, const std::vector<st:
               std::vector<st::KernelOperand> all;
               for (const st::Shape s : shapes) {
                 retained.push_back(are_read && s.cols > 1
-                                   ? wide(s.rows, s.cols)
-                                   : st::Tensor::zeros(s.rows, s.cols, {.device = device}));
+                                       ? wide(s.rows, s.cols)
+                                       : st::Tensor::zeros(s.rows, s.cols, {.device = device}));
                 all.push_back(st::operand(*retained.back().buffer(), s));
                 bytes += 4.0 * static_cast<double>(s.size());
               }

@@ -51,7 +51,7 @@ void bind_nn_ball(nb::module_& m);
 void bind_nn_losses(nb::module_& m);
 void bind_nn_sequences(nb::module_& m);
 void bind_train(nb::module_& m);
-void bind_metrics(nb::module_& m);        // before bind_train, whose fits take them
+void bind_metrics(nb::module_& m);            // before bind_train, whose fits take them
 void bind_train_predictions(nb::module_& m);  // and methods of trainers and histories
 void bind_optim(nb::module_& m);
 void bind_dataset_files(nb::module_& m);

@@ -15,7 +15,8 @@ namespace {
 std::string repr_of(const EmbeddingGuess& prediction) {
   constexpr std::size_t kShown = 3;
   nb::list first;
-  for (std::size_t i = 0; i < std::min(kShown, prediction.size()); ++i) first.append(prediction[i].first);
+  for (std::size_t i = 0; i < std::min(kShown, prediction.size()); ++i)
+    first.append(prediction[i].first);
   const std::string names = nb::cast<std::string>(nb::repr(first));
   return st::text("EmbeddingGuess(question='", prediction.question, "', nodes=", prediction.size(),
                   ", first=", names, ")");
@@ -29,9 +30,10 @@ void bind_pickles(nb::class_<EmbeddingGuess>& prediction) {
       std::tuple<std::string, std::vector<std::string>, std::vector<EmbeddingGuess::Node>,
                  std::vector<std::string>, std::optional<std::vector<bool>>,
                  std::optional<std::vector<std::string>>>;
-  prediction.def("__setstate__", [](EmbeddingGuess& x, const Former& state) {  // without the last two
-    std::apply([&x](const auto&... values) { new (&x) EmbeddingGuess{values...}; }, state);
-  });
+  prediction.def(
+      "__setstate__", [](EmbeddingGuess& x, const Former& state) {  // without the last two
+        std::apply([&x](const auto&... values) { new (&x) EmbeddingGuess{values...}; }, state);
+      });
 }
 
 void bind_predicted_nodes(nb::module_& m) {

@@ -1,9 +1,9 @@
 #include "bind.hpp"
 #include "cells.hpp"
+#include "classify.hpp"
 #include "columnar.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
-#include "classify.hpp"
 #include "serve.hpp"
 #include "torch_kernels.hpp"
 

@@ -4,5 +4,7 @@ target_sources(spiraltorch
           labels.cpp model_file.cpp multilabel.cpp sentences.cpp report.cpp scorer.cpp step.cpp table_reader.cpp texts.cpp training.cpp
           vocabulary.cpp words.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
-         FILES ${inc}/../classify.hpp ${inc}/classifier.hpp ${inc}/options.hpp ${inc}/report.hpp ${inc}/texts.hpp)
+         FILES ${inc}/../classify.hpp ${inc}/classifier.hpp ${inc}/options.hpp ${inc}/report.hpp ${inc}/texts.hpp
+               ${inc}/../filing/classifier.hpp ${inc}/../filing/options.hpp ${inc}/../filing/report.hpp
+               ${inc}/../filing/texts.hpp)
 spiraltorch_kernels(classify kernels.cpp)

@@ -96,8 +96,12 @@ Scorer scorer_of(const Model& model, const Item& item) {
 
 PathAnswer answer_of(const Model& model, const NodeScore& prediction) {
   const std::vector<std::string> path = model.tree.path(prediction.node);
-  return {path,           {prediction.levels.begin(), prediction.levels.end()}, prediction.confidence,
-          prediction.complete, labelled_path(model.tree.labels, path),     model.calibrated_by > 0};
+  return {path,
+          {prediction.levels.begin(), prediction.levels.end()},
+          prediction.confidence,
+          prediction.complete,
+          labelled_path(model.tree.labels, path),
+          model.calibrated_by > 0};
 }
 
 // Calls use(row, scorer, place) for each text.
@@ -199,9 +203,9 @@ PathReport PathClassifier::fit(const TextRows& texts, const TextRows& labels,
                                const PathFitOptions& options) {
   constexpr const char* kOp = "fit";
   classify::check_names(kOp, texts, options);
-  auto trained =
-      classify::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
-                     classify::examples_of(kOp, texts, labels, options), options.column_names.label});
+  auto trained = classify::train({kOp, options_, options, options.update ? &model(kOp) : nullptr,
+                                  classify::examples_of(kOp, texts, labels, options),
+                                  options.column_names.label});
   classify::store_names(options.column_names, *trained.model);
   model_ = trained.model;
   return std::move(trained.report);
@@ -220,7 +224,8 @@ PathAnswer PathClassifier::predict(const TextRow& text, const PathQuestion& ques
   constexpr const char* kOp = "predict";
   const classify::Model& m = model(kOp);
   check_range(kOp, "threshold", question.threshold.value_or(question.sure), 0.0, 1.0);
-  auto prediction = classify::scorer_of(m, classify::item_of(kOp, m, text, question.features)).best(0);
+  auto prediction =
+      classify::scorer_of(m, classify::item_of(kOp, m, text, question.features)).best(0);
   prediction.stop_at(m.tree, question.threshold.value_or(question.sure));
   return classify::answer_of(m, prediction);
 }
@@ -233,10 +238,10 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
   check_range(kOp, "threshold", least, 0.0, 1.0);
   classify::Answers all{model_, std::vector<classify::NodeScore>(texts.size())};
   classify::score_texts(kOp, m, texts, question.features,
-                      [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                        all.guesses[row] = scorer.best(position);
-                        all.guesses[row].stop_at(m.tree, least);
-                      });
+                        [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
+                          all.guesses[row] = scorer.best(position);
+                          all.guesses[row].stop_at(m.tree, least);
+                        });
   PathAnswers out;
   out.all_ = std::make_shared<const classify::Answers>(std::move(all));
   return out;
@@ -252,12 +257,12 @@ std::vector<std::vector<PathAnswer>> PathClassifier::predict_labels(
   check_range(kOp, "threshold", least, 0.0, 1.0);
   std::vector<std::vector<PathAnswer>> out(texts.size());
   classify::score_texts(kOp, m, texts, question.features,
-                      [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                        for (const classify::NodeScore& prediction : classify::chosen_labels(
-                                 m, scorer.top(position, classify::kMostLabels), least)) {
-                          out[row].push_back(classify::answer_of(m, prediction));
-                        }
-                      });
+                        [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
+                          for (const classify::NodeScore& prediction : classify::chosen_labels(
+                                   m, scorer.top(position, classify::kMostLabels), least)) {
+                            out[row].push_back(classify::answer_of(m, prediction));
+                          }
+                        });
   return out;
 }
 
@@ -273,10 +278,10 @@ Tensor PathClassifier::predict_proba(const TextRows& texts,
       Tensor::empty(static_cast<std::int64_t>(texts.size()), static_cast<std::int64_t>(width));
   const std::span<float> all = out.writable_span();
   classify::score_texts("predict_proba", m, texts, features,
-                      [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                        for (const classify::NodeScore& prediction : scorer.top(position, width))
-                          all[row * width + columns[prediction.node]] = prediction.confidence;
-                      });
+                        [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
+                          for (const classify::NodeScore& prediction : scorer.top(position, width))
+                            all[row * width + columns[prediction.node]] = prediction.confidence;
+                        });
   return out;
 }
 

@@ -73,7 +73,8 @@ void dots(const T* rows, std::size_t dim, const float* x, std::span<float> out) 
   for (std::size_t i = 0; i < out.size(); ++i) out[i] = dot(rows + i * dim, x, dim);
 }
 
-void descend(const classify::Descent& descent, std::span<const Term> terms, const float* direction) {
+void descend(const classify::Descent& descent, std::span<const Term> terms,
+             const float* direction) {
   const auto [rows, squares, dim, rate] = descent;
   const float square = dot(direction, direction, dim) / static_cast<float>(dim);
   // Steps first, so that roots and divisions overlap.

@@ -199,7 +199,8 @@ class Labeller {
     const double threshold =
         options_.threshold.value_or(options_.sure > 0 ? options_.sure : model_.threshold);
     std::vector<std::string> labels;
-    for (const NodeScore& prediction : chosen_labels(model_, scorer.top(position, kMostLabels), threshold)) {
+    for (const NodeScore& prediction :
+         chosen_labels(model_, scorer.top(position, kMostLabels), threshold)) {
       labels.push_back(paths_[prediction.node]);
     }
     return join(labels, label_separator_);

@@ -174,7 +174,8 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
                    out.unknown_labels += std::ranges::any_of(truth, is_unknown) ? 1 : 0;
                    for (std::size_t k = 0; k < std::min(hits.size(), shares.size()); ++k)
                      hits[k] += is_true(shares[k]) ? 1 : 0;
-                   const std::vector<NodeScore> labels = chosen_labels(model, shares, model.threshold);
+                   const std::vector<NodeScore> labels =
+                       chosen_labels(model, shares, model.threshold);
                    predicted += static_cast<double>(labels.size());
                    right += static_cast<double>(std::ranges::count_if(labels, is_true));
                  });

@@ -22,12 +22,15 @@ void NodeScore::stop_at(const LabelTree& tree, double sure) {
   confidence = levels.empty() ? 0.0F : levels.back();
 }
 
-std::vector<NodeScore> chosen_labels(const Model& model, std::vector<NodeScore> likely, double threshold) {
+std::vector<NodeScore> chosen_labels(const Model& model, std::vector<NodeScore> likely,
+                                     double threshold) {
   std::vector<NodeScore> out;
-  std::erase_if(likely, [&](const NodeScore& prediction) { return prediction.confidence < threshold; });
+  std::erase_if(likely,
+                [&](const NodeScore& prediction) { return prediction.confidence < threshold; });
   for (const NodeScore& prediction : likely) {
     const auto is_below = [&](const NodeScore& other) {
-      return other.node != prediction.node && model.tree.common(prediction.node, other.node) == prediction.node;
+      return other.node != prediction.node &&
+             model.tree.common(prediction.node, other.node) == prediction.node;
     };
     if (std::ranges::none_of(likely, is_below)) out.push_back(prediction);
   }

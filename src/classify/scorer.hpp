@@ -26,8 +26,8 @@ inline constexpr std::size_t kMostLabels = 32;
 
 /// Of a multi-label model's `top` classes, those whose probability reaches the threshold and that
 /// are no ancestor of another such one.
-[[nodiscard]] std::vector<NodeScore> chosen_labels(const Model& model, std::vector<NodeScore> likely,
-                                               double threshold);
+[[nodiscard]] std::vector<NodeScore> chosen_labels(const Model& model,
+                                                   std::vector<NodeScore> likely, double threshold);
 
 /// Asks a model about up to kTogether items at a time, on one thread.
 class Scorer {

@@ -262,7 +262,8 @@ void TableReader::read_record(Example& out) const {
   }
   const auto put = [this](const std::vector<std::size_t>& positions, auto& cells) {
     cells.clear();
-    for (const std::size_t i : positions) cells.push_back(table_->missing(i) ? "" : table_->text(i));
+    for (const std::size_t i : positions)
+      cells.push_back(table_->missing(i) ? "" : table_->text(i));
   };
   put(texts_, out.item.cells);
   put(labels_, out.label);
@@ -285,12 +286,12 @@ namespace spiraltorch {
 
 TextRows PathClassifier::read_texts(const std::string& path, const PathColumns& columns) {
   classify::TableReader reader("read_texts", path,
-                             {.text = columns.text,
-                              .delimiter = columns.delimiter,
-                              .encoding = columns.encoding,
-                              .part = columns.part,
-                              .lines = columns.lines},
-                             nullptr, classify::TableReader::Labels::none);
+                               {.text = columns.text,
+                                .delimiter = columns.delimiter,
+                                .encoding = columns.encoding,
+                                .part = columns.part,
+                                .lines = columns.lines},
+                               nullptr, classify::TableReader::Labels::none);
   TextRows out;
   for (classify::Example example; reader.next(example);) {
     out.add_row();
@@ -305,8 +306,8 @@ PathReport PathClassifier::evaluate_file(const std::string& path, const PathColu
   classify::TableReader reader(kOp, path, columns, &model(kOp), classify::labels_of(options_));
   const PathFitOptions given{.suspects = suspects};
   return classify::evaluate({kOp, options_, given, &model(kOp),
-                           [&](classify::Example& out) { return reader.next(out); },
-                           reader.columns().label});
+                             [&](classify::Example& out) { return reader.next(out); },
+                             reader.columns().label});
 }
 
 PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& columns,
@@ -321,8 +322,8 @@ PathReport PathClassifier::fit_file(const std::string& path, const PathColumns& 
   const classify::Model* before = options.update ? &model(kOp) : nullptr;
   classify::TableReader reader(kOp, path, columns, before, classify::labels_of(options_));
   auto trained = classify::train({kOp, options_, options, before,
-                                [&](classify::Example& out) { return reader.next(out); },
-                                reader.columns().label});
+                                  [&](classify::Example& out) { return reader.next(out); },
+                                  reader.columns().label});
   const PathColumns& read = reader.columns();
   classify::store_names({read.text, read.label, read.features}, *trained.model);
   model_ = trained.model;

@@ -216,7 +216,8 @@ Layers first_layers(const Task& task, const Model& model) {
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
   if (task.before == nullptr) return out;
   const Model& before = *task.before;
-  const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to, std::size_t position) {
+  const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
+                          std::size_t position) {
     widen(from.rows.subspan(row * dim, dim), &to.rows[position * dim]);
     to.squares[position] = from.squares[row];
   };

@@ -16,7 +16,7 @@ void add_info(Parser& parser);        // info
 void add_export(Parser& parser);      // export
 void add_view(Parser& parser);        // view
 void add_convert(Parser& parser);     // convert
-void add_classify(Parser& parser);      // learn, label
+void add_classify(Parser& parser);    // learn, label
 void add_semantic(Parser& parser);    // search, suggest, audit, match
 void add_serve(Parser& parser);       // serve
 void add_system(Parser& parser);      // wordnet, devices, tune

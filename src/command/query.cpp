@@ -113,7 +113,8 @@ void descendants(const Query& q) {
 
 void common(const Query& q) {
   const Names of{q.name, q.other};
-  if (q.infer) return print_prediction(q, q.embedding->lowest_common_ancestor(of, q.hierarchy.get()));
+  if (q.infer)
+    return print_prediction(q, q.embedding->lowest_common_ancestor(of, q.hierarchy.get()));
   print_nodes(q, "lowest common ancestor", of, q.hierarchy->lowest_common_ancestors(of));
 }
 

@@ -159,7 +159,7 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
 }
 
 std::pair<Numbers, Numbers> holdout_positions(const std::shared_ptr<const Plan>& plan, double share,
-                                           std::uint64_t seed, std::optional<bool> stratify) {
+                                              std::uint64_t seed, std::optional<bool> stratify) {
   const Positions places = positions(plan->order, plan->source->size(), 0);
   const std::int64_t count = places.count;
   if (count < 2) {

@@ -333,7 +333,7 @@ void Group::send_and_receive(const Packets& out, Packets& in) {
       const std::size_t size = packet.size();
       buffers.push_back(
           on_gpu ? Buffer::allocate(memory(), size)
-                  : Buffer::adopt_host(packet.data(), size, {packet.memory(), packet.data()}));
+                 : Buffer::adopt_host(packet.data(), size, {packet.memory(), packet.data()}));
       if (on_gpu && is_sent) upload(*buffers.back(), 0, packet.data(), size);
       parcels.push_back({other, is_sent, buffers.back(), size});
       sent += is_sent ? size : 0;

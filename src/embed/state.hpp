@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "embed/options_json.hpp"
-#include "embed/query/prediction_cache.hpp"
 #include "embed/query/index_cache.hpp"
+#include "embed/query/prediction_cache.hpp"
 #include "embed/query/table_cache.hpp"
 #include "embed/train/training.hpp"
 #include "hierarchy/name_table.hpp"

@@ -44,7 +44,8 @@ void NodeNames::set_has_id(std::int32_t node, bool is_id) {
 bool NodeNames::is_spelled_as_id(std::int32_t node) const {
   const std::string_view name = (*this)[node], own = label(node);
   const std::size_t position = name.rfind(own);
-  if (position == std::string_view::npos || (position > 0 && name[position - 1] != '/')) return true;
+  if (position == std::string_view::npos || (position > 0 && name[position - 1] != '/'))
+    return true;
   const std::string_view rest = name.substr(position + own.size());
   return !rest.empty() && rest != "'" && !rest.starts_with(" (");
 }

@@ -31,7 +31,8 @@ bool looks_like_data(const Table& record) {
     if (!number) return false;
     some = true;
     const auto position = static_cast<double>(i);
-    counted = counted && (*number == position || *number == position + 1 || *number == position - 1);
+    counted =
+        counted && (*number == position || *number == position + 1 || *number == position - 1);
   }
   return some && !counted;
 }

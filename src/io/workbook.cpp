@@ -52,7 +52,8 @@ std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
   options.encoding.reset();
   const std::string path(without_packing(from.path));
   auto lines = open_table(from.op, path, std::make_unique<OwnedBytes>(std::move(text)), options);
-  const bool reported = options.delimiter || dynamic_cast<const GraphTable*>(lines.get()) != nullptr;
+  const bool reported =
+      options.delimiter || dynamic_cast<const GraphTable*>(lines.get()) != nullptr;
   return reported ? std::move(lines) : nullptr;
 }
 

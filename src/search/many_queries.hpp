@@ -10,8 +10,8 @@
 namespace spiraltorch::search {
 
 /// Runs queries on all threads. `point_of(q, room, skip)` gives the point of query q, and may name
-/// a row to leave out. `take(position, hit, order)` gets hit i at the place q · k + i, with its order
-/// over the query's own gap, as `rounded_distance` takes it. `like` has k ≥ 1 and no slack.
+/// a row to leave out. `take(position, hit, order)` gets hit i at the place q · k + i, with its
+/// order over the query's own gap, as `rounded_distance` takes it. `like` has k ≥ 1 and no slack.
 template <class PointOf, class Take>
 void search_many(const SegmentedTree& segments, std::int64_t queries, const Query& like,
                  const PointOf& point_of, const Take& take) {

@@ -29,7 +29,8 @@ struct Scratch {
 // A place's coordinates as they are in the tree; `wide` ones by row.
 const double* coordinates(const Tree& tree, std::int64_t position, std::vector<double>& room) {
   if (!tree.wide.empty()) return &tree.wide[at(tree.row(position) * tree.dim)];
-  const float* from = tree.groups.data() + position / kGroup * group_floats(tree.dim) + position % kGroup;
+  const float* from =
+      tree.groups.data() + position / kGroup * group_floats(tree.dim) + position % kGroup;
   for (std::int64_t j = 0; j < tree.dim; ++j) room[static_cast<std::size_t>(j)] = from[j * kGroup];
   return room.data();
 }

@@ -49,20 +49,20 @@ struct Tree {
   /// int32; −1 where there is no point. So a group is one stretch of memory.
   std::span<const float> groups;
   std::span<const std::int32_t> positions;  ///< of rows in the groups
-  std::span<const double> wide;          ///< by row, as in `TreePoints`
-  std::shared_ptr<const void> memory;    ///< of all these
+  std::span<const double> wide;             ///< by row, as in `TreePoints`
+  std::shared_ptr<const void> memory;       ///< of all these
 
   [[nodiscard]] std::size_t bytes() const noexcept {
-    return boxes.size_bytes() + children.size_bytes() + groups.size_bytes() + positions.size_bytes() +
-           wide.size_bytes();
+    return boxes.size_bytes() + children.size_bytes() + groups.size_bytes() +
+           positions.size_bytes() + wide.size_bytes();
   }
   /// Of a place.
   [[nodiscard]] std::int32_t row(std::int64_t position) const noexcept {
     std::int32_t out = 0;
-    std::memcpy(
-        &out,
-        &groups[at(position / kGroup * (dim + 2) * kGroup + (dim + 1) * kGroup + position % kGroup)],
-        sizeof out);
+    std::memcpy(&out,
+                &groups[at(position / kGroup * (dim + 2) * kGroup + (dim + 1) * kGroup +
+                           position % kGroup)],
+                sizeof out);
     return out;
   }
   /// A row's coordinates, exactly.

@@ -60,7 +60,8 @@ bool is_whole(const Tree& t) {
   for (std::int64_t position = 0; position < groups * kGroup; ++position) {
     const std::int32_t row = t.row(position);
     if (row == -1) continue;
-    if (row < 0 || row >= t.count || t.positions[static_cast<std::size_t>(row)] != position) return false;
+    if (row < 0 || row >= t.count || t.positions[static_cast<std::size_t>(row)] != position)
+      return false;
     ++found;
   }
   return found == t.count;

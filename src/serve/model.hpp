@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/lazy.hpp"
-#include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/classify/classifier.hpp"
+#include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
 #include "spiraltorch/serve/server.hpp"
 

@@ -166,8 +166,8 @@ void EntropicBarycenter::deposit(double mass, const std::array<Spread, 2>& sprea
     const double last = static_cast<double>(sides[axis] - 1);
     const double position = std::clamp(spread[axis].mean - static_cast<double>(kMargin), 0.0, last);
     weights[axis] = spread_weights(position - std::floor(position), spread[axis].variance);
-    begin[axis] =
-        static_cast<std::int64_t>(position) - static_cast<std::int64_t>(weights[axis].size() / 2 - 1);
+    begin[axis] = static_cast<std::int64_t>(position) -
+                  static_cast<std::int64_t>(weights[axis].size() / 2 - 1);
   }
   const auto cell = [&](std::size_t axis, std::size_t k) {
     return std::clamp<std::int64_t>(begin[axis] + static_cast<std::int64_t>(k), 0, sides[axis] - 1);

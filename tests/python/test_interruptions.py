@@ -165,7 +165,9 @@ def awaiting(folder):
     """The trainer lets a batch end that it trains on, not one that is still read."""
     loader = st.dataset.from_csv(packed(folder, b"1,2\n"), [0], [1], header=False)
     trainer = st.ModuleTrainer()
-    return functools.partial(trainer.train_epoch, nn.Linear(1, 1), nn.MeanSquaredError(), loader.batched(10**9))
+    return functools.partial(
+        trainer.train_epoch, nn.Linear(1, 1), nn.MeanSquaredError(), loader.batched(10**9)
+    )
 
 
 def multiplying(_):

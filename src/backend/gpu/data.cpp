@@ -26,7 +26,7 @@ void move(const KernelArgs& args, const Place& from, const Place& to, std::int64
     const std::int64_t blocks = ceil_div(count, kThreads * kEach);
     Task task(device, kStrided, {{"WG", kThreads}, {"EACH", kEach}});
     const Place positions[] = {bind_area(device, task, walks[0], area),
-                            bind_area(device, task, walks[1], area)};
+                               bind_area(device, task, walks[1], area)};
     task.u(count).u(area.cols).u(kThreads / area.cols).u(kThreads % area.cols).u(blocks);
     for (const Place& position : positions) task.u(position.first).u(position.row).u(position.col);
     task.run(static_cast<std::uint64_t>(blocks));

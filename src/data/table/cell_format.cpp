@@ -23,7 +23,7 @@ bool is_sheet_error(std::string_view text) {
 
 bool is_usual_missing(std::string_view text, bool signs) {
   constexpr std::array<std::string_view, 11> kMissing{"?",  "na",   "n/a",  "nan", "nat", "null",
-                                                   "--", "<na>", "n.a.", "inf", "-inf"};
+                                                      "--", "<na>", "n.a.", "inf", "-inf"};
   constexpr std::size_t kLongest = 4;
   if (text.empty()) return true;
   if (text == "-" || text == ".") return !signs;
@@ -32,7 +32,8 @@ bool is_usual_missing(std::string_view text, bool signs) {
   return std::find(kMissing.begin(), kMissing.end(), small_letters(text)) != kMissing.end();
 }
 
-bool is_given_missing(std::string_view text, std::span<const std::string> missing_values, bool by_value) {
+bool is_given_missing(std::string_view text, std::span<const std::string> missing_values,
+                      bool by_value) {
   if (missing_values.empty()) return false;
   const auto number = by_value ? io::number_of(text) : std::nullopt;
   const auto whole = plain_integer(text);

@@ -18,8 +18,8 @@ using dataset::ColumnKind;
 [[nodiscard]] bool is_usual_missing(std::string_view text, bool signs);
 /// Whether it is one of the caller's: "-999" is "-999.0" too, as frames with gaps have it. With
 /// `by_value` any spelling of the same number counts.
-[[nodiscard]] bool is_given_missing(std::string_view text, std::span<const std::string> missing_values,
-                                bool by_value);
+[[nodiscard]] bool is_given_missing(std::string_view text,
+                                    std::span<const std::string> missing_values, bool by_value);
 
 /// The rules by which the cells of a column are read, in training and in prediction. They are
 /// stored with a model, and each sees one cell alone.
@@ -33,8 +33,9 @@ struct CellFormat {
   bool by_value = false;  ///< names that are equal as doubles are one, as in format version 1
   bool signs = false;     ///< "-" and "." are values, as "+" is
   bool literal = false;   ///< "NA" and the other usual gaps are values
-  std::vector<std::string> missing_values{};  ///< texts that stand for no value, besides the usual ones
-  double smallest = 0.0;            ///< magnitudes between which the table's numbers were
+  std::vector<std::string>
+      missing_values{};   ///< texts that stand for no value, besides the usual ones
+  double smallest = 0.0;  ///< magnitudes between which the table's numbers were
   double largest = 0.0;
 
   [[nodiscard]] bool has_names() const noexcept {

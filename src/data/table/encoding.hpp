@@ -23,11 +23,11 @@ struct LearntColumn {
   double centre = 0.0;
   double spread = 0.0;
   double mean = 0.0;
-  double deviation = 0.0;  ///< 0: the number has no input column
-  bool missing_values = false;       ///< an input column marks them
-  bool years = false;      ///< sine and cosine of a date's place in the year
-  bool weeks = false;      ///< in the week
-  bool days = false;       ///< in the day
+  double deviation = 0.0;       ///< 0: the number has no input column
+  bool missing_values = false;  ///< an input column marks them
+  bool years = false;           ///< sine and cosine of a date's place in the year
+  bool weeks = false;           ///< in the week
+  bool days = false;            ///< in the day
   std::vector<std::string> categories{};
   bool others = false;   ///< an input column marks values that are no category
   bool indices = false;  ///< one input column has the category's number, from 1

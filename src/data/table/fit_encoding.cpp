@@ -163,7 +163,8 @@ void fit_categories(const Field& field, const ColumnStatistics& statistics, std:
     out.categories.push_back(texts[i]);
   }
   out.missing_values = statistics.missing_values > 0;
-  const std::size_t different = out.categories.size() + (out.others ? 1 : 0) + (out.missing_values ? 1 : 0);
+  const std::size_t different =
+      out.categories.size() + (out.others ? 1 : 0) + (out.missing_values ? 1 : 0);
   if (different < 2) {  // every row has the same
     out.categories.clear();
     out.others = out.missing_values = out.indices = false;

@@ -127,7 +127,9 @@ Field trial_of(const FoundColumn& found) {
   Field out = field_of(found);
   out.lenient = true;
   if (out.format.kind == ColumnKind::category) {
-    out.format = {.kind = ColumnKind::number, .decimal = found.format.decimal, .missing_values = found.format.missing_values};
+    out.format = {.kind = ColumnKind::number,
+                  .decimal = found.format.decimal,
+                  .missing_values = found.format.missing_values};
   }
   return out;
 }
@@ -157,7 +159,8 @@ Field checked_weight(Field weight) {
   if (weight.missing_values == 0 && weight.least >= 0.0) return weight;
   fail(Errc::invalid_value, kName,
        text("weight: got ",
-            weight.missing_values > 0 ? text(weight.missing_values, " missing values") : text(weight.least),
+            weight.missing_values > 0 ? text(weight.missing_values, " missing values")
+                                      : text(weight.least),
             " in column '", shown(weight.name), "', expected a number >= 0 in every row"));
 }
 

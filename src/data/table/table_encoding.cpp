@@ -262,8 +262,8 @@ TableEncoding TableEncoding::with_decimal(char mark) const {
 
 bool TableEncoding::agrees_with(const TableEncoding& other) const {
   const auto facts = [](const table::LearntColumn& c) {
-    return std::tie(c.name, c.format.kind, c.median, c.centre, c.spread, c.mean, c.deviation, c.missing_values,
-                    c.years, c.weeks, c.days, c.categories, c.others, c.indices);
+    return std::tie(c.name, c.format.kind, c.median, c.centre, c.spread, c.mean, c.deviation,
+                    c.missing_values, c.years, c.weeks, c.days, c.categories, c.others, c.indices);
   };
   const auto same = [&facts](const auto& a, const auto& b) { return facts(a) == facts(b); };
   return classes() == other.classes() && width() == other.width() &&

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "embed/query/prediction_cache.hpp"
 #include "embed/query/point_table.hpp"
+#include "embed/query/prediction_cache.hpp"
 #include "embed/state.hpp"
 
 namespace spiraltorch {

@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* kName = "HierarchyEmbedding";
 constexpr std::int64_t kLargeHierarchy = 5000;  // nodes; below it the mammals' settings hold
-constexpr std::int64_t kMostGpuDims = 1024;    // of embed_pools on a card
+constexpr std::int64_t kMostGpuDims = 1024;     // of embed_pools on a card
 constexpr std::int64_t kPoolNodes = 20480;      // from here on the focused rate is constant
 constexpr double kUsualRun = 150;               // epochs in tiles
 

@@ -109,8 +109,8 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
     const bool person = !parent.is_leader || !child.is_thing;  // "department, employee, manager"
     // A parent without a form is an id as a rule: small numbers appear among prices as well.
-    const bool fits =
-        parent.dialect == NameKind::plain ? child.dialect == NameKind::id : child.dialect == parent.dialect;
+    const bool fits = parent.dialect == NameKind::plain ? child.dialect == NameKind::id
+                                                        : child.dialect == parent.dialect;
     const bool amount = !linked && e[l.child].numbers && unnamed;
     const bool names = found >= kNearly && key && !e[l.child].whole && !refers_to_ids(e, l);
     return std::tuple(linked, !child.is_attribute && !amount, names,

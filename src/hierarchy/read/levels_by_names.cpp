@@ -99,7 +99,7 @@ Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& 
       levels.push_back({c, {}});
     } else if (!twin->label) {
       *twin = words[c].dialect == NameKind::id ? TableLayout::Level{c, twin->id}
-                                            : TableLayout::Level{twin->id, c};
+                                               : TableLayout::Level{twin->id, c};
     }
   }
   drop_odd_level(e, words, levels);
@@ -134,7 +134,8 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
     const auto is_paired = [&](std::size_t id) { return e.is_one_to_one(c, id); };
     if (!level && (other || std::ranges::any_of(above, is_paired))) continue;
     names.push_back(c);
-    if (e.words[c].dialect == NameKind::label && e.is_key(c) && below.empty() && !level) below = {c};
+    if (e.words[c].dialect == NameKind::label && e.is_key(c) && below.empty() && !level)
+      below = {c};
   }
   if (names.size() <= above.size()) return {};
   const Columns reversed(names.rbegin(), names.rend());

@@ -31,7 +31,7 @@ bool refers_to_column(const io::TableHead& sample, std::size_t column) {
 // Titles say which column holds paths; ranks need none, nor does " > " in a table without titles.
 // The title may be in the first record.
 std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, std::size_t column,
-                                             const Header& known, bool stated) {
+                                                   const Header& known, bool stated) {
   std::string lines;
   for (std::size_t r = known.skip; r < sample.rows(); ++r) {
     for (const char c : sample.value(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
@@ -86,7 +86,8 @@ std::optional<std::size_t> find_id_column(const io::TableHead& sample, std::size
 }
 
 // "Shop value" above "All > Food": one name that begins no path, where all other cells are paths.
-bool begins_with_title(const io::TableHead& sample, std::size_t column, const io::PathDialect& dialect) {
+bool begins_with_title(const io::TableHead& sample, std::size_t column,
+                       const io::PathDialect& dialect) {
   io::TextLines names;
   for (std::size_t r = 0; r < sample.rows(); ++r) {
     io::split_path(sample.value(r, column), dialect, names);

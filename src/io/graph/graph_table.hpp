@@ -89,8 +89,8 @@ class GraphTable : public Table {
 
   std::string title_;
   std::vector<StoredRecord> records_;  // used again and again
-  std::size_t count_ = 0;      // of those read
-  std::size_t at_ = 0;         // behind the record at hand
+  std::size_t count_ = 0;              // of those read
+  std::size_t at_ = 0;                 // behind the record at hand
   std::int64_t line_ = 0;
   bool finished_ = false;
 };

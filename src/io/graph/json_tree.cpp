@@ -69,7 +69,8 @@ void JsonTreeTable::read_nodes() {
 // {"roots": {"bar": {"children": []}, "other": {"children": []}}}: members of one object. `outside`
 // are the characters of place_ on the way to that.
 bool JsonTreeTable::is_beside_root(std::size_t outside) const {
-  return outside > 0 && dialect_.place.rfind('/') == outside && dialect_.place.size() > outside + 1 &&
+  return outside > 0 && dialect_.place.rfind('/') == outside &&
+         dialect_.place.size() > outside + 1 &&
          place_.compare(0, outside, dialect_.place, 0, outside) == 0;
 }
 
@@ -174,7 +175,8 @@ std::unique_ptr<Table> open_json_tree(Opening o) {
   constexpr std::size_t kHead = std::size_t{1} << 16;
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   const std::string_view head = bytes->ahead(kHead);
-  JsonTreeDialect dialect = json_tree_dialect(head.substr(0, kHead)).value_or(JsonTreeDialect{"children", "/"});
+  JsonTreeDialect dialect =
+      json_tree_dialect(head.substr(0, kHead)).value_or(JsonTreeDialect{"children", "/"});
   return std::make_unique<JsonTreeTable>(o, std::move(bytes), std::move(dialect));
 }
 

@@ -293,7 +293,8 @@ OutlineLine outline_line(string_view line, const OutlineDialect& dialect) {
   const bool hash = line.starts_with('#') && !(dialect.hashes && heading_level(line, '#') == 0);
   if (dialect.kind == OutlineDialect::Kind::drawn) {
     read_drawn(out, line, dialect);
-  } else if (dialect.kind == OutlineDialect::Kind::headings && heading_level(line, dialect.heading) > 0) {
+  } else if (dialect.kind == OutlineDialect::Kind::headings &&
+             heading_level(line, dialect.heading) > 0) {
     read_heading(out, line, heading_level(line, dialect.heading), dialect.heading);
   } else if (hash && dialect.kind != OutlineDialect::Kind::headings) {
     out.kind = OutlineLine::Kind::remark;

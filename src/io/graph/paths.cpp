@@ -168,8 +168,8 @@ std::unique_ptr<Table> open_paths(Opening opening) {
     lines->check_text();
     return PathRecord{{}, lines->line(), lines->number()};
   };
-  auto table =
-      std::make_unique<PathTable>(opening, PathSource{dialect.value_or(PathDialect{}), false, next});
+  auto table = std::make_unique<PathTable>(
+      opening, PathSource{dialect.value_or(PathDialect{}), false, next});
   if (!dialect) table->refuse_form();
   return table;
 }

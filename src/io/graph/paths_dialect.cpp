@@ -179,7 +179,8 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
   const PathShape s = path_shape(lines, dialect);
   if (proof == PathProof::branches) {
     if (s.joined == 0 || pairs_of_paths(lines, dialect.separator)) return false;
-    if (std::all_of(lines.begin(), lines.end(), is_absolute) || are_files(lines, dialect)) return true;
+    if (std::all_of(lines.begin(), lines.end(), is_absolute) || are_files(lines, dialect))
+      return true;
     if (s.lines == 1) return s.longest > 2;
   }
   const bool grows = proof == PathProof::itself && s.shared == s.joined;

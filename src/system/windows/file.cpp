@@ -92,8 +92,8 @@ std::int64_t read_at(int file, std::uint64_t offset, void* to, std::size_t bytes
   position.Offset = static_cast<DWORD>(offset);
   position.OffsetHigh = static_cast<DWORD>(offset >> 32);
   DWORD got = 0;
-  if (::ReadFile(handle_of(file), to, static_cast<DWORD>(std::min(bytes, kMost)), &got, &position) !=
-          0 ||
+  if (::ReadFile(handle_of(file), to, static_cast<DWORD>(std::min(bytes, kMost)), &got,
+                 &position) != 0 ||
       ::GetLastError() == ERROR_HANDLE_EOF) {
     return got;
   }

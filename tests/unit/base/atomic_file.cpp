@@ -179,12 +179,12 @@ TEST_CASE("partial files of unknown origin go after a day, what only looks like 
   };
   const auto gone = {put("a.12.0.partial", true), put("a.12.0.00c0ffee.partial", true)};
   const auto retained = {put("a.13.0.partial", false),
-                     put("a.13.0.00c0ffee.partial", false),
-                     put("a.partial", true),
-                     put("a.b.partial", true),
-                     put("a.5.12.0.00c0ffee.partial", true),
-                     put("ab.12.0.partial", true),
-                     put("a.12.0.part", true)};
+                         put("a.13.0.00c0ffee.partial", false),
+                         put("a.partial", true),
+                         put("a.b.partial", true),
+                         put("a.5.12.0.00c0ffee.partial", true),
+                         put("ab.12.0.partial", true),
+                         put("a.12.0.part", true)};
   write_text(folder.file("a"), "new");
   for (const std::string& path : gone) CHECK(!std::filesystem::exists(path));
   for (const std::string& path : retained) CHECK(std::filesystem::exists(path));

@@ -18,7 +18,8 @@ TEST_CASE("convert offers the forms that the library writes") {
   const auto tree = spiraltorch::Hierarchy::from_edges({{"dog", "mammal"}});
   for (const std::string& format : forms) {
     if (format == "parquet" || format == "feather") {
-      CHECK_THROWS_WITH((void)tree.write_text(format), doctest::Contains("need the Python package"));
+      CHECK_THROWS_WITH((void)tree.write_text(format),
+                        doctest::Contains("need the Python package"));
     } else {
       CHECK_FALSE(tree.write_text(format).empty());
     }

@@ -174,7 +174,8 @@ TEST_CASE("most relatives of a trained tree are right") {
   double found = 0, right = 0, own = 0, parents = 0;
   for (const std::string& name : e.names()) {
     const EmbeddingGuess prediction = e.ancestors(name, &hierarchy);
-    const auto both = std::count(prediction.in_hierarchy->begin(), prediction.in_hierarchy->end(), true);
+    const auto both =
+        std::count(prediction.in_hierarchy->begin(), prediction.in_hierarchy->end(), true);
     found += static_cast<double>(prediction.size());
     right += static_cast<double>(both);
     own += static_cast<double>(both) + static_cast<double>(prediction.missing->size());

@@ -40,4 +40,4 @@ inline std::string failure(std::string_view text, const ReadOptions& options = {
   return "nothing thrown";
 }
 
-}  // namespace forms
+}  // namespace formats

@@ -43,17 +43,19 @@ TEST_CASE("GEXF: relations of edges are their labels") {
 }
 
 TEST_CASE("GEXF: edges without a direction, which are the usual ones") {
-  CHECK(formats::edges(gexf("<graph><nodes><node id='r'/></nodes><edges><edge source='w' target='r'/>"
+  CHECK(
+      formats::edges(gexf("<graph><nodes><node id='r'/></nodes><edges><edge source='w' target='r'/>"
                           "<edge source='x' target='r'/><edge source='r' target='y'/>"
                           "<edge source='r' target='z'/></edges></graph>")) ==
-        Edges{{"w", "r"}, {"x", "r"}, {"y", "r"}, {"z", "r"}});
+      Edges{{"w", "r"}, {"x", "r"}, {"y", "r"}, {"z", "r"}});
 }
 
 TEST_CASE("GEXF: nodes inside others, where there are no edges") {
   const Edges expected{{"b", "a"}, {"c", "b"}};
   CHECK(formats::edges(gexf("<graph><nodes><node id='a'><nodes><node id='b'><nodes><node id='c'/>"
-                          "</nodes></node></nodes></node></nodes></graph>")) == expected);
-  CHECK(formats::edges(gexf("<graph><nodes><node id='c' pid='b'/><node id='b' pid='a'/><node id='a'/>"
+                            "</nodes></node></nodes></node></nodes></graph>")) == expected);
+  CHECK(
+      formats::edges(gexf("<graph><nodes><node id='c' pid='b'/><node id='b' pid='a'/><node id='a'/>"
                           "</nodes><edges/></graph>")) == expected);
 }
 

@@ -78,9 +78,10 @@ TEST_CASE("GraphML: yEd's labels, and its groups where nothing else tells of a h
 }
 
 TEST_CASE("GraphML: what it cannot be read as") {
-  CHECK(
-      formats::failure(graphml("<graph edgedefault='directed'><node id='a'/>\n<hyperedge/></graph>"))
-          .find("line 3: got a hyperedge, expected edges between two nodes") != std::string::npos);
+  CHECK(formats::failure(
+            graphml("<graph edgedefault='directed'><node id='a'/>\n<hyperedge/></graph>"))
+            .find("line 3: got a hyperedge, expected edges between two nodes") !=
+        std::string::npos);
   CHECK(formats::failure(graphml("<graph edgedefault='directed'><node/></graph>"))
             .find("got a node without an id") != std::string::npos);
   CHECK(formats::failure("<graphml><graph>").find("not well-formed") != std::string::npos);

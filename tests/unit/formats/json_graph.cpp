@@ -46,9 +46,9 @@ TEST_CASE("JSON: neighbours of each node") {
       "nodes": [{"id": "animal"}, {"id": "mammal"}, {"id": "bird"}, {"id": "dog"}],
       "adjacency": [[{"id": "mammal"}, {"id": "bird"}], [{"id": "animal"}, {"id": "dog"}],
                     [{"id": "animal"}], [{"id": "mammal"}]]})") == kBeasts);
-  CHECK(
-      formats::edges(R"({"animal": ["mammal", "bird"], "mammal": ["dog"], "bird": [], "dog": []})") ==
-      kBeasts);
+  CHECK(formats::edges(
+            R"({"animal": ["mammal", "bird"], "mammal": ["dog"], "bird": [], "dog": []})") ==
+        kBeasts);
   CHECK(formats::edges(R"({"animal": {"mammal": {}, "bird": {"weight": 2}}, "mammal": {"dog": {}},
                          "bird": {}, "dog": {}})") == kBeasts);
 }
@@ -78,8 +78,9 @@ TEST_CASE("JSON: the JSON Graph Format") {
           {"source": "C", "target": "B", "relation": "eats"}]}})");
   CHECK(formats::edges(h) == Edges{{"B", "A"}, {"C", "A"}});
   CHECK(h.label(h.index("B")) == "bird");
-  CHECK(formats::failure(R"({"graph": {"nodes": {"A": {}}, "hyperedges": [{"nodes": ["A", "B"]}]}})")
-            .find("got hyperedges") != std::string::npos);
+  CHECK(
+      formats::failure(R"({"graph": {"nodes": {"A": {}}, "hyperedges": [{"nodes": ["A", "B"]}]}})")
+          .find("got hyperedges") != std::string::npos);
 }
 
 TEST_CASE("JSON: ontologies as obographs") {
@@ -106,7 +107,7 @@ TEST_CASE("JSON: nodes that name the one around them, and Neo4j's relationships"
   for (const char* key : {"parent", "parentId", "parent_id", "parentNode"}) {
     INFO(key);
     CHECK(formats::edges(std::string(R"({"nodes":[{"id":"a"},{"id":"b",")") + key +
-                       R"(":"a"}],"edges":[]})") == Edges{{"b", "a"}});
+                         R"(":"a"}],"edges":[]})") == Edges{{"b", "a"}});
   }
   const Hierarchy h = Hierarchy::read_text(
       R"({"nodes":[{"id":"0","labels":["Kind"],"properties":{"name":"animal"}},

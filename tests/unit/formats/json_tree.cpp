@@ -46,7 +46,8 @@ TEST_CASE("JSON: objects with lists of children, under the usual keys") {
 }
 
 TEST_CASE("JSON: the children may come before the name, the roots in a list or within an answer") {
-  CHECK(formats::edges(R"({"children":[{"children":[{"name":"dog"}],"name":"mammal"},{"name":"bird"}],
+  CHECK(
+      formats::edges(R"({"children":[{"children":[{"name":"dog"}],"name":"mammal"},{"name":"bird"}],
                          "name":"animal"})") == kAnimals);
   const Edges two{{"dog", "mammal"}, {"oak", "tree"}};
   const std::string roots =
@@ -64,9 +65,9 @@ TEST_CASE("JSON: ids are the keys where every object has its own, with labels be
   CHECK(formats::edges(h) == Edges{{"2", "1"}, {"3", "1"}});
   CHECK(label_of(h, "1") == "Root");
   CHECK(label_of(h, "3") == "Leaf");
-  CHECK(
-      formats::edges(R"({"id":0,"name":"a","children":[{"id":1,"name":"b"},{"id":1,"name":"c"}]})") ==
-      Edges{{"b", "a"}, {"c", "a"}});
+  CHECK(formats::edges(
+            R"({"id":0,"name":"a","children":[{"id":1,"name":"b"},{"id":1,"name":"c"}]})") ==
+        Edges{{"b", "a"}, {"c", "a"}});
 }
 
 TEST_CASE("JSON: objects that are told of once, and named elsewhere by id") {
@@ -114,9 +115,9 @@ TEST_CASE("JSON: children as members of an object, as npm, XMind and MindMup wri
   CHECK(formats::edges(R"({"version":"1","name":"app","dependencies":{
       "left":{"version":"2","dependencies":{"pad":{"version":"3"}}},"right":{"version":"4"}}})") ==
         Edges{{"left", "app"}, {"right", "app"}, {"pad", "left"}});
-  CHECK(
-      formats::edges(R"({"name":"a","children":{"x":{"name":"b","children":{"y":{"name":"c"}}}}})") ==
-      Edges{{"b", "a"}, {"c", "b"}});
+  CHECK(formats::edges(
+            R"({"name":"a","children":{"x":{"name":"b","children":{"y":{"name":"c"}}}}})") ==
+        Edges{{"b", "a"}, {"c", "b"}});
   CHECK(formats::edges(R"([{"id":"s","title":"Sheet","rootTopic":{"id":"r","title":"R","children":{
       "attached":[{"id":"a","title":"A"}],"summary":[{"id":"z","title":"Z"}]}}}])") ==
         Edges{{"a", "r"}});
@@ -182,7 +183,8 @@ TEST_CASE("JSON: a tree of many levels") {
 TEST_CASE("JSON: what is wrong is refused with its line") {
   const auto refused = [](const char* text, const char* message) {
     INFO(text);
-    CHECK_MESSAGE(formats::failure(text).find(message) != std::string::npos, formats::failure(text));
+    CHECK_MESSAGE(formats::failure(text).find(message) != std::string::npos,
+                  formats::failure(text));
   };
   refused("{\"name\":\"a\",\n\"children\":[{\"name\":\"b\"}\n{\"name\":\"c\"}]}",
           "line 3: got '{', expected ','");

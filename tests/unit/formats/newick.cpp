@@ -168,7 +168,8 @@ TEST_CASE("newick: other texts with parentheses are none") {
     CAPTURE(text);
     CHECK(failure(text).find("Newick") == std::string::npos);
     try {
-      CHECK(formats::Hierarchy::read_text(text).report().read_as.find("Newick") == std::string::npos);
+      CHECK(formats::Hierarchy::read_text(text).report().read_as.find("Newick") ==
+            std::string::npos);
     } catch (const spiraltorch::Error&) {
     }
   }

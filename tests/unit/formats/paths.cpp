@@ -104,7 +104,8 @@ TEST_CASE("most lines may lie at the root") {
 TEST_CASE("what somebody calls paths is read as paths") {
   const spiraltorch::ReadOptions reported{.format = "paths"};
   CHECK(edges("dog\ncat/house cat\nhen\n", reported) == Edges{{"house cat", "cat"}});
-  CHECK(failure("dog\ncat\n", reported).find("expected paths from a root down") != std::string::npos);
+  CHECK(failure("dog\ncat\n", reported).find("expected paths from a root down") !=
+        std::string::npos);
 }
 
 TEST_CASE("a column of quoted paths") {

@@ -81,6 +81,6 @@ TEST_CASE("XML: other documents are refused by name") {
     CHECK(formats::failure(text).find("an XML document") != std::string::npos);
   }
   CHECK(formats::failure("<opml><body><outline text='a'>\n<outline text='b'/>\n"
-                       "<outline><outline text='c'/></outline></outline></body></opml>")
+                         "<outline><outline text='c'/></outline></outline></body></opml>")
             .find("line 3: got a node without a name that holds others") != std::string::npos);
 }

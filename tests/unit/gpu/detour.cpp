@@ -74,7 +74,6 @@ TEST_CASE("a detour over the host: in place, repeated operands, parts of a resul
   seven.row_stride = 0;
   const std::array<std::int64_t, 6> second_column{0, 1, 2, 1, 1, 1};
   fall_back_to_cpu(OpId::slice_assign,
-                   {.in = {&seven, 1}, .out = {&x, 1}, .scalars = {}, .ints = second_column},
-                   kGpu);
+                   {.in = {&seven, 1}, .out = {&x, 1}, .scalars = {}, .ints = second_column}, kGpu);
   CHECK(as_floats(get(*a)) == std::vector<float>{11, 7, 33, 44, 15, 7, 37, 48, 19, 30, 41, 52});
 }

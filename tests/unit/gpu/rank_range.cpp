@@ -21,8 +21,7 @@ In input(const char* family, std::int64_t rows, std::int64_t cols) {
 void check_range(const In& x, double low, double high, std::int64_t piece, ElementType index) {
   const std::int64_t pieces = (x.cols + piece - 1) / piece;
   const std::vector<Out> counts{{{x.rows, pieces}, ElementType::i64}};
-  const auto counted =
-      run(conformance::kGpu, OpId::range_count, {x}, counts, {low, high}, {piece});
+  const auto counted = run(conformance::kGpu, OpId::range_count, {x}, counts, {low, high}, {piece});
   CHECK(counted == run(conformance::kCpu, OpId::range_count, {x}, counts, {low, high}, {piece}));
   In offsets{1, x.rows * pieces + 1, {0, 0}, x.rows * pieces + 1, 1, ElementType::i64};
   std::uint32_t total = 0;

@@ -1,9 +1,10 @@
 // Compiled kernels that the next process finds. Those on a card run one by one.
+#include "backend/rtc/kernel_cache.hpp"
+
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "backend/rtc/kernel_cache.hpp"
 #include "base/cache_folder.hpp"
 #include "environment.hpp"
 #include "fake_gpu.hpp"

@@ -1,0 +1,4 @@
+#pragma once
+
+// The former path of this header.
+#include "spiraltorch/classify/report.hpp"
