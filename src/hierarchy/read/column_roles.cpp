@@ -114,14 +114,14 @@ bool is_entity(string_view word) {
 // Takes "id" from "parent", "id", and from "parentid" where the rest is a word of its own.
 NameKind extract_kind(Words& words) {
   if (words.empty()) return NameKind::plain;
-  const auto dialect_of = [](string_view word) {
+  const auto kind_of = [](string_view word) {
     if (is_listed(kIds, word)) return NameKind::id;
     return is_listed(kLabels, word) ? NameKind::label : NameKind::plain;
   };
   std::string& last = words.back();
-  if (const NameKind dialect = dialect_of(last); dialect != NameKind::plain) {
+  if (const NameKind kind = kind_of(last); kind != NameKind::plain) {
     words.pop_back();
-    return dialect;
+    return kind;
   }
   for (const string_view end :
        {"id", "name", "label", "code", "key", "no", "title", "编号", "编码", "代码", "コード"}) {
@@ -129,7 +129,7 @@ NameKind extract_kind(Words& words) {
       continue;
     }
     last.erase(last.size() - end.size());
-    return dialect_of(end);
+    return kind_of(end);
   }
   return NameKind::plain;
 }
@@ -189,7 +189,7 @@ void find_level(const Words& words, ColumnTitle& out) {
     std::from_chars(number->data(), number->data() + number->size(), out.number.emplace());
     out.stem = counted;
     out.role = Role::level;
-  } else if (is_level(out.stem) && !(out.dialect == NameKind::id && out.stem == "order")) {
+  } else if (is_level(out.stem) && !(out.kind == NameKind::id && out.stem == "order")) {
     out.role = Role::level;
     out.is_leaf = is_listed("product item employee mitarbeiter produkt artikel", out.stem);
     out.is_plural =
@@ -226,7 +226,7 @@ ColumnTitle parse_title(string_view name) {
   } else if (is_listed(kWeights, out.word)) {
     out.role = Role::weight;
   } else {
-    out.dialect = extract_kind(words);
+    out.kind = extract_kind(words);
     out.is_pedigree = out.is_pedigree || any_in(kOfTwo);  // "fatherid"
     out.is_thing =
         !any_in(kPersons) && (any_in(kLed) || std::any_of(words.begin(), words.end(), is_level));
@@ -234,7 +234,7 @@ ColumnTitle parse_title(string_view name) {
     out.is_attribute = about;
     out.stem = join_words(words);
     out.is_container = is_listed(kHolders, out.stem);
-    const bool dates = is_listed(kEndsOfIds, out.stem) && out.dialect != NameKind::id;
+    const bool dates = is_listed(kEndsOfIds, out.stem) && out.kind != NameKind::id;
     out.role = dates ? Role::none : find_edge_end(out.stem);
     out.is_edge_end = out.role != Role::none;
     if (names_parent(words)) {
@@ -249,7 +249,7 @@ ColumnTitle parse_title(string_view name) {
     }
   }
   out.known = out.role != Role::none || out.is_unrelated ||
-              (out.dialect != NameKind::plain && (out.stem.empty() || is_entity(out.stem)));
+              (out.kind != NameKind::plain && (out.stem.empty() || is_entity(out.stem)));
   return out;
 }
 

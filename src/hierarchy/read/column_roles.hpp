@@ -22,7 +22,7 @@ struct ColumnTitle {
   std::string word;  ///< letters and digits alone, in lower case: "parentid" of "Parent_ID"
   std::string stem;  ///< what remains without the part that names the role and the form
   Role role = Role::none;
-  NameKind dialect = NameKind::plain;
+  NameKind kind = NameKind::plain;
   /// Whether role or form are those of a known word: one such column makes a line a header.
   bool known = false;
   /// "source", "from", "id1": known, but tools disagree on which end of an edge they mean.

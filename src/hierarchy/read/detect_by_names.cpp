@@ -34,7 +34,7 @@ bool holds_ancestors(const Evidence& e, const Link& link, std::size_t column) {
 void reject_missing_ids(const Evidence& e, const Link& link) {
   const ColumnTitle& child = e.words[link.child];
   if (!e.states(link.parent, Role::parent) || child.role == Role::child ||
-      child.dialect == NameKind::id || !e[link.parent].whole || e[link.child].numbers ||
+      child.kind == NameKind::id || !e[link.parent].whole || e[link.child].numbers ||
       !e.marks_roots(link.parent) || e.found(link.parent, link.child) > 0) {
     return;
   }
@@ -60,7 +60,7 @@ void reject_folder_contents(const Evidence& e, const Link& folders) {
 // folder may be called 2024.
 void reject_amounts(const Evidence& e, const Link& link) {
   const ColumnTitle& parent = e.words[link.parent];
-  const bool amount = parent.role == Role::parent && parent.dialect != NameKind::id &&
+  const bool amount = parent.role == Role::parent && parent.kind != NameKind::id &&
                       e[link.parent].numbers && !e[link.child].numbers &&
                       e.words[link.child].role != Role::child &&
                       e.found(link.parent, link.child) == 0;
@@ -113,7 +113,7 @@ void add_parent_columns(const Evidence& e, const std::vector<Link>& links, Table
     const std::size_t p = link.parent;
     if (p == best.parent) continue;
     const bool twin =
-        has_twin(p) && has_twin(best.parent) && e.words[p].dialect == e.words[best.parent].dialect;
+        has_twin(p) && has_twin(best.parent) && e.words[p].kind == e.words[best.parent].kind;
     const bool known = link.child == best.child || (e.is_key(link.child) && e.is_key(best.child));
     const bool adds = e.any_row([&](std::size_t r) {
       const auto is_filled = [&](std::size_t c) { return has_parent(e, r, c); };
@@ -151,10 +151,10 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
 void separate_namesakes(const Evidence& e, TableLayout& layout) {
   const std::size_t name = layout.child, parent = layout.parents[0];
   const Columns ids = e.select_columns([&](std::size_t c) {
-    return e.words[c].dialect == NameKind::id && e.words[c].role == Role::none && e.is_key(c) &&
+    return e.words[c].kind == NameKind::id && e.words[c].role == Role::none && e.is_key(c) &&
            (e.words[c].stem.empty() || e.words[c].stem == e.words[name].stem);
   });
-  const bool names = e.words[name].role != Role::child && e.words[name].dialect != NameKind::id &&
+  const bool names = e.words[name].role != Role::child && e.words[name].kind != NameKind::id &&
                      !e[name].numbers && e[name].distinct < e[name].filled;
   if (ids.empty() || !names || layout.parents.size() > 1 || layout.relation ||
       e.found(parent, name) < 0.5) {
@@ -210,8 +210,8 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
   separate_namesakes(e, out);
   const ColumnTitle &child = e.words[out.child], &parent = e.words[best.parent];
   const bool wide = e.sample.columns() > 2;
-  const bool records = child.dialect == NameKind::id && child.role != Role::child;  // not of edges
-  const bool several = records && parent.dialect == NameKind::id &&
+  const bool records = child.kind == NameKind::id && child.role != Role::child;  // not of edges
+  const bool several = records && parent.kind == NameKind::id &&
                        e.found(best.parent, out.child) >= 0.5;  // records an id
   out.own_records = (e.is_key(out.child) && (wide || records)) || (several && wide);
   out.among_records =
@@ -283,7 +283,7 @@ Match match_one_level(const Evidence& e) {
   if (Match layout = match_indented_levels(e)) return layout;
   if (Match layout = find_nested_levels(e); layout && layout->levels.size() > 2) return layout;
   const bool groups = e.any_column([&](std::size_t c) {
-    const bool plain = e.words[c].dialect == NameKind::plain;
+    const bool plain = e.words[c].kind == NameKind::plain;
     return c != level && e.is_key(c) && (!plain || (!e[c].numbers && e.usable.size() == 2));
   });
   if (!groups || e.leader || e.words[level].is_leaf || e[level].numbers || !e.is_filled(level)) {

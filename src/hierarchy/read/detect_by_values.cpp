@@ -67,7 +67,7 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
 // Tables in which nothing lies below anything: people, prices, measurements.
 void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) {
   const bool wide = e.usable.size() > 2, titled = !e.titles.empty();
-  const bool edges = e.words[first].dialect != NameKind::id || e.words[first].role == Role::child;
+  const bool edges = e.words[first].kind != NameKind::id || e.words[first].role == Role::child;
   if (const auto link = wide || !edges ? find_doubtful_link(e) : std::nullopt) {
     if (wide || !is_certain_link(e, *link)) e.refuse_link(*link);
   }
@@ -89,7 +89,7 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
       (word.is_attribute && e.sample.columns() > 2) || (!word.known && amounts);
   const auto is_label_of = [&](std::size_t id, std::size_t label) {
     const ColumnTitle &one = e.words[id], &other = e.words[label];
-    return one.dialect == NameKind::id && other.dialect == NameKind::label &&
+    return one.kind == NameKind::id && other.kind == NameKind::label &&
            (other.stem.empty() || other.stem == one.stem || other.stem == "pref") &&
            !e.overlap(id, label);
   };

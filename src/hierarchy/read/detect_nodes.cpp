@@ -21,7 +21,7 @@ bool holds_titles(const Evidence& e, std::size_t c) {
 std::optional<std::size_t> find_node_title(const Evidence& e, std::size_t id) {
   if (const auto titled = e.find_label(id)) return titled;
   const Columns titles = e.select_columns([&](std::size_t c) {
-    return c != id && holds_titles(e, c) && e.words[c].dialect != NameKind::id && !e.overlap(c, id);
+    return c != id && holds_titles(e, c) && e.words[c].kind != NameKind::id && !e.overlap(c, id);
   });
   const auto next = std::ranges::upper_bound(titles, id);
   if (titles.empty()) return {};
@@ -138,13 +138,13 @@ Match match_depth_column(const Evidence& e) {
   }
   if (!e.options.layout && (10 * depths.size() < 9 * e.rows() || !is_preorder(depths))) return {};
   const bool groups = std::ranges::any_of(e.levels, [&](auto c) {
-    return !holds_titles(e, c) && !e[c].numbers && e.words[c].dialect != NameKind::id;
+    return !holds_titles(e, c) && !e[c].numbers && e.words[c].kind != NameKind::id;
   });
   // "Name, level, department" may be sorted by the last two.
   if (groups && !e.options.layout && (e.rows() < kFewestBesideGroups || e.usable.size() == 3))
     return {};
   const auto is_id = [&](std::size_t c) {
-    return e.words[c].dialect == NameKind::id && 2 * e[c].distinct > e.rows();
+    return e.words[c].kind == NameKind::id && 2 * e[c].distinct > e.rows();
   };
   Columns names = e.select_columns([&](std::size_t c) { return c != *depth && is_id(c); });
   if (names.empty()) names = e.select_columns([&](std::size_t c) { return holds_titles(e, c); });

@@ -38,7 +38,7 @@ bool names_things(const Evidence& e, std::size_t column) {
   bool led = false, other = false;
   for (const std::size_t c : e.usable) {
     if (c == column || e.words[c].role == Role::parent || !e.is_key(c)) continue;
-    if (e.words[c].is_thing && e.words[c].dialect == NameKind::id) return true;
+    if (e.words[c].is_thing && e.words[c].kind == NameKind::id) return true;
     (e.words[c].is_thing ? led : other) = true;
   }
   return led && !other;
@@ -50,12 +50,12 @@ bool refers_to_ids(const Evidence& e, const Link& l) {
     const std::string_view parent = e.value(r, l.parent);
     return parent != "0" && !e.value(r, l.child).starts_with(parent);
   });
-  if (e.words[l.child].dialect == NameKind::id || e.words[l.child].role == Role::child ||
-      e.words[l.parent].dialect == NameKind::label || extends_parent) {
+  if (e.words[l.child].kind == NameKind::id || e.words[l.child].role == Role::child ||
+      e.words[l.parent].kind == NameKind::label || extends_parent) {
     return false;
   }
   return e.any_column([&](std::size_t c) {
-    return e.words[c].dialect == NameKind::id && e.words[c].role == Role::none && e.is_key(c) &&
+    return e.words[c].kind == NameKind::id && e.words[c].role == Role::none && e.is_key(c) &&
            e.found(l.parent, c) == 1;
   });
 }
@@ -64,7 +64,7 @@ bool refers_to_ids(const Evidence& e, const Link& l) {
 bool may_hold_children(const Evidence& e, const Link& l) {
   const ColumnTitle& word = e.words[l.child];
   const bool amount = e[l.child].numbers && !e[l.parent].numbers && e[l.parent].filled > 0 &&
-                      !word.known && word.dialect == NameKind::plain &&
+                      !word.known && word.kind == NameKind::plain &&
                       e.found(l.parent, l.child) == 0;
   return word.role != Role::relation && word.role != Role::weight && !amount &&
          e.find_paired_label(l.parent) != l.child;
@@ -88,7 +88,7 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   const Columns children = e.with_role(Role::child);
   const bool named = children.size() == 1 && !e.words[children[0]].is_edge_end;
   const bool ids = e.any_column([&](std::size_t c) {
-    return e.words[c].dialect == NameKind::id && e.words[c].role != Role::parent && e.is_key(c);
+    return e.words[c].kind == NameKind::id && e.words[c].role != Role::parent && e.is_key(c);
   });
   // What speaks for a column as the children of a parent column, weightiest first.
   const auto score = [&](const Link& l) {
@@ -96,26 +96,26 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     const double found = e.found(l.parent, l.child);
     constexpr double kNearly = 0.9;
     // Histories and translations have several records an id.
-    const bool is_titled = child.dialect == NameKind::id && parent.role == Role::parent;
+    const bool is_titled = child.kind == NameKind::id && parent.role == Role::parent;
     const bool same = child.stem == parent.stem && !child.stem.empty();  // taxid, parent_taxid
-    const bool unnamed = child.dialect == NameKind::plain && !child.known && !same;
+    const bool unnamed = child.kind == NameKind::plain && !child.known && !same;
     // Small numbers appear in any column: "component id" says that its records are the children,
     // and any id that a column without one holds amounts.
     const bool other =
         e[l.child].whole &&
-        ((child.role != Role::child && named && e.words[children[0]].dialect == parent.dialect) ||
+        ((child.role != Role::child && named && e.words[children[0]].kind == parent.kind) ||
          (ids && unnamed));
     const bool key = e.is_key(l.child);
     const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
     const bool person = !parent.is_leader || !child.is_thing;  // "department, employee, manager"
     // A parent without a form is an id as a rule: small numbers appear among prices as well.
-    const bool fits = parent.dialect == NameKind::plain ? child.dialect == NameKind::id
-                                                        : child.dialect == parent.dialect;
+    const bool fits =
+        parent.kind == NameKind::plain ? child.kind == NameKind::id : child.kind == parent.kind;
     const bool amount = !linked && e[l.child].numbers && unnamed;
     const bool names = found >= kNearly && key && !e[l.child].whole && !refers_to_ids(e, l);
     return std::tuple(linked, !child.is_attribute && !amount, names,
                       child.role == Role::child && child.is_edge_end == parent.is_edge_end, same,
-                      key, fits, person, child.dialect == NameKind::id, found);
+                      key, fits, person, child.kind == NameKind::id, found);
   };
   std::vector<Link> out;
   for (const std::size_t p : parents) {
@@ -127,7 +127,7 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     if (best) out.push_back(*best);
   }
   const auto order = [&](const Link& l) {
-    return std::tuple(links_records(e, l), e.words[l.parent].dialect != NameKind::label, score(l));
+    return std::tuple(links_records(e, l), e.words[l.parent].kind != NameKind::label, score(l));
   };
   std::stable_sort(out.begin(), out.end(),
                    [&](const Link& a, const Link& b) { return order(a) > order(b); });
@@ -178,14 +178,14 @@ Columns Evidence::compared() const {
 }
 
 std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
-  if (words[id].dialect == NameKind::label) return {};
+  if (words[id].kind == NameKind::label) return {};
   const bool parent = words[id].role == Role::parent;
-  const bool is_id = words[id].dialect == NameKind::id || words[id].word.ends_with("code");
+  const bool is_id = words[id].kind == NameKind::id || words[id].word.ends_with("code");
   std::optional<std::size_t> best;
   int most = 0;
   for (std::size_t c = 0; c < words.size(); ++c) {
     const ColumnTitle& word = words[c];
-    if (word.dialect != NameKind::label || (*this)[c].filled == 0) continue;
+    if (word.kind != NameKind::label || (*this)[c].filled == 0) continue;
     if ((word.role == Role::parent) != parent) continue;
     const bool same = word.stem == words[id].stem;
     if (!same && (parent || !is_id)) continue;
@@ -197,9 +197,9 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
 }
 
 std::optional<std::size_t> Evidence::find_paired_label(std::size_t id) const {
-  if (words[id].dialect != NameKind::id || words[id].stem.empty()) return {};
+  if (words[id].kind != NameKind::id || words[id].stem.empty()) return {};
   for (const std::size_t c : usable) {
-    const bool titled = words[c].dialect == NameKind::label && words[c].stem == words[id].stem;
+    const bool titled = words[c].kind == NameKind::label && words[c].stem == words[id].stem;
     if (titled && is_one_to_one(id, c)) return c;
   }
   return {};

@@ -67,7 +67,7 @@ bool has_same_stem(const Evidence& e, const Link& link) {
     return !own.empty() && other.size() > own.size() && other.ends_with(own);
   };
   const auto label = e.find_label(link.child);
-  return e.words[link.parent].dialect == NameKind::id &&
+  return e.words[link.parent].kind == NameKind::id &&
          (is_suffix(link.child) || (label && is_suffix(*label)));
 }
 
@@ -175,7 +175,7 @@ bool is_certain_link(const Evidence& e, const Link& link) {
 
 bool refers_elsewhere(const Evidence& e, const Link& link) {
   const ColumnTitle& word = e.words[link.parent];
-  if (word.dialect != NameKind::id || word.role == Role::parent || word.stem.empty() ||
+  if (word.kind != NameKind::id || word.role == Role::parent || word.stem.empty() ||
       !e[link.parent].whole || word.stem == e.words[link.child].stem || has_same_stem(e, link)) {
     return false;
   }

@@ -13,7 +13,7 @@ namespace {
 
 bool is_standard_title(const ColumnTitle& word) {
   return word.word == "child" || word.word == "parent" ||
-         (word.is_edge_end && word.dialect == NameKind::plain && word.word != "head" &&
+         (word.is_edge_end && word.kind == NameKind::plain && word.word != "head" &&
           word.word != "tail" && word.word != "subject" && word.word != "object");
 }
 
@@ -69,7 +69,7 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
       any([](const ColumnTitle& w) { return w.role == Role::parent && !w.is_edge_end; });
   const bool other = any([](const ColumnTitle& w) {
     return w.role == Role::child ||
-           (w.role != Role::parent && w.dialect != NameKind::plain && w.known);
+           (w.role != Role::parent && w.kind != NameKind::plain && w.known);
   });
   if (parent && other) return true;
   constexpr std::ptrdiff_t kLevels = 3;  // that make a header, though a column "rank" repeats them

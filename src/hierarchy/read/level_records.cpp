@@ -55,13 +55,13 @@ std::optional<std::size_t> find_unused(const Evidence& e, const TableLayout& lay
 
 void add_records(const Evidence& e, TableLayout& layout) {
   const auto name = find_unused(e, layout, [&](std::size_t c) {
-    return e.words[c].dialect == NameKind::label && names_records(e, c);
+    return e.words[c].kind == NameKind::label && names_records(e, c);
   });
   const auto id = find_unused(e, layout, [&](std::size_t c) {
-    return e.is_key(c) && (e.titles.empty() ? c == 0 : e.words[c].dialect == NameKind::id);
+    return e.is_key(c) && (e.titles.empty() ? c == 0 : e.words[c].kind == NameKind::id);
   });
   TableLayout::Level& last = layout.levels.back();
-  const bool is_code = e[last.id].numbers || e.words[last.id].dialect == NameKind::id;
+  const bool is_code = e[last.id].numbers || e.words[last.id].kind == NameKind::id;
   if (e.is_key(last.id) && is_code) {
     if (!last.label) last.label = name ? name : e.find_label(last.id);
   } else if (has_distinct_paths(e, layout)) {
@@ -75,7 +75,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
 // "Region, sub-region, intermediate region", the last often empty.
 void add_optional_levels(const Evidence& e, TableLayout& layout) {
   for (const std::size_t c : e.compared()) {
-    if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].dialect == NameKind::id)
+    if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].kind == NameKind::id)
       continue;
     auto& levels = layout.levels;
     const bool is_related = std::ranges::any_of(levels, [&](const TableLayout::Level& level) {
@@ -98,7 +98,7 @@ void complete_levels(const Evidence& e, TableLayout& layout) {
 
 Columns find_level_chain(const Evidence& e, bool titled) {
   const Columns ids =
-      e.select_columns([&](std::size_t c) { return e.words[c].dialect == NameKind::id; });
+      e.select_columns([&](std::size_t c) { return e.words[c].kind == NameKind::id; });
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
     const auto is_its_id = [&](std::size_t id) { return id < c && is_same_level(e, c, id); };

@@ -98,8 +98,8 @@ Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& 
     if (twin == levels.end()) {
       levels.push_back({c, {}});
     } else if (!twin->label) {
-      *twin = words[c].dialect == NameKind::id ? TableLayout::Level{c, twin->id}
-                                               : TableLayout::Level{twin->id, c};
+      *twin = words[c].kind == NameKind::id ? TableLayout::Level{c, twin->id}
+                                            : TableLayout::Level{twin->id, c};
     }
   }
   drop_odd_level(e, words, levels);
@@ -129,13 +129,12 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
   for (const TableLayout::Level& level : known) above.push_back(level.id);
   for (const std::size_t c : e.compared()) {
     const bool level = contains(above, c);
-    const bool other = e[c].numbers || e.words[c].dialect == NameKind::id ||
+    const bool other = e[c].numbers || e.words[c].kind == NameKind::id ||
                        e.words[c].word.starts_with("desc") || !e.is_filled(c);  // remarks
     const auto is_paired = [&](std::size_t id) { return e.is_one_to_one(c, id); };
     if (!level && (other || std::ranges::any_of(above, is_paired))) continue;
     names.push_back(c);
-    if (e.words[c].dialect == NameKind::label && e.is_key(c) && below.empty() && !level)
-      below = {c};
+    if (e.words[c].kind == NameKind::label && e.is_key(c) && below.empty() && !level) below = {c};
   }
   if (names.size() <= above.size()) return {};
   const Columns reversed(names.rbegin(), names.rend());
@@ -169,7 +168,7 @@ Match match_generations(const Evidence& e) {
     return role == Role::parent || role == Role::child || role == Role::level;
   });
   for (const std::size_t c : columns) {
-    if (words[c].role != Role::level && words[c].dialect == NameKind::plain)
+    if (words[c].role != Role::level && words[c].kind == NameKind::plain)
       words[c].stem = words[c].word;
   }
   if (columns.size() < 3 || rank_levels(words, level_layout(columns).levels).empty()) return {};
@@ -183,7 +182,7 @@ Match match_level_columns(const Evidence& e) {
   Match longer = find_further_levels(e, out->levels);
   // Below levels with ids, several further columns of text may be translations of one level.
   if (longer && longer->levels.size() > out->levels.size() + 1 &&
-      e.words[out->levels.back().id].dialect == NameKind::id) {
+      e.words[out->levels.back().id].kind == NameKind::id) {
     if (Match chain = match_level_chain(e)) return chain;
   }
   return longer ? longer : out;

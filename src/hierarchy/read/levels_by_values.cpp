@@ -40,8 +40,7 @@ Match match_indented_levels(const Evidence& e) {
   const Columns columns = e.select_columns([&](std::size_t c) {
     return !e[c].numbers && !e.words[c].is_attribute && !e.holds_dates(c);
   });
-  if (e.rows() < 2 || columns.size() < 2 || e.words[columns[0]].dialect != NameKind::plain)
-    return {};
+  if (e.rows() < 2 || columns.size() < 2 || e.words[columns[0]].kind != NameKind::plain) return {};
   std::size_t above = 0, indented = 0, single = 0;  // place of the last name before
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const auto filled = [&](std::size_t c) { return !e.value(r, c).empty(); };

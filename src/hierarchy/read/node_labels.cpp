@@ -32,8 +32,8 @@ bool has_label_titles(const std::vector<std::string>& titles) {
     if (word.role == Role::parent || word.role == Role::child || word.role == Role::relation) {
       return false;
     }
-    id = id || word.dialect == NameKind::id;
-    label = label || word.dialect == NameKind::label;
+    id = id || word.kind == NameKind::id;
+    label = label || word.kind == NameKind::label;
   }
   return id && label;
 }
@@ -110,7 +110,7 @@ bool holds_only_labels(const io::TableHead& sample, const ReadOptions& options) 
   if (data.found(high, low) > 0) return false;
   if (named || (data[low].whole && !data[high].numbers)) return true;
   if (std::max(low, high) >= layout.titles.size()) return false;
-  return parse_title(layout.titles[low]).dialect == NameKind::id &&
+  return parse_title(layout.titles[low]).kind == NameKind::id &&
          parse_title(layout.titles[high]).role == Role::none;
 }
 
@@ -136,7 +136,7 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     if (c == out.id || data[c].filled == 0 || data[c].numbers || data[c].signs) continue;
     const ColumnTitle word = parse_title(titled.title(c));
     const LabelKind naming = classify_title(word.word);
-    const int fit = 1 + (word.dialect == NameKind::label || naming == LabelKind::further ? 2 : 0) +
+    const int fit = 1 + (word.kind == NameKind::label || naming == LabelKind::further ? 2 : 0) +
                     (word.is_name() ? 1 : 0);
     ++texts;
     if (fit <= best) continue;
