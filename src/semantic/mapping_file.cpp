@@ -144,13 +144,19 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
 
 using Prefixes = std::map<std::string, std::string>;  // with their bases
 
-// The built-in ones, and the `curie_map` of the YAML in a file's first comments.
+// The built-in ones, and the `curie_map` of the YAML in a file's first comments. The other
+// comments may be free text, so only their line breaks reach the parser.
 Prefixes read_prefixes(const std::string& path, std::string_view content) {
   std::string yaml;
+  std::size_t indent = yaml.npos;  // of the key, while its block lasts
   if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
   while (content.starts_with('#')) {
     const std::string_view line = content.substr(0, content.find('\n'));
-    yaml.append(line.substr(1, line.find_last_not_of("\t\r"))) += '\n';
+    const std::string_view body = line.substr(1, line.find_last_not_of("\t\r"));
+    const bool is_key = body.substr(0, body.find(':')).find("curie_map") != body.npos;
+    if (const std::size_t depth = body.find_first_not_of(' '); depth <= indent)
+      indent = is_key && body.find(':') != body.npos ? depth : yaml.npos;
+    yaml.append(indent == yaml.npos ? "" : body) += '\n';
     content.remove_prefix(std::min(line.size() + 1, content.size()));
   }
   Prefixes out(kBuiltIn.begin(), kBuiltIn.end());
@@ -220,11 +226,11 @@ std::optional<double> looseness(const Prefixes& prefixes, const std::string& pre
 // A row of a mapping file. Of those of one source node, the ones with the least `order` count.
 struct MappingRow {
   std::string source, target;
-  std::array<double, 4> order;
+  std::array<double, 5> order;
 };
 
 NodePairs best_pairs(const std::vector<MappingRow>& rows) {
-  std::unordered_map<std::string_view, std::array<double, 4>> least;
+  std::unordered_map<std::string_view, decltype(MappingRow::order)> least;
   for (const MappingRow& row : rows) {
     auto& order = least.try_emplace(row.source, row.order).first->second;
     order = std::min(order, row.order);
@@ -308,21 +314,20 @@ NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy&
   const auto cell = [&](std::size_t i) {
     return std::string(i < titles.size() ? io::stripped(table->text(i)) : "");
   };
-  const auto number = [&](const std::string& given) {
-    const std::optional<double> value = given.empty() ? 0.0 : io::number_of(given);
-    if (!value || !std::isfinite(*value))
-      table->refuse(text("'", shown(given), "'"), "a rank or a score");
-    return *value;
+  // Another text, such as "NA" or the rank "species", ties with the best rank or score.
+  const auto number = [](const std::string& given, double if_empty = 1) {
+    const std::optional<double> value = given.empty() ? if_empty : io::number_of(given);
+    return value && std::isfinite(*value) ? *value : 1.0;
   };
   const Prefixes prefixes = is_sssom ? read_prefixes(path, content) : Prefixes();
   std::vector<MappingRow> rows;
   std::map<std::string, std::int64_t> ignored;  // rows by predicate
   while (table->next()) {
-    MappingRow row{cell(from), cell(to), {number(cell(column("rank")))}};
+    MappingRow row{cell(from), cell(to), {number(cell(column("rank")), 0)}};
     if (is_sssom) {
       const std::string predicate = cell(column("predicate_id")), other = cell(column("other"));
       if (row.source == kNoTerm || row.target == kNoTerm || row.target.empty() ||
-          cell(column("predicate_modifier")) == "Not")
+          small_letters(cell(column("predicate_modifier"))) == "not")
         continue;
       const auto loose = predicate.empty() ? 0.0 : looseness(prefixes, predicate);
       if (!loose) {
@@ -330,8 +335,8 @@ NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy&
         continue;
       }
       if (other.starts_with("rank=")) row.order[0] = number(other.substr(5, other.find('|') - 5));
-      row.order = {row.order[0], -number(cell(column("similarity_score"))), *loose,
-                   -number(cell(column("confidence")))};
+      row.order = {row.order[0], std::min(*loose, 1.0), -number(cell(column("similarity_score"))),
+                   *loose, -number(cell(column("confidence")))};
     }
     rows.push_back(std::move(row));
   }

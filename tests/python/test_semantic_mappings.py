@@ -22,8 +22,8 @@ def counterpart(path):
 
 @pytest.fixture
 def sssom(tmp_path):
-    def write(*rows, head=HEAD):
-        lines = ["subject_id predicate_id object_id confidence", *rows]
+    def write(*rows, head=HEAD, last="confidence"):
+        lines = [f"subject_id predicate_id object_id {last}", *rows]
         path = tmp_path / "given.sssom.tsv"
         path.write_text(head + "\n".join(lines).replace(" ", "\t") + "\n", "utf-8")
         return path
@@ -64,6 +64,28 @@ def test_the_closest_and_then_the_most_confident_row_counts(sssom):
         counterpart(sssom(exact, "a:Chairs skos:exactMatch b:House 0.5"))
 
 
+@pytest.mark.parametrize("score", ["", "NA", "0.2"])
+def test_an_exact_match_precedes_a_more_similar_broad_one(sssom, score):
+    rows = "a:Chairs skos:broadMatch b:House 0.4", f"a:Chairs skos:exactMatch b:Tables {score}"
+    assert counterpart(sssom(*rows, last="similarity_score")) == "Tables"
+
+
+def test_a_missing_confidence_is_full(sssom):
+    rows = "a:Chairs skos:exactMatch b:House 0.1", "a:Chairs skos:exactMatch b:Tables "
+    assert counterpart(sssom(*rows)) == "Tables"
+
+
+@pytest.mark.parametrize("modifier", ["Not", "NOT"])
+def test_a_negated_row_confirms_nothing(sssom, modifier):
+    row = f"a:Chairs skos:exactMatch b:Tables {modifier}"
+    assert counterpart(sssom(row, last="predicate_modifier")) == "Chairs"
+
+
+def test_comments_around_the_prefixes_may_be_free_text(sssom):
+    head = f"# Check the curie_map\n#\n{HEAD}#\n# Status: draft: do not cite\n"
+    assert counterpart(sssom("a:Chairs skos:exactMatch b:Tables 1", head=head)) == "Tables"
+
+
 def test_the_best_rank_counts(tmp_path):
     def table(*rows):
         lines = [f"{A}Chairs,{target and B + target},{rank}" for target, rank in rows]
@@ -73,8 +95,9 @@ def test_the_best_rank_counts(tmp_path):
     path = table(("House", 3), ("Tables", 2))
     assert counterpart(path) == counterpart(pd.read_csv(path)) == "Tables"
     assert counterpart(table(("", 1), ("Tables", 2))) == "Chairs"  # the suggestion was erased
-    with pytest.raises(st.FormatError, match=r"line 2.*'first'"):
-        counterpart(table(("Tables", "first")))
+    assert counterpart(table(("Tables", "species"))) == "Tables"
+    with pytest.raises(ValueError, match="two confirmed counterparts"):
+        counterpart(table(("House", 1), ("Tables", "2nd")))
 
 
 @pytest.mark.parametrize("name", ["m.csv", "m.tsv", "m.sssom.tsv"])
