@@ -12,6 +12,7 @@
 #include "hierarchy/node_lookup.hpp"
 #include "io/number.hpp"
 #include "io/spellings.hpp"
+#include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -282,7 +283,15 @@ Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
   NodeIds nodes;
   if (!find_invalid_utf8(label)) {
     nodes = cell.empty() ? nodes_at_path(h, levels_) : nodes_of_label(h, cell, separator_);
-    if (nodes.empty()) nodes = nodes_of_label(h, path, separator_);  // without its empty levels
+    // As hierarchies are read: without empty levels, outer blanks and repeats that fill columns.
+    std::vector<std::string> steps;
+    for (const std::string_view level : levels_) steps.emplace_back(io::stripped(level));
+    while (nodes.empty()) {
+      nodes = nodes_of_label(h, joined(steps, " > "), separator_);
+      const auto repeat = std::adjacent_find(steps.rbegin(), steps.rend());
+      if (!cell.empty() || repeat == steps.rend()) break;
+      steps.erase(std::next(repeat).base());
+    }
   }
   if (nodes.size() == 1) {
     const std::vector<NodeMatch> matches = h.resolve(label);

@@ -91,6 +91,14 @@ def test_every_step_of_a_label_must_hold(label):
         fitted([label, label], shop)
 
 
+def test_the_rows_of_a_table_of_levels_are_labels_of_its_hierarchy(read):
+    rows = [("A", "X", "X"), ("A", "Y\u00a0", "P"), ("A", "Y", "R"), ("B", "Z", "Z")]
+    h = read("level1,level2,level3\n" + "".join(",".join(row) + "\n" for row in rows))
+    assert learnt(fitted(rows, h), rows) == ["X", "P", "R", "Z"]
+    with pytest.raises(st.InvalidArgument, match="expected a node"):
+        fitted([("B", "X", "X"), *rows], h)
+
+
 def test_labels_that_may_mix_ids_and_labels_warn(read):
     with pytest.warns(RuntimeWarning, match="'6' is read as an id.*'7' is read as a label"):
         fitted(["6", "7"], read(SIZES))
@@ -176,6 +184,15 @@ def test_new_edges_find_known_namesakes_by_their_parents(read):
     assert embedding.hierarchy.path_text("Sleeves") == "Phones > Accessories > Cases > Sleeves"
     with pytest.raises(st.OutOfRange, match="several nodes"):
         embedding.extend(Hierarchy.from_edges([("Bags", "Accessories > Cases")]), add=True)
+
+
+def test_new_edges_may_name_a_known_path_by_its_labels(read):
+    embedding = read(ORGANS, "organs.obo").embed(dim=3)
+    edges = Hierarchy.from_edges([("valve", "heart"), ("heart", "organ")])
+    assert embedding.extend(edges, add=True).added == ["valve"]
+    assert embedding.hierarchy.path("valve") == ["X:1", "X:2", "valve"]
+    sizes = read(SIZES).embed(dim=3)  # among ids, 7 is new although it is a label
+    assert sizes.extend(Hierarchy.from_edges([("7", "2")]), add=True).added == ["7"]
 
 
 def test_reconciliation_tells_namesakes_apart_and_matches_none(read, tmp_path):

@@ -29,13 +29,15 @@ std::vector<std::int64_t> rows_of_new_edges(const EmbeddedNodes& nodes, const Hi
       rows[at(i)] = known.index(name);
     if (graph.parents.size(i) != 1 || rows[at(graph[i].up)] < 0 || has_id(more, i)) continue;
     const auto parent = static_cast<std::int32_t>(rows[at(graph[i].up)]);
+    const bool uses_ids =
+        rows[at(i)] >= 0 || known.nodes()[at(parent)] == more.nodes()[at(graph[i].up)];
     // A file without its hierarchy has only the derived name: "Drinks/Other".
     const std::string derived = text(known.label(parent), '/', more.label(i));
     for (const auto& [node, kind] : known.resolve(short_label(more, i))) {
       const bool is_child = known.edges().empty()
                                 ? known.nodes()[at(node)] == derived
                                 : std::ranges::count(graph_of(known).parents.row(node), parent) > 0;
-      if (!is_child || kind > MatchKind::label || has_id(known, node)) continue;
+      if (!is_child || kind > MatchKind::label || (uses_ids && has_id(known, node))) continue;
       rows[at(i)] = node;
       break;
     }
