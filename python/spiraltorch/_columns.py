@@ -132,12 +132,16 @@ class ColumnMatcher:
         return order
 
 
+def _plain(value: Any) -> Any:
+    return value.tolist() if hasattr(value, "tolist") else value
+
+
 def _is_indicator_matrix(rows: list[Any]) -> bool:
     """Whether rows of one length, at least 2, hold only 0 and 1."""
     return bool(rows) and all(
-        isinstance(row, list | tuple)
+        isinstance(_plain(row), list | tuple)
         and len(row) == len(rows[0]) > 1
-        and all(isinstance(value, int | float) and value in (0, 1) for value in row)
+        and all(isinstance(value, int | float) and value in (0, 1) for value in map(_plain, row))
         for row in rows
     )
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
@@ -59,13 +60,23 @@ bool IndicatorReader::buffer_indicators() {
 void IndicatorReader::name_columns(std::size_t count) {
   std::vector<std::string> names = task_.label_columns;
   const Model* before = task_.before;
-  const bool has_numbers = before != nullptr && std::ranges::count(before->tree.names, "1") > 0;
+  std::set<std::string_view> nodes;
+  if (before != nullptr) nodes.insert(before->tree.names.begin(), before->tree.names.end());
   if (names.empty() && before != nullptr) names = before->label_columns;
-  if (has_numbers && !names.empty() && std::ranges::count(before->tree.names, names[0]) == 0) {
-    return;  // the training had ids in these columns
+  if (names.empty() && !task_.fit.hierarchy) {
+    std::size_t known = 0;
+    while (names.size() < count)
+      known += nodes.count(names.emplace_back(std::to_string(names.size())));
+    if (before != nullptr && known < before->tree.classes()) names.clear();
   }
-  if (names.empty() && !task_.fit.hierarchy && (before == nullptr || has_numbers)) {
-    for (std::size_t i = 0; i < count; ++i) names.push_back(std::to_string(i));
+  // 0 and 1 may be ids: in the columns of the training, or if no row has one of them twice.
+  const auto has_repeats = [](const Row& row) {
+    return std::ranges::count(row.label, "0") > 1 || std::ranges::count(row.label, "1") > 1;
+  };
+  if (before != nullptr && nodes.contains("1") && (names.empty() || !nodes.contains(names[0])) &&
+      (std::ranges::none_of(buffered_, has_repeats) ||
+       (!names.empty() && std::ranges::count(before->label_columns, names[0]) > 0))) {
+    return;
   }
   require(names.size() == count, Errc::invalid_value, task_.op,
           text("labels: the ", count,

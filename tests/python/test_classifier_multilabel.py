@@ -127,6 +127,8 @@ MATRICES = {
     "booleans": lambda: MATRIX.astype(bool),
     "sparse": lambda: csr_array(MATRIX),
     "lists": MATRIX.tolist,
+    "list of arrays": lambda: list(MATRIX),
+    "lists of NumPy's booleans": lambda: [list(row) for row in MATRIX == 1],
     "pandas": lambda: pd.DataFrame(MATRIX, columns=TAGS),
     "pandas of booleans": lambda: pd.DataFrame(MATRIX == 1, columns=TAGS),
     "arrow": lambda: pa.table(dict(zip(TAGS, MATRIX.T, strict=True))),
@@ -168,6 +170,23 @@ def test_what_only_resembles_an_indicator_matrix():
         fitted(TEXTS, LABELS).evaluate(TEXTS, MATRIX)
     with pytest.warns(RuntimeWarning, match="indicator matrix, pass multilabel=True"):
         PathClassifier().fit(TEXTS, MATRIX)
+
+
+def test_the_ids_0_and_1_are_no_indicator_matrix():
+    classifier = fitted(*tagged(60, [0, 1, 2], 1, 2))
+    texts, labels = tagged(10, [0, 1], 2, 2, seed=1)
+    as_text = [[str(label) for label in row] for row in labels]
+    assert classifier.evaluate(texts, labels).f1 == classifier.evaluate(texts, as_text).f1 > 0
+
+
+def test_a_matrix_is_matched_to_the_trained_classes():
+    classifier = fitted(TEXTS, MATRIX)
+    with pytest.raises(ValueError, match=r"3 columns .* need names"):
+        classifier.evaluate(TEXTS, MATRIX[:, 1:])
+    with pytest.raises(ValueError, match="need names"):
+        fitted(*tagged(60, [1, 2, 3, 4], 1, 2)).evaluate(TEXTS, MATRIX)
+    classifier.fit(TEXTS, MATRICES["pandas"](), update=True)
+    assert classifier.classes[4:] == [(tag,) for tag in TAGS]
 
 
 def test_lists_that_are_joined_by_commas():
