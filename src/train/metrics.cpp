@@ -87,6 +87,12 @@ class ClassCounts {
   void add(const std::string& where, Tensor targets) {
     has_tokens_ = has_tokens_ || train::are_token_classes(targets, ignored_);
     if (has_tokens_) targets = targets.reshape(-1, 1);
+    if (has_tokens_ && zeros_ > 0) {  // the earlier rows were tokens that only looked one-hot
+      counts_ = {zeros_, rows_};
+      counts_.resize(std::max(counts_.size(), static_cast<std::size_t>(given_)));
+      rows_ += std::exchange(zeros_, 0.0);
+    }
+    zeros_ += static_cast<double>(targets.size() - targets.rows());
     if (targets.cols() > 1) counts_.resize(std::max(counts_.size(), std::size_t(targets.cols())));
     for (const std::int64_t c : train::classes_in(kOp, where, targets, given_, ignored_)) {
       if (c < 0) continue;
@@ -110,7 +116,7 @@ class ClassCounts {
   std::int64_t given_, ignored_;
   bool has_tokens_ = false;
   std::vector<double> counts_;
-  double rows_ = 0.0;
+  double rows_ = 0.0, zeros_ = 0.0;
 };
 
 }  // namespace

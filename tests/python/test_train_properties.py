@@ -213,3 +213,11 @@ def test_class_weights_and_confusions_of_tokens(ignored):
         assert st.class_weights(given, **options)[-len(weights) :] == pytest.approx(weights)
         counts = st.confusion_matrix(prediction, given, **options).counts
         assert np.array_equal(counts, confusion_matrix(truth, said, labels=range(3)))
+
+
+@pytest.mark.parametrize("size", [1, 2, 3])
+def test_class_weights_of_tokens_whose_first_rows_look_one_hot(size):
+    targets = np.array([[0, 1, 0, 0], [1, 0, 0, 0], [2, 1, 1, 0]])
+    loader = st.dataset.from_tensors(tensor(targets), tensor(targets)).batched(size)
+    weights = compute_class_weight("balanced", classes=np.arange(3), y=targets.ravel())
+    assert st.class_weights(loader) == pytest.approx(weights)
