@@ -291,7 +291,8 @@ def test_memory_follows_the_work_and_not_the_size_of_the_body(wide):
     env = os.environ | {"SPIRALTORCH_NUM_THREADS": "1", "MALLOC_ARENA_MAX": "1"}
 
     def peak(clients):
-        with command(wide, env=env) as process:
+        # The responses are read in another order than they may be computed in.
+        with command(wide, "--timeout", 600, env=env) as process:
             for link in [connect(process, batch_of(245)) for _ in range(clients)]:  # below 1 KiB
                 with link:
                     assert reply_on(link).status == 200
