@@ -73,11 +73,25 @@ def test_decoupled_weight_decay_shrinks_the_radius(kind, dtype):
 
 
 @pytest.mark.parametrize("option", ["capturable", "differentiable"])
-def test_options_that_points_cannot_follow_are_refused(option):
-    x = ManifoldParameter(torch.zeros(2), PoincareBall())
-    x.grad = torch.ones(2)
-    with pytest.raises(st.Unsupported, match=f"{option}: got True, expected False"):
-        hyperbolic.RiemannianAdam([x], **{option: True}).step()
+def test_options_that_points_cannot_follow_are_refused_where_they_matter(option, monkeypatch):
+    x = ManifoldParameter(torch.zeros(1), PoincareBall())
+    optimizer, x.grad = hyperbolic.RiemannianAdam([x], lr=0.1, **{option: True}), torch.ones(1)
+    optimizer.step()
+    x.grad.requires_grad_()
+    for name in ("is_initialized", "is_current_stream_capturing"):
+        monkeypatch.setattr(torch.cuda, name, lambda: option == "capturable")
+    with pytest.raises(st.Unsupported, match=r"cannot capture|differentiable: got True"):
+        optimizer.step()
+    assert x.item() == pytest.approx(-math.tanh(0.05))
+
+
+def test_adam_reads_a_gradient_by_its_strides():
+    signs = torch.tensor([1.0, -1.0])
+    for gradient in (signs.repeat(3, 1).T, signs[:, None].expand(2, 3)):
+        x = torch.zeros(2, 3, requires_grad=True)
+        optimizer, x.grad = geoopt.optim.RiemannianAdam([x], lr=0.1), gradient
+        optimizer.step()
+        torch.testing.assert_close(x, -0.1 * gradient)
 
 
 @pytest.mark.parametrize(

@@ -10,28 +10,30 @@ from typing import Any
 import torch
 
 from .._core import Unsupported, _torch_step  # type: ignore[attr-defined]
-from ._curvature import constant
+from ._curvature import CurvatureParameter, constant
 from ._native import dense, gpu_of
 from ._operands import checked
 from ._operations import operate
 from ._parameters import ManifoldParameter
 
 Group = dict[str, Any]
-_STEP_METHODS = ("egrad2rgrad", "inner", "component_inner", "expmap", "retr", "transp")
+_MOVES = ("expmap", "expmap_transp", "projx", "retr", "retr_transp", "transp")
+_STEP_METHODS = ("egrad2rgrad", "inner", "component_inner", "parallel_transport", *_MOVES)
+
+
+@functools.cache
+def inherits_step(kind: type, *packages: str) -> bool:
+    """Whether a class of manifolds overrides none of the methods that a step calls."""
+    methods = (getattr(kind, name) for name in _STEP_METHODS if hasattr(kind, name))
+    return all(
+        getattr(method, "__module__", "").partition(".")[0] in packages for method in methods
+    )
 
 
 @functools.cache
 def steps_by_kernels(kind: type) -> bool:
-    """Whether a class of manifolds is ours, or a subclass that overrides nothing of a step."""
-    names = ("_step_rim", "expmap_transp", "retr_transp", "parallel_transport", *_STEP_METHODS)
-    modules = (getattr(getattr(kind, name, None), "__module__", "") for name in names)
-    return all(module.startswith("spiraltorch.") for module in modules)
-
-
-def is_curved(parameter: torch.Tensor) -> bool:
-    """Whether a parameter, of any library, lies on a manifold other than Euclidean space."""
-    manifold = getattr(parameter, "manifold", None)
-    return manifold is not None and getattr(manifold, "name", "") != "Euclidean"
+    """Whether it is our ball or hyperboloid, or a subclass that overrides nothing of a step."""
+    return hasattr(kind, "_step_rim") and inherits_step(kind, "spiraltorch")
 
 
 class _Riemannian(torch.optim.Optimizer):
@@ -46,10 +48,10 @@ class _Riemannian(torch.optim.Optimizer):
             with torch.enable_grad():
                 loss = closure()
         found = [(g, x) for g in self.param_groups for x in g["params"] if x.grad is not None]
-        held = [(group, x, x.grad) for group, x in found if is_curved(x)]
+        held = [(group, x, x.grad) for group, x in found if self._is_curved(x)]
         for group, x, gradient in held:
             checked("step", gradient)
-            _check_options(group, x.manifold)
+            _check_options(group, x.manifold, gradient)
         self._prepare(found)
         if len(held) < len(found):
             self._step_euclidean(held)
@@ -73,12 +75,29 @@ class _Riemannian(torch.optim.Optimizer):
     def add_param_group(self, param_group: Group) -> None:
         super().add_param_group(param_group)
         for parameter in self.param_groups[-1]["params"]:
-            if is_curved(parameter) and not self._takes(parameter):
+            if self._is_curved(parameter) and not self._takes(parameter):
                 self.param_groups.pop()
                 raise TypeError(
                     f"[{type(self).__name__}] a parameter on {parameter.manifold} belongs to "
                     "another library: use a spiraltorch.torch.ManifoldParameter"
                 )
+
+    def load_state_dict(self, state_dict: dict[str, Any]) -> None:
+        """Also takes a state of 0.2.0, where a fixed curvature was never a parameter."""
+        groups = [dict(saved) for saved in state_dict["param_groups"]]
+        for saved, group in zip(groups, self.param_groups, strict=False):
+            if "stabilize" in group:
+                saved.setdefault("stabilize", group["stabilize"])
+            is_new = [isinstance(x, CurvatureParameter) for x in group["params"]]
+            if len(saved["params"]) == is_new.count(False):
+                numbers = iter(saved["params"])
+                saved["params"] = [None if new else next(numbers) for new in is_new]
+        super().load_state_dict(state_dict | {"param_groups": groups})
+
+    def _is_curved(self, parameter: torch.Tensor) -> bool:
+        """Whether a parameter, of any library, lies on a manifold other than Euclidean space."""
+        manifold = getattr(parameter, "manifold", None)
+        return manifold is not None and getattr(manifold, "name", "") != "Euclidean"
 
     def _takes(self, parameter: torch.Tensor) -> bool:
         return isinstance(parameter, ManifoldParameter)
@@ -90,8 +109,16 @@ class _Riemannian(torch.optim.Optimizer):
         raise NotImplementedError
 
 
-def _check_options(group: Group, manifold: Any) -> None:
-    refused = ["capturable", "differentiable"]
+def _check_options(group: Group, manifold: Any, gradient: torch.Tensor) -> None:
+    """Refuses an option in the steps where it would make a difference."""
+    is_adam = "capturable" in group
+    if is_adam and torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing():
+        raise Unsupported(
+            f"[step] a CUDA graph cannot capture Adam's step for points of {manifold}: call step() "
+            "outside the graph"
+        )
+    is_recorded = gradient.requires_grad or getattr(group["lr"], "requires_grad", False)
+    refused = ["differentiable"] if is_recorded else []
     if not hasattr(manifold, "expmap0"):  # it has no origin to decay to
         refused.append("decoupled_weight_decay")
     for option in refused:

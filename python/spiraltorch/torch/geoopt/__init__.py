@@ -9,6 +9,7 @@ import sys
 from . import manifolds, optim, tensor, utils
 from ._borrowed import fallback
 from .manifolds import Euclidean, Lorentz, Manifold, PoincareBall, PoincareBallExact
+from .optim import RiemannianAdam, RiemannianSGD  # pickles of 0.2.0 name them here
 from .tensor import ManifoldParameter, ManifoldTensor
 
 __all__ = [
@@ -19,6 +20,8 @@ __all__ = [
     "ManifoldTensor",
     "PoincareBall",
     "PoincareBallExact",
+    "RiemannianAdam",
+    "RiemannianSGD",
     "install",
     "manifolds",
     "optim",

@@ -10,7 +10,6 @@ from typing import Any
 import torch
 
 from .. import _optim
-from .._curvature import CurvatureParameter
 from .._functions import HAS_CUSTOM_OPS
 from ._borrowed import fallback
 
@@ -21,16 +20,17 @@ class _Geoopt(_optim._Riemannian):
         for settings in (self.defaults, *self.param_groups):
             settings.setdefault("stabilize", stabilize)
 
-    def load_state_dict(self, state_dict: dict[str, Any]) -> None:
-        """Also takes a state of 0.2.0, where a fixed curvature was not a parameter."""
-        groups = [dict(saved) for saved in state_dict["param_groups"]]
-        for saved, group in zip(groups, self.param_groups, strict=False):
-            saved.setdefault("stabilize", group.get("stabilize"))
-            is_new = [isinstance(x, CurvatureParameter) for x in group["params"]]
-            if len(saved["params"]) == is_new.count(False):
-                numbers = iter(saved["params"])
-                saved["params"] = [None if new else next(numbers) for new in is_new]
-        super().load_state_dict(state_dict | {"param_groups": groups})
+    def stabilize(self) -> None:
+        """Projects all points onto their manifolds, and their momenta onto the tangent spaces."""
+        for x in (x for group in self.param_groups for x in group["params"]):
+            if self._is_curved(x):
+                self._project(x)
+
+    def _is_curved(self, parameter: torch.Tensor) -> bool:
+        """A subclass of `Euclidean` with steps of its own counts as curved."""
+        kind: type = getattr(parameter, "manifold", None).__class__
+        is_inherited = _optim.inherits_step(kind, "spiraltorch", "geoopt")
+        return not is_inherited or super()._is_curved(parameter)
 
     def _takes(self, parameter: torch.Tensor) -> bool:
         return True
@@ -41,12 +41,14 @@ class _Geoopt(_optim._Riemannian):
             group = group | {"weight_decay": 0.0}
         super()._move(group, x, gradient)
         if group.get("stabilize") and not _optim.steps_by_kernels(x.manifold.__class__):
-            self._stabilize(x, group["stabilize"])
+            state = self.state[x]
+            state["unstabilized"] = (state.get("unstabilized", 0) + 1) % group["stabilize"]
+            if not state["unstabilized"]:
+                self._project(x)
 
-    def _stabilize(self, x: Any, interval: int) -> None:
-        state = self.state[x]
-        state["unstabilized"] = (state.get("unstabilized", 0) + 1) % interval
-        if not state["unstabilized"]:
+    def _project(self, x: Any) -> None:
+        state = self.state.get(x, {})
+        with torch.no_grad():
             x.copy_(x.manifold.projx(x))
             for name in state.keys() & {"exp_avg", "momentum_buffer"}:
                 state[name] = x.manifold.proju(x, state[name])
@@ -72,6 +74,13 @@ class RiemannianAdam(_Geoopt, _optim.RiemannianAdam):
         is_open = group["fused"] is None and group["foreach"] is None
         if is_open and HAS_CUSTOM_OPS and not group["differentiable"]:  # on the CPU from 2.4 on
             group["fused"] = all(map(_is_fusable, group["params"])) or None
+
+    def _prepare(self, parameters: list[tuple[_optim.Group, Any]]) -> None:
+        """The fused step ignores strides, so a group leaves it when a tensor is not contiguous."""
+        for group, x in parameters:
+            is_chosen_here = group["fused"] and self.defaults["fused"] is None
+            if is_chosen_here and not (_is_fusable(x) and _is_fusable(x.grad)):
+                group["fused"] = None
 
 
 def _is_fusable(x: torch.Tensor) -> bool:
