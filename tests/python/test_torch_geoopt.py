@@ -2,6 +2,7 @@
 
 import copy
 import io
+import pickle
 import subprocess
 import sys
 
@@ -12,6 +13,7 @@ import spiraltorch as st
 torch = pytest.importorskip("torch", reason="PyTorch is not installed")
 peer = pytest.importorskip("geoopt", reason="geoopt is not installed")
 
+import spiraltorch.torch as hyperbolic  # noqa: E402
 from spiraltorch.torch import geoopt  # noqa: E402
 
 MODULES = {"PoincareBall": "stereographic", "Lorentz": "lorentz"}
@@ -228,10 +230,60 @@ def test_checkpoints_of_0_2_load():
         assert getattr(unpickled, name).item() == pytest.approx(value)
 
 
-def test_an_optimisers_checkpoint_of_0_2_loads():
+def test_a_pickled_optimiser_of_0_2_keeps_training_the_curvature():
+    assert (
+        pickle.loads(b"cspiraltorch.torch.geoopt\nRiemannianSGD\n.") is geoopt.optim.RiemannianSGD
+    )
+    old, space = hyperbolic.Lorentz(-0.25, learnable=True), geoopt.Lorentz.__new__(geoopt.Lorentz)
+    trained = old.log_curvature
+    space.__setstate__(vars(old))
+    assert space.k is trained and trained.item() == pytest.approx(4)
+
+
+def test_keywords_of_0_2():
+    ball, space, v = geoopt.PoincareBall(), geoopt.Lorentz(), torch.tensor([[0.0, 0.5]])
+    torch.testing.assert_close(ball.expmap0(v=v), v.tanh())
+    torch.testing.assert_close(ball.egrad2rgrad(0 * v, g=v, project=True), v / 4)
+    torch.testing.assert_close(ball.gyration(a=v, b=v, v=v), v)
+    torch.testing.assert_close(space.to_poincare(space.expmap0(v=2 * v), dim=1), v[:, 1:].tanh())
+    with pytest.raises(TypeError, match="dim"):
+        ball.conformal_factor(v, dim=0)
+    assert torch.equal(*(ball.random(3, generator=torch.Generator()) for _ in range(2)))
+
+
+@pytest.mark.parametrize("kind", ["Euclidean", "PoincareBallExact"])
+@pytest.mark.parametrize("method", ["projx", "egrad2rgrad"])
+def test_steps_call_what_a_subclass_overrides(kind, method):
+    def steps(library):
+        halved = {method: lambda self, *operands: operands[-1] / 2}
+        space = type("Halved", (getattr(library, kind),), halved)()
+        x = library.ManifoldParameter(torch.tensor([0.1, 0.2]), manifold=space)
+        optimizer, x.grad = library.optim.RiemannianSGD([x], lr=0.1, stabilize=1), torch.ones(2)
+        optimizer.step()
+        optimizer.stabilize()
+        return x.tolist()
+
+    assert steps(geoopt) == pytest.approx(steps(peer), abs=1e-6)
+
+
+def test_classes_are_related_as_in_geoopt():
+    assert isinstance(geoopt.Sphere(), geoopt.Manifold)
+    assert isinstance(hyperbolic.Lorentz(), geoopt.Manifold)
+    assert isinstance(geoopt.PoincareBall(), geoopt.Stereographic)
+    assert not isinstance(geoopt.Sphere(), geoopt.Euclidean | geoopt.PoincareBall)
+
+
+def test_the_distance_of_a_tensor_is_euclidean_by_default():
+    x = geoopt.ManifoldParameter(torch.zeros(2), geoopt.PoincareBall())
+    y = torch.tensor([0.3, 0.4])
+    assert [x.dist(y).item(), x.dist(y, "g").exp().item()] == pytest.approx([0.5, 3])
+
+
+@pytest.mark.parametrize("library", [geoopt.optim, hyperbolic])
+def test_an_optimisers_checkpoint_of_0_2_loads(library):
     ball = geoopt.PoincareBall()
     x = geoopt.ManifoldParameter(torch.zeros(2), ball)
-    old, new = (geoopt.optim.RiemannianAdam([*first, x]) for first in ([], ball.parameters()))
+    old, new = (library.RiemannianAdam([*first, x]) for first in ([], ball.parameters()))
     x.grad = torch.ones(2)
     old.step()
     new.load_state_dict(old.state_dict())

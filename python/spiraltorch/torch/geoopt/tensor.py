@@ -40,7 +40,11 @@ class ManifoldTensor(Tensor):
         with torch.no_grad():
             return self.copy_(self.manifold.projx(self))
 
-    dist, expmap, inner, logmap = map(_at_point, ("dist", "expmap", "inner", "logmap"))
+    def dist(self, other: Tensor, p: float | str = 2, **options: Any) -> Any:
+        """PyTorch's norm of the difference, or with `p="g"` the manifold's distances."""
+        return self.manifold.dist(self, other, **options) if p == "g" else self.sub(other).norm(p)
+
+    expmap, inner, logmap = map(_at_point, ("expmap", "inner", "logmap"))
     proju, retr, transp = map(_at_point, ("proju", "retr", "transp"))
 
 

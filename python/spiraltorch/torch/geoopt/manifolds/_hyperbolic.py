@@ -8,6 +8,8 @@ Their operations need only `_curvature`, and call no public method. So they serv
 
 from __future__ import annotations
 
+import functools
+import inspect
 from typing import TYPE_CHECKING, Any
 
 import torch
@@ -150,6 +152,34 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
             logarithm = self._parameters.pop("log_curvature", None)
             curvature = curvature if logarithm is None else -logarithm.exp().item()
             self._set_curvature(curvature, logarithm is not None)
+            if logarithm is not None:  # an optimiser in the same pickle holds this object
+                logarithm.data = self.k.data.to(logarithm)
+                self.k: Tensor = logarithm
+
+
+def keep_released_keywords(kind: type, native: type) -> None:
+    """In 0.2.0 operands also had the names that they have in the class `native`, and every method
+    took `project`, and a `dim` that is the last axis."""
+    for name, method in inspect.getmembers(kind, inspect.isfunction):
+        if name[0] != "_" and not hasattr(torch.nn.Module, name):
+            setattr(kind, name, _with_released_keywords(method, getattr(native, name, method)))
+
+
+def _with_released_keywords(method: Any, native: Any) -> Any:
+    spec = inspect.getfullargspec(method)
+    known = (*spec.args, *spec.kwonlyargs)
+    renamed = dict(zip(inspect.getfullargspec(native).args, spec.args, strict=False))
+
+    @functools.wraps(method)
+    def adapted(*operands: Any, **options: Any) -> Any:
+        for key in [key for key in options if key not in known]:
+            value = options.pop(key)
+            axes = max(getattr(x, "ndim", 0) for x in (*operands, *options.values()))
+            if key != "project" and (key != "dim" or value not in (-1, axes - 1)):
+                options[renamed.get(key, key)] = value
+        return method(*operands, **options)
+
+    return method if spec.varkw else adapted
 
 
 def _has_sign(k: float | Tensor, sign: int) -> bool:

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import abc
 import itertools
 from typing import Any
 
@@ -11,12 +12,13 @@ import torch
 from torch import Tensor
 
 from ...._core import InvalidArgument
+from ... import _manifolds
 from .._borrowed import THEIRS, fallback
 
 Verdict = tuple[bool, str | None]  # and the reason against
 
 
-class Manifold(torch.nn.Module):
+class Manifold(torch.nn.Module, abc.ABC):
     """A subclass provides `ndim`, `inner`, `egrad2rgrad`, `projx`, `proju`, `retr` and `expmap`."""
 
     name: Any = None
@@ -25,6 +27,12 @@ class Manifold(torch.nn.Module):
 
     def __init__(self, **options: Any) -> None:
         torch.nn.Module.__init__(self)
+
+    @classmethod
+    def __subclasshook__(cls, kind: type) -> Any:
+        """The manifolds of geoopt itself and of `spiraltorch.torch` count as subclasses."""
+        bases = {_manifolds.Manifold, getattr(THEIRS.get("geoopt"), "Manifold", None)}
+        return (cls is Manifold and not bases.isdisjoint(kind.__mro__[1:])) or NotImplemented
 
     def _first_tensor(self) -> Tensor | None:
         return next(itertools.chain(self.buffers(), self.parameters()), None)
@@ -39,11 +47,11 @@ class Manifold(torch.nn.Module):
         """That of the manifold's tensors, if it has any."""
         return getattr(self._first_tensor(), "dtype", None)
 
-    def _placed(self, dtype: Any, device: Any) -> dict[str, Any]:
+    def _placed(self, dtype: Any = None, device: Any = None, **others: Any) -> dict[str, Any]:
         """The options of a new tensor, which follow the manifold's unless they are given."""
         default = torch.get_default_dtype()
         dtype = dtype or torch.promote_types(self.dtype or default, default)
-        return {"dtype": dtype, "device": self.device if device is None else device}
+        return {"dtype": dtype, "device": self.device if device is None else device} | others
 
     def _points(self, x: Tensor) -> Tensor:
         from ..tensor import ManifoldTensor  # noqa: PLC0415  # which imports the manifolds
@@ -143,6 +151,8 @@ class Manifold(torch.nn.Module):
     def assert_check_vector_on_tangent(self, x: Tensor, u: Tensor, **options: Any) -> None:
         """Raises `ValueError` unless `check_vector_on_tangent` holds."""
         self._require(self.check_vector_on_tangent(x, u, explain=True, **options))
+
+    check_vector, assert_check_vector = check_point, assert_check_point
 
 
 if "geoopt" in THEIRS:  # `ProductManifold` and `ismanifold` check for it

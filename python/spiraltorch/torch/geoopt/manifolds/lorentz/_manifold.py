@@ -13,7 +13,7 @@ from .... import _manifolds
 from ...._curvature import constant
 from ...._formulas import is_readable
 from ...._operands import checked
-from .._hyperbolic import Hyperbolic, Operations
+from .._hyperbolic import Hyperbolic, Operations, keep_released_keywords
 
 
 def norm(u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
@@ -98,3 +98,6 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
         """The images of normal vectors, scaled to the Euclidean length 1 as in geoopt."""
         noise = torch.randn(*size, **self._placed(dtype, device)) * std + mean
         return self._points(self.expmap0(torch.nn.functional.normalize(noise, dim=-1)))
+
+
+keep_released_keywords(Lorentz, _manifolds.Lorentz)

@@ -16,8 +16,8 @@ from ...._curvature import constant, filled
 from ...._formulas import LEAST_NORM
 from ...._operands import checked
 from ...._operations import matvec
-from ..._borrowed import fallback
-from .._hyperbolic import Hyperbolic, Operations, along
+from ..._borrowed import THEIRS, fallback
+from .._hyperbolic import Hyperbolic, Operations, along, keep_released_keywords
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -241,11 +241,9 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
         """The Euclidean radius of the ball."""
         return self.c.rsqrt()
 
-    def random_normal(
-        self, *size: Any, mean: Any = 0, std: Any = 1, dtype: Any = None, device: Any = None
-    ) -> Tensor:
+    def random_normal(self, *size: Any, mean: Any = 0, std: Any = 1, **placement: Any) -> Tensor:
         """The images of normal tangent vectors at the origin, whose expected length is `std`."""
-        noise = torch.randn(*size, **self._placed(dtype, device))
+        noise = torch.randn(*size, **self._placed(**placement))
         return self._points(self.expmap0(noise * std / noise.shape[-1] ** 0.5 + mean))
 
     def wrapped_normal(
@@ -258,5 +256,8 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
     random = random_normal
 
 
+keep_released_keywords(PoincareBall, _manifolds.PoincareBall)
+if "geoopt" in THEIRS:  # `StereographicProductManifold` checks for it
+    THEIRS["geoopt"].Stereographic.register(PoincareBall)
 PoincareBallExact = PoincareBall
 __getattr__ = fallback(__name__)
