@@ -24,7 +24,7 @@ namespace spiraltorch {
   std::string out = fixed(value, 0);
   if (!std::isfinite(value)) return out;
   const std::size_t first = out[0] == '-' ? 2 : 1;
-  for (std::size_t at = out.size(); at > first + 2; at -= 3) out.insert(at - 3, ",");
+  for (std::size_t at = out.size(); at > first + 2; at -= 3) out.insert(at - 3, 1, ',');
   return out;
 }
 

@@ -278,7 +278,7 @@ Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
     std::vector<std::string> steps;
     for (const std::string_view level : levels_) steps.emplace_back(io::stripped(level));
     while (nodes.empty()) {
-      nodes = nodes_of_label(h, joined(steps, " > "), separator_);
+      nodes = nodes_of_label(h, join(steps, " > "), separator_);
       const auto repeat = std::adjacent_find(steps.rbegin(), steps.rend());
       if (!cell.empty() || repeat == steps.rend()) break;
       steps.erase(std::next(repeat).base());

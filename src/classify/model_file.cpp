@@ -238,7 +238,7 @@ PathClassifier PathClassifier::load(const std::string& path, bool mmap) {
 
 PathClassifier PathClassifier::load(const std::string& path, bool mmap,
                                     std::optional<SentenceEncoder> encoder) {
-  const classify::StoredArrays stored{
+  const StoredArrays stored{
       "load", path, classify::kAModel,
       mmap ? map_safetensors("load", path) : read_safetensors("load", path)};
   PathClassifier out = classify::with_stored_options(stored, std::move(encoder));
@@ -247,7 +247,7 @@ PathClassifier PathClassifier::load(const std::string& path, bool mmap,
 }
 
 PathClassifier PathClassifier::from_bytes(std::span<const std::byte> bytes) {
-  const classify::StoredArrays stored{
+  const StoredArrays stored{
       "from_bytes", "(bytes)", classify::kAModel,
       parse_safetensors("from_bytes", "(bytes)", {bytes.begin(), bytes.end()})};
   PathClassifier out = classify::with_stored_options(stored);

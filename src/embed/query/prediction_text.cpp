@@ -43,7 +43,7 @@ std::optional<std::string> EmbeddingGuess::best() const {
 }
 
 std::string EmbeddingGuess::text(std::size_t most) const {
-  std::string out = query + " of ";
+  std::string out = question + " of ";
   for (std::size_t i = 0; i < of.size(); ++i) {
     if (i > 0) out += i + 1 < of.size() ? ", " : " and ";
     out += display_name(of[i], of_labels, i);
@@ -74,7 +74,7 @@ std::string EmbeddingGuess::json() const {
     if (in_hierarchy) node.set("in_hierarchy", static_cast<bool>((*in_hierarchy)[i]));
     guessed.push_back(std::move(node));
   }
-  Json out{{"question", query}, {"of", of}, {"of_labels", of_labels}, {"guessed", guessed}};
+  Json out{{"question", question}, {"of", of}, {"of_labels", of_labels}, {"guessed", guessed}};
   if (missing) {
     out.set("missing", *missing);
     out.set("missing_labels", missing_labels);
