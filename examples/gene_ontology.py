@@ -10,12 +10,7 @@ whose vectors are put through the same ranking.
 Both geometries take the step that --tune finds best for them by MAP, from one grid, on the terms
 below "metabolic process" (a fifth of the terms, so not independent of what is scored): 0.05 in the
 ball, 0.02 in flat space (0.05 is within .0001 there). Starts and negatives are the same, and epochs
-after burn-in. Measured, seed 0, one thread:
-
-    Poincaré ball, 10 dimensions: mean rank 80.2, MAP 0.510 (19 s)
-    Poincaré ball, focused: mean rank 70.6, MAP 0.539 (22 s)
-    flat space, 10 dimensions: mean rank 607.9, MAP 0.060 (19 s)
-    gensim, 10 dimensions: mean rank 164.5, MAP 0.093 (238 s, 1 + 26 epochs)
+after burn-in. docs/benchmarks/embeddings.md has the results.
 
     apt-get install r-bioc-go.db    # or: apt-get download, dpkg -x, and the path of GO.sqlite
     python examples/gene_ontology.py [GO.sqlite] [--dim D] [--gensim SECONDS]
