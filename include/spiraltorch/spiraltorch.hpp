@@ -1,7 +1,7 @@
 #pragma once
 
-/// All that programs use, in one header. What is for back ends, formats and other languages stands
-/// in headers of its own (`spiraltorch/runtime`, `spiraltorch/rank`, `spiraltorch/base`).
+/// The main API in one header. The server, the command line and the interfaces for back ends and
+/// bindings have headers of their own.
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/file_not_found.hpp"

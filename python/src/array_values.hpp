@@ -1,3 +1,5 @@
+// Arrays whose memory does not hold their values: masked, conjugated or negated ones, and PyTorch's
+// dual tensors.
 #pragma once
 
 // What an array or tensor object is and holds. dlpack.cpp, arrays.cpp and operands.cpp build on it,
@@ -39,15 +41,14 @@ using st::CopyPolicy;
 [[nodiscard]] std::optional<st::Tensor> tracked_number(nb::handle object);
 [[nodiscard]] nb::object make_tracked_number(const st::Tensor& x, std::int64_t i, std::int64_t j);
 
-/// Whether it is a tensor of PyTorch's forward mode, which has a tangent and need not require a
-/// gradient.
+/// Whether it is a dual tensor of PyTorch's forward-mode differentiation.
 [[nodiscard]] bool is_dual(nb::handle object);
-/// `graph` for such a tensor, whose tangent would be lost.
+/// Throws `graph` for a dual tensor, whose tangent would be lost.
 void refuse_dual(const char* op, nb::handle object);
 /// `graph` also for a tensor that another library's autograd tracks.
 void check_untracked(const char* op, nb::handle object);
 
-/// A copy with the values of an array whose memory holds others; null for any other object.
-/// `no_copy` where such a copy is forbidden.
+/// A plain copy of a masked, conjugated or negated array; null for any other object. Throws
+/// `no_copy` if the policy forbids the copy.
 [[nodiscard]] nb::object written_out(nb::handle object,
                                      st::CopyPolicy copy = st::CopyPolicy::if_needed);

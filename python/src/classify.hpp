@@ -1,3 +1,4 @@
+// The bindings of the text classifier.
 #pragma once
 
 #include "bind.hpp"

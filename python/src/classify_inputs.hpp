@@ -1,3 +1,4 @@
+// Converts Python's texts, labels and features for the text classifier.
 #pragma once
 
 #include <optional>
@@ -21,7 +22,7 @@ class InputReader {
   [[nodiscard]] std::vector<std::string> row(nb::handle given);
   [[nodiscard]] st::TextRows rows(nb::handle given);
   [[nodiscard]] std::optional<st::Tensor> numbers(nb::handle given);
-  /// Of the columns that were read, in that order; none if they had no names.
+  /// The names of the columns that were read, in order; empty if they had none.
   [[nodiscard]] std::vector<std::string> names() const;
 
  private:
@@ -30,7 +31,7 @@ class InputReader {
   const char *op_, *what_;
   st::PathClassifier classifier_;
   std::vector<std::string> st::PathColumnNames::*trained_;
-  nb::object matcher_;  // made when it is needed
+  nb::object matcher_;  // created on first use
 };
 
 struct Inputs {

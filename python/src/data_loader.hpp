@@ -8,8 +8,8 @@
 
 #include "bind.hpp"
 
-/// A Python object that a loader calls: a map's function, a source of Arrow streams. Loaders and
-/// iterators of Python own it, each with a reference that the garbage collector sees; the C++
+/// A Python object that a loader calls, such as a map's function or a source of Arrow streams.
+/// Python's loaders and iterators each own a reference that the garbage collector sees; the C++
 /// closure only borrows it.
 class CalledObject {
  public:
@@ -32,7 +32,8 @@ class CalledObject {
   std::shared_ptr<Slot> slot_;  // changed under the interpreter lock only
 };
 
-/// DataLoader as Python holds it. Copies of `loader` may call only while this lives.
+/// A DataLoader with the Python objects that it calls. Copies of `loader` may run only while this
+/// exists.
 struct PyDataLoader {
   st::DataLoader loader;
   std::vector<CalledObject> functions{};

@@ -1,3 +1,4 @@
+// The bindings of `spiraltorch.dist`.
 #pragma once
 
 #include <optional>
@@ -5,11 +6,11 @@
 
 #include "bind.hpp"
 
-/// Communicators, and what trainers get of them.
+/// Binds communicators, and the trainer's distribution options.
 void bind_dist(nb::module_& m);
-/// The cost model.
+/// Binds the cost model.
 void bind_dist_cost(nb::module_& m);
-/// Selection, search and embeddings over shards.
+/// Binds sharded selection, search and embeddings.
 void bind_dist_shards(nb::module_& m);
 
 using GivenCommunicator = std::optional<st::distributed::Communicator>;

@@ -1,3 +1,4 @@
+// DLPack export of tensors, and the calls of the PyTorch bridge.
 #pragma once
 
 #include <optional>

@@ -1,3 +1,4 @@
+// Bindings shared by the classes that draw themselves as SVG.
 #pragma once
 
 #include <string>
@@ -5,7 +6,7 @@
 #include "arrays.hpp"
 #include "bind.hpp"
 
-/// Binds `svg` and `view`, and has notebooks show the image.
+/// Binds `svg` and `view`, and makes notebooks display the image.
 template <class T, class... Bases>
 void def_drawing(nb::class_<T, Bases...>& c, const char* doc,
                  const char* view_doc = "Writes the image of svg() to a file.") {

@@ -4,6 +4,6 @@
 
 #include "bind.hpp"
 
-/// The parts of the geometry's binding that stand in files of their own.
+/// The geometry bindings that have their own source files.
 void bind_group_means(nb::class_<st::PoincareBall>& c);
 void bind_wrapped_normal(nb::module_& m);

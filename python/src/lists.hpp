@@ -1,3 +1,4 @@
+// Building Python lists of numbers.
 #pragma once
 
 #include <cstddef>
@@ -6,8 +7,7 @@
 
 #include "bind.hpp"
 
-/// Python lists of numbers. Long ones are interrupted by signals: no Python code runs that would
-/// look for them.
+/// Builds Python lists of numbers. It polls for signals, because no Python code runs meanwhile.
 template <class Number>
 class NumberLists {
  public:

@@ -6,7 +6,7 @@
 #include "arrays.hpp"
 #include "scalars.hpp"
 
-// What PoincareBall, Lorentz and LearnableBall bind alike.
+// The bindings that PoincareBall, Lorentz and LearnableBall share.
 
 /// The maps between points and tangent vectors, geodesics and distances.
 template <class Space, class... Bases>

@@ -1,3 +1,4 @@
+// Converts Python objects to masks and index lists.
 #pragma once
 
 #include <cstdint>
@@ -7,11 +8,11 @@
 
 #include "bind.hpp"
 
-/// A Mask as it is. An array, a frame or a list of truth values, which stand for rows where there
-/// is one axis; nothing for other objects.
+/// A Mask, or one from a Boolean array, frame or list; nullopt for other objects. A one-dimensional
+/// one selects rows.
 [[nodiscard]] std::optional<st::Mask> try_mask(nb::handle object);
 
-/// The positions on an axis of `length` that a part of a key names one by one: integers, negative
-/// ones from the end, or truth values. `out_of_range`, TypeError.
+/// The indices that one part of a subscript selects on an axis of `length`: integers, negative ones
+/// from the end, or Booleans. Throws `out_of_range` or TypeError.
 [[nodiscard]] std::vector<std::int64_t> positions_in(nb::handle key, const char* axis,
                                                      std::int64_t length);

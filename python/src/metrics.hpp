@@ -1,3 +1,4 @@
+// Converts between Python objects and metrics.
 #pragma once
 
 #include <memory>
@@ -7,10 +8,10 @@
 
 #include "bind.hpp"
 
-/// A metric's name, a Metric, or a callable of (prediction, target) over all rows together;
-/// TypeError for the rest. It is a prototype: count with what its `fresh` gives.
+/// A metric from a name, a Metric, or a callable of (prediction, target) over all rows; TypeError
+/// otherwise. The result is a prototype: accumulate in a copy from `fresh`.
 [[nodiscard]] std::shared_ptr<const st::Metric> metric_from(nb::handle object);
-/// Of each of them; one alone is a list of one.
+/// The same for an iterable, or for a single metric.
 [[nodiscard]] std::vector<std::shared_ptr<const st::Metric>> metrics_from(nb::handle objects);
 /// Values by name.
 [[nodiscard]] NumberDict dict_of(const st::MetricValues& metrics);

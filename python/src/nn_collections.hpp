@@ -1,3 +1,4 @@
+// Detects submodules that a Python module holds in plain collections.
 #pragma once
 
 #include <cstdint>
@@ -7,14 +8,13 @@
 
 #include "bind.hpp"
 
-/// Refuses while a trainer trains, and else warns once of, a list, tuple, set or dict among the
-/// Python attributes of `module`, or of those below it, that holds modules or parameters which
-/// `named`, all of the module's, lacks: without a word they would stay untrained and unsaved. What
-/// is frozen may be there on purpose.
+/// Finds modules or parameters in a plain list, tuple, set or dict among the attributes of `module`
+/// or its submodules. If `named` lacks them, they would silently stay untrained and unsaved, so it
+/// throws during training and otherwise warns once. Frozen parameters are allowed.
 void check_collections(const st::nn::Module& module, const st::nn::NamedParameters& named);
 
-/// While it lives, this thread's checks know that an optimizer, which may be null, trains its
-/// parameters wherever they are.
+/// While it exists, `check_collections` on this thread accepts the parameters that this optimiser
+/// holds. The optimiser may be null.
 class TrainedBy {
  public:
   explicit TrainedBy(const st::optim::Optimizer* optimizer);

@@ -1,3 +1,4 @@
+// NumPy and pandas interoperability for the matrix classes.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@
 #include "arrays.hpp"
 #include "bind.hpp"
 
-/// NumPy's object for a type of elements, which other libraries look for; without NumPy its name.
+/// NumPy's dtype of that name, or the name itself if NumPy is not installed.
 [[nodiscard]] inline nb::object numpy_type(const char* name) {
   try {
     return nb::module_::import_("numpy").attr("dtype")(name);
@@ -53,8 +54,8 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
           signature("__array__(self, dtype: typing.Any = None, copy: typing.Any = None)").c_str()));
 }
 
-/// `__iter__` over what `x[i]` gives. Python needs none, but pandas takes what has none for a
-/// number.
+/// Binds `__iter__` over `x[i]`. Python does not need it, but pandas takes an object without it for
+/// a scalar.
 template <class Class>
 void def_row_iterator(nb::class_<Class>& c) {
   c.def("__iter__", [](nb::handle self) -> nb::typed<nb::iterator, Class> {
@@ -71,14 +72,15 @@ void def_row_iterator(nb::class_<Class>& c) {
          nb::hasattr(object, "__pandas_priority__");
 }
 
-/// Whether the other operand is a frame or its like, with this method.
+/// Whether the other operand is an array-like object, such as a frame, that has the reflected
+/// operator.
 [[nodiscard]] inline bool takes_arrays(nb::handle other, const char* reflected) {
   return nb::hasattr(other, "__array_ufunc__") &&
          !nb::getattr(other.type(), reflected, nb::none()).is_none();
 }
 
-/// What that method says to a tensor's array. Frames know no other matrices, and broadcast a single
-/// element only if it is a number.
+/// Calls the other operand's reflected operator with the tensor as an array. A single element is
+/// passed to pandas as a number, because only that broadcasts.
 [[nodiscard]] inline nb::object answer_to_array(nb::handle tensor, nb::handle other,
                                                 const char* reflected) {
   nb::object array = nb::module_::import_("numpy").attr("asarray")(tensor);
@@ -88,8 +90,8 @@ void def_row_iterator(nb::class_<Class>& c) {
   return other.attr(reflected)(array);
 }
 
-/// Has pandas leave `frame + x` to the operators of x. It then leaves `==` to x as well, which
-/// else would tell whether both are one object.
+/// Makes pandas defer `frame + x` to the operators of x. It then defers `==` too, which is
+/// forwarded to the frame so that it does not test identity.
 template <class Class>
 void def_precedence_over_frames(nb::class_<Class>& c) {
   c.attr("__pandas_priority__") = 5000;  // a DataFrame has 4000
@@ -103,17 +105,17 @@ void def_precedence_over_frames(nb::class_<Class>& c) {
   }
 }
 
-/// A frame's elements as an array, and any other object as it is. Read as a sequence, a frame gives
-/// its labels or its columns, which may well be numbers.
+/// A frame's values as an array; any other object is returned unchanged. Iterating over a frame
+/// would give its labels or columns instead.
 [[nodiscard]] inline nb::object unframed(nb::handle object) {
   const bool is_frame = PyList_Check(object.ptr()) == 0 && PyType_Check(object.ptr()) == 0 &&
                         nb::hasattr(object, "columns") && nb::hasattr(object, "__array__");
   return is_frame ? object.attr("__array__")() : nb::borrow(object);
 }
 
-/// np.sum(x) is x.sum(axis=None, out=None), and so are NumPy's other functions of that kind. They
-/// get what the array of the same elements answers, as people who call the method never name an
-/// `out`. A tracked tensor keeps its gradient, except where a step function has none.
+/// Binds the overload that `np.sum(x)` and similar functions call, `x.sum(axis=None, out=None)`. It
+/// returns NumPy's result for the same elements. With `keeps_gradient`, a tracked tensor stays
+/// tracked.
 template <class Class>
 void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient = false) {
   c.def(

@@ -1,3 +1,4 @@
+// Type tests and type errors for Python objects.
 #pragma once
 
 #include <spiraltorch/base/error.hpp>
@@ -6,7 +7,7 @@
 
 #include "bind.hpp"
 
-/// What messages say of a Python object that does not fit.
+/// The name of an object's class, for error messages.
 
 [[nodiscard]] inline std::string class_name(nb::handle object) {
   return nb::str(object.type().attr("__name__")).c_str();
@@ -22,7 +23,7 @@
       st::text("[", op, "] ", what, ": got ", class_name(object), ", expected ", expected).c_str());
 }
 
-/// Whether it is a list of something, and no text.
+/// Whether it is a sequence other than a string, bytes or a dict.
 [[nodiscard]] inline bool is_sequence(nb::handle object) {
   return PySequence_Check(object.ptr()) != 0 && !PyUnicode_Check(object.ptr()) &&
          !PyBytes_Check(object.ptr()) && !PyDict_Check(object.ptr());

@@ -1,8 +1,9 @@
+// Converts Python objects to points in double precision.
 #pragma once
 
 #include <spiraltorch/search/points.hpp>
 
 #include "bind.hpp"
 
-/// Points in double: a Tensor's, an array's or a sequence's. One point is a row, several are rows.
+/// Points from a Tensor, an array or a sequence. A one-dimensional input is a single point.
 [[nodiscard]] st::search::PointRows points_of(const char* op, nb::handle object);

@@ -1,3 +1,4 @@
+// Closing Python's progress bars when a call ends.
 #pragma once
 
 #include <exception>
@@ -5,8 +6,8 @@
 
 #include "arrays.hpp"
 
-/// Calls `_end_of_call` of a bar of `_progress.py` when the last copy goes: the call that it shows
-/// has ended, or failed (the argument). Nothing where the object has no such method.
+/// A guard whose last copy calls the bar's `_end_of_call(failed)` from `_progress.py`. Null if the
+/// object has no such method.
 [[nodiscard]] inline std::shared_ptr<void> end_of(const nb::object& bar) {
   struct End {
     nb::object close;

@@ -1,3 +1,4 @@
+// The `encoder=` argument that the semantic index, the classifier and the server share.
 #pragma once
 
 #include <optional>
@@ -7,5 +8,6 @@
 
 using GivenEncoder = Given<"SentenceEncoder | spiraltorch.typing.AnyPath | bool | None">;
 
-/// An encoder as it is, a model's name or folder, True for the default model, or nothing.
+/// An encoder from a SentenceEncoder, a model's name or folder, or True for the default model;
+/// nullopt for None and False.
 [[nodiscard]] std::optional<st::SentenceEncoder> encoder_in(nb::handle given);

@@ -1,3 +1,4 @@
+// The binding of the HTTP server.
 #pragma once
 
 #include "bind.hpp"

@@ -1,3 +1,4 @@
+// Type annotations for the signatures and stubs of arguments that the bindings convert themselves.
 #pragma once
 
 #include <nanobind/nanobind.h>
@@ -7,9 +8,9 @@
 
 namespace nb = nanobind;
 
-/// What signatures, help() and the stubs say of a Python object that has no type in C++. Names are
-/// those of the core, or whole ones: "Tensor | collections.abc.Sequence[Tensor]". Those that
-/// several functions share stand in spiraltorch/typing.py.
+/// A Python type annotation as a template argument, such as "Tensor |
+/// collections.abc.Sequence[Tensor]". Names outside the core are fully qualified, and shared ones
+/// are aliases in spiraltorch/typing.py.
 template <std::size_t size>
 struct Words {
   char text[size];
@@ -24,7 +25,7 @@ struct nanobind::detail::type_caster<Said<words>> {
   static constexpr auto Name = const_name(words.text);
 };
 
-/// An argument, which the function reads and checks itself, and a result.
+/// An annotated argument, which the function converts and checks itself, and an annotated result.
 template <Words words>
 using Given = nb::typed<nb::handle, Said<words>>;
 template <Words words>
@@ -63,7 +64,7 @@ using GivenFitProgress = Given<"bool | collections.abc.Callable[[ProgressEvent],
 using GivenEmbeddingProgress =
     Given<"bool | collections.abc.Callable[[EmbeddingProgress], bool | None]">;
 
-/// For nb::sig: `==`, which takes everything, the end of a context manager, DLPack's export.
+/// Signatures for nb::sig: `__eq__`, `__exit__` and `__dlpack__`.
 constexpr const char* kEquals = "def __eq__(self, other: object, /) -> bool";
 constexpr const char* kExit = "def __exit__(self, *args: typing.Any) -> None";
 constexpr const char* kToDLPack = "def __dlpack__(self, **options: typing.Any) -> typing.Any";

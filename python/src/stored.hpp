@@ -1,3 +1,4 @@
+// Bindings shared by the classes that are saved to a file and loaded.
 #pragma once
 
 #include <string>

@@ -1,3 +1,4 @@
+// Converts Python's tables and rows for tabular models.
 #pragma once
 
 #include <optional>
@@ -7,13 +8,13 @@
 
 #include "bind.hpp"
 
-/// Rows as Python has them: a path, an Arrow stream or columns.
+/// The sources of a table's rows: a path, an Arrow stream or columns.
 using PyRows = std::variant<std::string, ArrowArrayStream, st::dataset::ColumnBatch>;
 
 /// The rows of a path, a data frame, a dict of columns, or a list of dicts; TypeError for others.
 [[nodiscard]] PyRows rows_of(const char* op, nb::handle object);
 
-/// Such rows as a model's input. `text_encoding` and `decimal` say how they are written.
+/// Encodes such rows as a model's input. `text_encoding` and `decimal` say how a file is written.
 [[nodiscard]] st::Tensor encode_table_rows(const char* op,
                                            const st::dataset::TableEncoding& encoding,
                                            nb::handle rows,

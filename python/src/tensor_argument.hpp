@@ -1,3 +1,4 @@
+// The nanobind type casters that let arrays and lists be passed wherever a Tensor is expected.
 #pragma once
 
 #include <nanobind/nanobind.h>
@@ -10,26 +11,26 @@
 #include <spiraltorch/tensor/tensor.hpp>
 #include <type_traits>
 
-/// An array or a list in a Tensor's place: what Tensor.from_array makes of it, or why that failed.
+/// An array or list argument, with the tensor that it was converted to or the conversion's error.
 struct ImportedTensor {
   nanobind::handle source;
   spiraltorch::Tensor tensor;
   std::exception_ptr error;
 };
 
-/// Null for what is no array, such as numbers and texts.
+/// Converts an argument; null if it is not array-like, such as a number or a string.
 [[nodiscard]] std::unique_ptr<ImportedTensor> import_argument(nanobind::handle object) noexcept;
-/// The tensor of an argument that the function changes: it lies in the array's own memory, else
-/// `no_copy`.
+/// The tensor of an argument that is modified in place. Throws `no_copy` unless it shares the
+/// array's memory.
 [[nodiscard]] spiraltorch::Tensor& changed_argument(ImportedTensor& argument);
 
-/// A tensor that a function changes.
+/// A tensor argument that the function modifies in place.
 struct ChangedTensor {
   spiraltorch::Tensor& tensor;
   operator spiraltorch::Tensor&() const { return tensor; }  // NOLINT(google-explicit-constructor)
 };
 
-/// Where a constructor makes its tensor: no array may stand for that.
+/// The `self` of a tensor's constructor, which must not be converted from an array.
 struct NewTensor {
   spiraltorch::Tensor* place;
 };
@@ -46,8 +47,8 @@ struct nanobind::detail::type_caster<NewTensor> {
   }
 };
 
-/// Tensors as nanobind has them for any class, and arrays wherever a function takes a tensor. Those
-/// that can't be read raise their own error once the function's turn comes.
+/// Accepts tensors as nanobind does for any class, and also arrays. An unreadable array raises its
+/// own error when the overload is called.
 template <>
 struct nanobind::detail::type_caster<spiraltorch::Tensor> : type_caster_base_tag {
   using Type = spiraltorch::Tensor;
@@ -100,7 +101,7 @@ struct nanobind::detail::type_caster<spiraltorch::Tensor> : type_caster_base_tag
   std::unique_ptr<ImportedTensor> imported_;
 };
 
-/// The same where None may stand. nanobind's own would hide why an array can't be read.
+/// The same for an optional tensor. nanobind's own caster would hide why an array is unreadable.
 template <>
 struct nanobind::detail::type_caster<std::optional<spiraltorch::Tensor>> {
   using Type = spiraltorch::Tensor;

@@ -1,3 +1,4 @@
+// Converts Python's samples and rows for training and prediction.
 #pragma once
 
 #include <optional>
@@ -8,18 +9,18 @@
 
 #include "bind.hpp"
 
-/// Anything that from_array takes; what has one axis is a column, a number for each row.
+/// Converts anything that `from_array` takes. A one-dimensional input becomes a column.
 [[nodiscard]] st::Tensor rows_or_column(nb::handle object);
 
-/// A Tensor as it is. An array as `rows_or_column` has it, where new tensors go; TypeError for
-/// numbers and other objects.
+/// A Tensor unchanged, or an array as by `rows_or_column`. A host array moves to the default
+/// device, and a GPU array stays on its GPU. TypeError for other objects.
 [[nodiscard]] st::Tensor samples_in(const char* op, nb::handle object);
 
-/// What is to be predicted: a Tensor or anything that from_array takes, else batches: of a loader,
-/// or an iterable of tensors or of tuples that begin with one.
+/// The input of `predict`: a Tensor or array of rows, or else batches from a loader or an iterable
+/// of tensors or tuples.
 [[nodiscard]] std::variant<st::Tensor, st::EpochSource> rows_to_predict(nb::handle object);
 
-/// Rows as a table's users have them (a path, a data frame, a dict of columns, a list of dicts),
-/// encoded as the module's metadata "table" says; nothing for other rows.
+/// Encodes raw rows (a path, a data frame, a dict of columns, a list of dicts) with the module's
+/// metadata "table"; nullopt for other objects.
 [[nodiscard]] std::optional<st::Tensor> encoded_rows(const st::nn::Module& module,
                                                      nb::handle object);

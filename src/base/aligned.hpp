@@ -1,3 +1,4 @@
+// A reusable buffer that is aligned to a cache line.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,8 @@ namespace spiraltorch {
 template <class T>
 class Aligned {
  public:
-  /// Zeros where the memory had to grow, else what was there.
+  /// Returns room for `count` numbers. They are zeros if the buffer had to grow, and otherwise
+  /// unchanged.
   [[nodiscard]] T* at_least(std::int64_t count) {
     const std::size_t size = static_cast<std::size_t>(count) + kLine / sizeof(T);
     if (memory_.size() < size) memory_ = large_list<T>(size);

@@ -1,3 +1,5 @@
+// Base64 encoding and decoding.
+
 // Base64 (RFC 4648), for arrays of numbers in JSON. It is a third longer than the bytes, where
 // decimal digits would take three times as much.
 #pragma once

@@ -1,3 +1,4 @@
+// Unicode lowercasing by a frozen table.
 #pragma once
 
 #include <algorithm>
@@ -6,8 +7,8 @@
 
 namespace spiraltorch {
 
-/// Capital letters: every `step`-th code point from `first` to `last` has its small letter `shift`
-/// further on.
+/// A range of uppercase letters: every `step`-th code point from `first` to `last`, whose lowercase
+/// letter is `shift` further on.
 struct Capitals {
   std::uint32_t first;
   std::uint32_t last;
@@ -15,8 +16,8 @@ struct Capitals {
   std::int32_t shift;
 };
 
-/// All single letters of the Unicode Character Database 14 that have one, sorted. Stored models
-/// depend on what stands here: rows are neither changed nor added.
+/// The simple lowercase mappings of Unicode 14, sorted. Stored models depend on this table: do not
+/// change or add rows.
 inline constexpr Capitals kCapitals[]{
     {0x0041, 0x005A, 1, 32},     {0x00C0, 0x00D6, 1, 32},     {0x00D8, 0x00DE, 1, 32},
     {0x0100, 0x012E, 2, 1},      {0x0130, 0x0130, 1, -199},   {0x0132, 0x0136, 2, 1},
@@ -42,7 +43,7 @@ inline constexpr Capitals kCapitals[]{
     {0x0370, 0x0372, 2, 1},      {0x0376, 0x0376, 1, 1},      {0x037F, 0x037F, 1, 116},
     {0x0386, 0x0386, 1, 38},     {0x0388, 0x038A, 1, 37},     {0x038C, 0x038C, 1, 64},
     {0x038E, 0x038F, 1, 63},     {0x0391, 0x03A1, 1, 32},     {0x03A3, 0x03AB, 1, 32},
-    {0x03C2, 0x03C2, 1, 1},  // the sigma that ends words is a sigma
+    {0x03C2, 0x03C2, 1, 1},  // final sigma folds to sigma
     {0x03CF, 0x03CF, 1, 8},      {0x03D8, 0x03EE, 2, 1},      {0x03F4, 0x03F4, 1, -60},
     {0x03F7, 0x03F7, 1, 1},      {0x03F9, 0x03F9, 1, -7},     {0x03FA, 0x03FA, 1, 1},
     {0x03FD, 0x03FF, 1, -130},   {0x0400, 0x040F, 1, 80},     {0x0410, 0x042F, 1, 32},
@@ -82,7 +83,7 @@ inline constexpr Capitals kCapitals[]{
     {0x16E40, 0x16E5F, 1, 32},   {0x1E900, 0x1E921, 1, 34},
 };
 
-/// The small letter of a capital one; all else stays.
+/// The lowercase form of a code point; others are returned unchanged.
 [[nodiscard]] constexpr std::uint32_t small_code_point(std::uint32_t code) noexcept {
   const auto* row =
       std::lower_bound(std::begin(kCapitals), std::end(kCapitals), code,

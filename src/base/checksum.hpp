@@ -1,3 +1,4 @@
+// Checksums of stored files.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +9,7 @@
 
 namespace spiraltorch {
 
-/// XXH64 (Yann Collet, "xxHash fast digest algorithm", 0.1.1): as many bytes a second as memory
-/// gives, so that a checksum costs next to nothing beside writing the bytes.
+/// The XXH64 hash (Yann Collet, "xxHash fast digest algorithm", 0.1.1), which runs at memory speed.
 [[nodiscard]] std::uint64_t checksum_of(std::span<const std::byte> bytes, std::uint64_t seed);
 [[nodiscard]] inline std::uint64_t checksum_of(std::string_view text, std::uint64_t seed = 0) {
   return checksum_of(std::as_bytes(std::span(text)), seed);

@@ -1,3 +1,4 @@
+// Measuring and aligning text for a terminal.
 #pragma once
 
 #include <cstddef>
@@ -7,15 +8,16 @@
 
 namespace spiraltorch {
 
-/// How many columns of a terminal a printable text takes: East Asian letters and pictures take two,
-/// accents of their own none.
+/// The display width of a printable text: East Asian characters and emoji take two columns, and
+/// combining marks none.
 [[nodiscard]] std::size_t column_width(std::string_view text);
 
 /// The text, cut with "…" where it is wider.
 [[nodiscard]] std::string cut_to_width(std::string_view text, std::size_t most);
 
-/// A line for each row, the cells in columns two blanks apart: the first `left` columns begin at
-/// their left, the others end at their right. Cells are made printable; no line ends in a blank.
+/// Formats rows as a table with two spaces between columns. The first `left` columns are
+/// left-aligned and the others right-aligned. Control characters are escaped, and no line ends in a
+/// space.
 [[nodiscard]] std::string in_columns(const std::vector<std::vector<std::string>>& rows,
                                      std::size_t left = 1);
 

@@ -1,3 +1,4 @@
+// Resolving negative matrix indices.
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,4 @@
+// The conversion of signed indices for standard containers.
 #pragma once
 
 #include <cstddef>

@@ -1,3 +1,4 @@
+// Interrupt functions for the library's own layers.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,8 @@ namespace spiraltorch {
 /// How often a check has interrupted this thread, to tell an interruption from other exceptions.
 [[nodiscard]] std::uint64_t interruptions() noexcept;
 
-/// `check_interrupt` without regard to the time: for a call of the system that a signal has ended.
+/// Runs the interrupt checks even if they are not due, as after a system call that a signal has
+/// ended.
 void check_interrupt_now();
 
 }  // namespace spiraltorch

@@ -21,21 +21,21 @@ struct JsonMember;
 template <class T>
 concept JsonScalar = std::is_arithmetic_v<T>;
 
-/// A value is not what its reader needs. `what()` stands between "got " and ", expected …":
-/// "no 'rows'", "string instead of number".
+/// A JSON value of the wrong type, or a missing member. `what()` is a phrase for "got …, expected
+/// …", such as "no 'rows'" or "string instead of number".
 class JsonError : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
 
-/// A text cannot be read.
+/// A text is not valid JSON.
 class JsonTextError : public JsonError {
  public:
-  /// `fault` is a literal.
+  /// `fault` must be a string literal.
   JsonTextError(std::string_view fault, std::size_t byte, std::string_view detail = {});
   /// "a syntax error", "a number beyond double" or `Json::kTooDeep`.
   [[nodiscard]] std::string_view fault() const noexcept { return fault_; }
-  /// Where it was found, counted from 1.
+  /// The byte at which the error was found, from 1.
   [[nodiscard]] std::size_t byte() const noexcept { return byte_; }
 
  private:
@@ -44,20 +44,20 @@ class JsonTextError : public JsonError {
 };
 
 struct JsonStyle {
-  int indent = -1;      ///< spaces a level; below 0: all in one line
-  bool spaced = false;  ///< in one line, a space behind commas and colons
-  bool sorted = false;  ///< members by name, not as they were added
+  int indent = -1;      ///< spaces per level; below 0: a single line
+  bool spaced = false;  ///< in a single line, spaces after commas and colons
+  bool sorted = false;  ///< sorts members by name
   bool repair = false;  ///< U+FFFD for what is not UTF-8, which is an error otherwise
 };
 
-/// Of a name that an object has twice the last value counts, or the text is refused.
+/// How duplicate names in an object are treated: the last value wins, or the text is refused.
 enum class JsonNames : std::uint8_t { last, unique };
 
 /// null, a truth value, a number, a string, a list or an object, whose members keep their order.
 class Json {
  public:
-  /// Most levels of lists and objects inside each other, in values and in texts. The recursions
-  /// over a value rely on it, its destructor among them.
+  /// The maximum nesting depth of values and texts. It bounds all recursion, including the
+  /// destructor's.
   static constexpr int kDepth = 512;
   static constexpr std::string_view kTooDeep = "nesting deeper than 512 levels";
 
@@ -116,7 +116,7 @@ class Json {
   [[nodiscard]] bool is_number() const noexcept {
     return is_number_integer() || type_ == Type::floating;
   }
-  /// Written without point and exponent.
+  /// Whether it is a number that was written without a point or an exponent.
   [[nodiscard]] bool is_number_integer() const noexcept {
     return type_ == Type::negative || type_ == Type::natural;
   }
@@ -136,7 +136,7 @@ class Json {
   [[nodiscard]] std::vector<const JsonMember*> sorted_items() const;
 
   [[nodiscard]] const Json& at(std::size_t index) const;
-  /// Looks at one member after the other, as `find` and `contains` do.
+  /// Finds a member by linear search, as `find` and `contains` do.
   [[nodiscard]] const Json& at(std::string_view name) const;
   [[nodiscard]] const Json& operator[](std::size_t index) const { return at(index); }
   [[nodiscard]] const Json& operator[](std::string_view name) const { return at(name); }
@@ -183,7 +183,7 @@ class Json {
   /// Replaces the member, or adds one.
   void set(std::string_view name, Json value);
 
-  /// Numbers by value, objects in any order.
+  /// Compares numbers by value, and objects regardless of their members' order.
   friend bool operator==(const Json& a, const Json& b);
 
  private:
@@ -227,7 +227,7 @@ class Json {
   void write_parts(std::string& out, const JsonStyle& style, std::size_t indent) const;
 
   Type type_ = Type::null;
-  int levels_ = 0;  // of lists and objects, this one included
+  int levels_ = 0;  // the nesting depth, including this level
   Value value_{};
 };
 
@@ -236,7 +236,7 @@ struct JsonMember {
   Json value;
 };
 
-/// A member as source text writes it; its value moves into the object.
+/// A member in an initializer list. Its value is moved into the object.
 struct JsonField {
   std::string_view name;
   mutable Json value;

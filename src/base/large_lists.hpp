@@ -1,3 +1,4 @@
+// Large vectors on huge pages.
 #pragma once
 
 #include <algorithm>
@@ -9,9 +10,8 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "system/machine.hpp"
 
-// Lists of millions lie on large pages where the system has them. With small ones, a fault for
-// every fresh page and a walk of the page table for every random access cost more than the work
-// itself.
+// Reserves memory on huge pages where the system has them. With small pages, the page faults and
+// TLB misses of millions of elements cost more than the work itself.
 namespace spiraltorch {
 
 template <class T>
@@ -28,13 +28,13 @@ void reserve_large(std::vector<T>& list, std::size_t size) {
   list.swap(larger);
 }
 
-/// Before one more is added.
+/// Doubles the capacity if the vector is full; call it before `push_back`.
 template <class T>
 void grow_large(std::vector<T>& list) {
   if (list.size() == list.capacity()) reserve_large(list, 2 * list.size());
 }
 
-/// Fresh memory takes its time, so this can be interrupted.
+/// A large vector filled with `value`. Touching fresh memory is slow, so it polls for interrupts.
 template <class T>
 [[nodiscard]] std::vector<T> large_list(std::size_t size, const T& value = {}) {
   constexpr std::size_t kPart = std::size_t{1} << 22;

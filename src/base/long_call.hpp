@@ -1,3 +1,4 @@
+// The reporting side of progress: what a long call tells a ProgressScope.
 #pragma once
 
 #include <atomic>
@@ -8,33 +9,34 @@
 
 namespace spiraltorch {
 
-/// A call that a ProgressScope of this thread tells of while it lives. `name` outlives it.
+/// Registers a long call of this thread, so that a ProgressScope can report its progress. `name`
+/// must outlive it.
 class LongCall {
  public:
-  /// What it counts: `bytes` that are read, by whoever reads them, or what its own code says.
+  /// The unit of progress: `bytes` that any reader reports, or the call's `own` steps.
   enum class Counts : std::uint8_t { own, bytes };
   explicit LongCall(std::string_view name, std::int64_t total = 0,
                     Counts counts = Counts::own) noexcept;
-  /// One that goes on where `done` of the total were done before.
+  /// A resumed call, of which `done` units were completed earlier.
   LongCall(std::string_view name, std::int64_t done, std::int64_t total) noexcept;
   ~LongCall();
   LongCall(const LongCall&) = delete;
   LongCall& operator=(const LongCall&) = delete;
 
-  /// The innermost of this thread, or null: for what works on behalf of a call.
+  /// The innermost long call of this thread, or null.
   [[nodiscard]] static LongCall* current() noexcept;
-  /// Says that more of the current one is done, if there is one.
+  /// Advances the current call, if there is one.
   static void step(std::int64_t count = 1) noexcept {
     if (LongCall* call = current()) call->advance(count);
   }
-  /// The same of bytes that were read.
+  /// Advances the current call by bytes that were read, if it counts bytes.
   static void read(std::size_t bytes) noexcept {
     LongCall* call = current();
     if (call != nullptr && call->counts_ == Counts::bytes) {
       call->advance(static_cast<std::int64_t>(bytes));
     }
   }
-  /// Any thread may say that more is done.
+  /// Adds completed units. Thread-safe.
   void advance(std::int64_t count = 1) noexcept {
     done_.fetch_add(count, std::memory_order_relaxed);
   }
@@ -44,7 +46,7 @@ class LongCall {
   std::string_view name_;
   std::int64_t total_;
   Counts counts_;
-  std::int64_t first_ = 0;  // done before
+  std::int64_t first_ = 0;  // units completed before it was resumed
   std::atomic<std::int64_t> done_{0};
   std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
   LongCall* outer_;

@@ -1,3 +1,4 @@
+// Locale-independent formatting of numbers.
 #pragma once
 
 #include <array>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch {
 
-/// A number for people, with so many digits, whatever the locale.
+/// A number in this format and precision, whatever the locale.
 [[nodiscard]] inline std::string number_text(double value, std::chars_format format, int digits) {
   std::array<char, 350> out{};
   return {out.data(),

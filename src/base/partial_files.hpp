@@ -1,3 +1,4 @@
+// The temporary files behind atomic writes.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +10,8 @@ namespace spiraltorch {
 /// "<name>.<process>.<count>.<machine>.partial".
 [[nodiscard]] std::filesystem::path partial_name(const std::filesystem::path& target);
 
-/// Removes what killed runs left of `target`. Whether a process lives is known of this machine's
-/// alone; another's files, and those of before a restart, go once they are a day old at `now`.
+/// Removes the temporary files of `target` that killed processes have left. Files of another
+/// machine, or from before a restart, are removed once they are a day old at `now`.
 void remove_leftovers(const std::filesystem::path& target, std::int64_t now);
 
 }  // namespace spiraltorch

@@ -1,3 +1,4 @@
+// Process-wide state and mutexes that are safe after a fork.
 #pragma once
 
 #include <atomic>
@@ -10,9 +11,9 @@
 
 namespace spiraltorch {
 
-/// The one T of a process, for state behind a lock. In a forked child that lock may be held by a
-/// thread that does not exist there, so a fork neither waits for it nor trusts it: the child makes
-/// a new T unless the old one `survives_fork()`. A T outlives static objects.
+/// A process-wide singleton for state behind a lock. In a forked child that lock may be held by a
+/// thread that no longer exists, so the child creates a new T unless the old one `survives_fork()`.
+/// A T outlives static objects.
 template <class T>
 class PerProcess {
  public:
@@ -35,11 +36,10 @@ class PerProcess {
   static inline std::atomic<T*> slot{nullptr};
 };
 
-/// Another number in a forked child than in its parent.
+/// A number that differs between a forked child and its parent.
 [[nodiscard]] std::uint32_t process_number();
 
-/// A mutex that a forked child finds free, for locks of objects. What it guarded is as the thread
-/// that stayed behind left it.
+/// A mutex that is unlocked in a forked child. The data that it guards may then be half updated.
 class ForkMutex {
  public:
   ForkMutex() : state_(new State) {}
@@ -48,7 +48,7 @@ class ForkMutex {
   ForkMutex& operator=(const ForkMutex&) = delete;
   void lock() { current().mutex.lock(); }
   [[nodiscard]] bool try_lock_for(std::chrono::milliseconds time) {
-    // Of the two waits of the system's library, the one that ThreadSanitizer of GCC 12 knows.
+    // Waits on the system clock, because GCC 12's ThreadSanitizer does not know the steady one.
     return current().mutex.try_lock_until(std::chrono::system_clock::now() + time);
   }
   void unlock() { state_.load()->mutex.unlock(); }

@@ -1,3 +1,4 @@
+// Thread-local objects that remain usable during static destruction.
 #pragma once
 
 namespace spiraltorch {

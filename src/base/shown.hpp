@@ -1,3 +1,4 @@
+// Escaping and shortening users' text for messages and terminals.
 #pragma once
 
 #include <string>
@@ -6,14 +7,14 @@
 
 namespace spiraltorch {
 
-/// A text from outside that can't steer a terminal: control characters but the tab, and what is not
-/// UTF-8, are written as \xNN.
+/// Escapes control characters other than the tab, and invalid UTF-8, as \xNN, so that the text
+/// cannot control a terminal.
 [[nodiscard]] std::string printable(std::string_view text);
 
-/// The same, with its line ends.
+/// The same, but line ends are preserved.
 [[nodiscard]] std::string printable_lines(std::string_view text);
 
-/// The first 80 bytes of it, to the end of a character: for messages.
+/// The printable form of about the first 80 bytes, cut at a character boundary, for messages.
 [[nodiscard]] std::string shown(std::string_view text);
 
 /// The first eight of several names: "'a.csv', 'b.csv' …".

@@ -1,3 +1,4 @@
+// ASCII lowercasing.
 #pragma once
 
 #include <algorithm>
@@ -6,7 +7,7 @@
 
 namespace spiraltorch {
 
-/// ASCII's capital letters made small, whatever the locale; all else stays.
+/// The lowercase form of an ASCII letter, whatever the locale; other bytes are unchanged.
 [[nodiscard]] constexpr char small_letter(char c) noexcept {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
 }

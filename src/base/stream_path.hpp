@@ -1,3 +1,4 @@
+// Passing a stream to functions that take a path.
 #pragma once
 
 #include <iosfwd>
@@ -6,9 +7,8 @@
 
 namespace spiraltorch {
 
-/// A path that stands for a stream while it lives: what this thread reads from it or writes to it
-/// by `read_safetensors`, `write_file` and `io::open_file` is the stream's. So every function that
-/// takes a path can take a stream.
+/// Registers a stream under a placeholder path for its lifetime. `read_safetensors`, `write_file`
+/// and `io::open_file` on this thread then use the stream for that path.
 class StreamPath {
  public:
   explicit StreamPath(std::istream& in) noexcept;
@@ -25,7 +25,7 @@ class StreamPath {
   [[nodiscard]] static std::ostream* output(std::string_view path) noexcept;
 
  private:
-  [[nodiscard]] static const std::string& name();  // for messages as well
+  [[nodiscard]] static const std::string& name();  // the placeholder path, also shown in messages
   std::istream* in_ = nullptr;
   std::ostream* out_ = nullptr;
   StreamPath* outer_;

@@ -1,3 +1,4 @@
+// A small SVG writer.
 #pragma once
 
 #include <array>
@@ -9,20 +10,20 @@ namespace spiraltorch {
 
 /// Red, green and blue, 0 to 255.
 using Colour = std::array<double, 3>;
-/// The one at `share` of the way from one to the other.
+/// Interpolates linearly between two colours.
 [[nodiscard]] Colour mixed(const Colour& from, const Colour& to, double share);
 /// "#rrggbb".
 [[nodiscard]] std::string hex(const Colour& colour);
 
-/// A drawing that browsers, documents and notebooks show, on white. Lengths are in pixels, y points
-/// down; `style` holds attributes such as `fill="none" stroke="#888"`. Texts stay texts.
+/// An SVG drawing on a white background. Lengths are in pixels and y points down. `style` holds
+/// attributes such as `fill="none" stroke="#888"`. Texts are escaped.
 class Svg {
  public:
   using Point = std::array<double, 2>;
 
   Svg(double width, double height);
 
-  /// A title is shown where the pointer rests on the shape.
+  /// A title becomes the shape's tooltip.
   void circle(Point centre, double radius, std::string_view style, std::string_view title = {});
   void rect(Point corner, double width, double height, std::string_view style,
             std::string_view title = {});
@@ -31,7 +32,7 @@ class Svg {
   /// A text whose baseline begins at `at`; `text-anchor` in the style changes that.
   void label(Point at, std::string_view text, std::string_view style = {});
 
-  /// How wide a label is, rather too wide than too narrow: the font is the viewer's.
+  /// An upper estimate of a label's width, since the viewer chooses the font.
   [[nodiscard]] static double width_of(std::string_view text, double font_size = 12.0);
 
   [[nodiscard]] std::string text() const { return body_ + "</svg>\n"; }

@@ -1,3 +1,4 @@
+// Type tests that are safe for users' classes compiled without RTTI.
 #pragma once
 
 #include <type_traits>
@@ -14,8 +15,8 @@ template <class T>
   return virtuals[-1] != nullptr;
 }
 
-/// `dynamic_cast` of an object whose class may be a user's: without type information it is none of
-/// the library's.
+/// A `dynamic_cast` that returns null for an object without type information, which cannot be of a
+/// library class.
 template <class To, class From>
 [[nodiscard]] To* find_type(From* object) noexcept {
   return object != nullptr && has_type(*object) ? dynamic_cast<To*>(object) : nullptr;

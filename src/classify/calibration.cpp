@@ -15,15 +15,16 @@ namespace {
 
 constexpr std::array kConfidenceThresholds{0.5, 0.8, 0.9, 0.95, 0.99};
 constexpr std::size_t kMostConfusions = 10;
-constexpr float kSuspectOdds = 3.0F;  // an answer so many times as likely as the label
+// a label is suspect if the prediction is so many times as likely
+constexpr float kSuspectOdds = 3.0F;
 constexpr int kBisectionSteps = 9;
 // With a temperature alone, high confidences are mostly too high and low ones too low. Chosen on
 // parts of the training texts of bench/bench_classify.py.
 constexpr float kDamping = 0.5F;
-constexpr double kClearEvidence = 2.0;  // against damping: odds of e² to 1
+constexpr double kClearEvidence = 2.0;  // the evidence needed to drop damping: odds of e² to 1
 
 struct ScoredText {
-  NodeScore guess{};  // none for a learnt text whose label is likely enough
+  NodeScore guess{};  // unset for a training text whose label is likely enough
   float label_confidence = 0.0F;
 };
 
@@ -135,12 +136,12 @@ PathReport::Suspect make_suspect(const LabelTree& tree, const Record& record, co
           v.guess.confidence};
 }
 
-// Whether confidences promise more than the held-out texts keep: on average, or where they are
-// high. The labels' likelihood would hang on the few texts that are filed far off.
+// Whether confidences exceed the held-out accuracy, on average or among the high ones. The labels'
+// likelihood would be dominated by a few outliers.
 bool is_overconfident(const Model& model, const Corpus& corpus) {
   constexpr double kHigh = 0.9;
   const LabelTree& tree = model.tree;
-  double excess = 1.0;  // one error more than was seen, as by Laplace's rule
+  double excess = 1.0;  // one extra error, by Laplace's rule of succession
   double given = 0.0, right = 0.0;
   for_each_prediction(model, corpus, Corpus::Part::held, [&](const Record& record, ScoredText& v) {
     excess += v.guess.confidence - (v.guess.node == record.facts.label ? 1.0 : 0.0);
@@ -152,7 +153,8 @@ bool is_overconfident(const Model& model, const Corpus& corpus) {
   return excess > 0.0 || right + 1.0 < given * kHigh;
 }
 
-// Minus the logarithm of the chance that the held-out texts' answers are right where they are.
+// The binary log loss of the confidences, as predictions of whether each held-out text is
+// classified correctly.
 double log_loss(const Model& model, const Corpus& corpus) {
   double out = 0.0;
   for_each_prediction(
@@ -164,7 +166,7 @@ double log_loss(const Model& model, const Corpus& corpus) {
   return out;
 }
 
-// By halving a range of its logarithm.
+// Fits the temperature by bisection on its logarithm.
 void fit_temperature(const Corpus& corpus, Model& model) {
   float cold = -2.0F, warm = 3.0F;
   for (int i = 0; i < kBisectionSteps; ++i) {
@@ -190,7 +192,7 @@ void calibrate(const Corpus& corpus, Model& model) {
   model.calibrated_by = corpus.held();
   model.damping = 0.0F;
   fit_temperature(corpus, model);
-  if (!model.head.flat) return;  // damped, its first forks are far too modest
+  if (!model.head.flat) return;  // damping makes a tree head's top levels underconfident
   const float plain_temperature = model.temperature;
   const double plain_loss = log_loss(model, corpus);
   model.damping = kDamping;
@@ -204,7 +206,7 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
                           std::size_t suspects) {
   const LongCall call("evaluate",
                       static_cast<std::int64_t>(suspects > 0 ? corpus.size() : corpus.held()));
-  std::multimap<float, PathReport::Suspect> worst;  // by the label's lead, which is negative
+  std::multimap<float, PathReport::Suspect> worst;  // by the label's margin, which is negative
   const auto examine = [&](const Record& record, const ScoredText& v) {
     const float lead = v.label_confidence - v.guess.confidence;
     const bool is_suspect =

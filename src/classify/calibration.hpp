@@ -11,7 +11,7 @@
 
 namespace spiraltorch::classify {
 
-/// With fewer held-out texts the temperature stays as it is.
+/// The least number of held-out texts for fitting the temperature.
 inline constexpr std::size_t kLeastToCalibrate = 20;
 
 /// Whether so many held-out texts of the corpus may replace the model's calibration. An update
@@ -21,7 +21,8 @@ inline constexpr std::size_t kLeastToCalibrate = 20;
 /// Sets temperature (Guo et al. 2017) and damping by the held-out texts, if it may.
 void calibrate(const Corpus& corpus, Model& model);
 
-/// Figures of the held-out texts, and suspects among all. `tree` is the model's, or grew from it.
+/// Scores the held-out texts, and finds suspected label errors among all. `tree` is the model's or
+/// an extension of it.
 [[nodiscard]] PathReport evaluate_model(const Model& model, const LabelTree& tree,
                                         const Corpus& corpus, std::size_t suspects);
 

@@ -17,12 +17,13 @@ constexpr const char* kCheckpointFormat = "spiraltorch.filing-checkpoint/1";
 std::size_t Checkpoint::resume(Layers& layers) {
   if (!options_.checkpoint) return 0;
   const std::string& path = *options_.checkpoint;
-  for (const Layer* first : {&layers.inputs, &layers.outputs}) {  // what an update goes on from
+  // the state from which an update starts
+  for (const Layer* first : {&layers.inputs, &layers.outputs}) {
     identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
   }
   std::error_code unknown;
   if (!std::filesystem::exists(system::path_of(path), unknown)) {
-    save(layers, 0);  // a path that can't be written fails before the work
+    save(layers, 0);  // so that an unwritable path fails before the training
     return 0;
   }
   const StoredArrays stored{op_, path,
@@ -63,7 +64,7 @@ bool Checkpoint::is_due() const {
 }
 
 void Checkpoint::remove() const {
-  std::error_code stays;  // and does no harm: the same training resumes there
+  std::error_code stays;  // a file that remains is harmless: the same training resumes from it
   if (options_.checkpoint) std::filesystem::remove(system::path_of(*options_.checkpoint), stays);
 }
 

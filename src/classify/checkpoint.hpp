@@ -1,3 +1,4 @@
+// Checkpoints of a classifier's training.
 #pragma once
 
 #include <chrono>
@@ -8,14 +9,15 @@
 
 namespace spiraltorch::classify {
 
-/// Keeps the layers of a running training, if its options name a file. All else follows from the
-/// texts and options, which `identity` stands for.
+/// Saves the layers of a running training, if its options name a file. Everything else follows from
+/// the texts and options, whose hash is `identity`.
 class Checkpoint {
  public:
   Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity)
       : op_(op), options_(options), identity_(identity) {}
 
-  /// Takes the layers from the file, or begins one. Returns how many texts were looked at.
+  /// Loads the layers from the file, or starts a new file. Returns the number of texts that were
+  /// already processed.
   [[nodiscard]] std::size_t resume(Layers& layers);
   void save(const Layers& layers, std::size_t looks);
   [[nodiscard]] bool is_due() const;

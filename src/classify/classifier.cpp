@@ -1,3 +1,4 @@
+// The public methods of `PathClassifier` that train and predict in memory.
 #include "spiraltorch/classify/classifier.hpp"
 
 #include "base/long_call.hpp"
@@ -25,7 +26,7 @@ void check_length(const char* op, const char* name, std::size_t got, std::size_t
        text(name, ": got ", got, ", expected ", texts, ", one for each text"));
 }
 
-// A tensor's rows, or none.
+// The rows of an optional tensor of features.
 class FeatureRows {
  public:
   FeatureRows(const char* op, const std::optional<Tensor>& features, std::size_t texts) {
@@ -104,7 +105,7 @@ PathAnswer answer_of(const Model& model, const NodeScore& prediction) {
           model.calibrated_by > 0};
 }
 
-// Calls use(row, scorer, place) for each text.
+// Calls use(row, scorer, position in its batch) for each text.
 void score_texts(const char* op, const Model& model, const TextRows& texts,
                  const std::optional<Tensor>& given,
                  const std::function<void(std::size_t, Scorer&, std::size_t)>& use) {

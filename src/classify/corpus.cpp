@@ -47,12 +47,12 @@ void Record::unpack(Item& item) const {
   for (float& feature : item.features) feature = unpacked<float>(at);
 }
 
-// As a source of bytes it gives what the corpus has in memory, and then the rest.
+// As a byte source, it yields the records in memory, and then the remaining ones.
 class Corpus::Packer final : public io::ByteSource {
  public:
   Packer(Corpus& corpus, const Next& source) : corpus_(corpus), source_(source) {}
 
-  // Whether there may be more.
+  // Packs records until `bytes` are in memory. Returns whether there may be more.
   bool fill(std::size_t bytes) {
     while (has_more_ && corpus_.memory_.size() < bytes) {
       check_interrupt();
@@ -135,7 +135,7 @@ void Corpus::hold_out_all() {
 
 std::vector<Lot> Corpus::learnt_lots(double share) const {
   std::vector<Lot> out = spared_lots_;
-  if (share > share_) {  // few texts, of which none is held out
+  if (share > share_) {  // so few texts that none is held out
     each(Part::learnt, [&](std::span<const Record> records) {
       for (const Record& record : records) out.push_back(record.facts.lot);
     });
@@ -167,7 +167,7 @@ void Corpus::each(Part part, const Visit& visit, std::optional<std::uint64_t> se
   std::vector<std::size_t> order(runs_.size() - 1);
   std::iota(order.begin(), order.end(), std::size_t{0});
   if (seed) shuffle_by(order, *seed);
-  // Equal windows: a small last one would have few classes.
+  // The windows have equal sizes, since a small last one would have few classes.
   const std::size_t bytes = runs_.back() / (runs_.back() / kWindowBytes + 1) + 1;
   std::string window;
   std::vector<Record> records;

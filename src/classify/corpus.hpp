@@ -15,55 +15,56 @@
 #include "classify/model.hpp"
 #include "io/bytes.hpp"
 
-// Labelled items that are read once and gone through many times, in bounded memory.
+// A corpus of labelled items that is read once and iterated many times, in bounded memory.
 namespace spiraltorch::classify {
 
-/// What is known of an item besides itself.
+/// The metadata of an item.
 struct Facts {
-  std::int64_t row = 0;  ///< −1: a class's name in place of a text
+  std::int64_t row = 0;  ///< −1 for a class's name used as a text
   double weight = 1.0;
   Lot lot = 0;
   Node label = kTop;
   std::uint64_t bytes = 0;  ///< of the packed item
 };
 
-/// An item as a corpus keeps it.
+/// An item in the corpus's packed form.
 struct Record {
   Facts facts;
   const char* packed;
   void unpack(Item& item) const;
 };
 
-/// The items of one class. Those with the highest lot are never held out.
+/// Statistics of one class's items. Those with the highest hash (`Lot`) are never held out.
 struct ClassTexts {
   Lot lowest = std::numeric_limits<Lot>::max(), highest = 0;
-  std::size_t texts = 0;  ///< without a name in place of a text
+  std::size_t texts = 0;  ///< its real texts, not counting its name
 };
 
 class Corpus {
  public:
   /// Gives the next item with row, weight and label; false at the end.
   using Next = std::function<bool(Item&, Facts&)>;
-  /// The records hold during the call.
+  /// The records are valid during the call.
   using Visit = std::function<void(std::span<const Record>)>;
   enum class Part : std::uint8_t { learnt, held };
 
   /// Beyond `in_memory` bytes all goes to a temporary file.
   Corpus(const char* op, const Next& next, std::size_t in_memory = std::size_t{1} << 26);
 
-  /// Holds out about this share of the texts, but none of `spared`, and never all of a class.
+  /// Holds out about this fraction of the texts, but none whose hash is in `spared`, and never a
+  /// whole class.
   void hold_out(double share, std::vector<Lot> spared);
   void hold_out_all();
-  /// The lots within a share that are spared or learnt.
+  /// The hashes within the held-out fraction whose texts are trained on all the same.
   [[nodiscard]] std::vector<Lot> learnt_lots(double share) const;
-  /// Goes through a part, some megabytes at a time. With a seed these are short runs from all over
-  /// the corpus, shuffled, so a table may be sorted by its labels.
+  /// Iterates over a part, some megabytes at a time. With a seed it shuffles short runs from the
+  /// whole corpus, so a table may be sorted by its labels.
   void each(Part part, const Visit& visit, std::optional<std::uint64_t> seed = {}) const;
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::size_t held() const { return held_; }
   [[nodiscard]] const std::unordered_map<Node, ClassTexts>& classes() const { return classes_; }
-  /// Items that are a class's name.
+  /// The number of items that are a class's name.
   [[nodiscard]] std::size_t names() const { return names_; }
   [[nodiscard]] std::int64_t classes_without_texts() const {
     return std::ranges::count_if(classes_, [](const auto& one) { return one.second.texts == 0; });
@@ -78,7 +79,7 @@ class Corpus {
 
   std::string memory_;
   std::unique_ptr<io::File> file_;
-  std::vector<std::uint64_t> runs_{0};  // where each begins, and the last one ends
+  std::vector<std::uint64_t> runs_{0};  // the byte offsets of the runs, and the end of the last
   std::unordered_map<Node, ClassTexts> classes_;
   std::vector<Lot> spared_lots_;  // sorted
   std::size_t size_ = 0, held_ = 0, names_ = 0;

@@ -11,7 +11,7 @@
 // The flat head's matrix products: small ones on one thread, by the library's micro-kernel.
 namespace spiraltorch::classify {
 
-/// Lets rows begin where cache lines do.
+/// An allocator that aligns rows to cache lines.
 template <class T>
 struct OnCacheLines {
   using value_type = T;
@@ -30,7 +30,7 @@ using Numbers = std::vector<float, OnCacheLines<float>>;
 
 void widen(std::span<const Half> from, float* to);
 
-/// Texts that are scored together: whole tiles on every instruction set.
+/// The number of texts that are scored together; a whole number of tiles on every instruction set.
 inline constexpr std::size_t kTogether = 12;
 
 struct Strided {
@@ -40,16 +40,16 @@ struct Strided {
 /// out = a·b, where b and out have rows of `dim` numbers.
 void multiply(const Strided& a, const float* b, std::size_t dim, float* out);
 
-/// The classes' rows as the micro-kernel reads them.
+/// The classes' weight rows, packed into panels for the micro-kernel.
 class ClassPanels {
  public:
   ClassPanels() = default;
   ClassPanels(std::span<const float> rows, std::size_t dim);
-  /// Takes classes anew from all `rows`; `begin` is a multiple of kStride.
+  /// Packs the classes [begin, end) again from `rows`; `begin` is a multiple of kStride.
   void refresh(const float* rows, std::size_t begin, std::size_t end);
-  /// For each vector a row of `stride()` scores.
+  /// Writes a row of `stride()` scores for each vector.
   void score(const float* vectors, std::size_t count, float* scores) const;
-  /// No power of two, at which rows would crowd a set of the cache.
+  /// The row stride of scores. It avoids powers of two, at which rows would collide in the cache.
   [[nodiscard]] std::size_t stride() const { return padded(classes_) + kStride / 2; }
 
  private:

@@ -65,7 +65,7 @@ float Encoder::add_words(std::vector<Term>& terms, Dropout dropout) {
     }
   }
   std::size_t retained = 0;
-  for (const Key key : keys_) {  // without a branch, which nobody could predict
+  for (const Key key : keys_) {  // branch-free, since dropout is unpredictable
     keys_[retained] = key;
     retained += static_cast<Key>(zspace::mixed(key ^ dropout.seed)) >= dropout.below ? 1U : 0U;
   }

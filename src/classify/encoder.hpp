@@ -1,3 +1,4 @@
+// Turns a text into weighted rows of the classifier's first layer.
 #pragma once
 
 #include <cstdint>
@@ -8,20 +9,21 @@
 
 namespace spiraltorch::classify {
 
-/// Which n-grams a look at a text leaves out.
+/// N-gram dropout: which n-grams of a text one training pass leaves out.
 struct Dropout {
-  std::uint32_t below = 0;  ///< the share, of 2³²
+  std::uint32_t below = 0;  ///< the dropped fraction, times 2³²
   std::uint32_t seed = 0;
 };
 
-/// Makes terms of items, on one thread.
+/// Converts items to weighted terms. Use one for each thread.
 class Encoder {
  public:
   explicit Encoder(const Vocabulary& vocabulary) : vocabulary_(vocabulary) {}
-  /// Each column's weights have the length of the column's weight, however long its text is.
+  /// Lists an item's terms. Each column's weights are normalised to the column's weight, however
+  /// long its text is.
   void encode(const Item& item, std::vector<Term>& terms, Dropout dropout = {});
-  /// Adds the terms of those keys that are n-grams, and returns the squared weights of the others:
-  /// each has that of the rarest.
+  /// Appends the terms of the known n-grams among the keys. Returns the sum of squared weights of
+  /// the unknown ones, which each weigh as much as the rarest.
   float look_up(std::span<const Key> keys, std::vector<Term>& terms) const;
 
  private:
@@ -33,12 +35,12 @@ class Encoder {
   Keys keys_;
 };
 
-/// Gives the weights this length, and returns the one that they had. Unknown n-grams count as
-/// rows of zeros, so that a text of strange words is unsure.
+/// Scales the weights to this norm, and returns their former norm. Unknown n-grams count as rows of
+/// zeros, so that a text of unknown words gets a low confidence.
 float rescale(std::span<Term> terms, float unknown, float length);
 
-/// Makes an item's vector of its terms' sum. The first number becomes a constant, by which the
-/// first of each output is a bias. The length is bounded, for texts that repeat themselves.
+/// Turns the sum of an item's terms into its vector. The first coordinate becomes a constant, which
+/// gives each output a bias. The norm is bounded, for repetitive texts.
 void finish_vector(std::span<float> sum);
 
 }  // namespace spiraltorch::classify

@@ -15,7 +15,7 @@
 namespace spiraltorch::classify {
 namespace {
 
-constexpr std::size_t kInspectedRows = 1000;  // columns of ids may begin with 0 and 1
+constexpr std::size_t kInspectedRows = 1000;  // columns of ids may also begin with 0 and 1
 
 std::optional<bool> indicator_of(std::string_view cell) {
   const std::string word = small_letters(std::string(io::trimmed(cell)));

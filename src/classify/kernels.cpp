@@ -77,7 +77,7 @@ void descend(const classify::Descent& descent, std::span<const Term> terms,
              const float* direction) {
   const auto [rows, squares, dim, rate] = descent;
   const float square = dot(direction, direction, dim) / static_cast<float>(dim);
-  // Steps first, so that roots and divisions overlap.
+  // Computes all step sizes first, so that roots and divisions are pipelined.
   for (std::size_t first = 0; first < terms.size(); first += kStride) {
     const auto some = terms.subspan(first, std::min(kStride, terms.size() - first));
     float steps[kStride];
@@ -98,7 +98,7 @@ void descend(const classify::Descent& descent, std::span<const Term> terms,
 }
 
 std::size_t softmax(float* scores, std::size_t count, float factor) {
-  constexpr float kLeast = -30.0F;  // squares of smaller shares are subnormal, and slow
+  constexpr float kLeast = -30.0F;  // squares of smaller probabilities are subnormal, and slow
   std::fill(scores + count, scores + (count + kLanes - 1) / kLanes * kLanes, -1e30F);
   Vector most = load(scores);
   for (std::size_t at = kLanes; at < count; at += kLanes) most = hn::Max(most, load(scores + at));

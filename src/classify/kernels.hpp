@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <span>
 
-// What a classifier does with rows of `dim` numbers, one version per instruction set.
+// The classifier's SIMD kernels on rows of `dim` numbers, one version per instruction set.
 namespace spiraltorch::classify {
 
-/// `dim` and the room for scores are multiples of it: two of the widest vectors.
+/// `dim` and the score buffers are multiples of this: two of the widest vectors.
 inline constexpr std::size_t kStride = 32;
 [[nodiscard]] constexpr std::size_t padded(std::size_t count) {
   return (count + kStride - 1) / kStride * kStride;
@@ -15,7 +15,7 @@ inline constexpr std::size_t kStride = 32;
 
 using Half = std::uint16_t;
 
-/// A row, and what it is multiplied by.
+/// A row's index and its weight.
 struct Term {
   std::uint32_t row;
   float weight;
@@ -42,12 +42,13 @@ struct Kernels {
   RowKernels<Half> halves;
   /// One step for each term in turn, whose gradient is its weight times `direction`.
   void (*descend)(const Descent& descent, std::span<const Term> terms, const float* direction);
-  /// In place, times `factor`, with room for `padded(count)`. Returns where the first largest is.
+  /// Softmax of `factor` times the scores, in place; they need room for `padded(count)`. Returns
+  /// the index of the first maximum.
   std::size_t (*softmax)(float* scores, std::size_t count, float factor);
   /// Divides by √(1 + damping·lead), where lead is the largest score less their mean. Needs the
   /// same room.
   void (*damp)(float* scores, std::size_t count, float damping);
-  /// To half precision; what is too large becomes the largest.
+  /// Converts to half precision, saturating on overflow.
   void (*narrow)(std::span<const float> from, Half* to);
 };
 

@@ -17,7 +17,7 @@
 #include "spiraltorch/classify/classifier.hpp"
 #include "system/file.hpp"
 
-// A table's copy with answers, some thousand rows at a time.
+// Copies a table and adds columns of predictions, in chunks of rows.
 namespace spiraltorch::classify {
 namespace {
 
@@ -75,7 +75,7 @@ class Labeller {
     return rows_;
   }
 
-  /// The same as a Parquet or Feather file, which is made in memory.
+  /// Writes a Parquet or Feather file, which is built in memory.
   std::int64_t run(const std::string& path, const std::string& out, std::string_view format) {
     io::require_columnar_codec(kLabelFile);
     std::string csv;

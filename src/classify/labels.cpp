@@ -32,7 +32,7 @@ bool joins_letters(std::string_view label, std::size_t sign) {
   return is_letter(sign - 1) && is_letter(sign + 1) && !is_letter(sign - 2) && !is_letter(sign + 2);
 }
 
-// The place of a '>' that separates levels, or npos. That of "->", ">=", "<b>" and "age >50" is a
+// The position of a '>' that separates levels, or npos. In "->", ">=", "<b>" and "age >50" it is
 // part of a name.
 std::size_t find_level_sign(std::string_view label) {
   if (label.find('<') != std::string_view::npos) return std::string_view::npos;
@@ -59,7 +59,7 @@ std::string level_name(const Json& level) {
   return out;
 }
 
-// Of a JSON list, or of strings as Python and NumPy print them. Nothing for another cell.
+// Parses a JSON list, or a list of strings as Python and NumPy print it. Nothing for another cell.
 std::optional<LabelList> parsed_list(std::string_view cell) {
   if (!is_list(cell)) return {};
   LabelList out;
@@ -403,7 +403,7 @@ Head::Head(const LabelTree& tree, bool is_flat)
     if (flat || below[node].size > 0) below[node].size += tree.is_class[node];
     below[tree.parents[node]].size += flat ? below[node].size : 1;
   }
-  std::vector<std::uint32_t> next(tree.size());  // of each node's rows, the first free one
+  std::vector<std::uint32_t> next(tree.size());  // the first free row of each node
   choices.resize(below[kTop].size);
   widest = choices.size();
   if (tree.is_class[kTop] != 0) choices[stay_rows[kTop] = next[kTop]++] = {kTop, true};

@@ -17,7 +17,7 @@
 namespace spiraltorch::classify {
 
 using Node = std::uint32_t;
-/// Stands above the first level, and has the empty path.
+/// The virtual root above the first level, whose path is empty.
 inline constexpr Node kTop = 0;
 inline constexpr std::uint32_t kDeepest = 255;
 
@@ -30,14 +30,14 @@ using NodeLabels = std::map<std::string, std::string>;
 /// "Saws (2)", or the name alone.
 [[nodiscard]] std::string shown_node(const NodeLabels& labels, const std::string& name);
 
-/// Nodes keep their numbers while the tree grows; parents come first.
+/// The tree of classes. Nodes keep their indices while it grows, and parents come first.
 struct LabelTree {
   std::vector<std::string> names{""};
   std::vector<Node> parents{kTop};
   std::vector<std::uint32_t> depths{0};
   std::vector<std::uint8_t> is_class{0};  ///< kTop is the hidden class of texts without labels
-  bool by_name = false;  ///< it is a Hierarchy's, where a name alone tells the node
-  NodeLabels labels{};   ///< of that hierarchy
+  bool by_name = false;                   ///< it came from a Hierarchy, so a name identifies a node
+  NodeLabels labels{};                    ///< of that hierarchy
   /// That hierarchy, in which labels are resolved. Files of earlier releases lack it.
   std::optional<Hierarchy> hierarchy{};
 
@@ -84,12 +84,13 @@ class LabelReader {
   std::string id_and_label_, label_alone_;  // examples of labels that were read in these ways
 };
 
-/// What each row of the last layer scores. The flat head has a row for each class, so that those
-/// below a node are neighbours. The tree head has, for each node, a row for each way on from it.
+/// Maps the rows of the output layer to classes. The flat head has a row for each class, ordered so
+/// that a subtree's rows are adjacent. The tree head (hierarchical softmax) has, for each node, a
+/// row for each branch from it.
 struct Head {
   struct Choice {
     Node node;
-    bool stays;  ///< the class of the node itself, not all below it
+    bool stays;  ///< the row scores the node's own class, not its subtree
   };
   struct Range {
     std::uint32_t begin = 0, size = 0;
@@ -106,7 +107,7 @@ struct Head {
   std::vector<Choice> choices;
   std::vector<Range> below;                        ///< by node; the tree head has none for a leaf
   std::vector<std::uint32_t> stay_rows, way_rows;  ///< by node
-  std::size_t widest = 0;                          ///< of `below`
+  std::size_t widest = 0;                          ///< the largest range in `below`
 };
 
 /// Calls `f(range, row)` for each softmax of the tree head on the way to a class, last first.

@@ -1,3 +1,4 @@
+// The data of a trained text classifier: its vocabulary, layers, label tree and calibration.
 #pragma once
 
 #include <algorithm>
@@ -19,13 +20,13 @@
 
 namespace spiraltorch::classify {
 
-/// A hash of a text's words. The lowest are held out, so equal texts are held out together.
+/// A hash of a text's words. The lowest hashes are held out, so equal texts are held out together.
 using Lot = std::uint32_t;
 
-/// What is filed.
+/// One input to classify: its text columns and numeric features.
 struct Item {
   std::vector<std::string_view> cells{};
-  std::vector<float> features{};  ///< none: the mean ones
+  std::vector<float> features{};  ///< if empty, the training means are used
 
   [[nodiscard]] bool has_text() const {
     return std::ranges::any_of(cells, [](std::string_view cell) {
@@ -34,24 +35,24 @@ struct Item {
   }
 };
 
-/// The first layer's rows: one for each feature, then one for each key. Keys are n-grams, and
-/// behind these the sums of known words.
+/// The rows of the first layer: one for each feature, then one for each key. The keys are n-grams,
+/// followed by precomputed sums for known words.
 struct Vocabulary {
   std::vector<float> column_weights{};
   std::vector<float> feature_means{}, feature_scales{};
   float feature_weight = 1.0F;
   KeyIndex index{};
   std::vector<float> weights{};      ///< by key: rare n-grams weigh more
-  std::size_t ngrams = 0;            ///< of the keys
-  std::vector<std::string> words{};  ///< by column: those with sums, between blanks
+  std::size_t ngrams = 0;            ///< how many of the keys are n-grams
+  std::vector<std::string> words{};  ///< by column, the words with sums, separated by spaces
 
   [[nodiscard]] std::size_t columns() const { return column_weights.size(); }
   [[nodiscard]] std::size_t features() const { return feature_means.size(); }
-  /// Rows that are trained.
+  /// The number of trainable rows.
   [[nodiscard]] std::size_t learnt() const { return features() + ngrams; }
 };
 
-/// Rows that are trained, with Adagrad's sums.
+/// A layer's weight rows during training, with Adagrad's sums of squared gradients.
 struct Layer {
   Numbers rows{};
   std::vector<float> squares{};
@@ -60,14 +61,14 @@ struct Layers {
   Layer inputs{}, outputs{};
 };
 
-/// The same after training.
+/// A layer after training, in half precision.
 struct StoredLayer {
   std::span<const Half> rows{};
   std::vector<float> squares{};
   std::shared_ptr<const void> owner{};
 };
 
-/// The probability of a label, from its share of the softmax and the largest share.
+/// A logistic model of a label's probability, from its softmax value and the largest softmax value.
 struct LabelOdds {
   std::array<float, 3> weights{2.0F, 0.0F, 2.0F};
 
@@ -79,24 +80,24 @@ struct LabelOdds {
   }
 };
 
-/// An item's vector is a weighted sum of rows of `inputs`; a score is its product with a row of
-/// `outputs`. Nothing changes once a classifier has it.
+/// A trained classifier, which is immutable once published. An item's vector is a weighted sum of
+/// rows of `inputs`, and a score is its dot product with a row of `outputs`.
 struct Model {
   std::size_t dim = 0;
   LabelTree tree{};
   Head head{};
   Vocabulary vocabulary{};
   StoredLayer inputs{}, outputs{};
-  ClassPanels panels{};  ///< of the flat head
+  ClassPanels panels{};  ///< the flat head's outputs, packed
   float temperature = 1.0F;
   float damping = 0.0F;            ///< of the flat head's scores, see Kernels::damp
-  std::size_t calibrated_by = 0;   ///< so many held-out texts
-  double held_share = 0.0;         ///< no update holds out more
-  std::vector<Lot> learnt_lots{};  ///< within that share: an update does not hold these out
-  std::int64_t texts = 0;          ///< learnt so far
+  std::size_t calibrated_by = 0;   ///< the number of held-out texts in the calibration
+  double held_share = 0.0;         ///< the held-out fraction; an update holds out no more
+  std::vector<Lot> learnt_lots{};  ///< hashes of trained texts, which an update must not hold out
+  std::int64_t texts = 0;          ///< the number of training texts so far
   std::vector<std::string> text_columns{}, feature_columns{}, label_columns{};
 
-  std::optional<semantic::CentredEncoder> encoder{};  ///< takes the place of `inputs`
+  std::optional<semantic::CentredEncoder> encoder{};  ///< replaces `inputs`
   std::int64_t sentence_dim = 0;
   bool multilabel = false;
   LabelOdds odds{};
@@ -114,7 +115,7 @@ struct Model {
   [[nodiscard]] std::size_t columns_for(const Item& item) const {
     return encoder ? item.cells.size() : vocabulary.columns();
   }
-  /// Makes `panels` of `outputs`.
+  /// Packs `outputs` into `panels`.
   void lay_panels() {
     if (!head.flat) return;
     Numbers rows(outputs.rows.size());

@@ -7,14 +7,14 @@
 #include "hierarchy/packed_hierarchy.hpp"
 #include "spiraltorch/classify/classifier.hpp"
 
-// A classifier as safetensors.
+// Saves and loads a classifier as safetensors.
 namespace spiraltorch::classify {
 namespace {
 
 constexpr const char* kModelFormat = "spiraltorch.filing/1";
-// With an encoder or several labels, which earlier releases would misread.
+// For models with an encoder or several labels, which earlier releases would misread.
 constexpr const char* kSecondFormat = "spiraltorch.filing/2";
-// With a row of the output layer for texts without labels.
+// For models with an output row for texts without labels.
 constexpr const char* kThirdFormat = "spiraltorch.filing/3";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 
@@ -70,7 +70,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   return out;
 }
 
-// Those of the hierarchy point into `packed`.
+// The hierarchy's entries are views into `packed`.
 std::vector<SafetensorsEntry> entries_of(const Model* m, std::optional<PackedHierarchy>& packed) {
   if (m == nullptr) return {};
   std::vector<SafetensorsEntry> out{entry_of("parents", m->tree.parents),
@@ -238,9 +238,8 @@ PathClassifier PathClassifier::load(const std::string& path, bool mmap) {
 
 PathClassifier PathClassifier::load(const std::string& path, bool mmap,
                                     std::optional<SentenceEncoder> encoder) {
-  const StoredArrays stored{
-      "load", path, classify::kAModel,
-      mmap ? map_safetensors("load", path) : read_safetensors("load", path)};
+  const StoredArrays stored{"load", path, classify::kAModel,
+                            mmap ? map_safetensors("load", path) : read_safetensors("load", path)};
   PathClassifier out = classify::with_stored_options(stored, std::move(encoder));
   out.model_ = classify::read_model(stored, out.options_);
   return out;

@@ -53,11 +53,11 @@ void each_held_text(const Model& model, const Corpus& corpus, Ranking ranking, F
 }
 
 struct Candidate {
-  std::array<float, 3> inputs;  // of LabelOdds
+  std::array<float, 3> inputs;  // the inputs of LabelOdds
   bool is_true;
 };
 
-// Logistic regression by Newton steps in one weight at a time, with a weak prior at the start.
+// Logistic regression by coordinate-wise Newton steps, with a weak prior at the initial weights.
 void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
   const LabelOdds prior = odds;
   for (int round = 0; round < kOddsRounds; ++round) {
@@ -71,7 +71,8 @@ void fit_odds(const std::vector<Candidate>& candidates, LabelOdds& odds) {
     }
     odds.weights[k] -= static_cast<float>(std::clamp(slope / curvature, -0.5, 0.5));
   }
-  odds.weights[0] = std::max(odds.weights[0], 0.1F);  // a larger share is never less likely
+  // so that confidence increases with the softmax probability
+  odds.weights[0] = std::max(odds.weights[0], 0.1F);
 }
 
 }  // namespace
@@ -126,7 +127,8 @@ float least_evidence(const Model& model, const Corpus& corpus) {
   std::erase(all, 0.0F);
   if (all.empty()) return model.least_evidence;
   std::ranges::sort(all);
-  // Of the first percentile. Training texts have more evidence than new ones.
+  // A fraction of the first percentile, smaller for training texts, which have more evidence than
+  // new ones.
   return all[all.size() / 100] * (is_held ? 0.75F : 0.25F);
 }
 

@@ -1,3 +1,4 @@
+// Formats a `PathReport` as text, JSON and an SVG icicle plot.
 #include "spiraltorch/classify/report.hpp"
 
 #include <algorithm>
@@ -23,7 +24,7 @@ std::string decimals(std::optional<double> value, int digits = 3) {
   return value ? fixed(*value, digits) : "-";
 }
 
-// Its last name, and its parent's too where the other path ends alike.
+// A path's last name, with its parent's if the other path ends in the same name.
 std::string short_name(const NodeLabels& labels, const std::vector<std::string>& path,
                        const std::vector<std::string>& other) {
   if (path.empty()) return {};
@@ -94,7 +95,8 @@ Json listed(const std::vector<T>& all, F&& as_object) {
   return out;
 }
 
-// Orange to blue, which people who confuse red and green tell apart. A border would hide a low box.
+// An orange-to-blue scale, which is safe for red-green colour blindness. Low boxes get no border,
+// which would hide them.
 std::string fill_of(double accuracy, double height) {
   const Colour wrong{240, 130, 60}, half{245, 240, 225}, right{110, 170, 225};
   const Colour colour =
@@ -104,7 +106,7 @@ std::string fill_of(double accuracy, double height) {
       height < 2 ? R"(" shape-rendering="crispEdges")" : R"(" stroke="#fff" stroke-width="0.5")");
 }
 
-// A column a level; a node is as high as it has texts, beside its parent.
+// An icicle plot: one column per level, and heights proportional to the numbers of texts.
 Svg picture_of(const PathReport& report) {
   constexpr double kMargin = 10, kHead = 40, kHeight = 720, kLetter = 6.5;
   const auto levels = static_cast<double>(std::max<std::size_t>(report.levels.size(), 1));
@@ -116,7 +118,7 @@ Svg picture_of(const PathReport& report) {
     svg.rect({340.0 + 50 * step, kMargin}, 50, 20, fill_of(step / 4.0, 20));
     svg.label({365.0 + 50 * step, 24}, text(25 * step, " %"), R"(text-anchor="middle")");
   }
-  std::vector<double> tops{kHead};  // of the next node of each level
+  std::vector<double> tops{kHead};  // where the next node of each level begins
   for (const PathReport::Node& node : report.nodes) {
     if (node.path.empty() || node.texts <= 0 || report.tested <= 0) continue;
     const auto texts = static_cast<double>(node.texts);

@@ -111,7 +111,7 @@ NodeScore Scorer::tree_prediction(std::size_t visit) const {
   return out;
 }
 
-// Shares a node's confidence among its ways, and returns the best.
+// Divides a node's confidence among its children, and returns the best one.
 std::size_t Scorer::fork(std::size_t item, Head::Range range, float confidence) {
   const std::size_t dim = model_.dim;
   kernels_.halves.dots(&model_.outputs.rows[range.begin * dim], dim, &vectors_[item * dim],
@@ -119,7 +119,7 @@ std::size_t Scorer::fork(std::size_t item, Head::Range range, float confidence) 
   return kernels_.softmax(shares_.data(), range.size, confidence);
 }
 
-// Best first: no class is likelier than a node above it, so classes come in their order.
+// Best-first search. No class is more likely than its ancestors, so classes come out in order.
 std::vector<NodeScore> Scorer::search(std::size_t item, std::size_t k) {
   const Head& head = model_.head;
   visits_.assign(1, {{kTop, false}, 1.0F, 0});

@@ -1,3 +1,4 @@
+// Scoring items with a trained classifier, and choosing their classes.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +13,7 @@
 
 namespace spiraltorch::classify {
 
-/// A class for an item, or the part of its path that is sure.
+/// A predicted class for an item, or the part of its path that reaches the threshold.
 struct NodeScore {
   Node node = kTop;
   float confidence = 0.0F;
@@ -29,12 +30,12 @@ inline constexpr std::size_t kMostLabels = 32;
 [[nodiscard]] std::vector<NodeScore> chosen_labels(const Model& model,
                                                    std::vector<NodeScore> likely, double threshold);
 
-/// Asks a model about up to kTogether items at a time, on one thread.
+/// Scores up to kTogether items at a time with a model. Use one for each thread.
 class Scorer {
  public:
   explicit Scorer(const Model& model);
 
-  /// The items that the calls below count from 0.
+  /// Scores these items. The methods below refer to them by index.
   void take(std::span<const Item> items);
   [[nodiscard]] NodeScore best(std::size_t item);
   [[nodiscard]] std::vector<NodeScore> top(std::size_t item, std::size_t k);
@@ -44,7 +45,7 @@ class Scorer {
   /// How much a multi-label model recognises in an item: 0 for the empty text. A softmax cannot
   /// show this, since its shares sum to 1 for any text.
   [[nodiscard]] float evidence(std::size_t item) const { return evidence_[item]; }
-  /// Of a class; 0 of other nodes, also of those that the model lacks.
+  /// The confidence of a class; 0 for a node that is not a class of the model.
   [[nodiscard]] float confidence(std::size_t item, Node node);
 
  private:
@@ -70,8 +71,8 @@ class Scorer {
   std::vector<std::pair<float, std::size_t>> waiting_;
 };
 
-/// Scores items on all threads: `fill(i, item)` says what the i-th is, and `use(i, scorer, place)`
-/// asks about it.
+/// Scores items on all threads. `fill(i, item)` provides the i-th item, and `use(i, scorer, index)`
+/// reads its results from the scorer.
 void score_all(const Model& model, std::size_t count,
                const std::function<void(std::size_t, Item&)>& fill,
                const std::function<void(std::size_t, Scorer&, std::size_t)>& use);

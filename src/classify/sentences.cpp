@@ -78,7 +78,7 @@ Tensor settled(const Model& model, const Tensor& sums, const TextRows& unlabelle
       pull = pull.add(ops::matmul(shares, texts, true));
     }
     const semantic::Rows rows(pull);
-    for (std::int64_t i = 0; i < pull.rows(); ++i) {  // less than one text pulls less
+    for (std::int64_t i = 0; i < pull.rows(); ++i) {  // a total weight below one text pulls less
       if (semantic::dot(rows[i], rows[i]) > 1) semantic::normalize(rows[i]);
     }
     prototypes = unit_rows(sums.add(pull.scale(kUnlabelledWeight)));
@@ -102,7 +102,7 @@ void put_sentence(std::span<const float> sentence, std::span<float> vector) {
 
 Corpus::Next with_sentences(const Model& model, Corpus::Next next) {
   struct Batch {
-    std::vector<std::vector<std::string>> cells;     // of each text
+    std::vector<std::vector<std::string>> cells;     // one row for each text
     std::deque<std::pair<Facts, std::size_t>> rest;  // the labels of one row share its text
     Tensor vectors;
   };

@@ -11,11 +11,12 @@ namespace spiraltorch::classify {
 namespace {
 
 // Chosen on the sets of bench/bench_classify.py.
-constexpr float kOutputRate = 0.25F;    // of the inputs' rate
-constexpr float kSentenceRate = 0.75F;  // the same with an encoder
-constexpr float kSoftFall = 3.0F;       // from a level's share of the target to the next one's
+constexpr float kOutputRate = 0.25F;    // relative to the input layer's rate
+constexpr float kSentenceRate = 0.75F;  // likewise, with an encoder
+constexpr float kSoftFall = 3.0F;       // the soft target's decay from one level to the next
 constexpr std::uint32_t kMostRelatives = 400;
-constexpr float kLeastGradient = 0.05F;  // that moves a row of the tree head, of an even share
+// the tree head skips smaller gradients, relative to a uniform share
+constexpr float kLeastGradient = 0.05F;
 
 constexpr std::size_t kClassesTogether = 3 * kStride;
 
@@ -141,7 +142,7 @@ void Stepper::move_rows(std::size_t owner, std::size_t owners, float rate) {
     if (owners == 1) return terms;
     desk.terms.resize(std::max(desk.terms.size(), terms.size()));
     std::size_t retained = 0;
-    for (const Term& term : terms) {  // neighbours' squares share cache lines
+    for (const Term& term : terms) {  // neighbouring rows' accumulators share cache lines
       desk.terms[retained] = term;
       retained += (term.row / kStride & (owners - 1)) == owner ? 1U : 0U;
     }

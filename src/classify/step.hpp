@@ -1,3 +1,4 @@
+// One training step of the text classifier: forward pass, gradients and Adagrad.
 #pragma once
 
 #include <cstddef>
@@ -14,22 +15,24 @@ namespace spiraltorch::classify {
 /// Whether `soft` gives any class a part of another's target.
 [[nodiscard]] bool has_soft_targets(const Head& head);
 
-/// Trains on batches. First the threads share the texts, and only read the layers. Then they share
-/// the rows, and each row takes its steps in the batch's order: any number gives the same bits.
+/// Trains on batches. First the threads divide the texts and only read the layers. Then they divide
+/// the rows, and each row takes its steps in the batch's order, so the result is deterministic for
+/// any number of threads.
 class Stepper {
  public:
   Stepper(const Model& model, const PathClassifierOptions& options, const Corpus& corpus,
           Layers& layers);
 
   [[nodiscard]] std::size_t batch_size() const { return looks_.size(); }
-  /// `left` is the share of the rate that is left. Nothing interrupts it.
+  /// Trains on one batch, uninterruptibly. `left` scales the learning rate, and falls to 0 during
+  /// training.
   void step(std::span<const Record> batch, double left, std::uint64_t seed);
 
  private:
   struct Look {
     std::vector<Term> inputs, outputs;
   };
-  // What one task works with.
+  // The scratch memory of one task.
   struct Desk {
     Encoder encoder;
     Item item{};
@@ -53,7 +56,7 @@ class Stepper {
   std::span<const Record> batch_;
   std::vector<Look> looks_;
   std::vector<Desk> desks_;
-  Numbers vectors_, vector_gradients_, score_gradients_;  // a row a text
+  Numbers vectors_, vector_gradients_, score_gradients_;  // one row for each text
 };
 
 }  // namespace spiraltorch::classify

@@ -39,7 +39,7 @@ std::string first_text(const char* op, io::Lookahead& file, const PathColumns& c
         io::decoded(op, "", io::unpacked(op, "", std::move(beginning)), columns.encoding));
     return std::string(plain.ahead(1024));
   } catch (const FormatError&) {
-    return {};  // no text, or the table will tell what is wrong
+    return {};  // not text, or an error that the table will report
   }
 }
 
@@ -50,11 +50,12 @@ bool has_parts(const char* op, io::Lookahead& file) {
     io::Lookahead plain(io::unpacked(op, "", std::move(beginning)));
     return io::has_parts(plain.ahead(1024));
   } catch (const FormatError&) {
-    return true;  // the table will say what is wrong
+    return true;  // the table will report the error
   }
 }
 
-// A list of texts under its title is one column, however evenly blanks or commas cut it.
+// Whether a file is a single column of texts under its title, even if spaces or commas split it
+// evenly.
 bool is_one_column(std::string_view head, const std::vector<std::string>& texts) {
   if (head.starts_with(io::kByteOrderMark)) head.remove_prefix(io::kByteOrderMark.size());
   const std::string_view title = io::trimmed(head.substr(0, head.find_first_of("\r\n")));
@@ -67,10 +68,10 @@ std::unique_ptr<io::Table> opened(const char* op, const std::string& path,
   io::TableOptions options{.part = columns.part,
                            .delimiter = columns.delimiter,
                            .encoding = columns.encoding,
-                           .comment = "",  // "#2 pencils"
+                           .comment = "",  // a text may begin with "#", as "#2 pencils" does
                            .of_samples = is_predicting,
                            .longest = std::size_t{1} << 26,
-                           .check_text = false};  // it would refuse NUL
+                           .check_text = false};  // the check would reject NUL
   auto bytes = std::make_unique<io::Lookahead>(io::open_file(op, path));
   if (columns.part && !has_parts(op, *bytes)) {
     warn(text(op, ": part has no effect: the file is neither a workbook nor an archive"));
@@ -195,7 +196,8 @@ std::vector<std::size_t> TableReader::places_of(const char* what,
   std::vector<std::size_t> out;
   out.reserve(wanted.size());
   for (const std::string& name : wanted) {
-    const bool to_come = !must_exist && !io::has_titles(names(), {&name, 1});  // a key of JSON
+    // a JSON key may still appear
+    const bool to_come = !must_exist && !io::has_titles(names(), {&name, 1});
     out.push_back(to_come ? names().size() : lookup.find(what, name));
   }
   return out;

@@ -1,3 +1,4 @@
+// Reading the classifier's examples from a table.
 #pragma once
 
 #include <cstddef>
@@ -12,24 +13,24 @@
 
 namespace spiraltorch::classify {
 
-/// The records of a table with a header, as examples.
+/// Reads the records of a table with a header as examples.
 class TableReader {
  public:
-  /// Columns that `model` has learnt are the default, and keep its order.
-  /// `labels` says how many a row has.
+  /// How many labels a row has. The columns that `model` was trained on are the default, in its
+  /// order.
   enum class Labels : std::uint8_t { none, one, several };
   TableReader(const char* op, const std::string& path, PathColumns columns, const Model* model,
               Labels labels);
 
-  /// False at the end. The example's texts hold until the next call.
+  /// Reads the next example; false at the end. Its texts are valid until the next call.
   bool next(Example& out);
   /// Without label columns, empty rows are examples too, so that
   /// predictions keep their rows' positions. They have no features and no `record`.
   [[nodiscard]] bool is_empty_row() const { return is_empty_row_; }
   [[nodiscard]] const io::Table& record() const { return *table_; }
-  /// So far: objects of JSON may bring further keys.
+  /// The column names so far; later JSON objects may add keys.
   [[nodiscard]] const std::vector<std::string>& names() const;
-  /// With patterns written out.
+  /// The columns, with patterns expanded.
   [[nodiscard]] const PathColumns& columns() const { return columns_; }
 
  private:
@@ -55,7 +56,7 @@ class TableReader {
   std::size_t known_names_ = 0;
   std::int64_t records_ = 0, last_line_ = 0, blank_lines_ = 0;  // so far, with the header
   std::int64_t dropped_rows_ = 0, rulings_ = 0;
-  bool is_ahead_ = false;  // the record at hand is still to give
+  bool is_ahead_ = false;  // the current record has not been returned yet
   bool is_empty_row_ = false;
 };
 

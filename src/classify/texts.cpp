@@ -1,3 +1,4 @@
+// `TextRows`: rows of text cells in one buffer.
 #include "spiraltorch/classify/texts.hpp"
 
 #include "spiraltorch/base/error.hpp"

@@ -26,7 +26,8 @@ namespace {
 
 constexpr std::size_t kMostFlatClasses = 5000;
 
-// Checks the user's rows and finds their nodes. Behind them come the names of leaves without texts.
+// Validates the training rows and finds their nodes. After them, it yields the names of leaves
+// without texts.
 class Intake {
  public:
   Intake(const Task& task, LabelTree& tree, bool is_training)
@@ -117,7 +118,7 @@ class Intake {
     return false;
   }
 
-  // Of the present row's several ones.
+  // The next label of the current multi-label row.
   Node next_label() {
     const Node label = pending_.empty() ? kTop : pending_.back();
     if (!pending_.empty()) pending_.pop_back();
@@ -233,8 +234,8 @@ Layers first_layers(const Task& task, const Model& model) {
   return out;
 }
 
-// Few texts get more epochs, for some hundred steps in all. So does the tree head, whose last
-// forks see few texts. With several labels an epoch sees a text once for each.
+// Small sets get more epochs, for some hundred steps in all. So does the tree head, whose lowest
+// nodes see few texts. A multi-label text counts once per label.
 std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
   if (task.options.epochs) return static_cast<std::size_t>(*task.options.epochs);
   const std::size_t least = !head.flat                                         ? 15
@@ -279,7 +280,7 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   return layers;
 }
 
-// Of options that differ from their defaults. An update has no options of its own.
+// Warns of options that differ from their defaults but have no effect.
 void warn_of_idle_options(const Task& task, const Model& model) {
   const auto idle = [&](bool is_idle, const char* option, const char* when) {
     if (is_idle) warn(text(task.op, ": ", option, " has no effect ", when));

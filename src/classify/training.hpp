@@ -1,3 +1,4 @@
+// Training, updating and evaluating a text classifier on a stream of examples.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ struct Trained {
 };
 
 [[nodiscard]] Trained train(const Task& task);
-/// How `before` does on all examples.
+/// Evaluates `task.before` on all examples.
 [[nodiscard]] PathReport evaluate(const Task& task);
 
 /// Refuses an item of other sizes, or with features that are not finite.

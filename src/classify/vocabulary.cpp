@@ -15,12 +15,12 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kLeastCounted = 4000000;
-constexpr std::size_t kMostWordBytes = 2000000;  // of a column's words with sums
+constexpr std::size_t kMostWordBytes = 2000000;  // limit on a column's words with precomputed sums
 constexpr std::size_t kLongestSummedWord = 100;
-// N-grams of a single text are kept while there are no more than so many in all.
+// N-grams that occur in one text only are retained if the total is at most this.
 constexpr std::size_t kFewNgrams = 100000;
 
-// In how many texts each key is. When the room is full, the rarer half is forgotten.
+// Document frequencies in bounded memory. When it is full, the rarer half is dropped.
 class KeyCounts {
  public:
   explicit KeyCounts(std::size_t room) : room_(room) {}
@@ -84,7 +84,7 @@ void each_learnt(const Corpus& corpus, F&& f) {
   });
 }
 
-// Also lists the words that come a second time, behind those that have sums already.
+// Counts n-grams, and also appends recurring words to those that get precomputed sums.
 KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocabulary,
                        KeyIndex& of_names) {
   KeyCounts counts(room);
@@ -118,7 +118,7 @@ KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocab
   return counts;
 }
 
-// The n-grams that compete for a place in the vocabulary, those of the model first.
+// The candidate n-grams for the vocabulary, beginning with the model's.
 class Candidates {
  public:
   explicit Candidates(const Model& model) : texts_(static_cast<double>(model.texts)) {
@@ -136,7 +136,7 @@ class Candidates {
     rarity = is_preferred ? 0.0F : std::min(rarity, weight);
   }
 
-  // The rarest comes last: unknown n-grams get its weight.
+  // The rarest n-gram comes last, and unknown ones get its weight.
   void move_into(Vocabulary& v, std::size_t most) {
     if (size() > most) {
       std::ranges::stable_sort(all_, {}, &Ngram::rarity);
@@ -206,7 +206,7 @@ StoredLayer stored(Layer layer, const Numbers& more) {
 
 }  // namespace
 
-// Welford 1962.
+// Computes the features' means and deviations (Welford 1962).
 void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vocabulary) {
   if (features == 0) return;
   std::vector<double> means(features), squares(features);

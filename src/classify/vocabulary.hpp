@@ -5,7 +5,7 @@
 #include "classify/corpus.hpp"
 #include "classify/model.hpp"
 
-// What a corpus adds to a model's vocabulary, before the training and after it.
+// Building a model's vocabulary from a corpus, and storing its trained rows.
 namespace spiraltorch::classify {
 
 /// Means and deviations of the features.
@@ -15,8 +15,8 @@ void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vo
 /// most frequent stay, and up to half as many of those of leaves' names.
 void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& model);
 
-/// Gives the model the trained rows in half precision, and for each known word the sum of its
-/// n-grams: a text is then a row a word and a row a pair.
+/// Stores the trained rows in the model in half precision, and precomputes for each known word the
+/// sum of its n-grams' rows. A text then needs one row for each word and each word pair.
 void store_layers(Layers layers, Model& model);
 
 }  // namespace spiraltorch::classify

@@ -13,13 +13,14 @@ namespace {
 
 constexpr std::uint32_t kNoLetter = 0xFFFD;
 
-// Unicode's blocks of punctuation and symbols, kana, ideographs and pictures.
+// Unicode blocks whose characters are tokens by themselves: punctuation, symbols, kana, ideographs
+// and emoji.
 constexpr std::array<std::uint32_t, 2> kAlone[]{
     {0x21, 0xBF},     {0xD7, 0xD7},     {0xF7, 0xF7},     {0x60C, 0x60D},    {0x61B, 0x61F},
     {0x6D4, 0x6D4},   {0x964, 0x965},   {0x1360, 0x1368}, {0x2000, 0x2BFF},  {0x2E00, 0x9FFF},
     {0xF900, 0xFAFF}, {0xFF00, 0xFF9F}, {0xFFE0, 0xFFFF}, {0x1F000, 0x3FFFF}};
 
-// What keyboards, word processors and capitals spell in several ways.
+// Characters with variant spellings, and their replacements.
 struct Respelling {
   std::uint32_t first, last;
   std::string_view plain;
@@ -31,13 +32,13 @@ constexpr Respelling kRespellings[]{
     {0x00DF, 0x00DF, "ss"},  // sharp s
     {0x03C2, 0x03C2, "σ"},   // final sigma
     {0x1E9E, 0x1E9E, "ss"},  // capital sharp s
-    {0x200B, 0x200B, " "},   // blank without width
-    {0x200C, 0x200F, ""},    // joiners, marks of direction
+    {0x200B, 0x200B, " "},   // zero-width space
+    {0x200C, 0x200F, ""},    // joiners and direction marks
     {0x2010, 0x2015, "-"},   // hyphens and dashes
     {0x2018, 0x201B, "'"},   // single quotes
     {0x201C, 0x201F, "\""},  // double quotes
-    {0x202A, 0x202E, ""},    // marks of direction
-    {0x2060, 0x2069, ""},    // more of both
+    {0x202A, 0x202E, ""},    // direction marks
+    {0x2060, 0x2069, ""},    // more joiners and direction marks
     {0xFE00, 0xFE0F, ""},    // variation selectors
     {0xFEFF, 0xFEFF, ""},    // byte-order mark
 };
@@ -65,7 +66,7 @@ bool is_ascii(std::string_view text) {
   return bits < 0x80;
 }
 
-// Also with ASCII for its full-width forms, and with accents joined to their letters.
+// Applies the respellings, maps full-width forms to ASCII, and composes accents.
 std::string respelt(std::string_view text) {
   std::string out;
   while (!text.empty()) {

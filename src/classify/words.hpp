@@ -12,7 +12,7 @@
 // Texts as words, and the keys of their n-grams. Stored models depend on every step.
 namespace spiraltorch::classify {
 
-/// Bytes of a text that are read.
+/// The most bytes of a text that are read.
 inline constexpr std::size_t kLongestText = 65536;
 
 using Key = std::uint32_t;
@@ -23,21 +23,23 @@ using Keys = std::vector<Key>;
   return zspace::mixed(zspace::mixed(a + zspace::kBasis) + b);
 }
 
-/// The words of one text in small letters. A sign or an ideograph is a word by itself.
+/// The lowercased words of one text. A punctuation mark or an ideograph is a word by itself.
 class Words {
  public:
-  /// Each column has keys of its own. Bytes that are no UTF-8 are signs.
+  /// Splits a text into words. Each column hashes to its own keys. Invalid UTF-8 bytes count as
+  /// punctuation.
   void read(std::string_view text, std::size_t column);
 
   [[nodiscard]] std::size_t size() const { return words_.size(); }
   [[nodiscard]] std::string spelling(std::size_t i) const;
   [[nodiscard]] std::uint64_t hash(std::size_t i) const { return words_[i].hash; }
   [[nodiscard]] Key key(std::size_t i) const { return static_cast<Key>(hash(i)); }
-  /// Of the row that sums what `add_parts` lists.
+  /// The key of the row that holds the sum of the word's n-grams.
   [[nodiscard]] Key sum_key(std::size_t i) const { return static_cast<Key>(hash(i) >> 32); }
-  /// The word itself, and its runs of 3 to 5 letters, of which its two ends are one each.
+  /// Appends the keys of the word and of its character n-grams of length 3 to 5, counting each word
+  /// boundary as a character.
   void add_parts(std::size_t i, Keys& out) const;
-  /// Each two neighbours.
+  /// Appends the keys of the word bigrams.
   void add_pairs(Keys& out) const;
 
  private:
@@ -50,17 +52,17 @@ class Words {
   std::uint64_t basis_ = 0;
 };
 
-/// Numbers keys in the order in which they come.
+/// A hash table that numbers keys in the order of insertion.
 class KeyIndex {
  public:
   static constexpr std::uint32_t kAbsent = 0xFFFFFFFFU;
 
   [[nodiscard]] std::uint32_t find(Key key) const { return slots_[place(key)].number; }
-  /// Its number, new or not.
+  /// Returns the key's number, inserting it if it is new.
   std::uint32_t add(Key key);
   [[nodiscard]] const Keys& keys() const { return keys_; }
   [[nodiscard]] std::size_t size() const { return keys_.size(); }
-  /// Lets the memory for many searches come at once.
+  /// Prefetches the slots of these keys.
   void prefetch(std::span<const Key> keys) const {
     for (const Key key : keys) __builtin_prefetch(&slots_[key & (slots_.size() - 1)]);
   }

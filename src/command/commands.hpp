@@ -4,7 +4,7 @@
 #include "command/parser.hpp"
 #include "spiraltorch/classify/options.hpp"
 
-/// One function a group of commands, which adds them to the parser.
+/// The functions that register the commands with the parser, one for each group.
 namespace spiraltorch::command {
 
 void add_training(Parser& parser);    // embed
@@ -16,18 +16,18 @@ void add_info(Parser& parser);        // info
 void add_export(Parser& parser);      // export
 void add_view(Parser& parser);        // view
 void add_convert(Parser& parser);     // convert
-void add_classify(Parser& parser);    // learn, label
+void add_classify(Parser& parser);    // train, predict
 void add_semantic(Parser& parser);    // search, suggest, audit, match
 void add_serve(Parser& parser);       // serve
 void add_system(Parser& parser);      // wordnet, devices, tune
 void add_completion(Parser& parser);  // completion
 
-/// Whether a file is a saved text classifier, and `eval` of one.
+/// Whether a file is a saved text classifier; and the command `eval` for one.
 [[nodiscard]] bool is_classifier(const std::string& path);
 int eval_classifier(const std::string& model, const std::string& table, const PathColumns& columns,
                     const EncoderChoice& encoder, bool json);
 
-/// All of them.
+/// Registers all commands.
 inline void add_commands(Parser& parser) {
   for (const auto add :
        {add_training, add_extend, add_use, add_relatives, add_diff, add_info, add_export, add_view,

@@ -1,3 +1,4 @@
+// Shell completion.
 #pragma once
 
 #include <string>
@@ -7,17 +8,18 @@
 
 namespace spiraltorch::command {
 
-/// What may stand in the place of a word that is being typed.
+/// A completion of the word that is being typed, with its description.
 struct Candidate {
   std::string text;
   std::string explained{};
 };
 
-/// For the last of these words, which stand behind the program's name. None: a file's name.
+/// The completions of the last of the arguments. If there are none, the shell completes a file
+/// name.
 [[nodiscard]] std::vector<Candidate> complete(const CLI::App& program,
                                               const std::vector<std::string>& words);
 
-/// The same as lines "text<tab>explained", which the shells' files in completion/ ask for.
+/// Prints them as lines "text<tab>description", for the scripts in completion/.
 void print_candidates(const CLI::App& program, const std::vector<std::string>& words);
 
 }  // namespace spiraltorch::command

@@ -1,3 +1,4 @@
+// The self-tests of `devices --check`.
 #pragma once
 
 #include <string>

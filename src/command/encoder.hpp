@@ -13,7 +13,7 @@ namespace spiraltorch::command {
 
 struct EncoderChoice {
   std::optional<std::string> model{}, device{};
-  /// Nothing without --encoder.
+  /// Opens the chosen encoder; nullopt without --encoder.
   [[nodiscard]] std::optional<SentenceEncoder> open() const;
 };
 

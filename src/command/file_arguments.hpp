@@ -1,3 +1,4 @@
+// Checks that a command's outputs do not overwrite its inputs.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -17,7 +18,7 @@ class FileArguments {
  public:
   /// A file or a folder that is read; "-" is standard input.
   CLI::Option* input(CLI::Option* option) { return add(option, {Use::input}); }
-  /// Several, with commas between them.
+  /// Several inputs, separated by commas.
   CLI::Option* inputs(CLI::Option* option) { return add(option, {Use::input, true}); }
   /// An input that the command is there to update: its `output` may be the same file.
   CLI::Option* updated(CLI::Option* option) { return add(option, {Use::updated}); }
@@ -31,8 +32,8 @@ class FileArguments {
     return add(option, {Use::side_output, several, extensions});
   }
 
-  /// A Failure if an output is an input or another output, under any name, or has the extension of
-  /// another format. `default_output`: one that the command has chosen itself.
+  /// Throws Failure if an output is also an input or another output, under any name, or has the
+  /// extension of another format. `default_output` is an output that the command named itself.
   void check(const CLI::App& command, const std::string& default_output = {}) const;
 
  private:
@@ -57,7 +58,7 @@ class FileArguments {
 
 /// The last extension of a path in small letters, ".csv"; empty if it has none.
 [[nodiscard]] std::string extension_of(const std::string& path);
-/// Whether it is one of these: ".html .htm".
+/// Whether the path has one of the space-separated extensions, such as ".html .htm".
 [[nodiscard]] bool has_extension(const std::string& path, std::string_view extensions);
 /// A Failure if the path has the extension of a known format that is none of these.
 void check_extension(std::string_view argument, const std::string& path,

@@ -8,9 +8,9 @@
 /// Ctrl-C while a command runs.
 namespace spiraltorch::command {
 
-/// Takes over Ctrl-C and broken pipes, and gives them back when the last command ends. A process of
-/// the command's own ends at once with exit code 130. One that belongs to others goes on: what is
-/// computed throws Interrupted, and `check_interrupt` tells.
+/// Handles SIGINT and SIGPIPE while commands run, and restores the former handlers afterwards. In
+/// the command's own process Ctrl-C exits at once with code 130. In a host process, such as
+/// Python's, computations throw Interrupted instead.
 class Interrupts {
  public:
   explicit Interrupts(bool own_process);
@@ -23,8 +23,8 @@ class Interrupts {
   InterruptScope scope_;
 };
 
-/// While it lives, Ctrl-C does not end the process: what is computed throws Interrupted, and files
-/// are whole or as they were.
+/// While it exists, Ctrl-C throws Interrupted instead of ending the process, so that files are
+/// complete or unchanged.
 class Patience {
  public:
   Patience();
@@ -33,7 +33,7 @@ class Patience {
   Patience& operator=(const Patience&) = delete;
 };
 
-/// While it lives, Ctrl-C ends what this thread computes only when `ready` says so.
+/// While it exists, Ctrl-C interrupts this thread only when `ready` returns true.
 class InterruptedWhen {
  public:
   explicit InterruptedWhen(std::function<bool()> ready);
@@ -45,7 +45,7 @@ class InterruptedWhen {
   std::function<bool()> ready_;
 };
 
-/// While it lives, a command that Ctrl-C ends says that nothing was saved.
+/// While it exists, the message after Ctrl-C says that nothing was saved.
 class Unsaved {
  public:
   Unsaved();
@@ -54,11 +54,11 @@ class Unsaved {
   Unsaved& operator=(const Unsaved&) = delete;
 };
 
-/// Whether Ctrl-C came since the command of this thread began, and the process had to go on.
+/// Whether Ctrl-C was pressed during this thread's command without ending the process.
 [[nodiscard]] bool is_interrupted() noexcept;
-/// Throws Interrupted if so.
+/// Throws Interrupted if `is_interrupted`.
 void check_interrupt();
-/// What a command that Ctrl-C ended says last.
+/// The last message of a command that Ctrl-C has ended.
 [[nodiscard]] std::string_view interruption() noexcept;
 
 }  // namespace spiraltorch::command

@@ -3,7 +3,7 @@
 #include <exception>
 #include <stdexcept>
 
-/// How a command ends.
+/// The exit codes of commands, and the exceptions that end them.
 namespace spiraltorch::command {
 
 inline constexpr int kDone = 0;
@@ -11,17 +11,17 @@ inline constexpr int kFailed = 1;
 inline constexpr int kWrongUsage = 2;
 inline constexpr int kInterrupted = 130;
 
-/// Wrong usage, exit code 2. `run` adds where the help is.
+/// Invalid usage, exit code 2. `run` adds a pointer to the help.
 class Usage : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// What stops a command and is no error of the library's.
+/// A command's own failure, as opposed to an error of the library.
 class Failure : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// Nobody reads the output any more, as after `| head -1`.
+/// The output's pipe was closed, as by `| head -1`.
 class ReaderGone : public std::exception {};
 
 }  // namespace spiraltorch::command

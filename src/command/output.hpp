@@ -12,7 +12,7 @@ namespace spiraltorch::command {
 
 /// Writes to standard output; ReaderGone, or a Failure where it cannot be written.
 void print(std::string_view text);
-/// Writes to standard error; false where nobody reads it any more.
+/// Writes to standard error; false if its pipe is closed.
 bool alert(std::string_view text);
 /// The same for progress and status lines, which --quiet leaves out.
 bool note(std::string_view text);
@@ -29,13 +29,13 @@ class Quiet {
 /// One line "spiraltorch: …" on standard error, whatever the message holds.
 void complain(std::string_view message);
 
-/// With so many digits that count, however small or large it is: "0.0031415".
+/// Formats a number with this many significant digits: "0.0031415".
 [[nodiscard]] std::string significant(double value, int digits);
-/// Blanks before or behind the text, up to `width`.
+/// Pads a text with spaces to `width`, aligned to the right or the left.
 [[nodiscard]] std::string right(std::string_view text, std::size_t width);
 [[nodiscard]] std::string left(std::string_view text, std::size_t width);
 
-/// Characters a line: COLUMNS, else the terminal's on this file descriptor; 0 where there is none.
+/// The line width: COLUMNS, else that of the terminal on this file descriptor; 0 without one.
 [[nodiscard]] std::size_t line_width(int descriptor);
 
 /// While it lives, what libraries write to standard error is dropped.

@@ -10,15 +10,15 @@
 #include "command/file_arguments.hpp"
 #include "command/outcome.hpp"
 
-/// What the program understands. CLI11 keeps commands and options, and checks them; here are what
-/// the command has besides: shortened options, errors of one line, and help in the form of before.
+/// The command-line parser. CLI11 stores and checks commands and options; this adds abbreviated
+/// options, one-line errors, and help in the style of Python's argparse.
 namespace spiraltorch::command {
 
-/// Options that say how a hierarchy is read stand in this group of the help.
+/// The help's heading for the options that control how a hierarchy is read.
 inline constexpr const char* kReading = "input options";
-/// And those that say what a picture shows besides it.
+/// The heading for the options that add node attributes to a view.
 inline constexpr const char* kShown = "node attributes";
-/// Those of the sentence encoder, and those that `eval` takes for a classifier.
+/// The headings for the sentence encoder's options, and for those of `eval` on a classifier.
 inline constexpr const char* kEncoding = "sentence encoder";
 inline constexpr const char* kClassifying = "classifier options";
 
@@ -30,7 +30,7 @@ class Parser {
   CLI::App& add(const std::string& name, const std::string& summary,
                 const std::vector<std::string>& examples, std::function<int()> run);
 
-  /// Reads the arguments and runs the command. Usage where they are wrong.
+  /// Parses the arguments and runs the command. Throws Usage if they are invalid.
   int run(const std::vector<std::string>& arguments);
 
   /// Every argument that names a file is entered here.
@@ -76,8 +76,8 @@ void warn_if_given(const CLI::App& command, const std::string& name, std::string
 [[nodiscard]] const CLI::App* find_command(const CLI::App& program, const std::string& name);
 [[nodiscard]] std::vector<std::string> names_of_commands(const CLI::App& program);
 
-/// The arguments as CLI11 wants them: the command, its options with their whole names, each value
-/// behind its own, and then "--" with the positional arguments.
+/// Normalises the arguments for CLI11: the command, each option by its full name followed by its
+/// value, and then "--" and the positional arguments.
 [[nodiscard]] std::vector<std::string> spelled_out(const CLI::App& program,
                                                    const std::vector<std::string>& arguments);
 

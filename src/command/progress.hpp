@@ -1,3 +1,4 @@
+// Progress display for the commands that train or run long.
 #pragma once
 
 #include <cstdint>
@@ -9,24 +10,21 @@
 
 namespace spiraltorch::command {
 
-/// How a training went.
+/// The outcome of training an embedding.
 struct Training {
   bool finished = false;
-  bool interrupted =
-      false;  ///< by Ctrl-C; else, if not finished, nobody reads the progress any more
+  bool interrupted = false;  ///< by Ctrl-C; otherwise a closed pipe stopped it
   double seconds = 0.0;
-  std::int64_t epochs = 0;   ///< of this run; 0: there was none left
+  std::int64_t epochs = 0;   ///< trained in this run; 0 if none was left
   EmbeddingProgress last{};  ///< of its last epoch
 };
 
-/// Trains with progress on standard error: a bar on a terminal, else some ten lines. `after` runs
-/// behind each epoch. Ctrl-C ends the training with the last whole epoch, or with the starting
-/// points.
+/// Trains with progress on standard error: a bar on a terminal, else about ten lines. `after` runs
+/// after each epoch. Ctrl-C stops at the last complete epoch, or at the initial points.
 [[nodiscard]] Training train(HierarchyEmbedding& embedding, const Hierarchy& hierarchy, bool resume,
                              const std::function<void(std::int64_t)>& after = {});
 
-/// The same progress for trainings that the library runs; false after Ctrl-C, and where nobody
-/// reads standard error any more.
+/// The same display as a callback. It returns false after Ctrl-C, or if standard error is closed.
 [[nodiscard]] ProgressCallback shown_progress();
 
 /// For a ProgressScope: a bar on a terminal, else a line every ten seconds.

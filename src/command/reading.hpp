@@ -26,20 +26,20 @@ void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optiona
 /// --reverse".
 [[nodiscard]] std::string typed_reading(const CLI::App& command);
 
-/// The hierarchy of a file or, for "-", of standard input. A line on standard error says what was
-/// read, and one each what looks wrong.
+/// Reads the hierarchy of a file, or of standard input for "-". It prints a summary and any
+/// warnings on standard error.
 [[nodiscard]] Hierarchy read_hierarchy(const std::string& path, const Reading& reading);
-/// The same in two steps.
+/// The two steps of `read_hierarchy`: reading, and printing the summary.
 [[nodiscard]] Hierarchy read_silently(const std::string& path, const Reading& reading);
 void say_what_was_read(const std::string& path, const Hierarchy& hierarchy);
-/// Usage if the command has options of `Reading`, though no file is read; `missing` is the argument
+/// Throws Usage if reading options were given although no file is read. `missing` is the argument
 /// that would name one.
 void refuse_reading(const CLI::App& command, std::string_view missing);
 /// The hierarchy that the embedding of the file `path` contains. Failure if there is none; `remedy`
 /// says how to pass it.
 [[nodiscard]] Hierarchy stored_hierarchy(const HierarchyEmbedding& embedding,
                                          const std::string& path, std::string_view remedy);
-/// The facts of `say_what_was_read` for programs.
+/// The summary of what was read, as JSON.
 [[nodiscard]] Json report_of(const Hierarchy& hierarchy);
 
 }  // namespace spiraltorch::command

@@ -6,10 +6,10 @@
 #include "base/json.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
-/// Results as people and programs read them.
+/// Printing results as text and as JSON.
 namespace spiraltorch::command {
 
-/// One object a line on standard output.
+/// Prints a JSON value as one line on standard output.
 void print_json(const Json& value);
 template <class T>
 [[nodiscard]] Json or_null(const std::optional<T>& value) {

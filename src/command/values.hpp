@@ -6,26 +6,26 @@
 #include <variant>
 #include <vector>
 
-/// Values of options, read from their text. What does not fit is a Usage that says what does; the
-/// parser puts the option's name before it.
+/// Parsers of option values. An invalid value throws Usage, to which the parser adds the option's
+/// name.
 namespace spiraltorch::command {
 
 [[nodiscard]] constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-/// "1000", "-5", "1_000".
+/// Parses an integer, such as "1000", "-5" or "1_000".
 [[nodiscard]] std::int64_t whole(const std::string& text);
 /// The same, or nothing for "auto".
 [[nodiscard]] std::optional<std::int64_t> whole_or_auto(const std::string& text);
-/// 0 to 2^64 - 1.
+/// Parses a seed from 0 to 2^64 - 1.
 [[nodiscard]] std::uint64_t seed(const std::string& text);
-/// 1 to 1024.
+/// Parses a thread count from 1 to 1024.
 [[nodiscard]] int threads(const std::string& text);
 [[nodiscard]] double real(const std::string& text);
 [[nodiscard]] std::string word(const std::string& text);
-/// "is_a,part_of".
+/// Splits a comma-separated list, such as "is_a,part_of".
 [[nodiscard]] std::vector<std::string> words(const std::string& text);
 
-/// When a training is saved: "20" is each 20 epochs, "30s" each 30 seconds.
+/// A checkpoint interval: "20" is every 20 epochs, and "30s" every 30 seconds.
 struct Interval {
   std::int64_t epochs = 0;
   double seconds = 0.0;

@@ -1,3 +1,4 @@
+// The spatial index of the construction's spherical caps.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,7 @@ class CapIndex {
 
   /// Removes all caps. Centres stay.
   void clear();
-  /// Searches find the cap once its extents are applied.
+  /// Stores a row's cap. Searches find it once its extents are applied.
   void set(std::int64_t row, const float* centre, float size);
   void collect_extents(std::int64_t row, const float* centre, float size, Extents& out) const;
   void apply(const Extents& extents);

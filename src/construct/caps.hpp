@@ -43,7 +43,7 @@ template <class T>
   return apart <= uu * (1 - vv);
 }
 
-/// What a dtype allows, as distances from the origin.
+/// The radii that a dtype's precision allows, as distances from the origin.
 struct Precision {
   double rim;       ///< of leaves; the rest is room for nodes that are added later
   double deep_rim;  ///< of leaves in a hierarchy that needs more depth
@@ -79,7 +79,7 @@ void for_each_lane(std::uint32_t mask, std::int64_t first, const F& visit) {
 /// Directions with two thresholds each, in the blocks that `Kernels::compare` reads.
 class CapBlocks {
  public:
-  static constexpr float kNever = -9;  ///< a threshold above no chord, whatever the slack
+  static constexpr float kNever = -9;  ///< a threshold that no chord is below, whatever the slack
   static constexpr float kAlways = 9;
 
   CapBlocks(std::int64_t dim, std::int64_t capacity)

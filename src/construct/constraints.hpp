@@ -1,3 +1,4 @@
+// Finding a direction that satisfies distance constraints to other points.
 #pragma once
 
 #include <cstdint>
@@ -16,23 +17,23 @@ class Constraints {
   Constraints(std::int64_t dim, std::int64_t capacity, Precision precision)
       : ranges_(dim, capacity), capacity_(capacity), precision_(precision) {}
 
-  /// Starts again, for a point of this norm.
+  /// Removes all constraints, and sets the norm of the next point.
   void reset(double norm);
-  /// Each takes another point: its centre in a block, and its norm.
+  /// Each adds the constraint for another point, given by its direction in a block and its norm.
   void add_ancestor(const float* centre, double norm);
   void add_descendant(const float* centre, double norm);
   void add_unrelated(const float* centre, double norm);
-  /// Keeps the first `count`.
+  /// Removes all constraints but the first `count`.
   void truncate(std::int64_t count) { size_ = count; }
   [[nodiscard]] std::int64_t size() const { return size_; }
 
-  /// The chord that an unrelated point must keep.
+  /// The least chord between unrelated points of these norms.
   [[nodiscard]] float separation(double norm, double other) const;
 
   /// Moves `x` into all ranges, if possible `margin` deep. Returns the sum of the violations that
   /// remain: 0 if there are none.
   float project(std::span<float> x, float margin);
-  /// The constraints that all projections have compared.
+  /// The number of constraint comparisons so far, as a measure of work.
   [[nodiscard]] std::int64_t work() const { return work_; }
 
  private:
@@ -46,7 +47,7 @@ class Constraints {
   std::int64_t size_ = 0;
   std::int64_t work_ = 0;
   double norm_ = 0;
-  float gap_ = 0;  // kept to each border, so that rounding changes nothing
+  float gap_ = 0;  // the margin to each border, which absorbs rounding
 };
 
 /// Sets `x` to a direction about `spread` away from `centre`, which lies in a block. The noise

@@ -17,14 +17,15 @@ struct Options {
   std::uint64_t seed;
 };
 
-/// How far a construction is taken that does not come out exact.
+/// When a construction that is not exact gives up.
 enum class Effort : std::uint8_t {
-  exact,     ///< until the first few nodes find no place
-  economic,  ///< as long as it promises to beat a training
-  utmost,    ///< until a quarter of the nodes find no place
+  exact,     ///< after the first few nodes that cannot be placed
+  economic,  ///< once training is expected to score higher
+  utmost,    ///< after a quarter of the nodes cannot be placed
 };
 
-/// Points of the unit ball by node, in the options' dtype; or why there are none.
+/// The constructed points of the unit ball by node, in the options' dtype, or the reason for
+/// failure.
 struct Construction {
   std::vector<float> narrow{};
   std::vector<double> wide{};

@@ -17,7 +17,7 @@ struct PlacementOptions {
   /// Only the core's rows, and only against their ancestors and siblings: a start for `fit_core`.
   /// Otherwise all rows outside the core.
   bool is_core_start = false;
-  std::int64_t most_failures = 0;  ///< rows for which no place is found
+  std::int64_t most_failures = 0;  ///< the budget of rows that cannot be placed
 };
 
 /// `levels` orders the rows, whose norms are set. Returns false where it stopped at the budget of

@@ -13,14 +13,15 @@ namespace spiraltorch::construct {
 
 struct Scaffold {
   static constexpr std::int32_t kExtra = -1;   ///< a row that groups siblings, or a forest's root
-  static constexpr std::int32_t kAnchor = -2;  ///< stands for the trees that hang from a core node
+  static constexpr std::int32_t kAnchor = -2;  ///< a placeholder for the trees below a core node
 
   struct Row {
-    std::int32_t node;    ///< or one of the two above
+    std::int32_t node;    ///< the hierarchy's node, or kExtra or kAnchor
     std::int32_t parent;  ///< a row; −1 for row 0, which lies at the origin
     std::int32_t first;   ///< the rows that this one indexes are [first, first + count)
     std::uint16_t count;
-    /// In a graph with joins: a join, an anchor, a large subtree, or an ancestor of these.
+    /// Whether the row belongs to the core of a DAG: a node with several parents, an anchor, a
+    /// large subtree, or an ancestor of these.
     bool in_core;
   };
   std::vector<Row> rows;
@@ -42,7 +43,7 @@ struct Levels {
 
   [[nodiscard]] double of_root() const;
   [[nodiscard]] double norm(double level) const;
-  /// By row. The root's level is shared out in proportion to need.
+  /// The level of each row. The root's level is divided in proportion to `need`.
   [[nodiscard]] std::vector<float> assign(const Scaffold& scaffold) const;
 };
 

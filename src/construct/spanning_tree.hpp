@@ -1,3 +1,4 @@
+// The spanning forest of a DAG, on which the construction works.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +23,7 @@ class SpanningTree {
   [[nodiscard]] const std::vector<std::int32_t>& order() const { return order_; }
   /// By node, the first parent that has most ancestors; −1 for a root.
   [[nodiscard]] const std::vector<std::int32_t>& parent() const { return parent_; }
-  /// The nodes with a parent that is not above the one in the forest.
+  /// The nodes with a further parent that is not an ancestor of their parent in the forest.
   [[nodiscard]] const std::vector<std::int32_t>& joins() const { return joins_; }
   [[nodiscard]] bool is_dense() const { return is_dense_; }
 

@@ -19,12 +19,12 @@ struct BatchSharding {
 
 /// A loader that makes these batches alone. Its epochs count from 0.
 [[nodiscard]] DataLoader shard_batches(const DataLoader& loader, BatchSharding sharding);
-/// Whether `shard` has already made it a part.
+/// Whether the loader is already sharded.
 [[nodiscard]] bool is_shard(const DataLoader& loader);
-/// Lines that are equal where two loaders cut one source into the same batches.
+/// A description that is equal for two loaders if they cut one source into the same batches.
 [[nodiscard]] std::string describe_order(const DataLoader& loader);
-/// The source's first sample. Where that may be read once only, `loader` becomes one whose next
-/// pass still has it.
+/// Returns the source's first sample. If the source can be read only once, `loader` is replaced by
+/// one whose next pass still has that sample.
 [[nodiscard]] std::optional<Sample> peek_sample(DataLoader& loader);
 
 }  // namespace spiraltorch::data

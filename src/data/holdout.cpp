@@ -17,13 +17,13 @@ using Numbers = std::vector<std::int64_t>;
 using Plan = DataLoader::Plan;
 constexpr std::int64_t kChunk = 4096;  // targets read at once
 
-/// The class of each sample, as its number in the order of their first samples.
+/// Each sample's class, numbered in order of first appearance.
 struct Classes {
   std::vector<std::int32_t> of;
   Numbers sizes;
 };
 
-/// Counts targets as they come, until one is no class.
+/// Counts the targets' classes, until a target is not a class.
 class ClassCounter {
  public:
   [[nodiscard]] bool add(double target) {
@@ -43,7 +43,7 @@ class ClassCounter {
   Classes classes_;
 };
 
-// Empty once all are counted, else what a sample has instead of a class.
+// Counts all targets. Returns an empty text, or a description of the first that is not a class.
 std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positions& places,
                           ClassCounter& counter) {
   const auto add = [&](const Tensor& targets, std::int64_t rows) -> std::string {
@@ -79,7 +79,7 @@ std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positio
   return bad;
 }
 
-// Nothing: the samples are drawn without regard to classes.
+// The classes to stratify by; nothing for an unstratified split.
 std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const Positions& places,
                                   std::optional<bool> stratify) {
   if (stratify == false) return {};
@@ -92,7 +92,7 @@ std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const
               ", expected a class, one integer"));
   }
   Classes out = counter.take();
-  // Whole numbers of which many are unique are a regression's targets; a few are rare classes.
+  // Integers of which many are unique are regression targets. A few unique ones are rare classes.
   const auto unique = std::count(out.sizes.begin(), out.sizes.end(), 1);
   const bool few = 2 * unique <= std::ssize(out.sizes) && 10 * unique <= std::ssize(out.of);
   const bool known = plan->encoding != nullptr && !plan->encoding->classes().empty();
@@ -113,7 +113,7 @@ Numbers sorted_places(const Plan& plan) {
 
 Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
   std::int64_t all = 0;
-  std::int64_t pairs = 0;  // classes of two and more
+  std::int64_t pairs = 0;  // number of classes with at least two samples
   for (const std::int64_t size : sizes) {
     all += size;
     pairs += size > 1 ? 1 : 0;
@@ -121,7 +121,7 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
   const std::int64_t least = held >= pairs ? 1 : 0;
   const std::int64_t spared = all - held >= pairs ? 1 : 0;
   struct Share {
-    double lacks;  // samples to the exact share
+    double lacks;  // samples missing from the exact share
     std::size_t one;
     bool operator<(const Share& o) const {
       return lacks != o.lacks ? lacks < o.lacks : one > o.one;
@@ -138,7 +138,8 @@ Numbers held_of_classes(const Numbers& sizes, std::int64_t held) {
     out.push_back(pair ? std::clamp(whole, least, sizes[i] - spared) : whole);
     left -= out.back();
   }
-  // One by one to the class that lacks most, or from the one that has most too many.
+  // Largest remainder method: adds to the class that lacks most, or takes from the one with most
+  // excess.
   const std::int64_t step = left > 0 ? 1 : -1;
   std::priority_queue<Share> queue;
   const auto enqueue = [&](std::size_t i) {

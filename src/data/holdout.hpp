@@ -1,3 +1,4 @@
+// Random and stratified splits of a loader's samples.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +11,10 @@
 
 namespace spiraltorch::data {
 
-/// The source's numbers of a loader's samples, ascending.
+/// The indices of a loader's samples in its source, ascending.
 [[nodiscard]] std::vector<std::int64_t> sorted_places(const DataLoader::Plan& plan);
 
-/// Those of the samples that stay, and of those held out, of a loader whose samples ascend.
+/// The indices of the training samples and of the held-out ones, for a loader in ascending order.
 [[nodiscard]] std::pair<std::vector<std::int64_t>, std::vector<std::int64_t>> holdout_positions(
     const std::shared_ptr<const DataLoader::Plan>& plan, double share, std::uint64_t seed,
     std::optional<bool> stratify);

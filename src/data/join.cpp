@@ -92,7 +92,7 @@ void SampleJoin::add(Sample sample) {
   if (!is_joining_ || std::ssize(samples_) < kPart) return;
   is_joining_ = std::all_of(samples_.begin(), samples_.end(),
                             [this](const Sample& one) { return fits(one); });
-  if (!is_joining_) return;  // `take` joins them, or says what is wrong
+  if (!is_joining_) return;  // `take` joins them, or reports the error
   parts_.push_back(concatenate(samples_));
   samples_.clear();
 }

@@ -13,13 +13,13 @@
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/data/table_encoding.hpp"
 
-// Loaders as samples and settings, which other processes make a loader of.
+// Splits a loader into samples and settings, from which another process can rebuild it.
 namespace spiraltorch {
 namespace {
 
 using data::Order;
 
-// As settings call them, by `Order::Kind` and `Order::Epochs`.
+// The names in the settings, indexed by `Order::Kind` and `Order::Epochs`.
 constexpr std::array<const char*, 8> kKinds{"shuffle",     "window",     "take",  "skip",
                                             "split_first", "split_rest", "shard", "chosen"};
 constexpr std::array<const char*, 3> kEpochs{"all", "first_only", "later_only"};

@@ -1,3 +1,4 @@
+// The warning about integers that float32 cannot hold.
 #pragma once
 
 #include <atomic>
@@ -6,9 +7,9 @@
 
 namespace spiraltorch::data {
 
-/// Rounds the numbers of one column to float32, and tells once where whole numbers become others:
-/// beyond 2²⁴ dates, times and ids do; who has more than 64 bits measures. All passes of a source
-/// share it.
+/// Rounds the numbers of one column to float32, and warns once if that changes an integer, as it
+/// does for ids and timestamps beyond 2²⁴. Numbers beyond 64 bits count as measurements. All passes
+/// over a source share it.
 class Rounding {
  public:
   /// `column()` names the column for the message.

@@ -1,3 +1,4 @@
+// Failure detection between ranks, by heartbeats.
 #pragma once
 
 #include <atomic>
@@ -12,9 +13,9 @@
 
 namespace spiraltorch::distributed {
 
-/// Knows whether the other ranks live, which neither MPI nor NCCL tells. A thread of each rank
-/// sends its state to rank 0 five times a second, and rank 0 sends the group's. No data travel
-/// here.
+/// Detects whether the other ranks are alive, which neither MPI nor NCCL reports. A thread of each
+/// rank sends its state to rank 0 five times a second, and rank 0 replies with the group's. No
+/// tensor data travel here.
 class Control {
  public:
   /// `lines` are those of a Rendezvous.
@@ -25,7 +26,7 @@ class Control {
 
   /// This rank begins its next transfer.
   void count() noexcept { ++begun_; }
-  /// Tells all ranks. The first failure stands.
+  /// Reports a failure to all ranks. Only the first one is recorded.
   void fail(const std::string& why);
   /// Why this rank's present transfer cannot end; empty if it can.
   [[nodiscard]] std::string failure();
@@ -33,7 +34,7 @@ class Control {
   [[nodiscard]] int laggard() const;
   /// This rank begins no further transfer.
   void leave();
-  /// Ends the thread: the other ranks hear no more of this one.
+  /// Stops the heartbeat thread, so the other ranks hear no more from this one.
   void stop();
   /// Whether every rank has left or is lost.
   [[nodiscard]] bool is_over() const noexcept { return is_over_; }
@@ -55,7 +56,7 @@ class Control {
   };
 
   void run();
-  // With the lock held:
+  // These need the lock.
   void listen(Peer& peer, double seconds);
   void note(const std::string& why);
   void tell();
@@ -68,7 +69,7 @@ class Control {
   mutable std::mutex mutex_;
   std::vector<Peer> peers_;
   std::string failure_;
-  Mark first_gone_;  // of the ranks that have left
+  Mark first_gone_;  // the least progress among the ranks that have left
   bool has_left_ = false, has_news_ = false;
   std::thread thread_;
 };

@@ -1,3 +1,4 @@
+// The process group behind a Communicator: collectives, agreement and error propagation.
 #pragma once
 
 #include <atomic>
@@ -18,7 +19,7 @@ namespace spiraltorch::distributed {
 
 class Control;
 
-/// What a process knows of its place in a group.
+/// A process's rank, device and timeout in a group.
 struct Membership {
   Seat seat{};
   int local_rank = 0;
@@ -42,30 +43,33 @@ class Group {
   [[nodiscard]] int rank() const noexcept { return member_.seat.rank; }
   [[nodiscard]] int ranks() const noexcept { return member_.seat.ranks; }
   [[nodiscard]] Transport* transport() const noexcept { return transport_.get(); }
-  /// Where the buffers of transfers lie.
+  /// The device that holds the buffers of transfers.
   [[nodiscard]] DeviceId memory() const { return transport_ ? transport_->memory() : DeviceId{}; }
   [[nodiscard]] std::int64_t bytes_sent() const noexcept { return bytes_sent_; }
-  /// Also in a forked child.
+  /// Whether the group is closed, which it is in a forked child.
   [[nodiscard]] bool is_closed() const noexcept;
   [[nodiscard]] bool has_failed() const;
   /// Whether this rank has called `abort`.
   [[nodiscard]] bool is_abandoned() const noexcept { return is_abandoned_; }
   /// Whether this rank has waited for another one until the timeout.
   [[nodiscard]] bool has_timed_out() const noexcept { return has_timed_out_; }
-  /// Throws that failure.
+  /// Throws the group's failure, if it has failed.
   void check_sound();
   [[nodiscard]] Control& control() const noexcept { return *control_; }
 
   /// Runs `work` once all ranks have come with the same `op` and `facts`, which are lines of text.
   /// An exception that leaves `work` aborts the group, unless all ranks throw it.
   void together(std::string_view op, std::string_view facts, const std::function<void()>& work);
-  /// Compares again, after users' code has run. Returns whether any rank gave a `flag`.
+  /// Compares `facts` across ranks again, after users' code has run. Returns whether any rank set
+  /// `flag`.
   bool agree(std::string_view facts, bool flag = false);
-  /// Runs `work`, which makes no transfer. Every rank throws the Error of the first that met one.
+  /// Runs local `work`. If it throws an Error on any rank, every rank throws that of the first such
+  /// rank.
   void alike(const std::function<void()>& work);
-  /// The same, and then every rank's packet.
+  /// Like `alike`, and then gathers the packet that each rank's `work` has filled.
   [[nodiscard]] Packets gather_results(const std::function<void(Packet&)>& work);
-  /// `work` is the same on all ranks, so its InvalidArgument leaves the group whole.
+  /// Runs `work` that is identical on all ranks, so that its InvalidArgument does not abort the
+  /// group.
   void same(const std::function<void()>& work);
 
   // Counts are those of words of 32 bits. After a failure a library may still write the buffers.
@@ -77,7 +81,7 @@ class Group {
 
   /// Sums over all ranks, in place.
   void add_up(std::vector<std::uint32_t>& counts);
-  /// Every rank's packet.
+  /// All-gathers one packet from each rank.
   [[nodiscard]] Packets gather(const Packet& own);
   /// Sends out[r] to rank r, whose packet becomes in[r]. `out` is cleared.
   void exchange(Packets& out, Packets& in);
@@ -88,7 +92,7 @@ class Group {
 
   /// Waits until a new transport has joined its ranks.
   void await_start();
-  /// From any thread.
+  /// Aborts the group. Any thread may call it.
   void abort(std::string_view why);
   void close();
   /// Frees the transport, once no rank needs it.
@@ -96,7 +100,7 @@ class Group {
 
  private:
   void fail_all(std::string_view why);
-  /// Of the exception that is being handled.
+  /// Whether all ranks have thrown the exception that is being handled.
   [[nodiscard]] bool is_thrown_by_all() const;
   void transfer(const std::vector<Words>& buffers, std::size_t sent,
                 const std::function<void()>& begin);
@@ -117,7 +121,8 @@ class Group {
 
 /// The group that a training uses without being told; null for a process on its own.
 [[nodiscard]] std::shared_ptr<Group> current_group();
-/// A line of `facts`: ranks compute equal bits on equal devices alone.
+/// A line of `facts` that identifies the device's arithmetic, since only equal devices give
+/// bit-identical results.
 [[nodiscard]] std::string arithmetic_of(DeviceId device);
 
 }  // namespace spiraltorch::distributed

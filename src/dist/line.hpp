@@ -1,3 +1,4 @@
+// The control connections between ranks.
 #pragma once
 
 #include <optional>
@@ -9,7 +10,7 @@
 
 namespace spiraltorch::distributed {
 
-/// A connection that carries one JSON value a line. Anything else on it ends it.
+/// A connection that carries one JSON value per line. Invalid input closes it.
 class Line {
  public:
   Line() = default;

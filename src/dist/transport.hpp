@@ -1,3 +1,4 @@
+// The interface of the communication libraries: MPI, NCCL and RCCL.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +12,7 @@
 
 namespace spiraltorch::distributed {
 
-/// Bytes for one rank, or from one.
+/// A point-to-point message: the bytes to send to one rank, or to receive from one.
 struct Parcel {
   int rank = 0;
   bool is_sent = false;
@@ -38,11 +39,11 @@ class Transport {
   virtual void gather(Buffer& from, Buffer& to, std::size_t each) = 0;
   virtual void exchange(std::span<const Parcel> parcels) = 0;
   [[nodiscard]] virtual bool is_done() = 0;
-  /// Gives up what is under way. Nothing is called afterwards.
+  /// Cancels the operations in progress. Nothing is called afterwards.
   virtual void abort() noexcept = 0;
 };
 
-/// Which rank a process is, and of how many.
+/// A process's rank and the number of ranks.
 struct Seat {
   int rank = 0;
   int ranks = 1;
@@ -50,9 +51,10 @@ struct Seat {
 
 /// Opens the plug-in of "openmpi" or "mpich" and initialises MPI, once in a process.
 [[nodiscard]] Seat start_mpi(const std::string& flavor, double timeout);
-/// Of the ranks that name the same color; without a parent, among all of the job.
+/// A transport among the ranks that pass the same color; without a parent, among those of the whole
+/// job.
 [[nodiscard]] std::unique_ptr<Transport> mpi_transport(Transport* parent, int color);
-/// At the end of the process. After an abort MPI would wait for ever, and is left as it is.
+/// Finalises MPI at the end of the process, unless it was aborted: that would hang.
 void finish_mpi() noexcept;
 
 /// Empty, or why NCCL (for cuda) or RCCL (for hip) cannot be used.

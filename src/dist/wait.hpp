@@ -1,3 +1,4 @@
+// Polling with timeouts for the ends of transfers.
 #pragma once
 
 #include <cstddef>
@@ -5,11 +6,11 @@
 
 namespace spiraltorch::distributed {
 
-/// Of a steady clock.
+/// The time of a steady clock, in seconds.
 [[nodiscard]] double seconds_now();
 
-/// Asks `is_done` until it says so; false once the seconds are over. Can be interrupted. Libraries
-/// move data only while they are asked, so the thread stays awake as long as `bytes` may take.
+/// Polls `is_done` until it is true; returns false after the timeout. It can be interrupted. The
+/// libraries make progress only while polled, so it spins for as long as `bytes` may take.
 [[nodiscard]] bool wait_for(double seconds, const std::function<bool()>& is_done,
                             std::size_t bytes = 0);
 

@@ -26,8 +26,8 @@ inline void normalise(std::span<double> v) {
   for (double& x : v) x = norm > 0 ? x / norm : 0.0;
 }
 
-/// The unit vector at x that points to y: (−x)⊕y without its length. With d = y − x it is
-/// (1−|x|²)·d − |d|²·x over its norm. Nothing where both are one point.
+/// The unit vector at x that points to y, the direction of (−x)⊕y. With d = y − x it is (1−|x|²)·d
+/// − |d|²·x, normalised; zero if the points coincide.
 inline void towards(std::span<const double> x, std::span<const double> y, std::span<double> out) {
   double apart = 0.0;
   for (std::size_t k = 0; k < x.size(); ++k) {
@@ -52,7 +52,7 @@ inline void move(std::span<double> x, std::span<const double> direction, double 
     x[k] = (on_x * x[k] + on_direction * direction[k]) / denominator;
 }
 
-/// Draws x back to this norm if it lies farther out.
+/// Scales x down to this norm if it is longer.
 inline void keep_within(std::span<double> x, double norm) {
   const double now = std::sqrt(square(x));
   if (now <= norm) return;

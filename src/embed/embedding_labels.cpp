@@ -30,7 +30,7 @@ std::shared_ptr<const NameTable> table_of(const std::vector<std::string>& names)
 
 EmbeddedNodes::EmbeddedNodes(const std::vector<std::string>& all)
     : table(table_of(all)), names(table->names()) {
-  for (std::size_t i = 0; i < names.size(); ++i) {  // the last of equal ones is found
+  for (std::size_t i = 0; i < names.size(); ++i) {  // a repeated name resolves to its last row
     check_interrupt();
     if (std::cmp_not_equal(table->find(names[i]), i)) is_distinct = false;
   }
@@ -38,7 +38,7 @@ EmbeddedNodes::EmbeddedNodes(const std::vector<std::string>& all)
 
 EmbeddedNodes::EmbeddedNodes(const EmbeddedNodes& former, std::shared_ptr<const NameTable> all)
     : table(std::move(all)), names(table->names()), labels(former.labels), others(former.others) {
-  others.erase(names.back());  // a label, perhaps
+  others.erase(names.back());  // it may have been another node's label
   if (!labels.empty()) labels.push_back(names.back());
 }
 
@@ -101,7 +101,7 @@ const std::string& EmbeddedNodes::label(std::int64_t row) const {
   return (labels.empty() ? names : labels)[static_cast<std::size_t>(row)];
 }
 
-// ": '2', '7' or …", for a label that several nodes have.
+// Lists the nodes that share a label: ": '2', '7' or …".
 std::string EmbeddedNodes::nodes_called(std::string_view label) const {
   constexpr std::size_t kShown = 3;
   std::string out;
@@ -113,13 +113,14 @@ std::string EmbeddedNodes::nodes_called(std::string_view label) const {
   return count > kShown ? out + " and others" : out;
 }
 
-// Lists of strings and numbers as JSON, beside the file's names.
+// Stores labels and aliases as JSON lists in the metadata.
 void EmbeddedNodes::put_labels(std::map<std::string, std::string>& metadata) const {
   if (!labels.empty()) metadata["labels"] = Json(labels).dump();
   if (others.empty()) return;
   std::vector<std::string> other_names;
   std::vector<std::int64_t> other_rows;
-  for (const auto& [name, row] : std::map(others.begin(), others.end())) {  // in order
+  // sorted, so that files are deterministic
+  for (const auto& [name, row] : std::map(others.begin(), others.end())) {
     other_names.push_back(name);
     other_rows.push_back(row);
   }

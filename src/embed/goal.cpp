@@ -6,7 +6,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kFewDims = 5;  // up to here links need a softer loss and a longer training
+constexpr std::int64_t kFewDims = 5;      // up to here, links need a softer loss and more epochs
 constexpr std::int64_t kFocusedDims = 8;  // from here on "focused" scores higher than "papers"
 
 template <class T, class U>

@@ -7,8 +7,9 @@
 
 namespace spiraltorch {
 
-/// The options with what the goal chooses for those left out. `objective` always has a value, so
-/// "parent" and "links" choose it whatever it is; `loss_power` and `local_negatives` say the same.
+/// The options with the goal's defaults filled in. `objective` has no unset state, so the goals
+/// "parent" and "links" always override it; `loss_power` and `local_negatives` can still set its
+/// parts.
 [[nodiscard]] EmbeddingOptions with_goal(EmbeddingOptions options);
 
 /// Whether the construction can serve the goal, manifold and `closure`.
@@ -21,8 +22,8 @@ namespace spiraltorch {
   return options.closure && options.goal == EmbeddingGoal::parent;
 }
 
-/// Whether `compare_settings` says anything about the goal: it goes by ranks of ancestors, which
-/// distances are not trained for.
+/// Whether `compare_settings` applies to the goal. It scores ranks of ancestors, which "distances"
+/// does not train.
 [[nodiscard]] inline bool compares_settings(const EmbeddingOptions& options) {
   return options.goal != EmbeddingGoal::distances;
 }

@@ -20,17 +20,17 @@ namespace spiraltorch {
                                                           const Hierarchy& hierarchy,
                                                           const EmbeddingOptions& options);
 
-/// A fitted state, on the options' device.
+/// The state of a fitted embedding with the constructed points, on the options' device.
 [[nodiscard]] EmbeddingState state_of(construct::Construction built, const Hierarchy& hierarchy,
                                       const EmbeddingOptions& options);
 
 /// Warns, on one rank, that "auto" trains, and why.
 void warn_of_training(std::string_view reason, const EmbeddingOptions& options);
 
-/// Whether a training need not be tried.
+/// Whether the construction is good enough that training need not be tried.
 [[nodiscard]] bool is_final(const construct::Construction& built, std::int64_t nodes,
                             const EmbeddingOptions& options);
-/// Where both methods ran, so many nodes are ranked to compare them.
+/// The number of nodes that are evaluated to compare a construction with a training.
 inline constexpr std::int64_t kComparedNodes = 5000;
 /// Compares two values of MAP, and warns if the training wins.
 [[nodiscard]] bool training_wins(double trained, double constructed,

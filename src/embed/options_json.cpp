@@ -29,14 +29,15 @@ Json options_json(EmbeddingOptions options) {
 }
 
 EmbeddingOptions parse_options(const Json& json) {
-  EmbeddingOptions out{.mode = "batch"};  // the only one before files named theirs
+  EmbeddingOptions out{.mode = "batch"};  // the mode of files that do not name one
   detail::for_each_embedding_option([&](const auto& field) {
     if ((field.traits & detail::kNotInFiles) != 0) return;
     if ((field.traits & detail::kInEveryFile) != 0 || json.contains(field.name)) {
       FieldReader<>{json}(field.name, out.*field.member);
     }
   });
-  if (out.mode == "tiles") {  // "auto" where it means the same: it goes with any other option
+  // becomes "auto" if that is equivalent, since "auto" fits all other options
+  if (out.mode == "tiles") {
     out.mode = "auto";
     if (mode_of(out) != TrainingMode::tiles) out.mode = "tiles";
   }

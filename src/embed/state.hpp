@@ -23,7 +23,7 @@
 
 namespace spiraltorch {
 
-/// What an embedding's nodes are called. Names are those of the hierarchy itself, not copied.
+/// The names and labels of an embedding's nodes. The names are shared with the hierarchy.
 struct EmbeddedNodes {
   std::shared_ptr<const NameTable> table;
   const std::vector<std::string>& names;                 ///< the table's, by row
@@ -36,15 +36,16 @@ struct EmbeddedNodes {
   /// Shares distinct names, without labels.
   explicit EmbeddedNodes(std::shared_ptr<const NameTable> all)
       : table(std::move(all)), names(table->names()) {}
-  /// These with one more behind them, which `all` ends with.
+  /// Extends `former` by one node, the last name of `all`.
   EmbeddedNodes(const EmbeddedNodes& former, std::shared_ptr<const NameTable> all);
-  /// What `put_labels` put into a file beside the names; `std::out_of_range` for other rows.
+  /// Reads the labels that `put_labels` wrote into a file's metadata; `std::out_of_range` for an
+  /// invalid row.
   void read_labels(const std::map<std::string, std::string>& metadata);
   void put_labels(std::map<std::string, std::string>& metadata) const;
 
   /// -1 for an unknown name.
   [[nodiscard]] std::int64_t find(std::string_view name) const;
-  /// `out_of_range`, with names that may have been meant.
+  /// The row of a name; `out_of_range`, with suggestions, for an unknown one.
   [[nodiscard]] std::int64_t index(std::string_view name) const;
   [[nodiscard]] const std::string& label(std::int64_t row) const;
   bool operator==(const EmbeddedNodes& other) const {
@@ -55,18 +56,19 @@ struct EmbeddedNodes {
   [[nodiscard]] std::string nodes_called(std::string_view label) const;
 };
 
-/// An embedding after an epoch. It never changes: who answers from one has names and points that
-/// belong together, whatever is trained meanwhile.
+/// An immutable snapshot of an embedding. A query that holds one sees consistent names and points,
+/// whatever is trained meanwhile.
 struct EmbeddingState {
   std::shared_ptr<const EmbeddedNodes> nodes;
   EmbeddingTable table;
   std::int64_t epochs_done = 0;
-  std::shared_ptr<IndexCache> tree = std::make_shared<IndexCache>();  ///< of the table
+  std::shared_ptr<IndexCache> tree = std::make_shared<IndexCache>();  ///< the table's search index
   std::shared_ptr<const Hierarchy> hierarchy{};  ///< trained on; null if unknown
-  std::shared_ptr<PredictionCache> guesses = std::make_shared<PredictionCache>();  ///< of the table
+  /// The table's cached predictions.
+  std::shared_ptr<PredictionCache> guesses = std::make_shared<PredictionCache>();
   std::shared_ptr<TableCache> cache = std::make_shared<TableCache>();
   std::string stored_checksum{};  ///< of the edges, as the file had it
-  /// Of a constructed embedding: at most so many nodes are not exact.
+  /// For a constructed embedding, an upper bound on the number of nodes that are not exact.
   std::optional<std::int64_t> inexact_nodes{};
   /// Trained in tiles under another mode than "tiles". GPUs and earlier releases leave other
   /// geometry, for which parents are predicted by another rule.
@@ -77,7 +79,7 @@ struct EmbeddingState {
   [[nodiscard]] std::int64_t index(std::string_view name) const;
   /// A checksum of the edges that it was trained on, whatever their order; empty if unknown.
   [[nodiscard]] std::string edges_checksum(const EmbeddingOptions& options) const;
-  /// An embedding's present one, whose points are finite.
+  /// An embedding's current state, after checking that its points are finite.
   [[nodiscard]] static std::shared_ptr<const EmbeddingState> of(const HierarchyEmbedding& embedding,
                                                                 std::string_view op) {
     return embedding.finite(op);

@@ -20,11 +20,11 @@ class WidePoints {
   explicit WidePoints(std::shared_ptr<Buffer> on_gpu);
 
   [[nodiscard]] bool empty() const noexcept { return shared_ == nullptr; }
-  /// On the host, row by row.
+  /// The coordinates on the host, row-major.
   [[nodiscard]] const std::vector<double>& values() const;
-  /// For kernels that only read them.
+  /// A buffer on the device, for kernels that only read it.
   [[nodiscard]] std::shared_ptr<Buffer> on(DeviceId device) const;
-  /// For kernels that change them.
+  /// A copy on the device, for kernels that modify it.
   [[nodiscard]] std::shared_ptr<Buffer> copy_on(DeviceId device) const;
 
  private:

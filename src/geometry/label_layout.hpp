@@ -1,3 +1,4 @@
+// Label placement for drawings of points.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +10,17 @@
 
 namespace spiraltorch {
 
-/// Where names fit into a square picture: beside their points, over no other point or name. A grid
-/// of small cells remembers what is taken, so that a name costs the same however many there are.
+/// Places names in a square picture, beside their points and over no other point or name. An
+/// occupancy grid makes the cost of a name independent of their number.
 class LabelLayout {
  public:
   LabelLayout(double size, double font_size);
 
-  /// Takes the square around a dot, or a box between two corners.
+  /// Marks the square around a dot, or a box between two corners, as occupied.
   void occupy(Svg::Point centre, double radius);
   void occupy(Svg::Point low, Svg::Point high);
-  /// The start of the name's baseline, whose place is taken from then on; nothing where it has
-  /// none.
+  /// Finds and occupies a place for a name, and returns the start of its baseline; nullopt if it
+  /// fits nowhere.
   [[nodiscard]] std::optional<Svg::Point> find(Svg::Point at, double dot, std::string_view name);
 
  private:

@@ -6,11 +6,11 @@
 
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
-// What means check of their arguments.
+// Argument checks of the means of points.
 namespace spiraltorch::geometry {
 
-/// The weights of `rows` rows, of which there are some, as numbers; `length_mismatch`,
-/// `shape_mismatch`, `non_finite`, `invalid_value`.
+/// The given weights as one number for each row. Throws `length_mismatch`, `shape_mismatch`,
+/// `non_finite` or `invalid_value`.
 [[nodiscard]] std::vector<double> checked_weights(std::string_view op, const Weights& weights,
                                                   std::int64_t rows);
 

@@ -20,9 +20,10 @@ namespace {
 
 using Ids = std::vector<std::int32_t>;
 
-constexpr std::size_t kAhead = 16;  // nodes whose numbers are on their way from memory
+constexpr std::size_t kAhead = 16;  // prefetch distance, in nodes
 
-// One cycle among nodes that a topological sweep could not place: each has a parent among them.
+// Reports one cycle among the nodes that the topological sort left over, each of which has a parent
+// among them.
 [[noreturn]] void fail_cycle(std::string_view op, const Hierarchy& h, const NodeRows& parents,
                              const Ids& order) {
   constexpr std::size_t kMostNamed = 20;
@@ -58,12 +59,12 @@ constexpr std::size_t kAhead = 16;  // nodes whose numbers are on their way from
 
 // A hierarchy in which no node has two parents.
 struct SingleParents {
-  Ids parents;  // -1: a root
+  Ids parents;  // -1 for a root
   Ids depths;
-  Ids order;  // parents first, and else by id: so rows are mostly written one after the other
+  Ids order;  // topological, with ties by id, so that rows are written almost sequentially
 };
 
-// Nothing for any other hierarchy, or one with a cycle.
+// Returns nothing if a node has several parents, or if there is a cycle.
 std::optional<SingleParents> single_parents(const Hierarchy& h) {
   const std::size_t nodes = h.nodes().size();
   if (h.edges().size() >= nodes) return {};
@@ -91,7 +92,7 @@ std::optional<SingleParents> single_parents(const Hierarchy& h) {
   return out;
 }
 
-// Counts are known beforehand, and a row is the parent's plus the parent.
+// In a forest, a node's row is its parent's row plus the parent, so the sizes are known in advance.
 AncestorLists forest_ancestors(std::string_view op, const SingleParents& forest,
                                std::int64_t most) {
   const std::size_t nodes = forest.order.size();
@@ -125,7 +126,7 @@ Ids ranks_in(const Ids& order) {
   return out;
 }
 
-// At least the closure's pairs: ancestors that several parents share count once for each.
+// An upper bound on the closure's pairs: an ancestor is counted once for each parent that has it.
 std::int64_t most_pairs(const NodeRows& parents, const Ids& order) {
   Ids counts(order.size(), 0);
   std::int64_t sum = 0;
@@ -169,7 +170,7 @@ class AncestorCounter {
   }
 
  private:
-  // How many of a node and its ancestors lacked the mark.
+  // Marks a node and its ancestors, and returns how many were not yet marked.
   std::int32_t mark_upwards(std::int32_t from, std::int32_t mark) {
     std::int32_t count = 0;
     mark_[at(from)] = mark;
@@ -183,7 +184,7 @@ class AncestorCounter {
     return count;
   }
 
-  NodeRows parents_;  // a counted node's row begins with the `needed_` ones
+  NodeRows parents_;  // once a node is counted, its `needed_` parents come first
   Ids rank_, needed_, counts_, mark_, waiting_;
 };
 
@@ -199,8 +200,8 @@ void check_pairs(std::string_view op, const NodeRows& parents, const Ids& order,
   }
 }
 
-// Rows of a graph whose nodes may have many parents, written one after the other in topological
-// order. A parent that is an ancestor of a nearer one adds nothing, so nearest come first.
+// Computes the ancestor lists of a DAG as unions, in topological order. Parents are taken nearest
+// first, so that one that is already an ancestor can be skipped.
 class Union {
  public:
   Union(const NodeRows& parents, const Ids& order)
@@ -226,7 +227,7 @@ class Union {
                        std::ssize(ids_) - static_cast<std::int64_t>(begin)};
   }
 
-  // The same rows in the order of nodes.
+  // The lists, reordered by node.
   [[nodiscard]] AncestorLists lists() const {
     AncestorLists out;
     out.offsets.reserve(rows_.size() + 1);
@@ -248,7 +249,8 @@ class Union {
   const NodeRows& parents_;
   Ids rank_;
   std::vector<std::pair<std::int64_t, std::int64_t>> rows_;  // begin and size
-  Ids mark_;                                                 // last node that took this one
+  // the last node whose list includes this one
+  Ids mark_;
   Ids nearest_;
   Ids ids_;
 };
@@ -281,7 +283,7 @@ std::vector<std::int32_t> placed_order(const Hierarchy& hierarchy, const NodeRow
 
 std::vector<std::int32_t> placed_order(const NodeRows& parents, const NodeRows& children) {
   const auto nodes = static_cast<std::int32_t>(parents.offsets.size() - 1);
-  Ids waiting = large_list(at(nodes), 0);  // parents that are not placed yet
+  Ids waiting = large_list(at(nodes), 0);  // number of parents not yet sorted
   Ids order;
   reserve_large(order, at(nodes));
   for (std::int32_t i = 0; i < nodes; ++i) {

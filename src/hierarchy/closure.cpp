@@ -1,3 +1,4 @@
+// The transitive closure and the depths of a hierarchy.
 #include <algorithm>
 #include <utility>
 

@@ -11,13 +11,15 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Hierarchies without cycles, out of ones with them.
+// Removes the cycles of a hierarchy, by merging strongly connected components or by dropping back
+// edges.
 namespace spiraltorch {
 namespace {
 
 using Ids = std::vector<std::int32_t>;
 
-// Strongly connected components (Tarjan 1972) without recursion: the lowest id of each node's.
+// Strongly connected components (Tarjan 1972), without recursion. Each is represented by its lowest
+// id.
 class StrongComponents {
  public:
   StrongComponents(const NodeRows& parents, std::size_t nodes)
@@ -101,8 +103,8 @@ std::string describe_merges(const std::vector<std::string>& names, const Ids& re
               count > kShown ? " and others" : "");
 }
 
-// The edges between merged nodes, which `ids` has by former node. Of edges that become parallel the
-// first stays, with its weight: they were not given twice.
+// Adds the edges between merged nodes; `ids` maps the old nodes to them. Of parallel edges only the
+// first is added, and they are not reported as duplicates.
 void add_merged_edges(const Hierarchy& h, const Ids& ids, HierarchyBuilder& to) {
   EdgeTable seen;
   for (const Edge& e : h.edges()) {
@@ -124,7 +126,7 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
     if (h.label(i) != h.nodes()[at(i)]) builder.names().set_label(ids[at(i)], h.label(i));
   }
   for (std::int32_t i = 0; std::cmp_less(i, representatives.size());
-       ++i) {  // what the others were called
+       ++i) {  // the other members' names become aliases
     if (representatives[at(i)] == i) continue;
     const std::int32_t representative = ids[at(i)] = ids[at(representatives[at(i)])];
     builder.names().add_alias(representative, h.nodes()[at(i)]);
@@ -132,14 +134,14 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
   }
   builder.add_further_texts(h.parts(), ids);
   add_merged_edges(h, ids, builder);
-  if (builder.edges().empty()) builder.root(0);  // what is left of cycles alone
+  if (builder.edges().empty()) builder.root(0);  // the hierarchy was nothing but cycles
   read.warnings.push_back(describe_merges(h.nodes(), representatives));
-  builder.report() = std::move(read);  // the counts of what is left are put in by `finish`
+  builder.report() = std::move(read);  // `finish` updates the counts
   return builder.finish();
 }
 
-// Goes down from the roots, depth first; an edge that leads to a node on the way there closes a
-// cycle (Tarjan 1972). Nodes that no root reaches are begun with the one whose edge closed theirs.
+// Finds back edges by depth-first search from the roots (Tarjan 1972). A part that no root reaches
+// is entered at a node of its cycle.
 class BackEdgeSearch {
  public:
   explicit BackEdgeSearch(const Hierarchy& h)
@@ -161,7 +163,7 @@ class BackEdgeSearch {
  private:
   enum : unsigned char { kNew, kClimbed, kOpen, kDone };
 
-  // Places of the edges below each node.
+  // The indices of the edges to each node's children.
   static NodeRows list_child_edges(const Hierarchy& h) {
     std::vector<EdgeEnd> ends;
     ends.reserve(h.edges().size());
@@ -170,7 +172,7 @@ class BackEdgeSearch {
     return rows_by(h.len(), ends, &EdgeEnd::node, &EdgeEnd::edge);
   }
 
-  // Up along first parents until the way comes back to itself.
+  // Follows first parents until a node repeats, and returns that node.
   std::int32_t find_cycle_entry(std::int32_t node) {
     for (;;) {
       state_[at(node)] = kClimbed;
@@ -206,7 +208,7 @@ class BackEdgeSearch {
   const std::vector<Edge>& edges_;
   NodeRows children_, parents_;
   std::vector<unsigned char> state_;
-  std::vector<bool> back_edges_;  // of each edge
+  std::vector<bool> back_edges_;  // whether each edge is one
   std::vector<std::pair<std::int32_t, std::size_t>> calls_;
 };
 

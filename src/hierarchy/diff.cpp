@@ -35,7 +35,8 @@ std::vector<std::string> synonyms_of(const Hierarchy& h, std::int32_t node) {
   return out;
 }
 
-// "definition", "synonyms", both or nothing. The id of a replaced node is no new synonym.
+// Which texts differ: "definition", "synonyms", both or none. The id of a replaced node does not
+// count as a new synonym.
 std::string edited_texts(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
   const auto before = HierarchyBuilder::names_of(diff.older);
   const auto after = HierarchyBuilder::names_of(diff.newer);
@@ -61,7 +62,7 @@ std::string nodes_text(const Hierarchy& h, List<std::int32_t> nodes) {
   return out.empty() ? "the top level" : out;
 }
 
-// Null in a version that lacks the node.
+// A change as JSON. Its fields are null for a version that lacks the node.
 Json change_record(const HierarchyDiff& diff, const NodeChange& change) {
   Json out = Json::object();
   const auto put = [&](const std::string& prefix, const Hierarchy& h, std::int32_t node) {

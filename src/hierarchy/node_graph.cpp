@@ -18,7 +18,7 @@ NodeGraph::NodeGraph(const Hierarchy& hierarchy)
       order(placed_order(parents, children)),
       places_(large_list<Place>(hierarchy.nodes().size())) {
   for (const std::int32_t node : order) hang(node);
-  for (std::size_t i = order.size(); i-- > 0;) {  // `first` is relative to the parent's for now
+  for (std::size_t i = order.size(); i-- > 0;) {  // `first` is still relative to the parent's
     Place& place = places_[at(order[i])];
     if (place.up < 0) continue;
     place.first = places_[at(place.up)].size;

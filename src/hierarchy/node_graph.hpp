@@ -54,10 +54,10 @@ class NodeGraph {
   }
   /// The node and all that `links` lead to, nearest first.
   [[nodiscard]] NodeIds reach(const NodeRows& links, std::int32_t node) const;
-  /// Deepest first.
+  /// The lowest common ancestors of the nodes, deepest first.
   [[nodiscard]] NodeIds lowest_common_ancestors(List<std::int32_t> nodes) const;
 
-  // The rest needs a graph without cycles.
+  // This and the following methods need a graph without cycles.
   [[nodiscard]] bool is_ancestor(std::int32_t ancestor, std::int32_t node) const;
   /// The node and its ancestors, deepest first.
   void climb(std::int32_t node, Steps& out) const;

@@ -33,7 +33,8 @@ std::string joined_path(const Hierarchy& h, std::int32_t node, std::size_t most,
   return out;
 }
 
-// The id alone where the path would name another node. An abbreviated path names none.
+// The node's path, or its id if the path would resolve to another node. An abbreviated path
+// resolves to none.
 std::string checked_path(const Hierarchy& h, std::int32_t node, std::size_t most) {
   std::string path = joined_path(h, node, most, true);
   std::atomic<bool>& is_checked = labels_of(h).is_path_checked[at(node)];
@@ -43,7 +44,7 @@ std::string checked_path(const Hierarchy& h, std::int32_t node, std::size_t most
   return path;
 }
 
-// Lower case, with blanks between words, which lose a plural s.
+// Normalises a name for searching: lower case, single spaces, and no plural s.
 std::string search_form(std::string_view name) {
   std::string out;
   for (const std::uint32_t code : decode_utf8("find", composed(name) + ' ')) {
@@ -60,8 +61,8 @@ constexpr int kWordStart = 2, kInsideWord = 100;
 // Lower is better: the same text or its first words, then the start of any word, typos, and last
 // the inside of a word. -1 for no match.
 int match_rank(const std::string& wanted, const std::string& other) {
-  constexpr std::size_t kSpare = 4;        // more letters than typos can add
-  std::vector<std::string> starts{other};  // the text from each word on
+  constexpr std::size_t kSpare = 4;        // exceeds the letters that typos can add
+  std::vector<std::string> starts{other};  // the suffixes that begin at a word
   for (auto i = other.find(' '); i != std::string::npos; i = other.find(' ', i + 1)) {
     starts.push_back(other.substr(i + 1, wanted.size() + kSpare));
   }

@@ -35,8 +35,8 @@ class NodeNames : public NameTable {
   [[nodiscard]] bool is_spelled_as_id(std::int32_t node) const;
   /// The node of a name in any Unicode form, or -1.
   [[nodiscard]] std::int32_t find_id(std::string_view name) const;
-  /// The node of a name, a label or another name, in any Unicode form; -1 for an unknown one, -2
-  /// for one that several nodes have.
+  /// The node of a name, a label or an alias, in any Unicode form; kUnknown if there is none, and
+  /// kSeveral if it is ambiguous.
   [[nodiscard]] std::int32_t find_any(std::string_view name) const;
 
   static constexpr std::int32_t kUnknown = -1;
@@ -59,7 +59,7 @@ class NodeNames : public NameTable {
   NameTable others_;
   std::vector<std::int32_t> meant_;
   std::vector<std::pair<std::int32_t, std::int32_t>> synonyms_;
-  std::vector<std::int32_t> labels_;  // of each node its place in others_, or -1; none at all
+  std::vector<std::int32_t> labels_;  // each node's index in others_, or -1; empty without labels
   std::vector<bool> has_id_;          // of the first nodes, or of all
 };
 

@@ -13,10 +13,11 @@
 namespace spiraltorch {
 namespace {
 
-// In place of a parent: where a path may begin.
+// Pseudo-parents that say where a path may begin.
 constexpr std::int32_t kAtRoot = -1, kAtAnyNode = -2;
 
-// What the steps of a path are. The library writes the first two, so they take precedence.
+// What a path's steps may be. Paths that the library writes have only ids or only labels, so these
+// take precedence.
 enum class StepKinds : std::uint8_t { ids, labels, mixed };
 
 std::span<const std::int32_t> row_of_text(const NameTable& texts, const NodeRows& rows,
@@ -53,7 +54,7 @@ void add_named_children(const Hierarchy& h, std::int32_t parent, std::string_vie
 // step.
 NodeIds follow_path(const Hierarchy& h, List<std::string_view> parts, std::size_t most,
                     std::int32_t start, StepKinds kinds) {
-  std::vector<NodeIds> reached(parts.size() + 1);  // before each part
+  std::vector<NodeIds> reached(parts.size() + 1);  // the nodes reached before each part
   reached[0] = {start};
   for (std::size_t i = 0; i < reached.size(); ++i) {
     check_interrupt();

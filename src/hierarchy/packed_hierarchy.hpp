@@ -1,3 +1,4 @@
+// Storing a hierarchy inside a safetensors file.
 #pragma once
 
 // A hierarchy as entries of a safetensors file that already has the names of its nodes:

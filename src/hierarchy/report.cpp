@@ -12,9 +12,9 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::size_t kMostRoots = 3;  // that are named
+constexpr std::size_t kMostRoots = 3;  // roots that the summary names
 
-// Edges of the longest path from a root, or nothing where a cycle stands in the way.
+// The number of edges on the longest path from a root; nothing if there is a cycle.
 std::optional<std::int64_t> measure_depth(const Hierarchy& h) {
   const NodeRows parents = rows_of_parents(h);
   const auto order = placed_order(h, parents);
@@ -23,7 +23,7 @@ std::optional<std::int64_t> measure_depth(const Hierarchy& h) {
   return *std::max_element(depths.begin(), depths.end());
 }
 
-// "lines of text" of one: "line of text".
+// Describes skipped content, in the singular for a count of 1: "line of text".
 std::string describe_skipped(std::string what, std::int64_t count) {
   const std::size_t end = std::min(what.find(" of "), what.size());
   if (count == 1 && end > 0 && what[end - 1] == 's') what.erase(end - 1, 1);

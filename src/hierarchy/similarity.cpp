@@ -36,8 +36,8 @@ class Measure {
   // Whether the similarity is the largest `through` of all common ancestors.
   [[nodiscard]] bool has_best_ancestor() const { return method_ != kJaccard || graph.is_forest; }
 
-  // By one common ancestor, with so many edges from a to b through it. It never grows as b moves
-  // down.
+  // The similarity through the common ancestor `top`, with `edges` edges from a to b. It never
+  // grows as b moves down.
   [[nodiscard]] double through(std::int32_t top, double edges, std::int32_t a,
                                std::int32_t b) const {
     const double depth = graph[top].depth + 1.0;
@@ -69,7 +69,8 @@ class Measure {
 // Best-first search downwards from every ancestor: a node is first reached with its similarity.
 Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, bool leaves) {
   const NodeGraph& graph = measure.graph;
-  // The score, then the node and its edges negated, so that the least come first; the ancestor.
+  // Entries are the score, the negated node and edge count (so that smaller ones come first), and
+  // the ancestor.
   std::priority_queue<std::tuple<double, std::int32_t, std::int32_t, std::int32_t>> waiting;
   const auto add = [&](std::int32_t top, std::int32_t other, std::int32_t edges) {
     const double score = measure.through(top, edges, node, other);
@@ -93,7 +94,7 @@ Scored search_similar(const Measure& measure, std::int32_t node, std::size_t k, 
     const bool is_wanted = !leaves || graph.children.size(other) == 0;
     if (is_wanted && listed.insert(other).second) out.emplace_back(other, score);
     for (const std::int32_t child : graph.children.row(other)) {
-      const auto lower = edges_up.find(child);  // a lower ancestor as near has its own search
+      const auto lower = edges_up.find(child);  // an equally near lower ancestor has its own search
       if (lower == edges_up.end() || lower->second > 1 - minus_edges)
         add(top, child, 1 - minus_edges);
     }

@@ -49,7 +49,7 @@ Purpose purpose_of(const std::string& path) {
   return Purpose::data;
 }
 
-// What is packed can become anything: more than tables do is refused before the disk is full.
+// Limits the decompressed size, so that a decompression bomb fails before the disk is full.
 class Bounded final : public ByteSource {
  public:
   Bounded(const ArchiveBytes& errors, ByteSource& from, std::uint64_t most)
@@ -71,7 +71,7 @@ class Bounded final : public ByteSource {
   std::uint64_t left_;
 };
 
-// The file itself if it holds these bytes, else a copy of them.
+// A seekable file with these bytes: the file itself if possible, else a temporary copy.
 std::shared_ptr<const File> at_hand(const ArchiveBytes& errors, std::unique_ptr<ByteSource> from) {
   constexpr std::uint64_t kMostOfPipe = std::uint64_t{1} << 34;
   Lookahead bytes(std::move(from));
@@ -97,8 +97,7 @@ std::shared_ptr<const Archive> archive_in(const char* op, const std::string& pat
   return std::make_shared<const TarArchive>(std::move(bytes));
 }
 
-// One archive in another is refused, so that none leads on without an end. A workbook is no
-// archive.
+// Nested archives are rejected, so that the recursion ends. A workbook in an archive is allowed.
 std::unique_ptr<Table> open_archived(const Archive& archive, std::size_t file,
                                      TableOptions options) {
   const char* op = archive.bytes().op;
@@ -123,7 +122,7 @@ std::unique_ptr<Table> open_archived(const Archive& archive, std::size_t file,
   return open_table(op, inner, std::move(bytes), options);
 }
 
-// Documents of other offices than Microsoft's, and books, are archives as well.
+// Rejects OpenDocument files and e-books, which are zip archives too.
 void refuse_document(const Archive& archive) {
   constexpr std::string_view kInstead = "a table: save it as .xlsx or CSV";
   constexpr std::size_t kLongestType = 100;

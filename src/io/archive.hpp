@@ -1,3 +1,4 @@
+// Archives and folders that hold tables, and the choice of the members that are data.
 #pragma once
 
 #include <memory>
@@ -10,7 +11,7 @@
 
 namespace spiraltorch::io {
 
-/// Several tables in one archive. As one table they are refused, by a FormatError that names them.
+/// An archive with several tables. Reading it as one table throws a FormatError that lists them.
 class ArchivedTables final : public Table {
  public:
   ArchivedTables(std::shared_ptr<const Archive> archive, std::vector<std::size_t> files);
@@ -26,7 +27,7 @@ class ArchivedTables final : public Table {
   [[nodiscard]] std::string path(std::size_t table) const {
     return archive_->path_of(files_[table]);
   }
-  /// Opens one of them from its beginning, as often as is asked.
+  /// Opens one of the tables from its beginning. It can be opened repeatedly.
   [[nodiscard]] std::unique_ptr<Table> open(std::size_t table, const TableOptions& options) const;
 
  private:
@@ -34,8 +35,8 @@ class ArchivedTables final : public Table {
   std::vector<std::size_t> files_;
 };
 
-/// The places of the files that hold data, by their names: neither a README or a licence nor what
-/// systems leave behind; where some end as a table's name does, those alone.
+/// The indices of the names that may hold data: no README, licence or system file. If some have a
+/// table's suffix, only those.
 [[nodiscard]] std::vector<std::size_t> data_files(const std::vector<std::string>& names);
 /// Those `names` of an archive or folder that may hold data and are not among `read`: no README,
 /// licence, checksum or system file.
@@ -44,7 +45,7 @@ class ArchivedTables final : public Table {
 /// Warns of the `unread_files`, if there are any.
 void warn_of_unread(const char* op, const std::string& path, const std::vector<std::string>& names,
                     const std::vector<std::size_t>& read);
-/// Whether a name ends as that of a table in a format that is read, packed or not.
+/// Whether a name has the suffix of a supported table format, compressed or not.
 [[nodiscard]] bool is_table_name(std::string_view name);
 
 }  // namespace spiraltorch::io

@@ -15,28 +15,28 @@
 
 namespace spiraltorch::io {
 
-/// Most bytes that packed ones are unpacked to: 64 MiB, or 200 times as many. Tables stay far
-/// below.
+/// The limit on decompressed size, against decompression bombs: 200 times the compressed size, and
+/// at least 64 MiB.
 [[nodiscard]] constexpr std::uint64_t most_unpacked(std::uint64_t packed) noexcept {
   constexpr std::uint64_t kAny = std::uint64_t{1} << 26, kTimes = 200;
   const bool fits = packed < std::numeric_limits<std::uint64_t>::max() / kTimes;
   return fits && packed * kTimes < kAny ? kAny : packed * (fits ? kTimes : 1);
 }
 
-/// An archive's bytes, and what its errors say.
+/// An archive's file, with the context for its error messages.
 struct ArchiveBytes {
   const char* op;
   std::string path;
   Errc code;
   std::shared_ptr<const File> file;
 
-  /// Bytes that have to be there.
+  /// Reads a byte range; FormatError if the file is shorter.
   [[nodiscard]] std::string read(std::uint64_t offset, std::uint64_t size) const;
   /// Throws the FormatError "[op] animals.zip: got X, expected Y".
   [[noreturn]] void refuse(std::string_view got, std::string_view expected) const;
 };
 
-/// The files in an archive, in their order. Folders are none.
+/// The files of an archive in their stored order, without folders.
 class Archive {
  public:
   virtual ~Archive() = default;
@@ -46,8 +46,8 @@ class Archive {
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   /// Names of the links in a tar archive, which have no bytes of their own.
   [[nodiscard]] const std::vector<std::string>& links() const noexcept { return links_; }
-  /// A file's bytes, unpacked; FormatError where they are damaged, encrypted or packed by a method
-  /// that is not known. They may outlive the archive.
+  /// A member's decompressed bytes, which may outlive the archive. FormatError if it is damaged,
+  /// encrypted or compressed by an unknown method.
   [[nodiscard]] virtual std::unique_ptr<ByteSource> open(std::size_t file) const = 0;
   [[nodiscard]] const ArchiveBytes& bytes() const noexcept { return bytes_; }
   /// "animals.zip: edges.csv"

@@ -1,3 +1,4 @@
+// Arrow record batches as a `Table`.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +14,8 @@
 
 namespace spiraltorch::io {
 
-/// Rows of record batches. Strings, dictionaries of them, numbers and truth values have a text; a
-/// column of another type is refused once `only` asks for it.
+/// Strings, dictionary-encoded strings, numbers and booleans are given as text. A column of another
+/// type is an error once `only` selects it.
 class ArrowTable final : public Table {
  public:
   ArrowTable(const char* op, ArrowArrayStream* stream, const TableOptions& options);
@@ -24,17 +25,17 @@ class ArrowTable final : public Table {
   [[nodiscard]] std::string_view format() const noexcept override { return "Arrow"; }
   [[nodiscard]] Place place() const noexcept override { return {rows_.number() + 1, 0}; }
   [[nodiscard]] std::string where(std::optional<std::size_t> cell = {}) const override;
-  /// The strings of this column are lists and objects as JSON.
+  /// Declares that this column's strings are lists and objects encoded as JSON.
   void mark_as_json(std::size_t column) { columns_.at(column).is_json = true; }
 
  private:
   struct Column {
     ArrowValues values;
-    std::optional<ArrowValues> entries{};  // of a dictionary
+    std::optional<ArrowValues> entries{};  // the dictionary, of a dictionary-encoded column
     bool wanted = true;
     bool is_json = false;
 
-    /// What has the names.
+    /// The array that holds the strings: the dictionary if there is one.
     [[nodiscard]] ArrowValues& named() { return entries ? *entries : values; }
   };
 

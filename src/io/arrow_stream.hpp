@@ -7,14 +7,14 @@
 /// Record batches of an Arrow stream. `op` is the name that errors carry.
 namespace spiraltorch::io {
 
-/// `invalid_value` for a stream that is released.
+/// Throws `invalid_value` if the stream has been released.
 void check_live(const char* op, const ArrowArrayStream* stream);
 /// The schema of record batches; FormatError for a stream of something else, `io` where it fails.
 [[nodiscard]] data::ArrowOwned<ArrowSchema> batch_schema(const char* op, ArrowArrayStream* stream);
-/// Fetches the next batch; false at the end. FormatError for one that is no struct of rows.
+/// Fetches the next batch; false at the end. FormatError if it is not a struct array.
 [[nodiscard]] bool next_batch(const char* op, ArrowArrayStream* stream,
                               data::ArrowOwned<ArrowArray>& batch);
-/// Map of the rows of a batch that are there; null: all.
+/// The validity bitmap of a batch's rows, or null if all are valid.
 [[nodiscard]] const unsigned char* valid_rows(const ArrowArray& batch);
 
 /// A cursor over the rows of all record batches of a stream, which it takes over.

@@ -37,7 +37,7 @@ bool is_timestamp(std::string_view format) {
   return format.size() > 3 && format.starts_with("ts") && format[3] == ':';
 }
 
-// Digits behind the point of a decimal number of 128 bits, "d:9,2"; nothing for other types.
+// The scale of a 128-bit decimal type such as "d:9,2"; nothing for other types.
 std::optional<int> scale_of(std::string_view format) {
   const std::size_t comma = format.find(',');
   if (!format.starts_with("d:") || comma == std::string_view::npos) return {};
@@ -48,7 +48,7 @@ std::optional<int> scale_of(std::string_view format) {
   return scale;
 }
 
-// Parts of a second, and of a day, that a date or timestamp counts.
+// The units per second of a timestamp or time type.
 std::int64_t units_of(std::string_view format) {
   switch (format[2]) {
     case 'n':
@@ -76,7 +76,7 @@ std::string digits_of(std::uint64_t high, std::uint64_t low) {
   return std::to_string(low) + last;
 }
 
-// digits · 10^−scale; with an exponent only beyond the 38 digits of the type.
+// Formats digits · 10^−scale, with an exponent only beyond the type's 38 digits.
 std::string scaled(std::string digits, std::int64_t scale) {
   constexpr std::int64_t kDigits = 38;
   if (digits == "0") return digits;
@@ -261,7 +261,8 @@ std::string_view ArrowValues::ranged(std::int64_t at, std::int64_t row) const {
   return {reinterpret_cast<const char*>(text_) + begin, static_cast<std::size_t>(end - begin)};
 }
 
-// A view is 16 bytes: a length, then the bytes themselves, or their beginning, buffer and place.
+// A string view has 16 bytes: the length, then either the bytes or their prefix, buffer index and
+// offset.
 std::string_view ArrowValues::viewed(std::int64_t at, std::int64_t row) const {
   constexpr std::int32_t kInline = 12;
   const unsigned char* view = first_ + 16 * at;

@@ -1,3 +1,4 @@
+// Typed access to the elements of an array of the Arrow C data interface.
 #pragma once
 
 #include <array>
@@ -13,7 +14,7 @@ namespace spiraltorch::io {
 /// The elements of one array at a time, as the schema's field describes them.
 class ArrowValues {
  public:
-  /// `decimal` and `span` (of time, in seconds) are numbers that only `text` gives.
+  /// `decimal` and `span` (a duration in seconds) are available through `text` only.
   enum class Type : std::uint8_t {
     other,
     nothing,
@@ -30,9 +31,9 @@ class ArrowValues {
   ArrowValues(const char* op, std::string label, const ArrowSchema& field);
 
   [[nodiscard]] Type type() const noexcept { return type_; }
-  /// "column 0 'parent'".
+  /// The column's description for messages: "column 0 'parent'".
   [[nodiscard]] const std::string& label() const noexcept { return label_; }
-  /// The type as the interface spells it.
+  /// The type's format string in the C data interface.
   [[nodiscard]] const std::string& format() const noexcept { return format_; }
   /// Throws the FormatError "[op] label: message".
   [[noreturn]] void refuse(std::string_view message) const;
@@ -45,17 +46,16 @@ class ArrowValues {
     return type_ != Type::nothing && (valid_ == nullptr || data::arrow_bit(valid_, offset_ + i));
   }
 
-  /// A truth value is 1 or 0.
+  /// The element as a double. A boolean is 1 or 0.
   [[nodiscard]] double number(std::int64_t i) const {
     const std::int64_t at = offset_ + i;
     return read_ == nullptr ? (data::arrow_bit(first_, at) ? 1.0 : 0.0)
                             : read_(first_ + at * bytes_, false);
   }
-  /// A whole number below 2⁶³.
+  /// The element as an integer, which must be below 2⁶³.
   [[nodiscard]] std::int64_t whole(std::int64_t i) const;
-  /// Strings as they are, numbers as text, with ".0" behind whole ones of a floating-point type,
-  /// decimals with all their digits, dates and times as "2023-01-15T08:30:00" and "08:30:00".
-  /// Holds until the next call. `row` is for messages.
+  /// The element as text, valid until the next call: whole floating-point numbers end in ".0",
+  /// decimals have all their digits, and dates and times follow ISO 8601. `row` is for messages.
   [[nodiscard]] std::string_view text(std::int64_t i, std::int64_t row);
 
  private:
@@ -68,11 +68,11 @@ class ArrowValues {
   std::string label_;
   std::string format_;
   Type type_ = Type::other;
-  ReadElement read_ = nullptr;  // of numbers; null: bits
-  std::int64_t bytes_ = 0;      // of an element
-  int scale_ = 0;               // of decimals: digits behind the point
+  ReadElement read_ = nullptr;  // reads a number; null for booleans
+  std::int64_t bytes_ = 0;      // size of an element
+  int scale_ = 0;               // decimal places, of a decimal type
 
-  const unsigned char* valid_ = nullptr;  // null: all are
+  const unsigned char* valid_ = nullptr;  // validity bitmap; null if all are valid
   std::int64_t offset_ = 0;
   std::int64_t length_ = 0;
   const unsigned char* first_ = nullptr;  // numbers, offsets or views
@@ -82,7 +82,7 @@ class ArrowValues {
   std::array<char, 64> digits_{};
 };
 
-/// "column 0 'parent'".
+/// A column's description for messages: "column 0 'parent'".
 [[nodiscard]] std::string arrow_label(const ArrowSchema& field, std::int64_t index);
 
 }  // namespace spiraltorch::io

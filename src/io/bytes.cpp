@@ -29,7 +29,7 @@ namespace {
        text("file: got a read error in '", path, "' (", std::strerror(errno), "), expected data"));
 }
 
-// The system would take a NUL for the path's end, and open another file.
+// Rejects a NUL in the path, at which the system would truncate it and open another file.
 int open_to_read(const std::string& path) {
   if (path.find('\0') != std::string::npos) {
     errno = EINVAL;
@@ -38,11 +38,11 @@ int open_to_read(const std::string& path) {
   for (;;) {
     const int opened = system::open_to_read(path);
     if (opened >= 0 || errno != EINTR) return opened;
-    check_interrupt_now();  // a pipe waits for its writer
+    check_interrupt_now();  // opening a pipe blocks until it has a writer
   }
 }
 
-// Pipes and devices are files too.
+// Reads sequentially, which works for pipes and devices too.
 class Stream final : public ByteSource {
  public:
   Stream(const char* op, std::string path)

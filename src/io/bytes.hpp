@@ -1,3 +1,4 @@
+// Sources of bytes: streams that are read in chunks, and files that are read by offset.
 #pragma once
 
 #include <algorithm>
@@ -10,30 +11,30 @@
 
 namespace spiraltorch::io {
 
-/// Bytes that are read or unpacked at a time.
+/// The size of the chunks in which bytes are read and decompressed.
 inline constexpr std::size_t kPiece = std::size_t{1} << 18;
-/// What UTF-8 text may begin with.
+/// The byte-order mark of UTF-8.
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
-/// Bytes from first to last, a piece at a time.
+/// A stream of bytes, read in chunks.
 class ByteSource {
  public:
   ByteSource() = default;
   virtual ~ByteSource() = default;
   ByteSource(const ByteSource&) = delete;
   ByteSource& operator=(const ByteSource&) = delete;
-  /// The next piece, which holds until the next call; empty at the end, and only there.
+  /// The next chunk, valid until the next call. It is empty at the end, and only there.
   virtual std::string_view next() = 0;
 };
 
-/// All that a source has left.
+/// Reads the rest of a source.
 [[nodiscard]] inline std::string all_bytes(ByteSource& source) {
   std::string out;
   for (auto piece = source.next(); !piece.empty(); piece = source.next()) out += piece;
   return out;
 }
 
-/// The bytes of a text that outlives it.
+/// A source that views a string, which must outlive it.
 class TextBytes final : public ByteSource {
  public:
   explicit TextBytes(std::string_view text) : rest_(text) {}
@@ -43,7 +44,7 @@ class TextBytes final : public ByteSource {
   std::string_view rest_;
 };
 
-/// The bytes of a text that it owns.
+/// A source that owns its string.
 class OwnedBytes final : public ByteSource {
  public:
   explicit OwnedBytes(std::string text) : text_(std::move(text)), rest_(text_) {}
@@ -56,12 +57,12 @@ class OwnedBytes final : public ByteSource {
   std::string_view rest_;
 };
 
-/// Another source, with a look at what comes.
+/// Wraps a source so that callers can peek at the coming bytes.
 class Lookahead final : public ByteSource {
  public:
   explicit Lookahead(std::unique_ptr<ByteSource> from) : from_(std::move(from)) {}
   std::string_view next() override;
-  /// At least so many of the coming bytes, fewer only where the end is near; holds until `next`.
+  /// Peeks at `bytes` or more bytes, or fewer near the end. The result is valid until `next`.
   std::string_view ahead(std::size_t bytes);
 
  private:
@@ -75,7 +76,7 @@ class File {
  public:
   /// `io` where it cannot be opened, or is no regular file. `op` is a literal.
   File(const char* op, std::string path);
-  /// A nameless file of its own that holds what `from` gives.
+  /// Copies `from` into an anonymous temporary file.
   File(const char* op, ByteSource& from);
   ~File();
   File(const File&) = delete;
@@ -98,10 +99,10 @@ class File {
 inline constexpr std::string_view kStandardInput = "-";
 /// Whether a path is a regular file, which can be read more than once.
 [[nodiscard]] bool is_regular(const std::string& path);
-/// Bytes of a regular file, for progress; 0: not known.
+/// The size of a regular file, for progress reports; 0 if unknown.
 [[nodiscard]] std::int64_t size_to_read(const std::string& path);
 
-/// Bytes of a file, a pipe or standard input as they are; `io` where they cannot be read.
+/// The raw bytes of a file, a pipe or standard input. Throws `io` if it cannot be read.
 [[nodiscard]] std::unique_ptr<ByteSource> open_file(const char* op, const std::string& path);
 /// Bytes [begin, end) of a file.
 [[nodiscard]] std::unique_ptr<ByteSource> open_range(std::shared_ptr<const File> file,

@@ -9,7 +9,7 @@ Characters::Characters(std::unique_ptr<ByteSource> text) : from_(std::move(text)
   (void)take(kByteOrderMark);
 }
 
-// Drops what was taken and adds the next piece.
+// Drops the consumed bytes and appends the next chunk.
 bool Characters::refill() {
   if (finished_) return false;
   buffer_.erase(0, at_);

@@ -1,3 +1,5 @@
+// A byte-by-byte scanner with lookahead and a line count, for free-form formats such as DOT and
+// Turtle.
 #pragma once
 
 #include <cstddef>
@@ -10,19 +12,18 @@
 
 namespace spiraltorch::io {
 
-/// A text's bytes one after the other, for parsers of formats whose line ends mean little.
 class Characters {
  public:
   static constexpr int kEnd = -1;
 
   explicit Characters(std::unique_ptr<ByteSource> text);
 
-  /// The byte at hand, or a later one; `kEnd` behind the last.
+  /// The current byte, or a later one; `kEnd` past the end.
   [[nodiscard]] int peek(std::size_t ahead = 0) {
     return at_ + ahead < buffer_.size() ? static_cast<unsigned char>(buffer_[at_ + ahead])
                                         : beyond(ahead);
   }
-  /// The byte at hand, and goes on behind it.
+  /// Consumes and returns the current byte.
   int take() {
     const int byte = peek();
     if (byte == kEnd) return kEnd;
@@ -30,14 +31,14 @@ class Characters {
     ++at_;
     return byte;
   }
-  /// Goes on behind the text if it comes next.
+  /// Consumes `text` if it comes next.
   bool take(std::string_view text);
-  /// Goes on to the first byte that is not in `set`.
+  /// Skips all bytes that are in `set`.
   void skip(std::string_view set);
-  /// Appends what comes before the first byte of `stops`, or before the end; false once `out` is
-  /// longer than `longest`.
+  /// Appends to `out` up to the first byte of `stops`, or the end. False once `out` exceeds
+  /// `longest`.
   bool take_until(std::string_view stops, std::string& out, std::size_t longest);
-  /// The line of the byte at hand, counted from 1.
+  /// The current line, counted from 1.
   [[nodiscard]] std::int64_t line() const noexcept { return line_; }
 
  private:

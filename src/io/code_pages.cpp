@@ -8,8 +8,8 @@
 namespace spiraltorch::io {
 namespace {
 
-// What bytes from 0x80 on stand for (from 0xA0 on where a row has 96: below are controls); a full
-// stop stands for a byte without a meaning. From the Unicode consortium's mapping tables.
+// The characters of the bytes from 0x80 on, or from 0xA0 on if a row has 96. A full stop marks an
+// undefined byte. The data are from the Unicode Consortium's mapping tables.
 struct Row {
   std::string_view name;
   std::string_view other_name;
@@ -74,8 +74,8 @@ constexpr Row kRows[]{{"cp437", "ibm437",
                        "∞±≤≥¥µ∂∑∏π∫ªºΩæø¿¡¬√ƒ≈∆«»…\u00A0ÀÃÕŒœ–—“”‘’÷◊ÿŸ⁄€‹›ﬁﬂ"
                        "‡·‚„‰ÂÊÁËÈÍÎÏÌÓÔ\uF8FFÒÚÛÙıˆ˜¯˘˙˚¸˝˛ˇ"}};
 
-// ISO 8859-1 in UTF-8, two places a byte: what the first half and the controls of others are as
-// well.
+// ISO 8859-1 as UTF-8, in two bytes each. Other code pages share its ASCII half and its control
+// characters.
 constexpr std::array<char, 512> kLatin = [] {
   std::array<char, 512> out{};
   for (std::size_t byte = 0; byte < 256; ++byte) {

@@ -1,3 +1,4 @@
+// Built-in tables of single-byte encodings, such as Latin-1 and Windows-1252.
 #pragma once
 
 #include <array>
@@ -6,10 +7,10 @@
 
 namespace spiraltorch::io {
 
-/// The UTF-8 of each byte; empty: the byte has no meaning.
+/// The UTF-8 text of each byte; empty for an undefined byte.
 using CodePage = std::array<std::string_view, 256>;
 
-/// A code page by its name in small letters without '-', '_' and blanks, or nothing.
+/// Looks up a code page by its lower-case name without '-', '_' and spaces.
 [[nodiscard]] std::optional<CodePage> code_page(std::string_view name);
 
 }  // namespace spiraltorch::io

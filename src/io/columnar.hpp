@@ -11,7 +11,7 @@
 namespace spiraltorch::io {
 
 [[nodiscard]] std::unique_ptr<Table> open_columnar(Opening);
-/// For before the work whose result is to be written.
+/// Throws if there is no codec, so that a command fails before it computes what it cannot write.
 void require_columnar_codec(const char* op);
 [[nodiscard]] std::string encode_columnar(const char* op, const ColumnarTable& table);
 

@@ -9,7 +9,7 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kLayoutHead = std::size_t{1} << 16;  // bytes that tell the layout
+constexpr std::size_t kLayoutHead = std::size_t{1} << 16;  // bytes examined to detect the layout
 
 // The character that a line "sep=;" names, or 0.
 char named_separator(std::string_view line) {
@@ -20,7 +20,7 @@ char named_separator(std::string_view line) {
   return named ? line[4] : '\0';
 }
 
-// Whether a cell may begin with quoted text; people type spaces before it.
+// Whether a cell may begin with a quote, possibly after spaces.
 bool opens(std::string_view line, std::size_t begin) noexcept {
   if (begin >= line.size() || (line[begin] != '"' && line[begin] != ' ')) return false;
   const std::size_t first = line.find_first_not_of(' ', begin);
@@ -133,7 +133,7 @@ bool CsvTable::is_empty_row(std::string_view line) {
   return false;
 }
 
-// "#metal,music" is a row, "# metal, music" a remark.
+// "#metal,music" is a row, and "# metal, music" a comment.
 bool CsvTable::is_comment(std::string_view line) {
   const std::string_view rest = line.substr(comment_.size());
   const bool blank = rest.empty() || rest[0] == ' ' || rest[0] == '\t';
@@ -164,7 +164,7 @@ std::size_t CsvTable::cell_end(std::string_view line, std::size_t begin) const n
   return std::min(end, line.size());
 }
 
-// Where the cell behind the one that ends there begins; npos: the record has no other.
+// The start of the cell after the one that ends at `end`; npos if it was the last.
 std::size_t CsvTable::next_cell(std::string_view line, std::size_t end) const noexcept {
   if (end == line.size()) return kNone;
   return layout_.runs ? line.find_first_not_of(blanks(), end) : end + 1;
@@ -180,7 +180,7 @@ void CsvTable::split(std::string_view line) {
   }
 }
 
-// The same where a cell may be quoted: texts are copied, and may go on over further lines.
+// Splits a record with quotes. Its cells are copied, and may span lines.
 void CsvTable::split_quoted() {
   text_.clear();
   parts_.clear();
@@ -203,7 +203,7 @@ void CsvTable::split_quoted() {
   }
 }
 
-// The quote that opens the cell; npos: it has none, or one that is a character like others.
+// The position of the cell's opening quote; npos if it has none, or if the quote is literal.
 std::size_t CsvTable::opening_quote(std::size_t begin) {
   const std::string_view line = lines_.line();
   if (!opens(line, begin)) return kNone;
@@ -215,7 +215,7 @@ std::size_t CsvTable::opening_quote(std::size_t begin) {
   return text.end == kNone ? kNone : quote;
 }
 
-// Appends the text of a quoted cell and returns the place behind its closing quote.
+// Appends a quoted cell's text, and returns the position after its closing quote.
 std::size_t CsvTable::take_quoted(std::size_t quote) {
   for (std::size_t begin = quote + 1;;) {
     const std::string_view line = lines_.line();
@@ -227,7 +227,7 @@ std::size_t CsvTable::take_quoted(std::size_t quote) {
       begin = end + 2;
       continue;
     }
-    begin = line.size();  // of the line feed that joins the next line
+    begin = line.size();  // the position of the line feed that `join` adds
     if (!lines_.join()) refuse("an open quote", "a closed one", parts_.size());
     if (check_) lines_.check_text(begin);
   }

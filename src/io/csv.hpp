@@ -1,3 +1,4 @@
+// The streaming CSV reader.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +12,14 @@
 
 namespace spiraltorch::io {
 
-/// Cells between delimiters. Quotes are those of RFC 4180, over several lines too; a quote within a
-/// cell is a character like others.
+/// Delimited text. Quoting follows RFC 4180 and may span lines; a quote inside an unquoted cell is
+/// an ordinary character.
 class CsvTable final : public Table {
  public:
-  /// Reads the first lines for what the options leave open, and a line "sep=;" as spreadsheets do.
+  /// Detects from the first lines what the options leave open, and honours Excel's "sep=;" line.
   CsvTable(LineReader lines, const TableOptions& options);
-  /// The same table again, or a part of it that holds records alone, laid out as `like` found it.
+  /// Reads with the layout that `like` detected: the same table again or, with `part`, a range of
+  /// its records.
   CsvTable(LineReader lines, const CsvTable& like, bool part);
 
   bool next() override;
@@ -26,13 +28,13 @@ class CsvTable final : public Table {
   [[nodiscard]] Place place() const noexcept override { return {lines_.number(), 0}; }
   [[nodiscard]] std::string_view record() const noexcept override { return lines_.line(); }
 
-  /// Byte of the text where the record at hand begins, and where what follows does.
+  /// The byte offsets of the current record and of the next one.
   [[nodiscard]] std::uint64_t offset() const noexcept { return lines_.offset(); }
   [[nodiscard]] std::uint64_t next_offset() const noexcept { return lines_.next_offset(); }
   [[nodiscard]] char line_end() { return lines_.end(); }
 
  private:
-  /// A cell's text by its end in `text_`.
+  /// A cell of a quoted record, by the end of its text in `text_`.
   struct Part {
     std::size_t end;
     bool quoted;
@@ -43,7 +45,7 @@ class CsvTable final : public Table {
   [[nodiscard]] bool is_comment(std::string_view line);
   void split(std::string_view line);
   void split_quoted();
-  /// What stands between cells where several are one.
+  /// The characters that separate cells when runs of delimiters count as one.
   [[nodiscard]] std::string_view blanks() const noexcept;
   [[nodiscard]] std::size_t first_cell(std::string_view line) const noexcept;
   [[nodiscard]] std::size_t cell_end(std::string_view line, std::size_t begin) const noexcept;
@@ -51,7 +53,7 @@ class CsvTable final : public Table {
   [[nodiscard]] std::size_t opening_quote(std::size_t begin);
   [[nodiscard]] std::size_t take_quoted(std::size_t quote);
   [[nodiscard]] bool is_blank() const noexcept;
-  /// Whether a line without a value is a record of missing ones.
+  /// Whether a line without values is a record of missing values, not a blank line.
   [[nodiscard]] bool is_empty_row(std::string_view line);
   [[nodiscard]] bool has_width(std::string_view line) const;
   void count_like_row() noexcept;
@@ -61,9 +63,9 @@ class CsvTable final : public Table {
   std::string comment_;
   bool of_numbers_ = false;
   bool of_samples_ = false;
-  bool begun_ = false;  // a record has been given
+  bool begun_ = false;  // whether a record has been returned
   bool check_;
-  std::string text_;  // of a record with quotes
+  std::string text_;  // the unquoted cells of a record with quotes
   std::vector<Part> parts_;
 };
 

@@ -10,7 +10,7 @@ void put_quoted(std::string& out, std::string_view cell) {
   out += '"';
 }
 
-// The signs that OWASP's "CSV Injection" lists, full-width ones too.
+// Escapes the characters that OWASP's "CSV Injection" lists, and their full-width forms.
 std::string without_formula(std::string_view text) {
   const std::string_view rest = text.substr(std::min(text.find_first_not_of('\''), text.size()));
   bool runs = !rest.empty() && std::string_view("=+-@\t\r\n").find(rest[0]) != std::string::npos;

@@ -9,12 +9,12 @@ namespace spiraltorch::io {
 
 void put_quoted(std::string& out, std::string_view cell);
 
-/// What begins as a formula does, behind a single quote: spreadsheets take it for text then. One
-/// that begins with such quotes gets another, so that different texts stay different.
+/// Prefixes a single quote to text that a spreadsheet would run as a formula. Such text that
+/// already has quotes gets one more, so that distinct texts stay distinct.
 [[nodiscard]] std::string without_formula(std::string_view text);
 
-/// The same for what follows each ';' in a text. Spreadsheets that separate cells by ';' ignore the
-/// quotes around a cell that is not the first of its line.
+/// Escapes formulas after each ';' too. Spreadsheets that separate cells by ';' ignore the quotes
+/// around a cell that is not the first of its line.
 [[nodiscard]] std::string without_inner_formulas(std::string_view text);
 
 }  // namespace spiraltorch::io

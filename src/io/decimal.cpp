@@ -11,7 +11,7 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr int kSampledRecords = 100;  // that are looked at
+constexpr int kSampledRecords = 100;
 
 }  // namespace
 
@@ -51,7 +51,7 @@ Decimal decimal_of(Table& table, std::span<const std::size_t> columns) {
         commas = commas || (by_comma && !by_point);
       }
     }
-  } catch (const FormatError&) {  // who draws that record is told
+  } catch (const FormatError&) {  // the error is reported when that record is read
   }
   if (commas) return {','};
   return {'.', table.delimiter() == ','};

@@ -7,29 +7,28 @@
 
 #include "io/table.hpp"
 
-/// Numbers as tables write them.
+/// Detects a table's decimal mark, and parses its numbers.
 namespace spiraltorch::io {
 
-/// The character before a number's fraction.
+/// The decimal mark of a table.
 struct Decimal {
   char mark = '.';
-  bool known = true;  ///< without, "1,250" is a thousand or a bit more than one
+  bool known = true;  ///< if false, "1,250" is ambiguous
 };
 
-/// Whether every cell that is not empty is a number, and they are not just the columns' own
-/// numbers, as frames without names have them for a header.
+/// Whether a record is data, not a header: all its values are numbers, other than the column
+/// numbers 0, 1, 2 … that pandas writes as a header.
 [[nodiscard]] bool looks_like_data(const Table& record);
 
-/// What the next records tell by numbers such as "0,5", "0.5" or "1,250.5" in these columns; else a
-/// point, known where a comma stands between the cells.
+/// Infers the decimal mark from the next records' cells in these columns. Without evidence it is a
+/// point, which counts as known if the delimiter is a comma.
 [[nodiscard]] Decimal decimal_of(Table& table, std::span<const std::size_t> columns);
 
-/// A number as people write it, see `table::read_number`. Nothing for other texts, and for two
-/// readings.
+/// Parses a formatted number (see `table::read_number`). Nothing for other text, and for an
+/// ambiguous number.
 [[nodiscard]] std::optional<double> amount_of(std::string_view text, Decimal decimal);
 
-/// Throws the FormatError of a cell that holds no finite number, with the way out where there is
-/// one.
+/// Throws the FormatError for a cell that is not a finite number, with a remedy if there is one.
 [[noreturn]] void refuse_number(const Table& table, std::size_t cell, Decimal decimal);
 
 }  // namespace spiraltorch::io

@@ -9,12 +9,12 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kRecords = 200;  // that are looked at
+constexpr std::size_t kRecords = 200;  // the sample size
 using Records = std::vector<std::string_view>;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-/// How the first lines are cut into records.
+/// The first lines, and how they are split into records.
 struct Head {
   std::string_view text;
   bool whole;
@@ -22,7 +22,7 @@ struct Head {
   std::string_view comment;
 };
 
-// Length of the record that begins a text: line ends in quotes belong to it.
+// The length of the first record, including line ends inside quotes.
 std::size_t record_length(std::string_view text, char delimiter, char line_end) {
   for (std::size_t i = 0, begin = 0; i < text.size(); ++i) {
     if (text[i] == line_end) return i;
@@ -39,7 +39,8 @@ Records records_of(const Head& head, char delimiter) {
   Records out;
   for (std::string_view left = head.text; !left.empty() && out.size() < kRecords;) {
     std::string_view line = left.substr(0, record_length(left, delimiter, head.line_end));
-    if (line.size() == left.size() && !head.whole && !out.empty()) break;  // cut
+    // the sample ends inside this line
+    if (line.size() == left.size() && !head.whole && !out.empty()) break;
     left.remove_prefix(std::min(line.size() + 1, left.size()));
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.find_first_not_of(" \t") == kNone || is_ruling(line) || is_fence(line)) continue;
@@ -48,13 +49,13 @@ Records records_of(const Head& head, char delimiter) {
   return out;
 }
 
-/// What a delimiter makes of the first records.
+/// How well a delimiter fits the first records.
 struct Fit {
   std::size_t records = 0;
-  std::size_t split = 0;  // into more than one cell
-  std::size_t width = 1;  // that most have
+  std::size_t split = 0;  // records with more than one cell
+  std::size_t width = 1;  // the most common number of cells
   std::size_t equal = 0;  // records of that width
-  bool unnamed = false;   // the first lacks one cell: R has no name for the column of row names
+  bool unnamed = false;   // the first record is one cell short, as R writes row names
 
   [[nodiscard]] bool even() const {
     return width > 1 && 10 * (equal + (unnamed ? 1 : 0)) >= 9 * records;
@@ -82,8 +83,7 @@ Fit fit_of(const Records& records, char delimiter) {
   return out;
 }
 
-/// Whether every comma stands in a number ("0,5"), and whether each stands in one or in a text
-/// ("Fish, bony").
+/// Whether all commas are inside numbers ("0,5"), or inside numbers and prose ("Fish, bony").
 struct Commas {
   bool in_numbers = true;
   bool in_cells = true;
@@ -105,7 +105,7 @@ Commas commas_of(const Records& records) {
   return out;
 }
 
-// "dog: mammal".
+// Whether every record's first word ends in a colon, as in "dog: mammal".
 bool all_end_in_colons(const Records& records) {
   return std::all_of(records.begin(), records.end(), [](std::string_view r) {
     const std::size_t colon = r.find(':');

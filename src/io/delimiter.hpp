@@ -1,3 +1,4 @@
+// Detects the delimiter of a text table from its first lines (dialect sniffing).
 #pragma once
 
 #include <cstddef>
@@ -7,33 +8,31 @@ namespace spiraltorch::io {
 
 inline constexpr std::size_t kNone = std::string_view::npos;
 
-/// How a table's lines fall into cells.
+/// How a table's lines are split into cells.
 struct Layout {
   char delimiter = 0;     ///< 0: a line is one cell
-  bool runs = false;      ///< several delimiters in a row are one
-  std::size_t width = 1;  ///< cells that most lines have
+  bool runs = false;      ///< whether consecutive delimiters count as one
+  std::size_t width = 1;  ///< the most common number of cells in a line
 };
 
-/// The layout that gives nearly all of the first lines equally many cells. `whole`: the text ends
-/// with `head`. Lines that begin with `comment` have no say. `given`: the delimiter, where it is
-/// known.
+/// Finds the layout that gives nearly all lines of `head` the same number of cells, ignoring
+/// comments. `whole` says that `head` is the entire text. `given` is the delimiter, if known.
 [[nodiscard]] Layout layout_of(std::string_view head, bool whole, char line_end,
                                std::string_view comment, char given = 0);
 
-/// The same of a text that continues one laid out as `former`. Its own lines may be too few to tell
-/// spaces from other signs, or may all begin as comments do.
+/// Finds the layout of a text that continues one with the layout `former`, which decides when the
+/// text has too few lines, or only lines that look like comments.
 [[nodiscard]] Layout layout_after(const Layout& former, std::string_view head, bool whole,
                                   char line_end, std::string_view comment);
 
-/// Cells of the first lines where blanks, spaces and tabs, align the columns: single spaces cut the
-/// lines unevenly, runs of blanks evenly. Else 0.
+/// The number of columns if they are aligned by runs of spaces and tabs, else 0.
 [[nodiscard]] std::size_t aligned_width(std::string_view head, bool whole, char line_end,
                                         std::string_view comment);
 
-/// Cells that a line falls into.
+/// The number of cells in a line.
 [[nodiscard]] std::size_t count_cells(std::string_view line, char delimiter, bool runs);
 
-/// Whether a line is no record but drawn between them, as databases and Markdown do: "|---|---|",
+/// Whether a line is a decoration of a Markdown table or a database's output: "|---|---|",
 /// "+----+", "(3 rows)".
 [[nodiscard]] bool is_ruling(std::string_view line) noexcept;
 /// Whether a line opens or closes a code block of Markdown: "```csv".
@@ -41,14 +40,13 @@ struct Layout {
   return line.starts_with("```") && line.find_first_of(" ,;|\t") == std::string_view::npos;
 }
 
-/// How quoted text goes on.
+/// The end of a quoted cell.
 struct Quoted {
-  std::size_t end;  ///< behind the closing quote; kNone: there is none
-  bool open;        ///< `text` ends before one
+  std::size_t end;  ///< after the closing quote; kNone if there is none
+  bool open;        ///< whether the text ends inside the quotes
 };
-/// Looks for the end of quoted text from `begin` on. Between tabs, and where a line is one cell, a
-/// quote is a character like others unless the quoted text ends with the cell and has no tab: names
-/// in such lists begin with quotes.
+/// Finds the end of the quoted text at `begin`. In tab-separated and single-column text, where
+/// names may begin with a quote, quotes count only if they enclose the whole cell and no tab.
 [[nodiscard]] Quoted quoted_text(std::string_view text, std::size_t begin, char delimiter);
 
 }  // namespace spiraltorch::io

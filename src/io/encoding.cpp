@@ -19,7 +19,7 @@ using namespace std::string_view_literals;
 
 constexpr std::size_t kUtfHead = 4;
 
-// Takes what it can from `in` and appends UTF-8; stops before bytes that are cut or mean nothing.
+// Appends UTF-8 for as much of `in` as possible. It stops before a truncated or invalid sequence.
 class Decoder {
  public:
   Decoder() = default;
@@ -134,13 +134,13 @@ class Decoded final : public ByteSource {
   std::unique_ptr<Decoder> decoder_;
   std::unique_ptr<ByteSource> from_;
   Errc code_;
-  std::string cut_;  // bytes of a character that goes on in the next piece
+  std::string cut_;  // the start of a character that continues in the next chunk
   std::string out_;
-  std::uint64_t place_ = 0;  // of what comes next
+  std::uint64_t place_ = 0;  // offset of the next byte
   std::int64_t line_ = 1;
 };
 
-// "UTF-8", "utf_8" and "utf8" are one.
+// Normalises an encoding's name, so that "UTF-8", "utf_8" and "utf8" are equal.
 std::string simplified(std::string_view name) {
   std::string out;
   for (const char c : name) {

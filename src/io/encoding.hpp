@@ -1,3 +1,4 @@
+// Decoding of text streams to UTF-8.
 #pragma once
 
 #include <memory>
@@ -9,15 +10,15 @@
 
 namespace spiraltorch::io {
 
-/// A text's bytes as UTF-8. Without an `encoding` UTF-16 is known by its byte-order mark or the
-/// NULs of its first letters, and everything else passes as it is: who reads the lines checks them.
-/// `invalid_value` for an unknown name, FormatError with `code` where a byte has no meaning.
+/// Decodes a stream to UTF-8. Without an `encoding`, UTF-16 is detected by its byte-order mark or
+/// its NULs, and other bytes pass unchanged, to be validated by the line reader. Throws
+/// `invalid_value` for an unknown encoding, and a FormatError with `code` for an invalid byte.
 [[nodiscard]] std::unique_ptr<ByteSource> decoded(const char* op, const std::string& path,
                                                   std::unique_ptr<ByteSource> from,
                                                   const std::optional<std::string>& encoding,
                                                   Errc code = Errc::io);
 
-/// Whether `decoded` would pass these first bytes of a text, and all behind them, as they are.
+/// Whether `decoded` would leave a text that begins with `head` unchanged.
 [[nodiscard]] bool is_plain(std::string_view head, const std::optional<std::string>& encoding);
 
 }  // namespace spiraltorch::io

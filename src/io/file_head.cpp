@@ -17,7 +17,8 @@ std::string first_bytes(const std::string& path) {
   return start;
 }
 
-// A length of 8 bytes, little-endian, and then JSON: a text has no three zeros there.
+// Safetensors begins with an 8-byte little-endian length and then JSON. Text has no three NULs
+// there.
 bool is_safetensors(const std::string& path) {
   const std::string start = first_bytes(path);
   return start.size() > 8 && start[8] == '{' && start[7] == 0 && start[6] == 0 && start[5] == 0;

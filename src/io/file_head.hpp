@@ -1,6 +1,6 @@
 #pragma once
 
-// What the first bytes of a file say about its kind.
+// Detects a file's kind from its first bytes.
 
 #include <string>
 #include <string_view>

@@ -25,7 +25,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::size_t kFormatHead = std::size_t{1} << 16;  // bytes that tell the format
+constexpr std::size_t kFormatHead = std::size_t{1} << 16;  // bytes examined to detect the format
 
 std::unique_ptr<Table> open_csv(Opening o) {
   const LineRules rules{.longest = o.options.longest, .code = o.options.code};
@@ -56,7 +56,7 @@ bool begins_with(std::string_view head) {
 }
 constexpr std::string_view kZip = "PK\x03\x04"sv;
 constexpr std::string_view kEmptyZip = "PK\x05\x06"sv;
-constexpr std::string_view kParquet = "PAR1\x15"sv;  // "PAR1" alone is a gene as well
+constexpr std::string_view kParquet = "PAR1\x15"sv;  // "PAR1" alone is also a gene's name
 constexpr std::string_view kArrowFile = "ARROW1\0"sv;
 constexpr std::string_view kFeather = "FEA1\0"sv;
 constexpr std::string_view kArrowStream = "\xFF\xFF\xFF\xFF"sv;
@@ -68,7 +68,7 @@ constexpr std::string_view kPdf = "%PDF-"sv;
 constexpr std::string_view kNpy = "\x93NUMPY"sv;
 constexpr std::string_view kSafetensors = "{\"__metadata__\""sv;
 
-// "BZh9", then the first digits of pi, or of its square root where nothing is packed.
+// bzip2 begins with "BZh9" and the digits of pi, or those of its square root for an empty stream.
 bool is_bzip2(std::string_view head) {
   constexpr std::size_t kMark = 4;
   if (!head.starts_with("BZh") || head.size() < kMark) return false;
@@ -99,13 +99,13 @@ bool is_safetensors(std::string_view head) {
   return head.size() > 8 && head[7] == '\0' && head.substr(8).starts_with(kSafetensors);
 }
 
-// "ustar" stands behind the first file's name, size and owner.
+// The magic "ustar" follows the first member's name, size and owner.
 bool is_tar(std::string_view head) {
   constexpr std::size_t kMark = 257;
   return head.size() > kMark && head.substr(kMark).starts_with("ustar");
 }
 
-// Goes behind blanks, and behind lines that begin with one of these words or signs.
+// Skips white space, and lines that begin with one of `words`.
 std::string_view behind_lines(std::string_view head,
                               std::initializer_list<std::string_view> words) {
   for (;;) {
@@ -203,7 +203,7 @@ const Format* by_name(const char* op, std::string_view name) {
   fail(Errc::invalid_value, op, text("format: got '", name, "', expected one of ", known));
 }
 
-// Those that begin so: of bytes as the file has them, or of its text.
+// The first format that matches `head`, which is raw bytes or, with `is_text`, decoded text.
 const Format* by_content(std::string_view head, bool is_text, bool graphs) {
   if (is_text && head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
   if (is_text && head.size() >= kFormatHead) {
@@ -265,7 +265,7 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
   // A text may begin as XML does: "<s> <p> <o> ."
   if (format != nullptr && format->text && !declares_xml(head) && is_xml(head)) found = nullptr;
   if (found != nullptr) check_format(op, path, *found, options.code);
-  // The format that is given is that of what an archive holds.
+  // For an archive, an explicit format applies to its members.
   const bool holds_tables =
       found != nullptr &&
       (found->open == open_archive || found->open == open_workbook || found->open == open_columnar);

@@ -1,3 +1,4 @@
+// The registry of table and graph formats, and their detection.
 #pragma once
 
 #include <memory>
@@ -12,22 +13,24 @@ namespace spiraltorch::io {
 /// A format is one row of the table in formats.cpp, and one file with its `open`.
 struct Format {
   std::string_view name;      ///< as `TableOptions::format` names it
-  std::string_view title;     ///< "an Excel workbook": for messages
-  std::string_view suffixes;  ///< ".csv .tsv", in small letters
+  std::string_view title;     ///< for messages: "an Excel workbook"
+  std::string_view suffixes;  ///< lower-case: ".csv .tsv"
   bool text;                  ///< whether bytes are decoded first (XML names its encoding itself)
-  bool (*begins)(std::string_view head);    ///< whether a file that begins so has it; null: any may
-  std::unique_ptr<Table> (*open)(Opening);  ///< null: it is not read
-  std::string_view instead{};               ///< what to do with one that is not read
-  bool graph = false;                       ///< looked for only where `TableOptions::graphs`
+  /// Detects the format by a file's beginning; null accepts any.
+  bool (*begins)(std::string_view head);
+  /// Null for a format that is recognised but not supported.
+  std::unique_ptr<Table> (*open)(Opening);
+  std::string_view instead{};  ///< advice for an unsupported format
+  bool graph = false;          ///< detected only with `TableOptions::graphs`
 };
 
-/// All formats; of those that begin a file the first counts.
+/// All formats, in the order in which detection tries them.
 [[nodiscard]] std::span<const Format> formats();
 /// The last suffix of a path, in lower case: ".csv". Empty if its name has none.
 [[nodiscard]] std::string suffix_of(std::string_view path);
-/// Whether a file that begins so is an archive or a workbook.
+/// Whether a file with this beginning is an archive or a workbook.
 [[nodiscard]] bool has_parts(std::string_view head);
-/// The format of a text that is known to be JSON.
+/// Chooses among the JSON formats, for a text that is known to be JSON.
 [[nodiscard]] const Format& json_format(std::string_view head, bool graphs);
 
 }  // namespace spiraltorch::io

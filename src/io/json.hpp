@@ -1,3 +1,4 @@
+// JSON records as a `Table`.
 #pragma once
 
 #include <string>
@@ -9,8 +10,8 @@
 
 namespace spiraltorch::io {
 
-/// Objects as records, their keys as columns; or lists, by position. One a line, in one list, or
-/// over several lines.
+/// A record is an object, whose keys are the columns, or a list. The file is JSON Lines, one list,
+/// or a sequence of values that span lines.
 class JsonTable final : public Table {
  public:
   JsonTable(const char* op, const std::string& path, std::unique_ptr<ByteSource> text,
@@ -29,9 +30,9 @@ class JsonTable final : public Table {
   [[nodiscard]] std::size_t column_of(const std::string& name);
 
   JsonTokenizer json_;
-  std::unordered_map<std::string, std::size_t> places_;  // of the names
-  std::vector<std::string> texts_;                       // of the cells
-  std::vector<std::size_t> given_;                       // cells that the record has
+  std::unordered_map<std::string, std::size_t> places_;  // the column of each name
+  std::vector<std::string> texts_;                       // the cells' storage
+  std::vector<std::size_t> given_;                       // the columns that the current record has
   std::size_t longest_;
 };
 

@@ -29,7 +29,7 @@ bool is_plain_number(std::string_view word) {
     return !part.empty() && std::ranges::all_of(part, [](char c) { return c >= '0' && c <= '9'; });
   };
   if (word.starts_with('-')) word.remove_prefix(1);
-  const std::size_t e = word.size() - 4;  // of an exponent as most programs write it: e-07
+  const std::size_t e = word.size() - 4;  // the position of an exponent in the usual style: e-07
   if (word.size() > 4 && word[e] == 'e' && (word[e + 1] == '-' || word[e + 1] == '+') &&
       are_digits(word.substr(e + 2)))
     word.remove_suffix(4);
@@ -93,7 +93,8 @@ int JsonTokenizer::refill(std::size_t at) {
   return static_cast<unsigned char>(buffer_[at]);
 }
 
-// Returns the next other byte. Outside records, it drops what has been read from the buffer.
+// Skips white space, and returns the next byte. Outside records, it drops the consumed bytes from
+// the buffer.
 int JsonTokenizer::skip_space() {
   constexpr std::size_t kLeastDropped = std::size_t{1} << 18;
   if (base_ + at_ == 0) skip_byte_order_mark();
@@ -126,7 +127,7 @@ void JsonTokenizer::check_length(std::size_t bytes) const {
   refuse(spiraltorch::text("a value of more than ", longest_, " bytes"), "a shorter one");
 }
 
-// In a record, the library's error has the column too.
+// Inside a record, the JSON library reports the error, since it knows the column too.
 void JsonTokenizer::refuse(std::string_view got, std::string_view expected) const {
   if (in_record_) (void)parse_record();
   throw FormatError(op_,
@@ -260,7 +261,7 @@ bool JsonTokenizer::find_record() {
   }
 }
 
-// Whether a value that ends here is all that its line holds.
+// Whether only white space follows `end` on its line.
 bool JsonTokenizer::fills_line(std::size_t end) {
   while (peek(end) != '\n' && is_space(peek(end))) ++end;
   return (peek(end) == '\n' || peek(end) == kEnd) && buffer_.find('\n', at_) >= end;
@@ -306,7 +307,7 @@ bool JsonTokenizer::next_record() {
   limit_ = end;
   in_record_ = true;
   open_.clear();
-  skip_byte_order_mark();  // of files that were concatenated
+  skip_byte_order_mark();  // concatenated files repeat it
   return true;
 }
 

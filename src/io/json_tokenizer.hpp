@@ -18,7 +18,7 @@ namespace spiraltorch::io {
 class JsonTokenizer {
  public:
   enum class Kind : std::uint8_t {
-    object,  ///< one begins
+    object,  ///< the start of an object
     list,
     end,  ///< of the innermost open object or list
     text,

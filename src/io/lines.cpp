@@ -12,10 +12,10 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kEndsHead = std::size_t{1} << 16;  // bytes that tell how lines end
+constexpr std::size_t kEndsHead = std::size_t{1} << 16;  // bytes examined to detect the line ending
 
-// ASCII without NULs, eight bytes at a time: a byte less one has its high bit set where it was 0 or
-// beyond 0x80.
+// Whether a text is ASCII without NULs, eight bytes at a time: subtracting 1 sets a byte's high bit
+// only if it was 0 or above 0x80.
 bool is_simple(std::string_view text) noexcept {
   constexpr std::uint64_t kOnes = 0x0101010101010101U;
   constexpr std::uint64_t kHigh = 0x8080808080808080U;
@@ -36,7 +36,7 @@ LineReader::LineReader(const char* op, std::string path, std::unique_ptr<ByteSou
                        LineRules rules)
     : op_(op), path_(std::move(path)), from_(std::move(text)), rules_(rules) {}
 
-// Reads on where nothing is left; false at the end.
+// Reads the next chunk if none is left; false at the end.
 bool LineReader::refill() {
   if (!rest_.empty()) return true;
   check_interrupt();
@@ -80,7 +80,8 @@ std::string_view LineReader::ahead_lines(std::size_t bytes) {
 char LineReader::end() {
   if (rules_.end == 0) {
     const std::string_view head = ahead(kEndsHead);
-    // Old Macs' line ends, perhaps with others between them where files were joined.
+    // Classic Mac OS ends lines with CR. Concatenated files may mix endings, so the majority
+    // decides.
     std::size_t feeds = 0, returns = 0;
     for (std::size_t i = head.find_first_of("\r\n"); i != std::string_view::npos;
          i = head.find_first_of("\r\n", i + 1)) {
@@ -104,7 +105,7 @@ void LineReader::keep(std::string_view part) {
   cut_.append(part);
 }
 
-// The rest of a line behind what `cut_` holds; false where the text has ended before.
+// Appends the rest of a line to `cut_`. Returns false if the text has already ended.
 bool LineReader::read() {
   const std::uint64_t begin = next_offset_;
   while (refill()) {
@@ -122,7 +123,7 @@ bool LineReader::read() {
     if (line_.ends_with('\r')) line_.remove_suffix(1);
     return true;
   }
-  line_ = cut_;  // a last line without an end
+  line_ = cut_;  // a last line without a line ending
   if (line_.ends_with('\r')) line_.remove_suffix(1);
   return next_offset_ != begin;
 }

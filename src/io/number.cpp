@@ -11,7 +11,8 @@
 namespace spiraltorch::io {
 namespace {
 
-// Whether a number that double cannot hold is too large: its first digit that counts says so.
+// Whether an out-of-range number overflows rather than underflows, by the position of its first
+// significant digit.
 bool is_large(std::string_view number) {
   const std::size_t mark = number.find_first_of("eE");
   const std::string_view digits = number.substr(0, mark);

@@ -1,3 +1,4 @@
+// Locale-independent parsing of plain numbers.
 #pragma once
 
 #include <optional>
@@ -5,9 +6,8 @@
 
 namespace spiraltorch::io {
 
-/// A decimal number, blanks around it and a plus sign before it allowed; the process's locale has
-/// no say. Beyond double it is infinite, below its smallest number 0. "inf" and "nan" are numbers
-/// too. Nothing for other text.
+/// Parses a decimal number, "inf" or "nan", allowing surrounding spaces and a plus sign. Overflow
+/// gives infinity, and underflow 0. Nothing for other text.
 [[nodiscard]] std::optional<double> number_of(std::string_view text, char decimal = '.');
 
 /// The text without spaces and tabs around it.

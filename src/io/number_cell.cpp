@@ -17,9 +17,9 @@ using namespace std::string_view_literals;
 
 constexpr std::array kCurrencies{"US$"sv, "$"sv, "€"sv,   "£"sv,   "¥"sv,   "₹"sv,   "₽"sv,
                                  "₩"sv,   "₺"sv, "USD"sv, "EUR"sv, "GBP"sv, "CHF"sv, "JPY"sv};
-// Blanks that stand between thousands: no-break, thin and narrow ones.
+// Spaces that separate thousands: no-break, thin and narrow ones.
 constexpr std::array kBlanks{"\xC2\xA0"sv, "\xE2\x80\x89"sv, "\xE2\x80\xAF"sv};
-constexpr std::size_t kLongest = 64;  // bytes of a number with its marks
+constexpr std::size_t kLongest = 64;  // the longest formatted number, in bytes
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
@@ -41,7 +41,7 @@ bool take_currency(std::string_view& text) {
   });
 }
 
-// The text with ASCII's blanks and minus alone.
+// Replaces Unicode spaces and the minus sign by their ASCII forms.
 std::string plain(std::string_view text) {
   constexpr auto kMinus = "\xE2\x88\x92"sv;
   std::string out;
@@ -55,7 +55,8 @@ std::string plain(std::string_view text) {
   return out;
 }
 
-// Digits without what stands between thousands, and with a point; false: these are no thousands.
+// Removes thousands separators and makes the decimal mark a point. False if the grouping is
+// invalid.
 bool join_thousands(std::string_view text, char decimal, std::string& out) {
   const std::size_t whole =
       std::min(text.find_first_of(decimal == '.' ? ".eE" : ",eE"), text.size());
@@ -193,7 +194,7 @@ void DecimalEvidence::add(std::string_view text, std::size_t count) {
   if (with_point || with_comma) money_ = money_ || names_money(text);
   if (with_point && !with_comma) points_ += count;
   if (with_comma && !with_point) commas_ += count;
-  // "1.234" is taken for what nearly every program writes.
+  // "1.234" is read with a decimal point, as nearly every program writes it.
   const bool comma = text.find(',') != std::string_view::npos;
   if (with_point && with_comma && comma && doubtful_.empty()) doubtful_ = text;
 }
@@ -207,7 +208,7 @@ char DecimalEvidence::likely() const noexcept {
   constexpr std::size_t kEnough = 2;
   if (points_ > 0 || commas_ > 0) return points_ >= commas_ ? '.' : ',';
   if (doubtful_.empty()) return '.';
-  // Nobody writes a thousandth of a cent.
+  // Amounts of money do not have three decimals.
   if (money_ || (small_ >= kEnough && large_ == 0)) return '.';
   return large_ >= kEnough && small_ == 0 ? ',' : '\0';
 }

@@ -11,13 +11,13 @@
 
 namespace spiraltorch::io {
 
-/// What the function that opens a format is given. The bytes are unpacked, and of a text decoded.
+/// The bytes are already decompressed and, for text formats, decoded.
 struct Opening {
   const char* op;
   const std::string& path;
   std::unique_ptr<ByteSource> bytes;
   const TableOptions& options;
-  std::string_view title;  ///< of the format: "an outline"
+  std::string_view title;  ///< the format's name for messages: "an outline"
 };
 
 /// The table in a zip or tar archive: that of the file that `TableOptions::part` names, else of the

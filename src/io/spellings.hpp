@@ -9,9 +9,9 @@
 /// remain distinct, but are often meant to be one.
 namespace spiraltorch::io {
 
-/// Equal for such names.
+/// A key that is equal for such names.
 [[nodiscard]] std::string without_case_and_spaces(std::string_view name);
-/// The warning for two of them; `things` is what they are read as: "nodes".
+/// The warning for two such names. `things` is what they name, such as "nodes".
 [[nodiscard]] std::string describe_spellings(std::string_view one, std::string_view other,
                                              std::string_view things);
 /// That warning for the first such pair among distinct names.

@@ -41,7 +41,7 @@ std::unique_ptr<ByteSource> StoredText::whole() const {
 std::unique_ptr<ByteSource> StoredText::part(std::uint64_t begin, std::uint64_t end) const {
   std::unique_lock lock(mutex_);
   if (!file_) {
-    lock.unlock();  // it may take long, and an interruption's check may ask for a part as well
+    lock.unlock();  // copying may take long, and an interrupt handler may request a part too
     auto file = std::make_shared<File>(op_, *stream());
     lock.lock();
     if (!file_) file_ = std::move(file);

@@ -1,3 +1,4 @@
+// Repeated and random access to a text file.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +11,9 @@
 
 namespace spiraltorch::io {
 
-/// A text that can be read again and again, from several threads at once: from its beginning, or
-/// any part of it. Bytes are those of the unpacked, decoded text. Of a file that is packed or not
-/// UTF-8 the first part asked for makes a nameless copy; a pipe is copied at once.
+/// A text that several threads can read repeatedly, whole or by byte range of its decoded content.
+/// A compressed or non-UTF-8 file is copied to a temporary file when a range is first requested,
+/// and a pipe at once.
 class StoredText {
  public:
   /// `io` where the file cannot be read. `op` is a literal.
@@ -32,7 +33,7 @@ class StoredText {
   std::string path_;
   std::optional<std::string> encoding_;
   mutable ForkMutex mutex_;
-  mutable std::shared_ptr<const File> file_;  // the file itself where it is plain, or the copy
+  mutable std::shared_ptr<const File> file_;  // the file itself if it is plain UTF-8, else its copy
 };
 
 }  // namespace spiraltorch::io

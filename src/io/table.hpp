@@ -14,14 +14,14 @@
 #include "io/delimiter.hpp"
 #include "spiraltorch/base/error.hpp"
 
-/// Files as bytes, lines and tables: what every reader of the layers above stands on.
+/// The `Table` interface, through which every reader gets the records of a file of any format.
 struct ArrowArrayStream;
 
 namespace spiraltorch::io {
 
 class ByteSource;
 
-/// Where something stands in a file, counted from 1; 0: unknown.
+/// A position in a file, counted from 1; 0 if unknown.
 struct Place {
   std::int64_t line = 0;
   std::int64_t column = 0;
@@ -37,28 +37,27 @@ struct Cell {
     null,    ///< "null" of JSON and Arrow
     absent   ///< the record has no such cell, an object no such key
   };
-  std::string_view text{};  ///< UTF-8 without quotes and escapes; holds until `Table::next`
+  std::string_view text{};  ///< UTF-8 without quotes and escapes; valid until `Table::next`
   Kind kind = Kind::text;
-  bool quoted = false;  ///< the text stood in quotes
+  bool quoted = false;  ///< whether the text was quoted
 };
 
-/// What a pass went over without making a record of it.
+/// Counts of what a pass skipped.
 struct Skipped {
   std::int64_t blank = 0;     ///< lines and rows without a value
-  std::int64_t comments = 0;  ///< lines that begin as a comment does
+  std::int64_t comments = 0;  ///< comment lines
   std::string heading{};      ///< the last comment before the first record, without its mark
-  /// What else a format leaves out: "obsolete terms", 2.
+  /// Other content that the format skipped, with its count: "obsolete terms", 2.
   std::vector<std::pair<std::string, std::int64_t>> others{};
-  /// Lines of CSV that may have been meant as rows: comments below the first record, and rulings
-  /// and lines without a value that have the table's delimiters. With the number of the first.
+  /// Skipped CSV lines that may have been meant as rows, and the line of the first: comments below
+  /// the first record, and rulings or empty lines that contain the delimiter.
   std::int64_t like_rows = 0;
   std::int64_t first_like_row = 0;
 };
 
-/// The records of a file from first to last, whatever its format.
-///
-/// A CSV table gives all its records: whether the first is a header is the caller's question. Where
-/// the format itself names its columns (`names`), cell i of every record belongs to name i.
+/// A stream of records, whatever the file's format. A CSV table yields all its records, and the
+/// caller decides whether the first is a header. If the format names its columns (`names`), cell i
+/// of every record belongs to name i.
 class Table {
  public:
   Table() = default;
@@ -66,10 +65,10 @@ class Table {
   Table(const Table&) = delete;
   Table& operator=(const Table&) = delete;
 
-  /// Goes to the next record; false at the end. FormatError for what the format does not allow.
+  /// Advances to the next record; false at the end. FormatError for malformed input.
   virtual bool next() = 0;
 
-  /// Cells of the record at hand. Those beyond are `absent`, so a short record can be read as well.
+  /// The number of cells in the current record. Cells beyond it can be read, and are `absent`.
   [[nodiscard]] std::size_t size() const noexcept { return cells_.size(); }
   [[nodiscard]] const Cell& operator[](std::size_t cell) const noexcept {
     return cell < cells_.size() ? cells_[cell] : kAbsent;
@@ -93,24 +92,24 @@ class Table {
   /// Names of the columns where the format has them (keys of JSON, fields of Arrow), else none.
   /// Keys are added as objects bring them, so the list can grow until the last record.
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
-  /// Says which columns will be asked for: the cells of others may come empty from now on.
+  /// Declares the columns that will be read. From now on, other cells may be empty.
   virtual void only(std::span<const std::size_t> columns) { (void)columns; }
   /// "CSV", "JSON", "Arrow": for messages.
   [[nodiscard]] virtual std::string_view format() const noexcept = 0;
-  /// What separates cells; 0 where the format has no such character.
+  /// The delimiter, or 0 if the format has none.
   [[nodiscard]] virtual char delimiter() const noexcept { return 0; }
   [[nodiscard]] const Skipped& skipped() const noexcept { return skipped_; }
 
-  /// The line where the record at hand begins; of a format without lines its number.
+  /// The line on which the current record begins, or its number if the format has no lines.
   [[nodiscard]] virtual Place place() const noexcept = 0;
-  /// The record at hand as its file has it; empty where the format is no text. Holds until `next`.
+  /// The current record's raw text, valid until `next`; empty for a binary format.
   [[nodiscard]] virtual std::string_view record() const noexcept { return {}; }
   /// "edges.csv, line 3, column 2" of a cell, "edges.csv, line 3, 'dog,mammal'" of the record.
   [[nodiscard]] virtual std::string where(std::optional<std::size_t> cell = {}) const;
   /// Throws the FormatError "[op] edges.csv, line 3, column 2: got X, expected Y".
   [[noreturn]] void refuse(std::string_view got, std::string_view expected,
                            std::optional<std::size_t> cell = {}) const;
-  /// The same with a code of its own instead of the options'.
+  /// Like the other overload, but with this error code instead of that of the options.
   [[noreturn]] void refuse(Errc code, std::string_view got, std::string_view expected,
                            std::optional<std::size_t> cell = {}) const;
   /// Throws the FormatError "[op] PATH: MESSAGE", for the file as a whole.
@@ -128,58 +127,59 @@ class Table {
 };
 
 struct TableOptions {
-  /// "csv" or "json", a name of `formats.hpp`; by default the first bytes tell, then the name.
+  /// A format's name from formats.cpp. By default it is detected from the content, then from the
+  /// suffix.
   std::optional<std::string> format{};
-  /// Whether forms that tell of a graph (`GraphTable`) are looked for: outlines, ontologies.
+  /// Whether graph formats (`GraphTable`), such as outlines and ontologies, are detected too.
   bool graphs = false;
-  /// Whether relations are asked for by name, so that those that are left out as a rule are told.
+  /// Whether relations that are normally skipped are yielded, because the caller selects them by
+  /// name.
   bool all_relations = false;
-  /// Whether lengths of branches are the weights of edges.
+  /// Whether branch lengths become edge weights.
   bool lengths = false;
   /// The sheet of a workbook or the file of an archive; by default the first one with a table.
   std::optional<std::string> part{};
-  /// Of CSV; by default what gives nearly all of the first lines equally many cells. Where nothing
-  /// does, a record is a whole line. Several spaces count as one where spaces were found, not
-  /// given.
+  /// The CSV delimiter. By default it is detected, and if there is none, each line is one cell. A
+  /// detected space stands for a run of spaces; a given one does not.
   std::optional<char> delimiter{};
-  /// Of CSV: the layout of the table that this one continues, instead of `delimiter`.
+  /// The layout of the CSV table that this one continues, instead of `delimiter`.
   std::optional<Layout> continues{};
-  /// "utf-8", "utf-16", "latin-1", "windows-1252", "cp850", …; by default the byte-order mark
-  /// tells, and without one the text is UTF-8.
+  /// "utf-8", "utf-16", "latin-1", "windows-1252", "cp850", … By default UTF-8, unless there is
+  /// another byte-order mark.
   std::optional<std::string> encoding{};
-  /// Lines of CSV that begin so are skipped; empty: none. With "#", a line is a record all the same
-  /// where no blank follows and it has as many cells as the others.
+  /// The prefix of CSV comment lines; empty for none. With "#", a line is still a record if no
+  /// space follows and it has as many cells as the others.
   std::string comment = "#";
-  /// A table of numbers: a line "# …" with as many cells as the others is a record in any case, and
-  /// a given space stands for any blanks where single spaces cut the lines unevenly.
+  /// For numeric tables: a line "# …" with as many cells as the others is always a record, and a
+  /// given space delimiter matches runs of white space if the columns are aligned.
   bool of_numbers = false;
   /// A table of samples, where a skipped row would shift the later ones. A sheet's empty rows are
   /// records. In CSV these are records
   /// too: a line "# …" with as many cells as the others, a line of delimiters alone, and an empty
   /// line between the values of a single column.
   bool of_samples = false;
-  /// Of CSV: corrects the layout that was found in the first lines, by what the caller knows.
+  /// Lets the caller correct the CSV layout that was detected.
   std::function<Layout(std::string_view head, char line_end, const Layout& found)> relayout{};
-  /// Most bytes of a line, and of a record whose quotes span lines.
+  /// The longest line, or quoted record that spans lines, in bytes.
   std::size_t longest = std::size_t{1} << 20;
-  /// Most bytes of a JSON object that spans lines or stands in a list.
+  /// The longest JSON object that spans lines or is an item of a list, in bytes.
   std::size_t longest_object = std::size_t{1} << 26;
-  /// Whether text that is not UTF-8 is refused; without, bytes pass as they are.
+  /// Whether text that is not UTF-8 is an error. Otherwise bytes pass unchanged.
   bool check_text = true;
   /// The code that FormatErrors carry.
   Errc code = Errc::io;
 };
 
-/// Opens a file: a path, a pipe, or "-" for standard input; compressed by gzip, zstd or xz or not.
-/// `io` where it cannot be read, FormatError naming what it is where it is no table.
+/// Opens a file, a pipe, or "-" for standard input, optionally compressed by gzip, zstd or xz.
+/// Throws `io` if it cannot be read, and a FormatError that names its kind if it is not a table.
 [[nodiscard]] std::unique_ptr<Table> open_table(const char* op, const std::string& path,
                                                 const TableOptions& options = {});
-/// The same of bytes from anywhere; `path` is for messages and may be empty.
+/// Opens a table in a stream of bytes. `path` is for messages and may be empty.
 [[nodiscard]] std::unique_ptr<Table> open_table(const char* op, const std::string& path,
                                                 std::unique_ptr<ByteSource> bytes,
                                                 const TableOptions& options = {});
 
-/// The same of record batches. The stream is taken, and released with the table or by an error.
+/// Opens Arrow record batches. It takes ownership of the stream, also if it throws.
 [[nodiscard]] std::unique_ptr<Table> open_table(const char* op, ArrowArrayStream* stream,
                                                 const TableOptions& options = {});
 

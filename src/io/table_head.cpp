@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::size_t kMostTitleRows = 50;
 
-// Bytes of white space at the beginning of a text.
+// The size in bytes of the white space character that begins a text, or 0.
 std::size_t blank_at(std::string_view text) noexcept {
   if (static_cast<unsigned char>(text[0]) <= ' ') return 1;
   if (static_cast<unsigned char>(text[0]) < 0x80) return 0;

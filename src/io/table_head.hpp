@@ -32,17 +32,17 @@ class TableHead final : public Table {
  public:
   TableHead(const char* op, std::string path, Errc code, Table& table, HeadSize size = {});
 
-  /// Puts the record at hand of another table before the first.
+  /// Inserts another table's current record before the first record.
   void begin_with(const Table& table);
 
-  /// Puts the comment of another table above the first record.
+  /// Sets the comment that precedes the first record.
   void head_with(std::string comment) { skipped_.heading = std::move(comment); }
 
   bool next() override;
-  /// The next record is that with this number.
+  /// Makes `row` the next record.
   void rewind(std::size_t row = 0) noexcept { at_ = std::min(row, rows_.size()); }
-  /// Goes to the next record: of these first ones, then of `rest`, the table that they came from.
-  /// Returns whichever of the two holds it; null at the end.
+  /// Advances through the buffered records, and then through `rest`, the table that they came from.
+  /// Returns the table that holds the record, or null at the end.
   [[nodiscard]] const Table* next_in(Table& rest) {
     if (next()) return this;
     return !is_complete_ && rest.next() ? &rest : nullptr;
@@ -77,7 +77,7 @@ class TableHead final : public Table {
   [[nodiscard]] std::size_t width(std::size_t row) const noexcept {
     return rows_[row].cells.size();
   }
-  /// Most cells that a record has.
+  /// The width of the widest record.
   [[nodiscard]] std::size_t columns() const noexcept { return columns_; }
   /// A lookup whose errors are those of `refuse_file`.
   [[nodiscard]] std::size_t find_column(
@@ -126,10 +126,10 @@ using Titles = std::vector<std::string>;
 struct FoundHeader {
   Titles titles;
   Titles untrimmed;
-  std::size_t row = 0;  ///< records above it
+  std::size_t row = 0;  ///< number of records above it
 };
-/// The same search in a stream, from the record at hand on. It stops at the header, and warns of
-/// title rows. If no record has the wanted columns, the result is the first record.
+/// Searches a stream for the header, from the current record on, and warns of title rows. If no
+/// record has the wanted columns, the result is the first record.
 [[nodiscard]] FoundHeader read_header(const char* op, Table& table, Titles wanted);
 
 /// Finds columns by name or number. The error lists the titles and suggests a near one.

@@ -8,7 +8,7 @@
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Fields and their places are those of POSIX's ustar; "L" and base-256 are GNU's.
+// The header layout is that of POSIX ustar. Type "L" and base-256 numbers are GNU extensions.
 namespace spiraltorch::io {
 namespace {
 
@@ -69,7 +69,7 @@ void TarArchive::read_before(char type, std::uint64_t at, std::uint64_t size,
   }
 }
 
-// Octal digits, or, where these do not suffice, binary ones behind a byte of 128.
+// Parses a numeric field: octal digits, or base 256 after a byte of 128.
 std::uint64_t TarArchive::number(std::string_view field) const {
   std::uint64_t out = 0;
   if (!field.empty() && field[0] == '\x80') {
@@ -87,7 +87,7 @@ std::uint64_t TarArchive::number(std::string_view field) const {
   return out;
 }
 
-// The sum of a header's bytes, with blanks where it stands itself.
+// Verifies a header's checksum: the sum of its bytes, with spaces in the checksum field.
 void TarArchive::check_sum(std::string_view header) const {
   constexpr std::size_t kPlace = 148, kSize = 8;
   std::uint64_t sum = kSize * ' ';
@@ -99,7 +99,7 @@ void TarArchive::check_sum(std::string_view header) const {
   }
 }
 
-// "30 path=a/long/name.csv\n": the first number is the record's length.
+// Parses pax records such as "30 path=a/long/name.csv\n", whose first number is their length.
 void TarArchive::read_records(std::string_view records, Before& before) const {
   while (!records.empty()) {
     std::size_t size = 0;

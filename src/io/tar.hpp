@@ -1,3 +1,4 @@
+// The tar reader.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +12,14 @@
 
 namespace spiraltorch::io {
 
-/// A tar archive, with the long names of GNU's and POSIX's forms.
+/// Supports the long names of the GNU and POSIX (pax) formats.
 class TarArchive final : public Archive {
  public:
   explicit TarArchive(ArchiveBytes bytes);
   [[nodiscard]] std::unique_ptr<ByteSource> open(std::size_t file) const override;
 
  private:
-  /// What stands before a file's header and counts for that file.
+  /// The values of extended headers, which apply to the next member.
   struct Before {
     std::string name{};
     std::optional<std::uint64_t> size{};

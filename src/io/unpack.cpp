@@ -20,13 +20,14 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::size_t kLookBack = std::size_t{1} << 27;  // zstd's own default; xz -9 asks for half
+// the largest window: zstd's default limit, and twice what xz -9 needs
+constexpr std::size_t kLookBack = std::size_t{1} << 27;
 
-// What went in and out of one step.
+// The bytes that one decompression step consumed and produced.
 struct Step {
   std::size_t taken = 0;
   std::size_t given = 0;
-  bool whole = false;  // the data may end here
+  bool whole = false;  // whether the stream may end here
   std::string_view fault{};
 };
 
@@ -50,7 +51,7 @@ class Gzip final : public Method {
   ~Gzip() override { (void)inflateEnd(&state_); }
 
   Step step(std::string_view in, std::span<char> out, bool) override {
-    if (between_) {  // perhaps zeros, as tapes have them, perhaps another member
+    if (between_) {  // after a member come zero padding or another member
       const std::size_t zeros = std::min(in.find_first_not_of('\0'), in.size());
       if (zeros > 0 || in.empty()) return {.taken = zeros, .whole = true};
       if (in[0] != '\x1F') return {.fault = "more after the end of the compressed data"};

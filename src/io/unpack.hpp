@@ -1,3 +1,4 @@
+// Streaming decompression of gzip, zstd and xz.
 #pragma once
 
 #include <memory>
@@ -8,17 +9,16 @@
 
 namespace spiraltorch::io {
 
-/// What `from` holds, unpacked where its first bytes are those of gzip, zstd or xz: as a stream,
-/// with at most 128 MiB for what a format looks back at. Several packed files in a row are one.
-/// FormatError for damaged or cut data, and for a `path` that ends in .gz, .zst or .xz without
-/// them.
+/// Decompresses a stream if it begins with the magic bytes of gzip, zstd or xz, with a window of at
+/// most 128 MiB. Concatenated members are joined. FormatError for damaged or truncated data, and
+/// for an uncompressed file whose `path` ends in .gz, .zst or .xz.
 [[nodiscard]] std::unique_ptr<ByteSource> unpacked(const char* op, const std::string& path,
                                                    std::unique_ptr<ByteSource> from);
 
-/// The bytes of `open_file`, `unpacked`.
+/// Opens a file and decompresses it.
 [[nodiscard]] std::unique_ptr<ByteSource> open_bytes(const char* op, const std::string& path);
 
-/// Whether `unpacked` would unpack these first bytes of a file, or refuse them for its name.
+/// Whether `unpacked` would decompress a file with this beginning, or reject it for its suffix.
 [[nodiscard]] bool is_packed(const std::string& path, std::string_view head);
 
 /// The path without the .gz, .zst or .xz at its end.

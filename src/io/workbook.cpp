@@ -27,7 +27,7 @@ std::size_t named_sheet(const Archive& archive, const std::vector<SheetPart>& sh
   archive.bytes().refuse(text("the unknown sheet '", shown(name), "'"), "one of " + known);
 }
 
-// What the only column of a sheet holds, a line a cell; nothing where there are several.
+// A single-column sheet as text, with one line per cell; nothing if it has several columns.
 std::optional<std::string> only_column(SheetTable& sheet) {
   std::string out;
   std::optional<std::size_t> column;
@@ -45,7 +45,7 @@ std::optional<std::string> only_column(SheetTable& sheet) {
   return out;
 }
 
-// An outline, paths or arrows, or cells with a delimiter between them; nothing for other lines.
+// Opens such text as an outline, paths, arrows or explicitly delimited cells. Null for other text.
 std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
                                   TableOptions options) {
   options.part.reset();
@@ -57,7 +57,7 @@ std::unique_ptr<Table> open_lines(const ArchiveBytes& from, std::string text,
   return reported ? std::move(lines) : nullptr;
 }
 
-// A damaged sheet that is not read does no harm.
+// A damaged sheet counts as not empty, and is no error unless it is read.
 template <class Open>
 bool is_empty_sheet(const Open& open) {
   try {
@@ -69,7 +69,7 @@ bool is_empty_sheet(const Open& open) {
 
 }  // namespace
 
-// The archive's directory tells whether it is a workbook; the first bytes only let it be guessed.
+// The first bytes only suggest a workbook; the archive's directory decides.
 std::unique_ptr<Table> open_workbook(Opening o) { return open_archive(std::move(o)); }
 
 std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,
@@ -93,7 +93,7 @@ std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,
     archive->bytes().refuse("hidden sheets alone", "part= with the name of one (--part)");
   }
   std::size_t chosen = wanted[0];
-  std::vector<std::string> lines;  // of sheets with one column, which as a rule explain the others
+  std::vector<std::string> lines;  // the texts of single-column sheets, which are usually notes
   for (const std::size_t sheet : wanted) {
     auto column = only_column(*open(sheet));
     if (column && column->empty()) continue;

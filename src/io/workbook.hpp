@@ -1,3 +1,4 @@
+// Excel workbooks (Office Open XML) as tables.
 #pragma once
 
 #include <memory>
@@ -7,11 +8,11 @@
 
 namespace spiraltorch::io {
 
-/// The rows of a sheet of an Excel workbook (Office Open XML): that which `TableOptions::part`
-/// names, else the first with several columns. The lines of a single column are read as a text's.
+/// Opens the sheet that `TableOptions::part` names, or else the first with several columns. A
+/// single column is read as lines of text.
 [[nodiscard]] std::unique_ptr<Table> open_workbook(Opening);
 
-/// `open_workbook` of an archive that `is_office`. FormatError for a document that is no workbook.
+/// Opens a sheet of an archive for which `is_office` holds. FormatError if it is not a workbook.
 [[nodiscard]] std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,
                                                 const TableOptions& options);
 

@@ -24,7 +24,8 @@ class MergedEvents final : public XmlEvents {
   std::vector<MergedCells> found;
 };
 
-// Few sheets have merged cells, and to look for the word takes less time than to read XML.
+// Searches the raw bytes for a word, which is faster than parsing the XML. Few sheets have merged
+// cells.
 bool has_word(ByteSource& bytes, std::string_view word) {
   std::string seen;
   for (std::string_view piece = bytes.next(); !piece.empty(); piece = bytes.next()) {

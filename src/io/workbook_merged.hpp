@@ -1,3 +1,4 @@
+// The merged cells of a worksheet.
 #pragma once
 
 #include <cstdint>
@@ -8,17 +9,17 @@
 
 namespace spiraltorch::io {
 
-/// Cells of one column that a sheet shows as one: the first holds the value of all.
+/// A vertical range of merged cells. The first one holds the value of all.
 struct MergedCells {
   std::size_t column = 0;
-  std::int64_t first = 0;  ///< of the rows
+  std::int64_t first = 0;  ///< the range's first and last row
   std::int64_t last = 0;
   Cell::Kind kind = Cell::Kind::null;  ///< of the value, once it is known
   std::string text{};
 };
 
-/// Those of a sheet, which stand behind its rows, by their first rows. Cells of one row are left
-/// out: they are titles.
+/// Reads the merged ranges, which follow a sheet's rows, sorted by first row. Ranges within one row
+/// are titles, and are skipped.
 [[nodiscard]] std::vector<MergedCells> read_merged(const Archive& archive, std::size_t file,
                                                    const TableOptions& options);
 

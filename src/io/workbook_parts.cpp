@@ -16,7 +16,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Names of parts do not depend on the case of their letters; some writers use backslashes.
+// Normalises a part's name, which is case-insensitive and may have backslashes.
 std::string plain_part(std::string_view part) {
   std::string out;
   for (const char c : part) {
@@ -28,7 +28,7 @@ std::string plain_part(std::string_view part) {
 
 struct Relationship {
   std::string id;
-  std::string type;  // the last part of its address
+  std::string type;  // the last segment of its URI
   std::string target;
 };
 
@@ -78,7 +78,7 @@ class WorkbookEvents final : public XmlEvents {
   bool from_1904 = false;
 };
 
-// Rich text comes in runs; how a text is pronounced is no part of it.
+// Reads shared strings: joins the runs of rich text, and skips phonetic annotations.
 class StringEvents final : public XmlEvents {
  public:
   explicit StringEvents(SharedStrings& into) : into_(into) {}
@@ -198,7 +198,7 @@ class OfficeParts {
 
  private:
   const Archive& archive_;
-  TableOptions options_{};  // a caller's encoding is that of texts: XML names its own
+  TableOptions options_{};  // the caller's encoding does not apply, since XML declares its own
   std::unordered_map<std::string, std::size_t> places_;
 };
 
@@ -259,7 +259,7 @@ WorkbookParts read_workbook(const Archive& archive, Errc code) {
   }
   WorkbookParts out;
   out.shared.from_1904 = events.from_1904;
-  std::unordered_map<std::string, std::string> sheets;  // parts by their relationships
+  std::unordered_map<std::string, std::string> sheets;  // the part of each relationship id
   for (const Relationship& r : parts.relationships(main)) {
     if (r.type == "worksheet") sheets.emplace(r.id, r.target);
     if (r.type == "sharedStrings") {
@@ -274,7 +274,7 @@ WorkbookParts read_workbook(const Archive& archive, Errc code) {
   }
   for (WorkbookEvents::Sheet& sheet : events.sheets) {
     const auto part = sheets.find(sheet.relationship);
-    if (part == sheets.end()) continue;  // a chart that fills a sheet
+    if (part == sheets.end()) continue;  // a chart sheet
     out.sheets.push_back({std::move(sheet.name), parts.find(part->second), sheet.hidden});
   }
   return out;

@@ -1,3 +1,4 @@
+// The parts of a workbook: its list of sheets, its shared strings and its number styles.
 #pragma once
 
 #include <cstdint>
@@ -37,7 +38,7 @@ struct SharedParts {
 
 struct SheetPart {
   std::string name{};
-  std::size_t file = 0;  ///< of the archive
+  std::size_t file = 0;  ///< its index in the archive
   bool hidden = false;
 };
 
@@ -46,10 +47,10 @@ struct WorkbookParts {
   SharedParts shared{};
 };
 
-/// FormatError for a document of Office that is no workbook, or one in binary form.
+/// FormatError for an Office document that is not a workbook, and for a binary workbook.
 [[nodiscard]] WorkbookParts read_workbook(const Archive& archive, Errc code);
 
-/// "_x000D_" is how texts hold what XML does not.
+/// Decodes escapes such as "_x000D_", which stand for characters that XML does not allow.
 [[nodiscard]] std::string without_escapes(std::string text);
 
 /// Whether a zip archive holds a document of Office Open XML.

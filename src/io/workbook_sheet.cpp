@@ -14,7 +14,7 @@ namespace spiraltorch::io {
 namespace {
 
 TableOptions sheet_options(const TableOptions& given) {
-  TableOptions out;  // a caller's encoding is that of texts: XML names its own
+  TableOptions out;  // the caller's encoding does not apply, since XML declares its own
   out.code = given.code;
   return out;
 }
@@ -49,7 +49,7 @@ void SheetTable::leave_out(const char* what, std::int64_t count) {
 
 bool SheetTable::has_more() {
   while (at_ == count_ && !finished_) {
-    std::swap(rows_[0], rows_[count_]);  // the one that is being read
+    std::swap(rows_[0], rows_[count_]);  // the row that is being parsed
     at_ = count_ = 0;
     finished_ = !reader_.next();
     if (finished_) leave_out("cells with an error", errors_);
@@ -117,7 +117,7 @@ void SheetTable::end(XmlName name) {
   }
 }
 
-// Rows that hold nothing else stay without a value.
+// An otherwise empty row stays empty.
 void SheetTable::fill_merged() {
   const Row& row = rows_[count_];
   if (row.values.empty()) return;
@@ -195,7 +195,7 @@ std::string_view SheetTable::shared_string() const {
               "the number of one that the workbook holds");
 }
 
-// Cells far apart need room for those between, which a file can ask for with a few bytes.
+// Limits the empty cells between values, since a few bytes of XML can imply many.
 void SheetTable::add(Cell::Kind kind, std::string_view own, std::string_view shared) {
   constexpr std::uint64_t kMostGaps = std::uint64_t{1} << 28;
   Row& row = rows_[count_];

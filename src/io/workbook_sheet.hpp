@@ -1,3 +1,4 @@
+// The streaming reader of one worksheet.
 #pragma once
 
 #include <cstdint>
@@ -17,23 +18,23 @@ namespace spiraltorch::io {
 /// `TableOptions::of_samples` is set and they lie between others.
 class SheetTable final : public Table, private XmlEvents {
  public:
-  /// `shared` outlives the table with `archive`'s bytes.
+  /// The table shares the ownership of `shared` and of the archive's bytes.
   SheetTable(const Archive& archive, std::size_t file, std::shared_ptr<const SharedParts> shared,
              const TableOptions& options, std::vector<MergedCells> merged = {});
 
   bool next() override;
   [[nodiscard]] std::string_view format() const noexcept override { return "Excel"; }
-  /// The sheet's own number of the row.
+  /// The row's number in the sheet.
   [[nodiscard]] Place place() const noexcept override { return {current_line_, 0}; }
 
-  /// Counts what the workbook holds besides.
+  /// Counts other content of the workbook, for the report.
   void leave_out(const char* what, std::int64_t count);
 
  private:
   struct Value {
     std::size_t column;
     Cell::Kind kind;
-    std::string_view shared;  // a text of the workbook; else it is the row's own
+    std::string_view shared;  // a shared string; otherwise the text is in the row's buffer
     std::size_t begin;
     std::size_t size;
   };
@@ -43,14 +44,14 @@ class SheetTable final : public Table, private XmlEvents {
     std::vector<Value> values{};
   };
 
-  /// Whether there is a row to come.
+  /// Whether another row follows.
   [[nodiscard]] bool has_more();
   void begin(XmlName name, const XmlAttributes& attributes) override;
   void end(XmlName name) override;
   void text(std::string_view piece) override;
 
   [[nodiscard]] static std::string_view text_of(const Row& row, const Value& value);
-  /// Gives the row that ends the values of merged cells that began above.
+  /// Copies into the finished row the values of merged ranges that began above it.
   void fill_merged();
   void begin_row(const XmlAttributes& attributes);
   void begin_cell(const XmlAttributes& attributes);
@@ -61,27 +62,27 @@ class SheetTable final : public Table, private XmlEvents {
 
   std::shared_ptr<const SharedParts> shared_;
   std::vector<MergedCells> merged_;
-  std::size_t begun_ = 0;          // of them
-  std::vector<std::size_t> open_;  // those that reach the row that is being read
+  std::size_t begun_ = 0;          // number of merged ranges that have begun
+  std::vector<std::size_t> open_;  // the merged ranges that include the row being parsed
   std::size_t longest_;
   XmlReader reader_;
-  std::vector<Row> rows_;  // used again and again: those read, then the one that is being read
-  std::size_t count_ = 0;  // of those read
-  std::size_t at_ = 0;     // behind the row at hand
+  std::vector<Row> rows_;  // a reused buffer: the finished rows, then the one being parsed
+  std::size_t count_ = 0;  // number of finished rows
+  std::size_t at_ = 0;     // one past the current row
   bool finished_ = false;
   bool yields_empty_rows_;
   std::int64_t current_line_ = 0;
 
-  std::int64_t line_ = 0;  // of the row that is being read
+  std::int64_t line_ = 0;  // the number of the row being parsed
   std::size_t column_ = 0;
   std::int64_t errors_ = 0;
-  std::uint64_t gaps_ = 0;  // cells between those with a value, and looks at merged ones
-  char type_ = 'n';  // of the cell: its type's first letter, 'i' for a text that it holds itself
+  std::uint64_t gaps_ = 0;  // work spent on empty and merged cells, which is limited
+  char type_ = 'n';         // the first letter of the cell's type; 'i' for an inline string
   std::size_t style_ = 0;
   std::string value_;
-  bool data_ = false;    // within the sheet's rows
-  bool taken_ = false;   // within a cell's value
-  bool spoken_ = false;  // within what says how a text is pronounced
+  bool data_ = false;    // inside <sheetData>
+  bool taken_ = false;   // inside a cell's value
+  bool spoken_ = false;  // inside a phonetic annotation
 };
 
 }  // namespace spiraltorch::io

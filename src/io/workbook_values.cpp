@@ -39,8 +39,8 @@ SheetPosition sheet_position(std::string_view reference) {
 }
 
 std::string shown_number(std::string_view stored) {
-  constexpr int kDigits = 15;      // that Excel itself keeps
-  constexpr double kExact = 1e15;  // below, these digits write whole numbers out
+  constexpr int kDigits = 15;      // Excel's precision
+  constexpr double kExact = 1e15;  // smaller integers need no exponent
   const auto value = number_of(stored);
   const bool whole = stored.find_first_not_of("-0123456789") == std::string_view::npos;
   if (!value || !std::isfinite(*value) || whole) return std::string(stored);
@@ -63,7 +63,7 @@ std::optional<std::string> date_text(std::string_view stored, bool from_1904) {
   const std::int64_t time = seconds % kSheetDay;
   const std::string clock = clock_text(time);
   if (day == 0) return clock;
-  // Excel counts a 29th of February 1900, day 60, that there was not.
+  // Excel counts a nonexistent 29 February 1900 as day 60.
   if (!from_1904 && day < 60) ++day;
   const std::chrono::sys_days first =
       from_1904 ? std::chrono::year{1904} / 1 / 1 : std::chrono::year{1899} / 12 / 30;

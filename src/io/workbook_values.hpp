@@ -1,3 +1,4 @@
+// Converts the stored values of worksheet cells to text.
 #pragma once
 
 #include <cstddef>
@@ -8,24 +9,25 @@
 
 namespace spiraltorch::io {
 
-constexpr std::size_t kMostSheetColumns = 16384;  // of Excel
+constexpr std::size_t kMostSheetColumns = 16384;  // Excel's limit
 
 struct SheetPosition {
   std::size_t column = kMostSheetColumns;
   std::int64_t row = 0;
 };
-/// "AB12" is column 27, counted from 0, and row 12. What is no column is beyond the last.
+/// Parses a cell reference: "AB12" is column 27, counted from 0, and row 12. An invalid column
+/// becomes `kMostSheetColumns`.
 [[nodiscard]] SheetPosition sheet_position(std::string_view reference);
 
-/// A number as a sheet shows it, with 15 digits at most: "0.3" of "0.30000000000000004", "1" of
-/// "1.0". Whole numbers stay as they are, and so does what is no number.
+/// Rounds a stored number to the 15 digits that Excel shows: "0.30000000000000004" becomes "0.3",
+/// and "1.0" "1". Integers and other text are unchanged.
 [[nodiscard]] std::string shown_number(std::string_view stored);
 
-/// The day, time or both that a sheet's number means, as ISO 8601 has them: "2020-01-31",
-/// "10:30:00", "2020-01-31T10:30:00". Nothing where it means none.
+/// Converts a serial date to ISO 8601: "2020-01-31", "10:30:00" or "2020-01-31T10:30:00". Nothing
+/// if it is not a valid date.
 [[nodiscard]] std::optional<std::string> date_text(std::string_view stored, bool from_1904);
 
-/// A number of days as hours, minutes and seconds: "36:00:00" of "1.5". Nothing for other texts.
+/// Converts a number of days to a duration: "1.5" becomes "36:00:00". Nothing for other text.
 [[nodiscard]] std::optional<std::string> duration_text(std::string_view stored);
 
 }  // namespace spiraltorch::io

@@ -17,7 +17,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Expat 2.9 has functions that count in 64 bits everywhere, and warns of the others.
+// Expat 2.9 has 64-bit versions of these functions, and deprecates the others.
 std::int64_t line_number(XML_Parser parser) {
 #if XML_MAJOR_VERSION > 2 || XML_MINOR_VERSION >= 9
   return static_cast<std::int64_t>(XML_GetCurrentLineNumber64(parser));
@@ -33,7 +33,7 @@ std::int64_t byte_index(XML_Parser parser) {
 #endif
 }
 
-constexpr char kJoint = ' ';  // between a namespace and a name: URIs have none
+constexpr char kJoint = ' ';  // separates namespace and name, since URIs have no spaces
 
 // Maps the bytes of an encoding that expat does not know.
 int map_encoding(void*, const XML_Char* name, XML_Encoding* info) {
@@ -54,7 +54,7 @@ int map_encoding(void*, const XML_Char* name, XML_Encoding* info) {
   return XML_STATUS_OK;
 }
 
-// People and scripts leave blanks before a document, where its declaration must come first.
+// Skips white space before a document, whose XML declaration must come first.
 std::string_view without_xml_blanks(std::string_view text) {
   const std::size_t mark = text.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0;
   const std::size_t first = std::min(text.find_first_not_of(" \t\r\n", mark), text.size());
@@ -77,7 +77,8 @@ std::optional<std::string_view> XmlAttributes::find(std::string_view local) cons
   return {};
 }
 
-// What expat calls. An exception must not pass through its code: it is kept, and thrown by `next`.
+// Expat's callbacks. An exception must not unwind through C code, so it is stored, and `next`
+// rethrows it.
 struct XmlReader::Handlers {
   template <class Call>
   static void guard(void* user, Call call) {
@@ -142,7 +143,7 @@ void XmlReader::refuse(const std::string& got, std::string_view expected) const 
 }
 
 bool XmlReader::next() {
-  constexpr std::size_t kMost = std::size_t{1} << 20;  // bytes a call, whose count is an int
+  constexpr std::size_t kMost = std::size_t{1} << 20;  // bytes per call, since expat takes an int
   if (finished_) return false;
   std::string_view piece = from_->next();
   finished_ = piece.empty();

@@ -1,3 +1,4 @@
+// A streaming (SAX) XML parser with namespaces, built on expat.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +21,7 @@ namespace spiraltorch::io {
 struct XmlName {
   std::string_view space;
   std::string_view local;
-  /// Of "space local", as the parser joins them.
+  /// Splits "space local", as expat joins them.
   explicit XmlName(std::string_view joined = {});
 };
 
@@ -43,38 +44,37 @@ class XmlAttributes {
   const char** pairs_;  // name, value, name, value, nullptr
 };
 
-/// Takes a document's parts as they come. What a function throws ends the reading and passes
-/// through.
+/// The receiver of parse events. An exception ends the parsing and propagates to the caller.
 class XmlEvents {
  public:
   virtual void begin(XmlName name, const XmlAttributes& attributes) = 0;
   virtual void end(XmlName name) = 0;
-  /// A piece of the text between two tags: one text can come in several.
+  /// Character data. One text may arrive in several calls.
   virtual void text(std::string_view piece) = 0;
 
  protected:
   ~XmlEvents() = default;
 };
 
-/// Reads an XML document piece by piece (expat). Entities that the document declares are replaced,
-/// up to expat's limit of their growth; nothing outside the document is opened.
+/// Parses a document in chunks. Internal entities are expanded up to expat's amplification limit,
+/// and external ones are never opened.
 class XmlReader {
  public:
-  /// Most elements inside each other.
+  /// The limit on the nesting of elements.
   static constexpr std::int64_t kDeepest = 10'000;
 
-  /// The bytes are as the file has them: the document names its encoding, unless the options do.
-  /// `events` outlives the reader.
+  /// Takes undecoded bytes: the document declares its encoding, unless the options give one.
+  /// `events` must outlive the reader.
   XmlReader(const char* op, std::string path, std::unique_ptr<ByteSource> bytes,
             const TableOptions& options, XmlEvents& events);
   ~XmlReader();
   XmlReader(const XmlReader&) = delete;
   XmlReader& operator=(const XmlReader&) = delete;
 
-  /// Reads on; false at the end of the document. FormatError for what is not well-formed, for a tag
-  /// longer than `TableOptions::longest`, and for elements nested deeper than `kDeepest`.
+  /// Parses the next chunk; false at the end. FormatError for XML that is not well-formed, a tag
+  /// longer than `TableOptions::longest`, or nesting deeper than `kDeepest`.
   bool next();
-  /// The line of the event at hand, counted from 1.
+  /// The line of the current event, counted from 1.
   [[nodiscard]] std::int64_t line() const;
 
  private:
@@ -90,13 +90,13 @@ class XmlReader {
   XML_ParserStruct* parser_;
   std::exception_ptr thrown_;
   std::int64_t depth_ = 0;
-  std::uint64_t fed_ = 0;   // bytes
+  std::uint64_t fed_ = 0;   // number of bytes parsed
   std::int64_t above_ = 0;  // lines before the document
   bool finished_ = false;
 };
 
-/// The name of a document's outermost element, "space local", from its first bytes; empty where
-/// these are no XML.
+/// The name of the root element as "space local", from a document's first bytes; empty if it is not
+/// XML.
 [[nodiscard]] std::string xml_root(std::string_view head);
 
 }  // namespace spiraltorch::io

@@ -10,7 +10,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
-// Fields and their places are those of PKWARE's APPNOTE.TXT.
+// The record layouts are those of PKWARE's APPNOTE.TXT.
 namespace spiraltorch::io {
 namespace {
 
@@ -18,7 +18,7 @@ using namespace std::string_view_literals;
 
 constexpr unsigned kStored = 0, kDeflated = 8;
 
-// A whole number of `bytes` bytes, the lowest first; the caller knows that they are there.
+// Reads a little-endian integer of `bytes` bytes. The caller has checked the bounds.
 std::uint64_t zip_number(std::string_view text, std::size_t at, std::size_t bytes) {
   std::uint64_t out = 0;
   for (std::size_t i = bytes; i > 0; --i) {
@@ -46,8 +46,8 @@ std::string_view zip_method_name(unsigned method) {
   }
 }
 
-// Without the flag for UTF-8 names are in the code page of DOS; but some write UTF-8 all the same,
-// and what is valid UTF-8 is hardly ever anything else.
+// Decodes a member's name as UTF-8 if it is valid, whatever its flag says, and otherwise as code
+// page 437.
 std::string zip_name(std::string_view name) {
   if (!find_invalid_utf8(name)) return std::string(name);
   const CodePage page = *code_page("cp437");
@@ -56,7 +56,7 @@ std::string zip_name(std::string_view name) {
   return out;
 }
 
-// Unpacks what `from` holds, and passes it on if its size and checksum are those of the directory.
+// Inflates a member, and verifies its size and CRC against the directory.
 class ZipBytes final : public ByteSource {
  public:
   ZipBytes(ArchiveBytes errors, std::unique_ptr<ByteSource> from, bool deflated, std::uint64_t size,
@@ -130,8 +130,7 @@ ZipArchive::ZipArchive(ArchiveBytes bytes) : Archive(std::move(bytes)) {
   for (std::string_view rest = text; !rest.empty();) rest.remove_prefix(take_entry(rest));
 }
 
-// The record at the archive's end says where the directory is; that of large archives stands
-// before.
+// Finds the central directory through the end record, or through the ZIP64 record before it.
 ZipArchive::Directory ZipArchive::find_directory() const {
   constexpr std::string_view kEndMark = "PK\x05\x06", kWideMark = "PK\x06\x06",
                              kLocator = "PK\x06\x07";
@@ -159,7 +158,7 @@ ZipArchive::Directory ZipArchive::find_directory() const {
   return out;
 }
 
-// Takes the file at the directory's beginning, and returns how long its record is.
+// Reads the first entry of `directory`, and returns its length.
 std::size_t ZipArchive::take_entry(std::string_view directory) {
   constexpr std::size_t kHead = 46;
   constexpr std::uint64_t kWide = 0xFFFFFFFF;
@@ -179,7 +178,7 @@ std::size_t ZipArchive::take_entry(std::string_view directory) {
               .packed = number(20, 4),
               .size = number(24, 4),
               .header = number(42, 4)};
-  // A field of its own holds, in this order, those numbers that four bytes do not.
+  // The ZIP64 extra field holds, in this order, the numbers that do not fit 32 bits.
   for (std::string_view rest = directory.substr(kHead + name, more); rest.size() >= 4;) {
     std::string_view field = rest.substr(4, zip_number(rest, 2, 2));
     const bool wide = zip_number(rest, 0, 2) == kWideField;

@@ -1,3 +1,4 @@
+// The zip reader.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@
 
 namespace spiraltorch::io {
 
-/// A zip archive, by its central directory: files stored or deflated, of any size.
+/// Reads the central directory, including ZIP64. Members are stored or deflated.
 class ZipArchive final : public Archive {
  public:
   static constexpr std::string_view kBeginning{"PK\x03\x04"};
@@ -24,7 +25,7 @@ class ZipArchive final : public Archive {
     std::uint32_t checksum = 0;
     std::uint64_t packed = 0;
     std::uint64_t size = 0;
-    std::uint64_t header = 0;  // where the local one begins
+    std::uint64_t header = 0;  // offset of the local header
   };
   struct Directory {
     std::uint64_t begin = 0;

@@ -1,3 +1,4 @@
+// Matches the names of a stored state against a module's.
 #pragma once
 
 #include <string>
@@ -15,9 +16,9 @@ struct OwnNames {
   std::vector<std::string> buffers{};
 };
 
-/// What is left out where values of these names are loaded. `invalid_value` by the rules of
-/// `Module::load_state_dict`, with advice where the names differ by a prefix alone; `what` begins
-/// the message.
+/// Reports missing and unexpected names. Throws `invalid_value` by the rules of
+/// `Module::load_state_dict`, with a hint if the names differ only by a prefix. `what` begins the
+/// message.
 [[nodiscard]] LoadReport compare_names(std::string_view op, std::string_view what,
                                        const OwnNames& own, const std::vector<std::string>& given,
                                        bool strict);

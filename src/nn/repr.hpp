@@ -1,3 +1,4 @@
+// Helpers for the text representation of nested modules.
 #pragma once
 
 #include <string>
@@ -8,7 +9,7 @@
 
 namespace spiraltorch::nn {
 
-/// A text of several lines, all but the first two columns further in.
+/// Indents all lines but the first by two spaces.
 [[nodiscard]] std::string indented(std::string_view block);
 
 /// A container in constructor form: "Sequential([", a module a line, "])".

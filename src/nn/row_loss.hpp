@@ -1,3 +1,4 @@
+// Weighted losses that are computed row by row on the host.
 #pragma once
 
 #include <cstddef>
@@ -11,23 +12,23 @@
 
 namespace spiraltorch::nn {
 
-/// A row's loss, and what it counts in the mean.
+/// A row's loss, and its weight in the mean's denominator.
 struct RowValue {
   double loss = 0.0;
   double mass = 1.0;
 };
 
-/// Of a row of the prediction and one of the target; puts the loss' derivative into `gradient`.
+/// Computes the loss of one row, and writes its derivative into `gradient`.
 using RowLoss = std::function<RowValue(std::span<const float> prediction,
                                        std::span<const float> target, std::span<double> gradient)>;
 
-/// Σw_i·ℓ_i/Σw_i·m_i and its derivative, in double and rounded once, on the host; without weights
-/// all are 1. Both are 0 where nothing counts.
+/// Σw_i·ℓ_i/Σw_i·m_i and its derivative, in double and rounded once. Without `weight`, all w_i are
+/// 1. Both results are 0 if the denominator is.
 [[nodiscard]] LossResult mean_of_rows(std::string_view op, const Tensor& prediction,
                                       const Tensor& target, const Tensor* weight,
                                       const RowLoss& row);
 
-/// The same for a mean over entries, from each entry's loss and derivative by the prediction.
+/// One entry's loss and its derivative by the prediction, for a mean over entries.
 struct EntryValue {
   double loss = 0.0;
   double slope = 0.0;
@@ -56,8 +57,8 @@ template <class Entry>
                                            const Tensor& target, const Tensor& weight,
                                            const ops::LogisticOptions& options);
 
-/// A column of one weight a row: `shape_mismatch`, `invalid_value` for weights that are not finite
-/// or below 0.
+/// Checks a column of sample weights: `shape_mismatch`, or `invalid_value` for a negative or
+/// non-finite one.
 void check_weight(std::string_view op, const Tensor& prediction, const Tensor& weight);
 
 }  // namespace spiraltorch::nn

@@ -1,3 +1,4 @@
+// Flattens sequence targets for a cross entropy.
 #pragma once
 
 #include <optional>
@@ -13,7 +14,8 @@ struct TokenRows {
   Tensor prediction;
   Tensor target;
   std::optional<Tensor> weight{};
-  std::optional<IndexTensor> selected{};  ///< the rows of the given prediction, unless it is all
+  /// The selected rows of the prediction; nothing if all are.
+  std::optional<IndexTensor> selected{};
 };
 
 /// Turns (B, T) class numbers into a column, repeats the weights of sequences for their tokens, and

@@ -12,19 +12,19 @@
 
 namespace spiraltorch::optim {
 
-/// An optimiser's rule and moments, for a kernel that takes the steps itself. While it lives, the
-/// optimiser is this thread's.
+/// It holds the optimiser for this thread while it lives.
 class FusedStepAccess {
  public:
-  /// Whether it is one of the library's, with one group that steps every entry.
+  /// Whether it is a built-in optimiser with one parameter group and dense updates.
   [[nodiscard]] static bool supports(const Optimizer& optimizer);
   explicit FusedStepAccess(Optimizer& optimizer);
 
   [[nodiscard]] OptimStepCall rule() const;
   [[nodiscard]] std::int64_t steps() const noexcept { return optimizer_.steps_; }
-  /// The parameter's memory, then its moments'. Empty for one that the optimiser lacks.
+  /// The parameter's buffer, followed by those of its moments. Empty if the optimiser does not have
+  /// the parameter.
   [[nodiscard]] std::vector<const Buffer*> buffers_of(const nn::Parameter& parameter);
-  /// Says how many steps were taken. Without one the optimiser stays as it was.
+  /// Adds `taken` to the step count. For 0, the optimiser is restored to its former state.
   void record_steps(std::int64_t taken) noexcept;
 
  private:

@@ -7,8 +7,8 @@
 // What the planner and the executor of NVIDIA's own rank kernels share.
 namespace spiraltorch::ranking {
 
-/// A card whose native kernels are turned off lists them by this name as an unusable library.
-/// Libraries are no part of the fingerprint, so stored plans and tuning tables still serve.
+/// A GPU whose native kernels are disabled lists this name as an unusable library. Libraries are
+/// not part of the fingerprint, so stored plans and tuning tables stay valid.
 inline constexpr const char* kNativeKernels = "native kernels";
 
 [[nodiscard]] constexpr bool is_native(RankAlgorithm algorithm) {
@@ -17,12 +17,12 @@ inline constexpr const char* kNativeKernels = "native kernels";
 
 /// The sizes of a `chunk_maxima` plan.
 struct ChunkLayout {
-  std::int64_t pieces = 1;  ///< of a row
-  std::int64_t pitch = 0;   ///< maxima from one row to the next
+  std::int64_t pieces = 1;  ///< number of pieces in a row
+  std::int64_t pitch = 0;   ///< row stride of the chunk maxima
   std::int64_t most_k = 0;  ///< k, rounded up so that one kernel serves many
-  std::int64_t chosen = 0;  ///< chunks that a workgroup has room for
-  std::int64_t listed = 0;  ///< and elements
-  std::int64_t held = 0;    ///< and maxima
+  std::int64_t chosen = 0;  ///< a workgroup's capacity for selected chunks
+  std::int64_t listed = 0;  ///< its capacity for candidate elements
+  std::int64_t held = 0;    ///< its capacity for chunk maxima
 };
 
 [[nodiscard]] ChunkLayout chunk_layout(const RankPlanFields& plan);

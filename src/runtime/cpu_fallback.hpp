@@ -7,9 +7,8 @@
 
 namespace spiraltorch {
 
-/// Runs `op` by the CPU's kernel on copies of its operands, which are on `device`, copies the
-/// results back and counts it in `host_detours`. The first time that an operation does so there, it
-/// warns. A kernel that throws leaves the device as it was.
+/// Runs the fallback and counts it in `host_detours`. It warns once per operation and device. If
+/// the kernel throws, the operands on the device are unchanged.
 void fall_back_to_cpu(OpId op, const KernelArgs& args, DeviceId device);
 
 }  // namespace spiraltorch

@@ -9,23 +9,24 @@
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 
-/// Whole training steps of a dense network in one launch. A back end may offer them beside its
-/// kernels, which compute the same operation by operation.
+/// An optional back-end interface that runs whole training steps of a dense network in one launch.
+/// The ordinary kernels compute the same, operation by operation.
 namespace spiraltorch::dense {
 
 enum class Activation : std::uint8_t { none, relu, tanh, sigmoid };
-/// The mean squared error, or the cross entropy with such targets.
+/// The mean squared error, or the cross entropy with class numbers or probabilities as targets.
 enum class Loss : std::uint8_t { squares, classes, probabilities };
 
 struct Layer {
   std::int64_t in = 0;
   std::int64_t out = 0;
   Activation activation = Activation::none;
-  std::vector<const Buffer*> weight{};  ///< then the optimiser's moments, as `optim_step` has them
-  std::vector<const Buffer*> bias{};    ///< the same, or empty
+  /// The weight, then its optimiser moments in the order of `optim_step`.
+  std::vector<const Buffer*> weight{};
+  std::vector<const Buffer*> bias{};  ///< likewise for the bias; empty if there is none
 };
 
-/// Each on the network's device or on the host.
+/// One batch. Each buffer is on the network's device or on the host.
 struct Samples {
   const Buffer* input = nullptr;
   const Buffer* target = nullptr;
@@ -35,7 +36,7 @@ struct Training {
   DeviceId device{};
   std::vector<Layer> layers{};
   Loss loss = Loss::squares;
-  OptimStepCall rule{};  ///< without corrections, which follow from `steps_before`
+  OptimStepCall rule{};  ///< without bias corrections, which follow from `steps_before`
   std::int64_t steps_before = 0;
   std::optional<double> clip_norm{};
   std::int64_t rows = 0;  ///< of every batch
@@ -48,11 +49,11 @@ struct Figures {
 };
 
 struct Trainer {
-  /// Whether it serves this device, these sizes of layers and this number of rows.
+  /// Whether it supports this device, these layer sizes and this batch size.
   bool (*serves)(const Training& training) = nullptr;
-  /// Of a training that it serves: takes the steps of the first batches, waits, and returns their
-  /// figures. It ends before a step with a bad target or a number that is not finite, and takes
-  /// none where the driver refuses. A step's bits do not depend on the batches beside it.
+  /// Takes one step for each of the first batches, waits, and returns their losses and norms. It
+  /// stops before a step with an invalid target or a non-finite number, and takes no step if the
+  /// driver refuses the launch. A step's result does not depend on how batches are grouped.
   std::vector<Figures> (*train)(const Training& training) = nullptr;
 };
 

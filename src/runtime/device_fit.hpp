@@ -1,4 +1,4 @@
-// Whether a GPU, its driver and the installed libraries fit together.
+// Checks that a GPU, its driver and the installed libraries are compatible.
 #pragma once
 
 #include <functional>

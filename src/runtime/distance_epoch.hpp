@@ -7,33 +7,35 @@
 
 namespace spiraltorch {
 
-/// An epoch of `DistanceRefinement` (embed/train/distances/refinement.hpp), which a GPU may offer.
+/// An optional back-end interface that runs an epoch of `DistanceRefinement`
+/// (embed/train/distances/refinement.hpp).
 struct DistanceEpoch {
-  /// A thread solves a node's equations in memory of its own, which grows with the square.
+  /// Each thread solves a node's linear system in local memory, which is quadratic in the
+  /// dimension.
   static constexpr std::int64_t kMostDimensions = 32;
-  /// Paths, queues, neighbours and points, with room to spare.
+  /// An upper estimate of the device memory per node: paths, queues, neighbours and points.
   static constexpr std::int64_t kBytesOfNode = 4096;
 
-  /// For each place a list of others.
+  /// Adjacency lists in compressed sparse row form.
   struct Lists {
-    const Buffer* begins = nullptr;   ///< int64, one more than places
-    const Buffer* entries = nullptr;  ///< an int32 place and a double length, in 16 bytes
+    const Buffer* begins = nullptr;   ///< int64 offsets, one more than there are lists
+    const Buffer* entries = nullptr;  ///< 16 bytes each: an int32 position and a double length
   };
-  /// As native/distances.cuh has them.
+  /// The scalar arguments, laid out as in native/distances.cuh.
   struct Numbers {
     std::int64_t nodes, places, drawn;
-    std::int64_t scale_stride;  ///< between the nodes whose pairs give the scale
+    std::int64_t scale_stride;  ///< stride between the nodes whose pairs estimate the scale
     double shortest, rim, narrow_rim, step, damping, longest_step;
   };
 
   Numbers numbers{};
   std::int64_t dim = 0;
   Lists edges{};
-  Lists near{};                    ///< sorted by place
-  const Buffer* drawn = nullptr;   ///< int32 places
+  Lists near{};                    ///< each list is sorted by position
+  const Buffer* drawn = nullptr;   ///< int32 positions of the sampled nodes
   const Buffer* points = nullptr;  ///< double if there is `wide`, else float32
-  Buffer* wide = nullptr;          ///< takes the next points, or null
-  Buffer* narrow = nullptr;        ///< takes them in float32
+  Buffer* wide = nullptr;          ///< output: the next points in double, or null
+  Buffer* narrow = nullptr;        ///< output: the next points in float32
 };
 
 /// Waits, and returns the average distortion before the epoch.

@@ -1,3 +1,4 @@
+// A registry of optional back-end features, by their function type.
 #pragma once
 
 #include <array>
@@ -7,8 +8,8 @@
 
 namespace spiraltorch {
 
-/// A back end's own way to do work that a layer above can do without it; null where it has none.
-/// Back ends set theirs while they are listed, which precedes every use of a device.
+/// A back end's implementation of an optional feature, or null. Back ends register theirs when they
+/// are enumerated, before any device is used.
 template <class Way>
 [[nodiscard]] Way& offer_of(DeviceType type) noexcept {
   static std::array<Way, static_cast<std::size_t>(DeviceType::hip) + 1> by_type{};

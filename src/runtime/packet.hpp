@@ -1,3 +1,4 @@
+// A byte buffer that serialises values for other ranks.
 #pragma once
 
 #include <algorithm>
@@ -14,18 +15,18 @@
 
 namespace spiraltorch {
 
-/// Plain values on their way to another process of the same build. They are taken in the order in
-/// which they were put. Copies share the memory, and each reads on its own.
+/// Trivially copyable values for a process of the same build, read in the order of writing. Copies
+/// share the memory, but each has its own read position.
 class Packet {
  public:
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] std::byte* data() const noexcept { return memory_.get(); }
   [[nodiscard]] const std::shared_ptr<std::byte[]>& memory() const noexcept { return memory_; }
   [[nodiscard]] bool is_read() const noexcept { return read_ == size_; }
-  /// Keeps the memory for the next values.
+  /// Empties the packet and retains its capacity.
   void clear() noexcept { size_ = read_ = 0; }
 
-  /// Room for `count` more values, uninitialised. Valid until the packet grows.
+  /// Appends `count` uninitialised values. The pointer is valid until the packet grows.
   template <class T>
   [[nodiscard]] T* add(std::size_t count) {
     static_assert(std::is_trivially_copyable_v<T>);
@@ -49,7 +50,7 @@ class Packet {
   void put(const T* values, std::size_t count) {
     std::copy_n(values, count, add<T>(count));
   }
-  /// With its length.
+  /// Appends a list's length and its values.
   template <class Values>
   void put_list(const Values& values) {
     put<std::uint64_t>(values.size());

@@ -1,3 +1,4 @@
+// Lets a kernel divide its work among the ranks of a group.
 #pragma once
 
 #include <functional>
@@ -7,8 +8,8 @@
 
 namespace spiraltorch {
 
-/// While it lives, several processes launch the same kernel on equal operands. A kernel that can
-/// divide its work does a part, and fetches the other parts' results.
+/// While it lives, several processes launch the same kernel on equal operands. A kernel that
+/// supports it computes one part, and gathers the others' results.
 class Peers {
  public:
   using Gather = std::function<Packets(const Packet& own)>;
@@ -22,7 +23,8 @@ class Peers {
   Peers(const Peers&) = delete;
   Peers& operator=(const Peers&) = delete;
 
-  /// This thread's, or null. Only one kernel gets them: an interruption may launch another.
+  /// Takes this thread's peers, or null. Only the first kernel gets them, since an interrupt
+  /// handler may launch another.
   [[nodiscard]] static const Peers* take() noexcept { return std::exchange(slot(), nullptr); }
 
   const int rank, count;

@@ -1,3 +1,4 @@
+// The back-end interface for exchanging GPU memory through DLPack.
 #pragma once
 
 #include <cstddef>

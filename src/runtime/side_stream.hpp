@@ -1,3 +1,4 @@
+// A second GPU stream, on which NCCL or RCCL communicates while kernels run on the main stream.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +10,6 @@
 
 namespace spiraltorch {
 
-/// A second stream of a card, on which a vendor's library works while kernels run on the first.
 class SideStream {
  public:
   SideStream() = default;
@@ -17,13 +17,13 @@ class SideStream {
   SideStream(const SideStream&) = delete;
   SideStream& operator=(const SideStream&) = delete;
 
-  /// Later work of this stream waits for all that the first stream has by now.
+  /// Makes later work on this stream wait for all that is queued on the main stream.
   virtual void follow() = 0;
-  /// Calls `work` with the vendor's handle of the stream, within the card's context.
+  /// Calls `work` with the native stream handle, with the GPU's context current.
   virtual void enter(const std::function<void(void* stream)>& work) = 0;
-  /// Never waits.
+  /// Whether all queued work is done. It does not block.
   [[nodiscard]] virtual bool is_idle() = 0;
-  /// Where a buffer begins on the card.
+  /// A buffer's device address.
   [[nodiscard]] virtual std::byte* address_of(const Buffer& buffer) const = 0;
 };
 

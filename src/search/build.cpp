@@ -9,29 +9,29 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// Where a tree is cut: each time at the place of least expected cost, the number of points seen
-// times the volume from which they are seen (as ray tracers' surface area heuristic). A typical
-// query reaches √(order·(1−|v|²)) beyond a box.
+// Splits are chosen by the least expected cost: the number of points times the volume from which
+// queries reach them, like the surface area heuristic of ray tracing. A typical query reaches
+// √(order·(1−|v|²)) beyond a box.
 namespace spiraltorch::search {
 namespace {
 
-constexpr std::int64_t kRowGrain = 1024;  // rows worth a thread
+constexpr std::int64_t kRowGrain = 1024;  // the fewest rows per thread
 
-// Most points of a leaf: to look at some more costs less than a node of few parts.
+// The most points in a leaf. Scanning them costs less than visiting a small node.
 constexpr std::int32_t kLeaf = 6 * kGroup;
 
-constexpr std::int32_t kCut = 2 * kGroup;  // points that are not cut further
-constexpr std::int32_t kSample = 512;      // points that choose a cut
-constexpr std::int64_t kTypical = 10;      // neighbours for which cuts are chosen
+constexpr std::int32_t kCut = 2 * kGroup;  // ranges of this size are not split
+constexpr std::int32_t kSample = 512;      // sample size for choosing a split
+constexpr std::int64_t kTypical = 10;      // the k for which splits are optimised
 constexpr std::int64_t kTypicalQueries = 15;
-constexpr std::size_t kAxes = 16;  // coordinates that are tried for a cut
-constexpr std::size_t kLine = 8;   // coordinates are taken by so many
+constexpr std::size_t kAxes = 16;  // coordinates tried for a split
+constexpr std::size_t kLine = 8;   // coordinates are padded to a multiple of this
 constexpr std::array kShares{1 / 32.0, 1 / 16.0, 1 / 8.0, 1 / 4.0,   3 / 8.0,  1 / 2.0,
                              5 / 8.0,  3 / 4.0,  7 / 8.0, 15 / 16.0, 31 / 32.0};
 
 using Keyed = std::pair<float, std::int32_t>;
 
-// A box of points that grows; unused coordinates have the extent 0.
+// A growing bounding box. Padding coordinates have the extent 0.
 struct Box {
   std::vector<float> low, high;
   float inverse = std::numeric_limits<float>::max();
@@ -54,7 +54,7 @@ struct Box {
   void add(const Box& other) { add(other.low.data(), other.high.data(), other.inverse); }
 };
 
-// Chooses and makes the cuts of one range after another.
+// Chooses and applies the split of one range at a time.
 class Cutter {
  public:
   Cutter(const TreePoints& points, const std::vector<float>& inverses, float typical,
@@ -69,7 +69,8 @@ class Cutter {
         before_(kShares.size() + 1, Box(width_)),
         after_(width_) {}
 
-  // Reorders [begin, end) and returns where its second part begins, a whole number of groups on.
+  // Partitions [begin, end), and returns the start of the second part, which is a multiple of the
+  // group size.
   std::int32_t cut(std::int32_t begin, std::int32_t end) {
     const std::int32_t count = end - begin;
     sample(begin, count);
@@ -137,7 +138,7 @@ class Cutter {
     return out;
   }
 
-  // Of all cuts across an axis: the expected cost and the place in the sample.
+  // The cheapest split along an axis: its expected cost and its position in the sample.
   std::pair<double, std::int32_t> cheapest(std::size_t axis) {
     keyed_.resize(picked_.size());
     for (std::size_t i = 0; i < picked_.size(); ++i) {
@@ -170,7 +171,7 @@ class Cutter {
     return best;
   }
 
-  // Orders the sample by key as far as the cuts [first, last] tell it apart.
+  // Partially sorts the sample by key, enough to separate it at the splits [first, last].
   void part(std::size_t first, std::size_t last) {
     if (last - first < 2) return;
     const std::size_t middle = (first + last) / 2;
@@ -180,7 +181,8 @@ class Cutter {
     part(middle, last);
   }
 
-  // From where a typical query sees into the box; scaled, so that many dimensions do not end at 0.
+  // The volume from which a typical query reaches the box, scaled so that it does not underflow in
+  // many dimensions.
   [[nodiscard]] double volume(const Box& box) const {
     const double reach = 2 * std::sqrt(typical_ / box.inverse);
     double out = 1.0;
@@ -204,8 +206,9 @@ class Cutter {
   std::vector<std::int32_t>& order_;
   std::size_t dim_, width_;
   std::int32_t taken_ = 0;
-  std::vector<std::int32_t> picked_, cuts_;  // rows; places in the sample, its ends included
-  std::vector<float> rows_;                  // of the sample
+  // the sampled rows, and the split positions including both ends
+  std::vector<std::int32_t> picked_, cuts_;
+  std::vector<float> rows_;  // the sample's coordinates
   std::vector<Keyed> keyed_;
   std::vector<Box> before_;
   Box after_;
@@ -234,7 +237,7 @@ float typical_order(const TreePoints& x, const std::vector<float>& inverses) {
   return *middle;
 }
 
-// Of 1−|v|², by row.
+// Each row's 1/(1−|v|²).
 std::vector<float> inverses_of(const TreePoints& x) {
   std::vector<float> out(static_cast<std::size_t>(x.count), 1.0F);
   if (x.flat) return out;
@@ -248,11 +251,11 @@ std::vector<float> inverses_of(const TreePoints& x) {
   return out;
 }
 
-// A tree as ranges of an order of the rows. All begin at whole groups.
+// A tree as ranges of a permutation of the rows. Each range begins at a group boundary.
 struct Cuts {
   std::vector<std::int32_t> order;
-  // By node, breadth first: where its up to 16 parts begin, and where the last one ends. A part of
-  // more than a leaf's points is a node, the next one that is not yet a part.
+  // For each node, breadth first, the boundaries of its up to 16 parts. Each part that is larger
+  // than a leaf is the next unassigned node.
   std::vector<std::vector<std::int32_t>> nodes;
 };
 
@@ -261,11 +264,11 @@ Cuts cut_points(const TreePoints& x, const std::vector<float>& inverses) {
   out.order.resize(static_cast<std::size_t>(x.count));
   std::iota(out.order.begin(), out.order.end(), 0);
   const auto all = static_cast<std::int32_t>(x.count);
-  if (all <= kMostGroups * kGroup) return out;  // looked at as a whole
+  if (all <= kMostGroups * kGroup) return out;  // so few points are a single leaf
   const float typical = typical_order(x, inverses);
   std::vector<std::pair<std::int32_t, std::int32_t>> level{{0, all}};
   while (!level.empty()) {
-    std::vector<std::vector<std::int32_t>> nodes(level.size());  // where their parts begin
+    std::vector<std::vector<std::int32_t>> nodes(level.size());  // the boundaries of their parts
     parallel_for(std::ssize(level), 1, [&](std::int64_t from, std::int64_t to) {
       Cutter cutter(x, inverses, typical, out.order);
       for (std::int64_t i = from; i < to; ++i) {
@@ -296,12 +299,12 @@ Cuts cut_points(const TreePoints& x, const std::vector<float>& inverses) {
   return out;
 }
 
-constexpr float kFar = 1e15F;  // where there is no point; its square is finite
+constexpr float kFar = 1e15F;  // coordinate of padding; its square is finite
 
 struct Arrays {
   std::vector<float> boxes, groups;
   std::vector<std::int32_t> children, positions;
-  std::shared_ptr<const void> owner;  // of `wide`
+  std::shared_ptr<const void> owner;  // owns `wide`
 };
 
 void put_groups(const TreePoints& x, const std::vector<float>& inverses,
@@ -324,7 +327,7 @@ void put_groups(const TreePoints& x, const std::vector<float>& inverses,
   });
 }
 
-// The box of some places, as number `i` of a node's.
+// Writes the bounding box of a range of positions as box `i` of a node.
 void put_box(const Arrays& a, std::int64_t dim, std::int64_t begin, std::int64_t end, float* node,
              std::int64_t i) {
   for (std::int64_t j = 0; j <= dim; ++j) {
@@ -339,7 +342,7 @@ void put_box(const Arrays& a, std::int64_t dim, std::int64_t begin, std::int64_t
   }
 }
 
-// The box of a node's `parts`, as number `i` of another one's.
+// Writes the union of a child's boxes as box `i` of its parent.
 void join_boxes(const float* from, std::int64_t parts, std::int64_t dim, float* node,
                 std::int64_t i) {
   for (std::int64_t line = 0; line <= 2 * dim; ++line) {
@@ -375,7 +378,7 @@ void put_nodes(const Cuts& cuts, std::int64_t dim, Arrays& out) {
       }
     }
   });
-  for (std::int64_t n = nodes - 1; n >= 0; --n) {  // parts come after their nodes
+  for (std::int64_t n = nodes - 1; n >= 0; --n) {  // children come after their parents
     for (std::int64_t p = 0; p + 1 < std::ssize(cuts.nodes[at(n)]); ++p) {
       const std::int32_t child = out.children[at(n * kGroup + p)];
       if (child < 0) continue;
@@ -385,7 +388,7 @@ void put_nodes(const Cuts& cuts, std::int64_t dim, Arrays& out) {
   }
 }
 
-// What most rows' neighbours do not exceed, asked of the tree itself.
+// Measures `Tree::reaches` by sample queries.
 void measure_reaches(Tree& tree) {
   constexpr std::int64_t kRequested = 100;
   tree.reaches.fill(std::numeric_limits<float>::max());

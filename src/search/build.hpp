@@ -1,3 +1,4 @@
+// Builds the k-d tree of an index.
 #pragma once
 
 #include <memory>
@@ -6,7 +7,8 @@
 
 namespace spiraltorch::search {
 
-/// The same tree for any number of threads. `wide` is kept as it is, by `owner`.
+/// The result does not depend on the number of threads. `points.wide` is not copied, and `owner`
+/// keeps it alive.
 [[nodiscard]] Tree build_tree(const TreePoints& points, std::shared_ptr<const void> owner = {});
 
 }  // namespace spiraltorch::search

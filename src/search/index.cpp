@@ -1,3 +1,4 @@
+// The public queries of `search::Index`.
 #include "spiraltorch/search/index.hpp"
 
 #include <algorithm>
@@ -39,7 +40,7 @@ Space space_of(const PointRows& points, const IndexOptions& options) {
   return {ball ? Model::ball : Model::hyperboloid, options.curvature, 1.0 / std::sqrt(kappa), dim};
 }
 
-// The rows that may be found, if they are not all.
+// The optional subset of rows to which a search is restricted.
 class Chosen {
  public:
   Chosen(std::string_view op, const Among& among, std::int64_t count) : some_(among.rows) {
@@ -91,7 +92,7 @@ Index::~Index() = default;
 
 namespace {
 
-// Answers to several queries: the point and the row that is left out, by number.
+// Runs several queries. `point_of` gives each one's point and the row to exclude.
 template <class PointOf>
 Neighbours answer(const SegmentedTree& segments, double radius, std::int64_t queries,
                   const Query& like, const PointOf& point_of) {
@@ -106,7 +107,7 @@ Neighbours answer(const SegmentedTree& segments, double radius, std::int64_t que
           Tensor(queries, like.k, std::span<const float>(distances), kOnHost)};
 }
 
-// A search's rows by name.
+// Runs a query, and returns its results by name.
 Index::Found found(const IndexParts& parts, const IndexState& state, const Query& query) {
   std::vector<Hit> hits;
   search_segments(state.segments, query, hits);
@@ -118,7 +119,7 @@ Index::Found found(const IndexParts& parts, const IndexState& state, const Query
   return out;
 }
 
-// The greatest order within a distance, or a little more: distances decide.
+// An upper bound on the order of points within a distance. The exact distances decide afterwards.
 double limit_of(const SegmentedTree& segments, const double* point, double distance) {
   if (segments.flat) return distance * distance * (1 + 1e-12);
   const double half = std::sinh(distance / 2);

@@ -6,13 +6,13 @@
 #include "search/tree_file.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Indexes as files of their own, and those in embeddings' files.
+// Saves and loads indexes, from their own files and from those of embeddings.
 namespace spiraltorch::search {
 namespace {
 
 constexpr const char* kFormat = "spiraltorch.index/1";
 
-// What a file holds, and the tree that its entries point into.
+// A file's contents. The entries are views into the tree.
 struct Contents {
   std::shared_ptr<const Tree> tree;
   std::vector<SafetensorsEntry> entries{};

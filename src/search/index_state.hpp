@@ -13,32 +13,32 @@
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/search/index.hpp"
 
-// What an index holds, for the layers above that make one of their own.
+// The internals of `Index`, for the layers above that build one.
 namespace spiraltorch::search {
 
-/// What the points that an index began with are called.
+/// The names of an index's initial points.
 class RowNames {
  public:
   RowNames() = default;
   virtual ~RowNames() = default;
   RowNames(const RowNames&) = delete;
   RowNames& operator=(const RowNames&) = delete;
-  /// −1 for an unknown one.
+  /// The row of a name, or −1.
   [[nodiscard]] virtual std::int64_t find(std::string_view name) const = 0;
-  /// By row.
+  /// The names in the order of rows.
   [[nodiscard]] virtual const std::vector<std::string>& all() const = 0;
-  /// What else `find` knows, as a file keeps it beside the names.
+  /// Stores the aliases that `find` accepts in a file's metadata.
   virtual void put_others(SafetensorsMetadata& metadata) const { (void)metadata; }
 };
 
-/// An embedding's names and labels, of a file's metadata. JsonError and `std::out_of_range` where
-/// these are not there.
+/// Reads an embedding's names and labels from its metadata. Throws JsonError or `std::out_of_range`
+/// if they are missing.
 [[nodiscard]] std::shared_ptr<const RowNames> embedded_names(const SafetensorsMetadata& metadata);
 
-/// Rows of names that are a list.
+/// Names given as a plain list.
 class ListedNames : public RowNames {
  public:
-  /// `invalid_value` for one given twice.
+  /// Throws `invalid_value` for a duplicate.
   ListedNames(std::string_view op, std::vector<std::string> names);
   [[nodiscard]] std::int64_t find(std::string_view name) const override;
   [[nodiscard]] const std::vector<std::string>& all() const override { return names_; }
@@ -48,16 +48,17 @@ class ListedNames : public RowNames {
   std::unordered_map<std::string_view, std::int64_t> rows_;
 };
 
-/// As `Neighbours` has it. `order` is a hit's, divided by the query's 1 − |u|².
+/// The distance that `Neighbours` reports. `order` is a hit's order divided by the query's 1 −
+/// |u|².
 [[nodiscard]] float rounded_distance(const SegmentedTree& segments, double radius, double order);
 
 struct IndexState {
   SegmentedTree segments;
   Space space;
-  std::shared_ptr<const RowNames> names;  ///< null: rows' numbers
+  std::shared_ptr<const RowNames> names;  ///< null if rows are named by their numbers
 };
 
-/// A state, and what was called by name since: each behind one lock.
+/// The current state and the names of points that were added since, guarded for concurrent use.
 class IndexParts {
  public:
   explicit IndexParts(std::shared_ptr<const IndexState> state) : state_(std::move(state)) {}
@@ -68,9 +69,9 @@ class IndexParts {
   [[nodiscard]] std::int64_t find(std::string_view name) const;
   [[nodiscard]] std::string name(std::int64_t row) const;
   [[nodiscard]] std::vector<std::string> all_names() const;
-  /// A state with its names.
+  /// A consistent snapshot of the state and all its names.
   [[nodiscard]] std::pair<std::shared_ptr<const IndexState>, std::vector<std::string>> all() const;
-  /// Returns the first row.
+  /// Adds points, and returns the row of the first.
   std::int64_t add(const PointRows& points, List<std::string> names);
 
  private:

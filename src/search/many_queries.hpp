@@ -1,3 +1,4 @@
+// Batched nearest-neighbour queries.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +10,13 @@
 
 namespace spiraltorch::search {
 
-/// Runs queries on all threads. `point_of(q, room, skip)` gives the point of query q, and may name
-/// a row to leave out. `take(position, hit, order)` gets hit i at the place q · k + i, with its
-/// order over the query's own gap, as `rounded_distance` takes it. `like` has k ≥ 1 and no slack.
+/// Runs queries in parallel. `point_of(q, buffer, skip)` returns the point of query q, and may set
+/// a row to exclude. `take(q · k + i, hit, order)` receives hit i, with `order` as
+/// `rounded_distance` takes it. `like` must have k ≥ 1 and no slack.
 template <class PointOf, class Take>
 void search_many(const SegmentedTree& segments, std::int64_t queries, const Query& like,
                  const PointOf& point_of, const Take& take) {
-  constexpr std::int64_t kGrain = 16;  // queries worth a thread
+  constexpr std::int64_t kGrain = 16;  // the fewest queries per thread
   parallel_for(queries, kGrain, [&](std::int64_t begin, std::int64_t end) {
     std::vector<double> room(at(segments.dim));
     std::vector<Hit> hits;
@@ -30,7 +31,7 @@ void search_many(const SegmentedTree& segments, std::int64_t queries, const Quer
   });
 }
 
-/// The `point_of` for points that lie row by row.
+/// A `point_of` for points that are stored row by row.
 inline auto each_row_of(std::span<const double> points, std::int64_t dim) {
   return [=](std::int64_t q, std::vector<double>&, std::int64_t&) { return &points[at(q * dim)]; };
 }

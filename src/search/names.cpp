@@ -7,7 +7,7 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// What points are called, and how new ones come in.
+// The names of an index's points, and the addition of new points.
 namespace spiraltorch::search {
 namespace {
 

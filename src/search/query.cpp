@@ -26,7 +26,7 @@ struct Scratch {
   std::vector<double> row;
 };
 
-// A place's coordinates as they are in the tree; `wide` ones by row.
+// The exact coordinates of the point at a position.
 const double* coordinates(const Tree& tree, std::int64_t position, std::vector<double>& room) {
   if (!tree.wide.empty()) return &tree.wide[at(tree.row(position) * tree.dim)];
   const float* from =
@@ -47,7 +47,7 @@ double order_between(const double* u, const double* v, std::int64_t dim, bool fl
 struct Asked {
   const Tree& tree;
   const Query& query;
-  double square;  // of the query
+  double square;  // the query's squared norm
   Scratch& scratch;
 };
 
@@ -72,7 +72,7 @@ void grow(Walk& w) {
   w.waiting_room = std::ssize(s.waiting);
 }
 
-// Rounds the query and sets the bounds of what that did.
+// Rounds the query to float32, and sets the error bounds for that.
 void set_rounding(const Tree& tree, const double* point, Scratch& s, Walk& w) {
   double lost = 0.0;
   for (std::int64_t j = 0; j < tree.dim; ++j) {
@@ -88,7 +88,7 @@ void set_rounding(const Tree& tree, const double* point, Scratch& s, Walk& w) {
   w.up = static_cast<float>((1 + spread) * (1 + 2 * margin));
   w.more = static_cast<float>((2 + spread) * square * (1 + 2 * margin));
   w.reach = w.up;
-  // Squares below float32's least number count as 0 or as it; 1/(1−|v|²) is 2⁵³ at most.
+  // Allows for squares that underflow float32. 1/(1−|v|²) is at most 2⁵³.
   w.least = static_cast<float>(static_cast<double>(tree.dim + 2) * 0x1p-149 * 0x1p54);
 }
 
@@ -103,8 +103,8 @@ void set_inner(const Tree& tree, Asked& asked, Walk& w) {
   w.asked = &asked;
 }
 
-// An order that the k-th neighbour hardly exceeds: with few rows allowed, or few that lie nearer
-// the origin, it is that of a later neighbour.
+// An initial limit that the k-th neighbour's order rarely exceeds. It is larger if a filter admits
+// only some rows.
 double first_limit(const Tree& tree, const Query& q) {
   double k = static_cast<double>(q.k);
   if (q.inner) k *= 4.0;
@@ -118,7 +118,7 @@ double first_limit(const Tree& tree, const Query& q) {
   return kMost;
 }
 
-// Walks until the k least orders are certain.
+// Traverses the tree until the k smallest orders are certain.
 void find(const Tree& tree, const Query& q, Scratch& s, Walk& w) {
   constexpr double kNone = kMost;
   double wanted = std::min(q.limit, q.k > 0 ? first_limit(tree, q) : kNone);
@@ -134,8 +134,7 @@ void find(const Tree& tree, const Query& q, Scratch& s, Walk& w) {
   }
 }
 
-// Few rows are sooner compared than looked for: a search among a share of the rows sees about as
-// many points as one for so many more neighbours.
+// Whether a filter admits so few rows that scanning them is faster than a search.
 bool are_few(const Tree& tree, const Query& q) {
   if (q.among == nullptr) return false;
   const auto rows = static_cast<double>(q.among->rows.size());

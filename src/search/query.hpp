@@ -1,3 +1,4 @@
+// Exact nearest-neighbour and radius queries on one k-d tree.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,8 @@
 
 namespace spiraltorch::search {
 
-/// A point that was found: its order |u−v|²/(1−|v|²) in double, with the bits that ranks have.
+/// A result. Its `order`, |u−v|²/(1−|v|²), grows with the distance, and is computed exactly as in
+/// the ranking metrics.
 struct Hit {
   double order;
   std::int64_t row;
@@ -23,27 +25,28 @@ struct RowSet {
   std::vector<std::uint64_t> bits;
 };
 
-/// Rows here count on from the tree's `first`.
+/// One query. Its rows are global: the tree's own rows begin at `first`.
 struct Query {
-  const double* point = nullptr;                           ///< of the unit ball, or of flat space
-  std::int64_t k = 0;                                      ///< 0: all within the limit
-  double limit = std::numeric_limits<double>::infinity();  ///< the greatest order that is wanted
+  const double* point = nullptr;  ///< of the unit ball, or of flat space
+  /// With 0, all points within the limit are returned.
+  std::int64_t k = 0;
+  double limit = std::numeric_limits<double>::infinity();  ///< the largest order to return
   std::int64_t skip = -1;                                  ///< a row that is left out
   bool inner = false;             ///< only points nearer the origin than this one
   const RowSet* among = nullptr;  ///< null: all rows
   std::int64_t first = 0;         ///< the number of the tree's first row
-  /// Points whose order exceeds the k-th by this share are given too.
+  /// Also returns points whose order exceeds the k-th by at most this fraction.
   double slack = 0;
 };
 
-/// Leaves the k first of sorted hits, and what the slack adds.
+/// Truncates sorted hits to the first k and those within the slack.
 void keep_nearest(const Query& query, std::vector<Hit>& hits);
 
-/// The nearest of a tree's points, nearest first, equally near ones by row: those of a full scan
-/// in double.
+/// Finds the nearest points, sorted by order and then by row. The result equals that of a
+/// brute-force scan in double.
 void search_tree(const Tree& tree, const Query& query, std::vector<Hit>& out);
 
-/// The distance of a tree's row from a point, where curvature is −1 or space flat.
+/// The distance from a point to a row of the tree, at curvature −1 or in Euclidean space.
 [[nodiscard]] double distance_to(const Tree& tree, const double* point, std::int64_t row);
 
 }  // namespace spiraltorch::search

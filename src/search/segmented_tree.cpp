@@ -15,7 +15,7 @@ struct Rows {
   std::vector<double> wide;
 };
 
-// The points of the parts from `first` on, and these behind them.
+// Builds one tree of the parts from `first` on and the new points.
 std::shared_ptr<const Tree> join(const SegmentedTree& segments, std::size_t first,
                                  const std::vector<double>& more) {
   std::vector<double> all;
@@ -94,7 +94,7 @@ SegmentedTree grown(const SegmentedTree& segments, const std::vector<double>& po
   while (keep > 0 && segments.parts[keep - 1].tree->count <= 2 * size) {
     size += segments.parts[--keep].tree->count;
   }
-  // A small part is looked at as a whole, unsorted: that is soon made anew.
+  // A small part is a single leaf, which is cheap to rebuild.
   if (keep > 0 && segments.parts[keep - 1].tree->count + size <= kMostGroups * kGroup) --keep;
   SegmentedTree out = segments;
   out.parts.resize(keep);
@@ -121,7 +121,7 @@ std::shared_ptr<const Tree> tree_of(std::vector<double> points, std::int64_t dim
   const TreePoints all{std::ssize(rows->narrow) / dim, dim, rows->narrow, rows->wide, flat};
   if (rows->wide.empty()) return std::make_shared<const Tree>(build_tree(all));
   auto tree = std::make_shared<Tree>(build_tree(all, rows));
-  rows->narrow = {};  // the tree has them in its own order
+  rows->narrow = {};  // the tree has its own reordered copy
   return tree;
 }
 

@@ -1,3 +1,4 @@
+// A k-d tree that supports insertion, by the logarithmic method (Bentley and Saxe 1980).
 #pragma once
 
 #include <memory>
@@ -8,15 +9,15 @@
 #include "search/query.hpp"
 #include "search/tree.hpp"
 
-// Points of an index: a large tree, and smaller ones of what was added since.
+// The points of an index: one large tree, and smaller ones for later additions.
 namespace spiraltorch::search {
 
 struct SegmentedTree {
   struct Part {
     std::shared_ptr<const Tree> tree;
-    std::int64_t first = 0;  ///< row
+    std::int64_t first = 0;  ///< the row of its first point
   };
-  std::vector<Part> parts{};  ///< by row
+  std::vector<Part> parts{};  ///< in the order of rows
   std::int64_t count = 0, dim = 0;
   bool flat = false;
 
@@ -32,23 +33,22 @@ struct SegmentedTree {
 /// As `search_tree`, over all parts.
 void search_segments(const SegmentedTree& segments, const Query& query, std::vector<Hit>& out);
 
-/// Distances of hits, which ascend: where rounding would have two nearly equal ones swapped, the
-/// second is the first's.
+/// The distances of sorted hits. They are made non-decreasing where rounding would swap two.
 [[nodiscard]] std::vector<double> distances_of(const SegmentedTree& segments, const double* point,
                                                const std::vector<Hit>& hits);
 
-/// One with these points behind its own. Parts that are not much larger than the last are joined
-/// with it, so that there are few, and a point is moved few times.
+/// A copy with these points appended. Parts of similar size are merged, so that there are few parts
+/// and each point is moved rarely.
 [[nodiscard]] SegmentedTree grown(const SegmentedTree& segments, const std::vector<double>& points);
 
 /// All points in one tree.
 [[nodiscard]] std::shared_ptr<const Tree> joined(const SegmentedTree& segments);
 
-/// A tree of points given in double: it keeps these only where float32 would round them.
+/// Builds a tree of double points. It stores the doubles only if float32 would round them.
 [[nodiscard]] std::shared_ptr<const Tree> tree_of(std::vector<double> points, std::int64_t dim,
                                                   bool flat);
 
-/// Of rows in any order; −1 is no row. `out_of_range`.
+/// Makes a set from rows in any order, ignoring −1. Throws `out_of_range` for an invalid row.
 [[nodiscard]] RowSet row_set(std::string_view op, std::vector<std::int64_t> rows,
                              std::int64_t count);
 

@@ -1,3 +1,4 @@
+// Nearest neighbours over the indexes of all ranks.
 #include "spiraltorch/search/sharded.hpp"
 
 #include <algorithm>
@@ -14,7 +15,7 @@
 namespace spiraltorch::distributed {
 namespace {
 
-// Distances in float32 tie where orders do not, so both travel.
+// Ranks exchange orders too, since float32 distances have ties that orders do not.
 struct Neighbour {
   search::Hit hit;
   float distance;

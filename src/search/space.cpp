@@ -7,16 +7,17 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Points as they are given, and as trees have them: in the ball of radius 1.
+// Converts points to the unit ball, which the trees use.
 namespace spiraltorch::search {
 namespace {
 
-constexpr double kOffSheet = 1e-3;  // of the time: float32 rounds it to 6e-8, sums of it to more
-constexpr double kLastTime = 1e15;  // of radius 1: beyond it ball coordinates round to the rim
+constexpr double kOffSheet = 1e-3;  // relative tolerance for the time coordinate
+constexpr double kLastTime = 1e15;  // beyond this time, ball coordinates round to the rim
 
 bool is_inside(const double* point, std::int64_t dim) { return square_of(point, dim) < 1.0; }
 
-// A row of the hyperboloid without its time, which follows from the rest.
+// Maps a point of the hyperboloid to the unit ball. Its time is recomputed from the other
+// coordinates.
 bool place_hyperboloid(const double* from, std::int64_t dim, double radius, double* to) {
   double square = radius * radius;
   for (std::int64_t j = 1; j <= dim; ++j) square += from[j] * from[j];

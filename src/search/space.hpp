@@ -1,3 +1,4 @@
+// The space of an index, and the conversion of its points to the unit ball.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +14,13 @@ enum class Model : std::uint8_t { ball, hyperboloid, flat };
 struct Space {
   Model model = Model::ball;
   double curvature = -1.0;
-  double radius = 1.0;  ///< what 1 is worth in the ball, or in flat space
+  double radius = 1.0;  ///< the factor from the tree's distances to the space's
   std::int64_t dim = 0;
 
   [[nodiscard]] std::int64_t width() const noexcept {
     return dim + (model == Model::hyperboloid ? 1 : 0);
   }
-  /// Points as the trees have them; checked.
+  /// Validates points, and converts them to the tree's coordinates.
   [[nodiscard]] std::vector<double> placed(std::string_view op, const PointRows& points) const;
 };
 

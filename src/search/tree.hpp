@@ -18,45 +18,46 @@
 // nothing here. Depth is a further axis of the tree.
 namespace spiraltorch::search {
 
-inline constexpr std::int64_t kGroup = 16;  ///< points, or boxes, that are looked at together
-/// Bits of a leaf's number that say how many groups it has; the others are its first group.
+inline constexpr std::int64_t kGroup = 16;  ///< points, or boxes, per SIMD group
+/// A leaf's code has its number of groups in this many bits, and its first group in the others.
 inline constexpr int kLeafBits = 6;
 inline constexpr std::int64_t kMostGroups = std::int64_t{1} << kLeafBits;
-inline constexpr std::int64_t kMostPoints = std::int64_t{1} << 28;  ///< of a tree
+inline constexpr std::int64_t kMostPoints = std::int64_t{1} << 28;  ///< per tree
 
-/// What a tree is made of, row by row in the unit ball; flat ones have no rim.
+/// The input of a tree: row-major points of the unit ball, or of Euclidean space if `flat`.
 struct TreePoints {
   std::int64_t count = 0, dim = 0;
   std::span<const float> narrow;
-  std::span<const double> wide;  ///< the same where float32 does not hold them; else none
+  std::span<const double> wide;  ///< the points in double if float32 would round them, else empty
   bool flat = false;
 };
 
-/// The arrays of a tree, in memory or in a file. They never change.
+/// The immutable arrays of a tree, in memory or in a mapped file.
 struct Tree {
-  /// Orders that nine in ten rows' 1st, 4th, 16th … neighbours do not exceed.
+  /// The 90th percentiles of the orders of the 1st, 4th, 16th … neighbour, for initial search
+  /// limits.
   static constexpr std::size_t kReaches = 6;
 
   std::int64_t count = 0, dim = 0;
-  std::int32_t root = 0;  ///< a node, or ~ of a leaf
+  std::int32_t root = 0;  ///< a node's index, or the bitwise complement of a leaf's code
   bool flat = false;
   std::array<float, kReaches> reaches{};
-  /// By node: for each coordinate the least of 16 boxes and the greatest, then the least inverse of
-  /// 1−|v|².
+  /// For each node: the lower and upper bounds of its 16 boxes in each coordinate, then their
+  /// smallest 1/(1−|v|²).
   std::span<const float> boxes;
-  std::span<const std::int32_t> children;  ///< 16 a node
-  /// By group: for each coordinate those of 16 points, the inverses of 1−|v|², then their rows as
-  /// int32; −1 where there is no point. So a group is one stretch of memory.
+  std::span<const std::int32_t> children;  ///< 16 per node
+  /// For each group of 16 points, contiguously: their coordinates by axis, their 1/(1−|v|²), and
+  /// their rows as int32, with −1 for padding.
   std::span<const float> groups;
-  std::span<const std::int32_t> positions;  ///< of rows in the groups
+  std::span<const std::int32_t> positions;  ///< each row's position in the groups
   std::span<const double> wide;             ///< by row, as in `TreePoints`
-  std::shared_ptr<const void> memory;       ///< of all these
+  std::shared_ptr<const void> memory;       ///< owns all these arrays
 
   [[nodiscard]] std::size_t bytes() const noexcept {
     return boxes.size_bytes() + children.size_bytes() + groups.size_bytes() +
            positions.size_bytes() + wide.size_bytes();
   }
-  /// Of a place.
+  /// The row at a position in the groups.
   [[nodiscard]] std::int32_t row(std::int64_t position) const noexcept {
     std::int32_t out = 0;
     std::memcpy(&out,
@@ -69,7 +70,7 @@ struct Tree {
   inline void point(std::int64_t row, double* out) const;
 };
 
-/// Numbers of float32 in a node's boxes and in a group.
+/// The number of floats in a node's boxes and in a group.
 [[nodiscard]] inline std::int64_t box_floats(std::int64_t dim) { return (2 * dim + 1) * kGroup; }
 [[nodiscard]] inline std::int64_t group_floats(std::int64_t dim) { return (dim + 2) * kGroup; }
 
@@ -83,7 +84,7 @@ inline void Tree::point(std::int64_t row, double* out) const {
   for (std::int64_t j = 0; j < dim; ++j) out[j] = from[j * kGroup];
 }
 
-/// |v|², summed in order of the coordinates, as ranks have it.
+/// |v|², summed in the order of the coordinates, so that it rounds as in the ranking metrics.
 template <class T>
 [[nodiscard]] double square_of(const T* point, std::int64_t dim) {
   double sum = 0.0;

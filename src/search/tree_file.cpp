@@ -12,11 +12,11 @@
 namespace spiraltorch::search {
 namespace {
 
-constexpr const char* kNumbers = "search";  // of the metadata
+constexpr const char* kNumbers = "search";  // the metadata key
 constexpr std::array<const char*, 3> kModels{"ball", "hyperboloid", "flat"};
 
-// Follows children in the order of their nodes, which come as they are led to; each group is in one
-// leaf. So a walk ends, and finds no point twice.
+// Validates a stored tree: nodes must be numbered in the order of their references, and each group
+// must be in exactly one leaf. A search then ends, and finds no point twice.
 class Children {
  public:
   explicit Children(std::int64_t groups) : seen_(at(groups)) {}

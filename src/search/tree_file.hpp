@@ -1,3 +1,4 @@
+// Stores a k-d tree as tensors of a safetensors file.
 #pragma once
 
 #include <memory>
@@ -8,7 +9,6 @@
 #include "search/tree.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 
-// A tree as tensors of a file, beside others.
 namespace spiraltorch::search {
 
 struct StoredTree {
@@ -16,13 +16,13 @@ struct StoredTree {
   Space space;
 };
 
-/// The tree's arrays, which stay where they are, and its numbers. Coordinates that float32 does not
-/// hold are the tensor "wide_vectors", which embeddings have anyway.
+/// Adds views of the tree's arrays, and its metadata. Coordinates in double go into the tensor
+/// "wide_vectors", which an embedding's file has anyway.
 void put_tree(const Tree& tree, const Space& space, std::vector<SafetensorsEntry>& entries,
               SafetensorsMetadata& metadata);
 
-/// A file's tree, which looks at the file's memory; a null one where it has none. `io` for one
-/// whose numbers lead out of its arrays.
+/// The file's tree as views of its memory, or a null tree if it has none. Throws `io` if an index
+/// in it is out of bounds.
 [[nodiscard]] StoredTree tree_in(const SafetensorsFile& file, const std::string& path);
 
 }  // namespace spiraltorch::search

@@ -25,7 +25,8 @@ using Vector = hn::Vec<Floats>;
 constexpr std::int64_t kWidth = hn::MaxLanes(Floats());
 constexpr std::int64_t kParts = kGroup / kWidth;
 
-// A heap's least element is its first. Bounds are not negative, so their bits have their order.
+// Pushes a child onto the min-heap. Bounds are non-negative, so their bit patterns have the same
+// order.
 HWY_INLINE void push(Walk& w, float bound, std::int32_t child) {
   std::uint32_t bits = 0;
   std::memcpy(&bits, &bound, sizeof bits);
@@ -80,7 +81,7 @@ HWY_INLINE void finish(const Walk& w, const Vector (&sums)[kParts], const float*
   }
 }
 
-// What a coordinate adds to the squares of distances from 16 boxes, and from 16 points.
+// Add one coordinate's terms to the squared distances from 16 boxes, and from 16 points.
 HWY_INLINE void add_boxes(const float* at, float x, Vector* sums) {
   const Floats d;
   const auto mine = hn::Set(d, x);
@@ -100,8 +101,8 @@ HWY_INLINE void add_points(const float* at, float x, Vector* sums) {
   }
 }
 
-// All coordinates, in two sums that do not wait for each other. Boxes and points are added alike,
-// so that a box's order never exceeds that of a point within.
+// Sums over all coordinates in two independent accumulators. Boxes and points use the same order,
+// so that a box's order never exceeds that of a point in it.
 template <std::int64_t kStep, void (*kAdd)(const float*, float, Vector*)>
 HWY_INLINE void add_all(const Walk& w, const float* at, Vector* sums) {
   const Floats d;
@@ -133,7 +134,7 @@ HWY_INLINE void open(Walk& w, std::int32_t node) {
   }
 }
 
-// Puts a bound among the k least.
+// Inserts a bound among the k smallest.
 HWY_INLINE void keep(Walk& w, float bound) {
   float* best = w.best;
   if (kParts == 1 && w.k <= kGroup) {  // one vector: no branch depends on the bound
@@ -156,7 +157,7 @@ HWY_INLINE void keep(Walk& w, float bound) {
     w.limit = HWY_MIN(w.limit, best[w.k - 1] * w.reach + w.least);
     return;
   }
-  if (!(bound < best[0])) return;  // the greatest is the first
+  if (!(bound < best[0])) return;  // a max-heap
   std::int64_t at = 0;
   for (std::int64_t child = 1; child < w.k; child = 2 * at + 1) {
     child += child + 1 < w.k && best[child + 1] > best[child] ? 1 : 0;

@@ -3,17 +3,17 @@
 #include <cstddef>
 #include <cstdint>
 
-// The vector part of a search: a tree walked best first with float32's orders, which may only let
-// too many points pass.
+// The SIMD part of a search: a best-first traversal in float32. It may return too many candidates,
+// but never too few.
 namespace spiraltorch::search {
 
-/// A point that passed: its order in float32, and its place in the tree's groups.
+/// A candidate: its order in float32, and its position in the tree's groups.
 struct Seen {
   float order;
   std::int32_t position;
 };
 
-/// One query on its way through one tree.
+/// The state of one query's traversal of one tree.
 struct Walk {
   const float* boxes = nullptr;
   const std::int32_t* children = nullptr;
@@ -21,22 +21,24 @@ struct Walk {
   std::int64_t dim = 0;
   std::int32_t root = 0;
 
-  const float* point = nullptr;  ///< rounded
-  float start = 0;               ///< of the sums of squares: what rounding may have added, negative
-  float limit = 0;               ///< orders above it do not pass
-  std::int32_t skip = -1;        ///< a row that is left out
-  const std::uint64_t* allowed = nullptr;  ///< a bit a row, from `allowed_from` on; null: all are
+  const float* point = nullptr;  ///< the query, rounded to float32
+  /// Initial value of the sums of squares: minus a bound on rounding.
+  float start = 0;
+  float limit = 0;         ///< candidates have at most this order
+  std::int32_t skip = -1;  ///< a row that is left out
+  /// A bitmap of rows, from `allowed_from` on; null allows all.
+  const std::uint64_t* allowed = nullptr;
   std::int64_t allowed_from = 0;
 
-  /// Of 1−|v|²: points with a greater inverse do not pass, and `admits` is asked from `doubtful`
-  /// on.
+  /// Bounds on 1/(1−|v|²): points above `most_inverse` are rejected, and `admits` decides on those
+  /// from `doubtful` on.
   float most_inverse = 0, doubtful = 0;
   bool (*admits)(const Walk& walk, std::int32_t position) = nullptr;
-  const void* asked = nullptr;  ///< for `admits`
+  const void* asked = nullptr;  ///< the context of `admits`
 
-  /// Upper bounds of the k least orders so far, with room for 16: ascending up to kSorted, a heap
-  /// beyond. None where all within the limit are wanted. The bound of a point is order·up +
-  /// inverse·more; the limit that follows from the k-th is bound·reach + least.
+  /// `best` has upper bounds of the k smallest orders so far, and space for at least 16. It is
+  /// sorted up to kSorted entries and a heap beyond, and null for a radius query. A point's bound
+  /// is order·up + inverse·more, and the k-th bound sets the limit to bound·reach + least.
   static constexpr std::int64_t kSorted = 32;
   float* best = nullptr;
   std::int64_t k = 0;
@@ -44,13 +46,14 @@ struct Walk {
 
   Seen* seen = nullptr;
   std::int64_t seen_count = 0, seen_room = 0;
-  std::uint64_t* waiting = nullptr;  ///< a heap of children: the bits of their bounds, then they
+  /// The heap of unvisited children, each packed below its bound's bits.
+  std::uint64_t* waiting = nullptr;
   std::int64_t waiting_count = 0, waiting_room = 0;
-  void (*grow)(Walk& walk) = nullptr;  ///< makes both rooms large enough for 16 more
+  void (*grow)(Walk& walk) = nullptr;  ///< enlarges `seen` and `waiting` to hold 16 more entries
 };
 
 using WalkFunction = void (*)(Walk& walk);
-/// That of the instruction set in use.
+/// The traversal for the instruction set in use.
 [[nodiscard]] WalkFunction walk_function();
 
 }  // namespace spiraltorch::search

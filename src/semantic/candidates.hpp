@@ -17,15 +17,16 @@ inline constexpr std::int64_t kFeatures = 39;
 /// The candidates of a block of queries.
 struct Shortlists {
   struct Query {
-    std::vector<std::int32_t> candidates;  ///< positions, by a rough score; at most kCandidates
-    /// Of a hidden node: whether its parent was added in place of the last candidate.
+    /// Positions, sorted by a rough score; at most kCandidates.
+    std::vector<std::int32_t> candidates;
+    /// For a held-out node: whether its parent replaced the last candidate.
     bool parent_added = false;
-    std::int32_t parent = 0;  ///< of a hidden node
-    std::int32_t twin = 0;    ///< of a hidden node: the most similar node off its path, or 0
+    std::int32_t parent = 0;  ///< a held-out node's true parent
+    std::int32_t twin = 0;    ///< a held-out node's most similar node outside its path, or 0
     float twin_similarity = 0;
   };
   std::vector<Query> queries;
-  Tensor features;  ///< (queries, kCandidates · kFeatures); zeros where candidates are lacking
+  Tensor features;  ///< (queries, kCandidates · kFeatures), padded with zeros
 };
 
 class CandidateFinder {

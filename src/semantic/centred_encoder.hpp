@@ -24,8 +24,8 @@ class CentredEncoder {
 };
 
 void record_encoder(const SentenceEncoder& encoder, SafetensorsMetadata& metadata);
-/// The encoder that a file records, if any: `given`, or else it is opened. `invalid_value` if
-/// `given` is another one.
+/// The encoder that a file records, if any. It is `given` if that matches, and is loaded if none is
+/// given. Throws `invalid_value` for a mismatch.
 [[nodiscard]] std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
                                                               SafetensorsMetadata metadata,
                                                               std::optional<SentenceEncoder> given);

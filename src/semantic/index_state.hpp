@@ -1,3 +1,4 @@
+// The internals of `SemanticIndex`.
 #pragma once
 
 #include <optional>
@@ -11,7 +12,7 @@
 namespace spiraltorch {
 namespace semantic {
 
-/// A node that the audit looked at, by positions.
+/// The audit's result for one node. Nodes are given by their positions.
 struct Audited {
   std::int32_t node, better_parent;
   float suspicion;
@@ -23,7 +24,7 @@ struct Audited {
 }  // namespace semantic
 
 struct SemanticIndex::State {
-  /// `stored` are the encoded texts of a file; undefined: they are encoded now.
+  /// `stored` holds the encoded texts from a file. If it is undefined, they are encoded now.
   State(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder, semantic::NodeTexts texts,
         const Tensor& stored);
 
@@ -32,16 +33,16 @@ struct SemanticIndex::State {
   /// Checks a user's texts and k.
   [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given,
                                               std::int64_t k) const;
-  /// By the first `rows` of `vectors`.
+  /// Searches the first `rows` rows of `vectors`.
   [[nodiscard]] std::vector<semantic::RankedIds> search(const semantic::TextVectors& queries,
                                                         std::int64_t rows, std::size_t k) const;
-  /// Positions of the leaves that can be hidden, shuffled.
+  /// The shuffled positions of the leaves that can be held out.
   [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
   [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves) const;
   [[nodiscard]] std::vector<semantic::RankedIds> rank_parents(
       const semantic::Ranker& by, const semantic::TextVectors& queries,
       std::span<const std::int32_t> hidden) const;
-  /// Most suspect first. Each node is compared with its synonyms and definitions.
+  /// Audits all nodes, most suspect first, using their synonyms and definitions too.
   [[nodiscard]] std::vector<semantic::Audited> audit(const semantic::CandidateFinder& in) const;
   [[nodiscard]] const semantic::CandidateFinder& finder() const;
   [[nodiscard]] std::string name_of(std::int32_t id) const;

@@ -31,7 +31,7 @@ class ModelFolder {
   [[nodiscard]] std::string read(const std::string& file) const;
   /// An empty object if the file is absent.
   [[nodiscard]] Json json(const std::string& file) const;
-  /// Downloaded last, so that an unsupported model is refused before.
+  /// The weights are downloaded only now, so that an unsupported model is rejected first.
   [[nodiscard]] SafetensorsFile weights() const;
 
   /// Throws `unsupported` for a setting that has another value than the supported ones.

@@ -1,6 +1,6 @@
 #pragma once
 
-// What a hierarchy says about its nodes in words.
+// The texts of a hierarchy's nodes: names, synonyms and definitions.
 
 #include <cstdint>
 #include <string>
@@ -18,7 +18,7 @@ namespace spiraltorch::semantic {
 /// Text i is the name of node i. Synonyms and definitions follow the names.
 struct NodeTexts {
   std::vector<std::string> texts;
-  std::vector<std::int32_t> nodes;  ///< that each text belongs to
+  std::vector<std::int32_t> nodes;  ///< the node of each text
 };
 [[nodiscard]] NodeTexts node_texts(const Hierarchy& hierarchy);
 

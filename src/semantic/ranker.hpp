@@ -12,7 +12,7 @@
 
 namespace spiraltorch::semantic {
 
-/// Hidden leaves whose parent is among their candidates.
+/// Training examples: held-out leaves whose parent is among their candidates.
 struct RankerExamples {
   /// The leaves are positions; `names` has a row for each id.
   void add(const CandidateFinder& finder, const TextVectors& names,
@@ -24,10 +24,10 @@ struct RankerExamples {
 
 class Ranker {
  public:
-  /// One of the two that are shipped.
+  /// The built-in ranker, for use with or without a sentence encoder.
   [[nodiscard]] static Ranker pretrained(bool with_encoder);
   [[nodiscard]] static Ranker trained(const RankerExamples& examples);
-  /// A copy after a few more steps.
+  /// A copy that is fine-tuned on these examples.
   [[nodiscard]] Ranker refined(const RankerExamples& examples) const;
 
   /// (queries, kCandidates) log-probabilities.

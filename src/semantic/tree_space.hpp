@@ -18,8 +18,8 @@ namespace spiraltorch::semantic {
 struct Tree {
   struct Node {
     std::int32_t id = -1;     ///< in the hierarchy
-    std::int32_t parent = 0;  ///< the root is its own
-    std::int32_t size = 1;    ///< of the subtree
+    std::int32_t parent = 0;  ///< the root is its own parent
+    std::int32_t size = 1;    ///< number of nodes in its subtree
     std::int32_t children = 0;
     std::int32_t depth = 0;
   };
@@ -45,9 +45,9 @@ struct TreeSpace {
   TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors);
 
   Tree tree;
-  TextVectors nodes;  ///< the name, combined with synonyms and definitions
+  TextVectors nodes;  ///< each node's name, combined with its synonyms and definitions
   SparseIndex index;  ///< of `nodes`
-  Tensor routes;      ///< the unit sum of the vectors on the path to each node
+  Tensor routes;      ///< the normalised sum of the vectors on the path to each node
 };
 
 }  // namespace spiraltorch::semantic

@@ -14,7 +14,7 @@
 
 namespace spiraltorch::semantic {
 
-/// The rows of a host tensor that this layer owns.
+/// Mutable row access to a host tensor that the caller owns.
 class Rows {
  public:
   explicit Rows(const Tensor& x) : data_(const_cast<float*>(x.span().data())), cols_(x.cols()) {}
@@ -29,12 +29,12 @@ class Rows {
 
 [[nodiscard]] float dot(std::span<const float> a, std::span<const float> b);
 void add_scaled(std::span<float> to, std::span<const float> x, float factor = 1);
-/// Scales to length 1; zeros stay.
+/// Scales to unit length. A zero vector is unchanged.
 void normalize(std::span<float> x);
 void normalize_rows(Tensor& x);
 /// How many queries to compare with `nodes` vectors in one product, so that memory stays linear.
 [[nodiscard]] std::int64_t block_rows(std::int64_t nodes);
-/// The positions of the k largest scores, best first; of equal ones the first.
+/// The positions of the k largest scores, best first. Ties go to the lower position.
 [[nodiscard]] std::vector<std::int32_t> best_positions(std::span<const float> scores,
                                                        std::size_t k);
 /// `invalid_value` unless text number `index` is UTF-8.
@@ -43,17 +43,17 @@ void check_text(std::string_view op, std::string_view text, std::size_t index);
 /// Hashes of n-grams with their weights, sorted by hash.
 using SparseVector = std::vector<std::pair<std::uint32_t, float>>;
 
-/// What two sparse vectors share: their product, and the squared weights of each.
+/// The dot product of two sparse vectors, and each one's squared norm over their common n-grams.
 struct Overlap {
   float product = 0, of_first = 0, of_second = 0;
 };
 [[nodiscard]] Overlap overlap(const SparseVector& a, const SparseVector& b);
 
-/// TF-IDF weights (Spärck Jones 1972) of the 3 to 5 letters within words.
+/// TF-IDF weights (Spärck Jones 1972) of character 3- to 5-grams within words.
 class NgramWeights {
  public:
   void count(std::string_view text);
-  /// Of length 1.
+  /// A text's TF-IDF vector, of unit length.
   [[nodiscard]] SparseVector vector(std::string_view text) const;
 
  private:

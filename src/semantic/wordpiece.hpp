@@ -30,7 +30,7 @@ class WordPiece {
   void add_pieces(std::u32string_view word, Ids& ids) const;
 
   std::unordered_map<std::u32string, std::int64_t> vocabulary_;
-  std::vector<std::u32string> special_;  // matched in the text as they are
+  std::vector<std::u32string> special_;  // special tokens, which are matched literally
   std::int64_t first_ = 0, last_ = 0, unknown_ = 0;
   bool lowercase_ = true, strip_accents_ = true, split_ideographs_ = true;
 };

@@ -20,7 +20,7 @@ using Fields = std::vector<std::pair<std::string, std::string>>;
 struct Request {
   std::string_view method, path;
   Fields query;
-  std::function<std::string(const char*)> header;  ///< empty if there is none
+  std::function<std::string(const char*)> header;  ///< looks up a header; empty if it is absent
   std::function<std::string()> read_body;
   /// Waits for a free core, which the request then holds. This bounds the memory of large requests.
   std::function<void()> take_turn;
@@ -39,7 +39,7 @@ struct HttpError : std::runtime_error {
   int status;
 };
 
-/// A request that was answered, by a handler or because it was malformed.
+/// A finished request for logs and metrics, including malformed ones.
 struct Exchange {
   std::string_view client, method, path;
   int status;
@@ -47,7 +47,7 @@ struct Exchange {
 };
 
 struct Callbacks {
-  std::set<std::string> post_paths;  ///< only their bodies are read
+  std::set<std::string> post_paths;  ///< bodies are read only for these paths
   std::function<void(const Request&, Response&)> answer;
   std::function<void(const Exchange&)> record;
   std::function<void(const std::string&)> log;

@@ -1,7 +1,7 @@
 #pragma once
 
-// What is served. It is immutable: a reload builds another, and requests keep the one they began
-// with.
+// The served files in memory. A model is immutable: a reload builds another, and each request uses
+// the one that it began with.
 
 #include <atomic>
 #include <map>
@@ -49,9 +49,9 @@ class Taxonomy {
 struct Model {
   std::shared_ptr<const Taxonomy> taxonomy;
   std::optional<PathClassifier> classifier;
-  std::size_t columns = 1;  ///< of the classifier's texts
+  std::size_t columns = 1;  ///< number of text columns that the classifier takes
 
-  /// A text's cells, which tabs separate; those that it lacks are empty.
+  /// Splits a text at tabs into `columns` cells, padding with empty ones.
   [[nodiscard]] std::vector<std::string> cells(std::string_view text) const;
   /// The node where a predicted path ends, or -1.
   [[nodiscard]] std::int32_t node_of(const PathAnswer& answer) const;

@@ -39,7 +39,7 @@ enum Trait : unsigned {
   kGet = 1,
   kPost = 2,
   kReconciliation = 4,  ///< takes forms, ignores unknown parameters, and allows loopback origins
-  kClassifier = 8,      ///< what the model must have
+  kClassifier = 8,      ///< what the model must contain
   kEmbedding = 16
 };
 
@@ -53,7 +53,7 @@ struct Route {
   [[nodiscard]] bool has(Trait trait) const { return (traits & trait) != 0; }
   /// What the model lacks for this route, such as "a classifier"; null if nothing.
   [[nodiscard]] const char* missing(const Model& model) const;
-  /// From the query or the body. An HttpError for what does not fit `parameters`.
+  /// Parses the query string or the body. Throws HttpError if it does not match `parameters`.
   [[nodiscard]] Json arguments(const Request& request) const;
 };
 
@@ -62,9 +62,10 @@ struct Route {
 /// OpenAPI 3.1 of the routes that the model supports.
 [[nodiscard]] Json openapi(const std::vector<Route>& routes, const Model& model, bool has_token);
 
-/// 400 unless the value fits a schema that is made of those below; 413 for too many items.
+/// Validates a value against a schema built by the functions below: 400 if it is invalid, 413 for
+/// too many items.
 void check_value(std::string_view name, const Json& value, const Json& schema);
-/// 400 for what is no JSON object.
+/// Parses a JSON object; 400 for anything else.
 [[nodiscard]] Json parse_object(std::string_view name, std::string_view json);
 
 [[nodiscard]] inline Json typed(const char* type) { return {{"type", type}}; }
@@ -77,7 +78,7 @@ void check_value(std::string_view name, const Json& value, const Json& schema);
 [[nodiscard]] inline Json bounded(const char* type, int least, int most) {
   return {{"type", type}, {"minimum", least}, {"maximum", most}};
 }
-/// An object in which all of these are required.
+/// The schema of an object in which all these properties are required.
 [[nodiscard]] Json object_of(const Json& properties);
 /// The object with one more member.
 [[nodiscard]] inline Json with(Json object, std::string_view name, Json value) {

@@ -12,11 +12,12 @@ namespace spiraltorch::distributed {
 
 struct ConstructedShard {
   ShardPoints points;          ///< of this rank
-  std::int64_t inexact_nodes;  ///< of all ranks
-  bool is_final;               ///< whether a training need not be tried
+  std::int64_t inexact_nodes;  ///< summed over all ranks
+  bool is_final;               ///< whether the points are used without training
 };
 
-/// Every rank calls it. None, with a warning, where the method "auto" gets no points.
+/// A collective call. Returns nothing, with a warning, if the method "auto" cannot construct
+/// points.
 [[nodiscard]] std::optional<ConstructedShard> construct_shards(
     const ShardedEmbedding::State& state);
 

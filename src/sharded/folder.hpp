@@ -8,9 +8,9 @@
 
 namespace spiraltorch::distributed {
 
-/// The list of a saved embedding's shards.
+/// The manifest of a saved embedding's shards.
 inline constexpr std::string_view kShardList = "shards.json";
-/// Whether `save` gives its files such names: "shard-SAVE-RANK-ROW.safetensors".
+/// Whether a name is that of a saved shard: "shard-SAVE-RANK-ROW.safetensors".
 [[nodiscard]] bool is_saved_shard(std::string_view name);
 
 /// Replaces folders by the tables in and below them, sorted by name. Warns of other files.

@@ -16,7 +16,7 @@ namespace spiraltorch::distributed {
 /// The id of a node after the `removed` ids (ascending) are taken out; −1 for one of these.
 [[nodiscard]] std::int32_t renumbered(std::int32_t node, const std::vector<std::int32_t>& removed);
 
-/// Every rank makes each call.
+/// All methods are collective: every rank must call them.
 class NameDirectory {
  public:
   explicit NameDirectory(Group& group) : group_(group) {}
@@ -36,11 +36,13 @@ class NameDirectory {
 
   Group& group_;
   Packets out_ = group_.empty_packets(), in_;
-  NodeNames names_;                                           // in Unicode's composed form
-  std::vector<std::int32_t> ids_;                             // of `names_`
-  std::vector<std::uint8_t> flags_;                           // of `names_`, from all files
-  std::unordered_map<std::int32_t, std::string> decomposed_;  // names that no file has composed
-  std::int64_t count_ = 0;                                    // of all ranks
+  NodeNames names_;                // in Unicode's composed form
+  std::vector<std::int32_t> ids_;  // indexed like `names_`
+  // indexed like `names_`, combined over all files
+  std::vector<std::uint8_t> flags_;
+  // names that occur only in decomposed form
+  std::unordered_map<std::int32_t, std::string> decomposed_;
+  std::int64_t count_ = 0;  // number of names on all ranks
 };
 
 }  // namespace spiraltorch::distributed

@@ -19,10 +19,11 @@ struct BareEdge {
 /// What every rank knows of a sharded hierarchy: 20 bytes a node and 4 an edge.
 struct Skeleton {
   NodeRows parents;  ///< sorted by id
-  Forest forest;     ///< that of the closure
+  Forest forest;     ///< the spanning forest of the transitive closure
   std::int64_t pairs = 0;
 
-  /// `repeat` gets each further occurrence of an edge. `refuse` gets a node of a cycle, and throws.
+  /// Builds the skeleton. `repeat` is called for each duplicate edge. `refuse` is called with a
+  /// node of a cycle, and must throw.
   [[nodiscard]] static Skeleton of(std::int64_t nodes, std::vector<BareEdge> edges,
                                    const std::function<void(const BareEdge&)>& repeat,
                                    const std::function<void(std::int32_t)>& refuse);

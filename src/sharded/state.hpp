@@ -54,7 +54,7 @@ class ShardPoints {
     return static_cast<std::byte*>(memory_->native()) + at(i) * row_bytes();
   }
   void set(std::int64_t i, const void* from) const { std::memcpy(row(i), from, row_bytes()); }
-  /// Of the first rows.
+  /// The first `rows` rows as a kernel operand.
   [[nodiscard]] KernelOperand table(std::int64_t rows) const;
   [[nodiscard]] std::vector<double> widened() const;
 
@@ -64,12 +64,12 @@ class ShardPoints {
   std::shared_ptr<Buffer> memory_;
 };
 
-/// Some nodes of any ranks, ascending.
+/// The points and names of some nodes, gathered from their ranks, in ascending order.
 struct GatheredPoints {
   ShardPoints points;
   std::vector<std::int32_t> nodes{};
   std::vector<NodeText> names{};
-  Packets packets{};  ///< which hold the names
+  Packets packets{};  ///< the storage of `names`
 };
 
 struct ShardedEmbedding::State {
@@ -78,14 +78,14 @@ struct ShardedEmbedding::State {
   std::optional<ShardPoints> points{};
   std::atomic<std::int64_t> epochs_done{0};
   std::atomic<bool> in_training{false};
-  std::optional<search::SegmentedTree> index{};  ///< of the points, once they were searched
+  std::optional<search::SegmentedTree> index{};  ///< built at the first search
   std::optional<std::int64_t> inexact_nodes{};   ///< of constructed points
 
-  /// New points, before any epoch.
+  /// Replaces the points, and resets the training to epoch 0.
   void restart(ShardPoints start, std::optional<std::int64_t> inexact);
   [[nodiscard]] Group& group() const { return *tree->group; }
-  /// `Group::together`, for ranks that hold this embedding at one epoch; `empty_input` without
-  /// points.
+  /// `Group::together`, which also checks that all ranks have this embedding at the same epoch.
+  /// Throws `empty_input` without points.
   void together(std::string_view op, const std::string& facts,
                 const std::function<void()>& work) const;
   [[nodiscard]] HierarchyEmbedding embedding_of(const std::vector<NodeText>& names,

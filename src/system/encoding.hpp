@@ -1,3 +1,4 @@
+// Multi-byte text encodings, through the operating system's converters.
 #pragma once
 
 #include <cstddef>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::system {
 
-/// A text encoding that the system knows: Shift JIS, GB 18030 and the like.
+/// A decoder for an encoding such as Shift JIS or GB 18030.
 class Encoding {
  public:
   explicit Encoding(const std::string& name);
@@ -16,7 +17,8 @@ class Encoding {
   Encoding& operator=(const Encoding&) = delete;
 
   [[nodiscard]] bool is_known() const noexcept { return state_ != nullptr; }
-  /// Appends UTF-8 and returns the bytes taken: it stops before bytes that are cut or mean nothing.
+  /// Appends UTF-8 to `out`, and returns the number of bytes consumed. It stops before a truncated
+  /// or invalid sequence.
   std::size_t decode(std::string_view in, std::string& out);
 
  private:

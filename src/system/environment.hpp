@@ -1,3 +1,4 @@
+// Environment variables and per-user folders.
 #pragma once
 
 #include <optional>
@@ -5,10 +6,10 @@
 
 namespace spiraltorch::system {
 
-/// A variable of the environment, in UTF-8; nothing where it isn't set.
+/// An environment variable in UTF-8; nothing if it is not set.
 [[nodiscard]] std::optional<std::string> variable(const std::string& name);
 
-/// Where this user's programs keep what can be made again; empty: nowhere.
+/// The user's cache folder, or an empty string if there is none.
 [[nodiscard]] std::string cache_home();
 
 }  // namespace spiraltorch::system

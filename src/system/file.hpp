@@ -7,28 +7,29 @@
 #include <string>
 #include <string_view>
 
-// Files by the numbers that the C library gives them. What fails returns -1 or false and leaves its
-// reason in errno; EINTR means that a signal came, and that the call may be made again.
+// Portable file operations on file descriptors. A failure returns -1 or false and sets errno; after
+// EINTR the call may be repeated.
 namespace spiraltorch::system {
 
 inline constexpr int kInput = 0, kOutput = 1, kError = 2;  ///< the standard streams
 
-/// Texts of this library are UTF-8 everywhere, paths are what the system makes of them.
+/// Conversions between UTF-8, which the library uses everywhere, and native paths.
 [[nodiscard]] std::filesystem::path path_of(std::string_view utf8);
 [[nodiscard]] std::string text_of(const std::filesystem::path& path);
 
 [[nodiscard]] int open_to_read(const std::string& path);
-/// What is there stays until it is written over.
+/// Opens a file for writing without truncating it.
 [[nodiscard]] int open_to_write(const std::string& path);
-/// Fails with EEXIST where a file is. A private one is for its owner alone until it gets rights.
+/// Creates a file, or fails with EEXIST. Only the owner can access a private one, until
+/// `give_rights`.
 [[nodiscard]] int create(const std::string& path, bool is_private);
-/// A file to write and read that is gone once it is closed, beginning with this path.
+/// Creates a temporary file with this path prefix, which is deleted when it is closed.
 [[nodiscard]] int create_nameless(const std::string& beginning);
-/// Takes whatever is written.
+/// Opens the null device.
 [[nodiscard]] int open_nowhere();
-/// The same open file under a number of its own.
+/// Duplicates a descriptor, as `dup` does.
 [[nodiscard]] int duplicate(int file);
-/// From now on the second number is the first one's file.
+/// Makes `number` refer to `file`, as `dup2` does.
 void redirect(int file, int number);
 bool close(int file);
 
@@ -36,41 +37,41 @@ bool close(int file);
 [[nodiscard]] std::int64_t read_at(int file, std::uint64_t offset, void* to, std::size_t bytes);
 [[nodiscard]] std::int64_t write(int file, const void* from, std::size_t bytes);
 
-/// Bytes that a pipe takes at once, or not at all.
+/// The largest atomic write to a pipe (PIPE_BUF).
 [[nodiscard]] std::size_t pipe_part() noexcept;
-/// Whether a pipe, a terminal or a device reads or writes without a wait; looks for a tenth of a
-/// second, so that who waits can be interrupted in between.
+/// `is_ready` polls whether a read or write would not block. It waits at most 0.1 s, so that the
+/// caller can check for interrupts.
 enum class Ready : std::uint8_t { to_read, to_write };
 [[nodiscard]] bool is_ready(int file, Ready how);
 
 struct FileFacts {
   bool is_regular = false;
   std::uint64_t size = 0;
-  std::int64_t modified = 0;                    ///< in seconds, by the clock of the file's machine
-  std::uint32_t mode = 0, user = 0, group = 0;  ///< who may do what, where the system has it so
+  /// In seconds, by the clock of the machine that stores the file.
+  std::int64_t modified = 0;
+  std::uint32_t mode = 0, user = 0, group = 0;  ///< POSIX permissions and owner, where they exist
 };
 [[nodiscard]] std::optional<FileFacts> facts_of(int file);
 [[nodiscard]] std::optional<FileFacts> facts_of(const std::string& path);
 
-/// Whoever could read and write the former file can the new one, and nobody else.
+/// Copies the owner and permissions of a former file.
 void give_rights(int file, const std::string& former_path, const FileFacts& former);
-/// False where the device or the user's share is too small for so many bytes; the file is as
-/// before.
+/// Preallocates space. Returns false, and leaves the file unchanged, if the disk or quota is full.
 [[nodiscard]] bool make_room(int file, std::uint64_t bytes);
 [[nodiscard]] bool cut(int file, std::uint64_t bytes);
-/// What was written survives a crash then. What can't be flushed, as a pipe, needs none.
+/// Syncs a file to the disk. It succeeds for files that cannot be synced, such as pipes.
 [[nodiscard]] bool flush(int file);
-/// The same for names that were given in a folder, as far as the system can.
+/// Syncs a folder's entries to the disk, if the system can.
 void flush_folder(const std::filesystem::path& folder);
 
-/// Gives a file the name of another one, which goes.
+/// Renames a file, replacing the destination.
 [[nodiscard]] bool replace(const std::string& from, const std::string& to);
 
-/// Whether a path names a pipe or a device: no file can replace it.
+/// Whether a path is a pipe or a device, which must not be replaced by a file.
 [[nodiscard]] bool is_device(const std::string& path);
 /// Whether files can be made in a folder.
 [[nodiscard]] bool is_writable(const std::string& folder);
-/// The number of this process' own open file that a path names, as /dev/stdout does; -1: none.
+/// The descriptor that a path such as /dev/stdout refers to, or -1.
 [[nodiscard]] int own_file(const std::string& path);
 
 }  // namespace spiraltorch::system

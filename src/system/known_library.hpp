@@ -1,3 +1,4 @@
+// Platform-specific file names of vendors' shared libraries.
 #pragma once
 
 #include <algorithm>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::system {
 
-/// Names of files that differ from the library's own name and an ending.
+/// A library whose file names are not simply its name and a suffix.
 struct KnownLibrary {
   std::string_view name;
   std::vector<std::string> files;

@@ -1,3 +1,4 @@
+// The machine's processors, caches and memory, and aligned allocation.
 #pragma once
 
 #include <cstddef>
@@ -7,20 +8,20 @@
 
 namespace spiraltorch::system {
 
-/// The processors that this process may run on; empty where the system doesn't tell.
+/// The processors in this process's affinity mask; empty if it is unknown.
 [[nodiscard]] std::vector<int> usable_processors();
-/// The maker's name; empty: unknown.
+/// The processor's model name; empty if it is unknown.
 [[nodiscard]] std::string processor_name();
-/// Of the whole machine.
+/// The machine's physical memory.
 [[nodiscard]] std::int64_t memory_bytes() noexcept;
-/// Of the first processor's cache of this level, 2 or 3; 0: unknown or none.
+/// The size of the first processor's level 2 or 3 cache; 0 if it is unknown or absent.
 [[nodiscard]] std::int64_t cache_bytes(int level) noexcept;
 
-/// Memory that begins at a multiple of `align`, a power of two; `bytes` is a multiple too. Null
-/// where there is none.
+/// Allocates aligned memory, or returns null. `align` is a power of two, and `bytes` a multiple of
+/// it.
 [[nodiscard]] void* allocate(std::size_t align, std::size_t bytes) noexcept;
 void release(void* memory) noexcept;
-/// Fewer and larger pages, where the system offers them: less is spent on finding them.
+/// Requests huge pages where the system has them, which reduces TLB misses.
 void prefer_large_pages(void* memory, std::size_t bytes) noexcept;
 
 }  // namespace spiraltorch::system

@@ -1,3 +1,4 @@
+// Read-only memory mapping of files.
 #pragma once
 
 #include <cstddef>
@@ -6,28 +7,29 @@
 
 namespace spiraltorch::system {
 
-/// The beginning of an open file as memory to read.
+/// A mapping of the first bytes of an open file.
 class MappedFile {
  public:
   MappedFile() = default;
-  /// Without data where the system refuses.
+  /// Maps a file. If that fails, `data` is null.
   MappedFile(int file, std::size_t bytes);
   ~MappedFile();
   MappedFile(MappedFile&& other) noexcept;
   MappedFile& operator=(MappedFile&& other) noexcept;
 
-  /// Whether another file can take a mapped one's place.
+  /// Whether this system allows a mapped file to be replaced.
   [[nodiscard]] static bool lets_replace() noexcept;
 
   [[nodiscard]] const char* data() const noexcept { return data_; }
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
-  /// Gives the memory back that was touched; the system may still hold the file's pages.
+  /// Drops the touched pages from this process. They may stay in the page cache.
   void forget() const noexcept;
 
   struct Range {
     std::size_t begin = 0, bytes = 0;
   };
-  /// A look at a file that has been cut meanwhile ends the process; a copy by the system does not.
+  /// `copy` reads through the kernel, so a file that was truncated gives `cut`, where reading the
+  /// mapping would raise SIGBUS.
   enum class Copied : std::uint8_t { all, cut, not_offered };
   [[nodiscard]] Copied copy(std::span<const Range> ranges, char* to) const;
 

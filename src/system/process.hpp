@@ -1,3 +1,4 @@
+// Process ids and fork handlers.
 #pragma once
 
 #include <string>
@@ -5,14 +6,13 @@
 namespace spiraltorch::system {
 
 [[nodiscard]] int process_id() noexcept;
-/// Of this machine. A process of another user lives too.
+/// Whether a process with this id exists on this machine, whoever owns it.
 [[nodiscard]] bool is_alive(int process) noexcept;
-/// A text that is equal where process numbers mean the same: one start of one machine, one
-/// container.
+/// Identifies this boot and PID namespace. Process ids are comparable only if it is equal.
 [[nodiscard]] std::string process_space();
 
-/// Calls these before a process forks and after it, in the parent and in the child; null: nothing.
-/// Where no process forks, nothing is ever called.
+/// Registers fork handlers, as `pthread_atfork` does. Each may be null. On systems without fork,
+/// they are never called.
 int at_fork(void (*before)(), void (*in_parent)(), void (*in_child)()) noexcept;
 
 }  // namespace spiraltorch::system

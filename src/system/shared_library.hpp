@@ -1,3 +1,4 @@
+// Loading of shared libraries at run time.
 #pragma once
 
 #include <string>
@@ -9,17 +10,18 @@ namespace spiraltorch::system {
 /// Null where the library can't be opened; the reason is put into `error`.
 [[nodiscard]] void* open_library(const std::string& path, std::string& error);
 void close_library(void* library) noexcept;
-/// The address of a function or variable by its name; null: none.
+/// The address of a function or variable, or null.
 [[nodiscard]] void* find_symbol(void* library, const char* name) noexcept;
-/// Where the system found it; empty: unknown.
+/// The path of a loaded library; empty if it is unknown.
 [[nodiscard]] std::string path_of_library(void* library);
-/// The library or program that holds this code; empty: unknown.
+/// The path of the library or program that contains this address; empty if it is unknown.
 [[nodiscard]] std::string path_of_code(const void* code);
 
-/// Names of a library's files, newest first, by what Linux calls it ("libcuda").
+/// The platform's file names for a library, newest first. `name` is its Linux name, such as
+/// "libcuda".
 [[nodiscard]] std::vector<std::string> library_files(std::string_view name);
 
-/// Folders of a package that hold its libraries, named from the package's own.
+/// The folders, relative to a package, in which this platform keeps libraries.
 [[nodiscard]] std::vector<std::string> library_folders();
 
 }  // namespace spiraltorch::system

@@ -1,3 +1,4 @@
+// Temporary signal handlers.
 #pragma once
 
 #include <cstdint>
@@ -5,24 +6,24 @@
 
 namespace spiraltorch::system {
 
-/// What the process does on a signal, taken over for a while.
+/// Replaces a signal's handler, and restores the former one.
 class Signal {
  public:
-  /// Ctrl-C, writing to a pipe that nobody reads any more, and a request to end (SIGTERM).
+  /// SIGINT (Ctrl-C), SIGPIPE and SIGTERM.
   enum class Kind : std::uint8_t { interrupt, broken_pipe, terminate };
   explicit Signal(Kind kind);
   ~Signal();
   Signal(const Signal&) = delete;
   Signal& operator=(const Signal&) = delete;
 
-  /// Remembers what the process does today, to be given back.
+  /// Saves the current handler for `give_back`.
   void remember();
-  /// Whether that is nothing.
+  /// Whether the saved handler ignores the signal.
   [[nodiscard]] bool was_ignored() const noexcept;
-  /// From now on this is called, in whatever thread; null: nothing happens. A system call that
-  /// waits goes on behind it.
+  /// Installs a handler, which may run on any thread. Null ignores the signal. Interrupted system
+  /// calls are restarted.
   void take(void (*handler)(int)) noexcept;
-  /// Also in a handler.
+  /// Restores the saved handler. It is async-signal-safe.
   void give_back() const noexcept;
 
  private:

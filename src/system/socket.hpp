@@ -1,3 +1,4 @@
+// Non-blocking TCP sockets.
 #pragma once
 
 #include <span>
@@ -8,8 +9,7 @@
 
 namespace spiraltorch::system {
 
-/// A TCP socket whose reads and writes never wait. A socket that cannot be made is not open, and
-/// `error` says why.
+/// If a socket cannot be created, it is not open, and `error` has the reason.
 class Socket {
  public:
   Socket() = default;
@@ -24,15 +24,15 @@ class Socket {
   [[nodiscard]] static Socket listen(const std::string& host, int port, std::string& error);
   /// Waits a second at most for each address of the host.
   [[nodiscard]] static Socket connect(const std::string& host, int port, std::string& error);
-  /// Until one of them has something to read or to accept, or the time is over.
+  /// Blocks until a socket can be read or can accept a connection, or until the timeout.
   static void wait(std::span<const Socket* const> sockets, int milliseconds);
 
   [[nodiscard]] bool is_open() const noexcept { return number_ >= 0; }
   [[nodiscard]] int port() const;
   [[nodiscard]] Socket accept() const;
-  /// Appends what has come, up to 64 KiB. False once the other side has closed.
+  /// Appends up to 64 KiB of received bytes. Returns false once the peer has closed.
   [[nodiscard]] bool read(std::string& to) const;
-  /// Sends what the system takes, and removes that from `bytes`.
+  /// Sends as much as possible without blocking, and removes that from `bytes`.
   void write(std::string& bytes) const;
 
  private:
@@ -40,7 +40,7 @@ class Socket {
   int number_ = -1;
 };
 
-/// Where other machines may reach this one.
+/// The addresses at which other machines may reach this one.
 [[nodiscard]] std::vector<std::string> own_addresses();
 
 }  // namespace spiraltorch::system

@@ -1,12 +1,13 @@
+// Terminal detection.
 #pragma once
 
 #include <cstddef>
 
 namespace spiraltorch::system {
 
-/// Whether the file is a terminal, which knows the control sequences that move the cursor.
+/// Whether the file is a terminal that supports ANSI control sequences.
 [[nodiscard]] bool is_terminal(int file) noexcept;
-/// Columns of a terminal; 0: none.
+/// A terminal's width in columns, or 0 for another file.
 [[nodiscard]] std::size_t terminal_width(int file) noexcept;
 
 }  // namespace spiraltorch::system

@@ -1,3 +1,4 @@
+// Checksums of tensors.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,7 @@
 
 namespace spiraltorch {
 
-/// Of a tensor's elements, on any device.
+/// The checksum of a tensor's elements, on any device.
 [[nodiscard]] inline std::uint64_t checksum_of(const Tensor& x) {
   const auto elements = x.host();
   return checksum_of(std::as_bytes(std::span(elements.get(), static_cast<std::size_t>(x.size()))),

@@ -2,9 +2,8 @@
 
 #include <cstdint>
 
-/// The structs of DLPack 1 with the names and the layout that the format gives them
-/// (https://dmlc.github.io/dlpack/latest/c_api.html). The guard is that of its own header, which
-/// may stand beside this one.
+/// The structs of DLPack 1 (https://dmlc.github.io/dlpack/latest/c_api.html). They use the include
+/// guard of DLPack's own header, so that both can be included.
 
 #ifndef DLPACK_DLPACK_H_
 #define DLPACK_DLPACK_H_
@@ -37,7 +36,7 @@ struct DLTensor {
   std::int32_t ndim;
   DLDataType dtype;
   std::int64_t* shape;
-  std::int64_t* strides;  // in elements; null: rows that follow each other
+  std::int64_t* strides;  // in elements; null for a contiguous row-major tensor
   std::uint64_t byte_offset;
 };
 

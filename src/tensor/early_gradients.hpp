@@ -1,3 +1,5 @@
+// A backward pass that hands over each gradient as soon as it is complete, so that communication
+// can overlap computation.
 #pragma once
 
 #include <functional>
@@ -6,7 +8,7 @@
 
 namespace spiraltorch::detail {
 
-/// Says whether it has taken a leaf's gradient, which is then not added to the leaf.
+/// Returns true if it takes a leaf's gradient, which is then not accumulated in the leaf.
 using TakeGradient = std::function<bool(const Tensor& leaf, const Tensor& gradient)>;
 
 /// `result.backward(gradient)`, which offers each leaf's dense gradient as soon as it is complete.

@@ -9,11 +9,11 @@
 
 namespace spiraltorch::detail {
 
-/// Up to this many bytes a graph keeps a copy, which costs next to nothing. Of larger memory it
-/// keeps the address, and changes through tensors are refused.
+/// A graph copies foreign memory up to this size. For larger memory it stores the address, and
+/// in-place changes through tensors are errors.
 inline constexpr std::int64_t kCopiedBytes = std::int64_t{1} << 20;
 
-/// While it lives, x's memory counts as needed.
+/// Registers x's memory as saved for a backward pass, while it lives.
 class SavedForeignMemory {
  public:
   explicit SavedForeignMemory(const Tensor& x);
@@ -26,7 +26,7 @@ class SavedForeignMemory {
   std::uintptr_t end_ = 0;
 };
 
-/// Whether a graph needs memory that overlaps x's.
+/// Whether x overlaps memory that a graph has saved.
 [[nodiscard]] bool overlaps_saved_memory(const Tensor& x);
 
 }  // namespace spiraltorch::detail

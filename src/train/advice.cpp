@@ -21,7 +21,7 @@ std::string listed(const std::vector<std::string>& names) {
   return names.size() > kNamesShown ? text(out, " and ", names.size() - kNamesShown, " more") : out;
 }
 
-// Steps until a schedule stays as it is; nothing where it never does.
+// The number of steps until a schedule becomes constant; nothing if it never does.
 std::optional<std::int64_t> length_of(const optim::Scheduler& scheduler) {
   constexpr std::int64_t kForever = std::int64_t{1} << 40;
   const double last = scheduler.factor_at(kForever);
@@ -35,7 +35,7 @@ std::optional<std::int64_t> length_of(const optim::Scheduler& scheduler) {
       from = middle + 1;
     }
   }
-  // StepLR goes on until its factor is no double any more, growing or falling.
+  // StepLR changes until its factor overflows or underflows.
   if (to > 0 && (std::isinf(last) || (last == 0.0 && scheduler.factor_at(to - 1) < 1e-100))) {
     return {};
   }
@@ -53,7 +53,7 @@ std::string advice_on_parameters(std::string_view op, const nn::Module& module,
       known.insert(parameter.identity());
     }
   }
-  std::size_t own = 0;  // of the optimiser's: the others may be a loss'
+  std::size_t own = 0;  // counts the optimiser's; the others may belong to a loss
   std::size_t trained = 0;
   std::vector<std::string> left;
   for (const auto& [name, parameter] : named) {
@@ -126,7 +126,7 @@ void ClassCounts::add(const Tensor& target) {
 }
 
 std::string ClassCounts::advice(const ClassCounts& training, const ClassCounts& validation) {
-  constexpr double kSure = 7.0;  // as many were expected: none is drawn once in a thousand times
+  constexpr double kSure = 7.0;  // with so many expected, none is drawn once in a thousand times
   if (training.all_ == 0 || validation.all_ == 0) return {};
   std::vector<std::string> missing;
   for (std::size_t k = 0; k < training.rows_.size(); ++k) {

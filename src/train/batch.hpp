@@ -18,38 +18,38 @@ namespace spiraltorch::train {
 
 struct StepResult {
   double loss = 0.0;
-  double norm = 0.0;  ///< before clipping
+  double norm = 0.0;  ///< of the gradient, before clipping
   std::optional<BandEnergy> energy{};
   std::int64_t rows = 0;
-  double mass = 0.0;           ///< what the loss is the mean over: see `divisor_of`
+  double mass = 0.0;           ///< the denominator of the mean loss: see `divisor_of`
   double learning_rate = 0.0;  ///< the trainer sets it
-  std::int64_t batches = 1;    ///< one a rank
-  /// Batches beside the first, where all ranks take turns at one source.
+  std::int64_t batches = 1;    ///< one per rank
+  /// The number of batches that other ranks took from a shared source in this step.
   std::int64_t dealt_to_others = 0;
 };
 
-/// Untracked, on the device.
+/// Moves a tensor to a device, detached from the graph.
 [[nodiscard]] Tensor brought_to(const Tensor& x, DeviceId device);
-/// The batch with this input, and the rest where the output is.
+/// The batch with this input, and with its target and weights moved to the output's device.
 [[nodiscard]] Batch beside(const Tensor& output, const Tensor& input, const Batch& batch);
 /// The device of a module's parameters, or nothing.
 [[nodiscard]] std::optional<DeviceId> device_of(const nn::Module& module);
-/// `each_output` on a device; without one batches stay where they are.
+/// `each_output` on a device. Without a device, batches are not moved.
 void each_output_on(std::optional<DeviceId> device, nn::Module& module, const EpochSource& batches,
                     const VisitOutput& visit);
-/// Batches of a pass, 0 where that is not known: for progress.
+/// The number of batches in an epoch, for progress reports; 0 if it is unknown.
 [[nodiscard]] std::int64_t known_batches(const EpochSource& batches);
 /// For a cross entropy, reduces output and batch to one row per token that is not ignored, so that
 /// metrics and ranks count the same rows as the loss.
 void select_tokens(const nn::Loss& loss, Tensor& output, Batch& batch);
 /// The rows that the loss averages over, or the sum of the weights.
 [[nodiscard]] double mass_of(const nn::Loss& loss, const Batch& batch);
-/// The weights of the classes, where they decide what a batch's loss is the mean over.
+/// The class weights, if they enter the denominator of a batch's mean loss.
 [[nodiscard]] std::span<const double> class_weights_of(const nn::Loss& loss, const Batch& batch);
-/// What a batch's loss is the mean over: its mass, with the weights of the classes. The loss has
+/// The denominator of a batch's mean loss: its mass, with the class weights. The loss has
 /// checked the targets.
 [[nodiscard]] double divisor_of(const nn::Loss& loss, const Batch& batch);
-/// "row 3 of the input", "row 3 of the target", or nothing: what in a batch is not finite.
+/// Locates a batch's first non-finite value, as in "row 3 of the target"; empty if there is none.
 [[nodiscard]] std::string bad_row(const Batch& batch, std::string_view input = "input");
 
 }  // namespace spiraltorch::train

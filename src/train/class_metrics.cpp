@@ -26,13 +26,13 @@ double log_of_sum(double a, double b) {
   return std::isinf(top) ? top : top + std::log1p(std::exp(std::min(a, b) - top));
 }
 
-// Rows whose classes have the same scores in another order are ties, though their sums round apart.
+// Rounds log odds, so that rows whose scores are permutations of each other tie exactly.
 double without_noise(double log_odds) {
   constexpr int kBits = 36;
   return std::ldexp(std::round(std::ldexp(log_odds, kBits)), -kBits);
 }
 
-// Logits that probabilities may stand for. A float32 of 0 or 1 was something near it.
+// Converts probabilities to logits. 0 and 1 are taken as their nearest float32 neighbours.
 std::shared_ptr<const float> logits_of(const Tensor& shares) {
   constexpr double kLeast = std::numeric_limits<float>::min();
   constexpr double kMost = 1.0 - 0x1p-25;
@@ -45,7 +45,7 @@ std::shared_ptr<const float> logits_of(const Tensor& shares) {
   return {out, out->data()};
 }
 
-// Rows that were counted, by their class.
+// The weighted counts of one class.
 struct Tally {
   double right = 0.0;
   double said = 0.0;
@@ -115,7 +115,7 @@ double balanced_accuracy(const std::vector<Tally>& classes) {
   return count > 0 ? sum / count : kNone;
 }
 
-// Of class 1 if there are two, else the mean over those that occur.
+// The metric of class 1 if there are two classes, else the macro average over those that occur.
 template <double (*Of)(const Tally&)>
 double one_or_mean(const std::vector<Tally>& classes) {
   if (classes.size() == 2) return Of(classes[1]);
@@ -176,7 +176,8 @@ class LogLoss final : public ClassMetric {
   double weight_ = 0.0;
 };
 
-// Keeps log(p/(1 - p)) of each class, which orders rows as p does and tells apart what is near 1.
+// ROC AUC. It stores each class's log odds, which order rows as probabilities do but stay distinct
+// near 1.
 class Auc final : public ClassMetric {
  public:
   Auc() : ClassMetric("auc") {}
@@ -245,7 +246,8 @@ class Auc final : public ClassMetric {
     }
   }
 
-  // The share of pairs of a row of the class and another that are in order, ties half.
+  // The fraction of pairs of a positive and a negative row that are ranked correctly. Ties count
+  // half.
   [[nodiscard]] std::optional<double> area_of(std::size_t column, std::size_t columns,
                                               std::int64_t positive,
                                               std::vector<std::size_t>& order) const {
@@ -254,7 +256,7 @@ class Auc final : public ClassMetric {
     std::sort(order.begin(), order.end(),
               [&](std::size_t a, std::size_t b) { return score(a) > score(b); });
     double area = 0.0;
-    double above = 0.0;  // weight of the class' rows with a higher score
+    double above = 0.0;  // weight of the positive rows with a higher score
     double others = 0.0;
     for (std::size_t i = 0; i < order.size();) {
       double own = 0.0;
@@ -274,7 +276,7 @@ class Auc final : public ClassMetric {
 
   std::vector<double> scores_;  // row-major; one column for two classes
   std::vector<std::int32_t> truth_;
-  std::vector<float> weights_;  // none while all are 1
+  std::vector<float> weights_;  // empty while all are 1
 };
 
 }  // namespace
@@ -315,7 +317,7 @@ void ClassMetric::update(const Tensor& prediction, const Batch& batch) {
   rows.weights = weights_in(name_, where + "weight, ", batch, rows.count);
   rows.scores = expected_ == Scores::logits ? prediction.host() : logits_of(prediction);
   const bool needs_logits =
-      rows.cols == 1 || name_ == "log_loss";  // else the largest is the largest
+      rows.cols == 1 || name_ == "log_loss";  // otherwise only the argmax matters
   if (expected_ == Scores::logits && needs_logits) {
     seen_.add(rows.scores.get(), rows.count, rows.cols);
   }

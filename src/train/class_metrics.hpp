@@ -1,3 +1,4 @@
+// The base class of classification metrics, and the lookup of metrics by name.
 #pragma once
 
 #include <cstdint>
@@ -18,32 +19,32 @@ namespace spiraltorch::train {
 /// What a module's outputs are: probabilities behind a Softmax or Sigmoid, else logits.
 [[nodiscard]] Scores scores_of(const nn::Module& module);
 
-/// A batch as metrics of classes see it: checked, on the host.
+/// A validated batch on the host, as classification metrics take it.
 struct ClassRows {
   std::int64_t count = 0;
-  std::int64_t cols = 0;  ///< of scores: one is the logit of class 1 of two
+  std::int64_t cols = 0;  ///< columns of the scores; a single one is the positive class's logit
   std::shared_ptr<const float> scores{};
-  std::shared_ptr<const float> shares{};  ///< targets that are probabilities, else null
+  std::shared_ptr<const float> shares{};  ///< the targets if they are probabilities, else null
   std::vector<std::int64_t> truth{};
-  std::vector<float> weights{};  ///< none: all 1
+  std::vector<float> weights{};  ///< empty if all are 1
 
   [[nodiscard]] double weight(std::int64_t row) const;
   [[nodiscard]] std::int64_t said(std::int64_t row) const;
 };
 
-/// Checks a batch before anything is counted.
+/// Validates each batch before it updates any count.
 class ClassMetric : public Metric {
  public:
   explicit ClassMetric(std::string name) : name_(std::move(name)) {}
   [[nodiscard]] std::string name() const final { return name_; }
   void update(const Tensor& prediction, const Batch& batch) final;
   void merge(const Metric& other) final;
-  /// What predictions are from now on; logits at first.
+  /// Declares whether predictions are logits (the default) or probabilities.
   void expect(Scores scores) noexcept { expected_ = scores; }
 
  protected:
   virtual void take(const ClassRows& rows) = 0;
-  /// `other` is of the same class and name.
+  /// Merges `other`, which has the same type and name.
   virtual void take_over(const ClassMetric& other) = 0;
   [[nodiscard]] std::int64_t classes() const noexcept { return classes_; }
 
@@ -56,13 +57,13 @@ class ClassMetric : public Metric {
   std::int64_t batches_ = 0;
 };
 
-/// `same`: whether `from` is of the kind of `into`, which is to take it over. It must be another
-/// one.
+/// Throws unless `from` can be merged into `into`: `same` says that their kinds match, and they
+/// must be distinct objects.
 void check_merge(const Metric& into, const Metric& from, bool same);
 
-/// Null for other names.
+/// The classification metric with this name, or null.
 [[nodiscard]] std::unique_ptr<Metric> class_metric(std::string_view name);
-/// The same for metrics of numbers.
+/// The regression metric with this name, or null.
 [[nodiscard]] std::unique_ptr<Metric> number_metric(std::string_view name);
 [[nodiscard]] bool is_number_metric(const Metric& metric);
 

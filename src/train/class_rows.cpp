@@ -12,7 +12,7 @@
 namespace spiraltorch::train {
 namespace {
 
-constexpr float kMostClasses = 16777216.0F;  // whole numbers beyond it are not all float32
+constexpr float kMostClasses = 16777216.0F;  // 2^24, beyond which float32 skips integers
 
 std::int64_t class_in(std::string_view op, std::string_view where, std::int64_t row, float number,
                       std::int64_t classes) {
@@ -30,7 +30,7 @@ bool are_shares(const float* row, std::int64_t count) {
   return std::abs(sum - 1.0) <= 1e-4 && *std::min_element(row, row + count) >= 0;
 }
 
-// Several labels a row, each 0 or 1, would have no largest one.
+// Rejects target rows that are not probabilities, such as multi-label rows, which have no argmax.
 void check_shares(std::string_view op, std::string_view where, std::int64_t row,
                   const float* shares, std::int64_t count) {
   if (are_shares(shares, count)) return;
@@ -46,7 +46,7 @@ void check_shares(std::string_view op, std::string_view where, std::int64_t row,
 
 void LogitsSeen::add(const float* scores, std::int64_t rows, std::int64_t cols) {
   constexpr std::int64_t kEnough = 100;
-  constexpr float kNear = 0.05F;  // to 0 and to 1: what has been trained gets there
+  constexpr float kNear = 0.05F;  // distance to 0 and 1 that a trained model reaches
   for (std::int64_t i = 0; i < rows && like_shares_; ++i) {
     const float* row = scores + i * cols;
     like_shares_ = cols == 1 ? *row >= 0 && *row <= 1 : are_shares(row, cols);

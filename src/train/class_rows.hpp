@@ -1,3 +1,4 @@
+// Validation of the targets, weights and scores that metrics take.
 #pragma once
 
 #include <cstdint>
@@ -11,9 +12,9 @@
 
 namespace spiraltorch::train {
 
-/// The classes that targets name: a column of class numbers, or rows of probabilities, whose
-/// largest counts. With `classes` known a number beyond them is an error; so is what is no
-/// class number. `where` stands before "row 3" in messages. The number `ignored` gives -1.
+/// The class of each target: a column of class numbers, or the argmax of rows of probabilities. A
+/// value that is not a class number is an error, as is one beyond `classes` if that is known.
+/// `where` precedes "row 3" in messages. The number `ignored` gives -1.
 [[nodiscard]] std::vector<std::int64_t> classes_in(std::string_view op, std::string_view where,
                                                    const Tensor& targets, std::int64_t classes = 0,
                                                    std::optional<std::int64_t> ignored = {});
@@ -22,18 +23,18 @@ namespace spiraltorch::train {
 /// or above 1. Rows of 0 and 1 alone count as probabilities.
 [[nodiscard]] bool are_token_classes(const Tensor& targets, std::int64_t ignored);
 
-/// A batch's weights, or none; finite, >= 0, one a row.
+/// A batch's sample weights, checked to be finite and non-negative; empty if it has none.
 [[nodiscard]] std::vector<float> weights_in(std::string_view op, std::string_view where,
                                             const Batch& batch, std::int64_t rows);
 
-/// Checks that every number is finite; `non_finite` naming row and column.
+/// Throws `non_finite` with the row and column of a value that is not finite.
 void check_numbers(std::string_view op, std::string_view where, const Tensor& x);
 
-/// Looks whether what is taken for logits are probabilities, as a class of Python gives that
-/// applies a sigmoid itself: with one column every row is then class 1.
+/// Detects probabilities that are passed as logits, for example by a Python module that applies a
+/// sigmoid itself. With one column, every row would then be predicted as class 1.
 class LogitsSeen {
  public:
-  /// Warns once, as soon as a hundred rows have been like that.
+  /// Warns once, when a hundred rows look like probabilities.
   void add(const float* scores, std::int64_t rows, std::int64_t cols);
 
  private:
@@ -43,7 +44,7 @@ class LogitsSeen {
   float most_ = 0.0F;
 };
 
-/// The place of a row's largest number; the first of equal ones.
+/// The argmax of a row; the first one for ties.
 [[nodiscard]] std::int64_t largest(const float* row, std::int64_t count);
 
 }  // namespace spiraltorch::train

@@ -1,3 +1,4 @@
+// `ConfusionMatrix`: its counts, derived metrics and text.
 #include "spiraltorch/train/confusion.hpp"
 
 #include <algorithm>
@@ -50,7 +51,8 @@ std::vector<std::string> names_for(const Prediction& prediction) {
   return out;
 }
 
-// Without a common name, the prediction has its own names for the table's classes.
+// Whether the prediction's names include any class. If not, they are its own names for the table's
+// classes.
 bool knows_any(const std::vector<std::string>& names, const std::vector<std::string>& classes) {
   return std::ranges::find_first_of(classes, names) != classes.end();
 }

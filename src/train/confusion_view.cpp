@@ -1,3 +1,4 @@
+// Draws a confusion matrix as SVG.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -27,14 +28,14 @@ double widest(const std::vector<std::string>& names) {
   return out;
 }
 
-// A square for each pair of classes, the darker the larger its share of the row.
+// A heat map, in which each cell is darker the larger its fraction of the row.
 Svg squares(const ConfusionMatrix& m) {
   const auto counts = m.counts();
   const auto& names = m.names();
   const double cell = names.size() <= 12 ? 44.0 : 28.0;
   const double side = cell * static_cast<double>(names.size());
   const double left = kEdge + widest(names) + 8.0;
-  // Names above stand on end.
+  // The column names are rotated.
   const double top = kEdge + 18.0 + widest(names) + 8.0;
   const std::string heading =
       text(m.weighted() ? "weighted " : "", "accuracy ", std::round(1000.0 * m.accuracy()) / 10.0,
@@ -68,7 +69,7 @@ Svg squares(const ConfusionMatrix& m) {
   return out;
 }
 
-// With many classes: a bar for each pair that is confused most.
+// For many classes: a bar chart of the most confused pairs.
 Svg bars_of_pairs(const ConfusionMatrix& m) {
   constexpr double kWidth = 300.0;
   constexpr double kStep = 22.0;

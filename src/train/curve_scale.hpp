@@ -1,3 +1,4 @@
+// The vertical axis of a learning curve's plot, and downsampling of its values.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::train {
 
-/// How high a curve's numbers lie: 0 the least, 1 the largest that is finite.
+/// Maps a series to heights from 0 (its minimum) to 1 (its largest finite value).
 class CurveScale {
  public:
   explicit CurveScale(const LearningCurve::Series& series);
@@ -15,7 +16,8 @@ class CurveScale {
   [[nodiscard]] double height(double value) const;
   /// The number at a height.
   [[nodiscard]] double value(double height) const;
-  /// Where the largest number is over a hundred times the least, tens lie equally far apart.
+  /// Whether the axis is logarithmic, which it is if the maximum exceeds a hundred times the
+  /// minimum.
   [[nodiscard]] bool in_tens() const noexcept { return in_tens_; }
   /// Whether there is any finite number.
   [[nodiscard]] bool has_numbers() const noexcept { return most_ >= least_; }
@@ -26,7 +28,7 @@ class CurveScale {
   double most_;
 };
 
-/// The mean of the finite numbers of each of at most `most` equal pieces; NaN without any.
+/// Downsamples to at most `most` means of the finite values. A piece without any gives NaN.
 [[nodiscard]] std::vector<double> in_pieces(const std::vector<double>& values, std::size_t most);
 
 /// Whether any of them is finite.

@@ -38,7 +38,7 @@ bool DenseSteps::append(const nn::Module& module) {
   return layers_.back().activation != dense::Activation::none;
 }
 
-// Each is trained in flat space, stands in one place, and brings no gradient from elsewhere.
+// Whether each parameter is Euclidean, is used once, and has no pending gradient.
 bool DenseSteps::has_plain_parameters() const {
   std::set<const Buffer*> seen;
   const auto is_plain = [&](const nn::Parameter& p) {

@@ -1,3 +1,4 @@
+// Recognises trainings that a GPU can run with its fused multi-step kernel.
 #pragma once
 
 #include <optional>
@@ -12,18 +13,17 @@
 
 namespace spiraltorch::train {
 
-/// A training whose steps a card may take in one launch: linear layers with plain activations, a
-/// plain loss, and an optimiser of just their parameters. Callbacks may change any of these, so it
-/// is found anew for each launch.
+/// A training of linear layers with plain activations, a plain loss, and an optimiser of exactly
+/// their parameters. Callbacks may change any of these, so it is checked before each launch.
 class DenseSteps {
  public:
   [[nodiscard]] static std::optional<DenseSteps> find(const nn::Module& module,
                                                       const nn::Loss& loss,
                                                       optim::Optimizer* optimizer, DeviceId device);
-  /// Whether the card serves this network with such a batch.
+  /// Whether the GPU supports this network with a batch of this size.
   [[nodiscard]] bool serves(const Batch& batch) const { return outline_for(batch).has_value(); }
-  /// Takes the steps of the first batches, perhaps of none. It never refuses a batch: the step by
-  /// single operations names what is wrong.
+  /// Takes one step for each of the first batches, possibly none. It stops at an invalid batch
+  /// without throwing, so that the ordinary step reports the error.
   [[nodiscard]] std::vector<dense::Figures> take(std::span<const Batch> batches,
                                                  std::optional<double> clip_norm) const;
 
@@ -36,7 +36,8 @@ class DenseSteps {
   [[nodiscard]] bool append(const nn::Module& module);
   [[nodiscard]] bool has_plain_parameters() const;
   [[nodiscard]] std::optional<dense::Loss> loss_for(const Batch& batch) const;
-  /// Loss and sizes, without rule and memory; nothing where the card does not serve them.
+  /// The loss and the sizes, without the update rule and buffers; nothing if the GPU does not
+  /// support them.
   [[nodiscard]] std::optional<dense::Training> outline_for(const Batch& batch) const;
 
   std::vector<Layer> layers_;

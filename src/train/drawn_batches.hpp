@@ -1,3 +1,4 @@
+// Reads several batches ahead, for steps that are fused into one launch.
 #pragma once
 
 #include <cstdint>
@@ -12,22 +13,22 @@
 
 namespace spiraltorch::train {
 
-/// The batches of a pass, some at a time. A source may fill one tensor again and again. So a batch
-/// that waits for others is copied on the host, and on a card it refuses changes in place.
+/// A source may reuse one tensor for every batch. So a waiting batch is copied if it is on the
+/// host, and protected against in-place changes if it is on a GPU.
 class DrawnBatches {
  public:
-  /// How many to draw at most, by the first of them.
+  /// How many batches to draw at most, given the first.
   using Most = std::function<std::int64_t(const Batch& first)>;
 
   DrawnBatches(NextBatch next, Most most);
 
-  /// Valid until the next call; none at the end. What the source throws keeps its
-  /// place in the order: the batches before it come first.
+  /// The next batches, valid until the next call; empty at the end. If the source throws, the
+  /// batches before the error are returned first.
   [[nodiscard]] std::span<const Batch> draw();
 
  private:
   void draw_more();
-  /// Returns the tensor's numbers.
+  /// Copies or guards a tensor, and returns its number of elements.
   std::int64_t protect(Tensor& x);
 
   NextBatch next_;

@@ -1,3 +1,4 @@
+// `ModuleTrainer::evaluate`: the loss and the metrics over a loader.
 #include <cmath>
 #include <set>
 
@@ -39,7 +40,7 @@ EvalStats ModuleTrainer::State::evaluate(const nn::ModulePtr& evaluated, const n
   if (is_first) advise(train::advice_on_encoding(hooks.op, *evaluated, batches));
   train::Gathered gathered(metrics, *evaluated, loss);
   train::Sums sums;
-  std::string bad;  // what was wrong first
+  std::string bad;  // describes the first non-finite value
   const auto measure = [&](Tensor output, Batch batch) {
     train::select_tokens(loss, output, batch);
     const Tensor value = batch.weight ? loss.weighted(output, batch.target, *batch.weight).value

@@ -1,3 +1,5 @@
+// `fit_table`: chooses a model and its settings for a table, trains it, and evaluates it on
+// held-out rows.
 #include "spiraltorch/train/fit_table.hpp"
 
 #include <algorithm>
@@ -56,7 +58,7 @@ void warn_of_unused(const FitTableOptions& o) {
 
 Loaders parts_of(const Table& table, const FitTableOptions& o) {
   if (!o.test_rows.empty()) {
-    // They are named by what is left out, a table's parts by what trains.
+    // The options name the test rows, but a table's parts are given by the training rows.
     std::vector<bool> tests(static_cast<std::size_t>(table.rows()));
     for (const std::int64_t row : o.test_rows) {
       if (row < 0 || row >= table.rows() || tests[static_cast<std::size_t>(row)]) {
@@ -82,7 +84,7 @@ Loaders parts_of(const Table& table, const FitTableOptions& o) {
 }
 
 std::int64_t batch_size_for(std::int64_t rows) {
-  std::int64_t size = 16;  // some twenty steps an epoch, in batches that a core is quick with
+  std::int64_t size = 16;  // about twenty steps per epoch, in batches that fit a core
   while (size < 256 && size * 28 < rows) size *= 2;
   return size;
 }
@@ -92,10 +94,9 @@ std::int64_t epochs_for(std::int64_t steps_each) {
   return std::clamp<std::int64_t>(kSteps / steps_each, 10, 200);
 }
 
-// The penalty joins the sum of all rows' losses. That of the linear part is scikit-learn's: Ridge
-// adds λ·Σw² to squared errors, and a logistic regression λ/2·Σw², where two classes have one
-// weight that is the difference of our two. Hidden layers have more, for they can fit more. Biases
-// have none.
+// Parameter groups with their L2 penalties, relative to the sum of all rows' losses. The linear
+// part follows scikit-learn: Ridge adds λ·Σw², and logistic regression λ/2·Σw² on the difference of
+// our two weights. Hidden layers get a larger penalty, and biases none.
 std::vector<optim::ParamGroup> groups_of(const TableModel& model, const FitTableOptions& o,
                                          std::int64_t rows) {
   constexpr double kDeeper = 5.0;
@@ -115,7 +116,7 @@ std::vector<optim::ParamGroup> groups_of(const TableModel& model, const FitTable
 History teach(const std::shared_ptr<TableModel>& model, const Loaders& loaders,
               const nn::Loss& loss, const FitTableOptions& o) {
   const std::int64_t rows = *loaders.first.len();
-  const std::int64_t ranks = distributed::current().world_size();  // which divide each batch
+  const std::int64_t ranks = distributed::current().world_size();  // they divide each batch
   const std::int64_t size = (o.batch_size.value_or(batch_size_for(rows)) - 1) / ranks + 1;
   const std::int64_t steps = ((rows + size - 1) / size + ranks - 1) / ranks;
   const std::int64_t epochs = o.epochs.value_or(epochs_for(steps));
@@ -127,13 +128,13 @@ History teach(const std::shared_ptr<TableModel>& model, const Loaders& loaders,
                      {.progress = o.progress});
 }
 
-// What the model says of the rows that were held out, measured in one pass.
+// Computes the report's metrics on the held-out rows, in one pass.
 void examine(const std::shared_ptr<TableModel>& model, const DataLoader& rows,
              TableReport& report) {
   const std::vector<std::string> classes = model->classes();
   std::vector<const char*> names{"accuracy", "balanced_accuracy", "f1", "log_loss"};
   if (classes.empty()) names = {"r2", "mean_absolute_error", "root_mean_squared_error"};
-  if (classes.empty() && rows.len() == 1) names.erase(names.begin());  // it compares rows
+  if (classes.empty() && rows.len() == 1) names.erase(names.begin());  // R² needs more than one row
   std::vector<std::unique_ptr<Metric>> metrics;
   metrics.reserve(names.size());
   for (const char* name : names) metrics.push_back(metric_named(name));
@@ -162,7 +163,7 @@ std::vector<std::string> without_weight(const std::vector<std::string>& classes,
   return out;
 }
 
-// What the metrics of the test rows are about, and what they are compared with.
+// Adds the majority baseline, the untested classes and the positive class to the report.
 void describe_classes(const std::vector<std::string>& classes, const DataLoader& rows,
                       TableReport& report) {
   const std::vector<double> weights = train::weight_by_class(rows, classes.size());

@@ -1,3 +1,4 @@
+// `LearningCurve`: a fit's history as series, and its plot for terminals.
 #include "spiraltorch/train/learning_curve.hpp"
 
 #include <algorithm>
@@ -21,7 +22,7 @@ constexpr std::size_t kPlotLines = 10;
 
 using Series = LearningCurve::Series;
 
-// The series of that name; made, with gaps for the epochs before, where there is none.
+// The series with this name. A new one is padded with NaN for the earlier epochs.
 Series& series_named(std::vector<Series>& all, const std::string& name, std::size_t epochs) {
   const auto found =
       std::find_if(all.begin(), all.end(), [&name](const Series& s) { return s.name == name; });
@@ -43,7 +44,7 @@ std::string at_best(const Series& s, std::optional<std::int64_t> best) {
   return out.empty() ? out : text(":", out, " at epoch ", *best);
 }
 
-// Columns between two epochs, so that a short fit is no dot.
+// The columns per epoch, so that a short fit still has some width.
 std::size_t step_of(std::size_t epochs) {
   return std::clamp<std::size_t>(kPlotColumns / std::max<std::size_t>(epochs, 1), 1, 6);
 }

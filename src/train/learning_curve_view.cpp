@@ -1,3 +1,4 @@
+// Draws a learning curve as SVG.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -21,7 +22,7 @@ constexpr double kPlotWidth = 480.0;
 constexpr double kPlotHeight = 140.0;
 constexpr double kBeside = 76.0;
 constexpr double kAbove = 40.0;
-constexpr std::size_t kMostPoints = 480;  // more than one a pixel shows nothing
+constexpr std::size_t kMostPoints = 480;  // at most one per pixel
 constexpr const char* kFaint = "fill=\"#666\"";
 
 struct Frame {

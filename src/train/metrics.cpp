@@ -1,3 +1,4 @@
+// Metrics by name, metrics from functions, and balanced class weights.
 #include "spiraltorch/train/metrics.hpp"
 
 #include <algorithm>
@@ -21,7 +22,7 @@ constexpr std::array kMetrics = std::to_array<std::string_view>(
     {"accuracy", "balanced_accuracy", "f1", "precision", "recall", "auc", "log_loss",
      "mean_absolute_error", "root_mean_squared_error", "r2"});
 
-// What other libraries call them.
+// Other libraries' names for the metrics.
 constexpr std::array kHabits = std::to_array<std::pair<std::string_view, std::string_view>>(
     {{"acc", "accuracy"},
      {"roc_auc", "auc"},
@@ -39,7 +40,7 @@ std::string meant_by(std::string_view name, const std::vector<std::string>& name
   return did_you_mean(name, names);
 }
 
-// Keeps all rows: only the function knows what it needs.
+// A metric from a user's function. It stores all rows, since the function may need them.
 class MeasuredMetric final : public Metric {
  public:
   MeasuredMetric(std::string name, Measure measure, bool higher_is_better)
@@ -51,7 +52,7 @@ class MeasuredMetric final : public Metric {
     return std::make_unique<MeasuredMetric>(name_, measure_, higher_);
   }
   void update(const Tensor& prediction, const Batch& batch) override {
-    // Copies: a source may fill the same memory again.
+    // These are copies, since a source may reuse its memory.
     Tensor said = prediction.detach().clone().to({});
     targets_.push_back(batch.target.detach().clone().to({}));
     predictions_.push_back(std::move(said));

@@ -1,3 +1,4 @@
+// Regression metrics: MAE, RMSE and R².
 #include <cmath>
 #include <limits>
 #include <memory>
@@ -15,7 +16,7 @@
 namespace spiraltorch::train {
 namespace {
 
-// Of one column of targets: what the metrics of numbers are made of.
+// The sufficient statistics of one target column.
 struct Moments {
   double weight = 0.0;
   double absolute = 0.0;  // Σw·|p - t|
@@ -37,7 +38,7 @@ struct Moments {
   }
 
  private:
-  // Chan, Golub & LeVeque 1979: exact sums of squares from two parts.
+  // Merges the sums of squares of two parts (Chan, Golub & LeVeque 1979).
   void add_spread(const Moments& o) {
     const double both = weight + o.weight;
     const double step = o.mean - mean;
@@ -49,7 +50,7 @@ struct Moments {
 
 double absolute_error(const Moments& m) { return m.absolute / m.weight; }
 double root_squared_error(const Moments& m) { return std::sqrt(m.squares / m.weight); }
-// Equal targets have no spread to explain: 1 if all are met, else 0.
+// R². For constant targets it is 1 if all predictions are exact, and else 0.
 double explained(const Moments& m) {
   if (m.spread > 0) return 1.0 - m.squares / m.spread;
   return m.squares > 0 ? 0.0 : 1.0;

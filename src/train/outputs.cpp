@@ -1,3 +1,4 @@
+// Runs a module over batches in evaluation mode.
 #include "spiraltorch/train/outputs.hpp"
 
 #include <unordered_map>
@@ -15,14 +16,14 @@
 namespace spiraltorch {
 namespace {
 
-// The modes of a module that is evaluated: the first of several calls notes them, the last one puts
-// them back.
+// The saved training flags of a module. The first of several concurrent calls saves them, and the
+// last restores them.
 struct Evaluation {
   int calls = 0;
   std::vector<std::pair<nn::Module*, bool>> modes{};
 };
 
-// A module in evaluation mode while this lives, also where several threads ask the same one.
+// Keeps a module in evaluation mode while it lives, also if several threads evaluate it.
 class Evaluated {
  public:
   explicit Evaluated(nn::Module& module) : module_(&module) {
@@ -41,7 +42,7 @@ class Evaluated {
   ~Evaluated() { leave(); }
   Evaluated(const Evaluated&) = delete;
   Evaluated& operator=(const Evaluated&) = delete;
-  /// Throws what a class' own `train` does.
+  /// Restores the flags. It throws what an overridden `train` throws.
   void put_back() {
     const auto turn = door().take_turn();
     if (std::exchange(inside_, false)) {
@@ -51,7 +52,7 @@ class Evaluated {
         running().erase(own);
       }
     }
-    // `train` sets what is below as well: owners first, so that each flag is its own in the end.
+    // `train` also sets submodules, so owners go first, and each module ends with its own flag.
     while (!modes_.empty()) {
       const auto [module, mode] = modes_.back();
       modes_.pop_back();
@@ -69,7 +70,7 @@ class Evaluated {
     return all;
   }
 
-  // Each module after all that are below it, also where several own it.
+  // Lists each module once, after all its submodules.
   static void note(nn::Module& module, std::unordered_set<const nn::Module*>& seen,
                    std::vector<std::pair<nn::Module*, bool>>& modes) {
     if (!seen.insert(&module).second) return;
@@ -82,14 +83,14 @@ class Evaluated {
       try {
         put_back();
       } catch (...) {
-        continue;  // what ended the pass is what the caller hears of
+        continue;  // the caller gets the error that ended the pass
       }
     }
   }
 
   nn::Module* module_;
   bool inside_ = true;
-  std::vector<std::pair<nn::Module*, bool>> modes_;  // still to be put back
+  std::vector<std::pair<nn::Module*, bool>> modes_;  // the flags that are still to be restored
 };
 
 }  // namespace

@@ -1,3 +1,4 @@
+// `predict`: a module's outputs for tensors and loaders.
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -25,7 +26,7 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kRowsAtOnce = 4096;  // layers keep their results of one batch
+constexpr std::int64_t kRowsAtOnce = 4096;  // bounds the memory of the layers' activations
 
 std::vector<std::string> class_names_of(const nn::Module& module) {
   const auto found = module.metadata().find("classes");
@@ -39,7 +40,7 @@ std::vector<std::string> class_names_of(const nn::Module& module) {
   }
 }
 
-// Whole sequences; all rows where the module does not show how they divide.
+// The batch size for prediction: whole sequences, or all rows if their lengths are unknown.
 std::int64_t rows_at_once(const nn::ModulePtr& module, const Tensor& rows) {
   if (const auto* packed = find_type<const nn::Packed>(module.get())) {
     const nn::PackedOptions& o = packed->options();

@@ -1,3 +1,4 @@
+// `Prediction`: a module's outputs as classes, probabilities or values.
 #include "spiraltorch/train/prediction.hpp"
 
 #include <algorithm>
@@ -26,7 +27,7 @@ constexpr const char* kNamesRemedy =
 
 std::string short_number(double value) { return number_text(value, std::chars_format::general, 6); }
 
-// Rows that are shown, with a line of dots for the rest.
+// Formats the shown rows, with an ellipsis for the rest.
 std::string table_of(const Prediction& p, const std::vector<std::vector<std::string>>& cells,
                      std::size_t left) {
   std::string out = in_columns(cells, left);

@@ -70,7 +70,7 @@ void RandomStream::fill_normal(Tensor parameter) {
 }
 
 Tensor RandomStream::dropout_mask(const Tensor& like, double p, int rank) {
-  constexpr std::uint64_t kGoldenRatio = 0x9E3779B97F4A7C15U;  // of 2⁶⁴: it spreads small numbers
+  constexpr std::uint64_t kGoldenRatio = 0x9E3779B97F4A7C15U;  // 2⁶⁴/φ, which spreads small numbers
   const auto scale = static_cast<float>(1.0 / (1.0 - p));
   const auto drawn = words(like.size(), static_cast<std::uint64_t>(rank) * kGoldenRatio);
   std::vector<float> mask(drawn.size());

@@ -1,3 +1,4 @@
+// Private random number streams, which make concurrent fits deterministic.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +12,8 @@
 
 namespace spiraltorch::train {
 
-/// The random numbers of one fit, which no other thread draws from. They are those that the layers
-/// of `nn` get from the process-wide generator after `manual_seed(seed)`.
+/// The random numbers of one fit. They equal those that `nn` layers get from the global generator
+/// after `manual_seed(seed)`.
 class RandomStream {
  public:
   explicit RandomStream(std::uint64_t seed) noexcept : state_{seed, 0} {}
@@ -24,7 +25,7 @@ class RandomStream {
   [[nodiscard]] Tensor dropout_mask(const Tensor& like, double p, int rank);
 
  private:
-  /// At least so many, in whole blocks.
+  /// At least `count` random words, rounded up to whole Philox blocks.
   [[nodiscard]] std::vector<std::uint32_t> words(std::int64_t count, std::uint64_t salt = 0);
 
   PhiloxState state_;

@@ -31,7 +31,7 @@ TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<dou
     unit_ = 1.0 / target.deviation;
     return;
   }
-  if (balanced) {  // these leave the mean weight as it is
+  if (balanced) {  // balanced class weights do not change the mean weight
     const auto present =
         std::count_if(weights.begin(), weights.end(), [](auto w) { return w > 0; });
     const double each = mean_weight_ * static_cast<double>(rows) / static_cast<double>(present);

@@ -1,3 +1,4 @@
+// The loss of `fit_table`, with class and sample weights.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +12,8 @@
 
 namespace spiraltorch::train {
 
-/// The sum of the rows' weights for each of so many classes; one sum for 0 classes. A row without a
-/// weight has 1.
+/// The sum of the rows' weights in each class, or a single total if `classes` is 0. The default
+/// weight is 1.
 [[nodiscard]] std::vector<double> weight_by_class(const DataLoader& rows, std::size_t classes);
 
 /// The loss of `fit_table`: cross-entropy, or squared errors in units of the target's deviation, so

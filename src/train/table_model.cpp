@@ -1,3 +1,4 @@
+// `TableModel`: category embeddings, a linear part and hidden layers for an encoded table.
 #include "spiraltorch/train/table_model.hpp"
 
 #include <cmath>
@@ -129,7 +130,7 @@ void TableModel::add_hidden(std::int64_t inputs, std::int64_t outputs,
   if (random != nullptr) seeded_ = seeded;
 }
 
-// Returns how many columns the layers get.
+// Adds the input layers, and returns their total width.
 std::int64_t TableModel::add_pieces(train::RandomStream* random) {
   std::int64_t inputs = 0;
   for (const EncodedColumn& column : encoding_.columns()) {
@@ -204,13 +205,14 @@ std::shared_ptr<TableModel> TableModel::open(const std::string& path) {
   // The initial weights are replaced at once, and take no numbers of the process-wide generator.
   auto model = train::SeededTableModel(TableEncoding::from_json(entry(kTable)), options, 0).model();
   model->load_state_dict(file.tensors);
-  nn::set_metadata_of(*model, file.modules);  // also what others have said of it
+  nn::set_metadata_of(*model, file.modules);  // including metadata that others have added
   model->eval();
   return model;
 }
 
 Prediction TableModel::predict(const Tensor& rows) const {
-  // Not shared: `this` outlives the call. Every flag that evaluation changes comes back.
+  // A non-owning pointer, since `this` outlives the call. Evaluation restores every flag that it
+  // changes.
   auto* self = const_cast<TableModel*>(this);  // NOLINT(cppcoreguidelines-pro-type-const-cast)
   return spiraltorch::predict(nn::ModulePtr(std::shared_ptr<void>(), self), rows);
 }

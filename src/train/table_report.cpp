@@ -1,3 +1,4 @@
+// Formats the report of `fit_table`.
 #include <charconv>
 #include <cmath>
 
@@ -18,7 +19,7 @@ std::string words(std::string name) {
   return name;
 }
 
-// Which classes "f1" is about. Of two, the other's value may be the one that matters.
+// Says which classes "f1" covers. With two, the other class's value may be the one that matters.
 std::string scope_of_f1(const TableReport& report) {
   if (!report.positive_class || !report.confusion) return " (macro average over the classes)";
   const double precision = report.confusion->precision()[0], recall = report.confusion->recall()[0];

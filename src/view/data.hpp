@@ -10,7 +10,6 @@
 
 namespace spiraltorch::detail {
 
-// What a page of `page/` reads: names, edges and places.
 [[nodiscard]] Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options);
 [[nodiscard]] Json view_data(const Hierarchy& hierarchy, const ViewOptions& options);
 

@@ -20,8 +20,8 @@ namespace spiraltorch::detail {
 // The row of the node that a text names, or -1.
 using FindNode = std::function<std::int64_t(std::string_view)>;
 
-// Finds the node of a record's cell. Where several are called "Other", hierarchies name them
-// "Japan/Other": cells to the left complete such a name.
+// Resolves a record's cell to a node. If several nodes are called "Other", their names are like
+// "Japan/Other", and the cells to the left complete the name.
 class CellNodes {
  public:
   // `names` and `find` outlive it.

@@ -12,9 +12,8 @@
 
 namespace spiraltorch::detail {
 
-// The cells of the columns that are shown, each a list with a value for every node: {"link": ["",
-// "https://…"]}. An empty object where none are asked for. The hierarchy, where there is one, tells
-// children from parents.
+// The shown columns, each with one value per node: {"link": ["", "https://…"]}. The object is empty
+// if none is requested. The hierarchy, if given, distinguishes a child column from a parent column.
 [[nodiscard]] Json view_cells(const ViewOptions& options, const std::vector<std::string>& names,
                               const FindNode& find, const Hierarchy* hierarchy);
 

@@ -1,3 +1,4 @@
+// Moves points along a path of stages.
 #pragma once
 
 #include <span>
@@ -7,9 +8,9 @@
 
 namespace spiraltorch::zspace {
 
-/// `from`, moved towards the next stage by `share` (0 to 1) of the way that is left, which leads
-/// from stage to stage; at most to that stage. Rows move together. Repeated, this joins the path
-/// from anywhere, follows it and arrives at the last stage.
+/// Moves `from` towards the next stage by the fraction `share` of the remaining path, but not past
+/// that stage. All rows move together. Repeated calls join the path, follow it, and reach the last
+/// stage.
 [[nodiscard]] Tensor approached(const Manifold& manifold, const Tensor& from,
                                 std::span<const Tensor> stages, double share);
 

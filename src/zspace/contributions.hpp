@@ -1,3 +1,4 @@
+// Integrated gradients (Sundararajan et al. 2017) along a path, on the host in double.
 #pragma once
 
 #include <span>
@@ -6,22 +7,22 @@
 #include "spiraltorch/tensor/tensor.hpp"
 #include "zspace/explained_outputs.hpp"
 
-/// Why a model's answer changes along a path. Everything on the host, in double.
+/// The attribution of a change in a model's output to its inputs.
 namespace spiraltorch::zspace {
 
 struct Contributions {
-  std::vector<double> answers;  ///< (n,m), at each point
-  std::vector<double> shares;   ///< (r,c), each input's
+  std::vector<double> answers;  ///< (n,m): the output at each point
+  std::vector<double> shares;   ///< (r,c): each input's attribution
   double unexplained = 0.0;
-  bool mixes_rows = false;  ///< the shares explain the sum of all rows' answers
-  /// The largest difference between a row's shares and its own change; 0 if the answer has another
-  /// number of rows than the input.
+  bool mixes_rows = false;  ///< if set, the attributions explain the sum of all rows' outputs
+  /// The largest difference between a row's attributions and its own change; 0 if the output has
+  /// another number of rows than the input.
   double row_gap = 0.0;
 };
 
-/// Gradients integrated along the straight lines between neighbouring points, by Gauss and
-/// Legendre's rule of three nodes. A line is split where the sum of shares misses the change, or
-/// where the gradient by any input bends. Rows that don't depend on each other are split apart.
+/// Integrates gradients along the segments between the points, by adaptive three-point
+/// Gauss-Legendre quadrature. A segment is split if its attributions miss the change, or if a
+/// gradient is not smooth. Independent rows are split separately.
 [[nodiscard]] Contributions contributions(const ExplainedOutputs& outputs,
                                           std::span<const Tensor> points);
 

@@ -1,3 +1,4 @@
+// Parallel processing of texts, with deterministic errors.
 #pragma once
 
 #include <cstddef>
@@ -13,13 +14,12 @@
 
 namespace spiraltorch::zspace {
 
-/// The error of one text among several, whose index is put before its message.
+/// Rethrows an error with the index of the text that caused it.
 [[noreturn]] inline void fail_of(std::string_view op, std::size_t index, const Error& error) {
   throw_error(error.code(), text("[", op, "] text ", index, ": ", error.what()));
 }
 
-/// Calls take(i) for each of `count` texts, in parallel; the first bad one is reported, whichever
-/// thread met it.
+/// Calls take(i) for each of `count` texts in parallel, and reports the error of the lowest index.
 template <class Take>
 void each_text(std::string_view op, std::size_t count, Take&& take) {
   std::vector<std::optional<Error>> errors(count);
@@ -29,7 +29,7 @@ void each_text(std::string_view op, std::size_t count, Take&& take) {
         take(i);
       } catch (const Error& e) {
         errors[i] = e;
-        return;  // what follows in this range comes after it
+        return;  // later errors in this range have higher indices
       }
     }
   });

@@ -8,31 +8,31 @@
 
 #include "spiraltorch/tensor/tensor.hpp"
 
-/// What a model answers, and its gradients. Everything on the host, in double.
+/// The outputs of a model that is being explained, and their gradients, on the host in double.
 namespace spiraltorch::zspace {
 
 using TensorFunction = std::function<Tensor(const Tensor&)>;
 
 [[nodiscard]] std::vector<double> host_numbers(const Tensor& x);
 
-/// One column of a model's answer for each of its rows. The model gets tensors of its own, which it
-/// may keep and change.
+/// Selects one output column for each row. The model gets copies of the inputs, which it may store
+/// and change.
 class ExplainedOutputs {
  public:
-  /// The given column, else each row's largest for the seed.
+  /// Selects the column `output`, or else each row's largest output at the seed.
   ExplainedOutputs(TensorFunction model, const Tensor& seed, std::optional<std::int64_t> output);
 
   [[nodiscard]] const std::vector<std::int64_t>& columns() const noexcept { return columns_; }
-  /// A number for each row of the answer.
+  /// The selected output of each row.
   [[nodiscard]] std::vector<double> at(const Tensor& x) const;
-  /// The gradient by x of the sum of these numbers, each with its weight.
+  /// The gradient by x of the weighted sum of the selected outputs.
   [[nodiscard]] std::vector<double> gradient(const Tensor& x,
                                              std::span<const double> weights) const;
-  /// The derivative of each number along a direction.
+  /// The directional derivative of each selected output.
   [[nodiscard]] std::vector<double> along(const Tensor& x, const Tensor& direction) const;
-  /// The same as `at`, whatever the numbers are.
+  /// Like `at`, without checking that the outputs are finite.
   [[nodiscard]] std::vector<double> unchecked(const Tensor& x) const;
-  /// Whether any gradient so far has found the way from the answer to x.
+  /// Whether any backward pass so far has reached x.
   [[nodiscard]] bool has_gradient() const noexcept { return has_gradient_; }
 
  private:

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 
-// Hashes of runs of letters. Stored models depend on every number here.
+// Hashes of character n-grams. Stored models depend on every constant here.
 namespace spiraltorch::zspace {
 
 /// FNV-1a (Fowler, Noll, Vo) over code points.

@@ -1,3 +1,4 @@
+// SVG scatter plots of tensors.
 #pragma once
 
 #include <optional>

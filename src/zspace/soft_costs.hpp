@@ -1,3 +1,4 @@
+// Log-sum-exp products with the Gibbs kernel, for Sinkhorn iterations.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,7 @@ class SoftCosts {
 
   /// out[z] = ln Σ_x exp(in[x] − scale · |x − z|²)
   void sum(const Numbers& in, double scale, Numbers& out) const;
-  /// On a grid, for each z the means over x, with these weights, of x − z and of its square.
+  /// On a grid, for each z the weighted means over x of x − z and of its square.
   struct Moments {
     Numbers down, down_squared, across, across_squared;
   };
@@ -29,10 +30,11 @@ class SoftCosts {
   [[nodiscard]] Numbers ways(const Numbers& in, double scale) const;
   [[nodiscard]] bool is_grid() const { return down_.stride != 0; }
   [[nodiscard]] double farthest() const { return farthest_; }  ///< squared
-  [[nodiscard]] double nearest() const { return nearest_; }    ///< median, squared; 0 if all agree
+  /// The median squared distance to the support; 0 if all cells coincide.
+  [[nodiscard]] double nearest() const { return nearest_; }
 
  private:
-  // A line of cells, padded to whole blocks; `costs` has a padded row for each cell.
+  // One axis of the grid, padded to whole SIMD blocks. `costs` has a padded row for each cell.
   struct Axis {
     std::int64_t cells = 1;
     std::int64_t stride = 0;
@@ -47,7 +49,7 @@ class SoftCosts {
                    const Visit& visit);
 
   Axis across_;
-  Axis down_;  // empty with positions
+  Axis down_;  // empty if cells have positions instead of a grid
   double farthest_ = 0.0;
   double nearest_ = 1.0;
 };

@@ -1,3 +1,4 @@
+// Wasserstein barycenters of densities.
 #pragma once
 
 #include <array>
@@ -14,7 +15,7 @@
 
 namespace spiraltorch::zspace {
 
-/// Densities as shares of their mass, row-major cells of a grid or cells at `positions`.
+/// Normalised densities on the row-major cells of a grid, or on cells at `positions`.
 struct TransportProblem {
   const std::vector<std::vector<double>>& shares;
   const std::vector<double>& weights;
@@ -27,19 +28,19 @@ struct TransportStage {
   double energy;  ///< Σ W_u · squared transport distance to density u
 };
 
-/// Cells with positions of their own need a kernel of N² numbers.
+/// The limit for cells at arbitrary positions, which need an N × N kernel.
 constexpr std::int64_t kMostPositions = 2048;
 
 /// The barycenter for the weights (1−α)·e₁ + α·W/ΣW, for each α.
 [[nodiscard]] std::vector<TransportStage> transport_stages(const TransportProblem& problem,
                                                            std::span<const double> alphas);
 
-/// One row of cells: exact, by averages of quantile functions.
+/// The exact barycenter in one dimension, by averaging quantile functions.
 [[nodiscard]] TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
                                              const std::vector<double>& shares_of_stage,
                                              const std::vector<double>& weights);
 
-/// Everything else: entropic transport, whose blur is known and taken back.
+/// The barycenter in all other cases, by entropic optimal transport with a correction for its blur.
 class EntropicBarycenter {
  public:
   explicit EntropicBarycenter(const TransportProblem& problem);
@@ -48,14 +49,14 @@ class EntropicBarycenter {
  private:
   using Numbers = std::vector<double>;
   using Ways = std::vector<std::pair<double, double>>;  // squared distances with their mass
-  // The densities that take part in a stage; `direct` if their plan needs no centre.
+  // The densities with positive weight in a stage. With `direct`, their plan needs no free centre.
   struct Mix {
     std::vector<std::size_t> active;
     Numbers factors;
     bool direct = false;
   };
   struct Pair {
-    double distance = 0.0;  ///< mean squared way
+    double distance = 0.0;  ///< mean squared transport distance
     double median = 0.0;    ///< with positions only
     std::vector<Numbers> potentials;
   };
@@ -80,8 +81,8 @@ class EntropicBarycenter {
   bool grid_;
   Shape frame_;  // the grid with a margin, or (1, N) with positions
   SoftCosts costs_;
-  std::vector<std::size_t> which_;  // of the distinct densities each one is
-  std::vector<Numbers> shares_;     // the distinct ones, in the frame
+  std::vector<std::size_t> which_;  // each density's index among the distinct ones
+  std::vector<Numbers> shares_;     // the distinct densities, on the frame's cells
   Numbers weights_;
   std::map<std::tuple<std::size_t, std::size_t, double>, Pair> pairs_;  // by ε too
   double blur_;  // ε: a barycenter's mass is spread by exp(−distance²/ε)

@@ -1,3 +1,4 @@
+// Multi-marginal Sinkhorn iterations in the log domain.
 #pragma once
 
 #include <functional>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::zspace {
 
-constexpr double kEmpty = -1e200;  ///< the logarithm of no mass
+constexpr double kEmpty = -1e200;  ///< stands for the logarithm of 0
 
 /// Entropic transport between several masses and a free centre z: the plan is proportional to
 /// Π_u exp(log_a_u(x_u) − factor_u·|x_u − z|²/ε). Without factors, between two masses:
@@ -17,12 +18,14 @@ class TransportPlan {
   using Numbers = std::vector<double>;
   TransportPlan(const SoftCosts& costs, const std::vector<Numbers>& masses, const Numbers& factors);
 
-  /// Potentials to start from, and those of the solution, in units of the cost.
+  /// Set the initial potentials, and get those of the solution, in units of the cost.
   void start(const std::vector<Numbers>& potentials);
   [[nodiscard]] std::vector<Numbers> potentials() const;
-  /// From a wide ε, at which few steps suffice, to the one wanted; potentials are carried over.
+  /// Solves with ε-scaling, from `first` down to `last`, until the unmatched mass is below
+  /// `enough`.
   void solve(double first, double last, double enough);
-  /// Makes the plan a part of the wanted one: no cell gives more than it has. What is left:
+  /// Scales the plan down so that no cell gives more mass than it has. Returns the remaining
+  /// masses.
   [[nodiscard]] std::vector<Numbers> trim();
 
   [[nodiscard]] const Numbers& log_a(std::size_t u) const { return log_a_[u]; }
@@ -44,7 +47,7 @@ class TransportPlan {
   double relaxation_ = 1.0;
   double most_relaxation_ = 2.0;
   std::vector<Numbers> log_masses_;
-  std::vector<Numbers> potentials_;  // over ε
+  std::vector<Numbers> potentials_;  // divided by ε
   std::vector<Numbers> log_a_;
   std::vector<Numbers> reached_;  // ln Σ_x a_u(x) exp(−factor_u |x − z|²/ε)
 };
@@ -52,13 +55,13 @@ class TransportPlan {
 struct TransportTask {
   std::vector<double> factors;  ///< as in `TransportPlan`
   double epsilon;
-  double enough;                                            ///< unmatched mass that is left out
+  double enough;                                            ///< the tolerance for unmatched mass
   const std::vector<std::vector<double>>* start = nullptr;  ///< potentials of a similar task
-  double started_at = 0.0;                                  ///< … for this ε
+  double started_at = 0.0;                                  ///< the ε of those potentials
 };
 
-/// Transports all of the masses, in parts: what one plan leaves over, the next one moves. `visit`
-/// gets each plan and its share of the mass.
+/// Transports the masses in rounds, each of which moves what the last one left. `visit` gets each
+/// plan and its fraction of the mass.
 void transport_all(const SoftCosts& costs, std::vector<std::vector<double>> masses,
                    const TransportTask& task,
                    const std::function<void(const TransportPlan&, double)>& visit);

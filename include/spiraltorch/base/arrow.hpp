@@ -4,10 +4,10 @@
 
 #include "spiraltorch/base/arrow_abi.hpp"
 
-/// What holds and reads structs of the Arrow interfaces, under the names of its first user.
+/// Ownership helpers for the structs of the Arrow C data interface.
 namespace spiraltorch::data {
 
-/// A struct of the C interface, released with the object.
+/// Owns a struct of the Arrow C interface, and releases it on destruction.
 template <class T>
 class ArrowOwned {
  public:
@@ -21,7 +21,7 @@ class ArrowOwned {
   const T* operator->() const noexcept { return &value_; }
   const T& operator*() const noexcept { return value_; }
   [[nodiscard]] bool released() const noexcept { return value_.release == nullptr; }
-  /// Takes what `from` holds, and marks it released, as the interface has it.
+  /// Moves the struct out of `from`, and marks `from` as released, as the interface specifies.
   void take(T* from) noexcept {
     reset();
     value_ = *from;
@@ -36,7 +36,7 @@ class ArrowOwned {
   T value_{};
 };
 
-/// Whether a bit of a map, least significant first, is set.
+/// Whether bit i of an Arrow bitmap is set. The least significant bit comes first.
 [[nodiscard]] inline bool arrow_bit(const unsigned char* bits, std::int64_t i) noexcept {
   return ((bits[i >> 3] >> (i & 7)) & 1) != 0;
 }

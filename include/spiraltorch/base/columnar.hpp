@@ -1,3 +1,4 @@
+// The hook through which Parquet and Feather files are read and written.
 #pragma once
 
 #include <cstddef>
@@ -27,11 +28,11 @@ struct ColumnarCodec {
   /// which the stream has as JSON text.
   std::vector<std::size_t> (*read)(const std::string& path, std::string_view bytes,
                                    ArrowArrayStream* out);
-  /// The bytes of a file.
+  /// Encodes a table, and returns the bytes of the file.
   std::string (*encode)(const ColumnarTable& table);
 };
 
-/// All readers and writers of tables use it from now on, so it must stay alive. Null removes it.
+/// Installs the codec for all table readers and writers. It must stay alive; null removes it.
 SPIRALTORCH_API void set_columnar_codec(const ColumnarCodec* codec) noexcept;
 
 }  // namespace spiraltorch

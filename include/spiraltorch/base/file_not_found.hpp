@@ -1,3 +1,4 @@
+// The error for a missing file.
 #pragma once
 
 #include <string_view>

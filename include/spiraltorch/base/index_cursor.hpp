@@ -1,3 +1,4 @@
+// An iterator over an object that has an index operator.
 #pragma once
 
 #include <cstddef>
@@ -6,7 +7,7 @@
 
 namespace spiraltorch::detail {
 
-/// Goes through what `owner[i]` gives, for range-based loops. Not part of the API.
+/// Iterates over `owner[i]`, for range-based loops. Not part of the API.
 template <class Owner, class Index>
 class IndexCursor {
  public:

@@ -1,3 +1,4 @@
+// Cooperative cancellation of long calls, by a callback or by Ctrl-C.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +9,8 @@
 
 namespace spiraltorch {
 
-/// A duration as std::chrono has them: `std::chrono::milliseconds(100)`, `2s`. `<chrono>` itself is
-/// not included: it takes some compilers half a second.
+/// Converts from any std::chrono duration, such as `2s`. It avoids including `<chrono>`, which
+/// takes some compilers half a second.
 class TimeSpan {
  public:
   template <class Duration>
@@ -25,10 +26,10 @@ class TimeSpan {
   double seconds_;
 };
 
-/// While it lives, what this thread computes calls `check` about ten times a second, on this
-/// thread. What `check` throws ends the call that computes: its results are dropped, and objects
-/// are as its documentation says. Throw a type of your own: some calls handle `Error`. Outer scopes
-/// are asked as well.
+/// While it exists, long calls of this thread call `check` about ten times a second, on this
+/// thread. An exception from `check` cancels the call: its results are dropped, and objects are
+/// left as its documentation says. Throw a type of your own, because some calls catch `Error`. The
+/// checks of outer scopes run too.
 ///
 /// @code
 ///   std::atomic<bool> cancelled = false;  // set by another thread
@@ -49,20 +50,21 @@ class SPIRALTORCH_API InterruptScope {
 
   std::function<void()> check_;
   std::int64_t every_;    // nanoseconds
-  std::int64_t due_ = 0;  // 0: from the first look on
+  std::int64_t due_ = 0;  // when the check runs next; 0 before the first poll
   InterruptScope* outer_;
 };
 
-/// What a CtrlC throws.
+/// The exception that a CtrlC scope throws.
 class SPIRALTORCH_API Interrupted : public std::exception {
  public:
   [[nodiscard]] const char* what() const noexcept override;
 };
 
-/// While it lives, Ctrl-C (SIGINT) ends this thread's long call, or the next one, by Interrupted,
-/// and not the process: a fit ends behind its batch, and a checkpoint can be written. A second
-/// Ctrl-C before the first one has ended a call does what it did before, and so does one that has
-/// ended none when the last scope ends. A process that ignores Ctrl-C goes on to do so.
+/// While it exists, Ctrl-C (SIGINT) throws Interrupted from this thread's current or next long
+/// call, instead of ending the process. A fit stops after its batch, so a checkpoint can be
+/// written. The former handler gets a second Ctrl-C that arrives while the first is pending, and
+/// one that is still pending when the last scope ends. A process that ignores SIGINT continues to
+/// do so.
 ///
 /// @code
 ///   const CtrlC scope;
@@ -75,22 +77,21 @@ class SPIRALTORCH_API CtrlC {
   ~CtrlC();
   CtrlC(const CtrlC&) = delete;
   CtrlC& operator=(const CtrlC&) = delete;
-  /// Whether it came and has not ended a call yet.
+  /// Whether Ctrl-C was pressed and has not interrupted a call yet.
   [[nodiscard]] bool pending() const noexcept;
 
  private:
   InterruptScope scope_;
 };
 
-/// A check for all threads of the process beside their scopes, for a language's run-time library:
-/// called from whichever thread computes, so it finds out itself whether it has anything to do
-/// there. Returns the former one; null asks nobody.
+/// A process-wide check that runs in addition to the scopes, for language bindings. It is called
+/// from any computing thread, and must decide itself whether that thread concerns it.
 using InterruptCheck = void (*)();
-/// Sets the check of the process, and returns the former one; null asks nobody.
+/// Sets the process-wide check, and returns the former one. Null removes it.
 SPIRALTORCH_API InterruptCheck set_interrupt_check(InterruptCheck check) noexcept;
 
-/// While it lives, nothing interrupts this thread, inner scopes neither: for changes that must not
-/// stay half done, and while a lock is held that `check` may wait for.
+/// Suspends all interrupt checks of this thread, including those of inner scopes. Use it around
+/// changes that must be atomic, and while holding a lock that a check may wait for.
 class SPIRALTORCH_API NoInterrupt {
  public:
   NoInterrupt() noexcept;
@@ -99,8 +100,8 @@ class SPIRALTORCH_API NoInterrupt {
   NoInterrupt& operator=(const NoInterrupt&) = delete;
 };
 
-/// Calls the `check` of this thread's scopes and of the process if it is time. Long loops of one's
-/// own call it: it takes some nanoseconds, and where there is no check it does nothing.
+/// Runs the checks of this thread's scopes and of the process if they are due. Call it in long
+/// loops: it takes a few nanoseconds.
 SPIRALTORCH_API void check_interrupt();
 /// Whether there is a check that may interrupt this thread.
 [[nodiscard]] SPIRALTORCH_API bool is_interruptible() noexcept;

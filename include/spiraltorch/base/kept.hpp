@@ -1,3 +1,4 @@
+// A shared pointer that stays valid after a move.
 #pragma once
 
 #include <concepts>
@@ -6,8 +7,8 @@
 
 namespace spiraltorch::detail {
 
-/// A shared pointer whose moves are copies: an object that was moved from can be asked as before.
-/// Not part of the API.
+/// A shared pointer whose moves are copies, so that a moved-from handle remains usable. Not part of
+/// the API.
 template <class T>
 class Kept : public std::shared_ptr<T> {
  public:

@@ -1,3 +1,4 @@
+// A read-only span parameter that also accepts a braced list.
 #pragma once
 
 #include <concepts>
@@ -10,7 +11,7 @@
 namespace spiraltorch {
 
 namespace detail {
-// What a compiler decides quickly: that a span takes a vector takes it some 20 ms a type.
+// A contiguous range of T. This test compiles much faster than that of span's constructor.
 template <class Range, class T>
 concept InRow = requires(const Range& elements) {
   requires std::is_same_v<decltype(elements.data()), const T*>;
@@ -18,13 +19,13 @@ concept InRow = requires(const Range& elements) {
 };
 }  // namespace detail
 
-/// What functions take where `std::span<const T>` would do: elements in a row, or written in
-/// braces, as in `Tensor::cat_rows({x, y})`. It owns nothing.
+/// A non-owning view of contiguous elements, like `std::span<const T>`. It also accepts a braced
+/// list, as in `Tensor::cat_rows({x, y})`.
 template <class T>
 class List : public std::span<const T> {
  public:
   constexpr List() noexcept = default;
-  /// The elements live as long as the call that they are written in.
+  /// The elements live until the end of the call in which the list is written.
   constexpr List(std::initializer_list<T> elements) noexcept  // NOLINT(google-explicit-constructor)
       : List(elements.begin(), elements.size()) {}
   template <class Range>

@@ -1,3 +1,4 @@
+// A guard against concurrent use of an object.
 #pragma once
 
 #include <atomic>
@@ -9,10 +10,10 @@
 
 namespace spiraltorch {
 
-/// Lets one thread at a time use an object; that thread may enter again from within.
+/// A reentrant lock that lets one thread at a time use an object.
 class SPIRALTORCH_API OneThread {
  public:
-  /// What the thread inside holds.
+  /// Holds the lock until it is destroyed.
   class SPIRALTORCH_API Use {
    public:
     Use(Use&& other) noexcept : door_(std::exchange(other.door_, nullptr)) {}
@@ -25,16 +26,17 @@ class SPIRALTORCH_API OneThread {
     OneThread* door_;
   };
 
-  /// `invalid_value` while another thread is inside; `what` names the object.
+  /// Acquires the lock, or throws `invalid_value` if another thread holds it. `what` names the
+  /// object.
   [[nodiscard]] Use enter(std::string_view op, std::string_view what);
-  /// Waits until no other thread is inside, for short work.
+  /// Waits for the lock; for short critical sections.
   [[nodiscard]] Use take_turn();
 
  private:
   [[nodiscard]] bool try_enter();
-  std::atomic<std::uintptr_t> inside_{0};  // a thread, 0 for none; <thread> is a large header
-  int depth_ = 0;                          // of the thread inside
-  std::atomic<std::uint32_t> process_{0};  // where that thread runs
+  std::atomic<std::uintptr_t> inside_{0};  // the owning thread, or 0; avoids the large <thread>
+  int depth_ = 0;                          // how often the owner has entered
+  std::atomic<std::uint32_t> process_{0};  // the owner's process, to detect forks
 };
 
 }  // namespace spiraltorch

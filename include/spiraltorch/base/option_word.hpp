@@ -1,3 +1,4 @@
+// Named constants for options whose values are strings.
 #pragma once
 
 #include <string>
@@ -5,7 +6,7 @@
 
 namespace spiraltorch {
 
-/// One of the words that an option which is a text may have, as a name in the program.
+/// A valid value of a string option, as a constant that converts to the string.
 class OptionWord {
  public:
   explicit constexpr OptionWord(std::string_view word) noexcept : word_(word) {}

@@ -1,3 +1,4 @@
+// `operator<<` for the library's types.
 #pragma once
 
 #include <concepts>
@@ -10,12 +11,12 @@
 
 namespace spiraltorch {
 
-/// Found by its argument, for types of this library and those derived from them.
+/// Argument-dependent lookup finds this for the library's types and those derived from them.
 template <class T>
 void is_printed_here(const T&);
 
 namespace detail::printing {
-void is_printed_here() = delete;  // so that no other way leads to the one above
+void is_printed_here() = delete;  // hides the template from ordinary lookup
 template <class T>
 concept Ours = requires(const T& x) {
   is_printed_here(x);
@@ -39,13 +40,13 @@ concept HasToText = !std::convertible_to<T, double> && requires(const T& x) {
 };
 }  // namespace detail
 
-/// Classes whose base has an operator of its own: a program's operator for that base goes before.
+/// Classes that print as their base class, so that a program's operator for that base is chosen.
 template <class T>
 concept PrintsAsBase = requires {
   typename T::PrintedBase;
 };
 
-/// Writes what an object says of itself: its `repr()`, else its `text()` or `to_text`.
+/// Writes an object's `repr()`, or else its `text()` or `to_text`.
 template <class T>
 requires((std::is_class_v<T> || std::is_enum_v<T>)&&detail::printing::Ours<T> && !PrintsAsBase<T> &&
          (detail::HasRepr<T> || detail::HasText<T> || detail::HasToText<T>)) std::ostream&
@@ -59,7 +60,7 @@ operator<<(std::ostream& out, const T& x) {
   }
 }
 
-// An operator is looked for where a type is at home.
+// Makes the operator visible to argument-dependent lookup in the nested namespaces.
 namespace dataset {
 using spiraltorch::is_printed_here;
 using spiraltorch::operator<<;

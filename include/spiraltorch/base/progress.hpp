@@ -1,3 +1,4 @@
+// Progress reports from long calls.
 #pragma once
 
 #include <cstdint>
@@ -11,20 +12,20 @@
 
 namespace spiraltorch {
 
-/// How far a long call is.
+/// The progress of a long call.
 struct CallProgress {
-  std::string_view call;   ///< its name: "evaluate"
-  std::int64_t done = 0;   ///< of `total`: nodes, epochs, problems, as the call has them
-  std::int64_t total = 0;  ///< 0: not known
-  double seconds = 0.0;    ///< since it began
-  std::optional<double> seconds_left{};  ///< none while nothing, or all, is done
+  std::string_view call;                 ///< the call's name, such as "evaluate"
+  std::int64_t done = 0;                 ///< completed units: nodes, epochs or problems
+  std::int64_t total = 0;                ///< all units; 0 if unknown
+  double seconds = 0.0;                  ///< elapsed time
+  std::optional<double> seconds_left{};  ///< an estimate; none at the start and the end
 };
-/// What printing shows.
+/// The text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const CallProgress& progress);
 
-/// While it lives, `report` hears about ten times a second how far this thread's long call is. What
-/// `report` throws ends the call, as an InterruptScope does. Of calls within calls the innermost is
-/// told; one that ends before the first look is not, and neither is what `report` calls.
+/// While it exists, `report` receives the progress of this thread's long call about ten times a
+/// second. An exception from `report` cancels the call. Of nested calls the innermost is reported.
+/// Calls that end before the first report, and those that `report` makes, are not reported.
 ///
 /// @code
 ///   const ProgressScope scope([&](const CallProgress& p) { bar.show(p.done, p.total); });

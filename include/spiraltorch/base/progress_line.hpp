@@ -25,9 +25,9 @@ class SPIRALTORCH_API ProgressLine {
 
   /// A line that `ends` is always shown, and the next one starts below it. A log gets no others.
   [[nodiscard]] std::string show(std::string_view line, bool ends);
-  /// The same after a bar, in a terminal of so many `columns` (0: unknown). A log also gets the
-  /// steps that `has_line` selects. Nothing is shown in the first second, so a short call is
-  /// silent.
+  /// Like `show`, with a progress bar for a terminal of that many `columns` (0: unknown). A log
+  /// also gets the steps that `has_line` selects. Nothing is shown in the first second, so a short
+  /// call is silent.
   [[nodiscard]] std::string show_bar(std::int64_t done, std::int64_t total, std::string_view line,
                                      bool ends, std::size_t columns = 0);
   /// Ends an unfinished line.

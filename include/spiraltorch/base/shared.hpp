@@ -1,3 +1,4 @@
+// A shared pointer for option structs that also accepts a value.
 #pragma once
 
 #include <concepts>
@@ -7,7 +8,8 @@
 
 namespace spiraltorch {
 
-/// A shared pointer that takes the object itself as well: `.optimizer = optim::Adam(parameters)`.
+/// A shared pointer that can also be initialised from an object: `.optimizer =
+/// optim::Adam(parameters)`.
 template <class T>
 class Shared : public std::shared_ptr<T> {
  public:

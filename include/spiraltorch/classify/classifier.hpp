@@ -1,3 +1,4 @@
+// Hierarchical text classification: the classifier and its predictions.
 #pragma once
 
 #include <cstddef>
@@ -23,16 +24,16 @@ struct Model;
 struct Answers;
 }  // namespace classify
 
-/// Where a text belongs.
+/// The predicted category path of a text.
 struct SPIRALTORCH_API PathAnswer {
   std::vector<std::string> path{};    ///< from the top; empty if no level reaches the threshold
-  std::vector<double> confidences{};  ///< for each level: that the text belongs there or below
+  std::vector<double> confidences{};  ///< for each level, the probability of its subtree
   double confidence = 0.0;  ///< of the class if `complete`, else of the last level; 0 without one
   bool complete = false;  ///< whether the path names a class, and the threshold did not shorten it
   std::vector<std::string> labels{};  ///< of the path's nodes; a node without one has its id
   bool calibrated = true;  ///< false if too few texts were held out; confidences then only rank
 
-  /// What printing shows.
+  /// The text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 };
 
@@ -41,13 +42,14 @@ class SPIRALTORCH_API PathAnswers {
  public:
   /// The number of texts.
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// A text's prediction; `out_of_range` for no row.
+  /// A text's prediction; `out_of_range` for an invalid row.
   [[nodiscard]] PathAnswer operator[](std::int64_t row) const;
-  /// For each text a number of its path: equal paths have equal ones, the empty path has 0.
+  /// For each text an id of its predicted path. Equal paths have equal ids, and the empty path has
+  /// 0.
   [[nodiscard]] std::vector<std::int64_t> nodes() const;
   /// For each text its prediction's `confidence`.
   [[nodiscard]] std::vector<double> confidences() const;
-  /// What printing shows.
+  /// The text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 
  private:
@@ -69,8 +71,8 @@ class SPIRALTORCH_API PathClassifier {
  public:
   explicit PathClassifier(PathClassifierOptions options = {});
 
-  /// Learns, and reports on texts that it held out. A label is the names of its levels, or one
-  /// string with separators. What fails or is interrupted changes nothing.
+  /// Trains, and reports the scores on held-out texts. A label is the names of its levels, or one
+  /// string with separators. If it fails or is interrupted, the classifier is unchanged.
   PathReport fit(const TextRows& texts, const TextRows& labels, const PathFitOptions& options = {});
   /// The same from a table with a header, which may be larger than memory.
   PathReport fit_file(const std::string& path, const PathColumns& columns,
@@ -91,8 +93,8 @@ class SPIRALTORCH_API PathClassifier {
   /// The k most likely classes, the best first.
   [[nodiscard]] std::vector<PathAnswer> top(const TextRow& text, std::int64_t k = 5,
                                             const std::optional<Tensor>& features = {}) const;
-  /// The words that decided, the strongest first: each with what the most likely class loses in
-  /// confidence without it. The first 256 different words are tried.
+  /// The most influential words, strongest first, each with the confidence that the best class
+  /// loses without it. The first 256 distinct words are tried.
   [[nodiscard]] std::vector<std::pair<std::string, double>> why(
       const TextRow& text, const std::optional<Tensor>& features = {}) const;
   /// Compares predictions with labels.
@@ -108,25 +110,25 @@ class SPIRALTORCH_API PathClassifier {
   /// predictions. Returns the number of rows.
   std::int64_t label_file(const std::string& path, const std::string& out,
                           const PathLabelOptions& options = {}) const;
-  /// The same for a function that takes the CSV piece by piece.
+  /// The same, but passes the CSV to a function in chunks.
   std::int64_t label_file(const std::string& path, const std::function<void(std::string_view)>& put,
                           const PathLabelOptions& options = {}) const;
 
   /// Whether it is trained.
   [[nodiscard]] bool is_fitted() const noexcept { return model_ != nullptr; }
-  /// What it was made with.
+  /// The options that it was constructed with.
   [[nodiscard]] PathClassifierOptions options() const { return options_; }
   /// The paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
   /// The columns that it was trained on, if they had names.
   [[nodiscard]] PathColumnNames column_names() const;
-  /// What scores are divided by, so that confidences fit the held-out texts.
+  /// The calibration temperature that divides the scores, fitted to the held-out texts.
   [[nodiscard]] double temperature() const;
   /// Whether enough texts were held out to calibrate the confidences.
   [[nodiscard]] bool is_calibrated() const noexcept;
   /// Of a multi-label classifier: the confidence from which a label is predicted.
   [[nodiscard]] std::optional<double> threshold() const noexcept;
-  /// What printing shows.
+  /// The text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 
   /// Writes safetensors, with vectors in half precision. What is loaded gives bit-identical
@@ -141,9 +143,9 @@ class SPIRALTORCH_API PathClassifier {
                                            std::optional<SentenceEncoder> encoder);
   /// The same with the recorded encoder.
   [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap);
-  /// The file's bytes; of one that is not trained, its options.
+  /// The contents of the file that `save` writes. An untrained classifier stores only its options.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;
-  /// What `to_bytes` gave.
+  /// Reads what `to_bytes` returned.
   [[nodiscard]] static PathClassifier from_bytes(std::span<const std::byte> bytes);
 
  private:

@@ -1,3 +1,4 @@
+// The options of the text classifier, its training and its predictions.
 #pragma once
 
 #include <cstdint>
@@ -12,21 +13,21 @@
 
 namespace spiraltorch {
 
-/// What a PathClassifier is made with.
+/// Hyperparameters of a PathClassifier.
 struct PathClassifierOptions {
-  std::int64_t dim = 64;                 ///< numbers of a text's vector: 32, 64, … 1024
+  std::int64_t dim = 64;                 ///< the dimension of a text's vector: 32, 64, … 1024
   std::optional<std::int64_t> epochs{};  ///< by default 5 (tree head: 15), more for few texts
-  double lr = 0.2;                       ///< Adagrad's rate, which falls to 0
+  double lr = 0.2;                       ///< Adagrad's learning rate, which decays to 0
   double dropout = 0.5;                  ///< fraction of a text's n-grams dropped in each pass
-  double soft = 0.1;  ///< fraction of a target that goes to its siblings, with the flat head
+  double soft = 0.1;                     ///< label smoothing towards siblings, with the flat head
   /// "flat": one softmax; "tree": one for each parent; "auto": flat up to 5,000 classes.
   std::string head = "auto";
   /// Fraction of the texts held out for confidences and report. By default 5 %, but 1,000 texts if
   /// that is at most 15 %, at most 10,000, and none of fewer than 200.
   std::optional<double> hold{};
-  std::int64_t ngrams = 1000000;         ///< at most so many are kept, the most frequent
+  std::int64_t ngrams = 1000000;         ///< the vocabulary's size; the most frequent are used
   std::vector<double> column_weights{};  ///< one for each column of text; by default equal
-  double feature_weight = 1.0;           ///< of all features together, beside the texts' 1
+  double feature_weight = 1.0;           ///< of all features together, relative to the text
   std::string separator = " > ";         ///< between the levels of a label that is one string
   std::uint64_t seed = 0;
   /// Represents texts by this model instead of n-grams, and uses the classes' names and definitions
@@ -43,24 +44,25 @@ struct PathColumnNames {
   std::vector<std::string> text{}, label{}, features{};
 };
 
-/// What a training takes besides texts and labels.
+/// Further inputs of a training, besides texts and labels.
 struct PathFitOptions {
   std::optional<std::vector<double>> weights{};  ///< one for each text
   std::optional<Tensor> features{};              ///< a row of numbers for each text
-  /// The tree; labels name its nodes. A leaf without texts is trained on its name. Of several
-  /// parents the deepest counts.
+  /// The taxonomy whose nodes the labels name. A leaf without texts is trained on its name. Of
+  /// several parents the deepest is used.
   std::optional<Hierarchy> hierarchy{};
   bool update = false;  ///< continues the training, with new words and classes
-  /// A file that keeps the training while it runs. If it exists, the training resumes there.
+  /// A checkpoint file that is written during the training. If it exists, the training resumes from
+  /// it.
   std::optional<std::string> checkpoint{};
   double checkpoint_seconds = 30.0;  ///< between two checkpoints
-  std::int64_t suspects = 20;        ///< most labels that the report lists as looking wrong
+  std::int64_t suspects = 20;        ///< the maximum number of suspected label errors to report
   /// For `fit`: stored with the classifier, so that tables are later read by name.
   PathColumnNames column_names{};
   TextRows unlabelled{};  ///< texts without labels, to which a classifier with an encoder adapts
 };
 
-/// What a prediction takes besides texts.
+/// Further inputs of a prediction, besides texts.
 struct PathQuestion {
   double sure = 0.0;                 ///< the former name of `threshold`
   std::optional<Tensor> features{};  ///< a row for each text, if features were trained on
@@ -76,7 +78,7 @@ struct PathColumns {
   /// except those of text, label and weight.
   std::vector<std::string> features{};
   std::optional<std::string> weight{};
-  std::optional<char> delimiter{};        ///< of CSV; by default the first lines tell
+  std::optional<char> delimiter{};        ///< of CSV; by default detected
   std::optional<std::string> encoding{};  ///< by default UTF-8
   std::optional<std::string> part{};      ///< a workbook's sheet, an archive's file
   bool lines = false;                     ///< the file is no table, but has one text on each line
@@ -85,9 +87,9 @@ struct PathColumns {
 /// What `label_file` reads and adds.
 struct PathLabelOptions {
   double sure = 0.0;                  ///< the former name of `threshold`
-  std::int64_t top = 0;               ///< so many best classes to choose from
-  std::int64_t why = 0;               ///< so many words that decided
-  bool guard_formulas = false;        ///< ' before cells that spreadsheets would run
+  std::int64_t top = 0;               ///< adds this many best classes
+  std::int64_t why = 0;               ///< adds this many influential words
+  bool guard_formulas = false;        ///< puts ' before cells that spreadsheets would run
   PathColumns columns{};              ///< text and features: by default those of `fit_file`
   std::optional<double> threshold{};  ///< as in `PathQuestion`
 };

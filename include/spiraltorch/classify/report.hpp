@@ -1,3 +1,4 @@
+// The evaluation report of the text classifier.
 #pragma once
 
 #include <cstdint>
@@ -10,24 +11,24 @@
 
 namespace spiraltorch {
 
-/// How well a PathClassifier files texts whose labels are known. Every text counts once.
+/// The scores of a PathClassifier on labelled texts. Every text counts once.
 struct SPIRALTORCH_API PathReport {
-  /// Predictions that stop at a confidence.
+  /// Coverage and accuracy of the predictions at one confidence threshold, `sure`.
   struct Sure {
     double sure = 0.0;
     double answered = 0.0;          ///< fraction of the texts that get a level or more
-    double complete = 0.0;          ///< share that get a class
+    double complete = 0.0;          ///< fraction that get a whole path
     std::optional<double> right{};  ///< fraction of the predictions that lie on the label's path
   };
-  /// Two classes that are taken for each other.
+  /// Two classes that are confused with each other.
   struct Confusion {
     std::vector<std::string> first{}, second{};
     std::int64_t texts = 0;
   };
-  /// A label that looks wrong.
+  /// A label that is probably wrong.
   struct Suspect {
     std::int64_t row = 0;  ///< from 0, without a header
-    std::string text{};    ///< its beginning
+    std::string text{};    ///< the beginning of the text
     std::vector<std::string> label{}, answer{};
     double label_confidence = 0.0, confidence = 0.0;
   };
@@ -35,22 +36,22 @@ struct SPIRALTORCH_API PathReport {
   struct Node {
     std::vector<std::string> path{};
     std::int64_t texts = 0;
-    std::int64_t right = 0;  ///< of these, answered at or below it
+    std::int64_t right = 0;  ///< how many of these were predicted at or below it
   };
 
-  std::int64_t learnt = 0;   ///< texts; 0 of `evaluate`
-  std::int64_t tested = 0;   ///< texts that the scores are of; without any there are none
+  std::int64_t learnt = 0;   ///< the number of training texts; 0 from `evaluate`
+  std::int64_t tested = 0;   ///< the number of evaluated texts; 0: there are no scores
   std::int64_t skipped = 0;  ///< rows without a label, or of weight 0
   std::int64_t classes = 0;
   std::optional<double> accuracy{};  ///< fraction of the texts whose whole path is correct
   std::optional<double> distance{};  ///< edges between prediction and label, on average
-  /// How far confidence and accuracy are apart, on average over ten ranges of confidence.
+  /// The expected calibration error: the mean gap between confidence and accuracy over ten bins.
   std::optional<double> calibration_error{};
   std::vector<double> levels{};  ///< accuracy down to each level, of labels that reach it
   std::vector<Sure> sure{};
   std::vector<Confusion> confusions{};  ///< the ten most frequent
   std::vector<Suspect> suspects{};      ///< of training texts too; the most likely first
-  std::vector<Node> nodes{};            ///< each before those below it
+  std::vector<Node> nodes{};            ///< in pre-order: each before its descendants
 
   std::int64_t untested_classes = 0;  ///< of `classes`, those without a tested text
   /// Classes with one distinct text in this training, which is never held out.
@@ -67,7 +68,7 @@ struct SPIRALTORCH_API PathReport {
   std::vector<double> precision_at{}, recall_at{};
   std::optional<double> f1{};  ///< micro-averaged, of the labels that reach the threshold
 
-  /// For people.
+  /// The report as readable text.
   [[nodiscard]] std::string text() const;
   /// All members, for programs.
   [[nodiscard]] std::string json() const;

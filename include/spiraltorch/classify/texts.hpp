@@ -1,3 +1,4 @@
+// Containers for the texts and labels that the classifier takes.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,7 @@ struct TextRow {
   TextRow(std::initializer_list<std::string> texts) : cells(texts) {}
 };
 
-/// Many rows in little memory: texts, or the paths that they are filed under.
+/// Compact storage for many rows of strings: texts, or their label paths.
 class SPIRALTORCH_API TextRows {
  public:
   TextRows() = default;
@@ -36,7 +37,7 @@ class SPIRALTORCH_API TextRows {
   void add_cell(std::string_view text);
   /// The number of rows.
   [[nodiscard]] std::size_t size() const noexcept { return first_cells_.size(); }
-  /// Puts a row's cells into `out`; they hold until something is added.
+  /// Puts views of a row's cells into `out`. They are valid until something is added.
   void cells(std::size_t row, std::vector<std::string_view>& out) const;
 
  private:

@@ -1,3 +1,4 @@
+// The command line as a library function.
 #pragma once
 
 #include <string>

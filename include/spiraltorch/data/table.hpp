@@ -1,3 +1,4 @@
+// Reading a raw table for training, with inference of its column types.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +20,17 @@
 
 namespace spiraltorch::dataset {
 
-/// What is known of a table beforehand; the rest is found out from its cells.
+/// Overrides for `from_table`. What is not given is inferred from the cells.
 struct TableChoices {
-  std::map<std::string, ColumnKind> kinds{};    ///< of columns, by name
-  std::vector<std::string> skip{};              ///< columns that are no inputs
-  std::optional<std::string> weight{};          ///< the column that says how much a row counts
-  std::optional<std::string> task{};            ///< "classes" or "number": what the target is
-  std::string categories = "indicators";        ///< or "indices", for an `Embedding`
-  std::map<std::string, NamedPoints> points{};  ///< columns whose values are names of points
-  std::vector<std::string> gaps{};              ///< further texts that stand for no value
-  std::optional<std::string> dates{};           ///< "dmy" or "mdy": how 03/04/2021 is meant
-  std::int64_t most_columns = 4096;             ///< of sparse rows, which become dense ones
+  std::map<std::string, ColumnKind> kinds{};    ///< column types by name
+  std::vector<std::string> skip{};              ///< columns that are not used as inputs
+  std::optional<std::string> weight{};          ///< the column of sample weights
+  std::optional<std::string> task{};            ///< "classes" or "number": the target's type
+  std::string categories = "indicators";        ///< one-hot; or "indices", for an `Embedding`
+  std::map<std::string, NamedPoints> points{};  ///< columns encoded as these vectors
+  std::vector<std::string> gaps{};              ///< further texts that mark a missing value
+  std::optional<std::string> dates{};           ///< "dmy" or "mdy": the order in 03/04/2021
+  std::int64_t most_columns = 4096;             ///< the limit for sparse rows, which are made dense
   // How the file is read; see `TableOptions`.
   std::optional<char> delimiter{};
   std::optional<bool> header{};
@@ -40,28 +41,28 @@ struct TableChoices {
   bool default_gaps = true;
 };
 
-/// What was found out about a column.
+/// The inferred type of a column, and its statistics.
 struct TableColumn {
   std::string name;
   ColumnKind kind = ColumnKind::number;
-  std::int64_t gaps = 0;                ///< rows without a value
-  std::vector<std::string> examples{};  ///< its first different values
-  std::string why{};                    ///< "3 different texts"
+  std::int64_t gaps = 0;                ///< the number of missing values
+  std::vector<std::string> examples{};  ///< its first distinct values
+  std::string why{};                    ///< the reason for `kind`, such as "3 different texts"
 };
 
-/// What printing shows.
+/// The text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const TableColumn& column);
 
-/// A table that was read once. What training takes from it is kept in memory or, where it is large,
-/// in a file without a name, which every epoch reads in any order.
+/// A table that has been read once. Its training data is held in memory or, if large, in an unnamed
+/// temporary file that allows random access.
 class SPIRALTORCH_API Table {
  public:
   struct State;
   explicit Table(std::shared_ptr<const State> state) noexcept;
 
-  /// Rows with a target.
+  /// The number of rows with a target.
   [[nodiscard]] std::int64_t rows() const noexcept;
-  /// Rows that were left out, with a warning, because their target is missing.
+  /// The number of rows that were dropped, with a warning, because their target is missing.
   [[nodiscard]] std::int64_t left_out() const noexcept;
   /// All columns but the target.
   [[nodiscard]] const std::vector<TableColumn>& columns() const noexcept;
@@ -73,12 +74,12 @@ class SPIRALTORCH_API Table {
 
   /// All rows, with an encoding fitted to all of them.
   [[nodiscard]] DataLoader loader() const;
-  /// The rest, and round(share·rows) drawn by `seed` for validation, as `DataLoader::holdout`
-  /// chooses them; `stratify` keeps the class proportions, by default where there are any. The
-  /// encoding is fitted to the first part alone.
+  /// Splits into training rows and round(share·rows) validation rows, drawn by `seed` as in
+  /// `DataLoader::holdout`. `stratify` preserves the class proportions, and is the default for
+  /// classes. The encoding is fitted to the training rows alone.
   [[nodiscard]] std::pair<DataLoader, DataLoader> holdout(double share, std::uint64_t seed = 0,
                                                           std::optional<bool> stratify = {}) const;
-  /// The rows of these numbers, and all others, with an encoding fitted to the first.
+  /// Splits into the given rows and all others. The encoding is fitted to the given rows.
   [[nodiscard]] std::pair<DataLoader, DataLoader> parts(List<std::int64_t> train) const;
 
   /// A line for the table and one for each column: kind, missing values, examples and why.
@@ -88,11 +89,10 @@ class SPIRALTORCH_API Table {
   detail::Kept<const State> state_;
 };
 
-/// A table whose columns say themselves what they are: numbers (also "1,250.00", "$980", "45%"),
-/// categories, dates, texts, missing values. Delimiter, encoding, packing and format are found out
-/// as well: CSV, workbooks, JSON, sparse rows "1 3:0.5". Two readings that are as good are refused
-/// with both, and with the choice that decides. Rows that are left out, and choices that have no
-/// effect, give a warning.
+/// Reads a table and infers its column types: numbers (also "1,250.00", "$980", "45%"), categories,
+/// dates, texts and missing values. Delimiter, encoding, compression and format (CSV, workbook,
+/// JSON, LIBSVM) are detected. An ambiguous table is refused with the option that decides. Dropped
+/// rows, and choices without effect, give a warning.
 ///
 /// @code
 ///   const Table table = from_table("penguins.csv", "species");
@@ -104,7 +104,7 @@ class SPIRALTORCH_API Table {
                                                const TableChoices& choices = {});
 [[nodiscard]] SPIRALTORCH_API Table from_table(const ColumnBatch& rows, const Column& target,
                                                const TableChoices& choices = {});
-/// The stream is taken, and released by an error too.
+/// Takes ownership of the stream, and releases it even if it throws.
 [[nodiscard]] SPIRALTORCH_API Table from_table(ArrowArrayStream* rows, const Column& target,
                                                const TableChoices& choices = {});
 

@@ -1,3 +1,4 @@
+// The fitted transformation of a table's rows into model inputs and targets.
 #pragma once
 
 #include <cstdint>
@@ -20,25 +21,25 @@
 
 namespace spiraltorch::dataset {
 
-/// What the cells of a table's column are.
+/// The type of a table's column.
 enum class ColumnKind : std::uint8_t {
   number,
   category,
   date,
   text,
   points,  ///< names of points, such as a hierarchy's nodes
-  skip     ///< says nothing, or was left out
+  skip     ///< uninformative, or excluded by the user
 };
-/// The enumerator's own spelling.
+/// The enumerator's name.
 [[nodiscard]] SPIRALTORCH_API std::string_view kind_name(ColumnKind kind) noexcept;
-/// The kind of that name; null: there is none.
+/// The kind of that name, or null.
 [[nodiscard]] SPIRALTORCH_API const ColumnKind* find_kind(std::string_view name) noexcept;
 
-/// Points with names, one a row: a hierarchy's nodes and where they lie.
+/// Named vectors, one in each row of `points`, such as the embedding of a hierarchy's nodes.
 struct NamedPoints {
   std::vector<std::string> names;
   Tensor points;
-  std::map<std::string, std::int64_t> also{};  ///< further names, such as labels, by row
+  std::map<std::string, std::int64_t> also{};  ///< aliases, such as labels, and their rows
 };
 
 /// Rows as named columns, each of one type: numbers (of float32 or double), whole numbers or texts.
@@ -59,8 +60,8 @@ class SPIRALTORCH_API ColumnBatch {
   using Cell = std::variant<detail::Number, std::string, std::int64_t>;
   ColumnBatch(std::initializer_list<std::pair<std::string, Cell>> row);
 
-  /// `invalid_value` for a name that is there, `shape_mismatch` for another number of rows or
-  /// several columns of a tensor.
+  /// Adds a column. `invalid_value` for a duplicate name; `shape_mismatch` for another number of
+  /// rows, or a tensor of several columns.
   ColumnBatch& add(std::string name, Values values);
   /// A column of mixed cells. Those marked in `numbers` are numbers as programs print them, with a
   /// decimal point whatever the other cells use. `shape_mismatch` unless each text has a mark.
@@ -69,7 +70,7 @@ class SPIRALTORCH_API ColumnBatch {
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   /// Whether there is a column of this name.
   [[nodiscard]] bool contains(std::string_view name) const noexcept;
-  /// `out_of_range` for a name that is not there.
+  /// The values of a column by name; `out_of_range` for an unknown one.
   [[nodiscard]] const Values& operator[](std::string_view name) const;
   /// The values of a column by its number, from 0.
   [[nodiscard]] const Values& at(std::size_t column) const { return values_.at(column); }
@@ -85,29 +86,29 @@ class SPIRALTORCH_API ColumnBatch {
   std::int64_t rows_ = 0;
 };
 
-/// The input columns that one column of a table becomes.
+/// How one column of a table maps to a range of input columns.
 struct EncodedColumn {
   std::string name;
   ColumnKind kind = ColumnKind::number;
-  std::int64_t first = 0;  ///< of the input's columns
+  std::int64_t first = 0;  ///< index of its first input column
   std::int64_t width = 0;
-  /// Of a category, most frequent first.
+  /// The categories of a categorical column, most frequent first.
   std::vector<std::string> categories{};
   /// One input column with the number of the category, from 1; 0: any other value. An `Embedding`
   /// of categories + 1 rows takes it.
   bool indices = false;
 };
 
-/// What printing shows.
+/// The text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const EncodedColumn& column);
 
-/// What a table's rows are to tell.
+/// The target column of a table.
 struct EncodedTarget {
   std::string name{};
-  /// Names of the classes, whose numbers are the targets; none: the target is a number.
+  /// Names of the classes, whose indices are the targets. Empty for a numeric target.
   std::vector<std::string> classes{};
-  double mean = 0.0;       ///< of a number in the training rows, weighted if they have weights
-  double deviation = 1.0;  ///< the same; 1 where all are equal
+  double mean = 0.0;       ///< of a numeric target, weighted, over the training rows
+  double deviation = 1.0;  ///< its standard deviation; 1 if all are equal
 };
 
 /// How the rows of a table become inputs and targets, with all that was fitted to its values:
@@ -123,7 +124,7 @@ class SPIRALTORCH_API TableEncoding {
   struct State;
   explicit TableEncoding(std::shared_ptr<const State> state) noexcept;
 
-  /// Columns of the input.
+  /// The number of input columns.
   [[nodiscard]] std::int64_t width() const noexcept;
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const noexcept;
   /// A name for each column of the input: "age", "town=Bonn", "age is a gap".
@@ -131,14 +132,14 @@ class SPIRALTORCH_API TableEncoding {
   [[nodiscard]] const EncodedTarget& target() const noexcept;
   [[nodiscard]] const std::vector<std::string>& classes() const noexcept;
 
-  /// New rows as an input. Columns are found by name, in any order; further ones, the target among
-  /// them, are ignored. `out_of_range` names a column that is missing, a FormatError the place of a
-  /// cell that cannot be read. Values never seen before count as "other" ones, or as none.
-  /// Each row gives one row of the input, which does not depend on the other rows.
+  /// Encodes new rows as a model input. Columns are found by name, in any order, and others are
+  /// ignored. `out_of_range` names a missing column, and a FormatError locates an unreadable cell.
+  /// Unseen categories count as "other" or as missing. Each row is encoded independently of the
+  /// others.
   [[nodiscard]] Tensor encode(const std::string& path,
                               const std::optional<std::string>& encoding = {}) const;
   [[nodiscard]] Tensor encode(const ColumnBatch& rows) const;
-  /// The stream is taken, and released by an error too.
+  /// Takes ownership of the stream, and releases it even if it throws.
   [[nodiscard]] Tensor encode(ArrowArrayStream* rows) const;
 
   /// A copy that reads all numbers of new rows with this decimal mark, '.' or ','.

@@ -9,21 +9,22 @@
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
-/// Several processes that work as one: by MPI, NCCL or RCCL. Python calls it `dist`; here that
-/// name would hide `geometry::dist` from programs that use both namespaces.
+/// Collective communication between processes, by MPI, NCCL or RCCL. Python calls the module
+/// `dist`; in C++ that name would hide `geometry::dist` from programs that use both namespaces.
 namespace spiraltorch::distributed {
 
 class Group;
 
-/// Settings of `init`. Numbers that are left out are those of the launcher.
+/// Settings of `init`. Numbers that are not given come from the launcher's environment.
 struct InitOptions {
-  /// "nccl" for cuda, "rccl" for hip, "mpi" for the cpu and through it for any GPU; "auto" goes by
-  /// the device.
+  /// "nccl" for CUDA, "rccl" for HIP, or "mpi", which serves any device through host memory. "auto"
+  /// chooses by the device.
   std::string backend = "auto";
   std::optional<int> rank{};        ///< of this process, from 0
   std::optional<int> world_size{};  ///< the number of processes
-  std::optional<int> local_rank{};  ///< among those of this host
-  /// A GPU without a number is that of `local_rank`. By default the back end's kind.
+  std::optional<int> local_rank{};  ///< its index among the processes of this host
+  /// This rank's device. A GPU without an index gets `local_rank`. By default the back end's device
+  /// type.
   std::optional<std::string> device{};
   double timeout = 300.0;  ///< seconds that a rank waits for another
 };
@@ -48,7 +49,7 @@ class SPIRALTORCH_API Communicator {
   Communicator();
   /// For the library's own layers.
   explicit Communicator(std::shared_ptr<Group> group) noexcept;
-  // No moves: who was moved from would have no group.
+  // Copies only, so that a moved-from communicator still has its group.
   Communicator(const Communicator&) = default;
   Communicator& operator=(const Communicator&) = default;
   ~Communicator() = default;
@@ -61,9 +62,9 @@ class SPIRALTORCH_API Communicator {
   [[nodiscard]] int local_rank() const noexcept;
   /// "mpi", "nccl" or "rccl"; "none" for a single rank without a library.
   [[nodiscard]] std::string backend() const;
-  /// Where this rank should keep its model.
+  /// The device on which this rank should place its model.
   [[nodiscard]] DeviceId device() const noexcept;
-  /// What this rank has sent so far; collectives are counted as rings send them.
+  /// The bytes that this rank has sent so far, counting collectives as ring algorithms.
   [[nodiscard]] std::int64_t bytes_sent() const noexcept;
   [[nodiscard]] std::string repr() const;
 
@@ -72,7 +73,7 @@ class SPIRALTORCH_API Communicator {
   void all_reduce(Tensor& tensor, std::string_view op = "sum") const;
   /// In place: the tensor of rank `root`.
   void broadcast(Tensor& tensor, int root = 0) const;
-  /// All ranks' tensors below each other, in the order of the ranks.
+  /// The tensors of all ranks, concatenated by rows in rank order.
   [[nodiscard]] Tensor all_gather(const Tensor& tensor) const;
   /// This rank's block of the rows that `all_reduce` would give. `shape_mismatch` unless the ranks
   /// divide the rows.
@@ -84,7 +85,7 @@ class SPIRALTORCH_API Communicator {
 
   /// Makes every rank's present or next call raise. Any thread may call it.
   void abort(std::string_view reason = "by the program") const;
-  /// This rank makes no further call. The end of the process closes, too.
+  /// Leaves the group; this rank makes no further call. The end of the process does the same.
   void close() const;
 
   /// For the library's own layers.

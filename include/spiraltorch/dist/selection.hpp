@@ -1,3 +1,4 @@
+// Top-k selection on a matrix that is sharded across ranks.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +20,11 @@ struct SelectionOptions {
   NanPolicy nan = NanPolicy::last;  ///< as for one tensor
 };
 
-/// The k largest elements of each row of a matrix whose parts lie on several ranks.
-///
-/// The bytes are those of `topk` on the whole matrix, and indices count its columns, of which there
-/// are fewer than 2³². Shards have any widths; a rank without columns passes nothing. By columns
-/// no gradient is recorded, and `plan` is that of the last selection among the ranks' candidates.
-/// Errors are those of one tensor, on every rank.
+/// The k largest elements of each row of a sharded matrix, bit-identical to `topk` on the whole
+/// matrix. Indices count all its columns, of which there must be fewer than 2³². Shards may have
+/// any width, and a rank without columns passes nullopt. With column shards no gradient is
+/// recorded, and `plan` is that of the final selection among the ranks' candidates. Errors are
+/// those of `topk`, on every rank.
 [[nodiscard]] SPIRALTORCH_API RankResult topk(const std::optional<Tensor>& local, std::int64_t k,
                                               const SelectionOptions& options = {});
 /// The same for the k central elements.

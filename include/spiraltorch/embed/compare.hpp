@@ -1,3 +1,4 @@
+// Comparing embedding dimensions and objectives by training each.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@
 
 namespace spiraltorch {
 
-/// A setting that was tried, and the reconstruction it gave.
+/// A combination of dimension and objective, with its reconstruction scores.
 struct ComparedSetting {
   std::int64_t dim = 0;
   std::string objective{};
@@ -19,19 +20,18 @@ struct ComparedSetting {
   double mean_rank = 0.0;
 };
 
-/// Settings, each trained on the same nodes.
+/// The scores of several settings, each trained on the same nodes.
 struct SettingsComparison {
-  std::vector<ComparedSetting> settings{};  ///< as they were trained
-  std::int64_t nodes = 0;                   ///< that they were trained on
-  bool sampled = false;                     ///< whether these were drawn from more
-  bool finished = false;                    ///< false: stopped, `settings` lacks the rest
+  std::vector<ComparedSetting> settings{};  ///< in the order of training
+  std::int64_t nodes = 0;                   ///< the number of nodes trained on
+  bool sampled = false;                     ///< whether they are a sample of the hierarchy
+  bool finished = false;                    ///< false if stopped early, with some settings missing
 
   /// The fewest dimensions whose MAP is within `within` of the best that this objective reached;
   /// `out_of_range` for an objective that was not tried.
   [[nodiscard]] SPIRALTORCH_API std::int64_t smallest_dim(std::string_view objective,
                                                           double within = 0.005) const;
-  /// A sentence: what the other settings would give over the first one. Empty where there is no
-  /// other.
+  /// One sentence on what the other settings gain over the first one. Empty if there is only one.
   [[nodiscard]] SPIRALTORCH_API std::string advice() const;
   /// A table for a terminal, and the advice.
   [[nodiscard]] SPIRALTORCH_API std::string text() const;
@@ -39,21 +39,19 @@ struct SettingsComparison {
   [[nodiscard]] SPIRALTORCH_API std::string json() const;
 };
 
-/// What `compare_settings` trains: every objective in all dimensions.
+/// The grid that `compare_settings` trains: each objective in each dimension.
 struct SettingsToCompare {
   std::vector<std::int64_t> dims{2, 3, 5, 10, 20};
   std::vector<std::string> objectives{"papers", "focused"};
-  std::int64_t sample = 2000;  ///< most nodes that are trained on
+  std::int64_t sample = 2000;  ///< the maximum number of nodes to train on
   std::uint64_t seed = 0;      ///< of the sample
 };
 
-/// Trains a hierarchy in several settings and evaluates each: measured, not guessed. Of a hierarchy
-/// with more than `sample` nodes it takes random ones, drawn by seed, with all their ancestors and
-/// their edges. `model` has all other options. `progress` is called after each epoch, counted over
-/// all trainings; false stops.
-///
-/// Errors: `empty_input` without a setting, `invalid_value` for a sample below 2, `unsupported` for
-/// the goal "distances", which ranks of ancestors don't measure, and those of `HierarchyEmbedding`.
+/// Trains and evaluates a hierarchy with each setting. A hierarchy with more than `sample` nodes is
+/// reduced to random nodes with all their ancestors and edges. `model` has all other options.
+/// `progress` is called after each epoch, counted over all trainings, and stops them by returning
+/// false. Errors: `empty_input` without a setting, `invalid_value` for a sample below 2,
+/// `unsupported` for the goal "distances", and those of `HierarchyEmbedding`.
 ///
 /// @code
 ///   const auto tried = compare_settings(Hierarchy::read("tree.csv"));
@@ -63,8 +61,8 @@ struct SettingsToCompare {
 compare_settings(const Hierarchy& hierarchy, const EmbeddingOptions& model = {},
                  const SettingsToCompare& settings = {}, const ProgressCallback& progress = {});
 
-/// The same for what a user of `model` may change: `model` itself first, more dimensions, and the
-/// focused objective where it is another and the other options allow it.
+/// Compares `model` with its likely improvements: more dimensions, and the focused objective if the
+/// other options allow it. `model` itself comes first.
 [[nodiscard]] SPIRALTORCH_API SettingsComparison compare_alternatives(
     const Hierarchy& hierarchy, const EmbeddingOptions& model, std::int64_t sample = 2000,
     std::uint64_t seed = 0, const ProgressCallback& progress = {});

@@ -1,3 +1,4 @@
+// Embedding a hierarchy in one call, by construction where possible.
 #pragma once
 
 #include <cstdint>

@@ -13,7 +13,7 @@ namespace spiraltorch::detail {
 /// Bits of `EmbeddingOptionField::traits`.
 enum EmbeddingOptionTrait : unsigned char {
   kInEveryFile = 1,   ///< a file without it is damaged; any other gets its default
-  kNotInFiles = 2,    ///< describes the machine
+  kNotInFiles = 2,    ///< specific to the machine, so it is not saved
   kRankingOnly = 4,   ///< ignored with the goal "distances", and by the construction
   kTrainingOnly = 8,  ///< ignored by the construction
 };
@@ -28,7 +28,7 @@ struct EmbeddingOptionField {
   const char* value_name;  ///< in the help of the command line; empty for a flag
   const char* description;
 
-  /// Whether giving it asks for a training.
+  /// Whether setting this option selects training instead of the construction.
   [[nodiscard]] constexpr bool is_for_training() const {
     return (traits & (kRankingOnly | kTrainingOnly)) != 0;
   }

@@ -1,3 +1,4 @@
+// Distortion metrics of an embedding's distances.
 #pragma once
 
 #include <cstdint>
@@ -12,9 +13,9 @@ namespace spiraltorch {
 struct DistanceEvaluation {
   double average_distortion = 0.0;  ///< the mean of |d / (scale · t) − 1|; 0 is perfect
   double worst_distortion = 1.0;    ///< the largest d / t over the smallest; 1 is perfect
-  double scale = 0.0;               ///< distance for a length of 1, at which the average is least
-  std::int64_t pairs = 0;           ///< of nodes with a length between them
-  bool sampled = false;             ///< these are not all
+  double scale = 0.0;               ///< the scale that minimises the average distortion
+  std::int64_t pairs = 0;           ///< the number of connected pairs that were measured
+  bool sampled = false;             ///< whether these pairs are a sample
 };
 
 /// "DistanceEvaluation(average_distortion=0.013, worst_distortion=1.7, scale=1.6, pairs=15649215)"

@@ -1,3 +1,4 @@
+// Options and results of adding nodes to an existing embedding.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@
 namespace spiraltorch {
 
 // NOLINTBEGIN(readability-identifier-naming): users write these as the words they stand for
-/// Words for `ExtendOptions::refine`.
+/// The values of `ExtendOptions::refine`.
 struct EmbeddingRefine {
   static constexpr OptionWord none{"none"};
   static constexpr OptionWord near{"near"};
@@ -19,11 +20,11 @@ struct EmbeddingRefine {
 };
 // NOLINTEND(readability-identifier-naming)
 
-/// What `HierarchyEmbedding::extend` is given, and which old points it may move.
+/// Settings of `HierarchyEmbedding::extend`.
 struct ExtendOptions {
-  /// "none"; "near": the new nodes' parents, children and siblings; "all": every node. In a
-  /// constructed embedding "near" places the new nodes' descendants again, and "all" constructs all
-  /// points again.
+  /// Which existing points may move. "none"; "near": the new nodes' parents, children and siblings;
+  /// "all": every node. In a constructed embedding "near" places the new nodes' descendants again,
+  /// and "all" constructs all points again.
   std::string refine = "none";
   std::optional<std::int64_t> epochs{};  ///< passes over these nodes, 3 by default
   /// The hierarchy holds new edges only: they are added to the former ones, and no node is removed.
@@ -34,7 +35,7 @@ struct ExtendOptions {
 struct EmbeddingGrowth {
   std::vector<std::string> added;
   std::vector<std::string> removed;
-  std::vector<std::string> moved;  ///< nodes from before that have another point now
+  std::vector<std::string> moved;  ///< existing nodes whose point has changed
 };
 
 /// "EmbeddingGrowth(added=2, removed=0, moved=1)"

@@ -1,3 +1,4 @@
+// The result of inferring relatives from an embedding's vectors.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +11,8 @@
 
 namespace spiraltorch {
 
-/// Nodes that an embedding's geometry suggests as a result: a prediction, which knows nothing of
-/// the hierarchy. Where one was given, its own result stands beside it.
+/// Nodes that are predicted from an embedding's vectors alone. If a hierarchy was given, the
+/// prediction is compared with its true result.
 ///
 /// @code
 ///   for (const auto& [name, distance] : embedding.ancestors("dog.n.01")) …
@@ -22,14 +23,14 @@ struct SPIRALTORCH_API EmbeddingGuess {
 
   std::string question{};             ///< "ancestors", "closest parents", …
   std::vector<std::string> of{};      ///< the nodes that were queried
-  std::vector<Node> nodes{};          ///< names, and their distances from the first of these
-  std::vector<std::string> labels{};  ///< what the hierarchy calls them, else their names
-  /// Of each node whether the hierarchy's own result has it, too; none without a hierarchy.
+  std::vector<Node> nodes{};          ///< names, with distances from the first queried node
+  std::vector<std::string> labels{};  ///< the labels of `nodes`, or else their names
+  /// For each node, whether it is in the true result. None without a hierarchy.
   std::optional<std::vector<bool>> in_hierarchy{};
-  /// What the hierarchy's own result has besides; none without a hierarchy.
+  /// The nodes of the true result that were not predicted. None without a hierarchy.
   std::optional<std::vector<std::string>> missing{};
-  std::vector<std::string> of_labels{};       ///< as `labels`, of those queried
-  std::vector<std::string> missing_labels{};  ///< as `labels`, of `missing`
+  std::vector<std::string> of_labels{};       ///< the labels of the queried nodes
+  std::vector<std::string> missing_labels{};  ///< the labels of `missing`
 
   [[nodiscard]] auto begin() const noexcept { return nodes.begin(); }
   [[nodiscard]] auto end() const noexcept { return nodes.end(); }
@@ -40,7 +41,7 @@ struct SPIRALTORCH_API EmbeddingGuess {
   /// The first name; none where nothing was found.
   [[nodiscard]] std::optional<std::string> best() const;
 
-  /// For a terminal: a line for each node, `most` at most, and who says so.
+  /// One line for each of up to `most` nodes, which says whether the hierarchy confirms it.
   [[nodiscard]] std::string text(std::size_t most = 20) const;
   /// All of it as a JSON object.
   [[nodiscard]] std::string json() const;

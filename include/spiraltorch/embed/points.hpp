@@ -1,3 +1,4 @@
+// An embedding as the encoding of a table's categorical column.
 #pragma once
 
 #include "spiraltorch/base/api.hpp"
@@ -6,10 +7,9 @@
 
 namespace spiraltorch {
 
-/// The nodes of an embedded hierarchy as values of a table's column: a model then knows which of
-/// them are alike, also of those that no row had. A cell may hold what `HierarchyEmbedding::index`
-/// knows: a name, or a label that one node alone has. Points of the ball of radius 1; a Euclidean
-/// embedding's as they are.
+/// An embedding's vectors as features for a table's column of nodes, so that a model generalises to
+/// related and unseen nodes. A cell may hold a name or a unique label. Points are scaled to the
+/// unit ball; those of a Euclidean embedding are unchanged.
 ///
 /// @code
 ///   const auto table = dataset::from_table("dogs.csv", "weight",

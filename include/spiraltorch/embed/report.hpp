@@ -1,3 +1,4 @@
+// A diagnosis of the nodes and branches that an embedding reconstructs worst.
 #pragma once
 
 #include <cstdint>
@@ -12,36 +13,36 @@
 
 namespace spiraltorch {
 
-/// How well a node's ancestors are found.
+/// The reconstruction scores of one node.
 struct ReportedNode {
   std::string name{};
-  std::string label{};  ///< beside the name, else the name
+  std::string label{};  ///< its label, or else its name
   std::int64_t depth = 0;
   std::int64_t ancestors = 0;
   double mean_rank = 0.0;
   double average_precision = 0.0;
 };
 
-/// The same of all nodes below one, itself included.
+/// The reconstruction scores of a node and all its descendants.
 struct ReportedBranch {
   std::string name{};
   std::string label{};
-  std::int64_t size = 0;   ///< its nodes
-  std::int64_t nodes = 0;  ///< of these, how many were ranked
+  std::int64_t size = 0;   ///< the number of its nodes
+  std::int64_t nodes = 0;  ///< how many of these were evaluated
   std::int64_t pairs = 0;
   double mean_rank = 0.0;
   double map = 0.0;
 };
 
-/// Where an embedding is weak.
+/// The nodes and branches that an embedding reconstructs worst.
 struct EmbeddingReport {
-  EmbeddingEvaluation evaluation{};  ///< as `HierarchyEmbedding::evaluate` has it
+  EmbeddingEvaluation evaluation{};  ///< the result of `HierarchyEmbedding::evaluate`
   std::vector<ReportedNode> worst_nodes{};
-  /// Branches that cost the most MAP, first the worst. A node lies in one of them: below its
-  /// ancestor with the most ancestors. They are the children of the root, or the roots of a forest;
-  /// one that holds more than three quarters of all nodes gives way to its children.
+  /// The branches that lose the most MAP, worst first. Each node belongs to one branch, by its
+  /// deepest ancestor. Branches start at the root's children, or at the roots of a forest; one with
+  /// more than three quarters of all nodes is replaced by its children.
   std::vector<ReportedBranch> branches{};
-  /// Of the embedding's setting with others, where it was asked for.
+  /// The comparison with other settings, if it was requested.
   std::optional<SettingsComparison> comparison{};
 
   /// For a terminal: tables of a few lines, and the comparison.
@@ -50,11 +51,11 @@ struct EmbeddingReport {
   [[nodiscard]] SPIRALTORCH_API std::string json() const;
 };
 
-/// What `embedding_report` looks at.
+/// Settings of `embedding_report`.
 struct ReportOptions {
-  std::int64_t worst = 10;  ///< most nodes, and most branches, that are named
-  /// Ranks so many nodes, drawn by seed. By default all, up to 100,000; of a larger hierarchy as
-  /// many as take the time of these.
+  std::int64_t worst = 10;  ///< the maximum number of nodes, and of branches, to list
+  /// Evaluates a random sample of this many nodes. By default all, up to 100,000; for a larger
+  /// hierarchy as many as take the same time.
   std::optional<std::int64_t> sample{};
   std::uint64_t seed = 0;
   /// Whether to train other settings on a sample (`compare_alternatives`). The goal "distances" has

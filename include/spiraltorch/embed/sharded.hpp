@@ -1,4 +1,4 @@
 #pragma once
 
-// The released path of this header.
+// Forwards to spiraltorch/sharded/sharded.hpp, for programs that use this released path.
 #include "spiraltorch/sharded/sharded.hpp"

@@ -1,3 +1,4 @@
+// Exporting an embedding's vectors as tables and for vector databases.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@
 
 namespace spiraltorch {
 
-/// How a vector database ranks exported points as hyperbolic distances do.
+/// How to query a vector database so that it ranks exported points by hyperbolic distance.
 struct SPIRALTORCH_API VectorGuide {
   std::string engine;
   /// "l2": the vectors are ball coordinates u, and queries u/(1 + shrink). "ip": the vectors are
@@ -18,15 +19,15 @@ struct SPIRALTORCH_API VectorGuide {
   std::string metric;
   double shrink = 0.0;
   std::int64_t vectors = 0;
-  std::int64_t width = 0;        ///< numbers of a vector
-  std::int64_t candidates = 50;  ///< to ask for, and to rank again by distance (`search::Index`)
-  /// Fraction of the true ten neighbours among these candidates, if the engine compares all
-  /// vectors: of some nodes of the embedding. Graph indexes find fewer.
+  std::int64_t width = 0;        ///< the dimension of a vector
+  std::int64_t candidates = 50;  ///< results to request, and to re-rank exactly
+  /// The recall of the true ten neighbours among these candidates under exact search, measured on a
+  /// sample of nodes. Graph indexes find fewer.
   double recall = 0.0;
   double radius = 1.0;  ///< of the ball
   bool lorentz = false;
 
-  /// What to ask the engine for points that are given as the embedding's vectors are.
+  /// Transforms points, given like the embedding's vectors, into queries for the database.
   [[nodiscard]] Tensor queries(const search::PointRows& points) const;
   [[nodiscard]] std::string text() const;
   [[nodiscard]] std::string json() const;

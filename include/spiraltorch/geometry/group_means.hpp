@@ -1,3 +1,4 @@
+// Fréchet means of groups of points in the Poincaré ball.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@ namespace spiraltorch::geometry {
 /// Settings of `group_means`.
 struct GroupMeansOptions {
   Weights weights{};  ///< of the rows; each group needs a positive one
-  double tol = 1e-9;  ///< as of `PoincareBall::frechet_mean`, as is the next
+  double tol = 1e-9;  ///< this and `max_iter` are as in `frechet_mean`
   std::int64_t max_iter = 1000;
 };
 

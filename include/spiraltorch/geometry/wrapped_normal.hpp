@@ -1,3 +1,4 @@
+// The wrapped normal distribution on the Poincaré ball.
 #pragma once
 
 #include <cstdint>
@@ -10,16 +11,13 @@
 
 namespace spiraltorch {
 
-/// The wrapped normal distribution of the ball (Nagano, Yamaguchi, Fujita, Koyama 2019): a normal
-/// vector at the origin, with the deviations `scale` along the axes in lengths of the ball, carried
-/// to the mean and followed along its geodesic.
-///
-/// `mean` is one point, (1,c), or one a row, (r,c); `scale` is a number or a tensor of 1 or r rows
-/// and 1 or c columns, finite and > 0. Samples and densities have gradients by both. Points end at
-/// the ball's rim, so what lies beyond is drawn there: keep the mean's distance from the origin and
-/// some deviations below 12.2/√κ.
-///
-/// Errors: `shape_mismatch`; `device`; `non_finite`, `invalid_value` for a scale.
+/// The wrapped normal distribution (Nagano, Yamaguchi, Fujita, Koyama 2019): a normal tangent
+/// vector at the origin, with the standard deviations `scale` in hyperbolic length, is
+/// parallel-transported to the mean and mapped by the exponential map. `mean` is (1,c) or (r,c);
+/// `scale` is a number or a tensor of 1 or r rows and 1 or c columns, finite and > 0. Samples and
+/// densities are differentiable in both. Samples are clipped at the ball's boundary, so keep the
+/// mean's radius plus a few deviations below 12.2/√κ. Errors: `shape_mismatch`; `device`;
+/// `non_finite` or `invalid_value` for a scale.
 ///
 /// @code
 ///   const WrappedNormal normal(Tensor(1, 2, {0.3F, -0.1F}), 0.5);
@@ -36,11 +34,12 @@ class SPIRALTORCH_API WrappedNormal {
   [[nodiscard]] const PoincareBall& ball() const noexcept { return ball_; }
   [[nodiscard]] std::string repr() const;
 
-  /// (rows,c) points: of one mean as many as asked for, by default 1; of several one each. The
-  /// numbers are those of `Tensor::randn`, without a seed from the process-wide generator.
+  /// Draws (rows,c) points: `rows` (by default 1) for a single mean, or one for each of several
+  /// means. The noise comes from `Tensor::randn`, and without a seed from the process-wide
+  /// generator.
   [[nodiscard]] Tensor sample(std::optional<std::int64_t> rows = {},
                               std::optional<std::uint64_t> seed = {}) const;
-  /// (r,1): the logarithm of the density at each row of x, by the ball's own volume.
+  /// (r,1): the log-density at each row of x, with respect to the hyperbolic volume.
   [[nodiscard]] Tensor log_prob(const Tensor& x) const;
 
  private:

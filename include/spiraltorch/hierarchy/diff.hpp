@@ -1,3 +1,4 @@
+// The differences between two versions of a hierarchy.
 #pragma once
 
 #include <cstdint>

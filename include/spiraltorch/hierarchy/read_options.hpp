@@ -1,3 +1,4 @@
+// Options of reading a hierarchy from a file.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@
 
 namespace spiraltorch {
 
-/// How `Hierarchy::read` reads a file; what is absent is found by looking at it.
+/// Options of `Hierarchy::read`. What is not given is detected from the content;
 /// docs/input-formats.md has the rules.
 struct ReadOptions {
   /// Child, parent and perhaps weight, by number (from 0) or name; or, where the third holds no
@@ -26,8 +27,8 @@ struct ReadOptions {
   std::optional<std::string> format{};
   /// The sheet of a workbook or the file of an archive; by default the first one with a table.
   std::optional<std::string> part{};
-  /// Newick's branch lengths are the weights of edges. By default they are left out. A branch that
-  /// says none has weight 1, and one of length 0 or below 1e-307, which adds nothing to a path.
+  /// Reads Newick's branch lengths as edge weights; by default they are ignored. A branch without a
+  /// length has weight 1, and one of length 0 has 1e-307, which adds nothing to a path.
   bool lengths = false;
   /// How a table holds the hierarchy: "edges", "levels", "paths", "codes", "depth", "indented",
   /// "stairs", "children", "triples" or "parent_rows". `columns` then names that layout's columns.

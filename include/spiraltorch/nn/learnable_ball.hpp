@@ -1,3 +1,4 @@
+// A Poincaré ball with a trainable curvature.
 #pragma once
 
 #include <optional>
@@ -23,24 +24,24 @@ namespace spiraltorch::nn {
 /// @endcode
 class SPIRALTORCH_API LearnableBall final : public Module {
  public:
-  /// `curvature`: the first one, as of `PoincareBall`.
+  /// `curvature` is the initial value, as for `PoincareBall`.
   explicit LearnableBall(double curvature = -1.0, std::string name = "ball");
   Tensor forward(const Tensor& input) override { return expmap0(input); }
   [[nodiscard]] const Parameter& log_curvature() const noexcept { return log_curvature_; }
-  /// (1,1): as it is now, tracked.
+  /// The current curvature as a tracked (1,1) tensor.
   [[nodiscard]] Tensor curvature() const;
   [[nodiscard]] std::string repr() const override;
 
-  /// Points, tangent vectors or distances in the ball of curvature −1.
+  /// Rescales points, tangent vectors or distances to the ball of curvature −1.
   [[nodiscard]] Tensor to_unit(const Tensor& x) const;
-  /// And back.
+  /// The inverse of `to_unit`.
   [[nodiscard]] Tensor from_unit(const Tensor& x) const;
 
-  /// x, or its radial projection to the rim.
+  /// x, or its radial projection if it lies beyond the clipping radius.
   [[nodiscard]] Tensor project(const Tensor& x) const;
   /// The exponential map at the origin.
   [[nodiscard]] Tensor expmap0(const Tensor& v) const;
-  /// Its inverse.
+  /// The logarithmic map at the origin.
   [[nodiscard]] Tensor logmap0(const Tensor& y) const;
   /// The exponential map at x.
   [[nodiscard]] Tensor expmap(const Tensor& x, const Tensor& v) const;

@@ -1,3 +1,4 @@
+// A list of submodules, like PyTorch's ModuleList.
 #pragma once
 
 #include <cstddef>
@@ -11,8 +12,8 @@
 
 namespace spiraltorch::nn {
 
-/// Modules in a list, so that the module that owns it trains and saves them: named 0, 1, …. It has
-/// no order of its own to apply them in; `forward` is `unsupported`.
+/// Registers modules under the names 0, 1, …, so that the owner trains and saves them. It does not
+/// apply them: `forward` throws `unsupported`.
 ///
 /// @code
 ///   ModuleList heads({Linear(8, 2), Linear(8, 5)});
@@ -21,16 +22,16 @@ namespace spiraltorch::nn {
 class SPIRALTORCH_API ModuleList final : public Module {
  public:
   explicit ModuleList(const std::vector<ModulePtr>& modules = {});
-  /// Modules as values or shared ones.
+  /// Takes modules by value or by shared pointer.
   explicit ModuleList(std::initializer_list<AnyModule> modules) : ModuleList(modules_of(modules)) {}
 
   Tensor forward(const Tensor& input) override;
   void append(const ModulePtr& module);
   [[nodiscard]] std::size_t size() const noexcept { return entries().size(); }
-  /// `out_of_range`.
+  /// The i-th module; `out_of_range` beyond the last.
   [[nodiscard]] ModulePtr at(std::size_t i) const;
   [[nodiscard]] ModulePtr operator[](std::size_t i) const { return at(i); }
-  /// In order, repeated ones repeatedly.
+  /// The modules in order. One that was added twice appears twice.
   [[nodiscard]] std::vector<ModulePtr> modules() const;
   [[nodiscard]] std::string repr() const override;
   using Cursor = spiraltorch::detail::IndexCursor<ModuleList, std::size_t>;

@@ -1,3 +1,4 @@
+// Batch normalisation in the Poincaré ball.
 #pragma once
 
 #include <cstdint>
@@ -11,8 +12,8 @@ namespace spiraltorch::nn {
 /// Settings of `PoincareBatchNorm`.
 struct PoincareBatchNormOptions {
   double eps = 1e-5;      ///< added to the variance
-  double momentum = 0.1;  ///< how far the running values go towards a batch's
-  double rim = kBallMax;  ///< as of `PoincareBall`
+  double momentum = 0.1;  ///< the weight of a new batch in the running statistics
+  double rim = kBallMax;  ///< the clipping radius, as in `PoincareBall`
 };
 
 /// Batch normalisation in the ball (Lou et al. 2020): of the batch the Fréchet mean μ and the

@@ -1,3 +1,4 @@
+// The Poincaré fully connected layer of Hyperbolic Neural Networks++.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +11,8 @@ namespace spiraltorch::nn {
 
 /// Settings of `PoincareFC`.
 struct PoincareFCOptions {
-  double gain = 1.0;      ///< factor of the weight's first values
-  double rim = kBallMax;  ///< as of `PoincareBall`
+  double gain = 1.0;      ///< scales the initial weights
+  double rim = kBallMax;  ///< the clipping radius, as in `PoincareBall`
 };
 
 /// The fully connected layer of Hyperbolic Neural Networks++ (Shimizu, Mukuta & Harada 2021): the

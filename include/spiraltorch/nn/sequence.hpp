@@ -1,3 +1,4 @@
+// Layers for token sequences: positional encodings, pooling and packing.
 #pragma once
 
 #include <concepts>

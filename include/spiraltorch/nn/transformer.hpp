@@ -1,3 +1,4 @@
+// Transformer layers: residual connections, self-attention and encoder blocks.
 #pragma once
 
 #include <cstdint>

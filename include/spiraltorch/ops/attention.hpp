@@ -1,3 +1,4 @@
+// Scaled dot-product attention over packed sequences of any lengths.
 #pragma once
 
 #include <cstdint>

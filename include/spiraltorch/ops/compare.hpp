@@ -6,8 +6,8 @@
 #include "spiraltorch/tensor/mask.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
-/// Comparisons, and what is done where they hold. Operands broadcast as in ops/elementwise.hpp.
-/// Nothing but `not_equal` holds for a NaN.
+/// Elementwise comparisons, and selection by their masks. Operands broadcast as in
+/// ops/elementwise.hpp. For a NaN only `not_equal` is true.
 namespace spiraltorch {
 namespace ops {
 
@@ -24,7 +24,7 @@ namespace ops {
 /// a ≠ b.
 [[nodiscard]] SPIRALTORCH_API Mask not_equal(const Tensor& a, const Tensor& b);
 
-/// a where the mask is true, else b. Each element's gradient goes to where it came from.
+/// a where the mask is true, else b. Each element's gradient flows to the operand that supplied it.
 [[nodiscard]] SPIRALTORCH_API Tensor where(const Mask& mask, const Tensor& a, const Tensor& b);
 
 /// The elements where a mask of x's shape is true, row by row, (1,n). A mask of one column selects
@@ -41,7 +41,7 @@ SPIRALTORCH_API void masked_assign(Tensor& x, const Mask& mask, const Tensor& va
 }  // namespace ops
 
 namespace detail {
-/// Numbers that stand in a tensor are compared as numbers.
+/// A tensor type. The constraint keeps these operators away from types that merely convert to one.
 template <class T>
 concept ComparedTensor = std::derived_from<T, Tensor>;
 

@@ -1,3 +1,4 @@
+// Top-k selection on plain arrays of numbers.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +10,7 @@
 
 namespace spiraltorch {
 
-/// A number that was chosen, and where it stands among the others.
+/// A selected number and its index in the input.
 struct Selected {
   std::size_t index = 0;
   double value = 0.0;

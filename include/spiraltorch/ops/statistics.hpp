@@ -4,18 +4,18 @@
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
-/// Where the extreme elements stand, and how far elements spread.
+/// Argmax, argmin, variance and standard deviation.
 namespace spiraltorch::ops {
 
 /// The position of the largest element: its row down the columns (`Axis::rows`), its column along
 /// the rows (`Axis::cols`), or its flat position. Of equal ones the first; a NaN counts as the
 /// largest. `invalid_shape` where there is no element.
 [[nodiscard]] SPIRALTORCH_API IndexTensor argmax(const Tensor& x, Axis axis = Axis::all);
-/// The position of the smallest element, as `argmax` has the largest. A NaN counts as the smallest.
+/// The position of the smallest element, by the rules of `argmax`. A NaN counts as the smallest.
 [[nodiscard]] SPIRALTORCH_API IndexTensor argmin(const Tensor& x, Axis axis = Axis::all);
 
-/// Σ(x − mean)²/(n − ddof). With ddof = 1 it estimates the variance of what x is a sample of. NaN
-/// where n ≤ ddof. Differentiable.
+/// Σ(x − mean)²/(n − ddof); ddof = 1 gives the unbiased sample variance. NaN where n ≤ ddof.
+/// Differentiable.
 [[nodiscard]] SPIRALTORCH_API Tensor var(const Tensor& x, Axis axis = Axis::all, double ddof = 0);
 /// The standard deviation, √var; derivative 0 at 0.
 [[nodiscard]] SPIRALTORCH_API Tensor stddev(const Tensor& x, Axis axis = Axis::all,

@@ -26,16 +26,16 @@ namespace spiraltorch::search {
 
 class IndexParts;
 
-/// What points are given to an index.
+/// The space and the names of an index's points.
 struct IndexOptions {
   /// "poincare": points of the ball; "lorentz": of the hyperboloid, time first.
   std::string manifold = "poincare";
   double curvature = -1.0;
-  /// One a point. Points without names are called by their rows: "0", "1" …
+  /// A name for each point. Without names, points are named by their rows: "0", "1", …
   std::vector<std::string> names{};
 };
 
-/// Which points may be found.
+/// Filters on the points that a query may return.
 struct Among {
   /// Only points nearer the origin than the query, as more general nodes are.
   bool ancestors = false;
@@ -46,17 +46,14 @@ struct Among {
 /// The nearest points of several queries, nearest first, equally near ones by row.
 struct Neighbours {
   IndexTensor rows;  ///< (queries, k); −1 where there are fewer
-  Tensor distances;  ///< (queries, k); infinite there
+  Tensor distances;  ///< (queries, k); infinite where the row is −1
 };
 
-/// Finds the nearest of many points without looking at most of them.
-///
-/// Results are exact: those of comparing a query with every point in double precision, in the order
-/// that `HierarchyEmbedding::evaluate` ranks by. Other threads may query while one adds points:
-/// each result has all of an addition or nothing.
-///
+/// An exact nearest-neighbour index, based on k-d trees. Results equal those of comparing a query
+/// with every point in double precision, in the order that `HierarchyEmbedding::evaluate` ranks by.
+/// Other threads may query while one adds points, and see each addition wholly or not at all.
 /// Errors: `invalid_value` for points outside the ball or off the hyperboloid, for k below 1 and
-/// for names given twice; `non_finite`; `shape_mismatch` for another width; `empty_input` without
+/// for duplicate names; `non_finite`; `shape_mismatch` for another width; `empty_input` without
 /// points; `out_of_range` for unknown names and rows; `io` for files.
 ///
 /// @code
@@ -69,8 +66,7 @@ class SPIRALTORCH_API Index {
   /// Names and distances, nearest first.
   using Found = std::vector<std::pair<std::string, double>>;
 
-  /// Over an embedding's nodes as they are now; rows and names are the embedding's. `empty_input`
-  /// before its `fit`.
+  /// Indexes a snapshot of an embedding, with its rows and names. `empty_input` before its `fit`.
   explicit Index(const HierarchyEmbedding& embedding);
   explicit Index(const PointRows& points, IndexOptions options = {});
 
@@ -78,11 +74,11 @@ class SPIRALTORCH_API Index {
   Index& operator=(const Index& other);
   ~Index();
 
-  /// The k nearest of each point, given as the index's own are. k is less than was asked for where
-  /// there are fewer points.
+  /// The k nearest neighbours of each point, which is given in the index's coordinates. The result
+  /// is narrower if the index has fewer than k points.
   [[nodiscard]] Neighbours nearest(const PointRows& points, std::int64_t k = 10,
                                    const Among& among = {}) const;
-  /// The same for points of the index, which are left out themselves.
+  /// The same for named points of the index, excluding the points themselves.
   [[nodiscard]] Neighbours nearest_many(List<std::string> names, std::int64_t k = 10,
                                         const Among& among = {}) const;
   [[nodiscard]] Found nearest(std::string_view name, std::int64_t k = 10,
@@ -92,12 +88,12 @@ class SPIRALTORCH_API Index {
   /// All points up to this distance from a single one.
   [[nodiscard]] Found within(const PointRows& point, double radius, const Among& among = {}) const;
 
-  /// Takes new points in, without building the rest again, and returns the first one's row. An
-  /// index with names wants names for them.
+  /// Inserts points without a rebuild, and returns the row of the first. An index with names needs
+  /// names for them.
   std::int64_t add(const PointRows& points, List<std::string> names = {});
 
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// Numbers of a point as it is given.
+  /// The number of coordinates of an input point.
   [[nodiscard]] std::int64_t width() const noexcept;
   [[nodiscard]] double curvature() const noexcept;
   /// Memory of coordinates and tree, without names.
@@ -106,9 +102,9 @@ class SPIRALTORCH_API Index {
   [[nodiscard]] std::int64_t row(std::string_view name) const;
   [[nodiscard]] std::string name(std::int64_t row) const;
 
-  /// safetensors. `load` also reads the index out of an embedding's file that was saved with one.
-  /// It maps the file instead of reading it, so that processes share its memory; the file may be
-  /// replaced meanwhile, not cut.
+  /// Saves as safetensors. `load` also reads an embedding's file that was saved with an index. It
+  /// memory-maps the file, so that processes share it; the file may be replaced meanwhile, but not
+  /// truncated.
   void save(const std::string& path) const;
   [[nodiscard]] static Index load(const std::string& path);
   /// What `save` writes, in memory.

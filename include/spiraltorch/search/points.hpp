@@ -1,3 +1,4 @@
+// Points in double precision, as the search functions take them.
 #pragma once
 
 #include <cstdint>
@@ -9,14 +10,14 @@
 
 namespace spiraltorch::search {
 
-/// Points, row by row: a tensor's, or numbers that float32 would round.
+/// A row-major matrix of points, from a tensor or from doubles that float32 would round.
 struct SPIRALTORCH_API PointRows {
   std::vector<double> values;
   std::int64_t rows = 0;
 
   PointRows(const Tensor& points);  // NOLINT(google-explicit-constructor)
   PointRows(std::vector<double> all, std::int64_t count) : values(std::move(all)), rows(count) {}
-  /// Numbers of each.
+  /// The number of coordinates of a point.
   [[nodiscard]] std::int64_t cols() const noexcept {
     return rows == 0 ? 0 : std::ssize(values) / rows;
   }

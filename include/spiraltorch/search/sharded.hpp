@@ -1,3 +1,4 @@
+// Nearest-neighbour search in an index that is sharded across ranks.
 #pragma once
 
 #include <cstdint>
@@ -7,10 +8,9 @@
 
 namespace spiraltorch::distributed {
 
-/// The k nearest of each point among the indexes of all ranks, on every rank.
-///
-/// Ranks hold consecutive rows, and a rank without any passes null. All give the same `points`.
-/// Rows count through all ranks. The bytes are those of one index of all points.
+/// The k nearest neighbours of each point among the indexes of all ranks, returned on every rank.
+/// Ranks hold consecutive ranges of rows, and a rank without any passes null. All pass the same
+/// `points`. The result is bit-identical to that of one index of all points.
 [[nodiscard]] SPIRALTORCH_API search::Neighbours nearest(const search::Index* local,
                                                          const search::PointRows& points,
                                                          std::int64_t k = 10,

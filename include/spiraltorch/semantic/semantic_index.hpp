@@ -1,3 +1,4 @@
+// The semantic index of a hierarchy, and the results of its searches, audits and matches.
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,4 @@
+// A pretrained sentence encoder that runs on the library's own layers.
 #pragma once
 
 #include <cstdint>

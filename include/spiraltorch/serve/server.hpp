@@ -1,3 +1,4 @@
+// The HTTP server for a hierarchy, its embedding and a classifier.
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,4 @@
+// Hierarchies and embeddings that are sharded across the ranks of a distributed job.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,8 @@ namespace spiraltorch::distributed {
 
 /// How the files of a ShardedHierarchy are read.
 struct ShardOptions {
-  /// Child, parent and perhaps weight, by number (from 0) or name. By default the first file tells.
+  /// Child, parent and optionally weight, by index (from 0) or name. By default detected in the
+  /// first file.
   std::vector<ArrowEdgeColumn> columns{};
   std::optional<bool> header{};     ///< whether the first file has one; the others may repeat it
   std::optional<char> delimiter{};  ///< between the cells of a text
@@ -24,8 +26,8 @@ struct ShardOptions {
   Communicator comm = current();          ///< whose ranks hold the shards
 };
 
-/// A hierarchy of which each rank holds a part of the names, labels and weights. Every rank knows
-/// the bare edges as numbers, and no rank stores the closure. A handle.
+/// A hierarchy whose names, labels and weights are sharded across ranks. Every rank has all edges
+/// as node indices, and no rank stores the transitive closure. Copies share the data.
 class SPIRALTORCH_API ShardedHierarchy {
  public:
   /// Tables of child and parent, or folders of them, read as by `Hierarchy::read`. Every rank names
@@ -35,9 +37,9 @@ class SPIRALTORCH_API ShardedHierarchy {
   [[nodiscard]] static ShardedHierarchy read(const std::vector<std::string>& paths,
                                              const ShardOptions& options = {});
 
-  /// Nodes of all ranks.
+  /// The number of nodes on all ranks.
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// Pairs of a node and an ancestor, of all ranks.
+  /// The number of (node, ancestor) pairs on all ranks.
   [[nodiscard]] std::int64_t pairs() const noexcept;
   /// This rank's nodes.
   [[nodiscard]] std::vector<std::string> local_names() const;
@@ -53,11 +55,10 @@ class SPIRALTORCH_API ShardedHierarchy {
   detail::Kept<const Parts> parts_;
 };
 
-/// An embedding of which each rank holds and trains a part of the points. For any number of ranks
-/// its bits and results are those of a HierarchyEmbedding with `mode` "tiles".
-///
-/// Every rank makes each call, with the same arguments, unless its comment says otherwise. A
-/// handle, for one thread at a time. Errors are those of HierarchyEmbedding and Communicator.
+/// An embedding whose points are sharded across ranks. For any number of ranks it is bit-identical
+/// to a HierarchyEmbedding with `mode` "tiles". Every rank makes each call with the same arguments,
+/// unless its comment says otherwise. Copies share the data; use it from one thread at a time.
+/// Errors are those of HierarchyEmbedding and Communicator.
 ///
 /// @code
 ///   ShardedEmbedding embedding(ShardedHierarchy::read({"edges"}), {.dim = 10});
@@ -70,13 +71,14 @@ class SPIRALTORCH_API ShardedEmbedding {
   /// Names and distances, nearest first.
   using Found = std::vector<std::pair<std::string, double>>;
 
-  /// `unsupported` for options that tiles lack, for a uniform start, and without the closure.
+  /// `unsupported` for options that the mode "tiles" lacks, for uniform initialisation, and for
+  /// `closure` false.
   explicit ShardedEmbedding(const ShardedHierarchy& hierarchy, EmbeddingOptions options = {});
-  /// What `save` wrote, by any number of ranks; `invalid_value` for another hierarchy.
+  /// Loads what `save` wrote with any number of ranks; `invalid_value` for another hierarchy.
   [[nodiscard]] static ShardedEmbedding load(const std::string& folder,
                                              const ShardedHierarchy& hierarchy);
 
-  /// What `fit` will do and cost, in words. Any rank may ask alone.
+  /// Describes what `fit` will do and cost. Not collective: one rank may call it alone.
   [[nodiscard]] std::string plan(const Cluster& cluster = {}) const;
   /// Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops all.
   /// `out_of_memory` beforehand where the plan exceeds a rank's memory. Where the option `method`
@@ -96,11 +98,11 @@ class SPIRALTORCH_API ShardedEmbedding {
   /// nodes.
   [[nodiscard]] HierarchyEmbedding gather(
       const std::optional<std::vector<std::string>>& names = {}) const;
-  /// Writes files that `HierarchyEmbedding::load` reads, and then their list, `shards.json`. All
-  /// ranks see the folder. A failure leaves the former save whole.
+  /// Writes shards that `HierarchyEmbedding::load` reads, and then their list, `shards.json`. All
+  /// ranks must see the folder. A failure leaves the former save intact.
   void save(const std::string& folder) const;
 
-  /// Any rank may ask these alone.
+  /// This and the following accessors are not collective.
   [[nodiscard]] const EmbeddingOptions& options() const noexcept;
   [[nodiscard]] std::int64_t epochs_done() const noexcept;
   /// As `HierarchyEmbedding::exact_nodes`.
@@ -113,8 +115,8 @@ class SPIRALTORCH_API ShardedEmbedding {
   detail::Kept<State> state_;
 };
 
-/// `embedding.evaluate` where every rank holds the whole embedding, and ranks a part of the nodes
-/// on its device. The scores have the bits of one process.
+/// A distributed `embedding.evaluate`: every rank holds the whole embedding, and evaluates a part
+/// of the nodes on its device. The scores are bit-identical to those of one process.
 [[nodiscard]] SPIRALTORCH_API EmbeddingEvaluation
 evaluate(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
          std::optional<std::int64_t> sample = {}, std::uint64_t seed = 0,

@@ -13,14 +13,14 @@
 #include "spiraltorch/tensor/index_tensor.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
 
-/// Of the DLPack format, as its header `dlpack.h` defines them; this library does not need that.
+/// DLPack's structs, declared here so that `dlpack.h` is not needed.
 struct DLManagedTensor;
 struct DLManagedTensorVersioned;
 
-/// Matrices of other libraries, in and out.
+/// Exchanging matrices with other libraries, by pointer or by DLPack.
 namespace spiraltorch {
 
-/// What the numbers of a foreign matrix are, in the machine's byte order.
+/// The element type of another library's matrix, in the machine's byte order.
 enum class NumberType : std::uint8_t {
   float16,
   bfloat16,
@@ -39,7 +39,7 @@ enum class NumberType : std::uint8_t {
 
 /// Bytes of one number.
 [[nodiscard]] SPIRALTORCH_API std::int64_t byte_size(NumberType type) noexcept;
-/// The type that DLPack describes by these three; nothing for one that no tensor is made from.
+/// The type for a DLPack type code, width and lane count; nullopt if it is not supported.
 [[nodiscard]] SPIRALTORCH_API std::optional<NumberType> number_type(int dlpack_code, int bits,
                                                                     int lanes = 1) noexcept;
 
@@ -57,8 +57,8 @@ template <ForeignNumber T>
 }
 }  // namespace detail
 
-/// Where a matrix of another library lies. Strides are bytes, may be negative or 0, and are those
-/// of rows that follow each other unless given.
+/// The address, type, shape and strides of another library's matrix. Strides are in bytes, may be
+/// negative or 0, and default to a contiguous row-major layout.
 ///
 /// @code
 ///   cv::Mat m = …;  // of bytes
@@ -73,16 +73,16 @@ struct SPIRALTORCH_API ArrayView {
                   row_bytes, col_bytes) {
     writable = !std::is_const_v<T>;
   }
-  /// Read-only.
+  /// A read-only view, whose element type is given at run time.
   ArrayView(const void* first, NumberType number, std::int64_t row_count, std::int64_t col_count,
             std::optional<std::int64_t> row_bytes = {}, std::optional<std::int64_t> col_bytes = {});
-  /// A matrix of this type, shape and strides, to read, whose first element lies `offset` bytes
-  /// from the beginning of `memory`; `invalid_shape` unless all elements lie within `memory`.
+  /// A read-only view with this type, shape and strides, whose first element is `offset` bytes into
+  /// `memory`; `invalid_shape` unless all elements are within `memory`.
   [[nodiscard]] ArrayView within(std::span<const std::byte> memory, std::int64_t offset) const;
 
   /// Whether rows follow each other without gaps.
   [[nodiscard]] bool is_contiguous() const noexcept;
-  /// Whether a tensor can lie there: writable, aligned, contiguous float32, and not empty.
+  /// Whether a tensor can share this memory: writable, aligned, contiguous float32, and not empty.
   [[nodiscard]] bool is_shareable() const noexcept;
 
   const void* data;
@@ -94,16 +94,16 @@ struct SPIRALTORCH_API ArrayView {
   bool writable = false;
 };
 
-/// Whether memory of others is shared or copied.
+/// Whether another library's memory is shared or copied.
 enum class CopyPolicy : std::uint8_t {
-  if_needed,  ///< shared where a tensor can lie there
+  if_needed,  ///< shared if possible, else copied
   always,
-  never,  ///< shared, or `no_copy`
+  never,  ///< shared, or else the error `no_copy`
 };
 
 /// A tensor of the same numbers, rounded to float32. An axis may be 0.
 [[nodiscard]] SPIRALTORCH_API Tensor from_array(const ArrayView& array, TensorOptions options = {});
-/// The same numbers row by row; `length_mismatch` unless there is place for exactly them.
+/// Copies the elements in row-major order; `length_mismatch` unless `to` has exactly their number.
 SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<float> to);
 SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 /// A tensor in that memory, which `owner` keeps alive (null: the caller does), or else a copy.
@@ -121,34 +121,35 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 
 /// DLPack's type and number of a device. Throws `device` for WebGPU.
 [[nodiscard]] SPIRALTORCH_API std::pair<int, int> dlpack_device(DeviceId device);
-/// The reverse; nothing for a type other than the CPU, CUDA and ROCm.
+/// The device for a DLPack type and index; nullopt for a type other than the CPU, CUDA and ROCm.
 [[nodiscard]] SPIRALTORCH_API std::optional<DeviceId> device_of_dlpack(int type,
                                                                        int index) noexcept;
 
-/// The tensor of a DLPack producer, shared or copied as `adopt_array` has it. Its deleter is called
-/// once nobody needs it, also where this throws: `device` unless it is on the CPU, CUDA or HIP,
-/// `invalid_shape` for more than two axes, `dtype`, `unsupported` for another major version.
+/// Imports a DLPack tensor, shared or copied as by `adopt_array`. Its deleter is called once it is
+/// no longer needed, even if this throws: `device` unless it is on the CPU, CUDA or HIP,
+/// `invalid_shape` for more than two axes, `dtype`, and `unsupported` for another major version.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensorVersioned* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
-/// The same as before DLPack 1.0. Such a one cannot say that it is read-only, so it is copied
-/// unless `copy` is `never`: who says that knows that it may be written.
+/// Imports a tensor of DLPack before 1.0. That has no read-only flag, so it is copied unless `copy`
+/// is `never`, by which the caller promises that it is writable.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensor* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 
-/// For a DLPack consumer, who calls its deleter; on any thread. The elements are shared, those of a
-/// tracked tensor as read-only ones. What a live graph needs is copied, because some consumers
-/// write all the same; with `never` that is `no_copy`. `device` on WebGPU. With CUDA and HIP the
-/// elements are ready on the default stream: call `make_stream_wait` afterwards for another one.
+/// Exports to a DLPack consumer, which calls the deleter on any thread. The elements are shared,
+/// and marked read-only if the tensor is tracked. A tensor that a live graph needs is copied,
+/// because some consumers ignore that flag; with `never` it is the error `no_copy`. `device` on
+/// WebGPU. With CUDA and HIP the elements are ready on the default stream: call `make_stream_wait`
+/// afterwards for another one.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
-/// The same as before DLPack 1.0, which has no word for read-only elements: `graph` for a tensor
-/// that is tracked or that a live graph needs, unless `copy` is `always`.
+/// Exports for DLPack before 1.0, which has no read-only flag. Throws `graph` for a tensor that is
+/// tracked or that a live graph needs, unless `copy` is `always`.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
-/// A copy of the indices on their device: gradients trust them, and some consumers write what is
-/// marked as read-only.
+/// Exports a copy of the indices on their device. The backward pass relies on the original, and
+/// some consumers ignore the read-only flag.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(const IndexTensor& x);
-/// The same as before DLPack 1.0.
+/// The same for DLPack before 1.0.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x);
 
 /// Calls the deleter of one that no consumer took.

@@ -1,3 +1,4 @@
+// Boolean masks, the results of comparing tensors.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +15,10 @@
 
 namespace spiraltorch {
 
-/// A two-dimensional, row-major matrix of truth values: what a comparison of tensors finds. It lies
-/// in the host's memory and never changes. Copies share it. Axes may be 0.
+/// An immutable, row-major Boolean matrix in host memory. Copies share the values. Axes may be 0.
 class SPIRALTORCH_API Mask {
  public:
-  /// Without rows and columns.
+  /// An empty (0,0) mask.
   Mask() noexcept = default;
   /// rows·cols values in row-major order, true where not 0; `length_mismatch` otherwise.
   Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values);
@@ -36,11 +36,11 @@ class SPIRALTORCH_API Mask {
 
   /// The value of a (1,1) mask, so that `if (loss < 0.1)` works; `shape_mismatch` for others.
   explicit operator bool() const;
-  /// How many are true.
+  /// The number of true elements.
   [[nodiscard]] std::int64_t count() const;
   [[nodiscard]] bool any() const { return count() > 0; }
   [[nodiscard]] bool all() const { return count() == size(); }
-  /// Where the true ones stand, row by row, (1, count).
+  /// The flat row-major indices of the true elements, (1, count).
   [[nodiscard]] IndexTensor positions(DeviceId device = {}) const;
   /// 1 for true and 0 for false.
   [[nodiscard]] Tensor to_tensor(DeviceId device = {}) const;

@@ -1,3 +1,4 @@
+// The confusion matrix of a classifier.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +14,18 @@
 
 namespace spiraltorch {
 
-/// Rows of one class that were taken for another.
+/// A cell of a confusion matrix: how many rows of class `truth` were predicted as class `said`.
 struct Confusion {
   std::int64_t truth = 0;
   std::int64_t said = 0;
   std::int64_t rows = 0;
 };
 
-/// How many rows of each class were taken for which. As a text it fits 80 columns: a table, or the
-/// pairs that are confused most where there are too many classes.
+/// The number of rows for each true and predicted class. Its text fits 80 columns: a table, or with
+/// too many classes the most confused pairs.
 class SPIRALTORCH_API ConfusionMatrix {
  public:
-  /// Classes of the same rows, each in [0, names.size()).
+  /// From the true and the predicted class of each row, each in [0, names.size()).
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said,
                   std::vector<std::string> names);
   /// The same where accuracy, precision and recall count each row by its weight, a finite number
@@ -34,18 +35,17 @@ class SPIRALTORCH_API ConfusionMatrix {
 
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
-  /// [truth][said].
+  /// The counts, indexed by [true class][predicted class].
   [[nodiscard]] std::vector<std::vector<std::int64_t>> counts() const;
   /// Whether the rows have weights.
   [[nodiscard]] bool weighted() const noexcept { return weighted_; }
-  /// The sums of the rows' weights, [truth][said].
+  /// The sums of the rows' weights, indexed by [true class][predicted class].
   [[nodiscard]] std::vector<std::vector<double>> weighted_counts() const;
-  /// The fraction of rows that were taken for what they are.
+  /// The fraction of rows that were predicted correctly.
   [[nodiscard]] double accuracy() const;
-  /// Of each class: the fraction of the rows taken for it that belong to it; 0 where there are
-  /// none.
+  /// For each class, the fraction of its predictions that are correct; 0 without predictions.
   [[nodiscard]] std::vector<double> precision() const;
-  /// Of each class: the fraction of its rows that were taken for it; 0 where there are none.
+  /// For each class, the fraction of its rows that are predicted correctly; 0 without rows.
   [[nodiscard]] std::vector<double> recall() const;
   /// Pairs of different classes, most rows first.
   [[nodiscard]] std::vector<Confusion> most_confused(std::int64_t count = 10) const;
@@ -62,15 +62,15 @@ class SPIRALTORCH_API ConfusionMatrix {
   [[nodiscard]] std::string pairs() const;
 
   std::vector<std::string> names_;
-  std::vector<Confusion> cells_;  // that are not 0, by truth, then by what was said
+  std::vector<Confusion> cells_;  // the nonzero cells, by true and then predicted class
   std::vector<double> weights_;   // of the cells
   std::int64_t rows_ = 0;
   bool weighted_ = false;
 };
 
-/// Of a prediction and what is true: class numbers, or rows of probabilities. Classes without names
-/// have their numbers. `shape_mismatch` unless there are equally many rows. (B, T) class numbers
-/// count as B·T rows, and those equal to `ignore_index` are left out.
+/// Compares a prediction with the true class numbers or rows of probabilities. Classes without
+/// names are shown by number. `shape_mismatch` unless there are equally many rows. (B, T) class
+/// numbers count as B·T rows, and those equal to `ignore_index` are left out.
 ///
 /// @code
 ///   std::cout << confusion_matrix(trainer.predict(model, check), check).text();

@@ -1,3 +1,4 @@
+// Options and statistics of data-parallel training.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +9,8 @@
 
 namespace spiraltorch::distributed {
 
-/// Compression of gradients: a rank sends the largest entries alone, and adds the rest to its next
-/// gradient (error feedback; Lin et al., ICLR 2018).
+/// Top-k gradient sparsification: a rank sends only the largest entries, and adds the rest to its
+/// next gradient (error feedback; Lin et al., ICLR 2018).
 struct SPIRALTORCH_API AboveBand {
   double density = 0.01;          ///< the fraction of a bucket's entries that is sent, in (0, 1]
   std::int64_t warmup_steps = 0;  ///< a trainer's first steps send all entries
@@ -22,17 +23,17 @@ struct DistributeOptions {
   /// Gradients travel in buckets of this size, while the backward pass continues.
   std::int64_t bucket_bytes = std::int64_t{1} << 24;
   std::optional<AboveBand> compression{};  ///< by default all entries are sent
-  /// Every rank has the same batches and takes its share. False: each rank brings its own, as a
-  /// loader behind `shard` does.
+  /// True: every rank gets the same batches and trains on its slice of each. False: each rank
+  /// supplies its own batches, as a sharded loader does.
   bool shard = true;
 };
 
-/// The gradients that a trainer's rank has sent, as rings send them.
+/// The gradient traffic of a trainer's rank, counted as for a ring all-reduce.
 struct SPIRALTORCH_API Traffic {
   std::int64_t bytes_sent = 0;          ///< entries and their indices
   std::int64_t bytes_saved = 0;         ///< by compression
   std::int64_t buckets = 0;             ///< that were sent
-  std::int64_t overlapped_buckets = 0;  ///< of these, while the backward pass went on
+  std::int64_t overlapped_buckets = 0;  ///< how many were sent during the backward pass
 
   [[nodiscard]] std::string repr() const;
 };

@@ -1,3 +1,4 @@
+// Training and testing a model on a raw table in one call.
 #pragma once
 
 #include <cstdint>
@@ -17,30 +18,31 @@ namespace spiraltorch {
 
 /// How `fit_table` trains and tests.
 struct FitTableOptions {
-  double holdout = 0.2;  ///< fraction of the rows that only test; 0: none
-  /// Their numbers instead, among the rows that have a target; empty: `holdout` decides.
+  double holdout = 0.2;  ///< fraction of the rows held out for the test
+  /// Explicit test rows, as indices among the rows that have a target. If empty, `holdout` applies.
   std::vector<std::int64_t> test_rows{};
   TableModelOptions model{};  ///< its layers
-  /// Passes over the rows; else as many as make 2,000 steps, from 10 to 200.
+  /// By default as many epochs as make 2,000 steps, between 10 and 200.
   std::optional<std::int64_t> epochs{};
-  std::optional<std::int64_t> batch_size{};  ///< else it grows with the rows
-  double lr = 0.01;                          ///< Adam's rate
+  std::optional<std::int64_t> batch_size{};  ///< by default it grows with the rows
+  double lr = 0.01;                          ///< Adam's learning rate
   /// The L2 penalty: scikit-learn's 1/C of a logistic regression, and alpha of a ridge regression.
   double penalty = 1.0;
-  bool balanced = false;   ///< whether classes count equally, whatever their rows
-  std::uint64_t seed = 0;  ///< of the rows that are held out, their order, and first weights
+  bool balanced = false;   ///< weights each class equally, whatever its size
+  std::uint64_t seed = 0;  ///< for the split, the shuffling and the initial weights
   Progress progress{};     ///< such as standard_progress(); empty: silent
 };
 
-/// How a table's model was trained, and what it is worth.
+/// The training history and test scores of a table's model.
 struct SPIRALTORCH_API TableReport {
-  std::string table{};  ///< what the columns were taken for
+  std::string table{};  ///< a description of the inferred column types
   std::int64_t trained = 0;
   std::int64_t tested = 0;
-  /// Of the rows that were held out. Classes: "accuracy", "balanced_accuracy", "f1", "log_loss";
-  /// numbers: "r2", "mean_absolute_error", "root_mean_squared_error".
+  /// The scores on the held-out rows. For classes: "accuracy", "balanced_accuracy", "f1",
+  /// "log_loss"; for numbers: "r2", "mean_absolute_error", "root_mean_squared_error".
   MetricValues metrics{};
-  /// The accuracy of always predicting their most frequent class, by weight if rows have weights.
+  /// The accuracy of always predicting the most frequent test class, by weight if rows have
+  /// weights.
   std::optional<double> baseline{};
   std::optional<ConfusionMatrix> confusion{};
   History history{};
@@ -54,12 +56,12 @@ struct SPIRALTORCH_API TableReport {
   /// Classes without a training row of positive weight.
   std::vector<std::string> untrained_classes{};
 
-  /// `out_of_range` for a name that it lacks.
+  /// A score by name; `out_of_range` if there is none.
   [[nodiscard]] double metric(const std::string& name) const;
   [[nodiscard]] std::string text() const;
 };
 
-/// What `fit_table` gives: a model, and how good it is.
+/// The result of `fit_table`: a model and its report.
 struct SPIRALTORCH_API TableFit {
   std::shared_ptr<TableModel> model;
   TableReport report;
@@ -67,11 +69,9 @@ struct SPIRALTORCH_API TableFit {
   [[nodiscard]] std::string repr() const;
 };
 
-/// From a table to a trained model and its test score: some rows are held out, the others teach
-/// what columns mean and train, and the report is of the former. Equal seeds give equal models,
-/// whatever other threads do. An option that has no effect gives a warning.
-///
-/// Errors: those of `from_table`; `invalid_value` for options.
+/// Holds out test rows, fits the encoding and the model to the others, and reports the test scores.
+/// Equal seeds give equal models, whatever other threads do. An option without effect gives a
+/// warning. Errors: those of `from_table`; `invalid_value` for options.
 ///
 /// @code
 ///   const TableFit fit = fit_table("penguins.csv", "species");

@@ -1,3 +1,4 @@
+// Plots of a fit's loss and metrics by epoch.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +11,11 @@
 
 namespace spiraltorch {
 
-/// How the loss and each metric of a fit went, an epoch after the other: as a text of at most 80
-/// columns and as a picture, the best epoch marked.
+/// The loss and each metric of a fit by epoch, as a text of at most 80 columns or as SVG, with the
+/// best epoch marked.
 class SPIRALTORCH_API LearningCurve {
  public:
-  /// NaN where an epoch lacks the number, as at the end of a shorter list.
+  /// The training and validation values of one metric. NaN marks an epoch without a value.
   struct Series {
     std::string name{};
     std::vector<double> training{};

@@ -1,3 +1,4 @@
+// The interface of streaming evaluation metrics.
 #pragma once
 
 #include <memory>
@@ -10,7 +11,7 @@
 
 namespace spiraltorch {
 
-/// A number that tells how good predictions are, gathered over any number of batches.
+/// A score of predictions that is accumulated over any number of batches.
 class SPIRALTORCH_API Metric {
  public:
   Metric() = default;
@@ -20,13 +21,13 @@ class SPIRALTORCH_API Metric {
 
   [[nodiscard]] virtual std::string name() const = 0;
   [[nodiscard]] virtual bool higher_is_better() const { return true; }
-  /// An empty one of the same kind.
+  /// A new metric of the same type that has seen no batch.
   [[nodiscard]] virtual std::unique_ptr<Metric> fresh() const = 0;
   /// `prediction` is the module's output for `batch.input`.
   virtual void update(const Tensor& prediction, const Batch& batch) = 0;
-  /// Takes over what another one of the same kind has gathered.
+  /// Adds the state of another metric of the same type.
   virtual void merge(const Metric& other) = 0;
-  /// Of all batches so far; NaN without any.
+  /// The score of all batches so far; NaN without any.
   [[nodiscard]] virtual double value() const = 0;
 };
 

@@ -1,3 +1,4 @@
+// The built-in metrics, custom metrics from functions, and class weights.
 #pragma once
 
 #include <concepts>
@@ -40,13 +41,13 @@ namespace spiraltorch {
 ///   f1->value();
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_named(std::string_view name);
-/// All of them.
+/// The names that `metric_named` accepts.
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> metric_names();
 
-/// What is to be measured, by name or as an object: {"accuracy", metric_of("gap", gap)}.
+/// A list of metrics, given by name or as objects: {"accuracy", metric_of("gap", gap)}.
 class Metrics : public std::vector<std::shared_ptr<const Metric>> {
  public:
-  /// One of them.
+  /// One metric, from a name or a pointer.
   class Item : public std::shared_ptr<const Metric> {
    public:
     template <class Name>
@@ -68,16 +69,16 @@ class Metrics : public std::vector<std::shared_ptr<const Metric>> {
       : std::vector<std::shared_ptr<const Metric>>(std::move(all)) {}
 };
 
-/// A function of the predictions and targets of all rows together, which are kept until then;
-/// weights are left aside.
+/// Computes a score from the predictions and targets of all rows, which are stored until then.
+/// Sample weights are ignored.
 using Measure = std::function<double(const Tensor& prediction, const Tensor& target)>;
-/// A metric of one's own by such a function.
+/// A custom metric from such a function.
 [[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_of(std::string name, Measure measure,
                                                                 bool higher_is_better = true);
 
-/// n/(k·n_c) for each class c: weights with which k classes count equally, whatever their rows n_c
-/// of n. For `CrossEntropy`. A class without rows has 1; `classes` says how many there are where
-/// the last ones lack rows. Targets may be (B, T) class numbers; `ignore_index` is not counted.
+/// Balanced weights for `CrossEntropy`: n/(k·n_c) for each of k classes, where class c has n_c of
+/// the n rows. A class without rows has weight 1; pass `classes` if the last classes may have no
+/// rows. Targets may be (B, T) class numbers; `ignore_index` is not counted.
 ///
 /// @code
 ///   const nn::CrossEntropy loss(class_weights(targets));

@@ -1,3 +1,4 @@
+// Running a module over batches in evaluation mode.
 #pragma once
 
 #include <functional>
@@ -10,11 +11,11 @@
 
 namespace spiraltorch {
 
-/// Gets a module's output for a batch; both are on the module's device.
+/// Receives a module's output for a batch; both are on the module's device.
 using VisitOutput = std::function<void(const Tensor& output, const Batch& batch)>;
 
-/// Goes through `batches` (a loader's epoch 0) in evaluation mode, without a graph; then every
-/// module has its former mode. What `evaluate`, `predict` and metrics stand on.
+/// Visits the outputs for `batches` (a loader's epoch 0) in evaluation mode and without gradients,
+/// then restores each module's mode. `evaluate`, `predict` and metrics are built on it.
 SPIRALTORCH_API void each_output(const nn::ModulePtr& module, const EpochSource& batches,
                                  const VisitOutput& visit);
 

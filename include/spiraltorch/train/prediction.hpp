@@ -1,3 +1,4 @@
+// A module's outputs, read as classes, probabilities or regression values.
 #pragma once
 
 #include <cstdint>
@@ -13,21 +14,19 @@
 
 namespace spiraltorch {
 
-/// What the numbers of a module's output are.
+/// How a module's outputs are to be read.
 enum class Scores : std::uint8_t { logits, probabilities };
 
-/// One of the classes that a row may belong to.
+/// A candidate class for a row, with its probability.
 struct Choice {
   std::int64_t class_number = 0;
   std::string label{};  ///< its name, or its number where there are no names
   double probability = 0.0;
 };
 
-/// What a module says of rows. A column for each class, or one column for two named classes, tells
-/// classes; one column without names is a number for each row.
-///
-/// Errors: `unsupported` where a question has no meaning for these outputs, with the remedy;
-/// `non_finite` where an output that is asked for is not finite.
+/// A module's predictions for some rows. Classification has a column for each class, or one column
+/// for two named classes. One column without names is a regression. Errors: `unsupported` for a
+/// method that does not apply to these outputs; `non_finite` if a needed output is not finite.
 ///
 /// @code
 ///   const Prediction p = predict(model, rows);
@@ -36,20 +35,20 @@ struct Choice {
 /// @endcode
 class SPIRALTORCH_API Prediction {
  public:
-  /// `names` of the classes, if they are known. `shape_mismatch` for a single one, and unless there
-  /// is a column for each, or one for two.
+  /// `names` are those of the classes, if known. `shape_mismatch` for a single name, and unless
+  /// there is a column for each class or one column for two.
   explicit Prediction(const Tensor& outputs, std::vector<std::string> names = {},
                       Scores scores = Scores::logits);
 
   /// As the module gave them, on the CPU.
   [[nodiscard]] const Tensor& outputs() const noexcept { return outputs_; }
   [[nodiscard]] std::int64_t rows() const noexcept { return outputs_.rows(); }
-  /// Of the classes; empty if they are not known.
+  /// The names of the classes; empty if they are not known.
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
 
   /// The number of each row's most likely class, the first of equal ones.
   [[nodiscard]] std::vector<std::int64_t> classes() const;
-  /// Its name; `unsupported` without names.
+  /// The name of each row's most likely class; `unsupported` without names.
   [[nodiscard]] std::vector<std::string> labels() const;
   /// A column for each class: the softmax of logits, else the outputs themselves.
   [[nodiscard]] Tensor probabilities() const;
@@ -62,7 +61,7 @@ class SPIRALTORCH_API Prediction {
   [[nodiscard]] std::string repr() const;
 
  private:
-  /// That they are finite, and logits where they are taken for such.
+  /// Checks that the outputs are finite, and that supposed logits are not probabilities.
   void check_scores(std::string_view op) const;
   [[nodiscard]] std::int64_t count_classes(std::string_view op) const;
   [[nodiscard]] std::vector<double> shares(std::int64_t row) const;
@@ -73,9 +72,9 @@ class SPIRALTORCH_API Prediction {
   Scores scores_;
 };
 
-/// What the module says of each row, in evaluation mode and without a graph. It needs no trainer.
-/// Class names are the module's metadata "classes", a JSON list; a Softmax or Sigmoid as its last
-/// layer is known to give probabilities. `empty_input` without rows.
+/// Predicts for each row, in evaluation mode and without gradients. It needs no trainer. Class
+/// names come from the module's metadata "classes", a JSON list. Outputs of a final Softmax or
+/// Sigmoid are read as probabilities. `empty_input` without rows.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
 /// The same for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

@@ -1,3 +1,4 @@
+// The wide-and-deep model that `fit_table` trains.
 #pragma once
 
 #include <cstdint>
@@ -23,19 +24,16 @@ class SeededTableModel;
 
 /// The layers of a `TableModel`.
 struct TableModelOptions {
-  /// Sizes of the layers beside the linear part; none: it stands alone.
+  /// The widths of the hidden layers. If empty, the model is linear.
   std::vector<std::int64_t> hidden{64};
-  double dropout = 0.5;  ///< behind each of them
+  double dropout = 0.5;  ///< after each hidden layer
 };
 
-/// A model for the rows of a table: a linear part and hidden layers whose outputs add up (Cheng et
-/// al. 2016), so that it begins as a linear model and learns what that cannot say. Columns of
-/// indices get an `Embedding` each. It gives a score for each class, or a number in the target's
-/// own unit.
-///
-/// Its file holds all that a prediction needs: columns, scales, categories and names of classes.
-///
-/// Errors: `invalid_value` for sizes and dropout; those of `TableEncoding` for rows.
+/// A wide-and-deep model for table rows (Cheng et al. 2016): the outputs of a linear part and of
+/// hidden layers are added. Each column of category indices gets an `Embedding`. It returns a score
+/// for each class, or a number in the target's unit. Its file has all that prediction needs:
+/// columns, scales, categories and class names. Errors: `invalid_value` for sizes and dropout;
+/// those of `TableEncoding` for rows.
 ///
 /// @code
 ///   const auto [train, check] = dataset::from_table("penguins.csv", "species").holdout(0.2);
@@ -47,22 +45,22 @@ struct TableModelOptions {
 class SPIRALTORCH_API TableModel final : public nn::Module {
  public:
   explicit TableModel(dataset::TableEncoding encoding, TableModelOptions options = {});
-  /// What `save` wrote. FormatError for other files.
+  /// Loads what `save` wrote. FormatError for other files.
   [[nodiscard]] static std::shared_ptr<TableModel> open(const std::string& path);
   [[nodiscard]] static std::shared_ptr<TableModel> open(std::istream& in);
 
-  /// Of rows as the encoding makes them.
+  /// Takes rows that `encoding()` has encoded.
   Tensor forward(const Tensor& input) override;
 
-  /// What the model says of rows as users have them; columns are found by name.
+  /// Predicts for raw rows, whose columns are found by name.
   [[nodiscard]] Prediction predict(const std::string& path) const;
   [[nodiscard]] Prediction predict(const dataset::ColumnBatch& rows) const;
-  /// The stream is taken, and released by an error too.
+  /// Takes ownership of the stream, and releases it even if it throws.
   [[nodiscard]] Prediction predict(ArrowArrayStream* rows) const;
-  /// Of encoded rows.
+  /// Predicts for encoded rows.
   [[nodiscard]] Prediction predict(const Tensor& rows) const;
 
-  /// How rows become inputs: as the last `fit` or `load` has it.
+  /// The encoding of raw rows, from the last `fit` or `load`.
   [[nodiscard]] dataset::TableEncoding encoding() const;
   /// Names of the classes; none where the target is a number.
   [[nodiscard]] std::vector<std::string> classes() const { return encoding().classes(); }
@@ -73,7 +71,7 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
   [[nodiscard]] std::string type_name() const override { return "TableModel"; }
 
  private:
-  // Neighbouring columns of the input that go into the layers as they are, or by an embedding.
+  // A range of input columns that enters the layers unchanged, or through an embedding.
   struct Piece {
     std::int64_t first;
     std::int64_t last;
@@ -88,23 +86,23 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
                   const std::shared_ptr<train::RandomStream>& random);
 
   dataset::TableEncoding encoding_;
-  std::string described_;  // as metadata has it: other texts are other encodings
+  std::string described_;  // the metadata JSON that `encoding_` was read from
   TableModelOptions options_;
   std::vector<Piece> pieces_;
-  std::optional<Tensor> mean_;  // of a number; buffers
+  std::optional<Tensor> mean_;  // buffers that rescale a numeric target
   std::optional<Tensor> deviation_;
   detail::Kept<nn::Module> wide_;
   detail::Kept<nn::Module> deep_;    // null without hidden layers
   detail::Kept<nn::Module> seeded_;  // the layers of `deep_` with the stream's dropout, or null
 };
 
-/// Lets a module say what its inputs and classes are: its metadata "table" and "classes", which its
-/// file keeps. `fit` does so with a table's loader.
+/// Stores an encoding and its class names in a module's metadata ("table" and "classes"), which is
+/// saved with it. `fit` does this for a table's loader.
 SPIRALTORCH_API void describe_table(nn::Module& module, const dataset::TableEncoding& encoding);
 /// The encoding that a module's metadata has; `unsupported` where there is none.
 [[nodiscard]] SPIRALTORCH_API dataset::TableEncoding table_encoding_of(const nn::Module& module);
 
-/// What a module that knows its table says of rows as users have them.
+/// Predicts for raw rows with the encoding in the module's metadata.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,
                                                  const std::string& path);
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,

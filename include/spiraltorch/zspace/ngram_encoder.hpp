@@ -1,3 +1,4 @@
+// A text encoder based on hashed character n-grams.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +22,10 @@ struct NgramFrequencies {
   std::map<std::uint64_t, std::int64_t> counts{};  ///< by an n-gram's hash, the texts that have it
 };
 
-/// Text to a point of Z-space by its groups of 2 to 4 letters: texts that share words, or are
-/// spelt alike, lie close together.
-///
-/// A group of n letters adds 1/n or −1/n to one of `dim` numbers, both chosen by its hash
-/// (Weinberger et al. 2009): short groups survive typing errors. Capital letters count as small
-/// ones and white space as one space, also at both ends. The numbers are the same on every machine
-/// and in every release.
+/// Maps a text to a point of the ball by feature hashing of its character n-grams of length 2 to 4
+/// (Weinberger et al. 2009), so that texts with shared words or similar spelling are close. Each
+/// n-gram adds ±1/n to one of `dim` coordinates. Case is ignored and white space is collapsed. The
+/// result is the same on every machine and in every release.
 ///
 /// @code
 ///   const NgramEncoder encoder(256);
@@ -35,18 +33,18 @@ struct NgramFrequencies {
 /// @endcode
 class SPIRALTORCH_API NgramEncoder final : public TextEncoder {
  public:
-  /// With `texts`, a group found in d of those n adds ±ln((n + 2)/(d + 1)) instead: rare ones tell
-  /// more of what a text is about (Spärck Jones 1972), and less of how it was mistyped.
+  /// With `texts`, n-grams are weighted by inverse document frequency (Spärck Jones 1972): one that
+  /// occurs in d of n texts adds ±ln((n + 2)/(d + 1)). That favours topics over spelling.
   explicit NgramEncoder(std::int64_t dim, double curvature = -1.0, List<std::string> texts = {});
   /// An encoder equal to the one that `frequencies` came from. `invalid_value` for a count outside
   /// 1 to `texts`.
   [[nodiscard]] static NgramEncoder from_frequencies(std::int64_t dim, double curvature,
                                                      const NgramFrequencies& frequencies);
-  /// What it counted in its texts.
+  /// The document frequencies of the n-grams in its `texts`.
   [[nodiscard]] NgramFrequencies frequencies() const;
 
   [[nodiscard]] std::optional<std::int64_t> dim() const noexcept override { return dim_; }
-  /// The text as a flat row of norm 1: (1, dim).
+  /// The text as a Euclidean unit vector, (1, dim).
   [[nodiscard]] Tensor encode(std::string_view text) const;
   /// The exponential map at the origin of that row, hashed into `dim` numbers where given.
   [[nodiscard]] Tensor encode_z_space(std::string_view text,

@@ -1,3 +1,4 @@
+// The results of a differential trace: its path, model outputs and attributions.
 #pragma once
 
 #include <cstdint>
@@ -15,24 +16,18 @@ namespace spiraltorch {
 
 /// How a resonance is drawn.
 struct ResonanceViewOptions {
-  std::optional<Shape> shape{};        ///< of a row that is an image: a heat map instead of bars
-  std::vector<std::string> names{};    ///< of the seed's columns, for bars
-  std::optional<std::string> title{};  ///< default: from where to where the output went
-  std::int64_t row = 0;                ///< of the seed
+  std::optional<Shape> shape{};        ///< the shape of an image row, drawn as a heat map
+  std::vector<std::string> names{};    ///< labels of the bars, one for each input column
+  std::optional<std::string> title{};  ///< by default the output's start and end values
+  std::int64_t row = 0;                ///< the input row to draw
 };
 
-/// The values of a trace; each method returns a fresh tensor. Four parts speak of one path:
-///
-/// - the flow is the path that leads to the seed and on along the deformations;
-/// - the functor is the model, asked at the seed and along the path;
-/// - the barycenter's energies, and how far the path is from its density;
-/// - the tower of levels, and how far the path is from each.
-///
-/// `contributions` attributes the model's output to its inputs: each input's contribution to the
-/// change in its output along the path (integrated gradients: Sundararajan, Taly, Yan 2017).
-///
-/// A part that the trace was not given is `empty_input` when asked for. `path_…` and
-/// `contributions` want a trace with a module or a reference.
+/// The results of a trace; each method returns a new tensor. The flow is the path from the baseline
+/// to the input (the seed) and on along the deformations. The functor is the model, evaluated along
+/// the path. The barycenter and the tower of levels are references from which the path's distance
+/// is measured. `contributions` attributes the change in the output to the inputs by integrated
+/// gradients (Sundararajan, Taly, Yan 2017). A part that the trace was not given throws
+/// `empty_input`. `path_…` and `contributions` need a trace with a module or a baseline.
 class SPIRALTORCH_API DifferentialResonance {
  public:
   /// (r,c), path: the last of H_k = exp_{H_{k−1}}(G_k∘D_k), from the imported seed.
@@ -51,9 +46,9 @@ class SPIRALTORCH_API DifferentialResonance {
   /// (1,L), tower: |c_l|·‖X_l‖².
   [[nodiscard]] Tensor infinity_energy() const { return value("infinity_energy"); }
 
-  /// (n·r,c): the path's n points, one below the other; between two of them it runs straight.
+  /// (n·r,c): the path's n points, concatenated by rows. The path is linear between them.
   [[nodiscard]] Tensor path_points() const { return value("path_points"); }
-  /// (n,1): where on the way the points lie, from 0 to 1.
+  /// (n,1): the path parameter of each point, from 0 to 1.
   [[nodiscard]] Tensor path_positions() const { return value("path_positions"); }
   /// (n,r): the explained output at each point, a column for each row of the model's output.
   [[nodiscard]] Tensor path_answers() const { return value("path_answers"); }
@@ -81,7 +76,7 @@ class SPIRALTORCH_API DifferentialResonance {
   /// `length_mismatch`, `out_of_range`, `io`.
   void view(const std::string& path, const ResonanceViewOptions& options = {}) const;
 
-  /// All that there are, by name.
+  /// All available results, by name.
   [[nodiscard]] std::vector<std::pair<std::string, Tensor>> as_dict() const;
   [[nodiscard]] std::string repr() const;
 

@@ -1,3 +1,4 @@
+// The interface of encoders that map a text to a point of the Poincaré ball.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +15,9 @@
 
 namespace spiraltorch {
 
-/// What turns a text into a point of Z-space. Wherever one is taken, any will do.
-///
-/// Text is UTF-8; `empty_input` when empty, `invalid_value` naming the byte of invalid Unicode. An
-/// encoder never changes, so that threads may share it.
+/// The base class of text encoders. Text is UTF-8: `empty_input` if it is empty, and
+/// `invalid_value` with the offset of an invalid byte. An encoder is immutable, so threads may
+/// share it.
 ///
 /// @code
 ///   const NgramEncoder encoder(256);
@@ -28,7 +28,7 @@ class SPIRALTORCH_API TextEncoder {
   virtual ~TextEncoder() = default;
 
   [[nodiscard]] double curvature() const noexcept { return curvature_; }
-  /// Numbers of a point where a call names none; nothing where they depend on the text.
+  /// The default dimension of a point; nullopt if it depends on the text.
   [[nodiscard]] virtual std::optional<std::int64_t> dim() const noexcept { return {}; }
   /// The text's point, with `dim` (>= 1) numbers where given: (1, dim).
   [[nodiscard]] virtual Tensor encode_z_space(std::string_view text,
@@ -40,15 +40,15 @@ class SPIRALTORCH_API TextEncoder {
   /// point's, and zeros beyond the others.
   [[nodiscard]] virtual Tensor encode_rows(List<std::string> texts,
                                            std::optional<std::int64_t> dim = {}) const;
-  /// Draws how close each two of up to 100 texts lie, as squares from white (nothing in common) to
-  /// blue (the same direction from the origin), into an SVG file.
+  /// Writes the similarity matrix of up to 100 texts as an SVG file, from white (nothing in common)
+  /// to blue (the same direction from the origin).
   void view(const std::string& path, List<std::string> texts) const;
-  /// A copy to keep.
+  /// A copy that the caller owns.
   [[nodiscard]] virtual std::shared_ptr<const TextEncoder> clone() const = 0;
   [[nodiscard]] virtual std::string repr() const = 0;
 
  protected:
-  /// `name` is the encoder's, for the message about a curvature that is none.
+  /// `name` is the encoder's name in the error for an invalid curvature.
   TextEncoder(std::string_view name, double curvature);
   TextEncoder(const TextEncoder&) = default;
   TextEncoder& operator=(const TextEncoder&) = default;

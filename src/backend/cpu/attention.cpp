@@ -11,7 +11,7 @@
 namespace spiraltorch::cpu {
 namespace {
 
-constexpr std::int64_t kAttentionRows = 64;  // of a task
+constexpr std::int64_t kAttentionRows = 64;  // query rows per task
 
 // A task takes the blocks of queries that begin in its rows; in the backward pass, where all
 // queries add to the gradients of the keys, the sequences that begin there.

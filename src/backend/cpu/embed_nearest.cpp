@@ -22,7 +22,7 @@ double prune(Neighbours& found, const NeighbourScan& scan) {
 template <class T>
 Neighbours scan_rows(const KernelOperand& table, const NeighbourScan& scan, std::int64_t begin,
                      std::int64_t end) {
-  constexpr std::int64_t kSpare = 64;  // candidates between two prunings, at least
+  constexpr std::int64_t kSpare = 64;  // the fewest candidates collected between two prunings
   const std::int64_t dim = table.cols;
   const T* rows = data<const T>(table);
   const double own = square_of(scan.point, dim);

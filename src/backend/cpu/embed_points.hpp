@@ -10,15 +10,16 @@
 #include "backend/cpu/simd/embed_ranks.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// The points of an embedding in the unit ball, as ranks and neighbours read them. Sources that
-// include this are compiled without fused operations, so that orders have the bits of plain code.
+// An embedding's points in the layout that the ranking kernel reads. Sources that include this are
+// compiled without fused multiply-add, so that distances compare the same on every machine.
 namespace spiraltorch::cpu {
 
-inline constexpr double kFloatEps = 0x1p-24;               // of a rounding
-inline constexpr std::int64_t kMostTerms = 1 << 20;        // the bounds of rounding hold up to here
+inline constexpr double kFloatEps = 0x1p-24;  // float32's unit roundoff
+// the rounding bounds hold for sums up to this length
+inline constexpr std::int64_t kMostTerms = 1 << 20;
 inline constexpr std::int64_t kScreenedTileBytes = 98304;  // of a tile's coordinates
 
-/// Numbers of a tile of the screened rows: a multiple of kTilePad.
+/// The number of nodes in a tile of the float32 filter: a multiple of kTilePad.
 [[nodiscard]] inline std::int64_t screened_tile(std::int64_t terms) {
   return std::clamp(kScreenedTileBytes / 4 / terms / kTilePad * kTilePad, kTilePad, kTileMost);
 }
@@ -43,7 +44,7 @@ template <class T>
   return sum;
 }
 
-/// The same of a difference.
+/// The squared Euclidean distance of two rows, summed in the same order.
 template <class A, class B>
 [[nodiscard]] double square_between(const A* a, const B* b, std::int64_t dim) {
   double sum = 0.0;
@@ -54,14 +55,14 @@ template <class A, class B>
   return sum;
 }
 
-/// The table by coordinate, and what the tests need of each node.
+/// The table in column-major float32 for the vectorised filter, and each node's exact norm terms.
 template <class T>
 struct EmbedPoints {
   const T* table;
   std::int64_t nodes, dim, stride;
   std::vector<double> gaps;     // 1 − |v|²
   std::vector<float> screened;  // coordinates, then |v|²
-  double most_square = 0.0;     // of |v|²
+  double most_square = 0.0;     // the largest |v|²
 
   explicit EmbedPoints(const KernelOperand& x)
       : table(data<const T>(x)),
@@ -75,7 +76,7 @@ struct EmbedPoints {
                    for (std::int64_t i = begin; i < end; ++i) put(i);
                  });
     for (const double gap : gaps) most_square = std::max(most_square, 1.0 - gap);
-    float* squares = screened.data() + stride * dim;  // nothing passes past the last node
+    float* squares = screened.data() + stride * dim;  // padding never passes the filter
     std::fill(squares + nodes, squares + stride, std::numeric_limits<float>::infinity());
   }
 

@@ -1,3 +1,4 @@
+// Launches the attention shaders.
 #include "runtime/calls/attention.hpp"
 
 #include <cmath>

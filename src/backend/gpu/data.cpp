@@ -1,3 +1,4 @@
+// Launches the shaders that copy, transpose, slice and fill tensors.
 #include "runtime/calls/data.hpp"
 
 #include "backend/gpu/kernels.hpp"
@@ -8,7 +9,7 @@ namespace spiraltorch::gpu {
 namespace {
 
 constexpr std::int64_t kThreads = 256;
-constexpr std::int64_t kEach = 4;  // elements of a thread
+constexpr std::int64_t kEach = 4;  // elements per thread
 constexpr std::int64_t kTile = 32;
 constexpr std::int64_t kThin = 8;  // a matrix so thin is transposed without tiles
 
@@ -84,7 +85,7 @@ void complex_join(const KernelArgs& args) {
 }
 
 void philox_uniform(const KernelArgs& args) {
-  constexpr std::int64_t kWords = 4;  // of a block of the stream
+  constexpr std::int64_t kWords = 4;  // words per Philox block
   const auto call = read_call<PhiloxUniformCall>(args);
   Device& device = device_of(args);
   in_runs(device, args.out[0].size(), 4, [&](std::int64_t first, std::int64_t count) {

@@ -9,31 +9,33 @@
 
 #include "spiraltorch/base/device.hpp"
 
-// What a card is to kernels. WebGPU, CUDA and HIP each have a class of their own beneath.
+// The interface of a GPU as kernels see it. The WebGPU and CUDA/HIP back ends implement it.
 namespace spiraltorch::gpu {
 
-/// What kernels may count on.
+/// The limits and features of a GPU that kernels may rely on.
 struct Limits {
   std::uint32_t max_workgroup = 256;        ///< threads
   std::uint32_t shared_bytes = 16384;       ///< workgroup memory
   bool subgroups = false;                   ///< subgroup operations exist
-  std::uint32_t subgroup_min = 1;           ///< threads of a small kernel's subgroup; others differ
+  std::uint32_t subgroup_min = 1;           ///< the subgroup size of a small kernel; it may vary
   std::uint64_t binding_bytes = 134217728;  ///< of one storage binding
   std::uint64_t buffer_bytes = 268435456;   ///< of one buffer
   std::uint32_t max_groups = 65535;         ///< workgroups in x, in y and in z
   bool doubles = false;                     ///< geometry computes in double, not in pairs
-  std::uint32_t tiles_from = 0;             ///< entries from which the ball has tiles; 0: never
+  /// Elements from which the ball's kernels are tiled; 0: never.
+  std::uint32_t tiles_from = 0;
 };
 
-/// A kernel's text in WGSL: library parts first. Its address is the key under which the compiled
-/// kernel is kept, so it is static.
+/// A kernel's source, with its library parts first. Its address is the key of the compiled kernel's
+/// cache, so it must be static.
 struct Shader {
   std::string_view name;
   std::vector<std::string_view> parts;
   bool is_native = false;  ///< in CUDA C++, for CUDA and HIP alone
 };
 
-/// A constant in front of a shader's text: `const NAME: u32 = 5u;`. Part of the kernel's key.
+/// A compile-time constant, prepended to the source as `const NAME: u32 = 5u;`. Part of the
+/// kernel's key.
 struct Constant {
   std::string_view name;
   std::int64_t value;
@@ -43,24 +45,23 @@ inline constexpr std::size_t kMaxBindings = 8;
 inline constexpr std::size_t kMaxConstants = 9;
 inline constexpr std::size_t kParamBytes = 240;
 
-/// Memory that the driver gave, and the use of the blocks cut from it.
+/// One allocation from the driver, from which blocks are cut.
 struct Slab {
   void* memory = nullptr;  ///< WebGPU: a buffer's handle; CUDA and HIP: an address
   std::uint64_t bytes = 0;
   std::size_t live = 0;          ///< blocks in use
   std::uint64_t last_batch = 0;  ///< the last batch of work that uses a released block
-  std::uint64_t idle_since = 0;  ///< counts releases
+  std::uint64_t idle_since = 0;  ///< the pool's release count when it was last used
 };
 
 /// A piece of device memory: what a `Buffer` holds.
 struct Block {
   std::uint64_t capacity = 0;  ///< bytes
   Slab* slab = nullptr;
-  std::uint64_t offset = 0;  ///< within the slab; a multiple of 256
-  std::uint64_t last_batch =
-      0;                     ///< the last batch of work that uses it, where work goes in batches
-  bool is_borrowed = false;  ///< lies in another library's memory, not in the pool
-  bool is_exported = false;  ///< another library may use it
+  std::uint64_t offset = 0;      ///< within the slab; a multiple of 256
+  std::uint64_t last_batch = 0;  ///< the last command batch that uses it (WebGPU)
+  bool is_borrowed = false;      ///< lies in another library's memory, not in the pool
+  bool is_exported = false;      ///< another library may use it
 };
 
 /// A range of a block as a kernel sees it.
@@ -71,18 +72,18 @@ struct Binding {
   bool operator==(const Binding&) const = default;
 };
 
-/// One card with its memory and its queue, which runs in order. Opened at the first use and kept
-/// until the process ends. Calls of several threads are serialised.
+/// One GPU with its memory and its in-order queue. It is opened on first use and stays open until
+/// the process ends. Calls from several threads are serialised.
 class Device {
  public:
   Device() = default;
   Device(const Device&) = delete;
   Device& operator=(const Device&) = delete;
 
-  /// The device of a type that `serve` has named; throws `device` where it cannot be used.
+  /// The device of a type that was registered with `serve`; throws `device` if it cannot be used.
   [[nodiscard]] static Device& get(DeviceId id, std::string_view op);
   using Find = Device& (*)(int index, std::string_view op);
-  /// Says how devices of a type are found.
+  /// Registers the function that opens the devices of a type.
   static void serve(DeviceType type, Find find) noexcept;
 
   [[nodiscard]] const Limits& limits() const noexcept { return limits_; }
@@ -101,7 +102,7 @@ class Device {
                         std::span<const Binding> bindings, std::span<const std::byte> params,
                         std::uint64_t workgroups) = 0;
 
-  /// Replaces what it measured or was told: for tests, and never beyond what it can do.
+  /// Overrides the limits, for tests. They must not exceed the real ones.
   void pretend(const Limits& limits) noexcept { limits_ = limits; }
 
  protected:

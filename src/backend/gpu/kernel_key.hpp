@@ -1,3 +1,4 @@
+// The key of a device's cache of compiled kernels.
 #pragma once
 
 #include <array>
@@ -9,7 +10,7 @@
 
 namespace spiraltorch::gpu {
 
-/// A compiled kernel's place in a device's table: its text's address and its constants.
+/// Identifies a compiled kernel by the address of its source and the values of its constants.
 struct KernelKey {
   const Shader* shader = nullptr;
   std::array<std::int64_t, kMaxConstants> values{};

@@ -3,7 +3,7 @@
 #include "backend/gpu/temporary.hpp"
 #include "runtime/calls/matmul.hpp"
 
-// The linear layer as one product, and its gradients from the kernels of their parts.
+// The linear layer as one matrix product, and its gradients by existing kernels.
 namespace spiraltorch::gpu {
 namespace {
 

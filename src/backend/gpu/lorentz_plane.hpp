@@ -1,3 +1,4 @@
+// The host side of the hyperboloid's GPU kernels that take several operands.
 #pragma once
 
 #include "spiraltorch/runtime/kernel.hpp"

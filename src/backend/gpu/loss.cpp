@@ -8,7 +8,7 @@
 #include "backend/gpu/temporary.hpp"
 #include "backend/gpu/wgsl.hpp"
 
-// Losses: one kernel writes the gradient and sums of terms, which the sum's kernel adds.
+// Losses: one kernel writes the gradient and partial sums, which the sum kernel adds.
 namespace spiraltorch::gpu {
 namespace {
 
@@ -25,7 +25,7 @@ LossShaders loss_shaders(std::string_view name, std::string_view terms) {
 const LossShaders kSquared = loss_shaders("squared_error", wgsl::loss_squared);
 const LossShaders kLogistic = loss_shaders("logistic_loss", wgsl::loss_logistic);
 
-// A gradient that nobody asked for is bound as the prediction, and not written.
+// If no gradient is requested, the prediction is bound in its place and not written.
 const KernelOperand& gradient_of(const KernelArgs& args) {
   return args.out.size() > 1 ? args.out[1] : args.in[0];
 }
@@ -50,7 +50,7 @@ void logistic_loss(const KernelArgs& args) {
   elementwise(args, kLogistic, read_call<LogisticLossCall>(args));
 }
 
-// The texts of log_softmax find a long row's statistics, and stand before the terms.
+// The shaders of log_softmax compute a long row's statistics before the loss terms.
 struct EntropyShaders {
   Shader pieces, combine, terms;
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::int64_t kDotThreads = 128;
 constexpr std::int64_t kJoinThreads = 256;
-constexpr std::int64_t kBusyTiles = 128;  // about one for each multiprocessor of a large card
+constexpr std::int64_t kBusyTiles = 128;  // about one per multiprocessor of a large GPU
 constexpr std::int64_t kInnerSlice = 16;  // BK of matmul_slices.wgsl
 
 const Shader kDot{"matmul",
@@ -22,7 +22,7 @@ const Shader kDotSubgroup{
     "matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::total_subgroup, wgsl::matmul_dot}};
 const Shader kJoinPieces{"matmul", {wgsl::matmul_params, wgsl::matmul_c_words, wgsl::matmul_join}};
 
-// Each operand goes by fours if its own columns allow it.
+// Each operand is loaded as vec4 if its number of columns allows it.
 const Shader& tiled_shader(const KernelArgs& args, bool large) {
   static const std::array<Shader, 16> shaders = [] {
     std::array<Shader, 16> all;
@@ -72,8 +72,8 @@ class TiledProduct {
     return ceil_div(out_.rows, side) * ceil_div(out_.cols, side);
   }
 
-  // Few rows or columns leave most of a tile empty; where both operands run along the inner length,
-  // a workgroup an element reads them at full width. Large tiles pay once they keep a device busy.
+  // Chooses the tile size. Thin results with contiguous operands use one workgroup per element, and
+  // large tiles are used once they fill the GPU.
   [[nodiscard]] std::int64_t tile_side() const {
     const bool along_a = !call_.trans_a || args_.in[0].cols == 1;
     const bool along_b = call_.trans_b || args_.in[1].cols == 1;
@@ -82,7 +82,8 @@ class TiledProduct {
     return shorter > 64 && tiles(128) >= kBusyTiles ? 128 : 64;
   }
 
-  // Too few tiles share their inner length, if it is long enough to pay for a second dispatch.
+  // Split-K: too few tiles divide their inner dimension, if it is long enough to pay for a second
+  // dispatch.
   [[nodiscard]] std::int64_t wanted_pieces() const {
     const std::int64_t most = inner_ / (side_ == 1 ? 32 * kDotThreads : 8 * kInnerSlice);
     if (tiles(side_) >= kBusyTiles || most < 4) return 1;

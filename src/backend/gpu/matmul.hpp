@@ -1,3 +1,4 @@
+// The portable GPU matrix product.
 #pragma once
 
 #include "runtime/calls/matmul.hpp"
@@ -5,9 +6,9 @@
 
 namespace spiraltorch::gpu {
 
-/// What happens to a product as it is stored.
+/// The epilogue that is fused into a product: a bias and ReLU.
 struct ProductEnd {
-  const KernelOperand* bias = nullptr;  ///< a row that is added to each
+  const KernelOperand* bias = nullptr;  ///< a row that is added to every row of the result
   bool relu = false;
 };
 

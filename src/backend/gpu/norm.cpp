@@ -7,14 +7,15 @@
 #include "backend/gpu/wgsl.hpp"
 #include "runtime/calls/reduce.hpp"
 
-// Layer normalisation: a team a row; gradients of weight and bias are sums down the columns.
+// Layer normalisation, with one team of threads per row. The gradients of weight and bias are
+// column sums.
 namespace spiraltorch::gpu {
 namespace {
 
 const Shader kWords{"layer_norm", {wgsl::bits, wgsl::layer_norm_words, wgsl::layer_norm}};
 const Shader kFours{"layer_norm", {wgsl::bits, wgsl::layer_norm_fours, wgsl::layer_norm}};
 
-// Null where there is none. With g, y is the gradient by x.
+// Absent operands are null. With g, y is the gradient by x.
 struct NormOperands {
   const KernelOperand* g = nullptr;
   const KernelOperand* w = nullptr;

@@ -7,7 +7,7 @@ namespace {
 
 constexpr std::int64_t kBindingStep = 64;  // elements of a binding's alignment
 
-// The lowest and highest number of an area's elements.
+// The lowest and highest index of an area's elements.
 std::pair<std::int64_t, std::int64_t> extent(const Place& at, const Area& area) {
   std::int64_t low = at.first + area.row0 * at.row + area.col0 * at.col;
   std::int64_t high = low;
@@ -26,7 +26,7 @@ std::int64_t bind_elements(const Device& device, Task& task, const KernelOperand
     return 0;
   }
   const std::int64_t first = low / kBindingStep * kBindingStep;
-  const std::int64_t fours = (high - first + 3) / 4;  // memory has room for whole ones
+  const std::int64_t fours = (high - first + 3) / 4;  // allocations are padded to whole vec4
   task.bind_range(x, static_cast<std::uint64_t>(first) * 4, static_cast<std::uint64_t>(fours) * 16);
   return first;
 }

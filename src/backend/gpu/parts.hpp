@@ -7,24 +7,24 @@
 
 #include "backend/gpu/task.hpp"
 
-// Operands above the adapter's largest binding are worked on in parts: only what a dispatch touches
-// is bound. An operand that fits is bound whole, so that its bind group is found again.
+// Splitting operands that exceed the adapter's largest binding: a dispatch binds only the part that
+// it touches. An operand that fits is bound whole, so that its cached bind group is reused.
 namespace spiraltorch::gpu {
 
-/// Places of the elements of a matrix: (i, j) is number first + i*row + j*col.
+/// A strided layout: element (i, j) has the index first + i*row + j*col.
 struct Place {
   std::int64_t first = 0;
   std::int64_t row = 0;
   std::int64_t col = 0;
 };
 
-/// An operand of float32, walked in steps.
+/// A float32 operand with its strided layout.
 struct Walk {
   const KernelOperand& x;
   Place at;
 };
 
-/// Some rows and columns.
+/// A rectangle of rows and columns.
 struct Area {
   std::int64_t row0;
   std::int64_t rows;
@@ -40,14 +40,14 @@ struct Area {
   return bytes_of(x) <= device.limits().binding_bytes;
 }
 
-/// Binds elements `low` to `high` - 1 at least; the number of the binding's first one.
+/// Binds at least the elements [low, high), and returns the index of the binding's first element.
 std::int64_t bind_elements(const Device& device, Task& task, const KernelOperand& x,
                            std::int64_t low, std::int64_t high);
 
-/// Binds what an area touches; the place of its first element and the steps within the binding.
+/// Binds the elements of an area, and returns their layout within the binding.
 Place bind_area(const Device& device, Task& task, const Walk& walk, const Area& area);
 
-/// The operand whose part of the area no binding holds, or null.
+/// An operand whose part of the area exceeds the largest binding, or null.
 const Walk* too_wide(const Device& device, std::span<const Walk> walks, const Area& area);
 
 /// Calls run(area) for areas that make up `whole` and whose elements fit a binding in each operand.
@@ -71,8 +71,8 @@ void in_areas(const Device& device, std::span<const Walk> walks, const Area& who
   in_areas(device, walks, b, run);
 }
 
-/// Binds `count` elements from `first`, a multiple of 64, on: whole fours. A kernel may
-/// access the last one as a vector only if `has_whole_fours`.
+/// Binds `count` elements from `first`, a multiple of 64, rounded up to whole groups of four. A
+/// kernel may access the last group as a vector only if `has_whole_fours`.
 inline Task& bind_run(Task& task, const KernelOperand& x, std::int64_t first, std::int64_t count) {
   return task.bind_range(x, static_cast<std::uint64_t>(first) * 4,
                          static_cast<std::uint64_t>((count + 3) / 4) * 16);

@@ -1,3 +1,4 @@
+// The caching allocator of GPU memory.
 #pragma once
 
 #include <cstdint>
@@ -27,11 +28,11 @@ class Pool {
   void release(Block* block) noexcept;
   /// Bytes of all slabs.
   [[nodiscard]] std::uint64_t held() const noexcept { return held_; }
-  /// What may be held: half as much again as was ever in use at once. A loop that allocates the
-  /// same sizes each time stays below it.
+  /// The bytes that may stay cached: 1.5 times the peak use. A loop that allocates the same sizes
+  /// each time stays below it.
   [[nodiscard]] std::uint64_t allowed() const noexcept;
-  /// Takes out slabs without a live block, the longest unused first, until at most `most` bytes
-  /// are held; those that a batch after `ended` uses stay. The caller gives their memory back.
+  /// Evicts slabs without live blocks, least recently used first, until at most `most` bytes are
+  /// held. Slabs that a batch after `ended` uses stay. The caller frees the returned memory.
   [[nodiscard]] std::vector<void*> shed(std::uint64_t most, std::uint64_t ended);
 
  private:
@@ -47,7 +48,7 @@ class Pool {
   Slab* chunk_ = nullptr;                              // small blocks are cut from it
   std::uint64_t chunk_used_ = 0;
   std::uint64_t held_ = 0;
-  std::uint64_t live_ = 0;  // bytes
+  std::uint64_t live_ = 0;  // bytes in use
   std::uint64_t peak_ = 0;
   std::uint64_t releases_ = 0;
 };

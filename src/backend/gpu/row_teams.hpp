@@ -1,3 +1,4 @@
+// The launch geometry of row-wise GPU kernels.
 #pragma once
 
 #include <algorithm>

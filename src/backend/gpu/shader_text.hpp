@@ -1,3 +1,4 @@
+// Assembling a WGSL shader from its parts and constants.
 #pragma once
 
 #include <span>
@@ -8,9 +9,9 @@
 
 namespace spiraltorch::gpu {
 
-/// The code of a shader with these constants. Of a `switch` over one of them only the case that
-/// holds stays: compilers take the others for live until they have inlined all they call, which is
-/// most of the time that a pipeline takes. Parts without an entry point get that of entry.wgsl.
+/// The source of a shader with these constants. A `switch` over a constant is reduced to its
+/// matching case, because compilers inline the dead cases first, which dominates the compile time.
+/// Parts without an entry point get that of entry.wgsl.
 [[nodiscard]] std::string shader_text(std::span<const std::string_view> parts,
                                       std::span<const Constant> constants);
 

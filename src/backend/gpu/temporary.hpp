@@ -6,7 +6,7 @@
 #include "backend/gpu/task.hpp"
 #include "runtime/calls/call.hpp"
 
-// What kernels made of other kernels need: the queue runs them in order.
+// Temporary operands for kernels that are composed of other kernels.
 namespace spiraltorch::gpu {
 
 /// Memory of one call, on the device of `like`, as an operand. For kernels of the ball f64 means

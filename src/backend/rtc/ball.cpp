@@ -5,9 +5,9 @@
 namespace spiraltorch::rtc {
 
 void offer_ball_parts(const DeviceCaps& caps, gpu::Limits& limits) {
-  // A100, H100 and B200 with their kin: double at half the rate of float32. Others have a 64th.
+  // A100, H100 and B200 compute double at half the float32 rate; other GPUs at a 64th.
   limits.doubles = caps.arch == "sm_80" || caps.arch == "sm_90" || caps.arch == "sm_100";
-  // Tiles are compiled for each width, which work as short as its launch does not repay.
+  // Tiled kernels are compiled for each width, which small inputs do not repay.
   limits.tiles_from = 1U << 18U;
 }
 

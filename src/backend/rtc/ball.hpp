@@ -6,10 +6,11 @@
 #include "backend/rtc/translate.hpp"
 #include "spiraltorch/base/device_caps.hpp"
 
-// Geometry on cards with warps: the shared formulas, with native numbers and a native way of rows.
+// The CUDA-specific parts of the geometry kernels: double arithmetic and tiled row access, around
+// the shared formulas.
 namespace spiraltorch::rtc {
 
-/// Says in `limits` which parts the kernels may ask for.
+/// Sets `doubles` and `tiles_from` in `limits`, by which kernels request these parts.
 void offer_ball_parts(const DeviceCaps& caps, gpu::Limits& limits);
 
 /// The parts that a kernel asks for by its constants DOUBLES and TILED.

@@ -1,3 +1,4 @@
+// The interface to the vendors' BLAS libraries, cuBLASLt and rocBLAS.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +16,7 @@ struct Gemm {
   bool trans_a = false;
   bool trans_b = false;
   bool accumulate = false;
-  bool tf32 = false;  ///< whether the factors may be rounded to ten bits behind the point
+  bool tf32 = false;  ///< whether the factors may be rounded to TF32
   const void* a = nullptr;
   const void* b = nullptr;
   void* c = nullptr;

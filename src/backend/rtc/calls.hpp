@@ -1,3 +1,4 @@
+// The tables of driver and compiler functions that CUDA and HIP share.
 #pragma once
 
 #include <cstddef>
@@ -38,13 +39,13 @@ struct Calls {
              unsigned threads_x, unsigned threads_y, unsigned threads_z, unsigned shared_bytes,
              void* stream, void** arguments, void** extra) = nullptr;
   int (*set_attribute)(void* function, int which, int value) = nullptr;  ///< CUDA alone
-  /// All workgroups at once. CUDA alone.
+  /// A cooperative launch, in which all workgroups run at once. CUDA only.
   int (*run_together)(void* function, unsigned groups_x, unsigned groups_y, unsigned groups_z,
                       unsigned threads_x, unsigned threads_y, unsigned threads_z,
                       unsigned shared_bytes, void* stream, void** arguments) = nullptr;
 };
 
-/// Those of NVRTC and hipRTC. A program is a pointer.
+/// The functions that NVRTC and hipRTC have in common. A program is an opaque pointer.
 struct CompilerCalls {
   int (*version)(int* major, int* minor) = nullptr;
   int (*create)(void** program, const char* text, const char* name, int headers,

@@ -103,7 +103,7 @@ Compiler::Compiler(DeviceType type, Library library) : type_(type), library_(std
   take(calls_.error_text, "GetErrorString");
   if (!error_.empty()) return;
   calls_.version(&major_, &minor_);
-  // Fused, a*b - b*a is no longer 0: kernels say fma where they want it.
+  // With contraction, a*b - b*a would not be 0, so kernels call fma explicitly.
   options_ = {"--std=c++17", is_hip ? "-ffp-contract=off" : "--fmad=false", "-w"};
   if (is_hip) return;
   const auto count = library_.function<int (*)(int*)>("nvrtcGetNumSupportedArchs");
@@ -122,7 +122,7 @@ std::string Compiler::key() const {
   return out;
 }
 
-// The option's value; empty where the compiler is too new for the card.
+// The target architecture's name; empty if the compiler is too new for the GPU.
 std::string Compiler::target(const std::string& arch) const {
   const int wanted = number_of(arch);
   if (known_.empty() || std::find(known_.begin(), known_.end(), wanted) != known_.end())

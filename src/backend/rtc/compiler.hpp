@@ -1,3 +1,4 @@
+// The run-time compilers of CUDA and HIP kernels.
 #pragma once
 
 #include <string>
@@ -25,16 +26,16 @@ class Compiler {
 
   /// "13.0".
   [[nodiscard]] std::string version() const;
-  /// Version and options: part of what names a kept kernel.
+  /// The version and options, as part of a cached kernel's key.
   [[nodiscard]] std::string key() const;
 
-  /// What the driver loads, or the compiler's words.
+  /// The compiled code, or else the compiler's error log.
   struct Result {
     std::string code;
     std::string log;
   };
-  /// For "sm_90" or "gfx90a". A card that is newer than NVRTC gets the newest code that NVRTC
-  /// knows, as PTX, which the driver finishes.
+  /// Compiles for an architecture such as "sm_90" or "gfx90a". For a GPU that is newer than NVRTC
+  /// it emits the newest PTX, which the driver compiles.
   [[nodiscard]] Result compile(const std::string& name, const std::string& text,
                                const std::string& arch) const;
 
@@ -50,7 +51,7 @@ class Compiler {
   std::vector<int> known_;  ///< architectures of NVRTC: 75, 80, …
   std::string error_;       ///< why it cannot be used; empty where it can
   int major_ = 0, minor_ = 0;
-  std::vector<const char*> options_;  ///< for every card
+  std::vector<const char*> options_;  ///< common to all GPUs
 };
 
 }  // namespace spiraltorch::rtc

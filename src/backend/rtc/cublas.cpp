@@ -1,4 +1,4 @@
-// Matrix products by cuBLASLt. Numbers and layouts are those of cublasLt.h, which the ABI fixes.
+// Matrix products by cuBLASLt. Constants and layouts are those of cublasLt.h, which the ABI fixes.
 #include <array>
 #include <map>
 #include <tuple>
@@ -77,7 +77,7 @@ class CublasLt final : public Blas {
     return status == 0 ? Object(made, destroy_layout_) : nullptr;
   }
 
-  // The library's first choice. A choice by timing would give other bits in another run.
+  // Takes the library's first heuristic choice. Choosing by timing would not be deterministic.
   [[nodiscard]] Way find_way(const Gemm& p) const {
     void* operation = nullptr;
     if (create_operation_(&operation, p.tf32 ? kComputeTf32 : kCompute32, kReal32) != 0) return {};

@@ -1,4 +1,5 @@
-// What CUDA's driver has of its own. Numbers are those of cuda.h, which the ABI fixes.
+// The CUDA-specific part of the driver interface. Constants are those of cuda.h, which the ABI
+// fixes.
 #include <array>
 #include <map>
 

@@ -16,19 +16,20 @@ namespace {
 
 using gpu::ceil_div;
 
-constexpr std::int64_t kSharedNumbers = 12288;  // 48 KiB, which every card gives a workgroup
+constexpr std::int64_t kSharedNumbers = 12288;  // 48 KiB, which every GPU offers a workgroup
 constexpr std::size_t kMostLayers = 8;          // each lengthens the compilation
-// One workgroup sums over all of a batch, or of a layer's inputs.
+// The longest sum that one workgroup computes, over a batch or a layer's inputs.
 constexpr std::int64_t kLongestSum = 4096;
-// Weights times rows. Beyond it launches no longer count, and the vendor's products are faster.
+// The most weights times rows in a step. Beyond it, launch overhead is negligible and the vendor's
+// products are faster.
 constexpr std::int64_t kMostOfStep = std::int64_t{1} << 30U;
-// The same of a launch, which nothing interrupts: some milliseconds on a large card.
+// The most such work in one launch, which cannot be interrupted: some milliseconds on a large GPU.
 constexpr std::int64_t kMostOfLaunch = std::int64_t{1} << 35U;
 constexpr std::int64_t kMostSteps = 1024;
 
 std::int64_t in_fours(std::int64_t n) { return ceil_div(n, 4) * 4; }
 
-// An odd number of fours: neighbouring rows lie in different banks of shared memory.
+// An odd multiple of four, so that neighbouring rows use different banks of shared memory.
 std::int64_t tail_stride(const dense::Layer& layer) { return in_fours(layer.out) | 4; }
 
 // The last layers, which a workgroup holds in shared memory with some rows of a batch.
@@ -52,7 +53,7 @@ Tail tail_of(const dense::Training& training, std::int64_t multiprocessors) {
   return tail;
 }
 
-// A kernel is kept under its text's address.
+// Interns the shader, since compiled kernels are cached by its address.
 const gpu::Shader& shader_with(std::string macros) {
   struct Known {
     ForkMutex mutex;
@@ -77,7 +78,7 @@ std::int64_t steps_of_launch(const dense::Training& training) {
   std::int64_t work = 0;
   for (const dense::Layer& layer : training.layers) {
     if (std::max(layer.in, layer.out) > kLongestSum) return 0;
-    // Few rows fill a tile as well, and the weights still have to be moved.
+    // Small batches cost a whole tile, and the weights must be moved anyway.
     work += layer.in * layer.out * std::max<std::int64_t>(training.rows, 256);
   }
   return work == 0 || work > kMostOfStep ? 0 : std::min(kMostSteps, kMostOfLaunch / work);
@@ -87,7 +88,7 @@ DensePlan plan_dense(const dense::Training& training, std::int64_t multiprocesso
   DensePlan plan;
   const Tail tail = tail_of(training, multiprocessors);
   plan.groups = ceil_div(training.rows, tail.rows);
-  // The smallest tiles of which no workgroup gets two.
+  // The smallest tile size at which each workgroup gets at most one tile.
   const auto side_for = [&](const auto& tiles_of) {
     std::int64_t side = 16;
     while (side < 64 && tiles_of(side) > multiprocessors) side *= 2;

@@ -1,4 +1,4 @@
-// A dense network's steps by one upload, one launch and one download.
+// Runs a dense network's steps with one upload, one launch and one download.
 #include <algorithm>
 #include <array>
 #include <cmath>
@@ -14,7 +14,7 @@
 namespace spiraltorch::rtc {
 namespace {
 
-// These three as native/dense_network.cuh has them.
+// These three structs match native/dense_network.cuh.
 struct DenseSettings {
   std::int32_t steps, rows;
   float rate, decay, beta1, rest1, beta2, rest2, eps, keep, clip;
@@ -46,7 +46,7 @@ DenseSettings settings_of(const dense::Training& training, std::size_t steps) {
 
 const void* on_gpu(const Buffer* buffer) { return address(gpu::block_of(*buffer), 0); }
 
-// One block of the card for all that a launch needs. Its first parts come from the host.
+// One GPU allocation for all that a launch needs. Its first parts are uploaded from the host.
 class Parcel {
  public:
   static constexpr std::uint64_t kAlignment = 256;
@@ -68,7 +68,7 @@ class Parcel {
   gpu::Binding add(const std::vector<T>& list) {
     return add(list.data(), std::span(list).size_bytes());
   }
-  /// Where the kernel finds a buffer of the card or of the host.
+  /// The device address of a GPU buffer, or of a host buffer's copy.
   const void* place(const Buffer* buffer) {
     if (buffer->device() == device_.id()) return on_gpu(buffer);
     return address(memory_.block(), add(host_view(*buffer), buffer->bytes()).offset);
@@ -118,7 +118,8 @@ std::vector<DenseBatch> batches_in(Parcel& parcel, const dense::Training& traini
   return all;
 }
 
-// `results` has the number of steps taken, then each one's sums of losses and of squares.
+// `results` has the number of steps taken, then each step's sum of losses and squared gradient
+// norm.
 std::vector<dense::Figures> figures_of(const dense::Training& training,
                                        const std::vector<double>& results) {
   const bool by_entry = training.loss == dense::Loss::squares;

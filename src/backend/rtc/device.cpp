@@ -22,15 +22,15 @@
 namespace spiraltorch::rtc {
 namespace {
 
-// Kernels count words in 32 bits.
+// Kernels index words with 32 bits.
 constexpr std::uint64_t kMostBytes = std::uint64_t{8} << 30U;
-// What a kernel may have without asking for more at its launch.
+// The shared memory that a kernel may use without opting in to more.
 constexpr std::int64_t kSharedBytes = 49152;
-// Copies of up to this size go through memory of our own: a driver reads pinned memory of others
-// after the call has returned.
+// Uploads up to this size are staged, since a driver may read a caller's pinned memory after the
+// call returns.
 constexpr std::size_t kStagedUpload = std::size_t{256} << 10U;
 
-// As prelude.cuh has it.
+// Matches the struct in prelude.cuh.
 struct Arguments {
   std::array<void*, gpu::kMaxBindings> bindings{};
   alignas(16) std::array<std::byte, gpu::kParamBytes> words{};
@@ -284,7 +284,7 @@ Device::Kernel Device::make_kernel(const gpu::Shader& shader,
                                            ball_parts(constants));
   const std::string code = code_of(shader.name, text(kPrelude, made.text));
   Kernel out{.threads = made.threads};
-  void* module = nullptr;  // kept: the function lives in it
+  void* module = nullptr;  // never unloaded, since it owns the function
   check(shader.name, "load", platform_.calls().load(&module, code.data()));
   check(shader.name, "function", platform_.calls().function(&out.function, module, kEntry));
   for (const gpu::Constant& c : constants) {
@@ -356,7 +356,7 @@ bool Device::multiply(Gemm product) {
   const Turn turn(*this, "matmul");
   const Blas::Outcome outcome = (*blas_)->multiply(product);
   if (outcome.status == 0) return outcome.is_enqueued;
-  wait("matmul");  // tells of a lost card
+  wait("matmul");  // reports a lost device
   const DriverFailure failure{outcome.call, outcome.status, {}, id_};
   fail_device("matmul",
               text("call on ", to_text(id_), " (", caps_.name, "): got ", words_of(failure),

@@ -1,3 +1,4 @@
+// A CUDA or HIP device: its memory, streams and compiled kernels.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +22,13 @@
 
 namespace spiraltorch::rtc {
 
-/// False with SPIRALTORCH_NATIVE_KERNELS=0: translated kernels run wherever there are some.
+/// False with SPIRALTORCH_NATIVE_KERNELS=0, which selects the portable kernels wherever they exist.
 [[nodiscard]] bool allows_native();
 
 /// Bytes of the largest buffer, which a kernel can address whole.
 [[nodiscard]] std::uint64_t largest_buffer(const DeviceCaps& caps) noexcept;
 
-/// Where a byte of a block lies on the card.
+/// The device address of a byte in a block.
 [[nodiscard]] inline std::byte* address(const gpu::Block& block, std::uint64_t offset) {
   return static_cast<std::byte*>(block.slab->memory) + block.offset + offset;
 }
@@ -38,7 +39,7 @@ class Device final : public gpu::Device {
  public:
   /// Throws `device` where there is none, and after a fork.
   static Device& get(DeviceId id, std::string_view op);
-  /// One that `get` has opened, whatever became of it.
+  /// A device that `get` has opened, even if it has failed since.
   static Device& opened(DeviceId id) noexcept;
 
   [[nodiscard]] const DeviceCaps& caps() const noexcept { return caps_; }
@@ -58,8 +59,8 @@ class Device final : public gpu::Device {
   void dispatch(const gpu::Shader& shader, std::span<const gpu::Constant> constants,
                 std::span<const gpu::Binding> bindings, std::span<const std::byte> params,
                 std::uint64_t workgroups) override;
-  /// A dispatch whose workgroups all run at once, and may wait for each other. False where the card
-  /// or its share for this process cannot do that.
+  /// A cooperative dispatch, whose workgroups run at once and may wait for each other. False if the
+  /// GPU, or this process's part of it, cannot run one.
   [[nodiscard]] bool dispatch_together(const gpu::Shader& shader,
                                        std::span<const gpu::Constant> constants,
                                        std::span<const gpu::Binding> bindings,
@@ -75,7 +76,7 @@ class Device final : public gpu::Device {
 
  private:
   friend class SecondStream;
-  /// A call's lock on the GPU, and the thread within its context.
+  /// Holds the device's lock and makes its context current, for one call.
   class Turn {
    public:
     Turn(Device& device, std::string_view op);
@@ -88,7 +89,7 @@ class Device final : public gpu::Device {
     gpu::Slab own_slab;
     std::shared_ptr<void> owner;
     bool is_stream_ordered = false;  ///< its owner reuses it only after the stream's work
-    void* event = nullptr;           ///< after its release: the end of the work on it
+    void* event = nullptr;           ///< marks the end of the work on it after its release
   };
   /// Released shared memory beyond which the host waits for the GPU.
   static constexpr std::uint64_t kMostDeferredBytes = std::uint64_t{256} << 20U;
@@ -110,10 +111,11 @@ class Device final : public gpu::Device {
   void reclaim_exported();  ///< within its lock: waits for all streams, and reuses the blocks
   void wait(std::string_view op);
   void shed(std::uint64_t most);
-  /// Throws what a call has met. A card whose stream fails as well is lost for good.
+  /// Throws if a driver call returned an error. If the stream has failed too, the device is marked
+  /// as lost.
   void check(std::string_view op, std::string_view call, int code);
   [[noreturn]] void refuse(std::string_view op, std::string_view call, int code) const;
-  void check_health(std::string_view op) const;  ///< within its lock
+  void check_health(std::string_view op) const;  ///< throws if the device is lost; needs the lock
 
   DeviceId id_;
   const Platform& platform_;
@@ -130,9 +132,9 @@ class Device final : public gpu::Device {
   std::uint64_t returning_bytes_ = 0;
   std::vector<gpu::Block*> exported_;  ///< released, but other streams may still use them
   std::uint64_t exported_bytes_ = 0;
-  std::optional<std::unique_ptr<Blas>> blas_;  ///< once it was looked for
+  std::optional<std::unique_ptr<Blas>> blas_;  ///< set after the first search for the library
   std::vector<std::byte> staging_;
-  std::optional<DriverFailure> lost_;  ///< why the card cannot be used any more
+  std::optional<DriverFailure> lost_;  ///< why the GPU can no longer be used
   std::unordered_map<gpu::KernelKey, Kernel, gpu::KernelKeyHash> kernels_;
 };
 

@@ -1,4 +1,4 @@
-// An epoch of the goal "distances": paths from the drawn places, then every node's step.
+// An epoch of the goal "distances": shortest paths from the sampled pivots, then every node's step.
 #include <array>
 #include <bit>
 #include <vector>

@@ -10,8 +10,8 @@
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// embed_pools on CUDA and HIP. A card wants thousands of items at once, so it takes an epoch in few
-// large batches, with the whole table as one pool; its kernels say how rows bear that.
+// embed_pools on CUDA and HIP. A GPU needs thousands of items at once, so an epoch is a few large
+// batches over the whole table, with damped steps.
 namespace spiraltorch::rtc {
 namespace {
 
@@ -29,18 +29,17 @@ const Shader kWeightedStep{
     true};
 const Shader kApply{"embed_pools", {native::pool_rows, native::pool_apply}, true};
 
-constexpr std::int64_t kThreads = 128;     // a row each
-constexpr std::int64_t kItemThreads = 64;  // an item's
+constexpr std::int64_t kThreads = 128;     // one per row
+constexpr std::int64_t kItemThreads = 64;  // threads per item
 constexpr std::int64_t kSumThreads = 256;
 constexpr std::uint64_t kWordLimit = std::uint64_t{1} << 31U;
-// How much more a row is held back than its pulls' stiffness says: rows that pull each other move
-// at once, so that each would go the whole way between them. Found on the nouns and animals of
-// WordNet.
+// Extra damping of attraction and repulsion. Rows that attract each other move at once, and would
+// otherwise overshoot. Tuned on WordNet's nouns and animals.
 constexpr double kFirmPull = 3.0, kFirmPush = 4.0;
-constexpr double kMostPoolRate = 1e9;        // longer steps than the longest in any case
-constexpr std::int64_t kMostPoolDim = 1024;  // of which a workgroup's memory holds a row
+constexpr double kMostPoolRate = 1e9;        // larger rates would be clipped to the same steps
+constexpr std::int64_t kMostPoolDim = 1024;  // a row must fit a workgroup's shared memory
 
-// Parts of one piece of memory, each from a multiple of 256 bytes on.
+// Divides one allocation into parts, each aligned to 256 bytes.
 class Parts {
  public:
   std::uint64_t take(std::uint64_t bytes) {
@@ -54,7 +53,7 @@ class Parts {
   std::uint64_t units_ = 0;
 };
 
-// A word of a stream that seed and epoch choose.
+// A random key derived from the seed and the epoch.
 std::uint32_t key_of(std::uint64_t seed, std::int64_t epoch) {
   std::uint64_t x = seed + 0x9E3779B97F4A7C15U * (static_cast<std::uint64_t>(epoch) + 1);
   x = (x ^ (x >> 30U)) * 0xBF58476D1CE4E5B9U;
@@ -62,13 +61,14 @@ std::uint32_t key_of(std::uint64_t seed, std::int64_t epoch) {
   return static_cast<std::uint32_t>((x ^ (x >> 31U)) >> 32U);
 }
 
-// Units of the fixed-point sums of what rows move by. In a batch a row moves by 2 at most for each
-// item, and as an item once more by 1: the sum stays below 2^62.
+// The scale of the fixed-point sums of updates. A row moves by at most 2 per item, plus 1 as an
+// item, so the sum stays below 2^62.
 double fineness_of(std::uint64_t batch, bool wide) {
   return std::ldexp(1.0, std::min(wide ? 48 : 40, 60 - static_cast<int>(std::bit_width(batch))));
 }
 
-// Small hierarchies leave time for more, and in a plane points hardly get past each other.
+// The batches per epoch: more for small hierarchies, which have the time, and in 2 dimensions,
+// where points can hardly pass each other.
 std::uint64_t batches_of(std::uint64_t items, std::int64_t dim) {
   constexpr std::uint64_t kMany = 20000;
   if (dim == 2) return 32;
@@ -112,7 +112,7 @@ class Epoch {
         std::max<std::uint64_t>(1, gpu::ceil_div(items_, batches_of(items_, args_.out[0].cols)));
     const double fine = fineness_of(batch, width_.value != 0);
     std::uint64_t first = 0;
-    do {  // without items, too: the loss is 0 then
+    do {  // runs once even without items, to write a loss of 0
       step(work, cumulative, first, batch, fine);
       first += batch;
       gpu::Task apply(device_, kApply, {threads_, width_, across_, flat_});
@@ -164,7 +164,7 @@ class Epoch {
   EmbedPoolsCall call_;
   gpu::Device& device_;
   std::uint64_t nodes_, pairs_, items_, groups_;
-  std::uint64_t rows_ = 0, sums_ = 0, links_ = 0, owners_ = 0;  // where they begin
+  std::uint64_t rows_ = 0, sums_ = 0, links_ = 0, owners_ = 0;  // offsets in the allocation
   gpu::Constant threads_{"WG", kThreads};
   gpu::Constant width_{"WIDE", args_.out[0].type == ElementType::f64 ? 1 : 0};
   gpu::Constant across_{"DIM", args_.out[0].cols};

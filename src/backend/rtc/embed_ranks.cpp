@@ -7,8 +7,8 @@
 #include "runtime/calls/embed.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
-// embed_ranks and embed_nearest on CUDA and HIP, whose double numbers decide what float32 leaves
-// open.
+// embed_ranks and embed_nearest on CUDA and HIP. Candidates are screened in float32, and close
+// cases are decided in double.
 namespace spiraltorch::rtc {
 namespace {
 
@@ -21,11 +21,12 @@ const gpu::Shader kNearest{"embed_nearest", {native::ranks, native::ranks_neares
 constexpr std::int64_t kQueryThreads = 64;
 constexpr std::int64_t kRowThreads = 256;
 constexpr std::int64_t kHitThreads = 32;
-constexpr std::uint64_t kPart = 8192;  // nodes that a workgroup compares with
-// Of one launch, about 12 ms on an H200. A GPU with a display may be reset after 2 s.
+constexpr std::uint64_t kPart = 8192;  // nodes per workgroup
+// The most products per launch, about 12 ms on an H200. A GPU with a display may be reset after 2
+// s.
 constexpr std::uint64_t kMostProducts = std::uint64_t{1} << 37U;
 
-// A table with what ranks_points.cuh finds of it.
+// A table with the per-point values that ranks_points.cuh computes.
 struct RankedTable {
   gpu::Constant dim, width;
   std::uint64_t nodes;

@@ -40,12 +40,12 @@ class Arranger {
  private:
   struct Facts {
     std::vector<std::size_t> calls;
-    std::size_t words = 0;  // with those of inlined calls, once settled
+    std::size_t words = 0;  // including inlined calls, once `settled` has run
     std::size_t callers = 0;
     bool reads_member = false;
     bool is_settled = false;
     bool is_free = false;
-    bool stands = false;  // is not inlined
+    bool stands = false;  // whether it is not inlined
   };
 
   void read(std::size_t i) {
@@ -65,7 +65,7 @@ class Arranger {
     }
   }
 
-  // Every function once: WGSL has no recursion.
+  // Computes a function's facts once. WGSL has no recursion, so this terminates.
   Facts& settled(std::size_t i) {
     Facts& f = facts_[i];
     if (std::exchange(f.is_settled, true)) return f;

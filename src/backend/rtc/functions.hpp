@@ -1,3 +1,4 @@
+// Arranges the functions of a translated kernel to keep its compile time short.
 #pragma once
 
 #include <cstddef>
@@ -12,17 +13,17 @@ struct Function {
   std::string name;
   std::string head;           ///< result, name and parameters
   std::string body;           ///< with its braces
-  std::set<std::string> own;  ///< names of its parameters and variables
+  std::set<std::string> own;  ///< the names of its parameters and local variables
 };
 
 struct Arrangement {
-  std::string free;     ///< stands before the kernel's object
-  std::string members;  ///< stands within
+  std::string free;     ///< free functions, before the kernel's class
+  std::string members;  ///< member functions of that class
 };
 
-/// Functions that read no member of the kernel's object, themselves or by others, stand alone. Of
-/// these, those of over `large` words that are called more than once are not inlined: a compiler
-/// would take seconds for a kernel that is made of them.
+/// Makes free functions of those that use no member of the kernel's class, directly or indirectly.
+/// Free functions of over `large` words that are called more than once are not inlined, which saves
+/// seconds of compile time.
 [[nodiscard]] Arrangement arranged(const std::vector<Function>& functions,
                                    const std::set<std::string>& members, std::size_t large);
 

@@ -1,4 +1,5 @@
-// Every training step waits for its gradients' squares. In double they need no scaling.
+// The gradient norm, which every training step waits for. Summing squares in double needs no
+// scaling.
 #include <algorithm>
 
 #include "backend/gpu/kernels.hpp"

@@ -1,4 +1,5 @@
-// What HIP's runtime has of its own: a device is a thread's without a context.
+// The HIP-specific part of the driver interface. HIP has no contexts, only a current device per
+// thread.
 #include <map>
 
 #include "backend/rtc/platform.hpp"
@@ -58,7 +59,7 @@ class Hip final : public Platform {
   }
   DeviceCaps describe(int index) const override { return hip::describe(runtime_, index); }
 
-  // A "context" is a place with the device's number.
+  // A "context" is an address that encodes the device's number.
   int open(int index, void** context) const override {
     *context = as_pointer(index);
     return 0;
@@ -76,7 +77,7 @@ class Hip final : public Platform {
   static int as_index(void* pointer) noexcept {
     return static_cast<int>(static_cast<char*>(pointer) - positions);
   }
-  static inline char positions[256];  // one a device
+  static inline char positions[256];  // one per device
   void* find(std::string_view call) const noexcept override {
     return runtime_.library.find(name_of(call).data());
   }

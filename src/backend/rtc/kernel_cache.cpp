@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kNameLength = 32;
 
-// Empty: there is no cache.
+// The cache's folder; empty if caching is off.
 fs::path kernel_folder() {
   const std::string cache = cache_folder();
   return cache.empty() ? fs::path() : system::path_of(cache) / "kernels";
@@ -48,7 +48,8 @@ void evict_oldest(const fs::path& in, std::uint64_t max_bytes) {
     const std::uint64_t bytes = entry.file_size(ignored);
     if (ignored) continue;  // another process has removed it
     const fs::file_time_type used = entry.last_write_time(ignored);
-    // Later than now is from before a clock was set back: else what is new would go first.
+    // A time in the future means that the clock was set back. Such files count as oldest, or new
+    // ones would be evicted first.
     files.push_back({used > soon ? fs::file_time_type::min() : used, bytes, entry.path()});
     all += bytes;
   }
@@ -57,7 +58,7 @@ void evict_oldest(const fs::path& in, std::uint64_t max_bytes) {
   for (const File& file : files) {
     if (all <= max_bytes) return;
     fs::remove(file.path, ignored);
-    if (!ignored) all -= file.bytes;  // also where another process was faster
+    if (!ignored) all -= file.bytes;  // also if another process removed it first
   }
 }
 
@@ -93,7 +94,7 @@ std::optional<std::string> load_cached(const std::string& name) {
   std::memcpy(&check, found.data(), sizeof check);
   found.erase(0, sizeof check);
   if (checksum_of(found) != check) return {};
-  std::error_code ignored;  // says that it was used
+  std::error_code ignored;  // touching the file marks it as recently used
   fs::last_write_time(in / name, fs::file_time_type::clock::now(), ignored);
   return found;
 }

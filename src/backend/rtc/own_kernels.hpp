@@ -2,7 +2,7 @@
 
 #include "spiraltorch/runtime/backend.hpp"
 
-/// Kernels that CUDA and HIP have of their own, in place of the shared ones or beside them.
+/// Registers the native kernels of CUDA and HIP, which replace or extend the portable ones.
 namespace spiraltorch::rtc {
 
 void register_embed_pools(KernelTable& table);

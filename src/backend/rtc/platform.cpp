@@ -11,8 +11,8 @@
 namespace spiraltorch::rtc {
 namespace {
 
-// A driver that is not installed. The search for it costs more than all else that a new session
-// does, so that it is made again after a second, or once the variable names another file.
+// Remembers that a driver is not installed, since the search dominates a new session's cost. It is
+// repeated after a second, or when the variable changes.
 class Absence {
  public:
   explicit Absence(const char* variable) : variable_(variable) {}

@@ -1,3 +1,4 @@
+// The CUDA driver and the HIP runtime behind one interface, loaded at run time.
 #pragma once
 
 #include <memory>
@@ -24,23 +25,24 @@ class Platform {
   Platform(const Platform&) = delete;
   Platform& operator=(const Platform&) = delete;
 
-  /// Opened at the first use and kept; while there is none, null and the reason. A driver does not
-  /// serve the children that its process forks afterwards.
+  /// Opens the driver on first use, and caches it. Without one it returns null and the reason. A
+  /// child that is forked afterwards cannot use the driver.
   [[nodiscard]] static const Platform* find(DeviceType type, std::string& reason);
 
   [[nodiscard]] const Calls& calls() const noexcept { return calls_; }
   [[nodiscard]] int count() const noexcept { return count_; }
   /// The name of a function as the vendor has it, for messages.
   [[nodiscard]] virtual std::string_view name_of(std::string_view call) const noexcept = 0;
-  /// What a call that failed on a device has said.
+  /// Describes a failed call: its name, its error code and the device.
   [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const;
-  /// The same in words.
+  /// The same as a message.
   [[nodiscard]] std::string failed(std::string_view call, int code) const;
   [[nodiscard]] virtual DeviceCaps describe(int index) const = 0;
 
   /// The device's context: opened once, made the thread's for each use. 0 means success.
   [[nodiscard]] virtual int open(int index, void** context) const = 0;
-  /// `former` takes what `leave` needs: other libraries count on their thread's own.
+  /// Makes the context current. `former` receives the thread's previous one, which `leave` restores
+  /// for other libraries.
   [[nodiscard]] virtual int enter(void* context, void** former) const noexcept = 0;
   virtual void leave(void* former) const noexcept = 0;
 
@@ -57,7 +59,7 @@ class Platform {
   std::string error_;
 };
 
-/// A driver call within a device's context.
+/// Makes a device's context current for its lifetime.
 class InContext {
  public:
   InContext(const Platform& platform, void* context) noexcept
@@ -65,7 +67,7 @@ class InContext {
   ~InContext() {
     if (failed_ == 0) platform_.leave(former_);
   }
-  /// What the driver answered; 0 for success.
+  /// The driver's error code; 0 for success.
   [[nodiscard]] int failed() const noexcept { return failed_; }
   InContext(const InContext&) = delete;
   InContext& operator=(const InContext&) = delete;

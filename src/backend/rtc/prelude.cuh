@@ -1,4 +1,5 @@
-// What WGSL names, for NVRTC, hipRTC and the host. A kernel's text follows.
+// WGSL's built-in types and functions in C++, for NVRTC, hipRTC and the host. A kernel's source
+// follows.
 using u32 = unsigned int;
 using i32 = int;
 using f32 = float;
@@ -32,7 +33,7 @@ struct Same {
   using type = T;
 };
 template <class T>
-using Plain = typename Same<T>::type;  // is not deduced
+using Plain = typename Same<T>::type;  // a non-deduced context
 
 template <class T, u32 N>
 struct array {
@@ -105,7 +106,7 @@ using vec2u = vec2<u32>;
 using vec4f = vec4<f32>;
 using vec4u = vec4<u32>;
 
-// f of each element.
+// Applies f to each element.
 #define EACH(name, result, head, a2, a3, a4)                         \
   template <class T>                                                 \
   CONSTEXPR vec2<result> name head(vec2) { return {a2}; }            \
@@ -216,7 +217,7 @@ DEVICE u32 countOneBits(u32 v) { return static_cast<u32>(__popc(v)); }
 
 // pair.wgsl: nothing reorders sums here, and a fused product gives its own error.
 DEVICE f32 hide(f32 a) { return a; }
-template <class = void>  // gives way to that of native/pair_double.cuh
+template <class = void>  // a template, so that native/pair_double.cuh can override it
 DEVICE vec2<f32> two_prod(f32 a, f32 b) {
   const f32 p = a * b;
   return {p, fmaf(a, b, -p)};

@@ -13,7 +13,7 @@
 namespace spiraltorch::rtc {
 namespace {
 
-// Smaller products take no longer than a launch, and do not repay the library's start.
+// Smaller products take no longer than a launch, and do not repay loading the library.
 constexpr double kLeastMultiplications = 1 << 22;
 
 const gpu::Shader kFinishLinear{"linear", {native::linear_finish}, true};
@@ -44,7 +44,8 @@ void vendor_matmul(const KernelArgs& args) {
   gpu::kernels()[static_cast<std::size_t>(OpId::matmul)](args);
 }
 
-// Bias and cut are ours: the cut keeps a NaN, and the product has the bits of `matmul`.
+// Our kernel adds the bias and applies ReLU, so that NaN propagates and the product equals that of
+// `matmul`.
 void vendor_linear(const KernelArgs& args) {
   if (!multiply_by_vendor(args, {})) {
     return gpu::kernels()[static_cast<std::size_t>(OpId::linear)](args);

@@ -1,4 +1,4 @@
-// Matrix products by rocBLAS, always in float32. Numbers are those of rocblas-types.h.
+// Matrix products by rocBLAS, always in float32. Constants are those of rocblas-types.h.
 #include <filesystem>
 
 #include "backend/rtc/blas.hpp"
@@ -36,7 +36,7 @@ class Rocblas final : public Blas {
 
  private:
   static constexpr int kAsItIs = 111, kTransposed = 112, kNotImplemented = 2;
-  static constexpr int kNoAtomics = 0;  // their sums differ from run to run
+  static constexpr int kNoAtomics = 0;  // atomics would make sums non-deterministic
 
   int (*multiply_)(void* handle, int trans_a, int trans_b, int m, int n, int k, const float* alpha,
                    const void* a, int a_stride, const void* b, int b_stride, const float* beta,

@@ -1,4 +1,4 @@
-// CUDA and HIP as back ends: the kernels of all cards, compiled for theirs.
+// The CUDA and HIP back ends: the shared GPU kernels, compiled at run time.
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/task.hpp"
 #include "backend/rtc/compiler.hpp"
@@ -85,7 +85,7 @@ constexpr Driver kDriver{
         },
 };
 
-// Those of all cards, and what these two have of their own.
+// The shared GPU kernels, plus the native ones of CUDA and HIP.
 const KernelTable& kernels() {
   static const KernelTable table = [] {
     KernelTable all = gpu::kernels();

@@ -16,7 +16,7 @@ namespace {
 
 using Kind = Token::Kind;
 
-// What C++ keeps for itself, or a vendor's headers do with another meaning.
+// C++ keywords, and names that vendors' headers define.
 const std::set<std::string_view> kTaken{
     "and",    "auto",     "char",  "class",    "delete",    "double",   "enum",    "explicit",
     "export", "far",      "float", "friend",   "goto",      "half",     "inline",  "int",
@@ -25,14 +25,16 @@ const std::set<std::string_view> kTaken{
     "this",   "throw",    "try",   "typename", "union",     "unsigned", "using",   "virtual",
     "void",   "volatile", "xor",   "operator", "namespace", "fma",      "round"};
 
-// Functions that the prelude has in a form that is shorter where a compiler keeps to the text.
+// Functions that the prelude replaces by shorter versions, which rely on strict floating-point
+// semantics.
 const std::set<std::string_view> kInPrelude{"hide", "two_prod"};
 
-// Words of a large function, with those of its calls. Around native pairs words make less code.
+// A function with more tokens, including its calls, is not inlined. With native double pairs,
+// tokens make less code.
 constexpr std::size_t kLarge = 250;
 constexpr std::size_t kLargeWithNativePairs = 1000;
 
-// What the prelude says for a value that a kernel is given.
+// The prelude's expression for each WGSL built-in value.
 const std::map<std::string_view, std::string_view> kBuiltins{
     {"workgroup_id", "workgroup_id()"},
     {"num_workgroups", "num_workgroups()"},
@@ -46,7 +48,7 @@ bool is_swizzle(std::string_view word) {
 struct Variable {
   std::string type;
   std::string name;
-  std::string value;  // perhaps none
+  std::string value;  // empty without an initialiser
 };
 
 class Translator {
@@ -85,7 +87,7 @@ class Translator {
     return all_[std::min(at_ + ahead, all_.size() - 1)];
   }
   [[nodiscard]] bool is(std::string_view sign) const { return now().text == sign; }
-  // Whether two tokens stand together, as the halves of a shift do.
+  // Whether two tokens are adjacent, as the halves of a shift operator are.
   [[nodiscard]] bool is_joined(std::string_view first, std::string_view second) const {
     return is(first) && now(1).text == second &&
            now().text.data() + now().text.size() == now(1).text.data();
@@ -132,7 +134,7 @@ class Translator {
       return name == "ptr" ? inner + '*' : inner;
     }
     if (name.starts_with("vec") && name.size() == 4) {
-      if (!take("<")) return std::string(name);  // its elements tell
+      if (!take("<")) return std::string(name);  // the type is inferred from the arguments
       const std::string inner = type();
       expect(">");
       return text(name, '<', inner, '>');
@@ -330,7 +332,7 @@ class Translator {
 
   std::string local() {
     const Variable made = variable();
-    --at_;  // its semicolon is the caller's
+    --at_;  // the caller consumes the semicolon
     if (made.value.empty()) return text(made.type, ' ', made.name, "{}");
     return text(made.type.empty() ? "auto" : made.type, ' ', made.name, " = ", made.value);
   }
@@ -354,7 +356,7 @@ class Translator {
       begin = expression(";");
     }
     expect(";");
-    // Rounds of a fixed number share their values, once they stand side by side.
+    // Loops of a fixed length are unrolled, so that their iterations can share values.
     const bool unrolls = has_native_pairs() && now(2).kind == Kind::number && now(3).text == ";";
     const std::string condition = is(";") ? "" : expression(";");
     expect(";");
@@ -409,7 +411,7 @@ class Translator {
     return out;
   }
 
-  // Of a shift: modulo 32.
+  // A shift amount, modulo 32 as in WGSL.
   std::string amount() {
     const bool plain = now().kind == Kind::number;
     const std::string count = operand();
@@ -436,7 +438,7 @@ class Translator {
     return out.append(close);
   }
 
-  // A value with what is called, indexed or chosen of it.
+  // A primary expression with its calls, indices and member accesses.
   std::string operand() {
     std::string out;
     if (take("(")) {
@@ -456,7 +458,7 @@ class Translator {
       out += is_array ? list("{", "}", ")") : list("(", ")", ")");
     } else if (now().kind == Kind::word) {
       const bool makes = now(1).text == "(" && structs_.contains(now().text);
-      const bool counts = is("array");  // its values, and tells their type
+      const bool counts = is("array");  // an array's length and type are inferred from its values
       out = word();
       if (counts) out += "_of";
       if (makes) {
@@ -498,18 +500,18 @@ class Translator {
 
   std::string_view name_;
   NativeParts native_;
-  std::set<std::string_view> replaced_ = kInPrelude;  // functions
+  std::set<std::string_view> replaced_ = kInPrelude;  // functions that the prelude provides
   std::vector<Token> all_;
   std::size_t at_ = 0;
   std::set<std::string_view> structs_;
   std::set<std::string, std::less<>> fields_;
-  std::map<std::string, std::string> builtin_structs_;  // how main's are made
-  std::map<std::string, std::string> known_;            // constants
+  std::map<std::string, std::string> builtin_structs_;  // how main's struct arguments are built
+  std::map<std::string, std::string> known_;            // the constants' values
   std::string head_, shared_, bound_, members_;
   std::vector<Function> functions_;
-  std::set<std::string> names_;  // of members
-  std::set<std::string> own_;    // of the present function
-  std::string started_;          // what the object begins with
+  std::set<std::string> names_;  // names of the members
+  std::set<std::string> own_;    // names declared in the current function
+  std::string started_;          // the object's initialisers
   std::string given_;            // main's arguments
   std::string threads_;
 };

@@ -1,3 +1,4 @@
+// The translator from WGSL to CUDA C++.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,7 @@ namespace spiraltorch::rtc {
 
 /// A kernel in CUDA C++, which hipRTC takes as well.
 struct Translation {
-  std::string text;           ///< to stand behind prelude.cuh
+  std::string text;           ///< source that follows prelude.cuh
   std::uint32_t threads = 0;  ///< of a workgroup
 };
 

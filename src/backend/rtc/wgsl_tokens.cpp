@@ -12,7 +12,7 @@ bool is_digit(char c) { return std::isdigit(static_cast<unsigned char>(c)) != 0;
 constexpr std::array<std::string_view, 16> kPairs{
     "->", "&&", "||", "==", "!=", "+=", "-=", "*=", "/=", "%=", "&=", "|=", "^=", "++", "--", "//"};
 
-// A number ends before the first character that none has; a sign behind an exponent belongs to it.
+// The end of a numeric literal, including an exponent's sign.
 std::size_t end_of_number(std::string_view text, std::size_t at) {
   const bool hexadecimal = text.substr(at).starts_with("0x") || text.substr(at).starts_with("0X");
   for (std::size_t i = at; i < text.size(); ++i) {

@@ -1,3 +1,4 @@
+// The WGSL tokenizer of the translator.
 #pragma once
 
 #include <cstddef>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::rtc {
 
-/// A word, a number or a sign of WGSL. The last of a text is empty.
+/// A word, number or punctuation mark of WGSL. The last token of a text is empty.
 struct Token {
   enum class Kind { end, word, number, sign } kind = Kind::end;
   std::string_view text;

@@ -1,3 +1,4 @@
+// Errors that wgpu-native reports.
 #pragma once
 
 #include <optional>
@@ -9,7 +10,7 @@
 
 namespace spiraltorch::wgpu {
 
-/// One of the library's enumerators, spelled as webgpu.h has it; nothing where it gave none.
+/// A status code of wgpu-native with its name in webgpu.h; no status if it gave none.
 struct Answer {
   std::optional<int> status;
   std::string_view name;
@@ -19,12 +20,12 @@ struct Answer {
 [[nodiscard]] Answer answer(WGPURequestDeviceStatus status);
 [[nodiscard]] Answer answer(WGPUMapAsyncStatus status);
 
-/// What the library said of a failure; without a message there is none.
+/// A failure that wgpu-native reported. An empty message means none.
 struct Fault {
   std::string message{};
   std::string_view call{};  ///< its function, where that is known
   Answer answer{};
-  /// The same for a DeviceError of the adapter `index`.
+  /// The details for a DeviceError of the adapter `index`.
   [[nodiscard]] DriverFailure driver(int index) const;
 };
 

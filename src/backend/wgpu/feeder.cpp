@@ -10,9 +10,9 @@
 namespace spiraltorch::wgpu {
 namespace {
 
-// Several times what a submission costs, so that small dispatches still go together.
+// Several times the cost of a submission, so that small dispatches are still batched.
 constexpr std::chrono::microseconds kLookInterval{250};
-constexpr int kQuietLooks = 16;  // before it sleeps: a loop of steps need not wake it for each
+constexpr int kQuietLooks = 16;  // polls before it sleeps, so that a training loop need not wake it
 
 std::atomic<bool> feeders_allowed{true};
 std::atomic<Feeder*> latest_feeder{nullptr};
@@ -22,7 +22,8 @@ std::atomic<Feeder*> latest_feeder{nullptr};
 void Feeder::allow(bool allowed) noexcept { feeders_allowed.store(allowed); }
 
 void Feeder::start(std::function<void()> look, std::function<void()> at_exit) {
-  // Anew for each device: handlers run in reverse, so before those of its driver.
+  // Registered for each device: exit handlers run in reverse order, so this one precedes the
+  // driver's.
   if (!feeders_allowed.load() || std::atexit(stop_all) != 0) return;
   try {
     thread_ = std::thread([this, look = std::move(look), at_exit = std::move(at_exit)] {
@@ -65,7 +66,8 @@ void Feeder::run(const std::function<void()>& look) {
 
 void Feeder::stop_all() {
   for (Feeder* one = latest_feeder.exchange(nullptr); one != nullptr; one = one->earlier_) {
-    if (one->process_ != system::process_id()) continue;  // its thread is the parent's
+    // its thread belongs to the parent process
+    if (one->process_ != system::process_id()) continue;
     one->set(one->is_stopped_);
     one->thread_.join();
   }

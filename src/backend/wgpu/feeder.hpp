@@ -1,3 +1,4 @@
+// The background thread that submits pending WebGPU commands.
 #pragma once
 
 #include <atomic>
@@ -8,15 +9,15 @@
 
 namespace spiraltorch::wgpu {
 
-/// A thread that looks after recorded work while the program does something else. It sleeps while
-/// there is none, and ends with the process, before the drivers do. A feeder is never destroyed.
+/// A thread that submits recorded commands while the program does other work. It sleeps while there
+/// are none, and stops at exit before the drivers do. It is never destroyed.
 class Feeder {
  public:
   /// Calls `look` at short intervals between `wake` and `rest`, and `at_exit` last. Neither throws.
   void start(std::function<void()> look, std::function<void()> at_exit);
   void wake();
   void rest() noexcept { is_wanted_.store(false); }
-  /// Whether `start` does anything from now on: for tests that count submissions.
+  /// Enables or disables `start`, for tests that count submissions.
   static void allow(bool allowed) noexcept;
 
  private:
@@ -30,7 +31,7 @@ class Feeder {
   std::condition_variable changed_;
   std::thread thread_;
   int process_ = 0;
-  Feeder* earlier_ = nullptr;  // that was started
+  Feeder* earlier_ = nullptr;  // the feeder started before this one
 };
 
 }  // namespace spiraltorch::wgpu

@@ -11,13 +11,13 @@ namespace {
 
 thread_local int quiet = 0;
 
-// As libwayland's own, but for threads that list adapters.
+// Logs as libwayland does, except in threads that are listing adapters.
 void log_line(const char* format, va_list values) {
   if (quiet == 0) (void)std::vfprintf(stderr, format, values);
 }
 
-// Replaces libwayland's log function. A program that has loaded libwayland before may have set one
-// of its own, which can't be asked for: it is left alone.
+// Replaces libwayland's log function, unless the program had loaded libwayland before and may have
+// set its own.
 void take_log() {
   constexpr const char* kLibrary = "libwayland-client.so.0";
   if (dlopen(kLibrary, RTLD_LAZY | RTLD_NOLOAD) != nullptr) return;
@@ -25,7 +25,7 @@ void take_log() {
   if (library == nullptr) return;
   using SetHandler = void (*)(void (*)(const char*, va_list));
   const auto set = reinterpret_cast<SetHandler>(dlsym(library, "wl_log_set_handler_client"));
-  // The function must outlive libwayland, so what holds it is never unloaded.
+  // The function must outlive libwayland, so this library is never unloaded.
   Dl_info own{};
   if (set == nullptr || dladdr(reinterpret_cast<const void*>(&log_line), &own) == 0) return;
   (void)dlopen(own.dli_fname, RTLD_LAZY | RTLD_NOLOAD | RTLD_NODELETE);

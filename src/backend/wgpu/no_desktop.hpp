@@ -1,3 +1,4 @@
+// Suppresses libwayland's message on machines without a desktop.
 #pragma once
 
 namespace spiraltorch::wgpu {

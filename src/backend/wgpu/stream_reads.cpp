@@ -7,7 +7,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Downloads go through two buffers in turns: the card fills one while the host empties the other.
+// Double-buffered downloads: the GPU fills one staging buffer while the host empties the other.
 namespace spiraltorch::wgpu {
 namespace {
 
@@ -60,7 +60,7 @@ void Stream::download(const Block& from, std::uint64_t offset, void* to, std::ui
       end_read(turn(at), static_cast<std::byte*>(to) + at);
     }
   } catch (...) {
-    drop_staging();  // they may be waiting to be mapped for ever
+    drop_staging();  // their mapping may never complete
     throw;
   }
   all_ended();

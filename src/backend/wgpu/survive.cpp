@@ -12,14 +12,15 @@
 
 #include "backend/wgpu/native.hpp"
 
-// A panic ends in abort(), and POSIX lets a handler of SIGABRT leave that by a jump. Panics for
-// failures come after the library's own functions have returned, so no lock is held.
+// A Rust panic ends in abort(), and POSIX lets a SIGABRT handler jump out of it. These panics come
+// after the library's functions have returned, so no lock is held.
 namespace spiraltorch::wgpu {
 namespace {
 
 thread_local sigjmp_buf* way_back = nullptr;
 
-// The process has one handler: set while any thread is in such a call, else the program's own.
+// The process-wide handler is ours while any thread is in a guarded call, and otherwise the
+// program's.
 struct Handler {
   std::mutex mutex;
   int users = 0;
@@ -38,7 +39,7 @@ const void* module_of(const void* address) {
 
 struct Walk {
   bool in_abort = false;
-  const void* caller = nullptr;  // of abort()
+  const void* caller = nullptr;  // the caller of abort()
 };
 
 _Unwind_Reason_Code step(_Unwind_Context* context, void* to) {
@@ -46,7 +47,7 @@ _Unwind_Reason_Code step(_Unwind_Context* context, void* to) {
   const auto* at = std::bit_cast<const void*>(std::uintptr_t{_Unwind_GetIP(context)} - 1);
   Dl_info info{};
   const bool known = dladdr(at, &info) != 0 && info.dli_sname != nullptr;
-  const bool is_abort =  // sanitizers put one before the C library's
+  const bool is_abort =  // sanitizers interpose their own abort
       known && std::string_view(info.dli_sname).ends_with("abort");
   if (walk.in_abort && !is_abort) {
     walk.caller = at;
@@ -56,7 +57,8 @@ _Unwind_Reason_Code step(_Unwind_Context* context, void* to) {
   return _URC_NO_REASON;
 }
 
-// The C library ends a process with a broken heap in the same way: that is not to be survived.
+// Whether the WebGPU library called abort(). The C library does so for a corrupt heap, which must
+// stay fatal.
 bool library_aborts() {
   Walk walk;
   _Unwind_Backtrace(step, &walk);
@@ -88,7 +90,7 @@ class Guard {
     if (h.users++ > 0) return;
     struct sigaction ours {};
     ours.sa_handler = on_abort;
-    ours.sa_flags = SA_NODEFER;  // the signal is not blocked behind the jump
+    ours.sa_flags = SA_NODEFER;  // so that the signal is not left blocked after the jump
     struct sigaction found {};
     sigaction(SIGABRT, &ours, &found);
     if (found.sa_handler != on_abort) h.before = found;
@@ -100,13 +102,14 @@ class Guard {
     if (--h.users > 0) return;
     struct sigaction found {};
     sigaction(SIGABRT, &h.before, &found);
-    if (found.sa_handler != on_abort) sigaction(SIGABRT, &found, nullptr);  // a newer one stays
+    // a handler that was set meanwhile stays
+    if (found.sa_handler != on_abort) sigaction(SIGABRT, &found, nullptr);
   }
   Guard(const Guard&) = delete;
   Guard& operator=(const Guard&) = delete;
 };
 
-// A panic looks for a handler first, and unwinds only where there is one.
+// A panic unwinds only if it finds an exception handler.
 bool run(void (*call)(void*), void* context) {
   try {
     call(context);

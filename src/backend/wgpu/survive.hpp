@@ -1,10 +1,10 @@
+// Recovery from panics in wgpu-native.
 #pragma once
 
 namespace spiraltorch::wgpu {
 
-/// wgpu-native answers some failures, a driver's reset above all, by a panic that may not cross C
-/// and so ends the process. This runs such a call; false where it failed. The library's words are
-/// on stderr.
+/// Runs a call in which wgpu-native may panic, as it does after a driver reset, which would
+/// otherwise end the process. Returns false if it panicked; its message is then on stderr.
 [[nodiscard]] bool survives(void (*call)(void*), void* context);
 
 template <class F>

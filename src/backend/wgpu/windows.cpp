@@ -3,11 +3,11 @@
 
 namespace spiraltorch::wgpu {
 
-// No library of a desktop speaks up here.
+// Windows has no desktop library that logs to the terminal.
 QuietWithoutDesktop::QuietWithoutDesktop() = default;
 QuietWithoutDesktop::~QuietWithoutDesktop() = default;
 
-// Windows lets nobody leave abort(), in which a panic ends.
+// A panic ends in abort(), which cannot be recovered from on Windows.
 bool survives(void (*call)(void*), void* context) {
   call(context);
   return true;

@@ -1,3 +1,4 @@
+// Reading in-memory columns as a table.
 #pragma once
 
 #include <memory>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::table {
 
-/// The rows of a batch as a reader gives them; the batch outlives it.
+/// A table reader over the rows of a batch, which must outlive it.
 [[nodiscard]] std::unique_ptr<io::Table> open_batch(const char* op,
                                                     const dataset::ColumnBatch& batch);
 

@@ -12,7 +12,7 @@
 namespace spiraltorch::table {
 namespace {
 
-// What a sheet shows where a formula has no value.
+// Whether a text is a spreadsheet's error value.
 bool is_sheet_error(std::string_view text) {
   constexpr std::array<std::string_view, 7> kErrors{"#N/A",  "#DIV/0!", "#VALUE!", "#REF!",
                                                     "#NUM!", "#NAME?",  "#NULL!"};
@@ -38,7 +38,8 @@ bool is_given_missing(std::string_view text, std::span<const std::string> missin
   const auto number = by_value ? io::number_of(text) : std::nullopt;
   const auto whole = plain_integer(text);
   return std::any_of(missing_values.begin(), missing_values.end(), [&](const std::string& missing) {
-    if (whole && plain_integer(missing)) return plain_integer(missing) == whole;  // by all digits
+    // compared by all digits
+    if (whole && plain_integer(missing)) return plain_integer(missing) == whole;
     return missing == text || (number && io::number_of(missing) == number);
   });
 }

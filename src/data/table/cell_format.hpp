@@ -1,3 +1,4 @@
+// The rules for parsing the cells of a column, and for recognising missing values.
 #pragma once
 
 #include <optional>
@@ -13,11 +14,11 @@ namespace spiraltorch::table {
 
 using dataset::ColumnKind;
 
-/// Whether a text stands for no value: "", "?", "NA", "nan", "inf", "null", "#DIV/0!", "-", ".";
-/// the last two not where `signs` are values.
+/// Whether a text marks a missing value: "", "?", "NA", "nan", "inf", "null", "#DIV/0!", and unless
+/// `signs` also "-" and ".".
 [[nodiscard]] bool is_usual_missing(std::string_view text, bool signs);
-/// Whether it is one of the caller's: "-999" is "-999.0" too, as frames with gaps have it. With
-/// `by_value` any spelling of the same number counts.
+/// Whether a text is one of the caller's markers of missing values. "-999" also matches "-999.0",
+/// as data frames write it. With `by_value` any spelling of the same number matches.
 [[nodiscard]] bool is_given_missing(std::string_view text,
                                     std::span<const std::string> missing_values, bool by_value);
 
@@ -32,10 +33,9 @@ struct CellFormat {
   bool integers = false;  ///< they are plain whole numbers, so "1.00" is "1"
   bool by_value = false;  ///< names that are equal as doubles are one, as in format version 1
   bool signs = false;     ///< "-" and "." are values, as "+" is
-  bool literal = false;   ///< "NA" and the other usual gaps are values
-  std::vector<std::string>
-      missing_values{};   ///< texts that stand for no value, besides the usual ones
-  double smallest = 0.0;  ///< magnitudes between which the table's numbers were
+  bool literal = false;   ///< "NA" and the other usual markers are values
+  std::vector<std::string> missing_values{};  ///< further markers of missing values
+  double smallest = 0.0;                      ///< the range of magnitudes in the training table
   double largest = 0.0;
 
   [[nodiscard]] bool has_names() const noexcept {
@@ -47,7 +47,8 @@ struct CellFormat {
   [[nodiscard]] std::string name_of(std::string_view text, bool typed) const;
   /// Sets `smallest` and `largest` for numbers in [least, most].
   void set_range(double least, double most) noexcept;
-  /// Whether a number is nearer to the table's after a change by a factor of 1000.
+  /// Whether a number is closer to the training range when scaled by 1000, as after a misread
+  /// decimal mark.
   [[nodiscard]] bool is_far(double number) const noexcept;
 };
 

@@ -13,7 +13,8 @@ namespace spiraltorch::table {
 
 namespace {
 
-constexpr std::size_t kMostWords = 3;  // that are gaps among numbers or dates
+// distinct words that may mean "missing" among numbers or dates
+constexpr std::size_t kMostWords = 3;
 
 // Unicode's blocks of Thai, Lao, Tibetan, Myanmar, Khmer, kana and Chinese characters.
 bool is_unspaced_script(std::uint32_t code) {
@@ -21,7 +22,8 @@ bool is_unspaced_script(std::uint32_t code) {
          (code >= 0x3000 && code <= 0x9FFF) || (code >= 0x20000 && code <= 0x323AF);
 }
 
-// Zeros at the end do not count: a time in nanoseconds is a measurement, and has them as a rule.
+// Whether an integer has more digits than a double holds. Trailing zeros do not count, since times
+// in nanoseconds have them.
 bool is_long_integer(std::string_view text) {
   constexpr std::size_t kDoubleDigits = 15;
   return plain_integer(text) == text && text.find_last_not_of('0') >= kDoubleDigits;
@@ -73,8 +75,8 @@ ColumnProfile::ColumnProfile(const NamedRows& rows, std::size_t column,
 }
 
 void ColumnProfile::profile_dates(DateOrder month_first) {
-  std::size_t dated = 0;  // rows
-  std::size_t words = 0;  // different ones
+  std::size_t dated = 0;  // number of rows with a date
+  std::size_t words = 0;  // number of distinct other words
   for (const auto& [value, count] : values_) {
     if (read_date(value, DateOrder::day_first) || read_date(value, month_first)) {
       dated += count;
@@ -120,7 +122,7 @@ void ColumnProfile::profile_numbers() {
 }
 
 bool ColumnProfile::mostly_numbers() const noexcept {
-  constexpr std::size_t kFewest = 20;  // rows, for a slip to be one
+  constexpr std::size_t kFewest = 20;  // with fewer rows, a word cannot be called a typo
   if (numbers()) return true;
   if (words_ > kMostWords) return false;
   if (malformed_ == 0) return 10 * numbers_ >= 8 * filled_;

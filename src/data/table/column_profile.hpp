@@ -18,10 +18,10 @@
 
 namespace spiraltorch::table {
 
-/// What the first rows say about a column.
+/// The statistics of one column over the first rows.
 class ColumnProfile {
  public:
-  /// `literal`: the usual gaps are values.
+  /// With `literal`, the usual markers of missing values count as values.
   ColumnProfile(const NamedRows& rows, std::size_t column, const dataset::TableChoices& choices,
                 bool literal);
 
@@ -32,11 +32,12 @@ class ColumnProfile {
   [[nodiscard]] std::size_t filled() const noexcept { return filled_; }
   [[nodiscard]] bool signs() const noexcept { return signs_; }
 
-  [[nodiscard]] bool dates() const noexcept { return dates_; }  ///< but for a few words
+  /// Whether all values but a few words are dates.
+  [[nodiscard]] bool dates() const noexcept { return dates_; }
   [[nodiscard]] const DateEvidence& order() const noexcept { return order_; }
 
   [[nodiscard]] bool numbers() const noexcept { return filled_ > 0 && numbers_ == filled_; }
-  /// The same but for a few words, or few cells among many.
+  /// Whether all values are numbers, apart from a few words or a small fraction of the cells.
   [[nodiscard]] bool mostly_numbers() const noexcept;
   /// Rows with a number.
   [[nodiscard]] std::size_t number_rows() const noexcept { return numbers_; }
@@ -48,8 +49,8 @@ class ColumnProfile {
   [[nodiscard]] const DecimalEvidence& decimal() const noexcept { return decimal_; }
   /// A value as a number. Those that are numbers by their format have a decimal point.
   [[nodiscard]] std::optional<double> number(std::string_view value, char decimal) const;
-  /// Whether whole numbers ascend, perhaps several times from the first one on, as those of rows do
-  /// in parts of a frame that were joined.
+  /// Whether the values look like a row index: ascending integers, which may restart as in
+  /// concatenated frames.
   [[nodiscard]] bool counts_rows() const;
 
   /// Whether most values have several words.
@@ -67,18 +68,19 @@ class ColumnProfile {
   const NamedRows& rows_;
   std::size_t column_;
   std::vector<std::pair<std::string_view, std::size_t>> values_;
-  std::size_t filled_ = 0;      // rows
-  std::size_t numbers_ = 0;     // rows
-  std::size_t words_ = 0;       // different values without a digit that are no numbers
-  std::size_t malformed_ = 0;   // rows with others that are none
-  std::size_t multi_word_ = 0;  // rows
+  std::size_t filled_ = 0;      // rows with a value
+  std::size_t numbers_ = 0;     // rows with a number
+  std::size_t words_ = 0;       // distinct non-numeric values without a digit
+  std::size_t malformed_ = 0;   // rows with a non-numeric value that has digits
+  std::size_t multi_word_ = 0;  // rows with several words
   bool signs_ = false;
   bool whole_ = true;
   bool dates_ = false;
   bool integers_ = true;
   bool inexact_ = false;
-  bool typed_ = true;                                  // all values
-  std::unordered_set<std::string_view> typed_values_;  // where only some are
+  bool typed_ = true;  // the format stores all values as numbers
+  // those that it stores as numbers, if not all
+  std::unordered_set<std::string_view> typed_values_;
   DecimalEvidence decimal_;
   DateEvidence order_;
 };

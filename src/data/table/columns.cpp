@@ -19,7 +19,7 @@ namespace {
 
 using dataset::TableChoices;
 
-/// Settles one column after the other, with what the whole table says.
+/// Infers each column's kind, using evidence from the whole table.
 class Finder {
  public:
   Finder(const NamedRows& rows, const TableChoices& choices) : rows_(rows), choices_(choices) {
@@ -67,7 +67,7 @@ class Finder {
   const NamedRows& rows_;
   const TableChoices& choices_;
   std::vector<ColumnProfile> looks_;
-  bool points_ = false, commas_ = false;  // some column can't do without
+  bool points_ = false, commas_ = false;  // whether some column requires this decimal mark
   bool days_ = false, months_ = false;
 };
 
@@ -126,8 +126,8 @@ char Finder::decimal_of(const FoundColumn& column) const {
   return rows_.delimiter() == ',' ? '.' : '\0';
 }
 
-// "unknown" among numbers or dates is a gap; "3o" may be a slip of the keys. `is_value` tells
-// whether a text is `what`.
+// Treats words such as "unknown" among numbers or dates as missing, but rejects likely typos such
+// as "3o". `is_value` tests whether a text is `what`.
 template <class F>
 void Finder::take_words_as_missing(FoundColumn& column, const char* what, F&& is_value) const {
   const auto refuse = [&](std::string_view value, const std::string& way_out) {
@@ -198,7 +198,7 @@ void Finder::settle_date(FoundColumn& column) const {
   });
 }
 
-// A first column without a name whose numbers tell rows apart, as frames write their index.
+// Whether it is a data frame's index: an unnamed first column of distinct integers.
 bool is_index(const FoundColumn& column, const ColumnProfile& look) {
   if (column.place != 0 || !look.numbers() || !look.whole()) return false;
   if (column.name != name_of_column(0) && column.name != "Unnamed: 0") return false;
@@ -223,7 +223,7 @@ bool names_ids(std::string_view name) {
          (small.starts_with("id") && ends_word(name, 2));
 }
 
-// A name of what tells rows apart.
+// Whether a title is a usual one for row identifiers.
 bool names_rows(std::string_view name) {
   constexpr std::array<std::string_view, 10> kNames{
       "", "index", "no", "nr", "row", "rowid", "rownames", "row names", "obs", "unnamed: 0"};
@@ -241,7 +241,7 @@ bool names_rows(std::string_view name) {
 void Finder::find_out(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
-  constexpr std::size_t kFewest = 10;  // rows, for what is distinct in each to be a name of theirs
+  constexpr std::size_t kFewest = 10;  // with so many rows, an all-distinct column is an identifier
   if (look.filled() == 0) {
     column.why =
         rows_.complete() ? "no value" : text("no value in the first ", rows_.seen(), " rows");
@@ -267,7 +267,7 @@ void Finder::find_out(FoundColumn& column) const {
     column.why = text(different, " different ids");
     return settle(column, ColumnKind::category);
   }
-  constexpr std::size_t kFewestEach = 20;  // rows
+  constexpr std::size_t kFewestEach = 20;  // rows per distinct value
   if (look.whole() && look.numbers() && different > 2 && different <= kMostCodes &&
       look.filled() >= kFewestEach * different) {
     column.why = text(different, " different integers");
@@ -282,7 +282,7 @@ void Finder::find_out_text(FoundColumn& column) const {
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
   const bool mostly_distinct = 2 * different > look.filled();
-  constexpr std::size_t kFewest = 20;  // rows, for distinct ones to say more than a category
+  constexpr std::size_t kFewest = 20;  // with so many rows, distinct values are not categories
   if (mostly_distinct && look.filled() >= kFewest) {
     if (different == look.filled() && !look.several_words()) {
       column.why = "another word in every row";
@@ -297,12 +297,12 @@ void Finder::find_out_text(FoundColumn& column) const {
 
 // Whether the target's numbers name classes.
 bool Finder::requests_classes(const FoundColumn& column) const {
-  constexpr std::size_t kFewestEach = 5;  // rows
+  constexpr std::size_t kFewestEach = 5;  // rows per class
   const ColumnProfile& look = looks_[column.place];
   const std::size_t different = look.values().size();
   if (!look.numbers()) {
     if (different <= kMostClasses) return true;
-    if (look.mostly_numbers()) return false;  // its few words are gaps, as among inputs
+    if (look.mostly_numbers()) return false;  // its few words are missing values, as in inputs
     if (2 * look.number_rows() <= look.filled() || 2 * different <= look.filled()) return true;
     fail(Errc::invalid_value, rows_.op(),
          text("target: got ", look.number_rows(), " numbers and ",
@@ -345,7 +345,7 @@ FoundColumn Finder::weight(std::size_t place) const {
   return out;
 }
 
-// Columns without a name are called by their place; two of one name can't be told apart.
+// Rejects duplicate column names. Unnamed columns are named by their positions.
 void check_names(const NamedRows& rows, const TableChoices& choices) {
   std::unordered_set<std::string_view> seen;
   for (const std::string& name : rows.names()) {

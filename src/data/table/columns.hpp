@@ -10,18 +10,18 @@
 #include "data/table/rows.hpp"
 #include "spiraltorch/data/table.hpp"
 
-/// What the cells of a table's columns are, found out from its first rows.
+/// Type inference for a table's columns, from its first rows.
 namespace spiraltorch::table {
 
-/// Different numbers of a target that can be classes without being asked for.
+/// The most distinct numbers for which a numeric target is inferred to be classes.
 inline constexpr std::size_t kMostClasses = 20;
 
-/// Different whole numbers of an input that can be a category without being asked for.
+/// The most distinct integers for which an input column is inferred to be categorical.
 inline constexpr std::size_t kMostCodes = 6;
 
 struct FoundColumn {
   std::string name;
-  std::size_t place = 0;  ///< of the table's columns
+  std::size_t place = 0;  ///< the column's index in the table
   CellFormat format{};
   std::vector<std::string> examples{};
   std::string why{};
@@ -35,8 +35,8 @@ struct FoundTable {
   bool positional = false;  ///< the columns have no names but their numbers
 };
 
-/// Names the columns, then finds out what each is. FormatError or `invalid_value` where two
-/// readings are as good, with the choice that decides.
+/// Finds the header, and infers each column's type. An ambiguous column throws FormatError or
+/// `invalid_value`, which names the option that decides.
 [[nodiscard]] FoundTable find_columns(NamedRows& rows, const dataset::Column& target,
                                       const dataset::TableChoices& choices);
 

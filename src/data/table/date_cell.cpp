@@ -14,13 +14,13 @@ namespace {
 constexpr double kHour = 3600.0;
 constexpr double kMinute = 60.0;
 
-/// A whole number as it is written.
+/// An integer and its number of digits.
 struct Digits {
   int value = 0;
   std::size_t count = 0;
 };
 
-/// What is left of a text.
+/// The unparsed rest of a text.
 class Cursor {
  public:
   explicit Cursor(std::string_view text) : rest_(text) {}
@@ -44,7 +44,7 @@ class Cursor {
     }
     return out;
   }
-  /// Letters, made small.
+  /// Consumes a word, and returns it in lower case.
   std::string word() {
     std::size_t size = 0;
     while (size < rest_.size() && small_letter(rest_[size]) >= 'a' &&
@@ -59,7 +59,7 @@ class Cursor {
   std::string_view rest_;
 };
 
-// 1 to 12 of "jan", "sept" or "january"; 0 for other words.
+// The month number of "jan", "sept" or "january"; 0 for other words.
 int month_of(std::string_view word) {
   constexpr std::array<std::string_view, 12> kMonths{
       "january", "february", "march",     "april",   "may",      "june",
@@ -86,7 +86,7 @@ std::optional<double> seconds_of(const Date& date) {
   return kDay * static_cast<double>(sys_days(day).time_since_epoch().count());
 }
 
-// "15.01.23" is of this century until 68, as POSIX has it.
+// Two-digit years up to 68 are in the 21st century, as in POSIX.
 int full_year(const Digits& year) {
   if (year.count != 2) return year.value;
   return year.value + (year.value < 69 ? 2000 : 1900);
@@ -146,7 +146,7 @@ std::optional<Date> after_month(Cursor& text, int month) {
   return Date{year.value, month, day.value};
 }
 
-// "+01:00", "-0530", "Z": seconds that local time is ahead.
+// Parses "+01:00", "-0530" or "Z" as the offset from UTC in seconds.
 std::optional<double> zone(Cursor& text) {
   text.blanks();
   if (text.done() || text.take('Z')) return 0.0;
@@ -170,7 +170,7 @@ std::optional<double> zone(Cursor& text) {
   return west ? -ahead : ahead;
 }
 
-// "8:30", "08:30:15.250 PM", behind the hour.
+// Parses the rest of "8:30" or "08:30:15.250 PM", after the hour.
 std::optional<double> time_of(Cursor& text, const Digits& hour) {
   if (hour.count == 0 || hour.count > 2 || !text.take(':')) return {};
   const Digits minute = text.digits();
@@ -227,7 +227,7 @@ double as_sheet_date(double elapsed) noexcept {
 std::optional<Moment> read_date(std::string_view written, DateOrder order) {
   constexpr std::size_t kLongest = 48;
   written = io::trimmed(written);
-  // A frame with gaps has "20230115.0".
+  // A data frame with missing values writes "20230115.0".
   if (written.size() == 10 && written.ends_with(".0")) written.remove_suffix(2);
   if (written.size() < 4 || written.size() > kLongest) return {};
   if (const auto elapsed = elapsed_time(written)) return Moment{*elapsed, false, true};

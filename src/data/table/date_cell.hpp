@@ -35,9 +35,9 @@ class DateEvidence {
  public:
   void add(std::string_view text, std::size_t count);
 
-  /// The order that the cells can't do without; nothing where they say nothing, or both.
+  /// The order that the cells prove; nullopt if they prove neither, or both.
   [[nodiscard]] std::optional<DateOrder> sure() const noexcept;
-  /// A text like "03/04/2021", which is two dates; empty: none.
+  /// An ambiguous cell such as "03/04/2021"; empty if there is none.
   [[nodiscard]] std::string_view doubtful() const noexcept { return doubtful_; }
 
  private:

@@ -1,3 +1,4 @@
+// Encodes a table's records as a model's input: scaled numbers, cyclic dates and categories.
 #include <algorithm>
 #include <cmath>
 #include <cstring>
@@ -32,7 +33,7 @@ float* put_cycle(double turns, bool missing, float* to) {
   return to;
 }
 
-/// Where texts stand among names, of which the first of equal ones counts.
+/// Looks up texts in a list of names. The first of equal names wins.
 class Places {
  public:
   explicit Places(bool by_value) : by_value_(by_value) {}

@@ -1,3 +1,4 @@
+// Fitting and applying the encoding of table rows as model inputs.
 #pragma once
 
 #include <cstdint>
@@ -14,20 +15,20 @@
 
 namespace spiraltorch::table {
 
-/// How one column becomes input columns. A number x is filled, then scaled to mean 0 and deviation
-/// 1; with `spread`, asinh((x − centre)/spread) is.
+/// The fitted encoding of one column. A missing number is imputed, and x is standardised to mean 0
+/// and deviation 1. With `spread`, asinh((x − centre)/spread) is standardised instead.
 struct LearntColumn {
   std::string name;
   CellFormat format{};
-  double median = 0.0;  ///< fills gaps
+  double median = 0.0;  ///< imputed for missing values
   double centre = 0.0;
   double spread = 0.0;
   double mean = 0.0;
   double deviation = 0.0;       ///< 0: the number has no input column
-  bool missing_values = false;  ///< an input column marks them
-  bool years = false;           ///< sine and cosine of a date's place in the year
-  bool weeks = false;           ///< in the week
-  bool days = false;            ///< in the day
+  bool missing_values = false;  ///< whether an input column marks missing values
+  bool years = false;           ///< adds sine and cosine of the day of the year
+  bool weeks = false;           ///< adds the same for the day of the week
+  bool days = false;            ///< adds the same for the time of day
   std::vector<std::string> categories{};
   bool others = false;   ///< an input column marks values that are no category
   bool indices = false;  ///< one input column has the category's number, from 1
@@ -36,9 +37,8 @@ struct LearntColumn {
   [[nodiscard]] std::int64_t width() const;
 };
 
-/// The place of each text among the names; −1 where it is none. "true" is "True" as well, and 1;
-/// "9606.0", as frames with gaps have it, is "9606", and "1,5" is "1.5". `by_value`: as in
-/// `CellFormat`.
+/// The index of each text among the names, or −1. "true" also matches "True" and 1, "9606.0"
+/// matches "9606", and "1,5" matches "1.5". `by_value` is as in `CellFormat`.
 [[nodiscard]] std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                                   const std::vector<std::string>& names,
                                                   bool by_value);
@@ -49,7 +49,7 @@ struct LearntColumn {
 /// What a message about a text that names no point ends in: "; did you mean 'pug'?", or nothing.
 [[nodiscard]] std::string point_meant(const std::string& text, const dataset::NamedPoints& points);
 
-/// Writes the inputs of records.
+/// Encodes packed records as rows of model input.
 class Encoder {
  public:
   /// `fields` describe the records.
@@ -64,7 +64,7 @@ class Encoder {
   struct Step {
     const LearntColumn* column;
     std::size_t offset;
-    std::vector<std::int32_t> places{};  // of the field's names, among categories or points
+    std::vector<std::int32_t> places{};  // for each of the field's names, its category or point
   };
   static float* encode_number(const LearntColumn& column, double value, float* to);
   static float* encode_date(const LearntColumn& column, double seconds, float* to);
@@ -74,7 +74,7 @@ class Encoder {
   std::vector<Step> steps_;
 };
 
-/// What `TableEncoding::encode` does with any reader; `path` is for messages and may be empty.
+/// Implements `TableEncoding::encode` for any reader. `path` is for messages and may be empty.
 [[nodiscard]] Tensor encode_rows(
     const std::shared_ptr<const dataset::TableEncoding::State>& encoding,
     std::unique_ptr<io::Table> opened, const std::string& path);
@@ -85,7 +85,7 @@ class Encoder {
                                                 const Field* weight,
                                                 const std::vector<std::int64_t>* rows);
 
-/// Learns an encoding of the fields from some rows, or from all. `fields`: inputs alone.
+/// Fits an encoding of the input fields to the given rows, or to all if `rows` is null.
 [[nodiscard]] std::vector<LearntColumn> fit_encoding(const RecordStore& records,
                                                      std::span<const Field> fields,
                                                      const std::vector<std::int64_t>* rows,
@@ -96,11 +96,11 @@ class Encoder {
 namespace spiraltorch::dataset {
 
 struct TableEncoding::State {
-  std::vector<table::LearntColumn> learnt;  ///< those with input columns
+  std::vector<table::LearntColumn> learnt;  ///< the columns that produce inputs
   EncodedTarget target;
   bool positional = false;       ///< the table's columns have no names but their numbers
   std::size_t table_width = 0;   ///< columns of the table
-  std::size_t target_index = 0;  ///< of them
+  std::size_t target_index = 0;  ///< the index of the target column
   char delimiter = 0;            ///< of the training file, if it had one
   std::string text_encoding{};   ///< of that file, if it was given
   bool first_version = false;    ///< it was stored in format version 1, whose rules it keeps

@@ -1,3 +1,4 @@
+// Converts a `TableEncoding` to and from JSON.
 #include <array>
 #include <bit>
 #include <cmath>
@@ -81,7 +82,7 @@ Json written(const LearntColumn& column) {
            {"decimal", std::string(1, column.format.decimal)},
            {"month first", column.format.order != DateOrder::day_first}};
   if (column.format.order == DateOrder::month_always) out.set("month always", true);
-  // What is not there says false, 0 or none.
+  // Values that are false, 0 or empty are omitted.
   each_member(column, [&out](const char* name, const auto& value) {
     Json json(value);
     const bool none = json == Json(false) || (json.is_number() && json == Json(0)) ||

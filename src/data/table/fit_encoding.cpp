@@ -12,9 +12,9 @@
 namespace spiraltorch::table {
 namespace {
 
-constexpr std::int64_t kSampled = 65536;  // rows whose numbers are ordered, evenly apart
+constexpr std::int64_t kSampled = 65536;  // evenly spaced rows from which quantiles are computed
 
-/// The rows that are learnt from.
+/// The training rows.
 struct TrainingRows {
   const RecordStore& records;
   const std::vector<std::int64_t>* rows;
@@ -42,7 +42,7 @@ struct TrainingRows {
   }
 };
 
-/// Mean and deviation of numbers around the first one, which keeps the digits of large ones.
+/// Mean and deviation, computed relative to the first number to avoid cancellation.
 struct Moments {
   double first = 0.0, sum = 0.0, squares = 0.0;
   double least = 0.0, most = 0.0;
@@ -62,7 +62,7 @@ struct Moments {
     if (count == 0) return 0.0;
     return std::isfinite(sum) ? first + sum / mass : std::midpoint(least, most);
   }
-  /// Half the span where the squares are no doubles, beyond 1e±154.
+  /// Half the range is used if the squares overflow or underflow, beyond 1e±154.
   [[nodiscard]] double deviation() const {
     if (count == 0 || least == most) return 0.0;
     const double variance = squares / mass - sum / mass * (sum / mass);
@@ -78,13 +78,13 @@ double median_of(std::vector<double>& values) {
   return std::midpoint(*std::max_element(values.begin(), middle), *middle);
 }
 
-/// What a pass over the rows gathers of a field.
+/// The statistics of one field.
 struct ColumnStatistics {
   Moments moments{};
   std::vector<double> sample{};
-  std::vector<std::int64_t> counts{};  // of names
+  std::vector<std::int64_t> counts{};  // one for each category
   std::int64_t missing_values = 0;
-  bool hours = false;  // some date has a time of the day
+  bool hours = false;  // whether some date has a time of day
 };
 
 void accumulate(const Field& field, const char* record, bool sampled, ColumnStatistics& out) {
@@ -106,10 +106,11 @@ void accumulate(const Field& field, const char* record, bool sampled, ColumnStat
   }
 }
 
-// Numbers of several orders of magnitude, such as prices of houses and of castles, are scaled by
-// these. Few far rows are no reason: a linear model loses more by the curve than by them.
+// Applies an asinh transform to numbers that span several orders of magnitude. A few outliers do
+// not trigger it, since a linear model would lose more than it gains.
 void fit_heavy_tail(ColumnStatistics& statistics, LearntColumn& out) {
-  constexpr double kFar = 8.0;  // 1.5 for normal ones, 4 for logarithms of deviation 1, 60 for 2
+  // the spread is 1.5 for normal data, and 4 or 60 for log-normal with σ = 1 or 2
+  constexpr double kFar = 8.0;
   std::vector<double> apart;
   for (const double x : statistics.sample) {
     if (x != out.median) apart.push_back(std::abs(x - out.median));
@@ -130,7 +131,7 @@ void fit_numeric(ColumnStatistics& statistics, LearntColumn& out) {
   out.deviation = statistics.moments.deviation();
   out.missing_values = statistics.missing_values > 0 && statistics.moments.count > 0;
   if (out.format.kind == ColumnKind::number) return fit_heavy_tail(statistics, out);
-  // Days that lie close together say little of the season, and look like other times.
+  // A short range of dates gets no seasonal features, which would not generalise.
   const double span = statistics.moments.most - statistics.moments.least;
   constexpr double kFewestWeeks = 2.0, kFewestDays = 60.0;
   out.years = span >= kFewestDays * kDay;
@@ -138,7 +139,8 @@ void fit_numeric(ColumnStatistics& statistics, LearntColumn& out) {
   out.days = statistics.hours && out.deviation > 0.0;
 }
 
-// Names in few rows say nothing that could be learnt, and very many would make the input too wide.
+// Selects the frequent categories. Rare ones cannot be learnt, and too many would make the input
+// wide.
 void fit_categories(const Field& field, const ColumnStatistics& statistics, std::int64_t rows,
                     LearntColumn& out) {
   constexpr std::int64_t kSmallTable = 100;  // rows
@@ -165,7 +167,7 @@ void fit_categories(const Field& field, const ColumnStatistics& statistics, std:
   out.missing_values = statistics.missing_values > 0;
   const std::size_t different =
       out.categories.size() + (out.others ? 1 : 0) + (out.missing_values ? 1 : 0);
-  if (different < 2) {  // every row has the same
+  if (different < 2) {  // a constant column
     out.categories.clear();
     out.others = out.missing_values = out.indices = false;
   }

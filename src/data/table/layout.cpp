@@ -67,7 +67,7 @@ io::Layout by_width(const dataset::TableEncoding::State& encoding, std::string_v
   const io::Layout own = layout_by(line, encoding.delimiter);
   if (own.width != encoding.table_width && own.width + 1 != encoding.table_width) return found;
   if (own.width > 1) return own;
-  // Texts and numbers have commas and spaces, but hardly the other delimiters.
+  // Commas and spaces occur inside texts and numbers, so these delimiters need more evidence.
   return found.delimiter == ',' || found.delimiter == ' ' ? io::Layout{} : found;
 }
 

@@ -1,3 +1,4 @@
+// Choosing the CSV dialect of the rows to predict for.
 #pragma once
 
 #include <string_view>
@@ -7,9 +8,9 @@
 
 namespace spiraltorch::table {
 
-/// How a CSV file of new rows is laid out. The header decides, or without one the delimiter of the
-/// training file, so that commas and spaces within cells have no say. `found`: what the first
-/// lines suggest, which holds where neither fits.
+/// The dialect of a CSV file of new rows. The header decides, or without one the training file's
+/// delimiter, so that commas and spaces within cells do not mislead. If neither fits, the result is
+/// `found`, the dialect detected from the first lines.
 [[nodiscard]] io::Layout layout_of_new_rows(const dataset::TableEncoding::State& encoding,
                                             std::string_view head, char line_end,
                                             const io::Layout& found);

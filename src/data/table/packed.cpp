@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint64_t kMapped = std::uint64_t{1} << 27;  // bytes that may stay mapped
 constexpr std::uint64_t kNeighbourhood = 65536;            // Linux's fault_around_bytes
-constexpr std::size_t kMostNames = std::size_t{1} << 20;   // of a column
+constexpr std::size_t kMostNames = std::size_t{1} << 20;   // distinct values per column
 constexpr std::size_t kPieceRows = 1024;
 
 template <class T>
@@ -45,7 +45,7 @@ std::optional<double> new_number(Field& field, std::string_view text) {
   return own ? own : other;
 }
 
-/// What was held, then the rest.
+/// A source that yields buffered bytes, and then the rest.
 class Joined final : public io::ByteSource {
  public:
   Joined(std::string held, io::ByteSource& rest) : held_(std::move(held)), rest_(rest) {}
@@ -109,7 +109,7 @@ class Packer::Texts {
   void encode(std::string_view text, char* to) const {
     const Tensor row = encoder_.encode(text);
     const auto from = row.host();
-    // Rows have norm 1: so scaled, their columns vary as much as those of numbers do.
+    // Rows have norm 1; this scale gives their columns the variance of standardised numbers.
     const float scale = std::sqrt(static_cast<float>(kTextWidth));
     for (std::int64_t i = 0; i < kTextWidth; ++i) {
       store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);
@@ -247,7 +247,7 @@ const char* RecordStore::gather(std::span<const std::int64_t> rows, std::string&
   held.resize(rows.size() * record_);
   char* to = held.data();
   for (const std::int64_t number : rows) {
-    // A record alone is read in less time than a page of a large file is mapped.
+    // In a large file, reading one record is faster than mapping its page.
     if (map_.size() <= kMapped) {
       std::memcpy(to, row(number), record_);
     } else if (file_->read(static_cast<std::uint64_t>(number) * record_, to, record_) != record_) {

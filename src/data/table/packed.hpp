@@ -19,7 +19,7 @@
 /// The rows of a table as records of equal size: read once from text, then by every epoch.
 namespace spiraltorch::table {
 
-/// Different texts, numbered in the order of their first rows.
+/// Interns distinct texts, numbered in the order of their first rows.
 class Names {
  public:
   /// The number of a text, a new one if need be; −2 once there are too many.
@@ -34,55 +34,55 @@ class Names {
   std::string key_;
 };
 
-/// How the decimal marks of a column of new rows were read. It is for warnings, and has no say in
-/// any value.
+/// Which decimal marks a column of new rows had. It serves warnings only, and changes no value.
 struct DecimalNotes {
-  bool points = false;  ///< some cell is a number with a decimal point alone
+  bool points = false;  ///< some cell parses only with a decimal point
   bool commas = false;
-  std::string kept{};     ///< the first cell with two readings that was read with the stored mark
-  std::string changed{};  ///< and with the other one
+  std::string kept{};     ///< the first ambiguous cell read with the stored mark
+  std::string changed{};  ///< the first one read with the other mark
 
   [[nodiscard]] bool needs(char mark) const noexcept { return mark == '.' ? points : commas; }
 };
 
-/// A column within the records. A number and a date is a double, NaN for a gap; a name the number
-/// of its text, −1 for a gap; a text the row of an `NgramEncoder`, scaled.
+/// A column within the packed records. A number or date is a double, NaN if missing. A name is the
+/// index of its text, −1 if missing. A text is a scaled `NgramEncoder` vector.
 struct Field {
   std::string name{};
-  std::size_t place = 0;  ///< of the table's columns
+  std::size_t place = 0;  ///< the column's index in the table
   CellFormat format{};
   std::size_t offset = 0;
   Names names{};
   std::int64_t missing_values = 0;
   double least = std::numeric_limits<double>::infinity();
   double most = -std::numeric_limits<double>::infinity();
-  bool written = false;     ///< some number was a text
+  bool written = false;     ///< some number was parsed from text
   bool lenient = false;     ///< a cell that cannot be read is counted in `unread`, not refused
   std::int64_t unread = 0;  ///< of a lenient field that is skipped: all cells with a value
-  // Of new rows.
-  bool foreign = false;  ///< the file's delimiter goes with the other decimal mark
+  // These members are used only for new rows.
+  bool foreign = false;  ///< the file's delimiter suggests the other decimal mark
   DecimalNotes notes{};
   /// Categories by the name of their value, for cells that are stored as numbers: 7 is "007".
   std::unordered_map<std::string, std::string> spellings{};
 
   [[nodiscard]] std::size_t bytes() const noexcept;
-  /// Whether two rows differ, as far as single values tell.
+  /// Whether the column has two different values, as far as the collected statistics show.
   [[nodiscard]] bool varies() const noexcept;
 };
 
-/// Input columns of a text.
+/// The number of input columns for a text column.
 inline constexpr std::int64_t kTextWidth = 256;
 
 /// Turns rows into records, a piece at a time.
 class Packer final : public io::ByteSource {
  public:
-  /// Rows whose target, field number `target`, is a gap are left out; −1: there is none.
+  /// Rows whose target, the field of index `target`, is missing are dropped. Pass −1 without a
+  /// target.
   Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t target);
   ~Packer() override;
   std::string_view next() override;
   [[nodiscard]] std::size_t record() const noexcept { return record_; }
   [[nodiscard]] std::int64_t left_out() const noexcept { return left_out_; }
-  /// The first target that was a gap and not empty, such as "NA".
+  /// The first non-empty marker of a missing target, such as "NA".
   [[nodiscard]] const std::string& first_missing() const noexcept { return first_missing_; }
 
  private:
@@ -114,9 +114,11 @@ class RecordStore {
   [[nodiscard]] const char* row(std::int64_t number) const noexcept {
     return data_ + static_cast<std::size_t>(number) * record_;
   }
-  /// The records of these numbers, one behind the other; `held` keeps them where they jump about.
+  /// The records of these rows, contiguous. If they are not consecutive they are copied into
+  /// `held`.
   [[nodiscard]] const char* gather(std::span<const std::int64_t> rows, std::string& held) const;
-  /// Called behind reads of so many rows, in order or not: a pass over a large file stays small.
+  /// Call after reading these rows. It releases mapped pages, so that a pass over a large file
+  /// needs little memory.
   void forget(std::span<const std::int64_t> rows) const;
 
  private:

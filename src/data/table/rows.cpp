@@ -39,8 +39,8 @@ void NamedRows::take_names(std::size_t record) {
   first_ = record + 1;
   head_.rewind(first_);
   names_.clear();
-  // R leaves the column of row names without one. A last cell that is always empty is none: there
-  // the rows end in a delimiter.
+  // R gives the column of row names no title. An extra last cell that is always empty is only a
+  // trailing delimiter.
   const std::size_t count = cells(record);
   bool one_more = first_ < seen() && cells(first_) == count + 1;
   for (std::size_t r = first_; one_more && seen(r, count).empty();) one_more = ++r < seen();

@@ -1,3 +1,4 @@
+// Reading the records of a table with named columns, with a look-ahead for type inference.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +14,7 @@
 
 namespace spiraltorch::table {
 
-/// Says which columns of a data frame will be read: one of a type that no cell has is refused.
+/// Selects the columns of a data frame that will be read. One of an unsupported type is refused.
 template <class F>
 void select_columns(io::Table& table, F&& wanted) {
   std::vector<std::size_t> places;
@@ -24,7 +25,7 @@ void select_columns(io::Table& table, F&& wanted) {
   if (table.format() == "Arrow") table.only(places);
 }
 
-/// What a column is called whose name is blank.
+/// The generated name of a column whose header is blank.
 [[nodiscard]] std::string name_of_column(std::size_t column);
 
 /// The rows of an `io::FlatTable` below its header. The first records can be examined before
@@ -37,13 +38,13 @@ class NamedRows {
 
   // --- the first records ----------------------------------------------------------------------
   [[nodiscard]] std::size_t seen() const noexcept { return head_.rows(); }
-  /// Whether these are all.
+  /// Whether the buffered records are the whole table.
   [[nodiscard]] bool complete() const noexcept { return head_.is_complete(); }
-  /// A cell without blanks around it; empty: a gap.
+  /// A buffered cell without surrounding spaces; empty if it is missing.
   [[nodiscard]] std::string_view seen(std::size_t record, std::size_t column) const noexcept {
     return text_of(head_.cell(record, column));
   }
-  /// Whether the cell is a number by its format, not as someone writes one.
+  /// Whether the file format stores the cell as a number, and not as text.
   [[nodiscard]] bool seen_number(std::size_t record, std::size_t column) const noexcept {
     return head_.cell(record, column).kind == io::Cell::Kind::number;
   }
@@ -73,7 +74,7 @@ class NamedRows {
   [[nodiscard]] std::string_view operator[](std::size_t column) const noexcept {
     return text_of((*row_)[column]);
   }
-  /// As `seen_number`.
+  /// Whether the format stores this cell of the current row as a number.
   [[nodiscard]] bool is_number(std::size_t column) const noexcept {
     return (*row_)[column].kind == io::Cell::Kind::number;
   }

@@ -92,7 +92,7 @@ class TableSource final : public SampleSource {
   std::shared_ptr<const Table::State> state_;
   std::int64_t width_;
   Encoder encoder_;
-  std::shared_ptr<const Rows> rows_;  // null: all
+  std::shared_ptr<const Rows> rows_;  // null for all rows
 };
 
 }  // namespace

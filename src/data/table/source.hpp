@@ -1,3 +1,4 @@
+// The state of a `dataset::Table`, and the sample source over its rows.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +33,7 @@ namespace table {
 
 using Rows = std::vector<std::int64_t>;
 
-/// Inputs and targets of a table's rows, or of some; null: all.
+/// A source of the encoded inputs and targets of these rows, or of all if `rows` is null.
 [[nodiscard]] std::shared_ptr<const SampleSource> source_of(
     std::shared_ptr<const dataset::Table::State> state,
     std::shared_ptr<const dataset::TableEncoding::State> encoding,
@@ -45,7 +46,7 @@ void warn_of_spellings(const dataset::Table::State& state);
 /// Warns of choices that had no effect on the table that was read from these rows.
 void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows& rows);
 
-/// What `from_table` does with any reader; `path` is for messages and may be empty.
+/// Implements `from_table` for any reader. `path` is for messages and may be empty.
 [[nodiscard]] dataset::Table read_table(std::unique_ptr<io::Table> opened, const std::string& path,
                                         const dataset::Column& target,
                                         const dataset::TableChoices& choices);

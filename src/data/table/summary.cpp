@@ -1,3 +1,4 @@
+// Formats a table and its columns as text.
 #include <algorithm>
 #include <array>
 
@@ -11,7 +12,7 @@ namespace spiraltorch {
 namespace {
 
 constexpr std::size_t kParts = 5;
-constexpr std::size_t kMostLines = 60;  // columns that are shown
+constexpr std::size_t kMostLines = 60;  // columns to show
 using Line = std::array<std::string, kParts>;
 
 std::string short_text(std::string_view text) {

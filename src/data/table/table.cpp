@@ -1,3 +1,4 @@
+// `dataset::Table` and `from_table`: reads all rows into records, and makes loaders of them.
 #include <algorithm>
 #include <numeric>
 #include <tuple>
@@ -59,7 +60,7 @@ void sort_classes(Table::State& state) {
          text("target: got ", names.empty() ? text("no value") : text("'", shown(names[0]), "'"),
               " in every row of '", shown(state.target.name), "', expected two classes or more"));
   }
-  // What the first rows say need not hold: who sorts by the target has its zeros there.
+  // The kind inferred from the first rows may be wrong, as in a table that is sorted by its target.
   if (state.found.target.provisional && names.size() > kMostClasses) {
     fail(Errc::invalid_value, kName,
          text("target: got ", names.size(), " different numbers in '", shown(state.target.name),
@@ -84,7 +85,7 @@ void sort_classes(Table::State& state) {
   }
 }
 
-// What the whole table says beyond its first rows.
+// Updates the columns' descriptions from all rows.
 void describe(Table::State& state) {
   for (std::size_t i = 0; i < state.inputs.size(); ++i) {
     const FoundColumn& found = state.found.inputs[i];
@@ -281,7 +282,7 @@ std::pair<DataLoader, DataLoader> Table::holdout(double share, std::uint64_t see
          text("share: got ", share, ", expected a value in (0, 1)"));
   }
   if (!stratify) stratify = !classes().empty();
-  // What the rows become has no say in how they are chosen.
+  // The split does not depend on the encoding, so an empty one serves.
   auto plan = std::make_shared<DataLoader::Plan>();
   plan->source = table::source_of(state_, std::make_shared<TableEncoding::State>(), nullptr);
   auto [first, second] = data::holdout_positions(plan, share, seed, stratify);

@@ -1,3 +1,4 @@
+// `TableEncoding`: finds the training columns among new rows, and encodes them.
 #include <algorithm>
 #include <tuple>
 #include <unordered_map>
@@ -45,7 +46,7 @@ std::unordered_map<std::string, std::string> spellings_of(const LearntColumn& co
   return out;
 }
 
-// Warns of cells with two readings where the other cells do not bear out the one that was taken.
+// Warns of ambiguous numbers whose assumed decimal mark the other cells do not confirm.
 void warn_of_decimals(const std::vector<Field>& fields) {
   const auto needed = [&fields](char mark) {
     return std::any_of(fields.begin(), fields.end(),
@@ -66,7 +67,7 @@ void warn_of_decimals(const std::vector<Field>& fields) {
   }
 }
 
-// The column of that name, blanks around it or not: CSV's have none, a frame's may.
+// Finds a column by name, ignoring surrounding spaces, which a data frame's names may have.
 std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::string& name) {
   const auto& names = rows.names();
   auto found = std::find(names.begin(), names.end(), name);
@@ -75,7 +76,7 @@ std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::str
                          [&](const std::string& one) { return is_like(one, name); });
   }
   if (found != names.end()) return static_cast<std::size_t>(found - names.begin());
-  if (rows.sparse()) return names.size();  // a sparse row says nothing of zeros, nor do several
+  if (rows.sparse()) return names.size();  // sparse rows omit columns of zeros
   return {};
 }
 
@@ -90,7 +91,7 @@ std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::str
             ", expected all of ", all, did_you_mean(missing.front(), rows.names())));
 }
 
-// Where each learnt column stands among new rows.
+// Finds each training column among the new rows' columns.
 std::vector<Field> find_fields(NamedRows& rows, const TableEncoding::State& encoding) {
   std::vector<Field> out;
   std::vector<std::string> wanted;
@@ -154,7 +155,8 @@ void add_names(const LearntColumn& column, std::vector<std::string>& out) {
 
 Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                    std::unique_ptr<io::Table> opened, const std::string& path) {
-  constexpr std::int64_t kMostColumns = std::int64_t{1} << 20;  // those not asked for are left out
+  // unrequested columns are skipped anyway
+  constexpr std::int64_t kMostColumns = std::int64_t{1} << 20;
   select_columns(*opened, [&](const std::string& name) {
     return std::any_of(encoding->learnt.begin(), encoding->learnt.end(),
                        [&](const LearntColumn& column) { return is_like(column.name, name); });
@@ -243,7 +245,7 @@ Tensor TableEncoding::encode(const std::string& path,
   if (encoding || state_->text_encoding.empty() || !io::is_regular(path)) return read(encoding);
   try {
     return read({});
-  } catch (const FormatError&) {  // what is not UTF-8 has the training file's encoding
+  } catch (const FormatError&) {  // a file that is not UTF-8 has the training file's encoding
     return read(state_->text_encoding);
   }
 }

@@ -26,18 +26,18 @@ bool is_value(std::string_view cell) {
 }
 
 bool is_name_of_column(const std::string& name) {
-  constexpr std::size_t kMost = 3;  // blank names of a table, as a rule one
+  constexpr std::size_t kMost = 3;  // unnamed columns to consider; usually there is one
   for (std::size_t i = 0; i < kMost; ++i) {
     if (name == name_of_column(i)) return true;
   }
   return false;
 }
 
-// Whether the first record holds names: it has no number but the columns' own, as frames without
-// names write them, and some column has numbers below. Nothing where both readings are as good.
+// Whether the first record is a header: it has no numbers other than 0, 1, 2 …, and some column has
+// numbers below. Nothing if it is ambiguous.
 std::optional<bool> begins_with_names(const NamedRows& rows) {
   constexpr std::size_t kLooked = 100;
-  constexpr std::size_t kFewest = 3;  // numbers in a row that count
+  constexpr std::size_t kFewest = 3;  // consecutive column numbers that make a header
   std::size_t counted = 0;
   bool differs = false;
   const std::size_t top = rows.top();
@@ -66,7 +66,8 @@ std::string record_of(const NamedRows& rows, std::size_t record) {
   return shown(out);
 }
 
-// The first record with all these names. Remarks come last: they may mention the columns.
+// The first record with all these names. Comments are tried last, since they may mention the
+// columns.
 std::optional<std::size_t> record_with(const NamedRows& rows, std::span<const std::string> wanted) {
   if (wanted.empty()) return {};
   io::Titles names(wanted.begin(), wanted.end());
@@ -84,7 +85,7 @@ std::optional<std::size_t> record_with(const NamedRows& rows, std::span<const st
   return {};
 }
 
-// A title above the names has fewer cells than a row.
+// Takes the header, and warns of full rows above it. A title row has fewer cells.
 void take_header(NamedRows& rows, std::size_t record) {
   rows.take_names(record);
   for (std::size_t r = rows.top(); r < record; ++r) {
@@ -96,7 +97,7 @@ void take_header(NamedRows& rows, std::size_t record) {
   }
 }
 
-// Without names, a leading remark is a row if it has a number or a date.
+// Without a header, a leading comment is a row if it has a number or a date.
 void take_no_header(NamedRows& rows) {
   std::size_t first = 0;
   for (std::size_t r = 0; r < rows.top(); ++r) {
@@ -126,7 +127,8 @@ bool find_titles(NamedRows& rows, std::span<const std::string> wanted,
     return true;
   }
   std::optional<bool> named = header;
-  if (!named && !wanted.empty()) named = true;  // the message about the missing name shows them
+  // so that the error about a missing column lists the titles
+  if (!named && !wanted.empty()) named = true;
   if (!named) named = begins_with_names(rows);
   if (!named) {
     rows.refuse(text("got the first line '", record_of(rows, rows.top()),

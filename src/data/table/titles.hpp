@@ -1,3 +1,4 @@
+// Finding the header of a table for training.
 #pragma once
 
 #include <optional>
@@ -8,12 +9,12 @@
 
 namespace spiraltorch::table {
 
-/// Finds the record that names the columns, if one does, and takes the names. `wanted`: names that
-/// the caller knows. Returns whether the columns have names.
+/// Finds the header record, if any, and sets the column names. `wanted` are names that the caller
+/// expects. Returns whether there is a header.
 bool find_titles(NamedRows& rows, std::span<const std::string> wanted,
                  const std::optional<bool>& header);
 
-/// The place of the column; `out_of_range` for a name that is not there.
+/// The index of a column by name; `out_of_range` for an unknown one.
 [[nodiscard]] std::size_t place_of(const NamedRows& rows, const std::string& name,
                                    const char* what);
 

@@ -1,3 +1,4 @@
+// Warns of table options that have no effect, and of rows and values that were left out.
 #include <algorithm>
 
 #include "base/shown.hpp"
@@ -25,7 +26,7 @@ void warn_of_unused_formats(const dataset::TableChoices& choices, const NamedRow
   }
 }
 
-// Choices by name that another choice overrules.
+// Warns of per-column options that another option overrides.
 void warn_of_unused_names(const dataset::Table::State& state) {
   const dataset::TableChoices& choices = state.choices;
   const auto role = [&](const std::string& name) -> std::string {

@@ -2,11 +2,11 @@
 
 #include <cstddef>
 
-// What the library asks of MPI. The implementations of MPI have no common binary interface, so
-// plugin.cpp is compiled for each, and the library opens it by this one.
+// The interface of the MPI plug-in. MPI implementations have no common ABI, so plugin.cpp is
+// compiled for each, and the library loads one through this table.
 namespace spiraltorch::distributed {
 
-/// `count` adds whole numbers of 32 bits. The others take float32.
+/// Reduction operations. `count` sums 32-bit integers, and the others take float32.
 enum class Fold : int { sum, max, min, count };
 
 /// 0 means success. A transfer begins and returns; `test` says when all of a group have ended.
@@ -28,7 +28,7 @@ struct MpiCalls {
   const char* (*error_text)(int code);
 };
 
-/// The plug-in's `const MpiCalls* ()`. Its number changes with the struct.
+/// The plug-in's entry point, a `const MpiCalls* ()`. Its number changes with the struct.
 inline constexpr const char* kMpiEntry = "spiraltorch_mpi_1";
 
 }  // namespace spiraltorch::distributed

@@ -60,8 +60,8 @@ class AncestorClosedSet {
   std::vector<std::int32_t> found_;
 };
 
-// Random nodes with a parent, and all their ancestors, up to `most`; the first that finds no room
-// ends it, unless half is free: then others are nearer a root.
+// Samples random non-root nodes with all their ancestors, up to `most`. It stops at the first that
+// does not fit, unless half of the room is still free.
 AncestorClosedSet sample_nodes(const Hierarchy& hierarchy, const NodeRows& parents,
                                std::int64_t most, std::uint64_t seed) {
   const std::vector<std::int64_t> depths =
@@ -69,7 +69,7 @@ AncestorClosedSet sample_nodes(const Hierarchy& hierarchy, const NodeRows& paren
   std::vector<std::int32_t> nodes;
   for (std::int32_t node = 0; node < hierarchy.len(); ++node) {
     const std::int64_t depth = depths[static_cast<std::size_t>(node)];
-    if (depth > 0 && depth < most) nodes.push_back(node);  // it has as many ancestors at least
+    if (depth > 0 && depth < most) nodes.push_back(node);  // a node has at least `depth` ancestors
   }
   AncestorClosedSet out(parents, most);
   for (std::size_t i = 0; i < nodes.size() && out.size() < most; ++i) {
@@ -109,7 +109,7 @@ EmbeddingOptions apply_setting(EmbeddingOptions model, const ComparedSetting& se
   return model;
 }
 
-// Each setting's epochs, counted over all trainings.
+// Reports the epochs of all trainings as one progress.
 class TotalProgress {
  public:
   TotalProgress(const ProgressCallback& progress, std::size_t trainings)
@@ -142,8 +142,8 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
     fail(Errc::unsupported, kCompare,
          "goal: got 'distances', expected another: settings are compared by ranks of ancestors");
   }
-  const distributed::Scope alone;              // one rank may ask for a report
-  std::vector<HierarchyEmbedding> embeddings;  // which check their options first
+  const distributed::Scope alone;              // a single rank may request a report
+  std::vector<HierarchyEmbedding> embeddings;  // constructed first, so that all options are checked
   embeddings.reserve(settings.size());
   for (const ComparedSetting& setting : settings)
     embeddings.emplace_back(apply_setting(model, setting));
@@ -189,7 +189,8 @@ SettingsComparison compare_settings(const Hierarchy& hierarchy, const EmbeddingO
 SettingsComparison compare_alternatives(const Hierarchy& hierarchy, const EmbeddingOptions& model,
                                         std::int64_t sample, std::uint64_t seed,
                                         const ProgressCallback& progress) {
-  const std::string objective = with_goal(model).objective;  // what is trained, whatever is given
+  // the objective that the goal actually uses
+  const std::string objective = with_goal(model).objective;
   std::vector<ComparedSetting> all{{model.dim, objective}};
   for (const std::int64_t dim : {5, 10, 20}) {
     if (dim > model.dim) all.push_back({dim, objective});

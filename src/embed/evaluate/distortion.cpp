@@ -1,5 +1,5 @@
-// `evaluate_distances`: average and worst-case distortion of embedded distances against shortest-
-// path lengths. The optimal scale is a weighted median, found by two histogram passes.
+// `evaluate_distances`: average and worst-case distortion of embedded distances against
+// shortest-path lengths. The optimal scale is a weighted median, found by two histogram passes.
 #include "spiraltorch/embed/distortion.hpp"
 
 #include <algorithm>
@@ -29,11 +29,12 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kMaxPairs = 20'000'000;  // in memory, and by default: of 6,325 nodes
+// held in memory, and evaluated by default: 6,325 nodes
+constexpr std::int64_t kMaxPairs = 20'000'000;
 constexpr std::uint64_t kBlocks = std::uint64_t{7} << 60;  // refinement.cpp draws from 6 << 60 on
-constexpr float kNone = -1.0F;                             // for a pair without a length
+constexpr float kNone = -1.0F;                             // marks a pair without a path
 
-// The nodes, first the `sample` drawn ones.
+// All nodes, beginning with a random sample of `sample`.
 std::vector<std::int32_t> shuffle_prefix(std::int64_t nodes, std::int64_t sample,
                                          std::uint64_t seed) {
   std::vector<std::int32_t> out(at(nodes));
@@ -42,8 +43,8 @@ std::vector<std::int32_t> shuffle_prefix(std::int64_t nodes, std::int64_t sample
   return out;
 }
 
-// Distance over length for the pairs of each of the first `from` nodes of `order` with those after
-// it. Memory holds one batch of them, so several batches are measured anew in each walk.
+// The ratios of distance to path length, for the pairs of each of the first `from` nodes with the
+// later ones. Only one batch is held in memory, so each pass recomputes the others.
 class Ratios {
  public:
   Ratios(const PointTable& table, std::span<const std::int64_t> rows, const PathLengths& paths,
@@ -99,7 +100,8 @@ class Ratios {
   std::vector<float> batch_;
 };
 
-// Ratios that share half of their bits. Positive floats are ordered as their bits are.
+// A histogram bin of ratios that share 16 bits. Positive floats are ordered like their bit
+// patterns.
 struct Bin {
   std::int64_t count = 0;
   double sum = 0.0;
@@ -111,7 +113,8 @@ struct Bin {
 };
 constexpr std::uint32_t kBins = 1U << 16U;
 
-// The bin in which the sum of ratios passes `rest`, which loses what lies before that bin.
+// The bin in which the cumulative sum of ratios passes `rest`. The earlier bins are subtracted from
+// `rest`.
 std::uint32_t find_median_bin(std::span<const Bin> bins, double& rest) {
   std::uint32_t found = 0;
   for (std::uint32_t i = 0; i < kBins; ++i) {
@@ -149,7 +152,7 @@ DistanceEvaluation summarise(Ratios& ratios) {
   if (out.pairs == 0) return out;
   out.worst_distortion = least > 0 ? static_cast<double>(most) / static_cast<double>(least)
                                    : std::numeric_limits<double>::infinity();
-  if (!(most > 0)) {  // all nodes in one place
+  if (!(most > 0)) {  // all nodes coincide
     out.average_distortion = 1.0;
     return out;
   }

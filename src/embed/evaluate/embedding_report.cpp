@@ -20,7 +20,7 @@ namespace {
 constexpr const char* kReport = "embedding_report";
 constexpr std::int64_t kExactNodes = 100'000;
 
-// As many nodes as take the time of kExactNodes among themselves.
+// The sample size that takes as long as evaluating kExactNodes exactly.
 std::int64_t default_sample(std::int64_t nodes) {
   constexpr std::int64_t kLeast = 1000;
   return nodes <= kExactNodes ? nodes : std::max(kLeast, kExactNodes * kExactNodes / nodes);
@@ -28,7 +28,7 @@ std::int64_t default_sample(std::int64_t nodes) {
 
 std::vector<ReportedNode> worst_nodes(const HierarchyEmbedding& embedding, const NodeRanks& ranks,
                                       std::int64_t most) {
-  std::vector<std::int32_t> rows;  // but those whose ancestors all come first
+  std::vector<std::int32_t> rows;  // without those whose ancestors are ranked perfectly
   const auto nodes = static_cast<std::int32_t>(ranks.sums.size());
   for (std::int32_t row = 0; row < nodes; ++row) {
     if (ranks.sums[at(row)] > ranks.links.size(row)) rows.push_back(row);
@@ -56,7 +56,7 @@ std::vector<ReportedNode> worst_nodes(const HierarchyEmbedding& embedding, const
   return out;
 }
 
-// The top of each node's branch; -1 above the branches.
+// The root of each node's branch; -1 for nodes above the branches.
 std::vector<std::int32_t> find_branch_roots(const Forest& forest) {
   std::vector<std::int32_t> branch_roots(forest.parent.size(), -1);
   for (std::size_t i = 0; i < forest.preorder.size(); ++i) {
@@ -70,13 +70,13 @@ std::vector<std::int32_t> find_branch_roots(const Forest& forest) {
   return branch_roots;
 }
 
-// First the branch whose nodes lack the most average precision, of equal ones the largest.
+// Sorts branches by the average precision that their nodes lose, and then by size.
 std::vector<ReportedBranch> worst_branches(const HierarchyEmbedding& embedding,
                                            const Hierarchy& hierarchy,
                                            const std::vector<std::int64_t>& rows,
                                            const NodeRanks& ranks, std::int64_t most) {
   const auto branch_roots = find_branch_roots(TrainingLinks(kReport, hierarchy, true).forest);
-  std::vector<ReportedBranch> all(branch_roots.size());  // by top
+  std::vector<ReportedBranch> all(branch_roots.size());  // indexed by the branch's root
   for (std::size_t i = 0; i < branch_roots.size(); ++i) {
     if (branch_roots[i] < 0) continue;
     ReportedBranch& branch = all[static_cast<std::size_t>(branch_roots[i])];
@@ -148,7 +148,7 @@ EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy
 
 EmbeddingReport embedding_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
                                  const ReportOptions& options, const ProgressCallback& progress) {
-  // A copy stays as it is, though others may train this one.
+  // A copy is unaffected if another thread trains the embedding.
   return make_report(HierarchyEmbedding(embedding), hierarchy, options, progress);
 }
 

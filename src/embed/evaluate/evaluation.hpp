@@ -16,25 +16,25 @@
 
 namespace spiraltorch {
 
-/// Where an embedding has the nodes of a hierarchy; `out_of_range` for one that it lacks.
+/// The embedding's row for each node of a hierarchy; `out_of_range` for a node that it lacks.
 [[nodiscard]] std::vector<std::int64_t> rows_in(const EmbeddedNodes& nodes,
                                                 const Hierarchy& hierarchy);
 
-/// `invalid_value` below 1.
+/// Throws `invalid_value` for a sample size below 1.
 void check_sample(std::optional<std::int64_t> sample);
 /// The nodes that have links, ascending.
 [[nodiscard]] std::vector<std::int32_t> linked_nodes(const NodeRows& links);
 /// Step i of a Fisher-Yates shuffle, which draws from the Philox block `first_block` + i.
 void shuffle_step(std::vector<std::int32_t>& nodes, std::size_t i, std::uint64_t seed,
                   std::uint64_t first_block);
-/// Keeps `sample` of them, ascending: the first places of a shuffle by seed. False if all stay.
+/// Reduces the nodes to a seeded random sample, in ascending order. Returns false if all remain.
 bool draw_sample(std::vector<std::int32_t>& nodes, std::optional<std::int64_t> sample,
                  std::uint64_t seed);
 
-/// As reports and the command line print it.
+/// An evaluation as JSON, for reports and the command line.
 [[nodiscard]] Json evaluation_json(const EmbeddingEvaluation& evaluation);
 
-/// Adds up ranked nodes. The figures' bits depend on their order.
+/// Accumulates ranked nodes into mean rank and MAP. The last bits depend on the order of the nodes.
 class RankSums {
  public:
   void add(std::int64_t depth, std::int64_t pairs, std::int64_t ranks, double precision);
@@ -45,10 +45,10 @@ class RankSums {
   std::map<std::int64_t, EmbeddingEvaluation::Level> per_depth_;
 };
 
-/// What an evaluation finds of each node, by row of the embedding. Its figures are means of these.
+/// The results of an evaluation for each row of the embedding. The scores are means of these.
 struct NodeRanks {
-  NodeRows links;                    ///< what was ranked for each node; nothing for the others
-  std::vector<std::int64_t> sums;    ///< of the linked nodes' ranks
+  NodeRows links;                    ///< the nodes that were ranked for each node
+  std::vector<std::int64_t> sums;    ///< the sum of their ranks
   std::vector<double> precisions;    ///< average precision
   std::vector<std::int64_t> depths;  ///< longest path from a root
   bool sampled = false;
@@ -57,7 +57,7 @@ struct NodeRanks {
   [[nodiscard]] EmbeddingEvaluation figures() const;
 };
 
-/// What of a node is ranked.
+/// Which relatives of a node are ranked.
 enum class Ranked : std::uint8_t { ancestors, parents };
 
 /// Ranks each node's ancestors, as `HierarchyEmbedding::evaluate` does, or its parents. `rows`:
@@ -68,7 +68,7 @@ enum class Ranked : std::uint8_t { ancestors, parents };
                                        std::optional<std::int64_t> sample, std::uint64_t seed,
                                        Ranked ranked = Ranked::ancestors);
 
-/// Each node's average precision for these links, which are sorted; nothing but 0 without any.
+/// Each node's average precision for these sorted links; 0 for a node without links.
 [[nodiscard]] std::vector<double> precisions_of(const PointTable& points, NodeRows links);
 
 }  // namespace spiraltorch

@@ -16,15 +16,15 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::size_t kMaxDepths = 20;  // that a text shows
-constexpr double kNotableMap = 0.005;   // a difference worth a word
-constexpr double kNotableRank = 0.9;    // of the mean rank: a tenth less
+constexpr std::size_t kMaxDepths = 20;  // depths that the text shows
+constexpr double kNotableMap = 0.005;   // the smallest MAP gain that is mentioned
+constexpr double kNotableRank = 0.9;    // a mean rank is mentioned if it is a tenth lower
 
 std::string align_right(const std::string& cell, std::size_t width) {
   return std::string(width - std::min(width, cell.size()), ' ') + cell;
 }
 
-// "   1,181  0.9123       1.84": what all tables of figures have.
+// Formats the columns that all tables share: "   1,181  0.9123       1.84".
 std::string metrics_line(std::int64_t first, double map, double mean_rank) {
   return align_right(grouped(static_cast<double>(first)), 10) + align_right(fixed(map, 4), 8) +
          align_right(fixed(mean_rank, 2), 12);
@@ -49,7 +49,7 @@ std::string depths_text(const EmbeddingEvaluation& evaluation) {
   return out;
 }
 
-// What a setting gives over the first one, of the same objective or not.
+// Describes a setting's gain over the first one.
 std::string describe_gain(const ComparedSetting& first, const ComparedSetting& other) {
   const auto change = [](double from, double to, int digits) {
     return text("from ", fixed(from, digits), " to ", fixed(to, digits));
@@ -62,7 +62,8 @@ std::string describe_gain(const ComparedSetting& first, const ComparedSetting& o
   return other.map < first.map - kNotableMap ? rank + ", but MAP as well, " + map : rank;
 }
 
-// Nothing where no more dimensions were tried; empty where they do not help.
+// Describes the gain from more dimensions. Nothing if none were tried, and empty if they do not
+// help.
 std::optional<std::string> describe_dim_gain(std::span<const ComparedSetting> settings) {
   const ComparedSetting& first = settings.front();
   std::vector<ComparedSetting> more;

@@ -18,12 +18,14 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
-// Embeddings as safetensors: names, model and training state are strings of the metadata.
+// Saves and loads embeddings as safetensors. Names, options and the training state are in the
+// metadata.
 namespace spiraltorch {
 namespace {
 
 constexpr const char* kFormat = "spiraltorch.embedding/2";
-constexpr const char* kBatchFormat = "spiraltorch.embedding/1";  // of 0.1, which trained in batches
+// of version 0.1, which trained in batches
+constexpr const char* kBatchFormat = "spiraltorch.embedding/1";
 constexpr const char* kEdgesChecksum = "edges_checksum";
 constexpr const char* kByTiles = "by_tiles";
 constexpr const char* kInexactNodes = "inexact_nodes";  // only of constructed points
@@ -31,8 +33,7 @@ constexpr const char* kInexactNodes = "inexact_nodes";  // only of constructed p
 // Whether the tensor "vectors" is the table in the unit ball itself.
 bool is_unit(const EmbeddingOptions& o) { return o.manifold == "poincare" && o.curvature == -1.0; }
 
-// Outside the unit ball distances have no meaning; coordinates that are not finite are found and
-// named where they are used.
+// Rejects points outside the unit ball. Non-finite coordinates are reported where they are used.
 template <class T>
 void check_inside(const std::vector<T>& values, std::int64_t cols, const StoredArrays& stored) {
   const auto dim = static_cast<std::size_t>(cols);
@@ -84,7 +85,7 @@ EmbeddingState read_nodes(const StoredArrays& stored) {
 
 }  // namespace
 
-// What a file holds; entries point into the tensors.
+// A file's contents. The entries are views into the tensors.
 struct HierarchyEmbedding::Contents {
   std::shared_ptr<const EmbeddingState> state;
   std::vector<Tensor> tensors;
@@ -111,7 +112,7 @@ HierarchyEmbedding::Contents HierarchyEmbedding::contents(const State& state) co
   const auto& [unit, wide] = state->table;
   if (options_.manifold == "lorentz") check_finite("save", *state);
   out.put("vectors", vectors_of(unit));
-  // Training goes on in the unit ball; rounding the scaled vectors back would lose its bits.
+  // Training resumes in the unit ball, and scaling the vectors back would round them.
   if (!is_unit(options_)) out.put("unit_vectors", unit);
   if (!wide.empty()) out.entries.push_back(entry_of("wide_vectors", wide.values(), unit.cols()));
   out.metadata = {{"format", kFormat},
@@ -159,7 +160,7 @@ HierarchyEmbedding HierarchyEmbedding::load(const std::string& path) {
   return read(read_safetensors("load", path), path);
 }
 
-// A file keeps no machine's options and no report of the hierarchy; memory does.
+// Unlike a file, the bytes include the device options and the hierarchy's report.
 std::vector<std::byte> HierarchyEmbedding::to_bytes() const {
   Contents all;
   if (const State now = current_.get()) {
@@ -189,7 +190,7 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
   if (const std::string method = given("method"); !method.empty()) options.method = method;
   if (const std::string mode = given("mode"); !mode.empty()) {
     const std::string began_by = std::exchange(options.mode, mode);
-    // A training goes on as it began where "auto" has come to mean a newer mode.
+    // A training resumes in its original mode, even if "auto" now means a newer one.
     const TrainingMode now = mode_of(options);
     const bool differs = (began_by == "batch" && now != TrainingMode::batch) ||
                          (began_by == "pools" && now == TrainingMode::tiles);
@@ -198,7 +199,7 @@ HierarchyEmbedding HierarchyEmbedding::from_bytes(std::span<const std::byte> byt
   if (const int threads = std::atoi(given("threads").c_str()); threads > 0) {
     options.threads = threads;
   }
-  out.options_ = HierarchyEmbedding(options).options_;  // checked
+  out.options_ = HierarchyEmbedding(options).options_;  // validates them
   return out;
 }
 

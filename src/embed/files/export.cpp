@@ -28,7 +28,7 @@ namespace {
 
 constexpr const char* kAsciiWhiteSpace = " \t\n\v\f\r";
 
-// What `space` stands for each white space of Unicode in a name.
+// Replaces each Unicode white space character in a name by `space`.
 std::string replace_white_space(std::string_view name, const std::string& space) {
   std::string out;
   for (std::size_t i = 0; i < name.size();) {
@@ -44,8 +44,8 @@ std::string replace_white_space(std::string_view name, const std::string& space)
   return out;
 }
 
-// Coordinates as text, in the precision that they have. A certificate holds for the stored numbers,
-// and a reader in double gets others from float32's shortest digits.
+// Formats coordinates in their stored precision. Certified points need all digits, since a reader
+// in double would misread float32's shortest form.
 class CoordinateText {
  public:
   explicit CoordinateText(const HierarchyEmbedding& e) {
@@ -77,7 +77,7 @@ struct Lines {
   char delimiter;
 };
 
-// A line a node: `name_of(i)` and its coordinates.
+// Writes one line per node: `name_of(i)` and its coordinates.
 template <class NameOf>
 void write_lines(const char* op, const std::string& path, const CoordinateText& numbers,
                  const Lines& lines, const NameOf& name_of) {
@@ -86,8 +86,8 @@ void write_lines(const char* op, const std::string& path, const CoordinateText& 
   });
 }
 
-// A name as a cell. Quotes also keep what readers would take for a coordinate, for a byte-order
-// mark or for no cell.
+// A name as a cell. It is also quoted if readers would take it for a coordinate, a byte-order mark
+// or a missing cell.
 std::string cell_of_name(const std::string& name, bool guard_formulas) {
   check_interrupt();
   std::string cell = guard_formulas ? io::without_formula(name) : name;
@@ -102,7 +102,8 @@ std::string cell_of_name(const std::string& name, bool guard_formulas) {
   return quoted;
 }
 
-// Readers make a line feed of a carriage return in quotes, and those of TSV end a cell at any tab.
+// Rejects names that readers would change: a quoted carriage return becomes a line feed, and a tab
+// ends a TSV cell.
 void check_table_cells(const std::vector<std::string>& cells, char delimiter) {
   for (const std::string& cell : cells) {
     if (cell.find_first_of(delimiter == '\t' ? "\r\t" : "\r") == std::string::npos) continue;

@@ -30,7 +30,7 @@ namespace {
 
 constexpr const char* kOp = "export_vectors";
 constexpr std::int64_t kNeighbours = 10;
-constexpr std::int64_t kMinQueries = 20, kMaxQueries = 200;  // nodes that measure
+constexpr std::int64_t kMinQueries = 20, kMaxQueries = 200;  // sample queries for tuning
 constexpr double kSameDepth = 1.0;  // spread of the radii in the ball of curvature −1
 
 struct UnitPoints {
@@ -56,7 +56,7 @@ bool is_one_shell(const UnitPoints& unit) {
   return *high - least < kSameDepth;
 }
 
-// Space, then time.
+// Maps a point to the hyperboloid, with the time coordinate last.
 void to_hyperboloid(std::span<const double> x, double* out) {
   const double square = ball::square(x);
   for (std::size_t j = 0; j < x.size(); ++j) out[j] = 2 * x[j] / (1 - square);
@@ -86,7 +86,7 @@ std::vector<float> to_database_vectors(const UnitPoints& unit, bool inner) {
 
 // Some nodes and their true neighbours.
 struct Sample {
-  std::vector<std::int64_t> rows, nearest;  // k a row
+  std::vector<std::int64_t> rows, nearest;  // `nearest` has k entries for each row
   std::int64_t k = 0;
 };
 
@@ -106,7 +106,7 @@ Sample sample_queries(const HierarchyEmbedding& embedding, const UnitPoints& uni
   return out;
 }
 
-// The share of neighbours among an engine's candidates, if it compares all vectors.
+// The recall of an exact search in the database's metric.
 double measure_recall(const VectorGuide& guide, const UnitPoints& unit,
                       const std::vector<float>& all, const Sample& sample) {
   const std::int64_t count = unit.count(), width = guide.width, k = sample.k;
@@ -140,8 +140,9 @@ double measure_recall(const VectorGuide& guide, const UnitPoints& unit,
   return static_cast<double>(sum) / static_cast<double>(k * std::ssize(sample.rows));
 }
 
-// How to ask, and how much that finds. Queries shrink by the order of some nodes' last neighbour:
-// too large an order costs places among the candidates, too small a one neighbours.
+// Tunes the query transformation, and measures its recall. Queries are scaled by the typical order
+// of the last neighbour: too large a value wastes candidates, and too small a one misses
+// neighbours.
 void tune_queries(const HierarchyEmbedding& embedding, const UnitPoints& unit,
                   const std::vector<float>& all, VectorGuide& guide) {
   const Sample sample = sample_queries(embedding, unit);
@@ -174,7 +175,7 @@ void append_numbers(std::string& out, const float* row, std::int64_t width) {
   out += ']';
 }
 
-// What stands before the rows, between them and behind; and how a row is written.
+// An engine's import format: the text before, between and after the rows, and how a row is written.
 struct RecordFormat {
   std::string_view engine, first, between, last;
   void (*append)(std::string& out, std::int64_t row, const std::string& name, const float* vector,
@@ -217,7 +218,7 @@ void write_rows(const std::string& path, const RecordFormat& format,
       });
 }
 
-// NumPy's format, version 1.0: what precedes the numbers fills a multiple of 64 bytes.
+// Writes NumPy's .npy format 1.0, whose header is padded to a multiple of 64 bytes.
 void write_npy(const std::string& path, const std::vector<float>& all, std::int64_t width) {
   std::string head = text("{'descr': '<f4', 'fortran_order': False, 'shape': (",
                           std::ssize(all) / width, ", ", width, "), }");

@@ -40,7 +40,7 @@ struct NamedRows {
   std::vector<std::string> names;
   search::PointRows points{{}, 0};
   std::vector<std::string> labels{};
-  bool may_lack_names = false;  // nothing says whether the first column holds names or coordinates
+  bool may_lack_names = false;  // whether the first column may be a coordinate
 };
 
 std::optional<NumberType> type_of(const SafetensorsEntry& entry) {
@@ -58,7 +58,7 @@ std::vector<double> numbers_of(const SafetensorsEntry& entry) {
   return out;
 }
 
-// The tensor of a file that has rows of numbers; of several, the one called as points mostly are.
+// Reads the file's matrix. If there are several, it takes the one with a usual name for points.
 NamedRows read_tensors(const SafetensorsFile& file, const std::string& path) {
   std::vector<const SafetensorsEntry*> tables;
   std::vector<std::string> called;
@@ -82,14 +82,14 @@ NamedRows read_tensors(const SafetensorsFile& file, const std::string& path) {
   if (const auto names = file.metadata.find("names"); names != file.metadata.end()) {
     try {
       out.names = Json::parse(names->second).get<std::vector<std::string>>();
-    } catch (const JsonError&) {  // another program's, which are no list
+    } catch (const JsonError&) {  // another program's metadata, which is not a list
       out.names.clear();
     }
   }
   return out;
 }
 
-// A line's name, and the numbers at its end: at most so many.
+// Splits a line into its name and at most `most` trailing numbers.
 std::pair<std::string_view, std::vector<double>> split_numbers(std::string_view line,
                                                                std::size_t most) {
   std::vector<double> numbers;
@@ -105,7 +105,7 @@ std::pair<std::string_view, std::vector<double>> split_numbers(std::string_view 
   return {line, std::move(numbers)};
 }
 
-// Of a first line that says how many points follow, and of how many numbers.
+// The header of word2vec's format: the number of points and their dimension.
 struct Counts {
   std::int64_t points = 0;
   std::size_t width = 0;
@@ -122,7 +122,7 @@ std::optional<Counts> parse_counts(std::string_view line) {
   return out;
 }
 
-// A name, then its numbers. Behind a first line that counts them, names may end with numbers.
+// Reads lines of a name and its numbers. If there is a header, names may end with numbers.
 NamedRows read_lines(const std::string& path) {
   io::LineReader lines(kRead, path, io::open_bytes(kRead, path), {.longest = kLongest});
   NamedRows out;
@@ -186,7 +186,7 @@ void warn_of_numbered_header(const io::Table& table) {
             "a header, leave it out or give the columns names"));
 }
 
-// What `export_csv` and `export_table` write. pandas heads the names with an empty cell.
+// Reads what `export_csv` and `export_table` write. pandas gives the names an empty title.
 NamedRows read_table(const std::string& path, char delimiter) {
   io::TableOptions options;
   options.delimiter = delimiter;
@@ -217,7 +217,7 @@ NamedRows read_table(const std::string& path, char delimiter) {
   return out;
 }
 
-// The delimiter of a table that begins so; 0 for lines whose numbers follow blanks.
+// The delimiter of a table with this head; 0 for space-separated lines.
 char delimiter_of(std::string_view head, const std::string& path) {
   const std::string_view line = io::trimmed(head.substr(0, head.find_first_of("\r\n")));
   if (line.starts_with("id\tx0") || line.starts_with("id\tlabel\t")) return '\t';
@@ -264,7 +264,7 @@ void detect_first_column(NamedRows& read, bool has_names, const PointSpace& spac
   const bool are_whole = all_made_of("-0123456789");
   if (are_whole && are_distinct) return;
   if (!has_names && (are_whole || all_made_of(".0123456789")) && !fit_in_space(wider, space)) {
-    if (!are_distinct) return;  // which is refused
+    if (!are_distinct) return;  // the caller rejects duplicates
     warn(text('[', kRead, "] the first column, which begins with '", shown(read.names[0]),
               "', is read as names; give `names` if it holds coordinates"));
     return;
@@ -277,7 +277,7 @@ std::string head_of(const std::string& path) {
   return std::string(io::open_bytes(kRead, path)->next());
 }
 
-// safetensors begin with the length of a header that begins with a brace.
+// Safetensors begins with an 8-byte length and a JSON object.
 bool holds_tensors(std::string_view head) {
   return head.size() > 8 && head[8] == '{' && head[7] == 0;
 }
@@ -300,7 +300,8 @@ HierarchyEmbedding HierarchyEmbedding::read_points(const std::string& path,
     const SafetensorsFile file = read_safetensors(kRead, path);
     const auto format = file.metadata.find("format");
     if (format != file.metadata.end() && format->second.starts_with("spiraltorch.embedding/")) {
-      HierarchyEmbedding own = HierarchyEmbedding::read(file, path);  // which knows its space
+      // its own file states its space
+      HierarchyEmbedding own = HierarchyEmbedding::read(file, path);
       if (names.empty()) return own;
       return from_points(std::move(names), {own.coordinates(), own.size()},
                          {own.options().manifold, own.options().curvature});

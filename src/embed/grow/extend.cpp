@@ -50,7 +50,7 @@ void check_refinement(const ExtendOptions& options) {
   }
 }
 
-// Whether all ancestors are to be near, or parents alone. Points are placed by ranks.
+// Whether the loss uses all ancestors, or only parents.
 bool uses_closure(std::string_view op, const EmbeddingOptions& options) {
   if (options.goal == "distances") {
     fail(Errc::unsupported, op,
@@ -63,7 +63,7 @@ NodeRows links_of(std::string_view op, const Hierarchy& hierarchy, bool closure)
   return closure ? ancestors_of(op, hierarchy) : TrainingLinks(op, hierarchy, false).links;
 }
 
-// The whole hierarchy, of new edges alone.
+// The whole hierarchy, given only its new edges.
 Hierarchy with_new_edges(const EmbeddingState& former, const Hierarchy& more,
                          const ExtendOptions& options) {
   if (!former.hierarchy && options.refine != "none") {
@@ -78,7 +78,7 @@ Hierarchy with_new_edges(const EmbeddingState& former, const Hierarchy& more,
 
 void check_new_name(std::string_view op, const EmbeddedNodes& nodes, const std::string& name) {
   require(!name.empty(), Errc::invalid_value, op, "the name is empty");
-  (void)HierarchyBuilder(op).node(name);  // refuses what is no text
+  (void)HierarchyBuilder(op).node(name);  // rejects invalid text
   const bool is_known = nodes.table->find(name) >= 0;
   const bool is_ascii = std::ranges::all_of(name, [](char c) { return (c & 0x80) == 0; });
   if (!is_known && is_ascii) return;
@@ -92,7 +92,7 @@ void check_new_name(std::string_view op, const EmbeddedNodes& nodes, const std::
             is_known ? "" : " in another Unicode form", ", expected a new one"));
 }
 
-// Nodes whose ancestors (or parents) are others now, of those that both hierarchies have.
+// The nodes of both hierarchies whose ancestors (or, without `closure`, parents) have changed.
 std::vector<std::int32_t> find_relinked_nodes(const Hierarchy& former, const NodeRows& are,
                                               const Ids& before, bool closure) {
   const NodeRows were = links_of("extend", former, closure);
@@ -138,7 +138,7 @@ std::vector<std::int32_t> find_families(const Hierarchy& hierarchy,
   return out;
 }
 
-// Returns those that moved.
+// Tries to improve each node's point, and returns the nodes that moved.
 std::vector<std::int32_t> improve(grow::GrowingTable& rows,
                                   const std::vector<std::int32_t>& nodes) {
   LongCall call("refine", std::ssize(nodes));
@@ -150,8 +150,8 @@ std::vector<std::int32_t> improve(grow::GrowingTable& rows,
   return moved;
 }
 
-// The table after the last pass that helped. A node moves by an estimate of what the others lose,
-// which is wrong where most ranks are bad.
+// The table after the last pass that helped. Moves rely on an estimate of other nodes' losses,
+// which fails if most ranks are bad.
 EmbeddingTable refine_table(grow::GrowingTable& rows, const std::vector<std::int32_t>& nodes,
                             std::int64_t passes, const grow::Precision& precision) {
   EmbeddingTable best = rows.table();
@@ -199,7 +199,7 @@ EmbeddingGrowth diff_states(const EmbeddingState& former, const EmbeddingState& 
   return out;
 }
 
-// The search goes on where the former rows come first, in their order.
+// Reuses the search index if the former rows come first, in their order.
 void reuse_index(const EmbeddingState& former, const Ids& before, EmbeddingState& next) {
   const auto count = std::ssize(former.nodes->names);
   if (std::ssize(before) < count) return;
@@ -213,7 +213,7 @@ void reuse_index(const EmbeddingState& former, const Ids& before, EmbeddingState
   }
 }
 
-// Names with one more behind them: the grown hierarchy's, where there is one.
+// The names with one more appended. They are shared with the grown hierarchy, if there is one.
 std::shared_ptr<const EmbeddedNodes> with_name(const EmbeddedNodes& nodes, const std::string& name,
                                                const Hierarchy* grown) {
   if (grown != nullptr) {
@@ -224,7 +224,7 @@ std::shared_ptr<const EmbeddedNodes> with_name(const EmbeddedNodes& nodes, const
   return std::make_shared<EmbeddedNodes>(nodes, all);
 }
 
-// What is known of a node where there is no hierarchy: the last of `nodes`, linked to these alone.
+// The links without a hierarchy: only the last node has any, to these parents and children.
 NodeRows direct_links(std::int64_t nodes, const Ids& parents, const Ids& children) {
   NodeRows out{Ids(at(nodes) + 1, 0), {}};
   for (const std::int64_t c : children) out.offsets[at(c) + 1] = 1;
@@ -243,7 +243,7 @@ Ids rows_of(const EmbeddingState& state, List<std::string> names) {
   return out;
 }
 
-// A new node closes a cycle where one of its children, which are sorted, is above a parent.
+// Rejects a new node if one of its (sorted) children is an ancestor of one of its parents.
 void check_no_cycle(std::string_view op, const Hierarchy& hierarchy, const Ids& parents,
                     const Ids& children) {
   if (children.empty()) return;
@@ -259,10 +259,11 @@ void check_no_cycle(std::string_view op, const Hierarchy& hierarchy, const Ids& 
   }
 }
 
-// A node that is being added, and all that it may be linked to.
+// A node that is being added, with its links.
 struct NewNode {
   Ids parents, children;
-  std::shared_ptr<const Hierarchy> hierarchy;  // with the node, where there is one
+  // including the new node; null if the embedding has none
+  std::shared_ptr<const Hierarchy> hierarchy;
   NodeRows links;
 
   NewNode(std::string_view op, const EmbeddingState& now, const std::string& name,
@@ -285,7 +286,7 @@ struct NewNode {
     links = links_of(op, *hierarchy, closure);
   }
 
-  // A state without names, whose table has its point as the last.
+  // Places the node. Returns a state without names, whose last row is its point.
   [[nodiscard]] EmbeddingState placed(const EmbeddingState& now,
                                       const EmbeddingOptions& options) const {
     Ids before(links.offsets.size() - 1);
@@ -314,7 +315,7 @@ void warn_if_inexact(std::string_view op, const EmbeddingState& former,
             "(extend with refine 'all' constructs all points again)"));
 }
 
-// A changed hierarchy, and the nodes of it that need a point.
+// A changed hierarchy, and its nodes that need new points.
 struct Extension {
   const EmbeddingState& former;
   const Hierarchy& whole;
@@ -338,8 +339,8 @@ struct Extension {
       rows.place(node);
       call.advance();
     }
-    // Now that their descendants are there. The same search hardly helps a node that it did not
-    // move.
+    // New nodes are improved once their descendants are placed. Only those that moved get a second
+    // pass.
     const std::vector<std::int32_t> moved = improve(rows, new_nodes);
     if (!moved.empty()) (void)improve(rows, moved);
     if (options.refine == "none") {
@@ -414,7 +415,7 @@ EmbeddingGrowth HierarchyEmbedding::extend(const Hierarchy& hierarchy,
   former->inexact_nodes ? extension.place_in_caps(std::move(retained), next)
                         : extension.place_by_ranks(retained, next);
   if (*next.nodes == *former->nodes) next.nodes = former->nodes;
-  // New edges alone are not its hierarchy.
+  // The new edges alone would be a wrong hierarchy to store.
   if (!options.add || former->hierarchy) next.hierarchy = std::make_shared<const Hierarchy>(whole);
   check_finite(kOp, next);
   if (options.refine != "all") warn_if_inexact(kOp, *former, next);

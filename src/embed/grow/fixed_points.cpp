@@ -11,7 +11,7 @@ namespace spiraltorch::grow {
 namespace {
 
 constexpr std::int64_t kTile = 16;  // a loop of fixed length becomes vector code
-constexpr double kOutside = 1e30;   // coordinates of no point
+constexpr double kOutside = 1e30;   // coordinates of an unused slot
 
 void put_in_tiles(std::vector<double>& tiles, std::int64_t position, std::span<const double> x) {
   double* tile = tiles.data() + position / kTile * kTile * std::ssize(x) + position % kTile;
@@ -55,7 +55,7 @@ void FixedPoints::put(std::int64_t node, std::span<const double> x) {
   if (index_) index_->put(static_cast<std::int32_t>(node));
 }
 
-// It lies where no other comes near, so that loops need not ask.
+// Moves a node far away from all others, so that loops need no test for removed nodes.
 void FixedPoints::remove(std::int64_t node) {
   set(node, std::vector<double>(at(dim_), kOutside), kInfiniteOrder);
   is_placed_[at(node)] = 0;
@@ -125,7 +125,7 @@ void FixedPoints::orders(const Point& from, const Tiles& tiles, std::vector<doub
   }
 }
 
-// In flat space most nodes count as near.
+// Euclidean space gets no index, since most nodes would count as near.
 void FixedPoints::build_index() {
   if (!flat_) index_.emplace(RangeIndex::Points{rows_, inverse_, reaches_, is_placed_}, at(dim_));
 }

@@ -22,13 +22,11 @@ struct Point {
   double gap = 1.0;
 };
 
-/// Nodes of which some have a point. Points stand still while others are placed among them.
-///
-/// The order of two points, q = |u−v|²/(gap(u)·gap(v)), grows with their distance: the ball's is
-/// 2 asinh √q.
+/// The points that stay fixed while another node is placed. The "order" of two points, q =
+/// |u−v|²/(gap(u)·gap(v)), is a monotone proxy for their distance, which in the ball is 2 asinh √q.
 class FixedPoints {
  public:
-  /// No order of two points comes up to this one.
+  /// Larger than the order of any two points.
   static constexpr double kInfiniteOrder = 1e150;
 
   /// Copies of some nodes' points, laid out for vector code.
@@ -36,7 +34,7 @@ class FixedPoints {
     std::vector<double> coordinates{}, inverses{};
   };
 
-  /// Nobody has a point yet. `links`: each node's ancestors, sorted, or its parents.
+  /// Starts without points. `links` has each node's sorted ancestors, or its parents.
   FixedPoints(const NodeRows& links, std::int64_t dim, bool flat);
   ~FixedPoints() = default;
   FixedPoints(const FixedPoints&) = delete;  // its index points to it
@@ -46,16 +44,16 @@ class FixedPoints {
   [[nodiscard]] std::int64_t dim() const noexcept { return dim_; }
   [[nodiscard]] bool is_flat() const noexcept { return flat_; }
   [[nodiscard]] bool has(std::int64_t node) const noexcept { return is_placed_[at(node)] != 0; }
-  /// Ancestors, placed or not.
+  /// A node's ancestors, whether or not they have points.
   [[nodiscard]] std::span<const std::int32_t> ancestors(std::int64_t node) const noexcept {
     return links_->row(static_cast<std::int32_t>(node));
   }
 
   void put(std::int64_t node, std::span<const double> x);
   void remove(std::int64_t node);
-  /// After the first points were put, and before `reach` is asked: each node's ancestors are seen.
+  /// Computes every node's `reach`. Call it after the first points are put.
   void update_reaches();
-  /// The same for these nodes alone, whose ancestors have come or moved.
+  /// Updates the reach of these nodes, whose ancestors were added or moved.
   void update_reaches(std::span<const std::int32_t> nodes);
 
   [[nodiscard]] Point point(std::int64_t node) const;
@@ -64,27 +62,29 @@ class FixedPoints {
   /// ascending order. `orders` is by node, and is set for these.
   void find_within(const Point& from, double limit, double reaches,
                    std::vector<std::int32_t>& nodes, std::vector<double>& orders) const;
-  /// From now on `find_within` looks at few nodes of the ball instead of all. It finds the same.
+  /// Builds a spatial index, so that `find_within` no longer scans all nodes. Its results are
+  /// unchanged.
   void build_index();
-  /// As `find_within` has it, to the last bit.
+  /// The order between a point and a node, bit-identical to that of `find_within`.
   [[nodiscard]] double order_from(const Point& from, std::int64_t node) const;
   [[nodiscard]] double order(std::int64_t a, std::int64_t b) const;
   [[nodiscard]] double order(const Point& a, std::int64_t b) const;
   void gather(std::span<const std::int32_t> nodes, Tiles& into) const;
-  /// `order(from, node)` of each gathered node, and some more numbers behind them.
+  /// Computes `order(from, node)` for each gathered node. `out` is padded beyond them.
   void orders(const Point& from, const Tiles& tiles, std::vector<double>& out) const;
   [[nodiscard]] std::span<const double> row(std::int64_t node) const noexcept {
     return {rows_.data() + node * dim_, at(dim_)};
   }
   [[nodiscard]] double inverse_gap(std::int64_t node) const noexcept { return inverse_[at(node)]; }
-  /// The order of a node's farthest ancestor, 0 without one: what comes nearer costs precision.
+  /// The order of a node's farthest ancestor, 0 without one. Any other node that is nearer lowers
+  /// its precision.
   [[nodiscard]] double reach(std::int64_t node) const noexcept { return reaches_[at(node)]; }
 
-  /// A distance as long as this order: hyperbolic, or Euclidean.
+  /// Converts an order to a distance, hyperbolic or Euclidean.
   [[nodiscard]] double to_distance(double order) const {
     return flat_ ? std::sqrt(order) : 2.0 * std::asinh(std::sqrt(order));
   }
-  /// The point so far from x along a unit vector, no farther out than points may lie.
+  /// The point at this distance from x along a unit vector, clipped to the largest norm.
   [[nodiscard]] Point exp_map(const Point& x, std::span<const double> along, double length) const;
   /// Points lie no farther out than this norm.
   void set_max_norm(double norm) noexcept { max_norm_ = norm; }
@@ -97,9 +97,9 @@ class FixedPoints {
   std::int64_t nodes_, dim_;
   bool flat_;
   double max_norm_;
-  std::vector<double> rows_;     // coordinates, node by node
-  std::vector<double> tiles_;    // the same: of kTile nodes their first, their second and so on
-  std::vector<double> inverse_;  // of gaps; huge without a point
+  std::vector<double> rows_;     // coordinates, row-major
+  std::vector<double> tiles_;    // the same, column-major in tiles of kTile nodes
+  std::vector<double> inverse_;  // 1/gap by node; huge without a point
   std::vector<double> reaches_;
   std::vector<char> is_placed_;
   std::optional<RangeIndex> index_{};

@@ -16,15 +16,15 @@
 namespace spiraltorch::grow {
 namespace {
 
-// As far out as a training lets points go.
+// The largest norm that training allows.
 double max_norm_of(const EmbeddingOptions& options) {
   return options.dtype == "float64" ? std::sqrt(1.0 - 1e-12) : kWidestRim;
 }
 
 double norm_of(std::span<const double> x) { return std::sqrt(ball::square(x)); }
 
-// Flat space has no scale of its own: points from elsewhere may lie anywhere. In `fixed_` most
-// are a few steps from the origin.
+// The unit of a Euclidean table, whose points may have any scale. In this unit most are a few steps
+// from the origin.
 double flat_unit(const EmbeddingTable& table) {
   constexpr double kSteps = 4.0;
   const Tensor here = table.narrow.to({});
@@ -92,7 +92,7 @@ void GrowingTable::put(std::int64_t node, std::vector<double> x) {
   fixed_.update_reaches(below_.row(id));
 }
 
-// The median norm of nodes by the logarithm of their descendants' number.
+// Computes the median norm of nodes for each power of two of descendants.
 void GrowingTable::measure_sizes() {
   std::array<std::vector<double>, 32> norms;
   for (std::int32_t node = 0; node < fixed_.size(); ++node) {
@@ -113,14 +113,14 @@ void GrowingTable::measure_sizes() {
   }
 }
 
-// An index takes about as long to build as the scans for a few nodes.
+// Builds the index after a few searches, which take about as long as building it.
 void GrowingTable::count_search() {
   constexpr std::int64_t kSearchesBeforeIndex = 8;
   if (++searches_ == kSearchesBeforeIndex) fixed_.build_index();
 }
 
-// One whose descendants are still to come stays as near to the origin as others with so many, for
-// these to have room.
+// A node whose descendants are not yet placed stays as near the origin as others with so many, to
+// leave them room.
 void GrowingTable::place(std::int64_t node) {
   count_search();
   const auto below = below_.row(static_cast<std::int32_t>(node));
@@ -150,7 +150,7 @@ bool GrowingTable::improve(std::int64_t node) {
   const bool moved = x != from;
   if (moved) {
     put(node, std::move(x));
-  } else {  // as it was, to the last bit
+  } else {  // restores the point exactly
     fixed_.put(node, from);
     fixed_.update_reaches(below);
   }

@@ -17,8 +17,8 @@
 
 namespace spiraltorch::grow {
 
-/// A table whose rows are chosen anew: some are an embedding's former ones, bit for bit, others get
-/// their points here.
+/// The new table of an extended embedding. Some rows are copied from the former table unchanged,
+/// and the others are placed here.
 class GrowingTable {
  public:
   /// `before`: for each new row the former one whose point it keeps, or −1. `links`: each new
@@ -28,12 +28,12 @@ class GrowingTable {
 
   /// Places a node that has no point.
   void place(std::int64_t node);
-  /// From now on nodes move for the sake of direct parents' ranks as well. `parents`: each node's.
+  /// Adds the ranks of direct parents to the placement's cost. `parents` has each node's.
   void set_parents(NodeRows parents);
-  /// Gives one a better point, if there is any; says whether.
+  /// Moves a node to a better point if one is found, and returns whether it moved.
   bool improve(std::int64_t node);
 
-  /// On the device of the former table.
+  /// The resulting table, on the device of the former one.
   [[nodiscard]] EmbeddingTable table() const;
 
  private:
@@ -43,7 +43,7 @@ class GrowingTable {
 
   DeviceId device_;
   std::int64_t dim_;
-  double unit_;  // what 1 in `fixed_` is worth in the table
+  double unit_;  // the scale from `fixed_` to the table's coordinates
   std::vector<float> narrow_;
   std::vector<double> wide_;  // none for float32
   FixedPoints fixed_;
@@ -61,8 +61,8 @@ class GrowingTable {
                                                     const Hierarchy& hierarchy,
                                                     const Hierarchy* former);
 
-/// A hierarchy with one more node, the last. Edges from its children to its parents lead over it.
-/// Nobody is given twice.
+/// A hierarchy with one more node, the last. Edges from its children to its parents are rerouted
+/// through it. The lists have no duplicates.
 [[nodiscard]] Hierarchy with_node(std::string_view op, const Hierarchy& hierarchy,
                                   std::string_view name, std::span<const std::int64_t> parents,
                                   std::span<const std::int64_t> children);

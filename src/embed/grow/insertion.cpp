@@ -16,8 +16,8 @@ namespace {
 // cap should be as large as fits, and of one above old nodes.
 constexpr std::array kOutwards{0.0, 0.0, 0.1, 0.2, 0.35, 0.5, 0.7, 0.9};
 constexpr std::array kBetween{0.5, 0.25, 0.75, 0.1, 0.9, 0.03};
-constexpr int kScans = 4;                 // for one radius
-constexpr std::int64_t kMostNear = 4096;  // unrelated caps that a node is placed among
+constexpr int kScans = 4;                 // per radius
+constexpr std::int64_t kMostNear = 4096;  // the most unrelated caps that constrain a node
 
 enum class Relation : std::uint8_t { none, ancestor, descendant, self };
 
@@ -45,7 +45,8 @@ class GrowingCaps {
     }
   }
 
-  // Whether the place is exact. Otherwise it is the one that violates least.
+  // Places a node, and returns whether all constraints hold. Otherwise the point violates them
+  // least.
   bool place(std::int32_t node) {
     relate(node);
     double inner = 0, outer = precision_.limit;
@@ -85,7 +86,7 @@ class GrowingCaps {
     return least == 0;
   }
 
-  // Marks the node, or the others, where a cap says otherwise than the hierarchy.
+  // Marks the node, or the other nodes, if a cap contradicts the hierarchy.
   void mark_inexact(std::int32_t node, std::vector<bool>& inexact) {
     relate(node);
     const auto check = [&](std::int64_t row) {
@@ -191,7 +192,7 @@ class GrowingCaps {
   NodeRows descendants_;
   std::int64_t size_;
   std::vector<double> points_;
-  std::vector<double> norms_;  // −1 without a point
+  std::vector<double> norms_;  // −1 for a node without a point
   CapBlocks caps_{dim_, size_};
   std::vector<Relation> relations_;
   std::vector<std::int32_t> relatives_;

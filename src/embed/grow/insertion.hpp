@@ -20,7 +20,7 @@ struct Growth {
 };
 
 struct Insertion {
-  EmbeddingTable table;                 ///< on the host
+  EmbeddingTable table;                 ///< the new table, on the host
   std::vector<std::int32_t> misplaced;  ///< those that found no exact place
 };
 
@@ -29,8 +29,8 @@ struct Insertion {
                                      const std::vector<std::int64_t>& before, const Growth& growth,
                                      const EmbeddingOptions& options);
 
-/// The nodes that are in a cap, or outside one, against the hierarchy, where the node or the cap is
-/// one of the growth's. Checked on the stored coordinates.
+/// Counts the nodes whose membership in a cap contradicts the hierarchy, where the node or the cap
+/// is new. It checks the stored coordinates.
 [[nodiscard]] std::int64_t count_inexact(const EmbeddingTable& table, const Growth& growth,
                                          const EmbeddingOptions& options);
 

@@ -13,36 +13,38 @@ namespace spiraltorch::grow {
 namespace {
 
 constexpr int kStarts = 36;
-constexpr std::size_t kDescents = 2;  // from the best of them
-constexpr int kRounds = 2;            // of a descent, with new surroundings each
+constexpr std::size_t kDescents = 2;  // descents from the best starts
+constexpr int kRounds = 2;            // rounds per descent, each with new neighbours
 constexpr int kMaxSteps = 40;
-constexpr int kRandomSteps = 60;  // at random, at the end
+constexpr int kRandomSteps = 60;  // random search steps at the end
 constexpr double kMinStep = 1e-3;
-constexpr double kStartMargin = 4.0;  // a start's distance from the parent beyond its ancestors
-constexpr double kStartNoise = 4.0;   // random part of its direction, to one outward
-constexpr double kDescendantFraction = 0.65;  // of the way to a descendant
+// how much farther a start is from the parent than its ancestors
+constexpr double kStartMargin = 4.0;
+// the random part of its direction, relative to the outward part
+constexpr double kStartNoise = 4.0;
+constexpr double kDescendantFraction = 0.65;  // how far a start lies towards a descendant
 constexpr std::size_t kDescendantNegatives = 8;
 constexpr std::size_t kMaxDescendants = 12, kMaxDescendantsThorough = 64;
-constexpr double kDescendantBudget = 4e6;  // coordinates read to know them
+constexpr double kDescendantBudget = 4e6;  // coordinates that may be read to describe descendants
 
 enum Stream : std::uint64_t { kStartStream = 60, kRandomSearchStream = 61 };
 
 constexpr std::size_t kMaxNear = 100,
-                      kMaxNearThorough = 300;  // nodes of a kind that a descent looks at
-constexpr double kNear = 8.0;                  // times the order: e² times as far out in the ball
+                      kMaxNearThorough = 300;  // nodes of each kind that a descent considers
+constexpr double kNear = 8.0;  // a factor of the order: e² times as far in the ball
 constexpr double kNearAnyway = 2000.0;
 constexpr double kAffectedWeight = 12.0;
 constexpr double kDescendantWeight = 2.0;
-constexpr double kNegligible = 1e-6;  // too weak a push to matter
+constexpr double kNegligible = 1e-6;  // smaller forces are skipped
 
 double eighth_power(double x) {
-  constexpr double kMost = 1e300;  // finite, times the number of negatives as well
+  constexpr double kMost = 1e300;  // stays finite when multiplied by the number of negatives
   x *= x;
   x *= x;
   return std::min(x * x, kMost);
 }
 
-// The first ones by a key, equal ones by number.
+// Retains the `most` elements with the smallest keys. Ties go to the lower number.
 template <class T, class Key>
 void keep_smallest(std::vector<T>& all, std::size_t most, Key key) {
   if (all.size() <= most) return;
@@ -115,7 +117,7 @@ void NodePlacer::set_node(std::int64_t node, std::span<const std::int32_t> below
   std::vector<std::int32_t> placed;
   for (const std::int32_t d : below) {
     if (!fixed_.has(d)) continue;
-    if (role_[at(d)] == kUnrelated) role_[at(d)] = kDescendant;  // both, where edges go round
+    if (role_[at(d)] == kUnrelated) role_[at(d)] = kDescendant;  // in a cycle, a node is both
     placed.push_back(d);
   }
   if (placed.empty()) return;
@@ -124,7 +126,7 @@ void NodePlacer::set_node(std::int64_t node, std::span<const std::int32_t> below
   const std::size_t taken =
       std::min({placed.size(), affordable, thorough_ ? kMaxDescendantsThorough : kMaxDescendants});
   descendant_weight_ = static_cast<double>(placed.size()) / static_cast<double>(taken);
-  for (std::size_t i = 0; i < taken; ++i) {  // evenly among them
+  for (std::size_t i = 0; i < taken; ++i) {  // an evenly spaced sample
     descendants_.push_back(describe_descendant(placed[i * placed.size() / taken]));
   }
 }
@@ -135,8 +137,8 @@ Point NodePlacer::anchor_point() const {
                       : fixed_.make_point(std::vector<double>(at(fixed_.dim()), 0.0));
 }
 
-// On the way from the parent to a descendant, or beyond the parent, farther from it than its
-// ancestors are.
+// A start between the parent and a descendant, or beyond the parent and farther from it than its
+// ancestors.
 Point NodePlacer::make_start(int number) const {
   const Point from = anchor_point();
   if (!descendants_.empty() && number % 3 == 0) {
@@ -153,7 +155,7 @@ Point NodePlacer::make_start(int number) const {
   return fixed_.exp_map(from, along, reach + kStartMargin);
 }
 
-// The best of them, as the parent's surroundings tell.
+// The best starts, by the loss on the parent's neighbours.
 std::vector<Point> NodePlacer::choose_starts() {
   collect_neighbours(anchor_point());
   std::vector<Point> points;
@@ -168,7 +170,7 @@ std::vector<Point> NodePlacer::choose_starts() {
   return out;
 }
 
-// Steps grow while they help.
+// Gradient descent with a step size that grows while it helps.
 Point NodePlacer::descend(Point x, double step) {
   LossGradient here = evaluate_loss(x, std::numeric_limits<double>::infinity());
   for (int i = 0; i < kMaxSteps && step > kMinStep; ++i) {
@@ -252,7 +254,7 @@ std::vector<double> NodePlacer::improve(std::int64_t node, std::span<const std::
   return now < before ? x.x : from;
 }
 
-// What a descent minimises.
+// The surrogate loss that a descent minimises.
 
 double to_exp_distance(double order, bool flat) {
   return flat ? 1.0 + order : 1.0 + 2.0 * order + 2.0 * std::sqrt(order * (order + 1.0));
@@ -265,7 +267,7 @@ NodePlacer::PairDistance NodePlacer::measure_pair(const Point& x, std::int64_t n
 
 // Adds the gradient of a node's distance times the force.
 void NodePlacer::add_gradient(const Point& x, const Force& force, LossGradient& out) const {
-  constexpr double kLeast = 1e-12;  // upon another point the distance has no slope
+  constexpr double kLeast = 1e-12;  // the distance has no gradient at another point
   const double order = force.order;
   const double steepness =
       fixed_.is_flat() ? 1.0 / (1.0 + order) : 1.0 / std::sqrt(order * (order + 1.0) + kLeast);
@@ -276,7 +278,7 @@ void NodePlacer::add_gradient(const Point& x, const Force& force, LossGradient& 
   if (!fixed_.is_flat()) out.inward += by * order;
 }
 
-// The node's ancestors against all negatives.
+// Adds the loss of ranking the node's ancestors against all negatives.
 void NodePlacer::add_ancestor_loss(const Point& x, LossGradient& out) {
   if (ancestors_.empty() || negatives_.empty()) return;
   fixed_.orders(x, negative_tiles_, negative_orders_);
@@ -355,7 +357,7 @@ void NodePlacer::collect_neighbours(const Point& x) {
     const double order = orders_[at(v)];
     if (role_[at(v)] != kAncestor && order < near) negatives_.push_back(v);
     if (role_[at(v)] != kUnrelated || order >= kNear * fixed_.reach(v)) continue;
-    // What the farthest of n ancestors loses by a negative before it, as a part of the precision.
+    // The precision that the farthest of n ancestors loses if a negative is ranked before it.
     const auto ancestors = static_cast<double>(fixed_.ancestors(v).size());
     affected_.push_back({v, to_exp_distance(fixed_.reach(v), fixed_.is_flat()),
                          kAffectedWeight / (ancestors * (ancestors + 1.0))});
@@ -368,9 +370,9 @@ void NodePlacer::collect_neighbours(const Point& x) {
   });
 }
 
-// What average precision a point costs, summed over the nodes.
+// The exact cost of a point: the average precision that all nodes lose by it.
 
-// What the node's own precision lacks.
+// The node's own loss of precision.
 double NodePlacer::own_cost(std::span<const std::int32_t> nodes) const {
   if (ancestors_.empty()) return 0.0;
   std::vector<double> mine, before;
@@ -389,7 +391,7 @@ double NodePlacer::own_cost(std::span<const std::int32_t> nodes) const {
   return lacking / static_cast<double>(mine.size());
 }
 
-// What others lose who have the point before some of their ancestors.
+// The loss of unrelated nodes that rank the point before some of their ancestors.
 double NodePlacer::cost_to_others(std::span<const std::int32_t> nodes) const {
   double sum = 0.0;
   for (const std::int32_t u : nodes) {
@@ -406,7 +408,7 @@ double NodePlacer::cost_to_others(std::span<const std::int32_t> nodes) const {
   return sum;
 }
 
-// What descendants lack because negatives stand before the point.
+// The loss of descendants that rank negatives before the point.
 double NodePlacer::cost_to_descendants() const {
   double sum = 0.0;
   for (const Descendant& descendant : descendants_) {
@@ -429,7 +431,7 @@ double NodePlacer::cost(const Point& x) {
          parents_cost_to_children();
 }
 
-// The same, as far as it comes from those that the last look around found.
+// Like `cost`, but only for the nodes that `collect_neighbours` found.
 double NodePlacer::cost_nearby(const Point& x) {
   const auto measure_order = [&](std::int64_t node) { orders_[at(node)] = fixed_.order(x, node); };
   std::ranges::for_each(ancestors_, measure_order);
@@ -445,14 +447,14 @@ double NodePlacer::cost_nearby(const Point& x) {
          parents_cost_to_others(ancestors_) + parents_cost_to_children();
 }
 
-// What a point costs where each node's direct parents are to be before all others, its further
-// ancestors too: the parents' average precision, summed over the nodes.
+// The cost for the goal "parent": the lost average precision of direct parents, against all other
+// nodes and further ancestors.
 
 bool NodePlacer::is_child(std::int64_t node) const {
   return parents_ != nullptr && is_in(parents_->row(static_cast<std::int32_t>(node)), node_);
 }
 
-// `found_` and `orders_` are the child's.
+// `found_` and `orders_` must describe the child.
 std::vector<double> NodePlacer::find_competitors(std::int64_t child) {
   const auto parents = parents_->row(static_cast<std::int32_t>(child));
   std::vector<double> out;

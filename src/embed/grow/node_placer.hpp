@@ -12,14 +12,12 @@
 
 namespace spiraltorch::grow {
 
-/// Finds a point for one node while all others stand still.
-///
-/// Precision falls where a negative stands before an ancestor. So the node's ancestors are to be
-/// nearer to it than all others, it is to be nearer to its descendants than negatives are, and
-/// farther from everyone else than their ancestors. Steepest descent minimises the sum of
-/// log(1 + r^8) over these pairs, r being the ratio of both distances as powers of e. It begins at
-/// the best of many starts. What precision an end costs decides between ends, and steers small
-/// random steps from the best one.
+/// Finds a point for one node while all others are fixed. The node's ancestors should be nearer to
+/// it than all other nodes, it should be nearer to its descendants than their negatives are, and
+/// farther from all other nodes than their ancestors. Steepest descent minimises the sum of log(1 +
+/// r^8) over these pairs, where r = exp(d₁ − d₂) for the two distances. It begins at the best of
+/// many starts. The lost average precision chooses among the results, and guides a random local
+/// search from the best.
 class NodePlacer {
  public:
   /// `seed`: of the random starts, which depend on the node's number, too.
@@ -29,7 +27,7 @@ class NodePlacer {
   void set_parents(const NodeRows& parents) noexcept { parents_ = &parents; }
   /// `below`: the node's descendants. The node itself is not among the fixed points.
   [[nodiscard]] std::vector<double> find(std::int64_t node, std::span<const std::int32_t> below);
-  /// A point that costs less than `from`, where the node stood, or that one.
+  /// A point with a lower cost than the node's former point `from`, or else `from`.
   [[nodiscard]] std::vector<double> improve(std::int64_t node, std::span<const std::int32_t> below,
                                             const std::vector<double>& from);
 
@@ -43,17 +41,18 @@ class NodePlacer {
   // A descendant, and the orders of the negatives that are nearest to it.
   struct Descendant {
     std::int64_t node;
-    double ancestors;  // with the new one
+    double ancestors;  // its number of ancestors, with the new node
     std::vector<double> negatives;
-    // Of a child: the same, with its ancestors other than parents.
+    // For a child: the orders of the nearest nodes that compete with its parents, including its
+    // other ancestors.
     std::vector<double> competitors{};
   };
   struct LossGradient {
     double loss = 0.0;
-    double inward = 0.0;  // times x: what all pairs have of it
+    double inward = 0.0;  // the gradient's term along x, summed over all pairs
     std::vector<double> gradient;
   };
-  // What a node's distance counts for in the gradient.
+  // The weight of one node's distance in the gradient.
   struct Force {
     std::int64_t node;
     double order, size;
@@ -100,30 +99,30 @@ class NodePlacer {
   const FixedPoints& fixed_;
   std::uint64_t seed_;
   const NodeRows* parents_ = nullptr;
-  bool thorough_ = false;  // looks at more nodes, in more time
+  bool thorough_ = false;  // examines more nodes, which takes longer
   std::int64_t node_ = 0;
-  std::int64_t parent_ = -1;  // the ancestor that has most of its own
+  std::int64_t parent_ = -1;  // the ancestor with the most ancestors
   std::vector<std::int32_t> ancestors_;
   std::vector<char> role_;  // by node
   std::vector<Descendant> descendants_;
-  double descendant_weight_ = 1.0;  // descendants for each of these
+  double descendant_weight_ = 1.0;  // descendants that each sampled one represents
   std::span<const std::int32_t> below_;
   std::vector<std::int32_t> found_;         // by the last `FixedPoints::find_within`
-  std::vector<std::int32_t> negatives_;     // that are near
+  std::vector<std::int32_t> negatives_;     // the nearby non-ancestors
   std::vector<std::int32_t> affected_ids_;  // of affected_
   std::vector<std::int32_t> nearby_;        // negatives and ancestors
   std::vector<AffectedNode> affected_;
-  std::vector<double> orders_;  // of the last point looked at
+  std::vector<double> orders_;  // from the point that was evaluated last
   std::vector<PairDistance> pair_distances_;
   std::vector<Force> forces_;
   FixedPoints::Tiles negative_tiles_;
   std::vector<double> negative_orders_;
 };
 
-/// What a node is to the one that is placed.
+/// A node's relation to the one that is being placed.
 enum Role : char { kUnrelated = 0, kAncestor = 1, kDescendant = 2 };
 
-/// Grows as e^distance.
+/// Converts an order to a value that grows as exp(distance).
 [[nodiscard]] double to_exp_distance(double order, bool flat);
 
 }  // namespace spiraltorch::grow

@@ -13,9 +13,9 @@
 namespace spiraltorch::grow {
 namespace {
 
-constexpr std::int64_t kMaxSampled = 2048;  // of the nodes that move, and of all
+constexpr std::int64_t kMaxSampled = 2048;  // sampled from the moving nodes, and from all nodes
 
-// At most so many of them, evenly.
+// Marks an evenly spaced sample of at most kMaxSampled nodes.
 void mark_sample(const std::vector<std::int32_t>& nodes, std::vector<char>& chosen) {
   const std::int64_t step = (std::ssize(nodes) + kMaxSampled - 1) / kMaxSampled;
   for (std::int64_t i = 0; i < std::ssize(nodes); i += step) chosen[at(nodes[at(i)])] = 1;

@@ -11,12 +11,11 @@
 
 namespace spiraltorch::grow {
 
-/// How well a table answers what its embedding was trained for: the average precision of
-/// ancestors, or of parents, or of both with the goal "parent". Of large hierarchies a part is
-/// read, the same each time.
+/// Scores a table by what its embedding was trained for: the average precision of ancestors, of
+/// parents, or of both with the goal "parent". A large hierarchy is scored on a fixed sample.
 class Precision {
  public:
-  /// `nodes`: whose points are about to move.
+  /// `nodes` are those whose points are about to move.
   Precision(const Hierarchy& hierarchy, const NodeRows& links, const EmbeddingOptions& options,
             const std::vector<std::int32_t>& nodes);
   [[nodiscard]] double score(const EmbeddingTable& table) const;

@@ -12,9 +12,9 @@
 namespace spiraltorch::grow {
 namespace {
 
-constexpr std::int32_t kTrees = 14;      // one for each factor 8 of gaps, which end at 1e-12
+constexpr std::int32_t kTrees = 14;      // one per factor 8 of 1 − |x|², down to 1e-12
 constexpr std::size_t kLeafNodes = 16;   // at most, when a leaf is made
-constexpr double kRounding = 1 + 1e-12;  // so that it never rules out a node
+constexpr double kRounding = 1 + 1e-12;  // so that rounding never excludes a node
 
 }  // namespace
 
@@ -58,7 +58,7 @@ void RangeIndex::enclose(std::int32_t box, std::int32_t node) {
   b.range = std::max(b.range, points_.reaches[at(node)] * gap);
 }
 
-// Halves the nodes along the widest axis until few are left.
+// Splits the nodes at the median of the widest axis, recursively.
 void RangeIndex::fill(std::int32_t box, std::span<std::int32_t> nodes) {
   check_interrupt();
   for (const std::int32_t node : nodes) enclose(box, node);

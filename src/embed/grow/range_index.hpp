@@ -25,9 +25,9 @@ class RangeIndex {
 
   RangeIndex(const Points& points, std::size_t dim);
 
-  /// After a node got a point, or another one.
+  /// Inserts a node, or moves it after its point has changed.
   void put(std::int32_t node);
-  /// After a node's reach changed. Bounds only grow.
+  /// Updates the bounds after a node's reach has changed. Bounds only grow.
   void widen(std::int32_t node);
   /// Appends at least the nodes of `FixedPoints::find_within`, and perhaps some without a point.
   void candidates(std::span<const double> x, double gap, double limit, double reaches,
@@ -40,7 +40,7 @@ class RangeIndex {
     std::int32_t low = -1;  // the first of two children; a leaf has none
     std::size_t axis = 0;
     double cut = 0.0;
-    std::vector<std::int32_t> nodes{};  // of a leaf
+    std::vector<std::int32_t> nodes{};  // the nodes of a leaf box
   };
 
   [[nodiscard]] std::span<const double> row(std::int32_t node) const;

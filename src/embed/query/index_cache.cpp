@@ -20,7 +20,7 @@ IndexCache::Pointer build_index(const EmbeddingTable& table, bool flat) {
       search::build_tree({here.rows(), here.cols(), values, {}, flat})));
 }
 
-// A table's rows from one on.
+// A table's rows from `row` on, in double.
 std::vector<double> rows_from(const EmbeddingTable& table, std::int64_t row) {
   const std::int64_t first = row * table.narrow.cols();
   const std::vector<double>& wide = table.wide.values();
@@ -30,7 +30,7 @@ std::vector<double> rows_from(const EmbeddingTable& table, std::int64_t row) {
   return {values.get() + first, values.get() + here.size()};
 }
 
-// Whether a tree's points are the table's, as numbers.
+// Whether a tree has exactly the table's points.
 bool has_points(const search::Tree& tree, const EmbeddingTable& table) {
   const Tensor& narrow = table.narrow;
   if (tree.count != narrow.rows() || tree.dim != narrow.cols()) return false;
@@ -59,7 +59,7 @@ IndexCache::Pointer IndexCache::for_queries(std::int64_t queries, const Embeddin
   if (const Pointer* tree = index_.find()) return *tree;
   const bool is_small = table.narrow.rows() < kNodes;  // then only one large batch pays for a tree
   if ((is_small ? queries : queries_.fetch_add(queries) + queries) < kPays) return nullptr;
-  if (is_building_.exchange(true)) return nullptr;  // others scan meanwhile
+  if (is_building_.exchange(true)) return nullptr;  // other threads scan meanwhile
   try {
     return get(table, flat);
   } catch (...) {

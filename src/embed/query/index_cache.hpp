@@ -13,25 +13,25 @@
 
 namespace spiraltorch {
 
-/// The search tree of a table that no longer changes, or several that share its rows. Threads share
-/// it without a lock, so a forked child can ask, too.
+/// The search index of an immutable table. Threads share it without a lock, so a forked child can
+/// query it too.
 class IndexCache {
  public:
   using Pointer = std::shared_ptr<const search::SegmentedTree>;
-  /// From so many nodes on a tree is worth its making.
+  /// The number of nodes from which single queries add up towards building an index.
   static constexpr std::int64_t kNodes = 4096;
-  /// As many queries of a full scan take as long as making it.
+  /// The number of linear scans that take as long as building the index.
   static constexpr std::int64_t kPays = 250;
 
   [[nodiscard]] bool is_there() const noexcept { return index_.find() != nullptr; }
-  /// Null where there is none and a scan is sooner done: so many queries come, and more may follow.
+  /// The index for this many further queries, built if that pays; null if scanning is cheaper.
   [[nodiscard]] Pointer for_queries(std::int64_t queries, const EmbeddingTable& table, bool flat);
-  /// Made now if need be.
+  /// The index, built now if there is none.
   [[nodiscard]] Pointer get(const EmbeddingTable& table, bool flat);
-  /// One that was made before; ignored if it is of other points.
+  /// Adopts a loaded index; it is ignored if it has other points.
   void put(std::shared_ptr<const search::Tree> tree, const EmbeddingTable& table);
-  /// Takes over that of a table which this one begins with, if there is one: the other rows get a
-  /// small tree beside it.
+  /// Reuses the index of a table whose rows this one begins with. The further rows get a small tree
+  /// of their own.
   void follow(const IndexCache& former, const EmbeddingTable& table);
 
  private:

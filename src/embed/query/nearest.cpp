@@ -13,8 +13,8 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kQueryGrain = 16;  // queries worth a thread
-constexpr double kSlack = 0x1p-40;        // orders that rounded distances may exchange
+constexpr std::int64_t kQueryGrain = 16;  // the fewest queries per thread
+constexpr double kSlack = 0x1p-40;        // orders so close may swap when distances are rounded
 
 // The names of an embedding's nodes, and their labels.
 class EmbeddedNames : public search::RowNames {
@@ -27,7 +27,7 @@ class EmbeddedNames : public search::RowNames {
   void put_others(SafetensorsMetadata& metadata) const override {
     SafetensorsMetadata others;
     nodes_->put_labels(others);
-    others.erase("labels");  // one a node; an index may have more points
+    others.erase("labels");  // an index may get more points than there are labels
     metadata.merge(others);
   }
 

@@ -12,12 +12,12 @@
 
 namespace spiraltorch {
 
-/// As `PointTable::scan`.
+/// The result of `PointTable::scan`, by the index where that is faster.
 [[nodiscard]] std::vector<search::Hit> find_rows(const EmbeddingState& state,
                                                  const PointTable& points, bool flat,
                                                  const search::Query& query);
 
-/// As `PointTable::nearest`.
+/// The result of `PointTable::nearest`, by the index where that is faster.
 [[nodiscard]] IndexTensor nearest_rows(const EmbeddingState& state, const PointTable& points,
                                        bool flat, const std::vector<std::int64_t>& queries,
                                        std::int64_t k, bool inner = false);

@@ -9,13 +9,15 @@
 
 namespace spiraltorch {
 
-/// The part of a candidate's radius that its distance counts less, after a training on ancestors.
+/// The weight of a candidate's radius, which is subtracted from its distance, after training on
+/// ancestors.
 inline constexpr double kParentPull = 0.6;
-/// Tiles come nearer to the objective's optimum, where all ancestors are about equally far.
+/// The weight after training in tiles, which converges further, so that all ancestors are about
+/// equally far.
 inline constexpr double kParentPullOfTiles = 0.8;
 
-/// The same by what an embedding was trained for. The goal "parent" draws the parent near by
-/// itself, and a training on the edges alone knows no other ancestors.
+/// The weight for an embedding's options. The goal "parent" already draws the parent near, and
+/// training on the edges alone has no other ancestors.
 [[nodiscard]] inline double parent_pull(const EmbeddingOptions& options, bool in_tiles = false) {
   if (!options.closure || options.goal == "distances") return 0.0;
   if (options.goal == "parent") return 0.3;

@@ -20,16 +20,16 @@
 namespace spiraltorch {
 namespace {
 
-// Trained Euclidean tables lie within 2⁻¹⁰ of the origin (kEuclideanUnit), others within 1. So much
-// nearer, 1 − |x|² is 1, and squares still are numbers of float32.
+// Trained Euclidean tables lie within 2⁻¹⁰ of the origin (kEuclideanUnit), and others within 1. The
+// scale brings them so near that 1 − |x|² is 1, while squares still fit float32.
 double choose_flat_scale(const Tensor& x) {
   const double most = std::max(ops::max(x).item(), -ops::min(x).item());
   return static_cast<double>(x.cols()) * most * most <= 0x1p-20 ? 0x1p-17 : 0x1p-27;
 }
 
-constexpr std::int64_t kRowGrain = 4096;  // distances worth a thread
+constexpr std::int64_t kRowGrain = 4096;  // the fewest distances per thread
 
-// The row's coordinates, whichever type the table has.
+// Calls f with the table's rows, as float or double.
 template <class F>
 auto with_rows(const KernelOperand& table, F f) {
   const void* rows = table.buffer->native();
@@ -48,7 +48,7 @@ double squared_distance(const X* x, const Y* y, std::int64_t dim) {
   return sum;
 }
 
-// Of two points of the unit ball, or of its flat middle.
+// The distance in the unit ball, or in Euclidean space if `flat`.
 template <class X, class Y>
 double distance_of(const X* x, const Y* y, std::int64_t dim, bool flat) {
   const double square = squared_distance(x, y, dim);

@@ -16,24 +16,26 @@
 
 namespace spiraltorch {
 
-/// The points that an embedding's answers are computed from, in double: those of its float64 table
-/// where it has one, else of the float32 one. All but `table` and `nearest` want these on the host.
+/// An embedding's points in double: from its float64 table if it has one, else from the float32
+/// one. All methods but `table` and `nearest` need the points on the host.
 class PointTable {
  public:
-  /// `radius`: what 1 is worth in the unit ball. `flat`: a Euclidean table.
+  /// `radius` is the ball's radius, which scales unit-ball distances. `flat` marks a Euclidean
+  /// table.
   PointTable(const Tensor& narrow, const WidePoints& wide, double radius, bool flat);
 
-  /// As kernels rank it: flat points so near the origin that the ball is flat to double.
+  /// The table as a kernel operand. Euclidean points are scaled so near the origin that the ball is
+  /// flat in double precision.
   [[nodiscard]] const KernelOperand& table() const noexcept { return table_; }
-  /// Row by row, times `scale`.
+  /// The coordinates in row-major order, times `scale`.
   [[nodiscard]] std::vector<double> coordinates(double scale) const;
   /// Points of the hyperboloid, time first.
   [[nodiscard]] std::vector<double> lorentz() const;
 
   [[nodiscard]] double distance(std::int64_t a, std::int64_t b) const;
-  /// Of a node from a point, which is given as `coordinates` has them with the radius as scale.
+  /// The distance from a point to a node. The point is in the ball of radius `radius`.
   [[nodiscard]] double distance_from(std::vector<double> point, std::int64_t node) const;
-  /// In the unit ball.
+  /// A node's Euclidean norm in the unit ball.
   [[nodiscard]] double norm(std::int64_t node) const;
   /// Whether another node, `cap`, is no farther from this one than the origin is.
   [[nodiscard]] bool is_in_cap(std::int64_t node, std::int64_t cap) const;
@@ -56,16 +58,16 @@ class PointTable {
   Tensor narrow_;
   std::shared_ptr<Buffer> wide_;
   KernelOperand table_;
-  double flat_scale_;  ///< what Euclidean tables are scaled by
+  double flat_scale_;  ///< the factor by which Euclidean tables are scaled
   double radius_;
   bool flat_;
 };
 
-/// Whether a table lies on a GPU that orders its points in double, as fast as it can.
+/// Whether the table is on a GPU that has a kernel for its exact neighbour search.
 [[nodiscard]] bool is_ranked_on_gpu(const Tensor& narrow);
 
-/// Rows of points of the unit ball in float32. What lies beyond the widest rim, where float32 ends,
-/// comes to it: rounded as it is it could lie outside the ball.
+/// Rounds points of the unit ball to float32. Points beyond float32's largest radius are clipped
+/// first, since rounding could put them outside the ball.
 [[nodiscard]] std::vector<float> rounded_points(std::span<const double> points, std::int64_t dim);
 
 }  // namespace spiraltorch

@@ -12,20 +12,22 @@
 
 namespace spiraltorch {
 
-/// What was found of the nodes of a table that no longer changes. Threads share it without a lock:
-/// who finds the same twice finds the same.
+/// Cached predictions for the nodes of an immutable table. Threads share it without a lock, because
+/// racing threads compute the same values.
 struct PredictionCache {
-  static constexpr std::int32_t kNone = -1;     ///< a parent: the node is a root
+  static constexpr std::int32_t kNone = -1;     ///< as a parent: the node is a root
   static constexpr std::int32_t kUnknown = -2;  ///< not looked for yet
 
   struct Entry {
-    std::atomic<std::int32_t> step{kUnknown};    ///< the next node of the way up
+    /// The next node on the predicted path to the root.
+    std::atomic<std::int32_t> step{kUnknown};
     std::atomic<std::int32_t> parent{kUnknown};  ///< the lowest ancestor
-    std::atomic<double> reach{kUnknown};         ///< of its inner nodes, up to here are ancestors
+    /// The distance within which inner nodes are ancestors.
+    std::atomic<double> reach{kUnknown};
   };
   struct Nodes {
     std::vector<double> radii;   ///< distances from the origin, where curvature is −1
-    std::vector<double> limits;  ///< as `PointTable::within` takes them: how far parents are
+    std::vector<double> limits;  ///< the range of each node's children, for `PointTable::within`
     std::unique_ptr<Entry[]> entries = std::make_unique<Entry[]>(radii.size());
   };
 

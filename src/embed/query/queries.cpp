@@ -17,14 +17,15 @@
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
 
-// What is asked of a trained embedding: answers in double, from the order that its ranks have.
+// Distance and neighbour queries on an embedding. They are computed in double, in the same order as
+// its ranking metrics.
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kGrain = 1024;  // distances worth a thread
+constexpr std::int64_t kGrain = 1024;  // the fewest distances per thread
 
-// Distances from each query to its nodes, which ascend: where rounding would have two nearly equal
-// ones swapped, the second is the first's.
+// The distances from each query to its sorted neighbours, made non-decreasing where rounding would
+// swap two.
 std::vector<double> distances_to(const PointTable& places, const std::vector<std::int64_t>& queries,
                                  const std::vector<std::int64_t>& nodes) {
   std::vector<double> out(nodes.size());
@@ -46,7 +47,7 @@ std::vector<double> distances_to(const PointTable& places, const std::vector<std
 
 using Found = std::vector<std::pair<std::string, double>>;
 
-// The nearest of one node with their distances.
+// One node's neighbours, with their names and distances.
 Found found_from(const PointTable& places, const std::vector<std::string>& names, std::int64_t from,
                  const IndexTensor& nearest) {
   std::vector<std::int64_t> nodes = nearest.data();
@@ -59,8 +60,8 @@ Found found_from(const PointTable& places, const std::vector<std::string>& names
   return out;
 }
 
-// A card compares each query with every node, a thread a query, and sorts by insertion. So it wants
-// many queries and short lists, and the host's tree overtakes it in very large tables.
+// The GPU kernel scans all nodes with one thread per query, and sorts by insertion. It pays for
+// many queries and small k, unless the table is so large that the host's tree is faster.
 bool pays_on_gpu(const Tensor& table, std::int64_t queries, std::int64_t k) {
   constexpr std::int64_t kMostNodes = 1 << 17, kMostNeighbours = 32, kNodesAQuery = 2;
   return is_ranked_on_gpu(table) && table.rows() <= kMostNodes && k <= kMostNeighbours &&
@@ -97,7 +98,8 @@ Found HierarchyEmbedding::nearest(std::string_view name, std::int64_t k) const {
                                  std::min<std::int64_t>(k, std::ssize(names) - 1)));
 }
 
-// The point as a row of `coordinates` has it in the Poincaré ball, or in flat space.
+// Converts a point from the convention of `coordinates` to the Poincaré ball, or to Euclidean
+// space.
 std::vector<double> HierarchyEmbedding::placed(std::string_view op, const Tensor& point) const {
   const bool lorentz = options_.manifold == "lorentz";
   const std::int64_t width = options_.dim + (lorentz ? 1 : 0);

@@ -19,8 +19,8 @@ namespace {
 
 using Truth = std::vector<std::string> (Hierarchy::*)(std::string_view) const;
 
-// Puts the hierarchy's result beside the prediction. Without `query` that is the lowest common
-// ancestors, which `Hierarchy` would refuse for a graph with a cycle.
+// Adds the hierarchy's true result to a prediction. A null `query` means the lowest common
+// ancestors, which `Hierarchy` would reject for a graph with a cycle.
 void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hierarchy& hierarchy,
                         Truth query) {
   for (const std::string& name : guess.of) {
@@ -49,7 +49,7 @@ void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hiera
 
 }  // namespace
 
-// How a question is called, and who answers it.
+// A query's name, and the functions that compute its prediction and its true result.
 struct HierarchyEmbedding::Question {
   const char* function;
   const char* title;

@@ -14,24 +14,24 @@
 #include "search/tree.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
-// A training on the closure draws a node's ancestors near and pushes all others away. So they are
-// the nearest of its inner nodes, and a gap follows. How many they are is told by the gap together
-// with the way up: from each node to the one that `parent_score` prefers, up to a root. The parent
-// is then the lowest ancestor: the farthest from the origin, or where parents are drawn nearest,
-// the one that `parent_score` prefers. bench/bench_relatives.py measures what these rules and
-// constants find. Constructed points need none of this: their caps say which nodes are ancestors.
+// Training on the closure attracts a node's ancestors and repels all others. So its ancestors are
+// the nearest of the nodes that are closer to the origin, and a gap in distance follows. Their
+// number is estimated from that gap, and from the path to a root by `parent_score`. The parent is
+// the ancestor farthest from the origin or, for the goal "parent", the one that `parent_score`
+// prefers. bench/bench_relatives.py measures these rules. Constructed points need none of this,
+// since their caps determine their ancestors.
 namespace spiraltorch {
 namespace {
 
-// Shares of a node's radius: no parent or ancestor is farther. In small trees they lie farther
-// away, in large ones a search so far takes long.
+// The search radius for ancestors, as a multiple of the node's radius. Small trees need a larger
+// one, and large trees would be slow with it.
 constexpr double kFarInSmall = 1.4;
 constexpr double kFarInLarge = 1.25;
 constexpr double kFarInCaps = 1.001;
-constexpr double kGapWeight = 3.0;      // a gap's weight beside the agreement with the way up
-constexpr double kMaxGap = 0.1;         // wider ones say no more; a share of the radius
-constexpr double kRounding = 0x1p-30;   // what a comparison of squares may miss
-constexpr std::int64_t kNodeGrain = 8;  // nodes worth a thread
+constexpr double kGapWeight = 3.0;      // the weight of a gap, relative to agreement with the path
+constexpr double kMaxGap = 0.1;         // wider gaps count no more; a fraction of the radius
+constexpr double kRounding = 0x1p-30;   // tolerance for comparisons of squares
+constexpr std::int64_t kNodeGrain = 8;  // the fewest nodes per thread
 
 Relatives::Rows rows_of(const std::vector<Relatives::Candidate>& near) {
   Relatives::Rows out;
@@ -40,7 +40,7 @@ Relatives::Rows rows_of(const std::vector<Relatives::Candidate>& near) {
   return out;
 }
 
-// A node of radius r is tanh(r/2) from the middle of the unit ball.
+// A node of hyperbolic radius r has the norm tanh(r/2) in the unit ball.
 PredictionCache::Nodes make_nodes(std::vector<double> radii, double far) {
   std::vector<double> limits;
   limits.reserve(radii.size());
@@ -89,7 +89,7 @@ std::vector<Relatives::Candidate> Relatives::find_inner(std::int64_t node, doubl
   return out;
 }
 
-// The next node of the way up.
+// The next node on the predicted path to a root.
 std::int64_t Relatives::choose_step(std::int64_t node, const std::vector<Candidate>& near) const {
   std::atomic<std::int32_t>& known = cache_.entries[at(node)].step;
   std::int32_t out = known.load(std::memory_order_relaxed);
@@ -232,7 +232,8 @@ Relatives::Rows Relatives::parents(std::int64_t node, std::int64_t k) const {
 template <class Wanted>
 Relatives::Rows Relatives::filter_outer(std::int64_t node, Rows rows, const Wanted& wanted) const {
   std::erase_if(rows, [&](std::int64_t row) { return !(radius_of(row) > radius_of(node)); });
-  (void)state_.tree->for_queries(std::ssize(rows), state_.table, false);  // one for all threads
+  // builds the tree once, before the threads start
+  (void)state_.tree->for_queries(std::ssize(rows), state_.table, false);
   std::vector<Candidate> near(rows.size());
   parallel_for(std::ssize(rows), kNodeGrain, [&](std::int64_t begin, std::int64_t end) {
     for (std::int64_t i = begin; i < end; ++i) {

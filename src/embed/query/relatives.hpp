@@ -14,15 +14,15 @@ namespace spiraltorch {
 
 /// How a training places parents and ancestors.
 struct RelativesRule {
-  double pull;  ///< the part of a candidate's distance from the origin that its own counts less
-  /// Whether all ancestors are drawn near, and are so the nearest; else the parent alone is.
+  double pull;  ///< the weight of a candidate's radius in `parent_score`
+  /// Whether training drew all ancestors near a node, and not only its parents.
   bool closed;
-  bool parent_first;  ///< whether all are drawn near, and the parent nearest
+  bool parent_first;  ///< whether it drew the parent nearest of all ancestors
   bool by_caps;       ///< constructed: the ancestors are the nodes whose caps hold a node
 };
 [[nodiscard]] RelativesRule rule_for(const EmbeddingOptions& options, const EmbeddingState& state);
 
-/// The relatives of nodes, as their places suggest them. An inner node is one nearer the origin.
+/// Predicts the relatives of nodes from their points. An inner node is one nearer the origin.
 class Relatives {
  public:
   struct Candidate {
@@ -34,19 +34,19 @@ class Relatives {
   };
   using Rows = std::vector<std::int64_t>;
 
-  /// `radius`: what 1 is worth in the unit ball. State and places outlive it.
+  /// `radius` is the ball's radius. `state` and `points` must outlive it.
   Relatives(const EmbeddingState& state, const PointTable& points, double radius,
             const RelativesRule& rule);
 
   [[nodiscard]] bool is_ancestor(std::int64_t ancestor, std::int64_t node) const;
   /// The k likeliest parents, best first.
   [[nodiscard]] Rows parents(std::int64_t node, std::int64_t k) const;
-  /// The lowest first: the farthest from the origin.
+  /// The predicted ancestors, lowest (farthest from the origin) first.
   [[nodiscard]] Rows ancestors(std::int64_t node) const;
-  /// Both nearest first.
+  /// The predicted children and descendants, nearest first.
   [[nodiscard]] Rows children(std::int64_t node) const;
   [[nodiscard]] Rows descendants(std::int64_t node) const;
-  /// −1 where there is none.
+  /// The predicted lowest common ancestor; −1 if there is none.
   [[nodiscard]] std::int64_t lowest_common_ancestor(const Rows& nodes) const;
 
  private:
@@ -67,7 +67,7 @@ class Relatives {
   [[nodiscard]] std::int64_t parent(std::int64_t node) const;
   // By caps: whether no other of a node's ancestors lies below this one.
   [[nodiscard]] bool is_lowest(std::int64_t ancestor, const Rows& ancestors) const;
-  // The less, the lower an ancestor at this distance is.
+  // A score of an ancestor at this distance, which is smaller the lower it is in the hierarchy.
   [[nodiscard]] double height(const Candidate& ancestor) const;
   // Those of the rows that lie farther out than the node and are as wanted, nearest first.
   template <class Wanted>

@@ -12,7 +12,7 @@
 
 namespace spiraltorch {
 
-/// Lines that ranks compare before they work together.
+/// Descriptions that ranks compare before they train together.
 [[nodiscard]] std::string facts_of(const EmbeddingOptions& options);
 [[nodiscard]] std::string facts_of(const Hierarchy& hierarchy);
 [[nodiscard]] std::string facts_of(const EmbeddingTable& table);

@@ -21,9 +21,8 @@ NodeRows sorted_parents(const Hierarchy& hierarchy) {
   return rows;
 }
 
-// All nodes, each behind one of its parents but where a part of the graph begins. Edges that go
-// round, as those of symmetric graphs do, leave no node without parents: there a part begins with
-// the node that has the most children.
+// A breadth-first order in which each node follows one of its parents. A component without a root,
+// as in a symmetric graph, begins with its node that has the most children.
 std::vector<std::int32_t> order_by_breadth(const Hierarchy& hierarchy, const NodeRows& parents) {
   const NodeRows children = rows_of_children(hierarchy);
   std::vector<std::int32_t> first(at(hierarchy.size())), order;
@@ -65,7 +64,7 @@ Forest::Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
   const auto above = [&](std::int32_t a) {
     return ancestors.empty() ? links.size(a) : ancestors[at(a)];
   };
-  std::vector<bool> before(order.size(), false);  // in the order
+  std::vector<bool> before(order.size(), false);  // whether a node precedes the current one
   for (const std::int32_t node : order) {
     check_interrupt();
     std::int32_t& best = parent[at(node)];
@@ -74,7 +73,8 @@ Forest::Forest(const NodeRows& links, const std::vector<std::int32_t>& order,
     }
     before[at(node)] = true;
   }
-  auto counts = large_list(order.size(), 1);  // a subtree's size; then its next child's place
+  // first a subtree's size, then its next child's position
+  auto counts = large_list(order.size(), 1);
   for (auto node = order.rbegin(); node != order.rend(); ++node) {
     check_interrupt();
     if (parent[at(*node)] >= 0) counts[at(parent[at(*node)])] += counts[at(*node)];

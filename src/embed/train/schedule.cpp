@@ -18,10 +18,11 @@ namespace spiraltorch {
 namespace {
 
 constexpr const char* kName = "HierarchyEmbedding";
-constexpr std::int64_t kLargeHierarchy = 5000;  // nodes; below it the mammals' settings hold
-constexpr std::int64_t kMostGpuDims = 1024;     // of embed_pools on a card
-constexpr std::int64_t kPoolNodes = 20480;      // from here on the focused rate is constant
-constexpr double kUsualRun = 150;               // epochs in tiles
+// below so many nodes, the small-hierarchy settings apply
+constexpr std::int64_t kLargeHierarchy = 5000;
+constexpr std::int64_t kMostGpuDims = 1024;  // the limit of embed_pools on a GPU
+constexpr std::int64_t kPoolNodes = 20480;   // from here on the focused rate is constant
+constexpr double kUsualRun = 150;            // the usual number of epochs in the mode "tiles"
 
 void check_choice(std::string_view what, const std::string& got,
                   std::initializer_list<std::string_view> choices) {
@@ -91,7 +92,7 @@ bool is_pool_gpu(const std::string& device) {
   return device.starts_with("cuda") || device.starts_with("hip");
 }
 
-// The CPU, and those cards: their workgroups hold rows.
+// Whether the device supports pools: the CPU does, and CUDA and HIP if a row fits a workgroup.
 bool has_pools(const EmbeddingOptions& o) {
   const std::string device = device_of(o);
   return device == "cpu" || (is_pool_gpu(device) && o.dim <= kMostGpuDims);
@@ -102,14 +103,15 @@ bool changes_loss(const EmbeddingOptions& o) {
          o.local_negatives.value_or(0) > 0;
 }
 
-// Files store what "auto" stood for, and programs count on its epochs and on the unit of its rates.
+// Whether the shorter default schedule applies. Programs that tune its options rely on the former
+// epochs and units of the learning rate.
 bool has_short_schedule(const EmbeddingOptions& o) {
   const bool is_tuned = o.lr || o.burn_in_factor || o.local_negatives || o.local_from;
   return o.goal == "ancestors" && o.dim >= 3 && o.closure && o.init == "tree" && !is_tuned &&
          o.grouped && o.manifold != "euclidean" && o.sampling_power == 0 && device_of(o) == "cpu";
 }
 
-// More dimensions than a card's pools hold are trained in batches, where these do.
+// Dimensions beyond the limit of GPU pools need the mode "batch", and options that it supports.
 void check_gpu_dims(const EmbeddingOptions& o) {
   const bool batches_do = o.goal == "ancestors" && o.manifold != "euclidean" &&
                           o.dtype == "float32" && !changes_loss(o);
@@ -120,7 +122,8 @@ void check_gpu_dims(const EmbeddingOptions& o) {
             kMostGpuDims, " there, or the cpu"));
 }
 
-// Batches, the devices' way, have the papers' objective in the ball in float32.
+// Checks combinations of options. The mode "batch" supports only the papers' objective, in the ball
+// and in float32.
 void check_together(const EmbeddingOptions& o) {
   if (o.manifold == "euclidean" && o.curvature != -1.0) {
     fail(Errc::invalid_value, kName,
@@ -142,14 +145,14 @@ void check_together(const EmbeddingOptions& o) {
   }
 }
 
-// Distances have a training of their own, without modes.
+// The goal "distances" has its own trainer, without modes.
 void check_distances(const EmbeddingOptions& o) {
   if (o.manifold != "euclidean") return;
   fail(Errc::unsupported, kName,
        "manifold: got 'euclidean' with the goal 'distances', expected 'poincare' or 'lorentz'");
 }
 
-// Batches have the papers' objective alone, which reaches no other goal.
+// The mode "batch" has only the papers' objective, so it supports no other goal.
 void check_goal(const EmbeddingOptions& o) {
   if (o.goal == "ancestors") return;
   (void)parse_device(kName, o.device);
@@ -160,16 +163,15 @@ void check_goal(const EmbeddingOptions& o) {
             "', expected mode 'pools' on the cpu, cuda or hip, or the goal 'ancestors'"));
 }
 
-// A step for each pair never sees a parent beside the other ancestors.
+// The goal "parent" needs grouped steps, in which a parent competes with the other ancestors.
 void check_parent(const EmbeddingOptions& o) {
   if (o.goal != "parent" || o.grouped) return;
   fail(Errc::unsupported, kName,
        "goal: got 'parent' with grouped false, expected grouped true, or the goal 'ancestors'");
 }
 
-// Leaves of a plane start where each has an arc of its own, about π long: at log(nodes), as far as
-// float32 reaches. With less room rows do not get past each other. In tiles, nodes with parents in
-// two branches mix these up unless they start farther out, which small trees in float32 cannot use.
+// The initial radius in 2 dimensions: about log(nodes), so that each leaf has an arc of length π,
+// within float32's range. In tiles, nodes with parents in two branches need a larger one.
 double plane_radius(const EmbeddingOptions& o, std::int64_t nodes) {
   const bool in_tiles = trains_in_tiles(o), wide = in_tiles && o.dtype == "float64";
   const double factor = wide ? 1.5 : in_tiles && nodes > kLargeHierarchy ? 1.3 : 1.0;
@@ -177,22 +179,22 @@ double plane_radius(const EmbeddingOptions& o, std::int64_t nodes) {
   return std::tanh(std::min(radius, wide ? 18.0 : 12.0) / 2);
 }
 
-// The steeper loss is small where few strangers stand before an ancestor, the smaller the fewer of
-// the nodes are drawn; its gradient even more so.
+// The learning rate of the focused loss. Its gradient shrinks with the fraction of nodes that are
+// sampled, so the rate grows.
 double focused_rate(std::int64_t nodes, std::int64_t negatives) {
   const auto pool = static_cast<double>(std::min(nodes, kPoolNodes));
   const double strangers = std::max(1.0, pool / static_cast<double>(negatives));
   return 0.0083 * std::pow(strangers, 0.7);
 }
 
-// Of the goal "parent". A parent's rivals are its node's other ancestors, as many in any hierarchy:
-// so its step does not grow with the focused rate.
+// The weight of the parent term. It competes only with a node's few ancestors, so it must not grow
+// with the focused rate.
 double parent_weight(std::int64_t nodes, std::int64_t negatives) {
   return std::min(3.0, 0.26 / focused_rate(nodes, negatives));
 }
 
-// The norm of the tree's leaves. The goal "parent" wants them farther out from 8 dimensions on, but
-// not in a large hierarchy.
+// The initial norm of the leaves. The goal "parent" needs a larger one from 8 dimensions on, except
+// in a large hierarchy.
 double leaf_norm(const EmbeddingOptions& o, std::int64_t nodes) {
   if (o.dim == 2 && o.manifold != "euclidean") return plane_radius(o, nodes);
   if (o.dim == 3) return 0.4;
@@ -265,18 +267,20 @@ Schedule::Schedule(const EmbeddingOptions& o, std::int64_t nodes) : mode(mode_of
     if (focused) usual_lr = focused_rate(nodes, negatives);
     // At the start the steeper loss is large whatever the number of nodes.
     burn_in_factor = o.burn_in_factor.value_or(focused ? 0.005 / usual_lr : 0.02);
-    if (plane) usual_lr = std::min(0.2, 3 * usual_lr);  // rows hardly get past each other
+    // in a plane, points can hardly pass each other
+    if (plane) usual_lr = std::min(0.2, 3 * usual_lr);
     tail = 0.7;
   }
   check_total(epochs, burn_in);
   lr = o.lr.value_or(usual_lr);
   init_radius = o.init_radius.value_or(leaf_norm(o, nodes));
   if (!trains_in_tiles(o)) return;
-  // `reach` begins and ends the training gently, so the rate is high and constant.
+  // `reach` limits the first and last steps, so the rate can be high and constant.
   if (tiles) epochs = o.epochs.value_or(o.dim < 5 ? 300 : 100);
   burn_in_factor = o.burn_in_factor.value_or(1.0);
   tail = 0.0;
-  // The sum of the rates tells how far out points end. In the mode "tiles" `lr` is final.
+  // The sum of the rates determines the final radii. In the mode "tiles", an explicit `lr` is used
+  // as it is.
   if (!tiles || !o.lr) {
     lr *= (focused ? 20 : 6) * std::min(1.0, kUsualRun / static_cast<double>(total()));
   }
@@ -289,10 +293,10 @@ double Schedule::rate(std::int64_t epoch) const {
   return left < tail ? lr * left / tail : lr;
 }
 
-// Points find their directions near the origin, where they get past each other: so steps begin
-// short, unless the run is. Long ones then shake the points, and shorter ones let them settle.
+// The limit on a step's length. It starts small, so that points find their directions near the
+// origin, then grows to shake them, and shrinks to let them settle.
 double Schedule::reach(std::int64_t epoch) const {
-  if (total() == 1) return limits.first;  // no later step would mend a long one
+  if (total() == 1) return limits.first;  // no later step could correct a long one
   const auto all = static_cast<double>(total());
   const double done = (static_cast<double>(epoch) + 0.5) / all;
   if (done >= limits.peak) return limits.longest;
@@ -334,7 +338,7 @@ EmbeddingOptions checked_with_fallback(EmbeddingOptions options) {
   } catch (const Error& e) {
     if (e.code() != Errc::unsupported || is_strict()) throw;
     if (!constructs(options) && options.method == EmbeddingMethod::automatic) {
-      options.method = EmbeddingMethod::train;  // which naming a GPU has implied
+      options.method = EmbeddingMethod::train;  // naming a GPU had implied this method
     }
     const std::string device = std::exchange(options.device, "cpu");
     check_embedding_options(options);

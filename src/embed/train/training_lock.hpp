@@ -10,7 +10,8 @@
 
 namespace spiraltorch {
 
-/// One change of an embedding at a time: a second would go on from what the first has half done.
+/// Allows one change of an embedding at a time, since a second would start from a half-finished
+/// one.
 class TrainingLock {
  public:
   TrainingLock(std::atomic<bool>& taken, std::string_view op) : taken_(taken) {

@@ -9,7 +9,7 @@
 namespace spiraltorch::read {
 namespace {
 
-constexpr double kExact = 9007199254740992.0;  // 2^53: beyond it doubles skip whole numbers
+constexpr double kExact = 9007199254740992.0;  // 2^53, beyond which doubles skip integers
 
 }  // namespace
 
@@ -45,7 +45,7 @@ bool is_number(std::string_view text) noexcept {
                              text[digits.size() + 1] != '-'));
 }
 
-// Numbers of JSON and Arrow are numbers, so 1.0 is 1 in whatever company it is.
+// Typed numbers of JSON and Arrow are compared by value, so 1.0 is always the node 1.
 std::string_view CellNames::convert_typed(const io::Table& record, std::size_t cell) {
   const io::Cell& c = record[cell];
   switch (c.kind) {

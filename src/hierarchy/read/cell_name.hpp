@@ -26,8 +26,8 @@ using io::stripped;
 /// Without a sign there it may be a code: "1E5".
 [[nodiscard]] bool is_number(std::string_view text) noexcept;
 
-/// Nodes' names out of a table's cells. A name holds as the cell's text does, or until the next one
-/// but one is required.
+/// Converts a table's cells to node names. A name is valid as long as the cell's text, or until two
+/// more names have been requested.
 class CellNames {
  public:
   /// Empty where the cell has no value. FormatError for what cannot be a name.

@@ -17,17 +17,17 @@ using std::string_view;
 constexpr string_view kCodeSeparators = ".-_/: ";
 constexpr string_view kCodeDigits = "0123456789";
 constexpr std::size_t kLongestPadded = 32;
-constexpr int kMostPrefixes = 64;  // that are looked up for one code, which keeps the time linear
+constexpr int kMostPrefixes = 64;  // looked up per code, so that the time is linear
 
 bool is_code_separator(char c) { return kCodeSeparators.find(c) != string_view::npos; }
 bool is_code_capital(char c) { return c >= 'A' && c <= 'Z'; }
 
-// "41" of "41000000", "11" of "11-0000".
+// Strips trailing zeros and separators: "41000000" becomes "41", and "11-0000" "11".
 string_view without_padding(string_view code) {
   return code.substr(0, std::max<std::size_t>(code.find_last_not_of("0.-_/: ") + 1, 1));
 }
 
-// "1.19" of "1.20", for a code whose last number ends in 0; else empty.
+// The code before one whose last number ends in 0: "1.19" for "1.20". Empty for other codes.
 std::string predecessor(string_view code, bool keeps_width) {
   const std::size_t last = code.find_last_not_of('0');
   if (last == string_view::npos || last + 1 == code.size() || !is_digit(code[last])) return {};
@@ -119,8 +119,8 @@ class CodeTreeFinder {
     }
   }
 
-  // Counters go from 9 to 10. The digits of a classification do not, unless they use all ten
-  // values, and then "0" has children.
+  // Whether the codes are serial numbers, in which 10 follows 9. A classification that uses all ten
+  // digits is distinguished by its "0" having children.
   [[nodiscard]] bool is_serial() const {
     const auto has = [this](std::size_t n) { return n < has_length_.size() && has_length_[n]; };
     if (!has(1) && has(2) && !has(3) && has(4)) return false;  // two digits a level: "10", "1009"
@@ -136,8 +136,9 @@ class CodeTreeFinder {
     return 2 * carried > tens;
   }
 
-  // The longest other code that begins each one. With `inside`, it may end within a run of digits
-  // or capitals: "01.1" of "01.11". Returns whether most codes of such lengths have such a parent.
+  // Links each code to its longest prefix among the codes. With `inside`, the prefix may end within
+  // a run of digits or capitals: "01.1" for "01.11". Returns whether most codes of such lengths
+  // have such a parent.
   bool link_prefixes(bool inside) {
     std::vector<std::size_t> with(has_length_.size()), without(with);
     for (std::size_t i = 0; i < keys_.size(); ++i) {
@@ -265,9 +266,9 @@ class CodeTreeFinder {
     }
   }
 
-  std::vector<string_view> keys_;  // of each code, the part that its children begin with
+  std::vector<string_view> keys_;  // for each code, the prefix that its children share
   NameTable index_;
-  std::vector<std::int32_t> codes_;  // of each key in the index, the first that has it
+  std::vector<std::int32_t> codes_;  // for each key in the index, the first code that has it
   std::vector<bool> has_length_, is_direct_, is_range_, has_children_;
   std::vector<Range> ranges_;
   CodeTree out_;

@@ -30,8 +30,8 @@ bool is_letter(char c) {
   return is_upper(c) || is_lower(c) || static_cast<unsigned char>(c) >= 0x80;
 }
 
-// "parentID", "Parent_ID" and "parent id" are the words "parent" and "id"; "level2" is "level",
-// "2".
+// Splits a title into lower-case words: "parentID" and "Parent_ID" into "parent" and "id", "level2"
+// into "level" and "2".
 Words split_words(string_view name) {
   Words out(1);
   const auto at = [&](std::size_t i) { return i < name.size() ? name[i] : ' '; };
@@ -111,7 +111,7 @@ bool is_entity(string_view word) {
          is_listed(kThings, word) || is_level(word) || find_edge_end(word) != Role::none;
 }
 
-// Takes "id" from "parent", "id", and from "parentid" where the rest is a word of its own.
+// Removes a word such as "id" or "name" from a title, also from "parentid", and returns its kind.
 NameKind extract_kind(Words& words) {
   if (words.empty()) return NameKind::plain;
   const auto kind_of = [](string_view word) {
@@ -134,7 +134,8 @@ NameKind extract_kind(Words& words) {
   return NameKind::plain;
 }
 
-// "name" of "name_en" and "Name (EN)", "condensed name" of "Condensed Name (1st, 2nd, last tier)".
+// A title's words without a language or a remark in parentheses: "name_en" and "Name (EN)" become
+// "name".
 Words without_qualifier(string_view name) {
   Words words = split_words(name), first = split_words(name.substr(0, name.find(" (")));
   const auto is_label = [](const std::string& word) { return is_listed(kLabels, word); };
@@ -146,7 +147,7 @@ Words without_qualifier(string_view name) {
                                                                                            : words;
 }
 
-// The role that one of several words names; that word goes.
+// Removes the word that names a role from a title, and returns the role.
 Role extract_role(Words& words) {
   for (std::size_t i = 0; i < words.size(); ++i) {
     const bool parent = is_listed(kParents, words[i]);
@@ -166,7 +167,8 @@ Role extract_role(Words& words) {
 // that is.
 bool names_parent(const Words& words) {
   if (words.size() > 1 && is_listed(kAbove, words[0]) && is_entity(words.back())) return true;
-  constexpr std::size_t kPhrase = 4;  // letters of a phrase that a thing may follow: no "is a"
+  // the shortest phrase that a noun may follow, which excludes "is a"
+  constexpr std::size_t kPhrase = 4;
   std::string phrase;
   for (std::size_t i = 0; i < words.size(); ++i) {
     phrase += words[i];
@@ -276,7 +278,7 @@ std::vector<std::vector<int>> level_ranks(const std::vector<ColumnTitle>& levels
 }
 
 Relation parse_relation(string_view value) {
-  // The last part of an address: <http://www.w3.org/2004/02/skos/core#broader>.
+  // The local name of an IRI such as <http://www.w3.org/2004/02/skos/core#broader>.
   while (!value.empty() && (value.back() == '>' || value.back() == '/')) value.remove_suffix(1);
   const std::size_t cut = value.find_last_of("#/:");
   const std::string word =
@@ -333,7 +335,7 @@ bool has_letter(string_view text) noexcept { return std::ranges::any_of(text, is
 bool has_letter_or_digit(string_view text) noexcept {
   while (!text.empty()) {
     const bool dash = text.starts_with("\xE2\x80\x93") || text.starts_with("\xE2\x80\x94") ||
-                      text.starts_with("\xE2\x88\x92");  // en, em, minus
+                      text.starts_with("\xE2\x88\x92");  // en dash, em dash, minus sign
     if (!dash && (is_letter(text[0]) || is_digit(text[0]))) return true;
     text.remove_prefix(dash ? 3 : 1);
   }

@@ -19,8 +19,8 @@ enum class NameKind : std::uint8_t { plain, id, label };
 
 /// A column's name, understood. docs/internals/column-detection.md has the words as a table.
 struct ColumnTitle {
-  std::string word;  ///< letters and digits alone, in lower case: "parentid" of "Parent_ID"
-  std::string stem;  ///< what remains without the part that names the role and the form
+  std::string word;  ///< lowercase letters and digits: "parentid" of "Parent_ID"
+  std::string stem;  ///< what remains without the words for role and kind of name
   Role role = Role::none;
   NameKind kind = NameKind::plain;
   /// Whether role or form are those of a known word: one such column makes a line a header.
@@ -28,15 +28,15 @@ struct ColumnTitle {
   /// "source", "from", "id1": known, but tools disagree on which end of an edge they mean.
   bool is_edge_end = false;
   bool is_attribute = false;    ///< "type", "depth": describes a node, does not identify it
-  bool is_unrelated = false;    ///< "related item", "previous manager": a thing that is not above
-  bool is_leader = false;       ///< "manager", "owner": a person, who is above persons
+  bool is_unrelated = false;    ///< "related item", "previous manager": a link, but no parent
+  bool is_leader = false;       ///< "manager", "owner": a person who is the parent of persons
   bool is_pedigree = false;     ///< "father", "dam": one of two parents
   bool is_container = false;    ///< "folder", "owner": a parent only where no other is named
-  bool is_thing = false;        ///< "store", "org unit": no person, though one may lead it
-  bool is_generic = false;      ///< "course", "connected to": as titles of columns have it
-  bool is_plural = false;       ///< "stores": of numbers, how many there are
+  bool is_thing = false;        ///< "store", "org unit": not a person, but may have a manager
+  bool is_generic = false;      ///< "course", "connected to": a typical title of no clear role
+  bool is_plural = false;       ///< "stores": a numeric column with this title is a count
   bool is_leaf = false;         ///< "product", "employee": a level that groups nothing else
-  bool is_dependency = false;   ///< "depends on": above it only where nothing else is
+  bool is_dependency = false;   ///< "depends on": a parent only if no other column is
   std::optional<int> number{};  ///< of "level2": 2
 
   [[nodiscard]] bool has(std::string_view part) const { return word.find(part) != word.npos; }
@@ -48,8 +48,8 @@ struct ColumnTitle {
 /// Whether a column is named for several children: "children", "hyponyms".
 [[nodiscard]] bool means_children(std::string_view name);
 
-/// Ranks of these levels from the root down, by each scheme that has them all: "country" is above
-/// "city", "level1" above "level2".
+/// For each known scheme that has all these levels, their ranks from the root down: "country" is
+/// above "city", and "level1" above "level2".
 [[nodiscard]] std::vector<std::vector<int>> level_ranks(const std::vector<ColumnTitle>& levels);
 
 /// What the relation of a triple (child, relation, parent) says.

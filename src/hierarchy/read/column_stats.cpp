@@ -82,9 +82,9 @@ double ColumnStats::found(std::size_t column, std::size_t among) const {
   std::size_t there = 0;
   for (std::size_t r = 0; r < rows(); ++r) {
     const std::string_view v = value(r, column);
-    // A root that is its own parent says nothing.
+    // A root that is its own parent is no evidence.
     if (v.empty() || v == value(r, among) || !seen.insert(v).second) continue;
-    // Of several parents in one cell the first.
+    // If a cell lists several parents, the first one is looked up.
     const bool is_there = sets_[among].contains(v) ||
                           sets_[among].contains(stripped(v.substr(0, v.find_first_of("|;"))));
     there += is_there ? 1 : 0;
@@ -103,7 +103,7 @@ bool ColumnStats::determines(std::size_t column, std::size_t of) const {
     ++other_ones;
     several.insert(v);
   }
-  constexpr std::size_t kFewest = 5;  // values, for one among them to be an "Other"
+  constexpr std::size_t kFewest = 5;  // with so many values, one may be a catch-all such as "Other"
   const std::size_t catch_all = with.size() < kFewest ? 0 : 1;
   return 10 * other_ones <= rows() || several.size() <= with.size() / 10 + catch_all;
 }

@@ -19,10 +19,10 @@ class ColumnStats {
     std::size_t distinct = 0;
     bool whole = false;    ///< all are whole numbers, "2.0" included
     bool numbers = false;  ///< all are numbers
-    bool signs = false;    ///< no letter and no digit anywhere: "|", "->"
+    bool signs = false;    ///< all are punctuation, such as "|" or "->"
   };
 
-  /// Of the records from `first` on.
+  /// Computes the statistics of the records from `first` on.
   ColumnStats(const io::TableHead& sample, std::size_t first);
 
   [[nodiscard]] std::size_t rows() const noexcept { return sample_.rows() - first_; }
@@ -57,11 +57,11 @@ class ColumnStats {
   [[nodiscard]] bool is_key(std::size_t column) const {
     return columns_[column].distinct == rows();
   }
-  /// Whether nine records of ten have a value.
+  /// Whether at least 90% of the records have a value.
   [[nodiscard]] bool is_filled(std::size_t column) const {
     return 10 * columns_[column].filled >= 9 * rows();
   }
-  /// 2020-01-31, 31/1/2020, 31.1.2020 and perhaps a time.
+  /// Whether the values are dates such as 2020-01-31, 31/1/2020 or 31.1.2020, perhaps with a time.
   [[nodiscard]] bool holds_dates(std::size_t column) const;
   /// Whether some record has no value, or one that means "no parent".
   [[nodiscard]] bool marks_roots(std::size_t column) const;
@@ -74,8 +74,9 @@ class ColumnStats {
   }
   /// Whether a record has one name in both columns: the city of New York in the state.
   [[nodiscard]] bool has_equal_cells(std::size_t one, std::size_t other) const;
-  /// Whether each value of a column goes with one value of `of`, for nine records or values of ten:
-  /// equal names under different parents ("Other") are ordinary.
+  /// A functional dependency: whether each value of a column goes with one value of `of`, for 90%
+  /// of the records or values. The tolerance allows equal names under different parents, such as
+  /// "Other".
   [[nodiscard]] bool determines(std::size_t column, std::size_t of) const;
   [[nodiscard]] bool is_one_to_one(std::size_t one, std::size_t other) const {
     return determines(one, other) && determines(other, one);

@@ -13,7 +13,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// Whether a column holds ancestors by a link, and not its parents alone.
+// Whether a column holds ancestors under this link, rather than only parents.
 bool holds_ancestors(const Evidence& e, const Link& link, std::size_t column) {
   const auto above = e.map_values(link.child, link.parent);
   bool further = false;
@@ -30,7 +30,7 @@ bool holds_ancestors(const Evidence& e, const Link& link, std::size_t column) {
   return further;
 }
 
-// "Name, parent id": without a column of ids, 1 may be the first record or any other.
+// Rejects "name, parent id": without a column of ids, it is unknown which record 1 refers to.
 void reject_missing_ids(const Evidence& e, const Link& link) {
   const ColumnTitle& child = e.words[link.child];
   if (!e.states(link.parent, Role::parent) || child.role == Role::child ||
@@ -44,7 +44,7 @@ void reject_missing_ids(const Evidence& e, const Link& link) {
            ") to read them as they are (--columns)"));
 }
 
-// "File, folder, parent folder": the records are the contents of the folders.
+// Rejects "file, folder, parent folder", whose records are the folders' contents.
 void reject_folder_contents(const Evidence& e, const Link& folders) {
   if (!e.words[folders.child].is_container ||
       10 * e[folders.child].distinct >= 9 * e[folders.child].filled ||
@@ -56,8 +56,8 @@ void reject_folder_contents(const Evidence& e, const Link& folders) {
   }
 }
 
-// "Country, imports", "name, pid": numbers under a word for parents, none of which is a record. A
-// folder may be called 2024.
+// Rejects "country, imports" and "name, pid": the title suggests parents, but the values are
+// numbers that name no record. A folder may still be called 2024.
 void reject_amounts(const Evidence& e, const Link& link) {
   const ColumnTitle& parent = e.words[link.parent];
   const bool amount = parent.role == Role::parent && parent.kind != NameKind::id &&
@@ -69,7 +69,7 @@ void reject_amounts(const Evidence& e, const Link& link) {
   }
 }
 
-// A pedigree may number the persons of each family from 1.
+// Rejects a pedigree that numbers the persons of each family from 1.
 void reject_ids_per_family(const Evidence& e, const Link& link) {
   if (!e.words[link.parent].is_pedigree || !e[link.child].whole) return;
   for (std::size_t c = 0; c < e.words.size(); ++c) {
@@ -87,9 +87,9 @@ bool has_parent(const Evidence& e, std::size_t row, std::size_t column) {
   return !value.empty() && value != "0" && !is_missing_value(value);
 }
 
-// Whether no record has a parent in both columns, or the same one: by its key and by its id.
+// Whether two links never give a record different parents, as when one is by key and one by id.
 bool links_agree(const Evidence& e, const Link& one, const Link& other) {
-  std::unordered_map<std::string_view, std::size_t> ones, others;  // records
+  std::unordered_map<std::string_view, std::size_t> ones, others;  // the row of each child
   for (std::size_t r = 0; r < e.rows(); ++r) {
     ones.emplace(e.value(r, one.child), r);
     others.emplace(e.value(r, other.child), r);
@@ -102,8 +102,8 @@ bool links_agree(const Evidence& e, const Link& one, const Link& other) {
   });
 }
 
-// Mother and father, parent1 and parent2: each is a parent. So is a column that names parents where
-// the first has none, and no different ones: "epic link, parent".
+// Adds further parent columns: mother and father, parent1 and parent2, or a column that fills in
+// where the first is empty, as in "epic link, parent".
 void add_parent_columns(const Evidence& e, const std::vector<Link>& links, TableLayout& layout) {
   const Link& best = links[0];
   const auto has_twin = [&](std::size_t c) {
@@ -128,7 +128,7 @@ void add_parent_columns(const Evidence& e, const std::vector<Link>& links, Table
   }
 }
 
-// Another link is as good as the best one, and is not the same tree by other names.
+// Rejects a table in which another link is as good as the best, and describes another tree.
 void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
   const Link& best = links[0];
   const std::string& stem = e.words[best.parent].stem;
@@ -146,8 +146,7 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
   }
 }
 
-// Two records called Ann Lee are two nodes where they have ids, though their parents are written by
-// name.
+// Two records called Ann Lee are two nodes if they have ids, even if parents are given by name.
 void separate_namesakes(const Evidence& e, TableLayout& layout) {
   const std::size_t name = layout.child, parent = layout.parents[0];
   const Columns ids = e.select_columns([&](std::size_t c) {
@@ -173,7 +172,7 @@ void separate_namesakes(const Evidence& e, TableLayout& layout) {
   layout.by_label = true;
 }
 
-// "is_a" and "part_of" throughout, in a column that may have any title.
+// Whether all of a column's values are relations such as "is_a", whatever its title.
 bool holds_relations(const Evidence& e, std::size_t column) {
   return e.rows() > 0 &&
          !e.any_value(column, [](std::string_view v) { return parse_relation(v).rank == 0; });
@@ -210,9 +209,10 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
   separate_namesakes(e, out);
   const ColumnTitle &child = e.words[out.child], &parent = e.words[best.parent];
   const bool wide = e.sample.columns() > 2;
-  const bool records = child.kind == NameKind::id && child.role != Role::child;  // not of edges
+  // a table of nodes, not of edges
+  const bool records = child.kind == NameKind::id && child.role != Role::child;
   const bool several = records && parent.kind == NameKind::id &&
-                       e.found(best.parent, out.child) >= 0.5;  // records an id
+                       e.found(best.parent, out.child) >= 0.5;  // several records share an id
   out.own_records = (e.is_key(out.child) && (wide || records)) || (several && wide);
   out.among_records =
       (out.own_records || wide) && child.role != Role::child && e.states(best.parent, Role::parent);
@@ -266,7 +266,8 @@ Match match_assemblies(const Evidence& e) {
   if (children.size() != 1) return {};
   Columns rest = e.select_columns([&](std::size_t c) {
     const ColumnTitle& word = e.words[c];
-    const bool amount = e[c].numbers && !word.known && e.found(c, children[0]) == 0;  // a price
+    // such as a price
+    const bool amount = e[c].numbers && !word.known && e.found(c, children[0]) == 0;
     return word.role != Role::child && word.role != Role::relation && word.role != Role::weight &&
            !word.is_attribute && !amount && !e.holds_dates(c);
   });

@@ -14,11 +14,11 @@
 namespace spiraltorch::read {
 namespace {
 
-// Records after which a pattern in all of them is no accident.
+// The fewest records for which a pattern in all of them is evidence.
 constexpr std::size_t kFewestRecords = 3;
 
-// The first line of a short list, whose two names appear nowhere else: written like all others it
-// may be an edge as well as the header.
+// In a short list, a first line whose two names occur nowhere else and look like the others may be
+// an edge or a header.
 void check_first_line(const Evidence& e, const Link& link) {
   if (e.rows() > kShortTable) return;
   std::vector<std::string> names;
@@ -48,7 +48,7 @@ void check_first_line(const Evidence& e, const Link& link) {
   e.refuse_first_line(names, ", that may name the columns or be an edge");
 }
 
-// "Recipe, ingredient": both appear in several records, and neither is a part of a tree.
+// Rejects many-to-many tables such as "recipe, ingredient", which are not hierarchies.
 void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t second) {
   if (e.options.reverse || !e.find_conflict(first, second) || !e.find_conflict(second, first)) {
     return;
@@ -64,7 +64,7 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
                           ", ", first, ") for the second"));
 }
 
-// Tables in which nothing lies below anything: people, prices, measurements.
+// Rejects tables without any parent-child relation: people, prices, measurements.
 void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) {
   const bool wide = e.usable.size() > 2, titled = !e.titles.empty();
   const bool edges = e.words[first].kind != NameKind::id || e.words[first].role == Role::child;
@@ -104,14 +104,14 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
 
 }  // namespace
 
-// A node has one parent and a parent many children, as a rule.
+// Checks the direction of a link: usually a node has one parent, and a parent many children.
 void check_direction(const Evidence& e, const Link& link) {
   const auto [child, parent] = link;
   if (e.options.reverse || e.rows() < kFewestRecords || !e.is_key(parent) ||
       e[child].distinct == e[child].filled) {
     return;
   }
-  std::size_t row = 0;  // one whose child appears in another as well
+  std::size_t row = 0;  // a row whose child occurs in another row too
   while (e.count(child, e.value(row, child)) < 2) ++row;
   const std::string low = text("'", shown(e.value(row, child)), "'");
   const std::string high = text("'", shown(e.value(row, parent)), "'");
@@ -148,19 +148,19 @@ Match reject_leader(const Evidence& e) {
   return {};
 }
 
-// A column of few values between two columns of names.
+// Matches triples: a column with few distinct values between two columns of names.
 Match match_triples(const Evidence& e) {
   if (e.usable.size() < 3) return {};
   const std::size_t first = e.usable[0], middle = e.usable[1], last = e.usable[2];
   const std::size_t known =
       e.count_rows([&](std::size_t r) { return parse_relation(e.value(r, middle)).rank != 0; });
-  // "Assembly, unit, component": a title has to say that its column holds relations.
+  // With a header such as "assembly, unit, component", the title must name a relation.
   if (!e.titles.empty() && 2 * known < e.rows() && e.words[middle].role != Role::relation) {
     return {};
   }
   const bool few = 2 * e[middle].distinct <= e.rows();
   const bool apart = e.found(middle, first) == 0 && e.found(middle, last) == 0;
-  const bool remark = e.is_key(first);  // each name has one: no relation
+  const bool remark = e.is_key(first);  // one value per name suggests a remark, not a relation
   const bool likely = known > 0 || (few && e.overlap(first, last) && !remark);
   const bool all = known > 0 && known == e.rows();
   if (!all && (!apart || e[middle].numbers || !likely)) return {};
@@ -171,7 +171,8 @@ Match match_triples(const Evidence& e) {
   return out;
 }
 
-// "n03 0" lies below the name in the first record; -1 marks the root.
+// Matches parents given as row numbers: "n03 0" is a child of the first record, and -1 marks the
+// root.
 Match match_line_numbers(const Evidence& e) {
   if (e.usable.size() != 2 || e.rows() < 2) return {};
   const std::size_t name = e.usable[0], line = e.usable[1];
@@ -185,10 +186,11 @@ Match match_line_numbers(const Evidence& e) {
   return out;
 }
 
-// A parent and all its children: each name behind the first column appears there once.
+// Matches adjacency lists: a parent, followed by its children, each of which occurs only once.
 Match match_adjacency_lists(const Evidence& e) {
   if (!e.titles.empty() || e.usable.size() < 3 || e.rows() < 2 || !e.is_key(e.usable[0])) return {};
-  std::unordered_map<std::string_view, std::pair<std::size_t, std::size_t>> children;  // where
+  // the row and column of each child
+  std::unordered_map<std::string_view, std::pair<std::size_t, std::size_t>> children;
   std::size_t linked = 0, most = 0;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::size_t before = children.size();

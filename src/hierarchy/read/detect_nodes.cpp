@@ -12,7 +12,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// Text that differs between most records.
+// Whether a column holds text that differs between most records.
 bool holds_titles(const Evidence& e, std::size_t c) {
   return !e[c].numbers && e.is_filled(c) && 2 * e[c].distinct > e[c].filled && !e.holds_dates(c);
 }
@@ -42,11 +42,11 @@ bool is_referred_to(const Evidence& e, std::size_t column) {
   });
 }
 
-// Whether the records begin at the top and seldom skip a level. Records that are sorted by depth
-// are in no such order.
+// Whether the depths can be those of a preorder traversal: they begin at the top and rarely skip a
+// level. Records sorted by depth do not qualify.
 bool is_preorder(const std::vector<std::size_t>& depths) {
   constexpr std::size_t kRecordsPerSkip = 50;
-  constexpr std::size_t kMaySortLater = 500;  // records, after which the sample may not be the file
+  constexpr std::size_t kMaySortLater = 500;  // a longer sample may not show the whole file's order
   const std::set<std::size_t> used(depths.begin(), depths.end());
   if (used.size() < 2 || depths.size() < 3 || depths[0] != *used.begin()) return false;
   std::size_t skips = 0;
@@ -127,7 +127,7 @@ Match match_codes(const Evidence& e) {
 }
 
 Match match_depth_column(const Evidence& e) {
-  constexpr std::size_t kFewestBesideGroups = 12;  // records, to be in such an order by design
+  constexpr std::size_t kFewestBesideGroups = 12;  // fewer records may be in this order by chance
   const auto depth = find_depth_column(e);
   const auto is_other = [&](std::size_t c) { return c != depth; };
   if (!depth || e.options.reverse || std::ranges::any_of(find_referring_columns(e), is_other))
@@ -182,7 +182,8 @@ Match match_indented_cells(const Evidence& e) {
   return {};
 }
 
-// Each record ends in the column of its depth. Its ancestors' cells are empty, or all filled.
+// Matches a staircase, in which each record ends in the column of its depth. The cells before are
+// all empty or all filled.
 Match match_stairs(const Evidence& e) {
   const Columns columns = e.compared();
   const auto is_step = [&](std::size_t c) { return e[c].filled < e.rows(); };

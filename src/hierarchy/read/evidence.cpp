@@ -9,7 +9,8 @@
 namespace spiraltorch::read {
 namespace {
 
-// 0, 1, 2 …, to which no other column refers; without a title some may be missing.
+// Whether a column is a row index 0, 1, 2 … to which no other column refers. Without a title, it
+// may skip numbers.
 bool is_row_index(const Evidence& e, std::size_t c) {
   if (e.rows() == 0 || !e.is_key(c) || !e[c].whole || e.words[c].known) return false;
   const std::size_t first = e.value(0, c) == "1" ? 1 : 0;
@@ -23,7 +24,7 @@ bool is_row_index(const Evidence& e, std::size_t c) {
   return true;
 }
 
-// "Manager, direct reports": a count, where no other column holds whole numbers.
+// Whether a column such as "direct reports" counts the children: no other column holds integers.
 bool counts_children(const Evidence& e, std::size_t column) {
   if (!means_children(e.title(column))) return false;
   for (std::size_t c = 0; c < e.sample.columns(); ++c) {
@@ -32,7 +33,7 @@ bool counts_children(const Evidence& e, std::size_t column) {
   return true;
 }
 
-// Whether the records are things that no person can be, by the column's title or by that of a key.
+// Whether the records are things rather than persons, by this column's title or by that of a key.
 bool names_things(const Evidence& e, std::size_t column) {
   if (e.words[column].is_thing || !e.words[column].stem.empty()) return e.words[column].is_thing;
   bool led = false, other = false;
@@ -44,7 +45,8 @@ bool names_things(const Evidence& e, std::size_t column) {
   return led && !other;
 }
 
-// Labels may equal other records' ids: "7" among names. "1.1" below "1" needs no id.
+// Whether the parents refer to a column of ids. A label such as "7" may equal an id by chance, and
+// codes such as "1.1" below "1" need no id.
 bool refers_to_ids(const Evidence& e, const Link& l) {
   const bool extends_parent = !e.any_row([&](std::size_t r) {
     const std::string_view parent = e.value(r, l.parent);
@@ -60,7 +62,8 @@ bool refers_to_ids(const Evidence& e, const Link& l) {
   });
 }
 
-// No relation, weight or amount ("folder, size") holds children, nor does the parent's own label.
+// Columns of relations, weights or amounts ("folder, size") hold no children, and neither does the
+// parent's label.
 bool may_hold_children(const Evidence& e, const Link& l) {
   const ColumnTitle& word = e.words[l.child];
   const bool amount = e[l.child].numbers && !e[l.parent].numbers && e[l.parent].filled > 0 &&
@@ -90,12 +93,12 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   const bool ids = e.any_column([&](std::size_t c) {
     return e.words[c].kind == NameKind::id && e.words[c].role != Role::parent && e.is_key(c);
   });
-  // What speaks for a column as the children of a parent column, weightiest first.
+  // The evidence that a column holds a parent column's children, most important first.
   const auto score = [&](const Link& l) {
     const ColumnTitle &child = e.words[l.child], &parent = e.words[l.parent];
     const double found = e.found(l.parent, l.child);
     constexpr double kNearly = 0.9;
-    // Histories and translations have several records an id.
+    // Histories and translations have several records per id.
     const bool is_titled = child.kind == NameKind::id && parent.role == Role::parent;
     const bool same = child.stem == parent.stem && !child.stem.empty();  // taxid, parent_taxid
     const bool unnamed = child.kind == NameKind::plain && !child.known && !same;
@@ -108,7 +111,8 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
     const bool key = e.is_key(l.child);
     const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
     const bool person = !parent.is_leader || !child.is_thing;  // "department, employee, manager"
-    // A parent without a form is an id as a rule: small numbers appear among prices as well.
+    // A parent column of no stated kind usually holds ids, while small numbers occur among prices
+    // too.
     const bool fits =
         parent.kind == NameKind::plain ? child.kind == NameKind::id : child.kind == parent.kind;
     const bool amount = !linked && e[l.child].numbers && unnamed;
@@ -152,7 +156,8 @@ Evidence::Evidence(const io::TableHead& head, const ReadOptions& given)
   }
   parents = with_role(Role::parent);
   if (std::ranges::any_of(words, [](const ColumnTitle& w) { return w.word == "ppid"; })) {
-    std::erase_if(parents, [this](std::size_t c) { return words[c].word == "pid"; });  // processes
+    // "pid" means a process id here
+    std::erase_if(parents, [this](std::size_t c) { return words[c].word == "pid"; });
   }
   parents_refer = std::ranges::any_of(parents, [this](std::size_t p) {
     return any_column([&](std::size_t c) { return c != p && found(p, c) > 0; });

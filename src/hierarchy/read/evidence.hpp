@@ -30,7 +30,7 @@ struct Evidence : Header, ColumnStats {
 
   const io::TableHead& sample;
   const ReadOptions& options;
-  // The rest is empty where the options name the columns.
+  // The following members are empty if the options name the columns.
   Columns usable;              ///< columns that can name nodes
   Columns parents;             ///< usable columns whose titles mean parents
   Columns levels;              ///< usable columns whose titles mean levels
@@ -55,7 +55,8 @@ struct Evidence : Header, ColumnStats {
   [[nodiscard]] bool states(std::size_t column, Role role) const {
     return words[column].role == role && !words[column].is_edge_end;
   }
-  /// Numbers with fractions name nothing, unless the title says so: 1.2 is a part of 1.
+  /// Whether a column has fractional numbers and no known title. Under a known title, 1.2 may be a
+  /// code below 1.
   [[nodiscard]] bool is_measurement(std::size_t column) const {
     return (*this)[column].numbers && !(*this)[column].whole && !words[column].known;
   }
@@ -66,18 +67,19 @@ struct Evidence : Header, ColumnStats {
 
   /// FormatError for a table with several possible layouts; `remedy` names the options that choose.
   [[noreturn]] void refuse_ambiguous(const std::string& got, const std::string& remedy) const;
-  /// The same for two links that give different trees.
+  /// Throws that error for two links that give different trees.
   [[noreturn]] void refuse_links(const Link& one, const Link& other) const;
-  /// The same for a column that may hold parents or something else.
+  /// Throws it for a column that may hold parents or something else.
   [[noreturn]] void refuse_link(const Link& link, const char* other = "numbers of its own") const;
-  /// The same for a first record that may be the header.
+  /// Throws it for a first record that may be the header.
   [[noreturn]] void refuse_first_line(const std::vector<std::string>& names,
                                       const char* alternatives) const;
   /// "the 2 columns 'id', 'name'".
   [[nodiscard]] std::string describe_columns() const;
 };
 
-/// A staff table has the departments' tree beside its own, whose children are the records.
+/// Whether a link connects the records themselves: its children are a key, and most parents are
+/// among them. A staff table may also contain the departments' tree, which is not such a link.
 [[nodiscard]] inline bool links_records(const Evidence& e, const Link& link) {
   return e.found(link.parent, link.child) >= 0.5 && e.is_key(link.child);
 }

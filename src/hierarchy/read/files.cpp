@@ -41,7 +41,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   out.code = Errc::invalid_value;
   out.format = options.format;
   out.part = options.part;
-  // Who names columns has a table.
+  // An explicit layout, column, header or delimiter implies a table, not a graph format.
   const bool of_lines = options.layout == "paths" || options.layout == "indented";
   out.graphs = options.columns.empty() && !options.header && !options.delimiter &&
                (!options.layout || of_lines);

@@ -5,9 +5,8 @@
 
 #include "hierarchy/read/layout_rules.hpp"
 
-// Finds the column whose values refer to another column, like a foreign key of a database table.
-// Titles may not say it, and small numbers appear in any column of numbers, so prices must be told
-// from ids.
+// Detects foreign keys: columns whose values refer to another column, whatever their titles. Small
+// numbers occur in any numeric column, so prices must be distinguished from ids.
 namespace spiraltorch::read {
 namespace {
 
@@ -22,8 +21,8 @@ bool may_refer(const Evidence& e, std::size_t column) {
   return !e.words[column].is_attribute && (e.titles.empty() || e.marks_roots(column));
 }
 
-// "Accepted name", "capital": each value's own record has that value again, so none leads further
-// up.
+// Whether each value's own record has that same value, as with "accepted name" or "capital", so
+// that no chain leads further up.
 bool refers_to_itself(const Evidence& e, const Link& link) {
   std::unordered_set<std::string_view> ends;
   std::size_t own = 0;
@@ -39,14 +38,14 @@ bool refers_to_itself(const Evidence& e, const Link& link) {
   return own > 0 && (2 * own >= filled || (own > 1 && ending == filled));
 }
 
-// Whether the way up from each record ends.
+// Whether following the parents from every record reaches a root.
 bool is_acyclic(const Evidence& e, const Link& link) {
   std::unordered_map<std::string_view, std::string_view> above;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::string_view c = e.value(r, link.child), p = e.value(r, link.parent);
     if (c != p) above.emplace(c, p);
   }
-  std::unordered_set<std::string_view> ends;  // from which it does
+  std::unordered_set<std::string_view> ends;  // nodes already known to reach one
   for (const auto& start : above) {
     std::vector<std::string_view> way;
     auto at = above.find(start.first);
@@ -59,7 +58,7 @@ bool is_acyclic(const Evidence& e, const Link& link) {
   return true;
 }
 
-// "menu_id, up_menu_id", "id, menu_name, up_menu_id": ids of the same things.
+// Whether two titles name ids of the same things: "menu_id, up_menu_id".
 bool has_same_stem(const Evidence& e, const Link& link) {
   const std::string& other = e.words[link.parent].stem;
   const auto is_suffix = [&](std::size_t column) {
@@ -155,8 +154,8 @@ Columns find_referring_columns(const Evidence& e) {
   return out.empty() && one ? levels : out;
 }
 
-// Prices and counts appear among the ids 1, 2, 3 … as well; but they do not all lead up to roots,
-// from each record to an earlier one.
+// Whether a numeric column certainly refers to the ids. Prices and counts also occur among the ids
+// 1, 2, 3 …, but do not always point to an earlier record and end at a root.
 bool is_certain_link(const Evidence& e, const Link& link) {
   constexpr std::size_t kFewestParents = 3, kSparse = 5;
   if (e.found(link.parent, link.child) < 1 || !is_acyclic(e, link)) return false;
@@ -203,7 +202,7 @@ Match find_foreign_key(const Evidence& e) {
   reject_rival_keys(e, keys);
   const ForeignKey& best = keys[0];
   const Role role = e.words[best.parent].role;
-  // "Sender, recipient, date": of pairs that repeat both, none says which is above.
+  // In "sender, recipient, date", both columns repeat, so neither is evidently the parent.
   const bool is_titled =
       role == Role::parent || role == Role::level || e.words[best.child].role == Role::child;
   if (!e.titles.empty() && !best.key && !is_titled && e.found(best.child, best.parent) > 0 &&
@@ -227,7 +226,7 @@ Match find_foreign_key(const Evidence& e) {
   return out;
 }
 
-// Two columns are a list of pairs, unless a column of leaders was left out beside them.
+// A table of two columns is left to the rule for pairs, unless a column of leaders was excluded.
 Match match_foreign_key(const Evidence& e) {
   return e.usable.size() > 2 || e.leader ? find_foreign_key(e) : Match();
 }

@@ -63,12 +63,12 @@ TableLayout given_nodes(const Evidence&, const Columns& c) {
 struct NamedLayout {
   std::string_view name;
   std::string_view columns;  ///< for messages
-  std::size_t fewest, most;  ///< columns
+  std::size_t fewest, most;  ///< the number of columns that it takes
   TableLayout (*make)(const Evidence&, const Columns&);
-  Rule* detect = nullptr;  ///< finds the columns; else they are the first ones
+  Rule* detect = nullptr;  ///< detects the columns; without it, the first ones are used
 };
 
-// path_column.cpp reads "paths" before these are looked at.
+// The layout "paths" is handled earlier, by path_column.cpp.
 constexpr auto kNamedLayouts = std::to_array<NamedLayout>({
     {"edges", "child, parent and optionally weight", 2, 3, given_edges, match_parent_columns},
     {"levels", "one for each level", 2, kAnyNumber, given_levels, match_level_columns},

@@ -17,7 +17,7 @@ namespace {
 
 using io::GraphTable;
 
-// The table has been read: an error is one of the whole file.
+// Throws an error about the whole file, after all its records have been read.
 [[noreturn]] void refuse_graph(const GraphTable& table, std::string_view got,
                                std::string_view expected) {
   table.refuse(Errc::invalid_value, spiraltorch::text(table.title(), " with ", got), expected);
@@ -78,7 +78,7 @@ void GraphRows::take(const GraphTable& record) {
 }
 
 std::string GraphRows::describe_relations() const {
-  constexpr std::int32_t kMost = 8;  // that are shown
+  constexpr std::int32_t kMost = 8;  // relations to show
   std::string out;
   const auto count = static_cast<std::int32_t>(relations_.size());
   for (std::int32_t r = 0; r < std::min(count, kMost); ++r) {
@@ -103,8 +103,8 @@ std::vector<bool> GraphRows::select_given_relations(const GraphTable& table,
   return out;
 }
 
-// Those of the first kind that is there: "is a" before "part of". Where none is of a known kind,
-// all edges of a graph that is drawn, or the only relation.
+// Selects the relations of the best known kind: "is a" before "part of". If none is known, selects
+// all edges of a drawn graph, or the only relation.
 std::vector<bool> GraphRows::select_default_relations(const GraphTable& table) const {
   std::vector<int> ranks;
   int first = 0;
@@ -147,8 +147,8 @@ void GraphRows::filter_relations(const GraphTable& table, const std::vector<std:
   }
 }
 
-// Who draws a tree may let its edges lead up or down, unless a relation tells which: "is a". There
-// are more children than parents.
+// Edges of a drawn graph may point up or down. A relation such as "is a" decides; otherwise the
+// side with more distinct nodes is the children.
 void GraphRows::orient_edges(const GraphTable& table, bool reverse) {
   if (table.ends() == GraphTable::Ends::known) {
     if (!reverse) return;
@@ -188,7 +188,7 @@ void GraphRows::orient_edges(const GraphTable& table, bool reverse) {
   read_as_ += describe_edge();
 }
 
-// An edge shows which way all were read.
+// Describes one edge, so that the report shows the direction in which all were read.
 std::string GraphRows::describe_edge() const {
   const auto shown_link = std::find_if(links_.begin(), links_.end(), [](const GraphEdge& link) {
     return link.child != link.parent;
@@ -202,8 +202,7 @@ std::string GraphRows::describe_edge() const {
                            name(shown_link->parent), "'");
 }
 
-// Turns the edges so that they lead up to the first node of each part, if there is one to the first
-// without parents. False for a circle.
+// Orients the edges towards a root of each connected component. Returns false if there is a cycle.
 bool GraphRows::orient_from_roots(const std::vector<std::int32_t>& parents) {
   constexpr std::int32_t kUnvisited = -2, kTop = -1;
   const std::size_t count = nodes_.size();
@@ -267,7 +266,8 @@ void GraphRows::name_by_keys() {
   }
 }
 
-// Keys that tell apart only: a node is added below its parent, which may have been told of later.
+// Names nodes by their labels, where keys are only internal. A parent may come later in the file
+// than its child.
 void GraphRows::name_by_labels(GraphTable::Names names) {
   constexpr std::int32_t kOpen = -2, kOnPath = -3;
   std::vector<std::int32_t> parents(nodes_.size(), -1), places(nodes_.size(), kOpen);

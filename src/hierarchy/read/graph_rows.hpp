@@ -16,7 +16,7 @@
 /// or DOT. It selects the relations, orients the edges from child to parent, and names the nodes.
 namespace spiraltorch::read {
 
-/// The nodes and edges of a format that says itself which is which.
+/// Collects the nodes and edges of a format that distinguishes them explicitly.
 class GraphRows {
  public:
   explicit GraphRows(std::string_view op) : builder_(op) {}
@@ -30,8 +30,8 @@ class GraphRows {
 
  private:
   struct Node {
-    std::int32_t label = -1;         // in texts_
-    std::int32_t second_label = -1;  // the same: a label beside one that is the node's name
+    std::int32_t label = -1;         // an index into texts_
+    std::int32_t second_label = -1;  // a further label, if the first one is the node's name
     bool exists = false;             // there is such a node
     bool removed = false;
   };
@@ -40,7 +40,7 @@ class GraphRows {
     std::int32_t parent;
     std::int32_t relation;  // in relations_, or -1
     double weight;
-    bool oriented = false;  // which end is the parent, by the relation
+    bool oriented = false;  // the relation has determined which end is the parent
   };
   std::int32_t node(std::string_view key);
 
@@ -57,7 +57,7 @@ class GraphRows {
 
   HierarchyBuilder builder_;
   NameTable keys_;
-  std::vector<Node> nodes_;  // of the keys
+  std::vector<Node> nodes_;  // indexed like the keys
   NameTable texts_;
   std::vector<GraphEdge> links_;
   NameTable relations_;

@@ -26,8 +26,8 @@ bool has_row_names(const io::TableHead& sample, std::size_t first, std::size_t w
   return first < sample.rows();
 }
 
-// Whether a record's values, those of some columns or all, appear in no other one, copies of the
-// whole record left out.
+// Whether a record's values (in the columns `some`, or all) occur in no other record, apart from
+// its exact copies.
 bool has_unique_values(const io::TableHead& sample, std::size_t row,
                        const std::vector<bool>& some = {}) {
   const auto same = [&](std::size_t other) {
@@ -48,7 +48,7 @@ bool has_unique_values(const io::TableHead& sample, std::size_t row,
   return true;
 }
 
-// A header has a word that is known, and its words are no names of the records below.
+// Whether a record has a known title, and its cells are not names in the records below.
 bool has_header_words(const io::TableHead& sample, std::size_t row) {
   // The lines of a parent and its children begin with a child of an earlier line.
   for (std::size_t r = 0; r < row && !sample.value(row, 0).empty(); ++r) {
@@ -72,7 +72,8 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
            (w.role != Role::parent && w.kind != NameKind::plain && w.known);
   });
   if (parent && other) return true;
-  constexpr std::ptrdiff_t kLevels = 3;  // that make a header, though a column "rank" repeats them
+  // so many level titles make a header, even if a column "rank" repeats them
+  constexpr std::ptrdiff_t kLevels = 3;
   if (std::count_if(words.begin(), words.end(),
                     [](const ColumnTitle& w) { return w.role == Role::level; }) >= kLevels) {
     return true;
@@ -90,12 +91,13 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   return count > 0 && has_unique_values(sample, row, count > 1 ? known : std::vector<bool>{});
 }
 
-// "n, st" above p1, WA: letters where all else has digits, small ones where all else has capitals.
+// Whether the first record differs in style, as "n, st" above "p1, WA" does: letters above digits,
+// or lower case above capitals.
 bool differs_in_shape(const io::TableHead& sample) {
   constexpr std::size_t kFewestFilled = 3;
   const auto has_capital = [](std::string_view v) { return v[0] >= 'A' && v[0] <= 'Z'; };
   bool differs = false;
-  int without_digits = 0;  // titles above columns that have them throughout
+  int without_digits = 0;  // titles without digits above columns that always have some
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const std::string_view title = sample.value(0, c);
     std::size_t filled = 0;
@@ -115,7 +117,7 @@ bool differs_in_shape(const io::TableHead& sample) {
   return differs;
 }
 
-// Words above a column of numbers.
+// Whether the first record has words above a column of numbers.
 bool differs_in_type(const io::TableHead& sample) {
   if (sample.rows() < 3 || !has_unique_values(sample, 0)) return false;
   const ColumnStats below(sample, 1);
@@ -185,7 +187,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   return {.maybe_header = sample.rows() > 2};
 }
 
-// PLINK's father and mother; each alone is a process or a material.
+// Marks PLINK's columns for father and mother. Either title alone means a process or a material.
 void mark_pedigree(std::vector<ColumnTitle>& words) {
   const auto named = [&](std::string_view word) {
     return std::find_if(words.begin(), words.end(),
@@ -201,8 +203,8 @@ void mark_pedigree(std::vector<ColumnTitle>& words) {
   }
 }
 
-// An end of an edge says nothing without the other: "head" without "tail" is who leads, "source"
-// without "target" a remark. What a thing depends on is not above it beside its parent.
+// Drops roles that the other titles contradict: "head" without "tail" is a leader, "source" without
+// "target" is a remark, and a dependency is no parent if a parent column exists.
 void resolve_roles(std::vector<ColumnTitle>& words) {
   mark_pedigree(words);
   const auto any = [&](auto&& holds) { return std::ranges::any_of(words, holds); };
@@ -216,9 +218,9 @@ void resolve_roles(std::vector<ColumnTitle>& words) {
     return w.role == Role::parent && !w.is_container && !w.is_edge_end && !w.is_dependency &&
            !leads;
   });
-  // "State" is one of an issue or a machine, unless a country or a city stands beside it.
+  // "State" means a status, unless there is also a column for a country or a city.
   const auto is_region = [](const ColumnTitle& w) {
-    constexpr int kStreet = 60;  // rank of the first that is no region: "building, room, state"
+    constexpr int kStreet = 60;  // the first rank that is not a region: "building, room, state"
     if (w.role != Role::level || w.stem == "state") return false;
     const auto ranks = level_ranks({parse_title("state"), w});
     return !ranks.empty() && ranks[0][1] < kStreet;

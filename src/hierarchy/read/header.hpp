@@ -28,7 +28,7 @@ struct Header {
 
 [[nodiscard]] Header detect_header(const io::TableHead& sample, const ReadOptions& options);
 
-/// The parts of a comment, if it were a header.
+/// Splits a comment line into the titles that it would have as a header.
 [[nodiscard]] std::vector<std::string> split_comment_titles(std::string_view rest, char delimiter);
 
 }  // namespace spiraltorch::read

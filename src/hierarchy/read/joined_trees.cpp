@@ -19,7 +19,7 @@ void record_parent(std::int32_t& known, std::int32_t parent) {
   if (known != parent) known = known == kNoParent ? parent : kSeveralParents;
 }
 
-// Adds nodes and edges, and returns the nodes' ids there.
+// Adds a tree's nodes and edges to the builder, and returns the nodes' ids in it.
 std::vector<std::int32_t> add_tree(const HierarchyParts& parts, HierarchyBuilder& to) {
   std::vector<std::int32_t> ids;
   ids.reserve(parts.nodes.size());
@@ -99,7 +99,7 @@ void JoinedTrees::record_shared_nodes(const std::vector<std::int32_t>& nodes,
   }
 }
 
-// What a tree's shape warns of says nothing where it is a part of another.
+// Merges a part's report, without the warnings about its shape, which may not hold for the whole.
 void JoinedTrees::add_report(const HierarchyParts& parts) {
   HierarchyReport& report = builder_.report();
   HierarchyBuilder alone(op_);

@@ -19,7 +19,7 @@ class JoinedTrees {
   /// `file` is for messages. FormatError where nodes that are called by numbers have other parents
   /// or labels than in the files before: each file seems to number things of its own.
   void add(const Hierarchy& tree, const std::string& file);
-  /// What was added, with the trees' reports.
+  /// The nodes and edges added so far, with the trees' reports.
   [[nodiscard]] HierarchyBuilder& builder() noexcept { return builder_; }
   [[nodiscard]] Hierarchy finish();
 
@@ -30,11 +30,10 @@ class JoinedTrees {
 
   const char* op_;
   HierarchyBuilder builder_;
-  std::vector<std::int32_t>
-      parents_;  // of each node the one that it has, or kNoParent, kSeveralParents
-  std::vector<std::size_t> files_of_;  // of each node the first file that names it
+  std::vector<std::int32_t> parents_;  // each node's single parent, or kNoParent or kSeveralParents
+  std::vector<std::size_t> files_of_;  // for each node, the first file that names it
   std::vector<std::string> files_;
-  std::vector<bool> linked_;  // of each file, whether another one names a node of it
+  std::vector<bool> linked_;  // for each file, whether it shares a node with another
 };
 
 }  // namespace spiraltorch::read

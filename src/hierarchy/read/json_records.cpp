@@ -33,7 +33,8 @@ bool has_parent_key(const Json& record) {
   });
 }
 
-// Texts and numbers, those in lists included; an id beside nothing is a float to pandas.
+// Collects a cell's strings and numbers, also from lists. pandas writes ids as floats if some are
+// missing.
 void add_texts(const Json& cell, Names& to) {
   if (cell.is_array()) {
     for (const Json& one : cell) add_texts(one, to);
@@ -44,7 +45,7 @@ void add_texts(const Json& cell, Names& to) {
   }
 }
 
-// Whether parents are what rows are called, more than what stands in any other column.
+// Whether the parents match the row labels better than any column.
 bool parents_match_index(const Json& records, const Names& rows) {
   std::map<std::string, Names> columns;
   Names parents;
@@ -65,8 +66,8 @@ bool parents_match_index(const Json& records, const Names& rows) {
          });
 }
 
-// {"a": {"name": "A", "parent": null}, "b": {"name": "B", "parent": "a"}}: what rows are called may
-// be their ids.
+// Adds the row labels as a column of ids: {"a": {"name": "A", "parent": null}, "b": {"name": "B",
+// "parent": "a"}}.
 std::optional<Json> add_index_column(const Json& records, const Names& rows) {
   if (!parents_match_index(records, rows)) {
     return records.empty() || records.at(0).size() < 2 ? std::nullopt : std::optional(records);
@@ -129,7 +130,7 @@ std::optional<Json> unpack_split(const Json& columns, const Json* index, const J
   return row_names.size() == out.size() ? add_index_column(out, row_names) : std::optional(out);
 }
 
-// `whole`: there are no other members.
+// Converts an object's members to records. `whole` says that it has no other members.
 std::optional<Json> unpack_members(const Names& names, const std::vector<Json>& values,
                                    bool whole) {
   const auto value = [&](std::string_view name) -> const Json* {
@@ -233,7 +234,7 @@ class ObjectTable final : public io::Table {
   Json objects_;
   std::size_t at_ = 0;
   std::unordered_map<std::string, std::size_t> columns_;
-  std::deque<std::string> texts_;  // of the cells
+  std::deque<std::string> texts_;  // the cells' storage
   std::string record_;
 };
 

@@ -11,7 +11,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// The first rule that returns a layout decides. Rules behind `reject_one_column` can rely on two
+// The first rule that returns a layout decides. Rules after `reject_one_column` can rely on two
 // usable columns, and the last one returns a layout or throws.
 constexpr auto kLayoutRules = std::to_array<Rule*>({
     match_given_layout,  // layout="codes", columns=("id", "up")

@@ -12,7 +12,7 @@ namespace spiraltorch::read {
 /// are as good: the message shows them and names the option that chooses.
 [[nodiscard]] TableLayout detect_layout(const io::TableHead& sample, const ReadOptions& options);
 
-/// A layout that knows the names of the columns and where the data begin, but no columns.
+/// A layout with only the column titles and the first data record filled in.
 [[nodiscard]] TableLayout detect_titles(const io::TableHead& sample,
                                         const std::optional<bool>& header);
 

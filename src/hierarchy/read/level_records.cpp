@@ -10,7 +10,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// "0111" beside "011".
+// Whether the codes of `low` extend those of `high`, as "0111" extends "011".
 bool extends_codes(const Evidence& e, std::size_t low, std::size_t high) {
   return has_digit(e.value(0, high)) && e.value(0, low).size() > e.value(0, high).size() &&
          !e.any_row([&](std::size_t r) { return !e.value(r, low).starts_with(e.value(r, high)); });
@@ -110,7 +110,7 @@ Columns find_level_chain(const Evidence& e, bool titled) {
     const bool is_named = !e[c].numbers && (!titled || contains(ids, c));
     return !names_records(e, c) && !e.is_key(c) && (is_named || e.words[c].is_thing);
   };
-  std::vector<Columns> chains;  // the longest that ends in each column
+  std::vector<Columns> chains;  // the longest chain that ends in each column
   Columns best;
   for (const std::size_t low : columns) {
     Columns chain;
@@ -126,7 +126,7 @@ Columns find_level_chain(const Evidence& e, bool titled) {
     chains.push_back(std::move(chain));
   }
   if (best.size() < 2) return {};
-  // The records are called by an id, else by a text with blanks, which is no code.
+  // Records are named by an id if possible, and otherwise by a text with spaces.
   const auto fit = [&](std::size_t c) {
     if (contains(ids, c) && e.is_key(c)) return 3;
     const auto has_blank = [](std::string_view v) { return v.find(' ') != std::string_view::npos; };

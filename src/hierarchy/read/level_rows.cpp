@@ -3,12 +3,12 @@
 #include "base/index.hpp"
 #include "hierarchy/read/rows.hpp"
 
-// Reads the records of a table with one column a level. Each record is a path from a root down;
-// empty cells may repeat the record above, and short paths may repeat their last name.
+// Reads a table with one column per level. Each record is a path from a root; empty cells may
+// repeat the record above, and short paths may repeat their last name.
 namespace spiraltorch::read {
 namespace {
 
-// "s__" of a lineage that ends above the species.
+// Whether a name is a rank prefix alone, such as "s__" in a lineage that ends above the species.
 bool is_rank_alone(std::string_view name) { return name.size() == 3 && name.ends_with("__"); }
 
 }  // namespace

@@ -3,13 +3,13 @@
 
 #include "hierarchy/read/layout_rules.hpp"
 
-// Rules for tables with one column a level, whose titles name levels: "country, city", "level1,
-// level2". Known schemes of titles give the order from the root down; otherwise the values do.
+// Rules for tables with one column per level, whose titles name the levels: "country, city",
+// "level1, level2". Known schemes of titles give their order; otherwise the values do.
 namespace spiraltorch::read {
 namespace {
 
 using Levels = std::vector<TableLayout::Level>;
-using TitleWords = std::vector<ColumnTitle>;  // of all columns
+using TitleWords = std::vector<ColumnTitle>;  // one for each column
 
 // The ranks of the levels in each scheme that has them all.
 std::vector<std::vector<int>> rank_levels(const TitleWords& words, const Levels& levels) {
@@ -41,7 +41,7 @@ void drop_odd_level(const Evidence& e, const TitleWords& words, Levels& levels) 
   }
 }
 
-// From the root down, by the scheme that fits best. Empty where no scheme has all the titles.
+// Sorts the levels, root first, by the best-fitting scheme. Empty if no scheme has all the titles.
 Levels sort_by_titles(const Evidence& e, const TitleWords& words, const Levels& levels) {
   Levels out;
   int best = -1;
@@ -51,7 +51,7 @@ Levels sort_by_titles(const Evidence& e, const TitleWords& words, const Levels& 
     Levels sorted = levels;
     std::stable_sort(sorted.begin(), sorted.end(),
                      [&](const auto& a, const auto& b) { return rank_of[a.id] < rank_of[b.id]; });
-    // "City, country, region": of two schemes the one in whose order the columns are.
+    // If several schemes fit, as for "city, country, region", the one in column order wins.
     const bool down = std::is_sorted(ranks.begin(), ranks.end());  // as most tables are written
     const bool straight = down || std::is_sorted(ranks.rbegin(), ranks.rend());
     const int fit = (is_chain(e, sorted) ? 4 : 0) + (straight ? 2 : 0) + (down ? 1 : 0);
@@ -61,13 +61,13 @@ Levels sort_by_titles(const Evidence& e, const TitleWords& words, const Levels& 
   return out;
 }
 
-// From the root down, by the values. Empty where the columns are no levels of one path.
+// Sorts the levels, root first, by their values. Empty if the columns are not nested.
 Levels sort_by_values(const Evidence& e, Levels levels) {
   const auto numbers = [&](const auto& level) { return e[level.id].numbers; };
   if (std::ranges::any_of(levels, numbers)) return {};  // "order_id, product_id"
   const auto key = [&](const auto& level) { return e.is_key(level.id); };
   if (std::ranges::all_of(levels, key)) return {};  // "section, topic"
-  // "Name, team, city": what holds for a few records by chance says nothing of teams.
+  // In a small table such as "name, team, city", nesting may be a coincidence.
   const auto names_records = [&](std::size_t c) {
     return e.is_key(c) && !e[c].numbers && !e.words[c].is_attribute;
   };
@@ -112,7 +112,8 @@ Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& 
   return out;
 }
 
-// "class, subclass" whose classes are subclasses elsewhere: pairs of a tree of any depth.
+// Detects "class, subclass" whose classes are subclasses in other rows: these are edges of a tree
+// of any depth.
 Match find_recursive_pairs(const Evidence& e, const Levels& levels) {
   if (levels.size() != 2) return {};
   const std::size_t parent = levels[0].id, child = levels[1].id;
@@ -122,8 +123,8 @@ Match find_recursive_pairs(const Evidence& e, const Levels& levels) {
   return labelled_pair_layout(e, child_first ? Link{parent, child} : Link{child, parent});
 }
 
-// "Land, Bundesland, Gemeinde": a path of the levels whose titles are known and of others. A
-// country's code or capital is no level: there is one for each.
+// Extends the known levels by columns with unknown titles, as in "Land, Bundesland, Gemeinde". A
+// column that is one-to-one with a level, such as a country's code, is not a level.
 Match find_further_levels(const Evidence& e, const Levels& known) {
   Columns names, above, below;
   for (const TableLayout::Level& level : known) above.push_back(level.id);
@@ -159,7 +160,7 @@ bool fills_down(const Evidence& e, std::size_t top) {
   return e[top].filled < e.rows() && !repeats_above(e, top);
 }
 
-// Where no parent is another record's child, these titles are levels.
+// Titles such as "grandparent, parent, child" are levels if no parent is another record's child.
 Match match_generations(const Evidence& e) {
   if (e.parents_refer || e.parents.empty()) return {};
   TitleWords words = e.words;

@@ -5,8 +5,8 @@
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Rules for tables with one column a level, whose titles do not identify the levels. They are
-// recognized by their empty cells, or because each value lies below one value of the column before.
+// Rules for tables with one column per level, whose titles do not identify the levels. They are
+// recognised by their empty cells, or because each value has one value in the column before.
 namespace spiraltorch::read {
 namespace {
 
@@ -14,7 +14,7 @@ Columns select_text_columns(const Evidence& e) {
   return e.select_columns([&](std::size_t c) { return !e[c].numbers; });
 }
 
-// Tables of levels have a header as a rule: the first record is one if no other has its top level.
+// Tables of levels usually have a header: the first record is one if no other shares its top level.
 void check_level_header(const Evidence& e, TableLayout& layout) {
   const std::size_t top = layout.levels[0].id;
   std::unordered_set<std::string_view> tops;
@@ -34,14 +34,15 @@ void check_level_header(const Evidence& e, TableLayout& layout) {
 
 }  // namespace
 
-// Cells are empty where they would repeat the record above: a pivot table, or one name a record,
-// each in the column of its depth.
+// Matches tables whose cells are empty where they would repeat the record above: pivot tables, and
+// staircases.
 Match match_indented_levels(const Evidence& e) {
   const Columns columns = e.select_columns([&](std::size_t c) {
     return !e[c].numbers && !e.words[c].is_attribute && !e.holds_dates(c);
   });
   if (e.rows() < 2 || columns.size() < 2 || e.words[columns[0]].kind != NameKind::plain) return {};
-  std::size_t above = 0, indented = 0, single = 0;  // place of the last name before
+  // `above` is the column of the previous record's last name
+  std::size_t above = 0, indented = 0, single = 0;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const auto filled = [&](std::size_t c) { return !e.value(r, c).empty(); };
     const auto begin = std::find_if(columns.begin(), columns.end(), filled);
@@ -63,7 +64,8 @@ Match match_indented_levels(const Evidence& e) {
   return out;
 }
 
-// So it is where most names above others have such a record; "New York, New York" is a city.
+// Whether short paths are padded by repeating their last name. Most inner nodes must have such a
+// record, since "New York, New York" is a real city.
 bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels) {
   const std::size_t last = levels.size() - 1;
   std::unordered_set<std::string_view> above, alone;
@@ -78,7 +80,7 @@ bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels)
   return both > 0 && 2 * static_cast<std::size_t>(both) >= above.size();
 }
 
-// A name that fills two columns of such levels is no foreign key.
+// Runs before the foreign keys, since a repeated name in padded levels looks like a reference.
 Match match_padded_levels(const Evidence& e) {
   const Columns names = select_text_columns(e);
   if (names.size() < 3 || !e.has_equal_cells(names[names.size() - 2], names.back())) return {};
@@ -93,7 +95,8 @@ Match match_nested_levels(const Evidence& e) {
 Match find_nested_levels(const Evidence& e) {
   Columns names = select_text_columns(e);
   if (Match layout = find_nested_levels(e, names)) return layout;
-  std::reverse(names.begin(), names.end());  // as tables of generalizations have it
+  // generalisation tables put the most specific column first
+  std::reverse(names.begin(), names.end());
   if (e.titles.empty() && e[e.usable[0]].numbers) names.push_back(e.usable[0]);
   Match out = find_nested_levels(e, names);
   if (out && out->skip == 0 && e.titles.empty() && e.sample.columns() == 3) {

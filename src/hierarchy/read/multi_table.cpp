@@ -67,7 +67,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& 
                    [](const auto& a, const auto& b) { return a.second.naming < b.second.naming; });
   std::int64_t others = std::ssize(files) - std::ssize(found);
   for (const auto& [file, columns] : found) {
-    if (columns.naming == LabelKind::text && !find(file)) {  // the nodes have names by now
+    if (columns.naming == LabelKind::text && !find(file)) {  // the nodes already have labels
       ++others;
     } else {
       add_labels(*file, columns, *file->open(options), to);
@@ -76,7 +76,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& 
   if (others > 0) to.report().skipped.emplace_back("tables without names", others);
 }
 
-// What says itself which node lies below which is whole.
+// Rejects a file in a graph format, which is a whole hierarchy and cannot be one table of several.
 void refuse_graph_file(const TableFile& file, io::TableOptions options) {
   options.graphs = true;
   const auto table = file.open(options);
@@ -179,7 +179,7 @@ Hierarchy read_files(std::span<const std::string> paths, const ReadOptions& opti
   std::vector<TableFile> files;
   for (const std::string& path : paths) {
     if (!io::is_regular(path)) {
-      (void)io::open_file(kReadOp, path);  // says why it cannot be opened
+      (void)io::open_file(kReadOp, path);  // throws if it cannot be opened
       refuse_tables(path, "a folder or a stream among several files", "a file");
     }
     files.push_back(file_at(path));

@@ -15,7 +15,7 @@
 /// parents are joined, and the others supply labels and aliases.
 namespace spiraltorch::read {
 
-/// One of several tables. It can be opened more than once.
+/// One of several tables, which can be opened repeatedly.
 struct TableFile {
   std::string name;  ///< "nodes.dmp"
   std::string path;  ///< "taxdmp.zip: nodes.dmp": for messages
@@ -28,13 +28,14 @@ struct TableFile {
 /// titles. Without names.dmp taxa are called by their numbers. Nothing where the files are others.
 [[nodiscard]] std::optional<Hierarchy> read_taxonomy(const std::vector<TableFile>& files);
 
-/// Those with parents are joined; those with ids and names alone give labels and further names.
-/// The columns' titles and values decide which is which. FormatError where a table is neither.
+/// Reads several tables. Those with parents are joined, and those with only ids and names supply
+/// labels and aliases. The columns' titles and values decide which is which. FormatError if a table
+/// is neither.
 [[nodiscard]] Hierarchy read_several(const std::vector<TableFile>& files,
                                      const ReadOptions& options);
-/// The same of files. A single one is read as `Hierarchy::read` does.
+/// Reads several files in this way. A single one is read as by `Hierarchy::read`.
 [[nodiscard]] Hierarchy read_files(std::span<const std::string> paths, const ReadOptions& options);
-/// The same of the tables in a folder, without those in folders below.
+/// Reads the tables of a folder in this way, without its subfolders.
 [[nodiscard]] Hierarchy read_folder(const std::string& path, const ReadOptions& options);
 [[nodiscard]] Hierarchy read_archived(const io::ArchivedTables& tables, const ReadOptions& options);
 

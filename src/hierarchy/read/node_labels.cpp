@@ -17,14 +17,14 @@
 namespace spiraltorch::read {
 namespace {
 
-// The node of an id; "1.0" is 1, as tables with gaps write it.
+// The node with this id. "1.0" matches 1, as tables with missing values write it.
 std::int32_t find_node(const NodeNames& nodes, std::string_view id) {
   const std::int32_t node = nodes.find(id);
   const std::string_view whole = node < 0 ? whole_part(id) : std::string_view{};
   return whole.empty() ? node : nodes.find(whole);
 }
 
-// "id, name", perhaps with remarks: a name each for things, and no word for what they lie below.
+// Whether the titles are those of a label table: an id and a name, and no parent.
 bool has_label_titles(const std::vector<std::string>& titles) {
   bool id = false, label = false;
   for (const std::string& title : titles) {
@@ -61,8 +61,8 @@ bool have_labels(const ColumnStats& data, std::size_t id, const NodeNames& nodes
   return 2 * labelled > known;
 }
 
-// Categories and products both count from 1: what has a label already is called so here as well,
-// now and then, or it is another thing.
+// Rejects a table whose labels contradict all existing ones. Its ids then number other things, as
+// categories and products both count from 1.
 void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& data,
                                const LabelColumns& columns, const NodeNames& nodes) {
   std::string example;
@@ -99,7 +99,7 @@ bool holds_only_labels(const io::TableHead& sample, const ReadOptions& options) 
   TableLayout layout;
   try {
     ReadOptions open = options;
-    if (named) open.columns.clear();  // those of the other table
+    if (named) open.columns.clear();  // they name columns of the other table
     layout = detect_layout(sample, open);
   } catch (const FormatError&) {
     return true;

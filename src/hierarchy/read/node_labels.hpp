@@ -12,10 +12,10 @@
 /// parents. The column of ids is the one that matches the most known nodes.
 namespace spiraltorch::read {
 
-/// What a column holds: names, in this order those for labels.
+/// The kinds of name columns, in their order of preference as labels.
 enum class LabelKind : std::uint8_t {
   name,
-  text,    ///< "title", "description": of nodes, or of things that belong to them
+  text,    ///< "title", "description": may describe something else
   further  ///< synonyms
 };
 
@@ -31,8 +31,9 @@ struct LabelColumns {
 
 /// Whether a table describes nodes alone, without their parents.
 [[nodiscard]] bool holds_only_labels(const io::TableHead& sample, const ReadOptions& options);
-/// The columns, by the nodes that the ids are of; nothing where the table has other attributes of
-/// them. FormatError where they are of none, or where other things seem to have the same numbers.
+/// Finds the columns of ids and labels by matching the known nodes; nullopt if the table holds
+/// other attributes. FormatError if no column matches, or if its numbers seem to identify other
+/// things.
 [[nodiscard]] std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
                                                              const NodeNames& nodes);
 /// Gives nodes their labels and further names. Returns how many records match no node.

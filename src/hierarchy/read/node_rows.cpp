@@ -7,7 +7,7 @@
 #include "hierarchy/read/rows.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Reads tables with one node a record and no column of parents. The parent follows from the node's
+// Reads tables with one node per record and no parent column. The parent follows from the node's
 // code, or from its depth and the order of the records.
 namespace spiraltorch::read {
 

@@ -27,14 +27,15 @@ bool holds_children(const io::TableHead& sample) {
   return false;
 }
 
-// Whether a neighbour's line ends with its data, and a node's with a number.
+// Whether it is NetworkX's multiline adjacency list: a node's line ends with a count, and a
+// neighbour's with its data.
 bool is_multiline_adjacency(const io::TableHead& sample) {
   std::size_t neighbours = 0;
   for (std::size_t r = 0; r < sample.rows(); ++r) neighbours += sample.value(r, 1) == "{}" ? 1 : 0;
   return neighbours > 0 && neighbours < sample.rows();
 }
 
-// "animal: mammal bird": whether words behind a colon, and no whole names there, stand before one.
+// Whether lines such as "animal: mammal bird" list single words that are parents on other lines.
 bool may_list_words(const io::TableHead& sample) {
   if (sample.delimiter() != ':') return false;
   std::unordered_set<string_view> named;

@@ -14,7 +14,7 @@
 namespace spiraltorch::read {
 namespace {
 
-// "x2" of "t1_x2".
+// Strips a prefix up to its separator: "t1_x2" becomes "x2".
 std::string_view behind_sign(std::string_view name) {
   const std::size_t sign = name.find_first_of("_:/#-");
   return sign == std::string_view::npos ? std::string_view{} : name.substr(sign + 1);
@@ -40,7 +40,7 @@ class NodeNormalizer {
 
   HierarchyBuilder run(std::vector<std::string>* root_marks) {
     const bool pairs = layout_.kind == TableLayout::Kind::pairs;
-    if (pairs) find_lists();  // a first line "x, a|b" is linked by its parts
+    if (pairs) find_lists();  // first, since a line "x, a|b" is linked only through its parts
     if (layout_.maybe_header) find_header();
     if (layout_.doubted_header) doubt_header(layout_.titles[0], layout_.titles[1]);
     if (layout_.by_label) find_labels();
@@ -94,7 +94,7 @@ class NodeNormalizer {
     const auto numbered = [this](std::int32_t node) {
       return std::any_of(name(node).begin(), name(node).end(), is_digit);
     };
-    if (numbered(0) && numbered(1)) return;  // names of columns have no digits as a rule
+    if (numbered(0) && numbered(1)) return;  // column titles rarely have digits
     const FirstEdge first = classify_first_edge(edges, builder_.roots(), at(count()));
     if (first == FirstEdge::one_of_several) {
       builder_.report().warnings.push_back(
@@ -148,7 +148,7 @@ class NodeNormalizer {
     }
     if (stands_for_none("-1")) drop_mark("-1");
     if (!layout_.own_records) return;
-    for (const std::string_view mark : {"0", "NA"}) {  // R's, or Namibia
+    for (const std::string_view mark : {"0", "NA"}) {  // R's missing value, or Namibia
       if (stands_for_none(mark)) drop_mark(mark);
     }
     const std::int32_t word = word_among_numbers();
@@ -160,8 +160,8 @@ class NodeNormalizer {
                                            below);
   }
 
-  // "NO_MANAGER", "(blank)", "00000000": the one parent without a record and without a number,
-  // where all other names are numbers and some of them parents. Else -1.
+  // Finds a root marker such as "NO_MANAGER" or "(blank)": the only parent that has no record and
+  // is not a number, if all other names are numbers. Otherwise -1.
   [[nodiscard]] std::int32_t word_among_numbers() const {
     std::int32_t word = -1;
     bool linked = false;
@@ -176,7 +176,7 @@ class NodeNormalizer {
     return linked ? word : -1;
   }
 
-  // The records that parents are written by the labels of.
+  // Resolves parents that are given by label to the records with those labels.
   void find_labels() {
     check_interrupt();
     const NodeNames& names = builder_.names();
@@ -193,11 +193,11 @@ class NodeNormalizer {
         text(unclear, " parents are called like several records, and are nodes of their own"));
   }
 
-  // "t1_x2" for the record x2: where no parent has a record, what stands behind its first sign may.
+  // If no parent has a record, tries the parents without their prefix: "t1_x2" for the record x2.
   void find_prefixes() {
     check_interrupt();
     std::vector<std::pair<std::int32_t, std::int32_t>> found;
-    bool numbers = true;  // that stand behind any name: "group 1"
+    bool numbers = true;  // all suffixes are numbers, which may follow any name: "group 1"
     for (std::int32_t i = 0; i < count(); ++i) {
       if (is_gone(i) || sides_[at(i)] == kChild) continue;
       if (sides_[at(i)] != kParent) return;
@@ -211,7 +211,7 @@ class NodeNormalizer {
     for (const auto& [parent, record] : found) move(parent, record);
   }
 
-  // "Grand Total" at the end of an export, "Total" in each of its groups: sums of other columns.
+  // Finds summary rows, such as "Grand Total" at the end of an export and "Total" in each group.
   void find_totals() {
     check_interrupt();
     const bool levels = layout_.kind == TableLayout::Kind::levels;
@@ -228,7 +228,7 @@ class NodeNormalizer {
         totals.push_back(i);
       }
     }
-    if (levels && names.has_labels()) {  // one alone may be a company
+    if (levels && names.has_labels()) {  // a single one may be a company's name
       for (std::int32_t i = 0; i < count(); ++i) {
         if (names.label(i) != name(i) && means_total(names.label(i))) totals.push_back(i);
       }
@@ -245,7 +245,7 @@ class NodeNormalizer {
     if (dropped > 0) builder_.report().skipped.emplace_back("totals", dropped);
   }
 
-  // "Europe Total" or "Total Europe" beside "Europe".
+  // Whether a title is a subtotal of another node: "Europe Total" or "Total Europe" for "Europe".
   [[nodiscard]] bool adds_up(std::string_view title) const {
     const std::size_t first = title.find(' '), last = title.rfind(' ');
     if (last == std::string_view::npos) return false;
@@ -256,9 +256,8 @@ class NodeNormalizer {
            (is_group(title.substr(first + 1)) && means_total(title.substr(0, first)));
   }
 
-  // Whether a mark that is nobody's own stands for "no parent". So it does where all other parents
-  // have a record of their own. "-1" does too where all other names are whole numbers above it, "0"
-  // where some parents have a record: others may have left.
+  // Whether a marker without a record means "no parent". It does if all other parents have records.
+  // "-1" also does if all other names are larger integers, and "0" if some parents have a record.
   [[nodiscard]] bool stands_for_none(std::string_view mark) const {
     const std::int32_t node = builder_.names().find(mark);
     if (node < 0 || sides_[at(node)] != kParent) return false;
@@ -273,7 +272,7 @@ class NodeNormalizer {
     return !has_unknown_parents || linked || mark == "-1";
   }
 
-  // "2.0" is "2" where a whole column is written so and no other number has a fraction.
+  // Merges "2.0" with "2" if a whole column is written so and no number has a fraction.
   void find_floats() {
     check_interrupt();
     if (!all_floats(kParent) && !all_floats(kChild)) return;
@@ -313,11 +312,11 @@ class NodeNormalizer {
     }
   }
 
-  // Lists in cells of one side. With '|' and ';' one part that is known from the other side tells
-  // that all such names are lists; a comma stands in names as well, so all its parts have to be.
+  // Splits lists in the cells of one side. For '|' and ';', one part that is known from the other
+  // side suffices. Names contain commas too, so for these all parts must be known.
   void split_lists(unsigned char side) {
     std::unordered_map<std::int32_t, std::vector<std::string>> found;
-    bool known_bars = side == kChild;  // whose title is a plural
+    bool known_bars = side == kChild;  // its title is a plural
     for (std::int32_t i = 0; i < count(); ++i) {
       if (sides_[at(i)] != side) continue;
       const char sign = list_sign(name(i));
@@ -418,11 +417,12 @@ class NodeNormalizer {
 
   HierarchyBuilder builder_;
   const TableLayout& layout_;
-  std::vector<unsigned char> sides_;  // of each node: the columns in which it appears
-  std::vector<std::int32_t> into_;    // of each node the one that it becomes; none: all stay
-  std::unordered_map<std::int32_t, std::vector<std::string>> lists_;  // names in one cell
+  std::vector<unsigned char> sides_;  // for each node, the columns in which it occurs
+  std::vector<std::int32_t> into_;    // the node that each is merged into; empty if none is
+  // the parts of each name that is a list
+  std::unordered_map<std::int32_t, std::vector<std::string>> lists_;
   std::int64_t unsplit_ = 0;  // cells with commas that may be lists
-  bool whole_ = false;        // names lose their ".0"
+  bool whole_ = false;        // whether ".0" is removed from names
 };
 
 }  // namespace

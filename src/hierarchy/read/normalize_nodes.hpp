@@ -14,9 +14,9 @@ namespace spiraltorch::read {
 [[nodiscard]] HierarchyBuilder normalize_nodes(HierarchyBuilder builder, const TableLayout& layout,
                                                std::vector<std::string>* root_marks = nullptr);
 
-/// A parent's name, where no parent is among the children though some of these have none, or though
-/// most parents end in a child's number: the parents are written in another way than the records.
-/// Else empty.
+/// An example of a parent that seems to be spelled differently from the records, or empty. That is
+/// the case if no parent is also a child, although some children are roots or most parents end in a
+/// child's number.
 [[nodiscard]] std::string parent_without_record(const HierarchyBuilder& builder);
 
 /// Whether the first edge shares a node with another; else whether it is the only such one.
@@ -25,12 +25,12 @@ enum class FirstEdge : std::uint8_t { linked, alone, one_of_several };
                                             const std::vector<std::int32_t>& roots,
                                             std::size_t nodes);
 
-/// Whether the first two names begin as others do: with small letters, capitals or none of both.
-/// Titles often differ.
+/// Whether the first two names begin like the others: lowercase, uppercase or neither. Column
+/// titles often differ.
 [[nodiscard]] bool is_written_alike(const std::vector<std::string>& names);
 
 struct Shape {
-  static constexpr std::int64_t kSmall = 8;  ///< nodes: with fewer, any shape is ordinary
+  static constexpr std::int64_t kSmall = 8;  ///< with fewer nodes, no shape is suspicious
   std::int64_t nodes = 0, roots = 0, leaves = 0, isolated = 0;
 
   [[nodiscard]] bool is_scattered() const { return nodes >= kSmall && 2 * roots > nodes; }

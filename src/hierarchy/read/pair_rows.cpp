@@ -1,3 +1,4 @@
+// Reads the layouts in which a record names a node and its parents or children.
 #include <algorithm>
 #include <charconv>
 #include <cmath>
@@ -18,8 +19,8 @@ void Rows::other_width(const io::Table& record) {
   }
   std::size_t filled = record.size();
   while (filled > width_ && stripped(record.text(filled - 1)).empty()) --filled;
-  // Editors cut white space off a line's end, and with it the tab before a root's empty parent;
-  // sheets leave out the commas of empty cells.
+  // Editors trim trailing white space, and with it the tab before a root's empty parent.
+  // Spreadsheets omit the commas of trailing empty cells.
   const bool cut = record.delimiter() == '\t' || record.delimiter() == ' ' ||
                    layout_.parents.empty() || (layout_.skip > 0 && layout_.titles.size() > 2);
   if (filled == width_ || (filled < width_ && cut)) return;
@@ -86,7 +87,7 @@ void PairRows::refuse_nameless(const io::Table& record) const {
   record.refuse(Errc::invalid_value, kGot, kExpected, layout_.child);
 }
 
-// Where parents come first, one without children may stand alone.
+// If parents come first, a parent without children may be alone in its record.
 void PairRows::without_child(const io::Table& record) {
   for (const std::size_t parent : layout_.parents) {
     const std::string_view name = names_(record, parent);

@@ -15,7 +15,8 @@
 namespace spiraltorch::read {
 namespace {
 
-// Whether another column holds a cell of this one: then they are children and parents.
+// Whether another column contains one of this column's values, which makes them children and
+// parents.
 bool refers_to_column(const io::TableHead& sample, std::size_t column) {
   std::unordered_set<std::string> paths;
   for (std::size_t r = 0; r < sample.rows(); ++r) paths.emplace(sample.value(r, column));
@@ -28,8 +29,8 @@ bool refers_to_column(const io::TableHead& sample, std::size_t column) {
   return false;
 }
 
-// Titles say which column holds paths; ranks need none, nor does " > " in a table without titles.
-// The title may be in the first record.
+// Detects a column of paths by its title, which may be in the first record. Rank prefixes need no
+// title, and neither does " > " in a table without a header.
 std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, std::size_t column,
                                                    const Header& known, bool stated) {
   std::string lines;
@@ -55,7 +56,8 @@ std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, 
   return named || clear ? dialect : std::nullopt;
 }
 
-// Whether each path has a record, its parents' among them: then ids are those of nodes.
+// Whether every path has a record, including the ancestors' paths. The records' ids then identify
+// nodes.
 bool has_record_per_node(const io::TableHead& sample, std::size_t column, std::size_t first,
                          const io::PathDialect& dialect) {
   std::unordered_set<std::string> paths, parents;
@@ -85,7 +87,8 @@ std::optional<std::size_t> find_id_column(const io::TableHead& sample, std::size
   return {};
 }
 
-// "Shop value" above "All > Food": one name that begins no path, where all other cells are paths.
+// Whether the first cell is a title, such as "Shop value" above "All > Food": a single name that
+// begins no path.
 bool begins_with_title(const io::TableHead& sample, std::size_t column,
                        const io::PathDialect& dialect) {
   io::TextLines names;

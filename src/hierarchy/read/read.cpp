@@ -23,7 +23,8 @@ namespace {
 
 using read::TableLayout;
 
-// Conversions of columns that are not read can be saved; a text's are needed to know its records.
+// Lets typed formats skip the conversion of unused columns. Text formats must split every record
+// anyway.
 void select_columns(io::Table& table, const TableLayout& layout) {
   if (table.delimiter() != 0 || layout.kind != TableLayout::Kind::pairs) return;
   std::vector<std::size_t> columns = layout.parents;
@@ -58,7 +59,8 @@ void report_on(HierarchyReport& report, std::size_t skip, const io::Skipped& ski
             "no edges: a hierarchy needs at least one edge between two nodes"));
 }
 
-// "Ann Lee" beside the ids 1, 2, 3: a tree of such parents has one level, and is wrong.
+// Rejects parents such as "Ann Lee" for the ids 1, 2, 3, which would give a wrong tree of one
+// level.
 void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layout,
                             const HierarchyBuilder& builder) {
   const std::string parent = read::parent_without_record(builder);
@@ -128,7 +130,7 @@ Hierarchy read_as(const TableOrigin& origin, io::TableHead& sample, io::Table& t
   }
 }
 
-// A format that says itself which node lies below which.
+// Reads a format whose edges are explicit.
 Hierarchy read_graph(const TableOrigin& origin, io::GraphTable& table, const ReadOptions& options) {
   read::GraphRows rows(origin.op);
   while (table.next()) {
@@ -170,7 +172,7 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOpti
 
 Hierarchy read_table(const TableOrigin& origin, io::Table& table, const GivenColumns& columns) {
   io::TableHead sample(origin.op, origin.path, origin.code, table);
-  if (!sample.next()) fail_empty(origin);  // the first record is what an unknown name is said of
+  if (!sample.next()) fail_empty(origin);  // errors about unknown columns refer to the first record
   TableLayout layout = read::detect_titles(sample, columns.header);
   layout.given = true;
   layout.every_key = columns.every_key;

@@ -1,3 +1,4 @@
+// The row readers, which turn a table's records into nodes and edges, one for each kind of layout.
 #pragma once
 
 #include <cstdint>
@@ -13,15 +14,15 @@
 
 namespace spiraltorch::read {
 
-/// Records left out, by reason.
+/// The numbers of skipped records, by reason.
 struct LeftOut {
-  std::int64_t headers = 0;    ///< that are repeated within the data
+  std::int64_t headers = 0;    ///< repeated headers within the data
   std::int64_t empty = 0;      ///< without child and parent
   std::int64_t relations = 0;  ///< of another kind than the one that is read
-  std::int64_t weights = 0;    ///< cells that are no weight; their edges are read
+  std::int64_t weights = 0;    ///< invalid weights; their edges are still read
 };
 
-/// What the readers of records share: their width, the header's copies.
+/// The base of the row readers: it checks the records' width and skips repeated headers.
 class Rows {
  public:
   Rows(const io::Table& table, const TableLayout& layout, std::string_view op)
@@ -31,14 +32,14 @@ class Rows {
   [[nodiscard]] const LeftOut& left_out() const noexcept { return left_out_; }
 
  protected:
-  /// FormatError for a record that is wider than the first, or, but for a root's at a line's end,
-  /// narrower.
+  /// Throws FormatError for a record that is wider or narrower than the first. A root may omit its
+  /// last, empty cell.
   void check_width(const io::Table& record) {
     if (record.size() == width_ || !text_) return;
     other_width(record);
   }
   [[nodiscard]] bool repeats_header(const io::Table& record) const;
-  /// Checks the width, and counts a repeated header, for which it is false.
+  /// Checks the width. Returns false for a repeated header, and counts it.
   [[nodiscard]] bool is_data(const io::Table& record);
   /// The cell of the layout's label; empty without one.
   [[nodiscard]] std::string_view label(const io::Table& record) const;
@@ -54,7 +55,8 @@ class Rows {
   void other_width(const io::Table& record);
 };
 
-/// A child and its parents a record, and the two forms beside it.
+/// Reads the layouts `pairs`, `children` and `lines`, in which a record names a node and its
+/// relatives.
 class PairRows : public Rows {
  public:
   PairRows(const io::Table& table, const TableLayout& layout, std::string_view op)
@@ -79,8 +81,8 @@ class PairRows : public Rows {
   void label(const io::Table& record, std::int32_t node, std::size_t column);
 
   std::optional<std::size_t> definition_;
-  std::string title_;            // of the children, where a record holds it
-  std::string relation_ = "\n";  // of the record before
+  std::string title_;            // the child column's title, if a record holds it
+  std::string relation_ = "\n";  // the previous record's relation
   bool is_selected_ = true;      // whether such edges are read
   bool inverse_ = false;
   std::vector<std::int32_t> lines_;  // node of each record
@@ -91,7 +93,7 @@ class LevelRows : public Rows {
  public:
   using Rows::Rows;
   void take(const io::Table& record);
-  /// The nodes with names of their own: with as much of the path as tells them apart.
+  /// Names each node by as much of its path as makes it unique.
   [[nodiscard]] HierarchyBuilder finish();
 
  private:
@@ -100,7 +102,7 @@ class LevelRows : public Rows {
   std::vector<std::pair<std::int32_t, std::string>> aliases_;
 };
 
-/// A code and its title a record. The parents are found when all codes are known.
+/// Reads records of a code and its title. The parents are found when all codes are known.
 class CodeRows : public Rows {
  public:
   using Rows::Rows;
@@ -108,7 +110,7 @@ class CodeRows : public Rows {
   [[nodiscard]] HierarchyBuilder finish();
 };
 
-/// A node a record, below the last one of a lesser depth.
+/// Reads one node from each record. Its parent is the last node of a lesser depth.
 class DepthRows : public Rows {
  public:
   using Rows::Rows;
@@ -127,7 +129,7 @@ class DepthRows : public Rows {
 
 /// Code and title of a line such as "111 Crop production".
 [[nodiscard]] std::pair<std::string_view, std::string_view> split_code(std::string_view cell);
-/// 2 of "2", "..2" and "Tier 2".
+/// The depth in a cell: 2 for "2", "..2" and "Tier 2".
 [[nodiscard]] std::optional<std::size_t> depth_of(std::string_view cell);
 /// The bytes of white space before a cell's text.
 [[nodiscard]] std::size_t indent_of(std::string_view cell);

@@ -12,24 +12,24 @@
 /// detected once, from the first records, by the ordered table of rules in layout_detector.cpp.
 namespace spiraltorch::read {
 
-/// Which columns of a table say what: chosen once, from its first records.
+/// The roles of a table's columns, chosen once from its first records.
 struct TableLayout {
   enum class Kind : std::uint8_t {
-    pairs,     ///< a child and its parents a record
-    levels,    ///< a path from a root down a record, one column a level
-    children,  ///< a parent and all its children a record
+    pairs,     ///< each record has a child and its parents
+    levels,    ///< each record is a path, with a column for each level
+    children,  ///< each record has a parent and all its children
     lines,     ///< a name and the number of the record that holds its parent
-    codes,     ///< a node a record, whose code begins with that of its parent
-    depth      ///< a node a record, below the last one of a lesser depth or indent
+    codes,     ///< each record is a node whose code extends its parent's
+    depth      ///< each record is a node below the last shallower one
   };
-  /// One column a level: what tells its nodes apart, and what they are called.
+  /// The columns of one level: its nodes' ids, and optionally their labels.
   struct Level {
     std::size_t id = 0;
     std::optional<std::size_t> label{};
   };
 
   Kind kind = Kind::pairs;
-  std::size_t skip = 0;               ///< records before the first of the hierarchy
+  std::size_t skip = 0;               ///< the number of records before the data
   std::vector<std::string> titles{};  ///< names of the columns, where a record holds them
   std::size_t child = 0;
   std::vector<std::size_t> parents{};
@@ -37,7 +37,7 @@ struct TableLayout {
   std::optional<std::size_t> relation{};
   std::optional<std::size_t> label{};  ///< of the child, or of the last node of a path
   std::optional<std::size_t> parent_label{};
-  std::optional<std::size_t> alias{};  ///< another name of that node, which some parents have
+  std::optional<std::size_t> alias{};  ///< an alias of that node, by which some parents are given
   std::optional<std::size_t> depth{};  ///< without it, the indent of `child` is the depth
   std::vector<Level> levels{};         ///< from the root down
 
@@ -47,15 +47,14 @@ struct TableLayout {
   bool given = false;           ///< the caller named the columns: a bad weight is an error
   bool every_key = false;       ///< an object without one of the keys is an error, not a root
   bool maybe_header = false;    ///< the first record may be one: the whole file decides
-  bool doubted_header = false;  ///< the first record was taken for one, though written like others
+  bool doubted_header = false;  ///< the assumed header looks like the other records
   bool own_records = false;     ///< every node has a record of its own, so "0" marks roots
-  bool among_records =
-      false;               ///< a column of parents beside records: some of these are the parents
-  bool by_label = false;   ///< parents are written by the label of their record
-  bool fill_down = false;  ///< an empty cell on the left repeats the one above
-  bool padded = false;     ///< a record's last name is repeated up to the last level
+  bool among_records = false;   ///< the parents are expected to have records of their own
+  bool by_label = false;        ///< parents are written by the label of their record
+  bool fill_down = false;       ///< an empty cell on the left repeats the one above
+  bool padded = false;          ///< a record's last name is repeated up to the last level
 
-  bool by_position = false;  ///< only their order says which column has the children
+  bool by_position = false;  ///< only the columns' order says which has the children
 
   /// The column "definition" or "description" beside pairs, unless it has another role.
   [[nodiscard]] std::optional<std::size_t> definition() const;

@@ -42,7 +42,8 @@ std::unique_ptr<io::Table> open_part(const std::string& path, const ReadOptions&
   if (facts && facts->size == 0) return nullptr;
   io::TableOptions how = table_options(kReadParts, options);
   how.graphs = false;
-  const bool runs = delimiter == ' ' && !options.delimiter;  // a given space is a single one
+  // an explicit space delimiter does not match runs
+  const bool runs = delimiter == ' ' && !options.delimiter;
   if (delimiter != 0) how.continues = io::Layout{delimiter, runs, width};
   if (delimiter != 0 && !runs) how.delimiter = delimiter;
   return io::open_table(kReadParts, path, how);
@@ -65,8 +66,8 @@ bool shows_layout(const io::TableHead& sample, const ReadOptions& options) {
          std::ranges::none_of(options.columns, is_lacking);
 }
 
-// Exports put the header into a file of its own. Gives the sample behind that header, or null if
-// the first record of `first` is no header, or if the sample begins with a header like it.
+// Some exports put the header in a file of its own. Returns the sample with that header prepended,
+// or null if `first` does not begin with a header, or if the sample has its own.
 std::unique_ptr<io::TableHead> prepend_header(const std::string& first, const io::TableHead& sample,
                                               const ReadOptions& options) {
   if (!sample.names().empty()) return nullptr;
@@ -93,8 +94,8 @@ bool prepend_comment(const std::vector<std::string>& comments, io::TableHead& sa
   return false;
 }
 
-// The first file that shows the layout, or else the longest, below the header of the files before
-// it.
+// A sample of the first file that shows the layout, or else of the longest, with the header of the
+// files before it.
 std::unique_ptr<io::TableHead> find_layout_sample(const std::vector<std::string>& files,
                                                   const ReadOptions& options) {
   std::unique_ptr<io::TableHead> sample;
@@ -117,8 +118,8 @@ std::unique_ptr<io::TableHead> find_layout_sample(const std::vector<std::string>
   return std::move(whole ? whole : sample);
 }
 
-// The layout of the same columns under another header; those that it lacks are absent. With
-// `any_spelling`, "Parent ID" matches "parent_id". Of equal titles the second matches the second.
+// Maps a layout's columns to another header; those that it lacks become absent. With
+// `any_spelling`, "Parent ID" matches "parent_id". Repeated titles are matched in order.
 TableLayout under_header(const TableLayout& first, const HeaderCells& header,
                          bool any_spelling = false) {
   const auto keys = [any_spelling](HeaderCells titles) {
@@ -157,7 +158,7 @@ bool adopt_header(const io::Table& table, const PartLayout& layout, TableLayout&
   return has_edge_columns(found);
 }
 
-// The same for the comment above that record, where NumPy writes the header.
+// Like `adopt_header`, for the comment above the record, where NumPy writes its header.
 bool adopt_comment(const io::Table& table, const PartLayout& layout, TableLayout& own) {
   const HeaderCells cells = split_comment_titles(table.skipped().heading, layout.delimiter);
   const TableLayout found = under_header(layout.table, cells, true);
@@ -217,7 +218,7 @@ void normalize_part(HierarchyBuilder builder, const TableLayout& layout, TablePa
   }
   for (const Edge& e : builder.edges()) flag(e.child, TablePart::kHasRecord);
   for (const std::int32_t root : builder.roots()) flag(root, TablePart::kHasRecord);
-  if (builder.edges().empty()) builder.root(0);  // also of a file of self-edges
+  if (builder.edges().empty()) builder.root(0);  // also for a file with only self-edges
   out.tree = builder.finish();
 }
 
@@ -257,7 +258,8 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
     check_interrupt();
     if (layout.has_keys == table->names().empty())
       table->refuse(table->format(), "the format of the first file");
-    if (layout.has_keys) {  // they appear as records bring them: a root may lack that of its parent
+    // keys appear as records bring them, and a root may lack the parent's key
+    if (layout.has_keys) {
       if (std::exchange(keys, table->names().size()) != table->names().size())
         own = under_header(layout.table, table->names());
     } else if (!rows && adopt_header(*table, layout, own)) {

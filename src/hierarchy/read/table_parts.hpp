@@ -12,7 +12,7 @@
 
 namespace spiraltorch::read {
 
-/// What all files of a table share.
+/// The layout that all files of a table share.
 struct PartLayout {
   TableLayout table{};                 ///< of a file without a header of its own
   std::vector<std::string> heading{};  ///< the records before the first edge
@@ -31,7 +31,7 @@ struct PartLayout {
   }
 };
 
-/// One file, with node ids of its own.
+/// The hierarchy of one file, with its own node indices.
 struct TablePart {
   /// A name that marks roots here, such as NULL or 0, remains a parent. It is a node after all
   /// if it has a record in another file.

@@ -44,8 +44,8 @@ void TreeNames::merge_padding() {
   }
 }
 
-// The last names on the path to a node. Where they are long these are two, or one: paths of all
-// nodes of a deep tree would take more room than the tree.
+// Joins the last `names` names of a node's path. Long names shorten it to two or one, since full
+// paths would take quadratic space in a deep tree.
 std::string TreeNames::join_path(std::int32_t node, std::size_t names) const {
   constexpr std::size_t kLong = 1000;  // bytes
   std::vector<std::int32_t> texts;
@@ -65,7 +65,7 @@ std::string TreeNames::join_path(std::int32_t node, std::size_t names) const {
   return out;
 }
 
-// "x'" for an "x" that another node has, then "x (3)".
+// Makes a taken name unique: "x" becomes "x'", then "x (3)".
 std::string TreeNames::make_unique_name(const std::string& name, const NameTable& taken) {
   const auto is_taken = [&](const std::string& n) {
     return texts_.find(n) >= 0 || taken.find(n) >= 0;
@@ -79,7 +79,7 @@ std::string TreeNames::make_unique_name(const std::string& name, const NameTable
 }
 
 std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
-  constexpr std::size_t kWhole = 1000;  // names of a path, at most
+  constexpr std::size_t kWhole = 1000;  // the most names in a path
   std::vector<std::int32_t> uses(at(texts_.size()), 0);
   for (const Node& n : nodes_) {
     if (n.text >= 0) ++uses[at(n.text)];

@@ -13,44 +13,44 @@
 /// nodes have is prefixed with as much of its path as distinguishes them.
 namespace spiraltorch::read {
 
-/// Nodes of trees that are identified by their position: they get names of their own, their text
-/// with as much of the path to it as tells them apart ("Hats/Women", "Shirts/Women").
+/// Collects tree nodes, and names each by its text and the shortest distinguishing part of its
+/// path: "Hats/Women", "Shirts/Women".
 class TreeNames {
  public:
   static constexpr std::int32_t kNoParent = -1;
 
-  /// A node below another one, or a root.
+  /// Adds a child of `parent`, or a root for `kNoParent`.
   std::int32_t add(std::int32_t parent, std::string_view text, std::string_view label = {},
                    double weight = 1.0);
-  /// The same, or the node that this parent already has by this text.
+  /// Like `add`, but returns the parent's existing child with this text if there is one.
   std::int32_t path(std::int32_t parent, std::string_view text, std::string_view label = {});
   void set_label(std::int32_t node, std::string_view label) {
     nodes_[static_cast<std::size_t>(node)].label = texts_.intern(label);
   }
-  /// Makes a node that is its parent's only child, and has its text, the parent again: tables of
-  /// unequal depth are filled up so. Parents precede their children.
+  /// Merges an only child into its parent if both have the same text, which is how tables pad short
+  /// paths. Parents must precede their children.
   void merge_padding();
 
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(nodes_); }
-  /// Adds nodes and edges to a builder that has none. Returns the node of each that was added; of
-  /// one that was folded, that of its parent.
+  /// Adds the nodes and edges to an empty builder. Returns the builder's id of each added node; a
+  /// merged node gets its parent's.
   std::vector<std::int32_t> finish(HierarchyBuilder& builder);
 
  private:
   struct Node {
     std::int32_t parent;
-    std::int32_t text;   // in texts_; -1: folded
+    std::int32_t text;   // index in texts_; -1 for a merged node
     std::int32_t label;  // in texts_, or -1
-    double weight;       // of the edge above it
+    double weight;       // of the edge to its parent
   };
   [[nodiscard]] std::string join_path(std::int32_t node, std::size_t names) const;
   [[nodiscard]] std::string make_unique_name(const std::string& name, const NameTable& taken);
 
   NameTable texts_;
-  NameTable paths_;                       // parent and text of nodes, as bytes
+  NameTable paths_;                       // keys made of a node's parent and text
   std::vector<std::int32_t> path_nodes_;  // node of each of the paths
   std::vector<Node> nodes_;
-  std::unordered_map<std::string, std::int64_t> repeats_;  // how often a name was wanted again
+  std::unordered_map<std::string, std::int64_t> repeats_;  // number of collisions of each name
 };
 
 /// Records that names which a file gives beside labels are ids, unless all are such as `TreeNames`

@@ -24,7 +24,7 @@ std::string collapse_spaces(std::string_view name) {
     const std::string_view rest = stripped(name);
     if (rest.size() < name.size()) out.push_back(' ');
     name = rest;
-    std::size_t length = 1;  // of a character
+    std::size_t length = 1;  // bytes of this character
     while (length < name.size() && (static_cast<unsigned char>(name[length]) & 0xC0U) == 0x80U)
       ++length;
     out.append(name.substr(0, length));
@@ -33,7 +33,7 @@ std::string collapse_spaces(std::string_view name) {
   return out;
 }
 
-// White space at an end, twice in a row, or other than a space.
+// Whether a name has white space at an end, twice in a row, or of another kind than a space.
 bool has_odd_space(std::string_view name) {
   bool blank = true;
   char before = 0;
@@ -63,7 +63,8 @@ void warn_of_look_alikes(const NodeNames& names, HierarchyReport& report) {
                                  " from another only in white space or Unicode form: ", first));
 }
 
-// "ANN" beside "Ann". Distinct names may be so alike, so one must be a root or both be siblings.
+// Warns of names such as "ANN" and "Ann". To avoid false alarms, one must be a root or both be
+// siblings.
 void warn_of_spellings(HierarchyBuilder& builder) {
   constexpr std::int64_t kMostSiblings = 1'000'000;  // nodes; with more, only roots are compared
   const NodeNames& names = builder.names();
@@ -102,7 +103,7 @@ void warn_of_shape(const Shape& shape, HierarchyReport& report) {
   }
 }
 
-// "2" of "E-2", "0002" and "Ann (2)".
+// The number at a name's end: "2" for "E-2", "0002" and "Ann (2)".
 std::string_view trailing_number(std::string_view name) {
   if (name.ends_with(')')) name.remove_suffix(1);
   std::size_t begin = name.size();
@@ -153,8 +154,8 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
   const auto known = [&](const Edge& e) { return recorded[at(e.parent)]; };
   if (std::any_of(edges.begin(), edges.end(), known)) return {};
   if (!builder.roots().empty()) return names[at(edges[0].parent)];
-  // Each record has a parent, which may be a group; or the number of a record, written otherwise:
-  // one of both is a number alone.
+  // A parent without a record may be a group, or a record's id in another spelling, where one of
+  // the two is a bare number.
   std::unordered_set<std::string_view> whole, numbered;
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (recorded[i]) (is_whole(names[i]) ? whole : numbered).insert(trailing_number(names[i]));

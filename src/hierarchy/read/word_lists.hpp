@@ -16,7 +16,7 @@ inline constexpr string_view kLabels =
     "name names label labels title text caption summary description desc titel nom nombre libelle "
     "bezeichnung nome etiqueta titulo titre naam term heading nazwa namn 名称 名字 название";
 
-// What may follow the word for a label: "name_en".
+// Language suffixes of label columns, as in "name_en".
 inline constexpr string_view kLanguages =
     "en de fr es it pt nl pl sv da fi cs ru uk zh ja ko ar tr eng deu ger fra fre spa ita english "
     "german french spanish italian";
@@ -39,7 +39,7 @@ inline constexpr string_view kParents =
     "керівник батько ylaluokka atasan induk "
     "paternal maternal muttergesellschaft mutter mere madre mae vader moeder отец мать ojciec "
     "matka 母 父亲 母亲 父親 母親";
-// Those that do as the whole name.
+// Words that mean a parent only as a column's whole title.
 inline constexpr string_view kParentNames =
     "reportsto reportingto reportto isa isakindof kindof subclassof subtypeof subsetof "
     "instanceof partof memberof belongsto childof dependson depends dependsupon dependency "
@@ -49,16 +49,15 @@ inline constexpr string_view kParentNames =
     "directory meldetan riportaa rattachea dependede "
     "reportaa raporteaza repliedto replyingto answerto responseto nextassembly usedin rollsupto "
     "epiclink gehortzu";
-// Those that do before the word of a thing: "upper unit", "up menu".
+// Words that mean a parent before a noun: "upper unit", "up menu".
 inline constexpr string_view kAbove = "upper up higher";
 inline constexpr string_view kNeeds =
     "dependson depends dependsupon dependency dependencies requires";
-// One of two parents.
+// Words for one of a node's two parents.
 inline constexpr string_view kOfTwo =
     "father mother paternal maternal sire dam vater mutter pere mere padre madre pai mae vader "
     "moeder отец мать ojciec matka 父 母 父亲 母亲 父親 母親";
-// Of these a column is named for what it holds where another one names the parent: "folder, parent
-// folder".
+// Words that mean a parent, unless another column names the parent, as in "folder, parent folder".
 inline constexpr string_view kHolders = "folder directory owner";
 // Words for siblings, which are not parents.
 inline constexpr string_view kAside =
@@ -66,9 +65,9 @@ inline constexpr string_view kAside =
     "neighbor sibling twin responsible assignee assigned reporter "
     "successor successors predecessor predecessors replaces replaced replacement equivalent "
     "synonym synonyms accepted seealso";
-// Parents that are persons.
+// Words for parents that are persons.
 inline constexpr string_view kLeaders = "manager mgr boss supervisor leader head chief chef owner";
-// Things, beside those that are levels, that such a person may lead or own.
+// Things that such a person may lead or own, in addition to the names of levels.
 inline constexpr string_view kLed =
     "unit org orgunit project account asset site pet vehicle car device building task ticket file "
     "location "
@@ -77,25 +76,25 @@ inline constexpr string_view kPersons = "employee employees mitarbeiter";
 inline constexpr string_view kChildren =
     "child children kid kids offspring hyponym hyponyms descendant descendants subordinate "
     "subordinates narrower enfant enfants hijo hijos подкатегория unterbegriff unterklasse";
-// Those that do as the whole name, but for "id" or "name".
+// Words that mean a child as a column's whole title, optionally with "id" or "name".
 inline constexpr string_view kChildNames =
     "component components member members subsidiary subsidiaries directreport directreports";
-// Ends of an edge, of which tools disagree which is the parent. The release reads them in this
-// order.
+// Titles for the ends of an edge that do not say which is the parent. By default the first end is
+// read as the child.
 inline constexpr string_view kFirstEnds = "source src from id1 node1 head subject start";
 inline constexpr string_view kSecondEnds = "target destination dst to id2 node2 tail object end";
-// Of these only as ids: "start" and "end" alone are dates, a "destination" a flight's.
+// These mean an edge's end only together with "id": "start" and "end" alone are usually dates.
 inline constexpr string_view kEndsOfIds = "start end destination";
 inline constexpr string_view kRelations =
     "relation relationship predicate property edgetype linktype rel beziehung";
 inline constexpr string_view kWeights = "weight weights edgeweight gewicht poids peso";
-// With one of these a column says something about a parent, not who that is.
+// Words that make a column an attribute of the parent ("manager email"), not its identifier.
 inline constexpr string_view kAbout =
     "email mail phone count date has is type level depth status salary rank number age "
     "address path top color colour font size icon image price stock qty quantity amount year "
     "active sort since until joined find sequence seq value "
     "values score priority notes remark remarks";
-// What columns are often called besides, and single names of things seldom.
+// Common column titles that are rarely the names of nodes.
 inline constexpr string_view kGeneral =
     "account agency agent album answer artist asset author away batch brand client club column "
     "comment commodity course creator customer definition device disease document domain entity "
@@ -113,7 +112,7 @@ inline constexpr string_view kGeneral =
     "translation treatment user value variant vendor venue version ward winner word zone";
 // The last words of "connected to", "tributary of".
 inline constexpr string_view kPrepositions = "to of from by in on with";
-// Things that a single word like "taxid" or "employeename" speaks of.
+// Nouns that begin compound titles such as "taxid" and "employeename".
 inline constexpr string_view kThings =
     "tax taxon node item employee emp empl dept concept org unit object menu area entity person "
     "user product file page task row term position";
@@ -169,12 +168,13 @@ inline constexpr Level kLevels[]{
     {"hauptgruppe", 'x', 5},    {"artikel", 'x', 50},      {"grandparent", 'a', 10},
     {"parent", 'a', 20},        {"child", 'a', 30},        {"grandchild", 'a', 40},
     {"frazione", 'g', 55}};
-// What is counted: level1, "Tier 2", L3.
+// Words that precede the number of a level: "level1", "Tier 2", "L3".
 inline constexpr string_view kCounted =
     "level lvl l tier layer category cat categorylevel hierarchy h ebene stufe niveau nivel "
     "livello hierarchylevel levelcategory taxonomy depth subcategory";
 
-// 'w' is 'g' with regions of the world, above countries.
+// One letter for each scheme of level names. 'w' is 'g' (geography) with world regions above
+// countries.
 inline constexpr string_view kSchemes = "bgwrodpiumtxa";
 
 // Values of a column of relations; see `Relation`. 116680003 is SNOMED CT's, p31 and others

@@ -8,11 +8,11 @@
 namespace spiraltorch::write {
 namespace {
 
-// Between quotes a backslash stands for itself, unless a quote follows it or the line ends: there
-// an odd number of them cannot be written.
+// Writes a quoted string. DOT cannot represent an odd number of backslashes before a quote or a
+// line end.
 void put_dot_text(std::string& out, std::string_view text) {
   out += '"';
-  std::size_t slashes = 0;  // in a row
+  std::size_t slashes = 0;  // consecutive backslashes
   for (std::size_t i = 0; i <= text.size(); ++i) {
     const char c = i < text.size() ? text[i] : '"';
     if (slashes % 2 == 1 && (c == '"' || c == '\n' || c == '\r')) {
@@ -26,7 +26,7 @@ void put_dot_text(std::string& out, std::string_view text) {
   out += '"';
 }
 
-// What a label says, where a backslash begins an escape such as \n, and "&amp;" is one character.
+// Escapes backslashes and ampersands, which begin escapes and entities in a label.
 std::string escape_dot_label(std::string_view text) {
   std::string out;
   for (std::size_t i = 0; i < text.size(); ++i) {

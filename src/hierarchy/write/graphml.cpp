@@ -22,7 +22,8 @@ constexpr std::string_view kRelationKey =
     "<key id=\"relation\" for=\"edge\" attr.name=\"relation\" attr.type=\"string\">"
     "<default>child of</default></key>\n";
 
-// Text of an element or an attribute, where line ends and tabs would become others.
+// Writes element or attribute text. Tabs and line ends are escaped, since parsers would normalise
+// them.
 void put_xml(std::string& out, std::string_view text) {
   const std::string escaped = detail::escape_xml(text, "<>&\"\t\n\r");
   if (std::ranges::any_of(escaped, [](unsigned char c) { return c < ' '; }) ||
@@ -35,7 +36,7 @@ void put_xml(std::string& out, std::string_view text) {
 
 }  // namespace
 
-// Edges lead from child to parent, as those of `to_networkx` do, and say so.
+// Edges point from child to parent, as in `to_networkx`, and carry that relation.
 std::string graphml_text(const Hierarchy& h) {
   const bool labelled = h.has_labels(), weighted = is_weighted(h);
   std::string out(kBegin);

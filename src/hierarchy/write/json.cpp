@@ -13,10 +13,10 @@
 namespace spiraltorch::write {
 namespace {
 
-// Objects in lists in objects: readers follow so many nodes down.
+// The deepest tree that JSON readers can parse, at two levels of nesting per node.
 constexpr std::int64_t kDeepest = Json::kDepth / 2 - 1;
 
-// What keeps a hierarchy from being objects in objects, or nothing.
+// Why a hierarchy cannot be written as nested objects, or nothing if it can.
 std::optional<std::string> find_json_tree_fault(const Hierarchy& h) {
   if (auto fault = find_forest_fault(h)) return fault;
   if (const std::size_t roots = h.roots().size(); roots != 1) return text(roots, " roots");
@@ -62,7 +62,7 @@ std::string json_tree_text(const Hierarchy& h) {
   return format_nested_objects(h);
 }
 
-// As networkx has it. Edges lead from child to parent, as those of `to_networkx` do, and say so.
+// NetworkX's node-link format. Edges point from child to parent, and carry that relation.
 std::string json_graph_text(const Hierarchy& h) {
   std::string out = "{\"directed\":true,\"multigraph\":false,\"graph\":{},\n\"nodes\":[";
   const bool labelled = h.has_labels(), weighted = is_weighted(h);

@@ -13,8 +13,7 @@
 namespace spiraltorch::write {
 namespace {
 
-// In quotes where it has signs of the format, an underscore, which stands for a blank, or no
-// letter.
+// Quotes a name that has Newick's punctuation, an underscore (which means a space), or no letter.
 void put_newick_name(std::string& out, std::string_view name) {
   const bool plain = read::has_letter(name) && std::ranges::all_of(name, [](char c) {
                        return read::has_letter({&c, 1}) || (c >= '0' && c <= '9') || c == '.' ||
@@ -44,8 +43,8 @@ bool is_numbers(std::string text) {
   }
 }
 
-// Numbers behind a parenthesis are the support of a branch, unless all nodes have numbers for
-// names.
+// Readers take a number after ')' for a support value, unless all names are numbers. Rejects
+// hierarchies that would be misread so.
 void check_numbers(const Hierarchy& h, const NodeRows& children) {
   const auto counts = [](const std::string& name) {
     return name.find_first_not_of("0123456789") == std::string::npos;
@@ -61,7 +60,7 @@ void check_numbers(const Hierarchy& h, const NodeRows& children) {
   }
 }
 
-// What Newick has no place for goes into a comment, as BEAST and FigTree write it.
+// Writes the label and the weight as a comment, in the style of BEAST and FigTree.
 void put_newick_comment(std::string& out, std::string_view label, double weight) {
   std::string facts;
   if (!label.empty()) {
@@ -76,7 +75,7 @@ void put_newick_comment(std::string& out, std::string_view label, double weight)
 
 }  // namespace
 
-// A tree a line.
+// Writes one tree per line.
 std::string newick_text(const Hierarchy& h) {
   if (const auto fault = find_forest_fault(h)) {
     fail(Errc::invalid_value, kWrite,
@@ -86,7 +85,7 @@ std::string newick_text(const Hierarchy& h) {
   }
   const NodeRows children = rows_of_children(h);
   check_numbers(h, children);
-  std::vector<double> weights(h.nodes().size(), 1.0);  // of the edge above each node
+  std::vector<double> weights(h.nodes().size(), 1.0);  // of the edge to each node's parent
   std::vector<bool> is_root(h.nodes().size(), true);
   for (const Edge& e : h.edges()) {
     check_interrupt();

@@ -31,7 +31,7 @@ void check_pair_name(const std::string& name) {
             "that does not begin with '#'"));
 }
 
-// Quotes keep a name that begins with one, and what looks like a line drawn between records.
+// Quotes a name that begins with a quote, or that could be taken for a table's ruling.
 void put_pair_name(std::string& out, const std::string& name) {
   if (name[0] != '"' && name[0] != '(' && read::has_letter_or_digit(name)) {
     out += name;

@@ -18,7 +18,7 @@
 namespace spiraltorch::write {
 namespace {
 
-// With other ids for the nodes, where any are given.
+// The sorted edges, with nodes mapped through `ids` unless it is empty.
 std::vector<std::tuple<std::int32_t, std::int32_t, double>> sorted_edges(
     const Hierarchy& h, const std::vector<std::int32_t>& ids) {
   std::vector<std::tuple<std::int32_t, std::int32_t, double>> out;
@@ -38,7 +38,7 @@ std::optional<std::string> find_table_fault(const Hierarchy& h, std::string_view
                                             bool labels) {
   try {
     const Hierarchy back = Hierarchy::read_text(table);
-    std::vector<std::int32_t> ids;  // of the nodes in what is read
+    std::vector<std::int32_t> ids;  // each node's id in the hierarchy that was read back
     bool same = back.len() == h.len();
     for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
       check_interrupt();

@@ -11,12 +11,11 @@
 #include "spiraltorch/base/text.hpp"
 
 // Writes a hierarchy as CSV or TSV, with one row for each edge and each root. The columns are id,
-// label, parent and weight; label and weight appear only where needed.
+// label, parent and weight; label and weight appear only if needed.
 namespace spiraltorch::write {
 namespace {
 
-// In quotes where it holds what separates cells in some program, begins as a comment does, or has
-// nothing that readers take for a name.
+// Quotes a cell that has any common delimiter, begins like a comment, or has no letter or digit.
 void put_cell(std::string& out, std::string_view text) {
   const bool plain = text.find_first_of(",;|\t\"\r\n") == std::string_view::npos &&
                      text.find_first_of("#(") != 0 && read::has_letter_or_digit(text);
@@ -27,7 +26,8 @@ void put_cell(std::string& out, std::string_view text) {
   io::put_quoted(out, text);
 }
 
-// Readers make a line feed of a carriage return in quotes, and take tabs for ends of cells.
+// Rejects names that readers would change: a quoted carriage return becomes a line feed, and a tab
+// ends a cell.
 void check_cells(const Hierarchy& h) {
   for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
     check_interrupt();
@@ -52,7 +52,8 @@ std::string table_text(const Hierarchy& h, char delimiter, bool guard) {
     check_interrupt();
     if (!has_parent[at(i)]) rows.push_back({i, kNone});
   }
-  // A label comes first, and names are no labels: both would say nothing to readers.
+  // A labelled row comes first, and a name is not repeated as its label, so that readers detect the
+  // label column.
   const auto labelled = std::find_if(rows.begin(), rows.end(), has_label);
   const bool labels = labelled != rows.end(), weights = is_weighted(h);
   if (labels) std::rotate(rows.begin(), labelled, labelled + 1);

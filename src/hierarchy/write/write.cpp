@@ -26,9 +26,9 @@ namespace {
 
 struct OutputFormat {
   std::string_view name;
-  std::string_view suffixes;              ///< ".dot .gv", in small letters
+  std::string_view suffixes;              ///< lower-case: ".dot .gv"
   std::string (*text)(const Hierarchy&);  ///< null for tables
-  char delimiter = 0;                     ///< of tables of text
+  char delimiter = 0;                     ///< for CSV and TSV
 };
 
 std::string columnar_bytes(const Hierarchy& h, std::string_view format) {

@@ -1,3 +1,5 @@
+// Reads edges written as arrows ("dog -> mammal"), as "parent: children" lines, or as a Mermaid
+// flowchart.
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -17,18 +19,19 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kArrowsHead = std::size_t{1} << 16;  // bytes that tell the form
-constexpr std::string_view kAngle = " > ";                 // an arrow where lines are no paths
+constexpr std::size_t kArrowsHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
+// counts as an arrow if the lines are not paths
+constexpr std::string_view kAngle = " > ";
 
 /// An arrow within a line.
 struct Arrow {
   std::size_t begin;
   std::size_t end;
-  bool left;   ///< it has a head on its left
-  bool right;  ///< and on its right
+  bool left;   ///< whether it has a head on the left
+  bool right;  ///< whether it has one on the right
 };
 
-// "->", "-->", "=>", "<-". "<=" and ">=" compare numbers.
+// Parses an ASCII arrow: "->", "-->", "=>" or "<-". "<=" and ">=" are comparisons.
 std::optional<Arrow> typed_arrow(std::string_view line, std::size_t begin) {
   const std::size_t end = std::min(line.find_first_not_of(line[begin], begin), line.size());
   const bool left = begin > 0 && line[begin - 1] == '<' && line[begin] == '-';
@@ -37,7 +40,7 @@ std::optional<Arrow> typed_arrow(std::string_view line, std::size_t begin) {
   return Arrow{begin - (left ? 1U : 0U), end + (right ? 1U : 0U), left, right};
 }
 
-// One character, of three bytes.
+// Parses a Unicode arrow, which has three bytes.
 std::optional<Arrow> drawn_arrow(std::string_view line, std::size_t begin) {
   constexpr std::string_view kRight = "\u2192\u21D2\u27F6\u27F9\u2794\u279C";
   constexpr std::string_view kLeft = "\u2190\u21D0\u27F5\u27F8";
@@ -67,7 +70,7 @@ std::optional<Arrow> next_arrow(std::string_view line, bool angles) {
   return {};
 }
 
-// What stands behind the names: "a -> b : is_a".
+// The annotation after the names, as in "a -> b : is_a".
 std::string_view remark_of(std::string_view line, bool angles, std::string_view joint) {
   const std::size_t at = line.rfind(joint);
   const bool behind = at != std::string_view::npos && next_arrow(line.substr(0, at), angles) &&
@@ -75,7 +78,7 @@ std::string_view remark_of(std::string_view line, bool angles, std::string_view 
   return behind ? line.substr(at + joint.size()) : std::string_view{};
 }
 
-// "dog -> mammal  # fur", "dog -> mammal // fur"; "Opus # 5" is a name.
+// Strips a trailing comment, as in "dog -> mammal  # fur". "Opus # 5" is a name.
 std::string_view without_arrow_note(std::string_view line) {
   for (const std::string_view mark : {" # ", " // "}) {
     const std::size_t at = line.find(mark);
@@ -91,7 +94,7 @@ std::string_view without_arrow_note(std::string_view line) {
 /// How the first lines join names.
 enum class ArrowDialect : std::uint8_t { none, arrows, angles, colons, mermaid };
 
-// The names of "dog, cat", where a comma is the sign between them; without a sign the text is one.
+// Splits a list such as "dog, cat" at `sign`. Without a separator, it is one name.
 TextLines listed_names(std::string_view list, char sign) {
   TextLines out;
   for (std::size_t end = 0; end != std::string_view::npos;) {
@@ -111,7 +114,7 @@ bool all_joined(const TextLines& lines, bool angles) {
   });
 }
 
-// Where names are separated behind arrows alone: "mammal -> dog,cat", "mammal -> dog; cat".
+// Whether separators occur only after the arrows: "mammal -> dog,cat".
 bool have_lists(const TextLines& lines) {
   return all_joined(lines, false) &&
          std::all_of(lines.begin(), lines.end(), [](std::string_view line) {
@@ -121,16 +124,16 @@ bool have_lists(const TextLines& lines) {
          });
 }
 
-// What stands behind the colon of "animal: mammal, bird" and "animal: [mammal, bird]".
+// The text after the colon of "animal: mammal, bird" or "animal: [mammal, bird]".
 std::string_view behind_colon(std::string_view line) {
   const std::string_view list = trimmed(line.substr(line.find(':') + 1));
   const bool enclosed = list.starts_with('[') && list.ends_with(']');
   return enclosed ? list.substr(1, list.size() - 2) : list;
 }
 
-// "animal: mammal, bird": what stands between the children, if each has one parent; else 0. Where
-// none of them is a parent, most lines have several, as in a text: "Dune: Part Two,Films" is a
-// record.
+// The separator of the children in "animal: mammal, bird", or 0 if the lines are not such lists.
+// Each child must have one parent, and if no child is a parent, most lines must list several:
+// "Dune: Part Two,Films" is a CSV record.
 char colon_list_sign(std::string_view head) {
   TextLines lines = first_lines(head);
   const std::size_t all = lines.size();
@@ -177,13 +180,13 @@ ArrowDialect arrow_dialect(std::string_view head) {
   return shape.rises() || shape.chained() ? ArrowDialect::angles : ArrowDialect::none;
 }
 
-// "mammal -> dog, cat": most arrows lead to lists, or parts of these stand before arrows elsewhere.
-// "Fish, bony" is one name.
+// Whether arrows point to lists, as in "mammal -> dog, cat": most do, or their parts occur before
+// other arrows. "Fish, bony" is one name.
 bool arrows_lead_to_lists(std::string_view head, char sign) {
   TextLines lines = first_lines(head);
   drop_remarks(lines, "->");
   std::unordered_set<std::string_view> tails, lists;
-  std::size_t listing = 0;  // lines
+  std::size_t listing = 0;  // number of lines with a list
   for (std::string_view line : lines) {
     line.remove_suffix(line.ends_with(';') ? 1 : 0);
     const auto arrow = next_arrow(line, false);
@@ -191,7 +194,7 @@ bool arrows_lead_to_lists(std::string_view head, char sign) {
     tails.insert(trimmed(line.substr(0, arrow->begin)));
     const std::string_view rest = trimmed(line.substr(arrow->end));
     if (rest.find(sign) == std::string_view::npos || next_arrow(rest, false)) continue;
-    if (!lists.insert(rest).second && sign == ',') return false;  // a name, then
+    if (!lists.insert(rest).second && sign == ',') return false;  // a repeated list is a name
     ++listing;
   }
   const auto names_tail = [&](std::string_view list) {
@@ -203,7 +206,7 @@ bool arrows_lead_to_lists(std::string_view head, char sign) {
          (2 * listing >= lines.size() || std::any_of(lists.begin(), lists.end(), names_tail));
 }
 
-// What stands between names behind an arrow or a colon; 0: there is one.
+// The separator of the names after an arrow or a colon; 0 if there is only one name.
 char list_sign(ArrowDialect dialect, std::string_view head) {
   if (dialect == ArrowDialect::colons) return colon_list_sign(head);
   for (const char sign : {';', ','}) {
@@ -212,8 +215,8 @@ char list_sign(ArrowDialect dialect, std::string_view head) {
   return 0;
 }
 
-// What stands before remarks: ": " where all lines have it, and a name before it has a line too.
-// "Star Trek: Voyager" is one name.
+// The separator before annotations. It is ": " if all lines have it and a name before it has its
+// own line. "Star Trek: Voyager" is one name.
 std::string_view remark_joint(std::string_view head) {
   constexpr std::string_view kUsual = " : ";
   constexpr std::string_view kClose = ": ";
@@ -256,8 +259,8 @@ class ArrowTable final : public GraphTable {
 
   LineReader lines_;
   ArrowDialect dialect_;
-  char list_sign_;          // "mammal -> dog, cat"
-  std::string_view joint_;  // before remarks
+  char list_sign_;          // the comma in "mammal -> dog, cat"
+  std::string_view joint_;  // the separator before annotations
   MermaidLines mermaid_;
 };
 
@@ -290,8 +293,8 @@ void ArrowTable::read_lines(std::string_view line) {
   read_line(line);
 }
 
-// "dog -> mammal -> animal : is_a". An edge leads from the name at an arrow's tail to that at its
-// head; what "a > b" says is read as "b -> a", for who writes so puts the parent first.
+// Reads "dog -> mammal -> animal : is_a". Edges point from tail to head. "a > b" is read as "b ->
+// a", since that notation puts the parent first.
 void ArrowTable::read_line(std::string_view line) {
   const bool angles = dialect_ == ArrowDialect::angles;
   if (line.ends_with(';')) line.remove_suffix(1);

@@ -1,3 +1,4 @@
+// Reads Graphviz's DOT language, with an explicit stack for subgraphs.
 #include <cstdint>
 #include <string>
 #include <unordered_set>
@@ -15,7 +16,7 @@
 namespace spiraltorch::io {
 namespace {
 
-/// Goes behind "strict digraph name {"; false where something else stands there.
+/// Consumes "strict digraph name {". Returns false if something else comes.
 bool take_dot_heading(DotTokens& tokens, bool& directed) {
   if (tokens.is_word("strict")) tokens.next();
   directed = tokens.is_word("digraph");
@@ -45,14 +46,14 @@ class DotTable final : public GraphTable {
   struct Part {
     std::size_t begin;
     std::size_t end;
-    std::string port{};  // of a node: where its edge ends
+    std::string port{};  // of a node
     [[nodiscard]] std::size_t size() const noexcept { return end - begin; }
   };
   struct Scope {
     std::size_t first_name;
-    DotAttributes edges{};      // defaults, which hold in subgraphs too
-    std::vector<Part> chain{};  // the statement at hand: a -> {b c} -> d
-    bool joined = false;        // an arrow stands before what comes
+    DotAttributes edges{};      // edge defaults, which subgraphs inherit
+    std::vector<Part> chain{};  // the current statement: a -> {b c} -> d
+    bool joined = false;        // whether an arrow precedes the next part
   };
 
   bool read() override;
@@ -78,11 +79,11 @@ class DotTable final : public GraphTable {
   bool begun_ = false;
   bool directed_ = true;
   bool bottom_up_ = false;          // first nodes are drawn below second ones
-  std::int64_t down_ = 0;           // edges whose arrow leads to the second node, less the others
-  std::vector<Scope> scopes_;       // the graph, and subgraphs that are open
-  std::vector<std::string> names_;  // of nodes, as they are written, while they may be parts
-  std::size_t written_ = 0;         // names so far
-  std::size_t crossed_ = 0;         // edges that arrows between subgraphs stand for
+  std::int64_t down_ = 0;           // edges that point to their second node, minus the others
+  std::vector<Scope> scopes_;       // the graph and its open subgraphs
+  std::vector<std::string> names_;  // the node names to which open statements may refer
+  std::size_t written_ = 0;         // number of names so far
+  std::size_t crossed_ = 0;         // number of edges implied by arrows between subgraphs
 };
 
 void DotTable::refuse_token(std::string_view expected) {
@@ -149,18 +150,19 @@ void DotTable::close_scope() {
   end_part();
 }
 
-// "node [shape=box]" tells of all nodes that follow, so a label there names none of them.
+// "node [shape=box]" applies to all following nodes, so a label in it is ignored.
 void DotTable::read_defaults() {
   const bool edges = tokens_.is_word("edge");
   go_on();
   if (!tokens_.is_sign('[')) refuse_token("'[', or quotes around a node that is called so");
   DotAttributes defaults = read_attributes({}, edges ? scopes_.back().edges : DotAttributes{});
   if (!edges) return;
-  if (defaults.edge_name() != defaults.label) defaults.label.clear();  // it may be long
+  // it may be long, and every edge would copy it
+  if (defaults.edge_name() != defaults.label) defaults.label.clear();
   scopes_.back().edges = std::move(defaults);
 }
 
-// The place of a node where an edge ends: ":f1:ne".
+// Reads a port, such as ":f1:ne".
 std::string DotTable::read_port() {
   std::string out;
   while (tokens_.is_sign(':')) {
@@ -172,11 +174,11 @@ std::string DotTable::read_port() {
   return out;
 }
 
-// A node, or "rankdir = LR". Of names without quotes a colon begins a port, but networkx writes
-// those of ontologies so: GO:0008150.
+// Reads a node, or an assignment such as "rankdir = LR". In an unquoted name a colon begins a port,
+// except in ontology ids such as GO:0008150, which NetworkX writes so.
 void DotTable::read_node() {
   constexpr std::size_t kLongest = 4096;    // bytes of a name, which each of its edges repeats
-  constexpr std::size_t kFewestDigits = 4;  // that are no port's
+  constexpr std::size_t kFewestDigits = 4;  // so many digits are an id, not a port
   const bool html = tokens_.kind() == DotTokens::Kind::html;
   const bool word = tokens_.kind() == DotTokens::Kind::word;
   std::string name = html ? dot_html_text(tokens_.text()) : tokens_.text();
@@ -202,7 +204,7 @@ void DotTable::read_node() {
   end_part();
 }
 
-// Behind a node or a subgraph: an arrow and more of them, or the end of the statement.
+// After a node or a subgraph: continues with an arrow, or ends the statement.
 void DotTable::end_part() {
   Scope& scope = scopes_.back();
   const auto arrow = directed_ ? DotTokens::Kind::arrow : DotTokens::Kind::line;
@@ -228,7 +230,7 @@ void DotTable::end_part() {
   if (scopes_.size() == 1) names_.clear();
 }
 
-// All the lists "[...]" that follow, of a node or of edges.
+// Reads all attribute lists "[...]" that follow a node or edges.
 DotAttributes DotTable::read_attributes(std::string_view node, DotAttributes defaults) {
   DotAttributes out = std::move(defaults);
   while (tokens_.is_sign('[')) {
@@ -263,10 +265,11 @@ std::vector<std::string_view> DotTable::nodes_of(const Part& part) const {
   return out;
 }
 
-// Two subgraphs of n nodes are n * n edges: more than the text has room for. DOID:7 -> DOID:4 leads
-// from a node to itself.
+// Rejects an arrow between large subgraphs, which implies quadratically many edges, and DOID:7 ->
+// DOID:4, which would be a self-edge with ports.
 void DotTable::check_parts(const Part& from, const Part& to) {
-  constexpr std::size_t kMost = 1'000'000, kEach = 8;  // such edges, and more for each name
+  // the edges allowed, plus those for each name
+  constexpr std::size_t kMost = 1'000'000, kEach = 8;
   if (from.size() == 1 && to.size() == 1) {
     const std::string& name = names_[from.begin];
     if (name != names_[to.begin] || from.port == to.port) return;
@@ -306,7 +309,7 @@ void DotTable::add_parts(const std::vector<Part>& chain, const DotAttributes& at
 
 }  // namespace
 
-// Names with signs, which lack quotes, are for the reader to refuse.
+// Unquoted names with punctuation still count as DOT, so that the reader can report them.
 bool is_dot(std::string_view head) {
   DotTokens tokens(std::make_unique<TextBytes>(head), head.size());
   if (tokens.is_word("strict")) tokens.next();

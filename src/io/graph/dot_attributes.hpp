@@ -1,3 +1,4 @@
+// The attributes of DOT nodes and edges that matter to a hierarchy.
 #pragma once
 
 #include <string>
@@ -5,19 +6,19 @@
 
 namespace spiraltorch::io {
 
-/// What a list such as [label="is a", weight=2] tells of a node or of edges.
+/// A parsed attribute list, such as [label="is a", weight=2].
 struct DotAttributes {
   bool hidden = false;
-  bool back = false;  ///< the arrow leads to the first node
+  bool back = false;  ///< dir=back: the arrow points to the first node
   std::string label{};
   std::string relation{};
-  std::string key{};  ///< tells edges between the same nodes apart, perhaps by their relation
+  std::string key{};  ///< distinguishes parallel edges, and may name their relation
   std::string weight{};
 
-  /// Others than these are none of a hierarchy's. `value` is as the text has it; `node` is what a
-  /// label calls "\N".
+  /// Stores an attribute, or ignores an unknown one. `value` is the raw text, and `node` replaces
+  /// "\N" in a label.
   void set(std::string_view name, std::string_view value, bool html, std::string_view node);
-  /// What the edges are called, unless that is a number or a long text; perhaps nothing.
+  /// The edge's relation; empty if its label is a number or a long text.
   [[nodiscard]] std::string_view edge_name() const;
 };
 

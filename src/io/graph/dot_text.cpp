@@ -13,7 +13,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// "#233", "#xE9" or "amp", between "&" and ";".
+// Decodes an entity's name: "#233", "#xE9" or "amp".
 std::optional<std::uint32_t> dot_entity(std::string_view name) {
   constexpr std::array<std::pair<std::string_view, char>, 5> kNames{
       {{"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}}};
@@ -34,8 +34,8 @@ std::optional<std::uint32_t> dot_entity(std::string_view name) {
   return code;
 }
 
-// Adds the character that an entity at the beginning of `text` stands for, else its first byte.
-// Returns how many bytes that were.
+// Appends the entity at the start of `text`, or else its first byte. Returns the number of bytes
+// consumed.
 std::size_t add_dot_character(std::string_view text, std::string& out) {
   constexpr std::size_t kLongest = 10;  // bytes of "&#x10FFFF;"
   const std::size_t end = text[0] == '&' ? text.substr(0, kLongest).find(';') : text.npos;
@@ -48,7 +48,7 @@ std::size_t add_dot_character(std::string_view text, std::string& out) {
   return 1;
 }
 
-// Tags between which stand lines and cells; others are within a line: <b>, <font>.
+// Whether a tag separates lines or cells, unlike <b> and <font>.
 bool parts_dot_lines(std::string_view tag) {
   if (tag.starts_with('/')) tag.remove_prefix(1);
   const std::string name = small_letters(tag.substr(0, tag.find_first_of(" \t\r\n/")));
@@ -59,7 +59,7 @@ bool parts_dot_lines(std::string_view tag) {
 }  // namespace
 
 std::string dot_label(std::string_view label, std::string_view node) {
-  constexpr std::size_t kLong = std::size_t{1} << 16;  // behind so many bytes no name is put in
+  constexpr std::size_t kLong = std::size_t{1} << 16;  // beyond this length, "\N" is not expanded
   std::string out;
   for (std::size_t i = 0; i < label.size();) {
     if (label[i] != '\\' || i + 1 == label.size()) {

@@ -1,3 +1,4 @@
+// Converts DOT labels to plain text.
 #pragma once
 
 #include <string>
@@ -5,11 +6,11 @@
 
 namespace spiraltorch::io {
 
-/// What Graphviz shows for a label of a node: "\n" begins a line, "\N" is the node's name, and
-/// "&amp;" is an ampersand.
+/// Expands the escapes of a label as Graphviz does: "\n", "\N" for the node's name, and entities
+/// such as "&amp;".
 [[nodiscard]] std::string dot_label(std::string_view label, std::string_view node);
 
-/// The text of a label with tags, with a blank between lines and cells.
+/// The text of an HTML-like label, with a space between lines and cells.
 [[nodiscard]] std::string dot_html_text(std::string_view html);
 
 }  // namespace spiraltorch::io

@@ -36,7 +36,7 @@ bool DotTokens::is_word(std::string_view small) const noexcept {
                                            [](char c, char s) { return small_letter(c) == s; });
 }
 
-// Goes behind white space and comments, lines with "#" among them; false for one that does not end.
+// Skips white space and comments, including "#" lines. False for an unterminated comment.
 bool DotTokens::skip_blanks() {
   constexpr std::size_t kAny = std::numeric_limits<std::size_t>::max();
   const std::int64_t last_line = std::exchange(begun_, true) ? bytes_.line() : 0;
@@ -95,7 +95,7 @@ void DotTokens::read_word() {
   }
 }
 
-// Graphviz makes two names of "2nd".
+// Reads a numeral. Graphviz splits "2nd" into two names.
 void DotTokens::read_number() {
   kind_ = Kind::word;
   bool point = false, digit = false;
@@ -119,7 +119,7 @@ void DotTokens::read_number() {
   refuse(spiraltorch::text("'", shown(text_), "'"), "quotes around names that are no numbers");
 }
 
-// "a" + "b" is one text.
+// Reads a quoted string, joining "a" + "b".
 void DotTokens::read_quoted() {
   do {
     if (!read_quoted_part()) return refuse("a quote that does not end", "its end");
@@ -137,7 +137,7 @@ bool DotTokens::read_quoted_part() {
     const int byte = bytes_.take();
     if (byte == '"') return true;
     if (byte == Characters::kEnd) return false;
-    if (bytes_.take("\n") || bytes_.take("\r\n")) continue;  // the line goes on
+    if (bytes_.take("\n") || bytes_.take("\r\n")) continue;  // a line continuation
     if (bytes_.peek() != '"') text_ += '\\';
     const int escaped = bytes_.take();
     if (escaped == Characters::kEnd) return false;

@@ -1,3 +1,4 @@
+// The tokenizer of Graphviz's DOT language.
 #pragma once
 
 #include <cstddef>
@@ -11,36 +12,35 @@
 
 namespace spiraltorch::io {
 
-/// The words and signs of Graphviz's language, one after the other.
 class DotTokens {
  public:
   enum class Kind : std::uint8_t {
     word,      ///< letters and digits, or a number
-    quoted,    ///< a text in quotes, perhaps of several parts
-    html,      ///< what stands in angle brackets
+    quoted,    ///< a quoted string, or several joined by '+'
+    html,      ///< an HTML-like string in angle brackets
     arrow,     ///< "->"
     line,      ///< "--"
     sign,      ///< one of {}[]=;,:
-    finished,  ///< nothing follows
-    wrong      ///< `text` says what was got, `expected` what was not
+    finished,  ///< the end of the input
+    wrong      ///< a syntax error, described by `text` and `expected`
   };
 
-  /// Goes to the first one. Texts have at most `longest` bytes.
+  /// Reads the first token. A token may have at most `longest` bytes.
   DotTokens(std::unique_ptr<ByteSource> bytes, std::size_t longest);
 
   void next();
   [[nodiscard]] Kind kind() const noexcept { return kind_; }
-  /// In quoted texts a quote has no backslash before it; other backslashes are there.
+  /// The token's text. In a quoted string only \" is unescaped.
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
   [[nodiscard]] std::string_view expected() const noexcept { return expected_; }
-  /// Whether it names something.
+  /// Whether the token can be an identifier.
   [[nodiscard]] bool is_name() const noexcept { return kind_ <= Kind::html; }
   [[nodiscard]] bool is_sign(char sign) const noexcept {
     return kind_ == Kind::sign && text_[0] == sign;
   }
-  /// Whether it is this word of the language, which may have capital letters.
+  /// Whether the token is this keyword, in any case.
   [[nodiscard]] bool is_word(std::string_view small) const noexcept;
-  /// The line where it ends.
+  /// The line on which the token ends.
   [[nodiscard]] std::int64_t line() const noexcept { return bytes_.line(); }
   [[nodiscard]] std::int64_t comments() const noexcept { return comments_; }
 

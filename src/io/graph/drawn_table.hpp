@@ -13,8 +13,6 @@
 
 namespace spiraltorch::io {
 
-/// The records of a graph that was drawn: nodes, perhaps inside others, and edges. Where there are
-/// no edges at all, the hierarchy is which node lies inside which.
 class DrawnTable : public GraphTable {
  public:
   [[nodiscard]] Ends ends() const noexcept override;
@@ -22,22 +20,22 @@ class DrawnTable : public GraphTable {
  protected:
   using GraphTable::GraphTable;
 
-  /// As `read` does.
+  /// Parses more input, with the contract of `GraphTable::read`.
   virtual bool parse_next() = 0;
 
   void draw_edge(std::string_view from, std::string_view to, bool directed,
                  std::string_view relation = {}, std::string_view weight = {});
-  /// A node that lies in another one; the node itself is told of apart.
+  /// Records that `node` is nested in `outer`. The caller adds the node itself.
   void nest_node(std::string_view node, std::string_view outer);
 
  private:
   bool read() final;
 
   std::vector<std::pair<std::string, std::string>> nested_;
-  std::size_t next_ = 0;  // of them
+  std::size_t next_ = 0;  // the next entry of `nested_` to yield
   std::int64_t edges_ = 0;
-  std::int64_t undirected_ = 0;  // of the edges
-  bool is_parsed_ = false;       // all was read
+  std::int64_t undirected_ = 0;  // number of undirected edges
+  bool is_parsed_ = false;       // whether the whole file has been parsed
 };
 
 }  // namespace spiraltorch::io

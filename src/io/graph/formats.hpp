@@ -5,32 +5,31 @@
 
 #include "io/opening.hpp"
 
-/// The formats of graphs: whether a file that begins so has it, and its records (`GraphTable`).
-///
-/// `head` has whole lines, up to 64 KiB of them: of a text in UTF-8 without a byte-order mark, of
-/// an XML document as the file has it.
+/// The graph formats. Each has a detector `is_…` and a function `open_…` that returns a
+/// `GraphTable`. `head` is up to 64 KiB of whole lines: UTF-8 without a byte-order mark for text
+/// formats, and raw bytes for XML.
 namespace spiraltorch::io {
 
 /// Names indented by depth: with tabs or blanks, as lists or headings of Markdown, or with the
 /// lines that `tree` draws.
 [[nodiscard]] bool is_outline(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_outline(Opening);
-/// A path from the root down each line: "A > B > C", "a/b/c", "d__Bacteria; p__Firmicutes".
+/// One path from the root per line: "A > B > C", "a/b/c", "d__Bacteria; p__Firmicutes".
 [[nodiscard]] bool is_paths(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_paths(Opening);
-/// "dog -> mammal" each line.
+/// One edge per line: "dog -> mammal".
 [[nodiscard]] bool is_arrows(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_arrows(Opening);
-/// Trees of Newick's form: "((dog,cat)mammal,bird)animal;", also within NEXUS.
+/// Newick trees, "((dog,cat)mammal,bird)animal;", also within NEXUS files.
 [[nodiscard]] bool is_newick(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_newick(Opening);
-/// Graphs of Graphviz.
+/// Graphviz's DOT language.
 [[nodiscard]] bool is_dot(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_dot(Opening);
-/// Objects in objects: {"name": "animal", "children": [...]}, {"animal": {"mammal": ["dog"]}}.
+/// Nested objects: {"name": "animal", "children": [...]}, or {"animal": {"mammal": ["dog"]}}.
 [[nodiscard]] bool is_json_tree(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_json_tree(Opening);
-/// The second kind, whatever its beginning looks like.
+/// Reads nested objects whose keys are names, without detection.
 [[nodiscard]] std::unique_ptr<Table> open_json_names(Opening);
 
 /// RDF as JSON-LD or JSKOS.
@@ -51,13 +50,13 @@ namespace spiraltorch::io {
 [[nodiscard]] std::unique_ptr<Table> open_graphml(Opening);
 [[nodiscard]] bool is_gexf(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_gexf(Opening);
-/// Elements in elements of the same name: OPML, mind maps, classifications such as ICD-10-CM.
+/// Nested elements of one name: OPML, mind maps, and classifications such as ICD-10-CM.
 [[nodiscard]] bool is_xml_tree(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_xml_tree(Opening);
-/// Ontologies of the Open Biomedical Ontologies.
+/// The OBO flat file format of the Open Biomedical Ontologies.
 [[nodiscard]] bool is_obo(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_obo(Opening);
-/// RDF's triples, SKOS and OWL among them: in Turtle and N-Triples, and as XML.
+/// RDF, including SKOS and OWL, as Turtle, N-Triples or RDF/XML.
 [[nodiscard]] bool is_turtle(std::string_view head);
 [[nodiscard]] std::unique_ptr<Table> open_turtle(Opening);
 [[nodiscard]] bool is_rdf_xml(std::string_view head);

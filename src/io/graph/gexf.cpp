@@ -1,3 +1,4 @@
+// Reads GEXF, Gephi's graph format.
 #include <string>
 #include <unordered_set>
 #include <utility>
@@ -35,11 +36,11 @@ class GexfTable final : public DrawnTable, private XmlEvents {
   void begin_edge(const XmlAttributes& attributes);
 
   XmlReader reader_;
-  bool of_edges_ = false;                      // whose attributes are declared
+  bool of_edges_ = false;                      // whether edge attributes are being declared
   std::unordered_set<std::string> relations_;  // ids of attributes that name an edge's relation
   bool directed_ = false;
-  std::vector<std::string> nodes_;  // open ones
-  std::vector<Edge> edges_;         // the open one
+  std::vector<std::string> nodes_;  // the open node elements
+  std::vector<Edge> edges_;         // the open edge element
 };
 
 void GexfTable::begin_node(const XmlAttributes& attributes) {

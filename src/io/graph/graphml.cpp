@@ -1,3 +1,4 @@
+// Reads GraphML, including nested graphs and yEd's labels.
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -25,7 +26,7 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
   struct Node {
     std::string id;
     std::string label;
-    std::size_t rank = std::string::npos;  // of the label's attribute
+    std::size_t rank = std::string::npos;  // precedence of the attribute that gave the label
   };
   struct Edge {
     std::string from;
@@ -33,7 +34,7 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
     std::string relation;
     std::string weight;
     bool directed = true;
-    std::size_t rank = std::string::npos;  // of the relation's attribute
+    std::size_t rank = std::string::npos;  // precedence of the attribute that gave the relation
 
     void take(std::string_view attribute, const std::string& text) {
       if (attribute == "weight") weight = text;
@@ -57,12 +58,12 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
 
   XmlReader reader_;
   std::unordered_map<std::string, std::string> keys_;  // names of attributes by the ids of <key>
-  std::string declared_;        // what the last <key> names, if edges have it
-  Edge usual_;                  // with what edges have unless they say otherwise
-  std::vector<bool> directed_;  // of the open graphs
-  std::vector<Node> nodes_;     // open ones
-  std::vector<Edge> edges_;     // the open one
-  std::string attribute_;       // whose text comes
+  std::string declared_;        // the attribute of the last <key>, if it is for edges
+  Edge usual_;                  // the default attributes of edges
+  std::vector<bool> directed_;  // for each open graph
+  std::vector<Node> nodes_;     // the open node elements
+  std::vector<Edge> edges_;     // the open edge element
+  std::string attribute_;       // the attribute whose text is being read
   std::string text_;
 };
 
@@ -110,7 +111,7 @@ void GraphmlTable::begin(XmlName name, const XmlAttributes& attributes) {
   text_.clear();
 }
 
-// The text of an attribute of the edge or node that is open.
+// Stores the text of an attribute in the open edge or node.
 void GraphmlTable::take_attribute() {
   const std::string attribute = std::exchange(attribute_, {});
   if (text_.find_first_not_of(" \t\r\n") == std::string::npos) return;

@@ -12,11 +12,11 @@ namespace spiraltorch::io {
 
 /// Whether a text begins with a list or an object.
 [[nodiscard]] bool begins_json(std::string_view head);
-/// The first value of a text of which only the beginning is there: what is open at its end is
-/// closed. Lists and objects deeper than 100 levels are empty.
+/// Parses the first value of a truncated text, closing open brackets. Lists and objects below 100
+/// levels are left empty.
 [[nodiscard]] Json json_beginning(std::string_view head);
 
-/// A member's name as people may write it: "subcategories" of "subCategories", "sub_categories".
+/// Normalises a key: "subCategories" and "sub_categories" become "subcategories".
 [[nodiscard]] std::string json_key(std::string_view name);
 
 }  // namespace spiraltorch::io

@@ -1,3 +1,4 @@
+// Reads JSON graphs with lists of nodes and edges: NetworkX, d3, Cytoscape, Neo4j and OBO Graphs.
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -43,9 +44,10 @@ class JsonGraphTable final : public DrawnTable {
 
  private:
   using Kind = JsonTokenizer::Kind;
-  // What an open object or list holds. A row has the neighbours of one node.
+  // The content of an open object or list. `way` leads to the graph, and a `row` has one node's
+  // neighbours.
   enum class Holds : std::uint8_t { way, nodes, edges, elements, rows, row };
-  // An edge between numbers: ids, or places in the list of nodes.
+  // An edge between numbers, which are ids or indices into the list of nodes.
   struct Numbered {
     std::int64_t from;
     std::int64_t to;
@@ -71,14 +73,14 @@ class JsonGraphTable final : public DrawnTable {
   std::vector<Holds> open_;
   std::vector<std::string> ids_;  // of the nodes
   std::vector<Numbered> numbered_;
-  std::size_t next_ = 0;                                    // of them
-  std::optional<bool> places_;                              // whether their numbers are such
-  std::unordered_map<std::string, std::string> relations_;  // what their ids are called
-  std::unordered_set<std::string> rows_;                    // of the nodes whose rows are read
-  std::size_t row_ = 0;                                     // behind the one at hand
+  std::size_t next_ = 0;                                    // the next numbered edge to yield
+  std::optional<bool> places_;                              // whether their numbers are indices
+  std::unordered_map<std::string, std::string> relations_;  // the label of each relation id
+  std::unordered_set<std::string> rows_;                    // the nodes whose rows have been read
+  std::size_t row_ = 0;                                     // one past the current row
   std::int64_t graphs_ = 0;
   bool directed_ = true;
-  bool ontology_ = false;  // its edges say which end is which
+  bool ontology_ = false;  // whether edges state which end is the parent
 };
 
 bool JsonGraphTable::parse_next() {
@@ -122,7 +124,7 @@ void JsonGraphTable::begin_part() {
     open_.push_back(Holds::row);
     return;
   }
-  const std::string key = json_.name();  // of a node in an object of nodes
+  const std::string key = json_.name();  // the node's id, in an object of nodes
   item_.read(json_);
   if (around == Holds::row) {
     take_neighbour(item_.text(kJsonIds), item_.text("weight"));
@@ -186,7 +188,7 @@ void JsonGraphTable::take_replacements(std::string_view key) {
   }
 }
 
-// The edge waits until all nodes are known, if both ends are numbers.
+// Defers an edge between two numbers until all nodes are known.
 bool JsonGraphTable::number_edge(const JsonItem::Value& from, const JsonItem::Value& to,
                                  std::string_view relation) {
   const auto number = [](const JsonItem::Value& value, std::int64_t& out) {
@@ -221,7 +223,7 @@ void JsonGraphTable::take_edge() {
             item_.text("weight"));
 }
 
-// An undirected edge stands in the rows of both its ends.
+// An undirected edge occurs in the rows of both its ends.
 void JsonGraphTable::take_neighbour(std::string_view id, std::string_view weight) {
   if (id.empty()) refuse("a neighbour without an id", "one with 'id'");
   if (!rows_.contains(std::string(id))) draw_edge(ids_[row_ - 1], id, directed_, {}, weight);
@@ -273,7 +275,7 @@ bool holds_json_elements(const Json& list) {
   });
 }
 
-// Nodes and edges side by side; the edges may stand too far behind to be seen.
+// Whether a value has both nodes and edges. The edges may lie beyond the sampled head.
 bool holds_json_graph(const Json& value) {
   if (value.is_array()) return holds_json_elements(value);
   if (!value.is_object()) return false;

@@ -11,7 +11,7 @@ void JsonItem::read(JsonTokenizer& json) {
   const std::size_t outside = json.depth() - 1;
   size_ = 0;
   std::string way;
-  std::vector<std::size_t> lengths;  // of the way to what is open
+  std::vector<std::size_t> lengths;  // the key path's length at each open level
   while (json.next() != Kind::end || json.depth() > outside) {
     if (json.kind() == Kind::end) {
       way.resize(lengths.back());

@@ -1,3 +1,4 @@
+// A JSON object flattened to its scalar values.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +11,8 @@
 
 namespace spiraltorch::io {
 
-/// The texts, numbers and truth values of one object, by the keys on the way to them: "id",
-/// "data/id", "meta/synonyms//val".
+/// The strings, numbers and booleans of one object, by their key paths: "id", "data/id",
+/// "meta/synonyms//val".
 class JsonItem {
  public:
   struct Value {
@@ -23,16 +24,16 @@ class JsonItem {
   /// Reads the object or list that has just begun, to its end.
   void read(JsonTokenizer& json);
 
-  /// The value of the first of these keys (single spaces between them) that is there; those in
-  /// "data", "attributes", "metadata" and "properties" come after the object's own.
+  /// The value of the first present key of a space-separated list. The object's own keys take
+  /// precedence over those in "data", "attributes", "metadata" and "properties".
   [[nodiscard]] const Value* find(std::string_view keys) const;
-  /// Its text, or none.
+  /// The text of `find(keys)`, or an empty one.
   [[nodiscard]] std::string_view text(std::string_view keys) const;
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   [[nodiscard]] const Value& operator[](std::size_t i) const noexcept { return values_[i]; }
 
  private:
-  std::vector<Value> values_;  // used again and again
+  std::vector<Value> values_;  // a reused buffer
   std::size_t size_ = 0;
 };
 

@@ -11,8 +11,8 @@
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// JSON-LD and JSKOS as triples. Contexts in the file are applied, each from its place to the end of
-// the file. A remote context is never fetched: the usual terms of SKOS and RDFS stand in for it.
+// Reads JSON-LD and JSKOS as triples. A context in the file applies from there to the end. A remote
+// context is never fetched: the usual terms of SKOS and RDFS replace it.
 namespace spiraltorch::io {
 namespace {
 
@@ -41,7 +41,7 @@ class JsonLdTable final : public RdfTable {
   struct Term {
     std::string address;
     bool is_reverse = false;
-    bool refers = false;  ///< its strings are addresses
+    bool refers = false;  ///< whether its strings are IRIs
   };
 
   bool parse() override {
@@ -73,7 +73,7 @@ class JsonLdTable final : public RdfTable {
     }
   }
 
-  // "rdfs:label" in full. A name without a prefix is returned as it is.
+  // Expands a compact IRI such as "rdfs:label". A name without a prefix is unchanged.
   [[nodiscard]] std::string expanded(const std::string& name) const {
     const std::size_t colon = name.find(':');
     if (colon == std::string::npos || name.compare(colon, 3, "://") == 0) return name;

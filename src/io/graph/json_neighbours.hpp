@@ -1,3 +1,4 @@
+// The reader of JSON adjacency lists.
 #pragma once
 
 #include <memory>
@@ -6,7 +7,7 @@
 
 namespace spiraltorch::io {
 
-/// {"animal": ["mammal", "bird"], "mammal": {"dog": {"weight": 2}}}: the neighbours of each node.
+/// Reads each node's neighbours: {"animal": ["mammal", "bird"], "mammal": {"dog": {"weight": 2}}}.
 [[nodiscard]] std::unique_ptr<Table> open_json_neighbours(Opening);
 
 }  // namespace spiraltorch::io

@@ -1,3 +1,4 @@
+// Reads trees of nested JSON objects.
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,7 +15,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Behind the ranks of all keys.
+// A rank after those of all known keys.
 constexpr std::size_t kFurther = kIdKeys.size() + kNameKeys.size();
 
 class JsonTreeTable final : public NestedTable {
@@ -31,8 +32,8 @@ class JsonTreeTable final : public NestedTable {
   struct Open {
     // `maybe`: a node if it has a list of children
     enum class Holds : std::uint8_t { way, nodes, node, maybe, names } holds;
-    std::int32_t node;      // around what it holds, or the one that it is
-    std::size_t place = 0;  // characters of place_ on the way here
+    std::int32_t node;      // the enclosing node, or the node that it is
+    std::size_t place = 0;  // length of the prefix of place_ that leads here
   };
 
   void read_nodes() override;
@@ -66,8 +67,8 @@ void JsonTreeTable::read_nodes() {
   }
 }
 
-// {"roots": {"bar": {"children": []}, "other": {"children": []}}}: members of one object. `outside`
-// are the characters of place_ on the way to that.
+// Whether this is a sibling of the root, as in {"roots": {"bar": {"children": []}, "other":
+// {"children": []}}}. `outside` is the length of the path to their object.
 bool JsonTreeTable::is_beside_root(std::size_t outside) const {
   return outside > 0 && dialect_.place.rfind('/') == outside &&
          dialect_.place.size() > outside + 1 &&
@@ -115,7 +116,7 @@ void JsonTreeTable::begin_in_nodes(std::int32_t parent, bool object) {
   }
 }
 
-// What stands under other keys tells of a node. Objects there may be nodes to the eyes of others.
+// Skips a value under another key, which is an attribute of the node even if it looks like a child.
 void JsonTreeTable::skip_part() {
   const std::size_t outside = json_.depth() - 1;
   if (json_.kind() == Kind::list && json_.next() == Kind::object) {

@@ -10,7 +10,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Lists of what is below an object, as `json_key` writes them.
+// Keys that hold an object's children, normalised by `json_key`.
 constexpr std::string_view kJsonChildren =
     "children childs child kids childnodes childitems subcategories subcategory subclasses "
     "subclass subtypes subtopics subitems subids subgroups subsections subterms subs submenu "
@@ -43,7 +43,7 @@ const Json* json_member(const Json& object, std::string_view key) {
   return nullptr;
 }
 
-// The first key of a name or number that ends in one of these words.
+// The first key with a string or number value that ends in one of `words`.
 std::string key_ending_in(const Json& object, std::initializer_list<std::string_view> words) {
   if (!object.is_object()) return {};
   for (const JsonMember& m : object.items()) {
@@ -54,7 +54,7 @@ std::string key_ending_in(const Json& object, std::initializer_list<std::string_
   return {};
 }
 
-// Finds the keys that name a node where they are not the usual ones: "deptName", else any.
+// Finds file-specific keys for a node's id and name, such as "deptName".
 void find_own_keys(const Json& node, JsonTreeDialect& dialect) {
   dialect.name = key_ending_in(node, {"name", "label", "title"});
   if (has_json_name(node)) return;
@@ -86,10 +86,11 @@ bool is_no_json_tree(const Json& object) {
   });
 }
 
-// Finds the outermost lists of objects that have a usual key, or whose objects have it again.
+// Finds the outermost lists of objects that have a known children key, or whose objects repeat that
+// key.
 class JsonChildFinder {
  public:
-  /// `around` is the object that it is a member of.
+  /// `around` is the object that contains `value`.
   void look(const Json& value, const std::string& place, const Json* around = nullptr) {
     if (value.is_array()) return look_at_each(value, place + "/");
     if (!value.is_object() || is_no_json_tree(value)) return;
@@ -132,7 +133,8 @@ class JsonChildFinder {
            });
   }
 
-  // {"id": "a", "children": ["b", "c"]}. With parents beside them, these say who is below whom.
+  // Whether a list names children, as in {"id": "a", "children": ["b", "c"]}. If the objects name
+  // parents too, those decide.
   static bool names_children(const Json& object, const std::string& key, const Json& list) {
     if (!list.is_array() || list.empty() || !is_children_key(key)) return false;
     const auto& members = object.items();
@@ -200,7 +202,7 @@ class JsonNameFinder {
   }
 
   bool take(const Json& value, int level) {
-    constexpr int kLeavesHaveValues = 3;  // above, objects of numbers are a table
+    constexpr int kLeavesHaveValues = 3;  // at lesser depths, objects of numbers are a table
     if (value.is_array()) {
       return std::all_of(value.begin(), value.end(), [&](const Json& item) {
         if (item.is_object()) return take(item, level);
@@ -224,7 +226,7 @@ class JsonNameFinder {
     });
   }
 
-  // A graph lists the neighbours of each node.
+  // Whether the lists refer to the top-level keys, as adjacency lists do.
   bool linked() {
     std::sort(top_.begin(), top_.end());
     return top_.size() > 1 && std::any_of(below_.begin(), below_.end(), [&](const std::string& n) {
@@ -236,7 +238,7 @@ class JsonNameFinder {
   bool nested_ = false;
 };
 
-// The objects of a text that has one a line; none of another one.
+// The objects of a JSON Lines text; empty for another text.
 Json json_lines(std::string_view head) {
   Json out = Json::array();
   while (!head.empty()) {

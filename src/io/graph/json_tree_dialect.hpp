@@ -1,3 +1,4 @@
+// Detects how a JSON file nests the nodes of a tree.
 #pragma once
 
 #include <cstdint>
@@ -9,36 +10,35 @@
 
 namespace spiraltorch::io {
 
-// What names an object, as `json_key` writes it; the first that it has counts.
+// The keys of a node's id and name, normalised by `json_key`, in order of precedence.
 inline constexpr std::string_view kIdKeys = "id nodeid key uid uuid guid code";
 inline constexpr std::string_view kNameKeys =
     "name label title text caption displayname topic term heading preflabel description value data "
     "content";
-// An object in a node that holds its names.
+// The key of a nested object that may hold a node's id and name.
 inline constexpr std::string_view kNamesWithin = "data";
 
-// A list of children within an object that holds lists of several kinds.
+// The key of the children in an object that groups several lists, as XMind writes it.
 inline constexpr std::string_view kAttachedJson = "attached";
 
-/// Where the roots of a tree stand in a JSON text, and how they hold what is below them.
+/// Where the roots are in a JSON text, and how nodes hold their children.
 struct JsonTreeDialect {
-  std::string children;  ///< key of the lists of objects, or of objects of them; empty where the
-                         ///< names are keys
-  std::string place;     ///< "/" and a name, which is empty in a list, for each level
+  std::string children;  ///< the key that holds the children; empty if names are keys
+  std::string place;     ///< the path to the roots: "/" and a key for each level, empty for a list
   bool keyed = false;    ///< {"a": {"children": ["b"]}, "b": {}}: the roots' keys are their ids
-  std::string id{}, name{};  ///< keys of the nodes' own kind, as `json_key` writes them: "deptname"
+  std::string id{}, name{};  ///< file-specific keys, normalised by `json_key`: "deptname"
   bool wrapped = false;      ///< treelib's {"a": {"children": ["b", {"c": {"children": []}}]}}
 };
 
-/// What an object says whose keys are names.
+/// The layout of an object whose keys may be node names.
 enum class JsonNameKeys : std::uint8_t {
-  none,   ///< its keys are no names, or it is a table
+  none,   ///< the keys are not names, or the object is a table
   tree,   ///< {"Animals": {"Mammals": {"Dog": {}, "Cat": null}, "Birds": ["Owl", "Eagle"]}}
   graph,  ///< {"animal": ["mammal", "bird"], "mammal": ["dog"]}: the neighbours of each node
 };
 [[nodiscard]] JsonNameKeys json_name_keys(const Json& value);
 
-/// The form of a text that begins so; nothing where it holds no tree.
+/// Detects the layout from a text's beginning; nothing if it holds no tree.
 [[nodiscard]] std::optional<JsonTreeDialect> json_tree_dialect(std::string_view head);
 
 }  // namespace spiraltorch::io

@@ -38,22 +38,24 @@ void NestedTable::set_name(std::int32_t node, std::string_view text, std::size_t
   set_text(nodes_[static_cast<std::size_t>(node)].name, text, rank);
 }
 
-// A block of one category has its code: both are one thing.
+// Whether a node repeats its parent, as a block with a single category does. Both are merged.
 bool NestedTable::same_as_parent(const Node& node) const {
   return node.parent != kNoNode &&
          text(node.id) == text(nodes_[static_cast<std::size_t>(node.parent)].id);
 }
 
-// Whether every node has an id of its own. An id that stands alone refers to the node that has it.
+// Whether every node has a unique id. An id without a name or children refers to the node that has
+// it.
 bool NestedTable::ids_name_nodes() const {
-  std::vector<std::pair<std::string_view, bool>> ids;  // and whether it stands alone
+  // each id, and whether it is only a reference
+  std::vector<std::pair<std::string_view, bool>> ids;
   for (const Node& node : nodes_) {
     if (is_nameless(node)) continue;
     if (node.id.size == 0) return false;
     if (!same_as_parent(node))
       ids.emplace_back(text(node.id), node.name.size == 0 && !node.has_children);
   }
-  std::sort(ids.begin(), ids.end());  // of equal ones those that stand alone come last
+  std::sort(ids.begin(), ids.end());  // references come last among equal ids
   for (std::size_t first = 0, i = 1; i < ids.size(); ++i) {
     if (ids[i].first != ids[first].first) {
       first = i;
@@ -64,7 +66,8 @@ bool NestedTable::ids_name_nodes() const {
   return true;
 }
 
-// What has no name is a node only if it holds others. Of a root without one they are the roots.
+// An unnamed element is a node only if it has children. The children of an unnamed root become
+// roots.
 void NestedTable::check_names() {
   for (const Node& node : nodes_) {
     if (!is_nameless(node) || !node.has_children || node.parent == kNoNode) continue;
@@ -81,7 +84,7 @@ bool NestedTable::names_root(const Node& node, const Texts& ids, const Texts& na
          (ids.contains(name) || names.contains(name));
 }
 
-// Lists of children may name objects that stand elsewhere, by their ids or by their names.
+// Resolves children that refer to objects defined elsewhere, by id or by name.
 void NestedTable::resolve_references() {
   Texts ids, names;
   for (const Node& node : nodes_) {

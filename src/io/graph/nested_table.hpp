@@ -14,8 +14,6 @@
 
 namespace spiraltorch::io {
 
-/// The records of a format that holds nodes inside each other. What names them may stand anywhere
-/// within, and only the end tells whether their ids do: until then their texts are kept.
 class NestedTable : public GraphTable {
  public:
   [[nodiscard]] Names node_names() const noexcept final { return names_; }
@@ -25,29 +23,29 @@ class NestedTable : public GraphTable {
 
   using GraphTable::GraphTable;
 
-  /// Reads the whole file and tells of its nodes.
+  /// Parses the whole file and reports its nodes.
   virtual void read_nodes() = 0;
 
-  /// A node below another one, or a root; at the line that is set.
+  /// Adds a child of `parent`, or a root, at the current line.
   std::int32_t begin_node(std::int32_t parent);
-  /// A child that is only named: perhaps a root, which stands elsewhere.
+  /// Adds a child that is given by name only. It may refer to a root that is defined elsewhere.
   void refer(std::int32_t parent, std::string_view text);
-  /// The latest node, which holds none, is none.
+  /// Removes the last node, which must have no children.
   void drop_node() { nodes_.pop_back(); }
-  /// Its id and its name. Of several the one with the lowest rank counts, of equal ones the first.
+  /// Offers an id or a name for a node. The lowest rank wins, and the first among equal ranks.
   void set_id(std::int32_t node, std::string_view text, std::size_t rank);
   void set_name(std::int32_t node, std::string_view text, std::size_t rank);
 
  private:
   struct Text {
-    std::uint64_t begin = 0;  // in texts_
+    std::uint64_t begin = 0;  // offset in texts_
     std::uint32_t size = 0;   // 0: none
     std::uint32_t rank = 0;
   };
   struct Node {
     std::int32_t parent = kNoNode;
-    bool has_children = false;  // others
-    bool is_reference = false;  // is only named
+    bool has_children = false;
+    bool is_reference = false;  // whether it was added by `refer`
     std::int64_t line = 0;
     Text id;
     Text name;
@@ -70,10 +68,10 @@ class NestedTable : public GraphTable {
 
   std::string texts_;
   std::vector<Node> nodes_;  // a parent before its children
-  std::size_t next_ = 0;     // whose record follows
+  std::size_t next_ = 0;     // the next node to yield
   Names names_ = Names::labels;
   bool is_parsed_ = false;
-  bool has_references_ = false;  // lists of children name roots
+  bool has_references_ = false;  // whether children refer to roots by name
 };
 
 }  // namespace spiraltorch::io

@@ -1,3 +1,4 @@
+// Reads Newick trees, also from NEXUS files, and networks in extended Newick.
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
@@ -24,7 +25,7 @@ bool is_whole_number(std::string_view label) {
   return !label.empty() && label.find_first_not_of("0123456789") == std::string_view::npos;
 }
 
-// How sure a branch is, perhaps by several methods: "95", "0.98", "98.3/100".
+// Whether a label is a support value, possibly of several methods: "95", "0.98", "98.3/100".
 bool is_support(std::string_view label) {
   while (!label.empty()) {
     const std::size_t end = std::min(label.find('/'), label.size());
@@ -36,14 +37,14 @@ bool is_support(std::string_view label) {
   return false;
 }
 
-// "x#H1": a node that stands in two places of a network.
+// Whether a label such as "x#H1" marks a hybrid node, which occurs twice in a network.
 bool is_hybrid(std::string_view label) {
   const std::size_t mark = label.rfind("#H");
   return mark != std::string_view::npos && is_whole_number(label.substr(mark + 2));
 }
 
-// Weights are above 0. Branches without length, and the slightly negative ones that neighbour
-// joining makes, get one that adds nothing to a path. "nan" and "inf" say no length, as none does.
+// Converts a branch length to a positive weight. Zero lengths, and the slightly negative ones of
+// neighbour joining, get a negligible weight. "nan" and "inf" count as no length.
 std::string weight_of(const std::string& length) {
   const auto number = number_of(length);
   if (!number || !std::isfinite(*number) || *number > 0) return length;
@@ -60,20 +61,20 @@ class NewickTable final : public GraphTable {
   [[nodiscard]] Names node_names() const noexcept override { return Names::labels; }
 
  private:
-  /// A node whose children are being read, or its name. Of its leaves those that name it.
+  /// A node that is being read, with the two leaves by which it is named if it has no label.
   struct Node {
     std::string key;
     std::string label{};
-    std::string first{};  // leaf of its first child
-    std::string last{};   // the first one of its last child
+    std::string first{};  // the first leaf of its first child
+    std::string last{};   // the first leaf of its last child
     NewickFacts facts{};
-    std::string length{};  // of the branch above it, as a weight
+    std::string length{};  // the weight of the edge to its parent
   };
   /// An inner node whose label is a number.
   struct Numbered {
     std::string key;
     std::string number;
-    std::string name;  // that it has if the number is none
+    std::string name;  // its name if the number is a support value
     std::string label;
   };
 
@@ -92,15 +93,15 @@ class NewickTable final : public GraphTable {
   NewickTokens tokens_;
   bool nexus_;
   NexusCommands commands_;
-  std::int64_t count_ = 0;  // of nodes
-  std::vector<Node> path_;  // from the root to the node at hand
+  std::int64_t count_ = 0;  // number of nodes
+  std::vector<Node> path_;  // from the root to the current node
   std::vector<Numbered> numbered_;
   bool numbers_are_names_ = true;
   std::int64_t trees_ = 0;
   std::string first_root_;
   std::vector<std::size_t> first_leaves_;  // hashes of the first tree's leaves
-  std::size_t leaves_ = 0;                 // of a later tree
-  std::size_t shared_leaves_ = 0;          // with the first one
+  std::size_t leaves_ = 0;                 // number of leaves in a later tree
+  std::size_t shared_leaves_ = 0;          // how many of them the first tree has too
 };
 
 void NewickTable::check(Newick piece) {
@@ -208,7 +209,7 @@ void NewickTable::finish_node() {
   if (!node.facts.label.empty()) add_label(node.key, node.facts.label);
 }
 
-// Numbers of inner nodes are names where leaves have numbers too, and each only once.
+// Numeric labels of inner nodes are names if the leaves are numbers too and all are distinct.
 void NewickTable::finish_tree() {
   const std::string root = is_support(path_.back().label) ? "" : path_.back().label;
   finish_node();
@@ -230,9 +231,10 @@ void NewickTable::finish_tree() {
   refuse_alternatives(root);
 }
 
-// Samples of one tree have the same leaves below roots that no names tell apart.
+// Rejects alternative trees of the same leaves, such as posterior samples, whose roots have no
+// distinct names.
 void NewickTable::refuse_alternatives(const std::string& root) {
-  constexpr std::size_t kFew = 2;  // leaves that make one tree only
+  constexpr std::size_t kFew = 2;  // so few leaves admit only one tree
   if (trees_++ == 0) {
     first_root_ = root;
     std::sort(first_leaves_.begin(), first_leaves_.end());
@@ -245,13 +247,13 @@ void NewickTable::refuse_alternatives(const std::string& root) {
 
 }  // namespace
 
-// Other texts begin with a parenthesis too: all of the head has to make trees.
+// Other texts begin with a parenthesis too, so the whole head must parse as trees.
 bool is_newick(std::string_view head) {
-  constexpr std::size_t kCut = std::size_t{1} << 15;  // bytes of a head behind which more may come
+  constexpr std::size_t kCut = std::size_t{1} << 15;  // a head of this size may be truncated
   NewickTokens tokens(std::make_unique<TextBytes>(head), head.size());
   if (tokens.take_word(kNexus)) return tokens.take_word("begin");
   bool open = false, siblings = false, nested = false, ended = false;
-  std::int64_t last_end = 0;  // the line of it
+  std::int64_t last_end = 0;  // the line of the last ';'
   for (Newick last = Newick::end, piece = tokens.next();; last = piece, piece = tokens.next()) {
     if (piece == Newick::wrong) return open && tokens.at_end() && head.size() > kCut;
     if (piece == Newick::finished) break;

@@ -3,7 +3,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Where the value that `text` begins with ends: at a comma outside quotes and braces.
+// The end of the first value: the next comma outside quotes and braces.
 std::size_t end_of_newick_value(std::string_view text) {
   bool quoted = false;
   int open = 0;

@@ -1,3 +1,4 @@
+// Node annotations in Newick comments.
 #pragma once
 
 #include <string>
@@ -5,14 +6,14 @@
 
 namespace spiraltorch::io {
 
-/// What a comment tells of a node: [&label="Dog",weight=2].
+/// The annotations of a comment such as [&label="Dog",weight=2].
 struct NewickFacts {
-  std::string label{};   ///< beside the node's name
-  std::string weight{};  ///< of the edge above it
+  std::string label{};   ///< in addition to the node's name
+  std::string weight{};  ///< of the edge to its parent
 };
 
-/// Adds what `comment` tells, which is without its brackets. BEAST and others write more facts, and
-/// labels without quotes, which are numbers that tell how sure a branch is.
+/// Parses a comment, given without its brackets. Other keys are ignored, and so are unquoted
+/// labels, which BEAST and others use for support values.
 void add_newick_facts(std::string_view comment, NewickFacts& facts);
 
 }  // namespace spiraltorch::io

@@ -34,7 +34,7 @@ Newick NexusCommands::next_tree(NewickTokens& tokens) {
   }
 }
 
-// Trees may have the numbers of taxa. A label that is a number itself comes before those.
+// Trees may refer to taxa by number. A numeric label takes precedence over these numbers.
 Newick NexusCommands::read_taxa(NewickTokens& tokens) {
   std::vector<std::string> labels;
   Newick piece = tokens.next_word();

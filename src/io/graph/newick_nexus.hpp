@@ -1,3 +1,4 @@
+// The NEXUS commands around Newick trees.
 #pragma once
 
 #include <string>
@@ -7,13 +8,13 @@
 
 namespace spiraltorch::io {
 
-/// What NEXUS has around its trees: commands, and names for the numbers that trees have instead.
+/// Skips to the trees of a NEXUS file, and translates their taxon numbers to names.
 class NexusCommands {
  public:
-  /// Goes on to the next tree. `finished` where none follows, `wrong` as `tokens` says, else
-  /// `open`.
+  /// Advances to the next tree. Returns `open`, or `finished` if there is none, or `wrong` for a
+  /// syntax error.
   Newick next_tree(NewickTokens& tokens);
-  /// What the leaf is called that trees write so.
+  /// The name that a leaf's number or label is translated to.
   [[nodiscard]] const std::string& name_of(const std::string& leaf) const;
 
  private:

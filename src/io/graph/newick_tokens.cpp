@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kNewickBlanks = " \t\r\n";
 constexpr std::string_view kNewickSigns = "()[]:;,";
 
-// Takes white space off the end, and makes one blank of that within.
+// Trims a label's end, and collapses its inner white space.
 void tidy_newick_label(std::string& label) {
   std::size_t size = 0;
   for (const char c : label) {
@@ -35,7 +35,7 @@ Newick NewickTokens::refuse(std::string got, std::string_view expected) {
   return Newick::wrong;
 }
 
-// Goes behind white space and comments; false for one that does not end.
+// Skips white space and comments. False for an unterminated comment.
 bool NewickTokens::skip_blanks() {
   for (bytes_.skip(kNewickBlanks); bytes_.peek() == '['; bytes_.skip(kNewickBlanks)) {
     if (!read_comment()) return false;
@@ -43,7 +43,7 @@ bool NewickTokens::skip_blanks() {
   return true;
 }
 
-// Comments may hold others.
+// Comments may be nested.
 bool NewickTokens::read_comment() {
   bytes_.take();
   comment_.clear();
@@ -124,7 +124,7 @@ Newick NewickTokens::read() {
   }
 }
 
-// What trees and commands have alike.
+// Reads the tokens that trees and commands share.
 Newick NewickTokens::read_word(std::string_view stops) {
   switch (bytes_.peek()) {
     case Characters::kEnd:
@@ -143,7 +143,7 @@ Newick NewickTokens::read_word(std::string_view stops) {
   }
 }
 
-// Some leave it empty.
+// Reads a branch length, which some writers leave empty.
 Newick NewickTokens::read_length() {
   if (!skip_blanks()) return refuse("a comment that does not end", "its ']'");
   if (read_plain(kNewickSigns) == Newick::wrong) return Newick::wrong;
@@ -161,7 +161,7 @@ Newick NewickTokens::read_plain(std::string_view stops) {
   return Newick::label;
 }
 
-// Whether a quote at hand is the last one of its label.
+// Whether the current quote closes its label.
 bool NewickTokens::closes_label() {
   std::size_t ahead = 0;
   while (bytes_.peek(ahead) != Characters::kEnd &&
@@ -173,7 +173,7 @@ bool NewickTokens::closes_label() {
          kNewickSigns.find(static_cast<char>(byte)) != std::string_view::npos;
 }
 
-// A quote within is written twice, or behind a backslash.
+// Reads a quoted label, in which a quote is doubled or follows a backslash.
 Newick NewickTokens::read_quoted() {
   const std::int64_t first = line();
   const char quote = static_cast<char>(bytes_.take());
@@ -200,7 +200,7 @@ Newick NewickTokens::next_word() {
   return Newick::label;
 }
 
-// A quote within a word is none: O'Brien.
+// A quote inside a word, as in O'Brien, does not begin a string.
 void NewickTokens::skip_command() {
   constexpr std::string_view kStops = " \t\r\n[;=,()";
   const auto skip_to = [this](std::string_view stops) {

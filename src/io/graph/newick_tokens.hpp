@@ -1,3 +1,4 @@
+// The tokenizer of Newick trees and NEXUS commands.
 #pragma once
 
 #include <cstddef>
@@ -12,40 +13,40 @@
 
 namespace spiraltorch::io {
 
-/// A piece of a tree in Newick's form.
+/// The kind of a token.
 enum class Newick : std::uint8_t {
-  open,      ///< a parenthesis: children follow
-  close,     ///< the other one: what follows tells of their parent
+  open,      ///< '(': children follow
+  close,     ///< ')': their parent's label and length follow
   comma,     ///< the next child follows
-  label,     ///< what a node is called
+  label,     ///< a node's name
   length,    ///< of the branch above a node
   end,       ///< of a tree
-  finished,  ///< nothing follows
-  wrong      ///< `got` and `expected` say what
+  finished,  ///< the end of the input
+  wrong      ///< a syntax error, described by `got` and `expected`
 };
 
-/// The pieces of trees in an order that makes trees, and the words between them that NEXUS has.
+/// Yields tokens, and checks that their order forms valid trees.
 class NewickTokens {
  public:
   /// Labels have at most `longest` bytes.
   NewickTokens(std::unique_ptr<ByteSource> bytes, std::size_t longest);
 
-  /// The next piece of a tree.
+  /// The next token of a tree.
   Newick next();
-  /// The next word of a command of NEXUS: a label, "=" among them, a comma, or its end.
+  /// The next token of a NEXUS command: a label (which may be "="), a comma, or the command's end.
   Newick next_word();
-  /// Goes behind the end of a command, or of the text.
+  /// Skips the rest of a NEXUS command.
   void skip_command();
-  /// Goes behind this text if it comes next, in small or capital letters. `word` has small ones.
+  /// Consumes the lower-case `word` if it comes next, in any case.
   bool take_word(std::string_view word);
 
-  /// Of a label: without quotes, and with one blank for white space within it.
+  /// A label's text, unquoted, with each run of white space as one space.
   [[nodiscard]] const std::string& text() const noexcept { return text_; }
   [[nodiscard]] const std::string& got() const noexcept { return got_; }
   [[nodiscard]] std::string_view expected() const noexcept { return expected_; }
-  /// What comments before this piece tell of the node that was at hand.
+  /// The annotations in the comments before this token, which describe the preceding node.
   [[nodiscard]] const NewickFacts& facts() const noexcept { return facts_; }
-  /// Comments so far: "[&R]", "[&&NHX:S=human]".
+  /// The number of comments so far, such as "[&R]" and "[&&NHX:S=human]".
   [[nodiscard]] std::int64_t comments() const noexcept { return comments_; }
   [[nodiscard]] bool at_end() { return bytes_.peek() == Characters::kEnd; }
   [[nodiscard]] std::int64_t line() const noexcept { return bytes_.line(); }
@@ -68,8 +69,8 @@ class NewickTokens {
   std::string got_;
   std::string_view expected_;
   Newick last_ = Newick::end;
-  std::int64_t depth_ = 0;  // parentheses that are open
-  bool alone_ = false;      // the tree at hand has no parentheses
+  std::int64_t depth_ = 0;  // number of open parentheses
+  bool alone_ = false;      // whether the current tree is a single node
   std::string comment_;
   NewickFacts facts_;
   std::int64_t comments_ = 0;

@@ -1,3 +1,4 @@
+// Reads ontologies in the OBO flat file format.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -55,12 +56,13 @@ class OboTable final : public GraphTable {
   std::vector<std::string> replacements_;
   std::vector<Edge> edges_;
   std::vector<Edge> definition_;
-  std::vector<Edge> numbered_;  // by relations whose names may come later: "RO:0002202"
+  // edges by relation ids such as "RO:0002202", whose names may come later
+  std::vector<Edge> numbered_;
   std::unordered_map<std::string, std::string> relation_names_;
 };
 
-// Continues after the first word: an id. A modifier in braces or a comment may follow it, also
-// without a blank.
+// Removes and returns the first word, an id. A modifier in braces or a comment may follow without a
+// space.
 std::string take_obo_word(std::string_view& value) {
   constexpr std::string_view kEnds = " \t!{";
   std::string out;
@@ -90,7 +92,7 @@ bool is_conditional(std::string_view rest) {
   return false;
 }
 
-// Without what may follow a value: {source="x"} and a comment. A chemical name can end with braces.
+// Strips a trailing modifier {source="x"} and a comment. A chemical name can also end with braces.
 std::string_view obo_value(std::string_view value) {
   value = value.substr(0, value.find(" ! "));
   value = value.substr(0, value.find_last_not_of(kOboBlanks) + 1);
@@ -100,7 +102,7 @@ std::string_view obo_value(std::string_view value) {
   return modifier[modifier.find_first_of("=} ")] == '=' ? value.substr(0, brace) : value;
 }
 
-// Without escapes; a quoted one up to its quote.
+// Unescapes a value. A quoted one ends at its closing quote.
 std::string obo_text(std::string_view value, bool quoted) {
   constexpr std::string_view kNames = "nWt", kMeant = "\n \t";
   std::string out;
@@ -120,7 +122,7 @@ bool is_obo_number(std::string_view id) {
   return digits > 0 && digits < id.size() && (id[digits - 1] == ':' || id[digits - 1] == '_');
 }
 
-// Without blanks around it; a line that ends with a backslash goes on in the next.
+// The current line, trimmed, and joined with the next if it ends with a backslash.
 std::string_view OboTable::line() {
   const auto goes_on = [](std::string_view text) {
     const std::size_t last = text.find_last_not_of('\\');
@@ -212,7 +214,7 @@ void OboTable::take_edge(std::string relation, std::string_view value, std::vect
   edges.push_back({{}, std::move(parent), std::move(relation), lines_.number()});
 }
 
-// "part_of X:1 ! leg", or of a definition also "X:1 ! leg".
+// Reads "part_of X:1 ! leg" or, in a logical definition, "X:1 ! leg".
 void OboTable::take_relation(std::string_view value, std::vector<Edge>& edges) {
   std::string relation = take_obo_word(value);
   const bool alone = value.empty() || value[0] == '!' || value[0] == '{';
@@ -224,7 +226,8 @@ void OboTable::take_relation(std::string_view value, std::vector<Edge>& edges) {
   }
 }
 
-// "text" EXACT [sources]: others are names of something near it.
+// Reads a synonym: "text" EXACT [sources]. Those of other scopes name related things, and are
+// skipped.
 void OboTable::take_synonym(std::string_view value) {
   if (!value.starts_with('"')) return;
   value.remove_prefix(1);
@@ -250,7 +253,8 @@ void OboTable::finish() {
   }
 }
 
-// What defines a term counts only where no "is a" does: it may lie several steps up.
+// A logical definition gives parents only to a term without "is_a", since its genus may be a
+// distant ancestor.
 void OboTable::emit_term() {
   if (obsolete_) {
     remove_node(id_);
@@ -279,7 +283,7 @@ void OboTable::tell(const Edge& edge) {
   add_edge(edge.child, edge.parent, edge.relation);
 }
 
-// At the end, a few at a time; false when none is left.
+// Yields the deferred edges in batches after the last stanza. False when none is left.
 bool OboTable::emit_numbered() {
   constexpr std::size_t kAtATime = 1000;
   for (std::size_t i = 0; i < kAtATime && !numbered_.empty(); ++i) {

@@ -1,3 +1,4 @@
+// Reads outlines: indented lists, headings, numbered lines and the output of `tree`.
 #include <string>
 #include <unordered_set>
 #include <utility>
@@ -15,7 +16,7 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kOutlineHead = std::size_t{1} << 16;  // bytes that tell the form
+constexpr std::size_t kOutlineHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
 using OutlineKind = OutlineDialect::Kind;
 
 class OutlineTable final : public GraphTable {
@@ -34,7 +35,7 @@ class OutlineTable final : public GraphTable {
   bool read() override;
 
  private:
-  /// A name that others may stand below.
+  /// An open name, which may still get children.
   struct Open {
     std::size_t depth;
     std::size_t wide_depth;
@@ -49,8 +50,8 @@ class OutlineTable final : public GraphTable {
   LineReader lines_;
   OutlineDialect dialect_;
   std::vector<Open> open_;
-  std::unordered_set<std::string> numbers_;  // of the names before
-  std::vector<std::string> open_numbers_;    // each begins the next
+  std::unordered_set<std::string> numbers_;  // the numbers of the earlier names
+  std::vector<std::string> open_numbers_;    // each is a prefix of the next
   std::int64_t count_ = 0;
   std::size_t first_depth_ = 0;
   bool fenced_ = false;
@@ -95,7 +96,7 @@ bool OutlineTable::read() {
   return true;
 }
 
-// Whether it is code within a document, or opens or closes it.
+// Whether a line is inside a code fence, or is the fence.
 bool OutlineTable::is_fenced(std::string_view line) {
   const bool fence = trimmed(line).starts_with("```");
   if (fence && dialect_.kind == OutlineKind::headings) fenced_ = !fenced_;
@@ -129,9 +130,9 @@ void OutlineTable::add_name(const OutlineLine& line) {
   open_.push_back({line.depth, line.wide_depth, count_++});
 }
 
-// Leaves the names open that the line's stands below.
+// Closes the open names that are not ancestors of this line.
 void OutlineTable::close_names(const OutlineLine& line) {
-  bool alike = true;  // whether narrow and wide tabs say the same
+  bool alike = true;  // whether both tab widths agree
   for (; !open_.empty() && open_.back().depth >= line.depth; open_.pop_back()) {
     alike = alike && open_.back().wide_depth >= line.wide_depth;
   }

@@ -32,8 +32,8 @@ bool goes_deeper(const OutlineLines& lines) {
          }) != lines.end();
 }
 
-// Where lines join most names, and none goes on between their texts, as between a table's cells and
-// between the names that `pstree` puts in a row.
+// Whether box-drawing lines lead to most names and do not continue between texts, as they do in a
+// table and in the output of `pstree`.
 bool is_drawn_tree(const TextLines& lines) {
   const OutlineLines names = read_outline(lines, {.kind = OutlineKind::drawn});
   std::size_t below = 0;
@@ -65,15 +65,15 @@ TextLines without_fences(const TextLines& lines) {
   return out;
 }
 
-// Headings of two depths in a text, or headings and lists alone. What stands above a table begins
-// with "#" as well: remarks.
+// Whether a text has headings of two depths, or only headings and lists. Comments above a table
+// begin with "#" too.
 bool has_headings(const TextLines& all, char mark) {
   const TextLines lines = without_fences(all);
   const OutlineDialect dialect{.kind = OutlineKind::headings, .heading = mark, .ordered = true};
   std::set<std::size_t> levels;
   TextLines text;
   std::size_t listed = 0;
-  bool between = false;  // whether text stands before a heading
+  bool between = false;  // whether prose precedes a heading
   for (const string_view line : lines) {
     if (const std::size_t level = heading_level(line, mark); level > 0) {
       levels.insert(level);
@@ -93,11 +93,12 @@ bool has_headings(const TextLines& all, char mark) {
   return mark != '-' && levels.size() > 1 && !table && (between || listed > 0 || text.size() == 1);
 }
 
-// "1 Animals", "1.1 Mammals": every number's beginning stands before another name.
+// Whether lines are numbered as in "1 Animals", "1.1 Mammals": each number's prefix is another
+// line's number.
 bool is_numbered(const TextLines& lines) {
   std::unordered_set<string_view> ids;
   const OutlineLines read = read_outline(lines, {.kind = OutlineKind::numbered});
-  std::size_t numbers = 0;  // at ends: a table's
+  std::size_t numbers = 0;  // lines that end in a number, as a table's do
   TextLines names;
   for (const OutlineLine& line : read) {
     if (!ids.insert(line.id).second) return false;
@@ -118,14 +119,14 @@ bool is_numbered(const TextLines& lines) {
   return below > 0 && read.size() == lines.size() && 2 * numbers < lines.size();
 }
 
-// Whether a mark goes on from the one before it at its depth.
+// Whether a list marker continues the previous one at its depth.
 bool goes_on(const OutlineLine& before, const OutlineLine& line) {
   if (before.ordinal == 0 || line.ordinal == 0) return before.ordinal == line.ordinal;
   return line.ordinal == before.ordinal + 1 || line.roman == before.roman + 1 ||
          line.ordinal * before.ordinal == 1;
 }
 
-// Whether marks count: "1." stands first below a name, and each goes on from the one before.
+// Whether the list markers count up, from "1." below each name.
 bool count_up(const OutlineLines& lines) {
   const auto indent = [](const OutlineLine& line) { return line.depth / kIndentStep; };
   OutlineLines open;
@@ -150,7 +151,7 @@ void find_marks(const TextLines& lines, OutlineDialect& dialect) {
   const OutlineLines all = read_outline(lines, marked);
   const bool every =
       std::all_of(all.begin(), all.end(), [](const OutlineLine& line) { return line.ordinal > 0; });
-  // "A. Smith" has an initial: letters are marks beside "1." or "II.".
+  // "A. Smith" has an initial, so letters are markers only together with "1." or "II.".
   marked.lettered = every && std::any_of(lines.begin(), lines.end(), [](string_view line) {
                       line = trimmed(line);
                       return number_of(line.substr(0, 1)) || line.find_first_of(".)") > 1;
@@ -158,7 +159,7 @@ void find_marks(const TextLines& lines, OutlineDialect& dialect) {
   if (count_up(read_outline(lines, marked))) dialect = marked;
 }
 
-// Whether every name above others ends in a colon.
+// Whether every parent's name ends in a colon.
 bool outline_has_keys(const OutlineLines& lines) {
   bool any = false;
   for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
@@ -169,7 +170,7 @@ bool outline_has_keys(const OutlineLines& lines) {
   return any;
 }
 
-// Columns that blanks align, to the left or the right.
+// Whether the lines are columns aligned by spaces, left or right.
 bool is_aligned(const TextLines& lines) {
   std::size_t gaps = 0;
   std::set<std::size_t> begins, ends;
@@ -185,7 +186,7 @@ bool is_aligned(const TextLines& lines) {
   return right || 2 * gaps >= lines.size() || (by_one && have_equal_words(lines));
 }
 
-// Blanks that a tab stands for, where some lines have these and some those.
+// The tab width, for a text that indents with both tabs and spaces.
 std::size_t tab_width(const TextLines& lines) {
   constexpr std::size_t kUsual = 4;
   std::size_t least = kNone;
@@ -211,7 +212,7 @@ bool are_linked(const TextLines& lines) {
   return 2 * static_cast<std::size_t>(linked) >= lines.size();
 }
 
-// "#dogs" above what is indented.
+// Whether a line such as "#dogs" has indented lines below it, which makes it a name.
 bool has_hashes(const TextLines& lines) {
   for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
     const bool name = lines[i].starts_with('#') && heading_level(lines[i], '#') == 0;
@@ -255,7 +256,8 @@ std::optional<OutlineDialect> indented_dialect(TextLines lines) {
 std::optional<OutlineDialect> outline_dialect(string_view head) {
   const TextLines lines = first_lines(head);
   if (lines.empty()) return {};
-  for (const string_view row : {"-+-", "\u2500\u252C\u2500"}) {  // of several names, by `pstree`
+  // `pstree` puts several names in a row
+  for (const string_view row : {"-+-", "\u2500\u252C\u2500"}) {
     if (lines[0].find(row) != kNone) return {};
   }
   if (is_drawn_tree(lines))

@@ -1,3 +1,4 @@
+// Detects the dialect of an outline.
 #pragma once
 
 #include <optional>
@@ -7,7 +8,7 @@
 
 namespace spiraltorch::io {
 
-/// The form of an outline by its first lines; nothing where they show none.
+/// Detects the dialect from the first lines; nothing if they are not an outline.
 [[nodiscard]] std::optional<OutlineDialect> outline_dialect(std::string_view head);
 
 }  // namespace spiraltorch::io

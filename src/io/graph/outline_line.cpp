@@ -16,7 +16,7 @@ constexpr std::size_t kBelowHeadings = std::size_t{1} << 40;  // more than any h
 bool is_mark_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 bool is_mark_digit(char c) { return c >= '0' && c <= '9'; }
 
-// Bytes of a blank that begins a line: also those that web pages and East Asian texts have.
+// The size in bytes of a leading space, including no-break and ideographic spaces.
 std::size_t blank_size(string_view line) {
   for (const string_view blank : {string_view(" "), kNoBreakSpace, string_view("\u3000")}) {
     if (line.starts_with(blank)) return blank.size();
@@ -42,12 +42,12 @@ void set_indent(OutlineLine& out, string_view& line, std::size_t tab) {
   }
 }
 
-// "dog  # barks" where a form has notes.
+// Strips a trailing comment such as "dog  # barks", if the dialect has them.
 string_view without_note(string_view line, const OutlineDialect& dialect) {
   return trimmed(dialect.notes ? line.substr(0, line.find(" # ")) : line);
 }
 
-// What stands before a name in a list. Word writes an "o" or a "§" and a tab.
+// The size of a bullet. Word writes an "o" or a "§" and a tab.
 std::size_t bullet_size(string_view line) {
   constexpr std::array<string_view, 19> kBullets{"-",      "*",      "+",      "\u2022",  "\u2013",
                                                  "\u2014", "\u25E6", "\u25AA", "\u00B7",  "\u2023",
@@ -59,7 +59,8 @@ std::size_t bullet_size(string_view line) {
   return 0;
 }
 
-// "- ", "• ", "- [x] "; more than one show depth: "-- ", "— — ". How many there are.
+// Removes bullets such as "- ", "• " and "- [x] ", and returns their number. Repeated ones ("-- ")
+// show depth.
 std::size_t take_bullets(string_view& line) {
   std::size_t count = 0;
   string_view rest = line;
@@ -76,7 +77,7 @@ std::size_t take_bullets(string_view& line) {
   return std::min(count, kIndentStep - 1);
 }
 
-// The value of "xiv"; 0: it is no such number.
+// The value of a Roman numeral such as "xiv", or 0 for other text.
 std::size_t roman_number(string_view text) {
   constexpr string_view kDigits = "ivxlc";
   constexpr std::array<std::size_t, 5> kValues{1, 5, 10, 50, 100};
@@ -118,7 +119,7 @@ bool take_ordinal(string_view& line, OutlineLine& out, bool lettered) {
   return true;
 }
 
-// "[Dogs](#dogs)" and "**Dogs**" are Dogs.
+// Strips Markdown's links and emphasis: "[Dogs](#dogs)" and "**Dogs**" become "Dogs".
 string_view without_markup(string_view name) {
   const std::size_t link = name.find("](");
   if (name.starts_with('[') && name.ends_with(')') && link != string_view::npos) {
@@ -169,7 +170,7 @@ void read_indented(OutlineLine& out, string_view line, const OutlineDialect& dia
   out.listed = marks > 0;
   const bool headings = dialect.kind == OutlineDialect::Kind::headings;
   const bool is_text = !out.listed && (headings || (dialect.listed && out.depth > 0));
-  // A list may stand below a name without being indented.
+  // A list may belong to a name without being indented.
   out.depth = kIndentStep * out.depth + marks;
   out.wide_depth = kIndentStep * out.wide_depth + marks;
   out.name = out.listed ? without_markup(line) : line;
@@ -182,7 +183,7 @@ void read_indented(OutlineLine& out, string_view line, const OutlineDialect& dia
   out.wide_depth += kBelowHeadings;
 }
 
-// Org-mode writes what is to be done or was before a name, and tags behind it.
+// Strips Org mode's task states before a name, and its tags after it.
 string_view without_state(string_view name) {
   for (const string_view state : {"TODO ", "DONE "}) {
     if (name.starts_with(state)) name.remove_prefix(state.size());
@@ -210,7 +211,7 @@ void read_numbered(OutlineLine& out, string_view line) {
   string_view id = line.substr(0, line.find_first_of(" \t"));
   out.name = trimmed(line.substr(id.size()));
   if (id.ends_with('.') || id.ends_with(')')) id.remove_suffix(1);
-  bool before = false;  // whether a letter or a digit stands before
+  bool before = false;  // whether the previous character is a letter or a digit
   for (const char c : id) {
     if (c == '.' ? !before : !is_mark_digit(c) && !is_mark_letter(c)) return;
     before = c != '.';
@@ -225,7 +226,7 @@ bool is_drawn(string_view text) {
   return text.size() >= 3 && text[0] == '\xE2' && (text[1] == '\x94' || text[1] == '\x95');
 }
 
-// What `tree` says of its work.
+// Whether a line is the summary that `tree` prints last.
 bool is_tree_summary(string_view line) {
   const bool counts =
       !line.empty() && is_mark_digit(line[0]) && line.find(" director") != string_view::npos;
@@ -233,7 +234,7 @@ bool is_tree_summary(string_view line) {
          line.starts_with("Volume serial number is ");
 }
 
-// Characters of a line that is typed, "|" or "`-- " or "|-> "; 0: the text begins.
+// The length of an ASCII tree line such as "|", "`-- " or "|-> "; 0 where the name begins.
 std::size_t typed_line(string_view text, bool& branch) {
   const bool corner = text.starts_with("L--") || text.starts_with("L->");
   if (!corner && string_view("|+`\\").find(text[0]) == string_view::npos) return 0;
@@ -254,7 +255,7 @@ void read_drawn(OutlineLine& out, string_view line, const OutlineDialect& dialec
     std::size_t size = blank_size(line);  // bytes
     std::size_t width = 1;                // characters
     if (size > 0) {
-      // It draws nothing.
+      // A space only adds to the depth.
     } else if (is_drawn(line)) {
       size = 3;
       out.branch = out.branch || kDashes.find(line.substr(0, size)) != string_view::npos;

@@ -1,3 +1,4 @@
+// Reads paths from the root, one per line or cell, into a trie.
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -14,13 +15,13 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kPathsHead = std::size_t{1} << 16;  // bytes that tell the form
-constexpr std::size_t kDeepestPath = 256;                 // names; file systems allow fewer
+constexpr std::size_t kPathsHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
+constexpr std::size_t kDeepestPath = 256;                 // the most names in a path
 
 std::size_t path_index(std::int32_t node) { return static_cast<std::size_t>(node); }
 
-/// Nodes are known by the paths to them. Where lines have ids, which name the nodes, a parent's may
-/// come after its children, so the nodes are told of at the end.
+/// Nodes are identified by their paths. If lines have ids, a parent's may come after its children,
+/// so the nodes are yielded at the end.
 class PathTable final : public GraphTable {
  public:
   PathTable(const Opening& opening, PathSource source)
@@ -58,13 +59,13 @@ class PathTable final : public GraphTable {
   PathDialect dialect_;
   bool has_id_cells_;
   std::function<std::optional<PathRecord>()> next_;
-  std::string plain_;  // the path at hand, without quotes and line ends
+  std::string plain_;  // the current path, without quotes and line ends
   TextLines names_;
   std::unordered_map<std::string, std::int32_t> known_;  // by parent and text, as bytes
-  std::string place_;                                    // what is looked for there
-  std::vector<Node> nodes_;                              // where there are ids
-  std::int32_t top_ = kNoParent;                         // "/", once it has a line
-  std::int32_t told_ = 0;                                // of nodes_
+  std::string place_;                                    // the lookup key for `known_`
+  std::vector<Node> nodes_;                              // used only if lines have ids
+  std::int32_t top_ = kNoParent;                         // the node of "/", once it has a line
+  std::int32_t told_ = 0;                                // number of nodes yielded
 };
 
 bool PathTable::read() {
@@ -136,7 +137,7 @@ std::int32_t PathTable::node(std::int32_t parent, std::string_view text) {
   return fresh;
 }
 
-// Its id; of a node without one the path to it.
+// A node's id, or its path if it has none.
 std::string PathTable::key(std::int32_t node) const {
   if (!nodes_[path_index(node)].id.empty()) return nodes_[path_index(node)].id;
   std::vector<std::int32_t> path;

@@ -14,12 +14,13 @@ namespace {
 
 using std::string_view;
 
-// How a separator shows that lines are paths. The first that does counts.
+// The evidence that a separator needs for lines to count as paths. The first separator that has it
+// wins.
 enum class PathProof : std::uint8_t {
-  itself,   // it stands for little else
-  arrow,    // pairs joined so are edges
-  cells,    // it separates a table's cells too
-  branches  // it is common in names: most paths have to branch off from others
+  itself,   // none: it is rarely used for anything else
+  arrow,    // more than pairs, which would be edges
+  cells,    // lines of unequal length, since it separates cells too
+  branches  // shared prefixes in most paths, since it is common in names
 };
 struct PathSeparator {
   string_view text;
@@ -44,7 +45,7 @@ constexpr std::array kPathSeparators{PathSeparator{" > ", PathProof::itself},
 bool is_path_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 bool is_path_digit(char c) { return c >= '0' && c <= '9'; }
 
-// Length of the mark of a rank: "g__", "D_5__", "__"; 0: there is none.
+// The length of a rank prefix such as "g__", "D_5__" or "__"; 0 if there is none.
 std::size_t rank_length(string_view name) {
   constexpr std::size_t kMost = 3;
   const std::size_t at = name.find("__");
@@ -63,8 +64,8 @@ bool have_ranks(const TextLines& lines, const PathDialect& dialect) {
   return 2 * ranked > lines.size();
 }
 
-// "Bacteria(100)" without how sure a classifier is; the name itself where it does not say, as in
-// "Alien (1979)".
+// Strips a classifier's confidence from "Bacteria(100)". A name such as "Alien (1979)" is
+// unchanged.
 string_view without_share(string_view name) {
   const std::size_t open = name.rfind('(');
   if (open == kNone || open == 0 || name[open - 1] == ' ' || !name.ends_with(')')) return name;
@@ -82,7 +83,8 @@ bool have_shares(const TextLines& lines, const PathDialect& dialect) {
   });
 }
 
-// "/usr/bin", "./a", "C:\a", "https://example.org/a": no name of a thing begins so.
+// Whether a line begins like a file path or a URL: "/usr/bin", "./a", "C:\a",
+// "https://example.org/a".
 bool is_absolute(string_view line) {
   const bool drive = line.size() > 2 && is_path_letter(line[0]) && line[1] == ':' &&
                      (line[2] == '\\' || line[2] == '/');
@@ -90,7 +92,7 @@ bool is_absolute(string_view line) {
          line.starts_with("\\\\") || line.substr(0, line.find('/') + 2).ends_with("://");
 }
 
-// "example.org/a example.org/b": a table between blanks whose cells are paths.
+// Whether the lines are space-separated pairs of paths: "example.org/a example.org/b".
 bool pairs_of_paths(const TextLines& lines, string_view separator) {
   std::unordered_set<string_view> hosts;
   std::size_t pairs = 0;
@@ -111,7 +113,7 @@ bool pairs_of_paths(const TextLines& lines, string_view separator) {
   return 2 * pairs >= lines.size();
 }
 
-// The last word of a title in small letters.
+// The last word of a title, in lower case.
 std::string last_word(string_view title) {
   std::string word;
   for (const char c : title) {
@@ -124,7 +126,7 @@ std::string last_word(string_view title) {
   return word;
 }
 
-// What people call a column of paths that stands alone.
+// Whether a title is a usual one for a single column of paths.
 bool is_path_title(string_view title) {
   constexpr std::array<string_view, 14> kWords{
       "category", "categories", "name",     "names",     "url",  "urls", "file",
@@ -149,7 +151,7 @@ bool paths_have_ids(const TextLines& lines) {
   return !lines.empty();
 }
 
-// ">" within an arrow joins nothing.
+// Whether a line has the separator. A ">" inside an arrow does not count.
 bool is_joined(string_view line, string_view separator) {
   const std::size_t at = line.find(separator);
   return at != kNone &&
@@ -191,7 +193,7 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
   // Folders have the names of others at any depth.
   if (s.chained() && (proof != PathProof::branches || s.longest == 2)) return false;
   if (proof == PathProof::itself) return !s.rises();
-  if (s.lines > 1 && s.firsts + s.lasts == 2) return false;  // "N/A" again and again
+  if (s.lines > 1 && s.firsts + s.lasts == 2) return false;  // all lines are equal, such as "N/A"
   // The first line of a table names its columns.
   if (proof == PathProof::cells && (s.shortest == s.longest || !s.first_shared)) return false;
   return 3 * s.alone <= s.lines && 3 * s.shared >= 2 * s.joined;

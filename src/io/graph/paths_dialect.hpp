@@ -1,3 +1,4 @@
+// Detects and splits paths such as "Pets > Dogs > Terriers", in lines or in a table's cells.
 #pragma once
 
 #include <functional>
@@ -10,29 +11,29 @@
 
 namespace spiraltorch::io {
 
-/// How lines show paths, as the first of them tell.
+/// The dialect of a file of paths.
 struct PathDialect {
-  std::string_view separator;  ///< between names; blanks beside it are no part of them
-  bool ranks = false;          ///< "g__Canis": a rank without a name is left out
-  bool shares = false;         ///< "Bacteria(100)" is Bacteria
-  bool ids = false;            ///< "3237 - Pets > Dogs"
-  bool titled = false;         ///< the first line names the column
+  std::string_view separator;  ///< spaces around it are stripped
+  bool ranks = false;          ///< names have rank prefixes ("g__Canis"); empty ranks are skipped
+  bool shares = false;         ///< names end in a confidence, which is stripped: "Bacteria(100)"
+  bool ids = false;            ///< lines begin with an id: "3237 - Pets > Dogs"
+  bool titled = false;         ///< the first line is a header
 };
 [[nodiscard]] std::optional<PathDialect> path_dialect(std::string_view head);
-/// The same where somebody says that they are paths: by what joins names in most lines.
+/// The dialect of a text that the user declares to be paths: its most common separator.
 [[nodiscard]] std::optional<PathDialect> declared_path_dialect(std::string_view head);
 
-/// Whether a separator stands for little else: " > ".
+/// Whether a separator, such as " > ", is rarely used for anything but paths.
 [[nodiscard]] bool joins_paths_alone(std::string_view separator) noexcept;
 /// Whether a column's title says that it holds paths: "Category Path", "Taxon".
 [[nodiscard]] bool names_paths(std::string_view title);
-/// Whether it says that the column holds a category, as shops have it: "product_type".
+/// Whether a column's title means a shop's category: "product_type".
 [[nodiscard]] bool names_category(std::string_view title);
 
-/// The names of a path from the root down. An address begins with its host: "https://example.org".
+/// Splits a path into names, root first. A URL's first name is its host: "https://example.org".
 void split_path(std::string_view path, const PathDialect& dialect, TextLines& names);
 
-/// A line's id and the path behind it: "3237 - Pets > Dogs", "https://ex.org/3 : Pets > Dogs".
+/// A line's id and its path: "3237 - Pets > Dogs", "https://ex.org/3 : Pets > Dogs".
 struct NumberedPath {
   std::string_view id;
   std::string_view path;  ///< the whole line where it has no id
@@ -49,32 +50,32 @@ struct PathRecord {
 };
 struct PathSource {
   PathDialect dialect;
-  bool has_ids = false;                             ///< in `PathRecord::id`
+  bool has_ids = false;                             ///< whether `PathRecord::id` is set
   std::function<std::optional<PathRecord>()> next;  ///< nothing at the end
 };
-/// The opening has no bytes.
+/// Reads paths from a table's cells. The opening's bytes are not used.
 [[nodiscard]] std::unique_ptr<GraphTable> open_path_cells(const Opening& opening,
                                                           PathSource source);
 
-/// A line without the quotes of a cell, where it is one.
+/// Removes the quotes from a line that is one quoted cell.
 [[nodiscard]] std::string_view without_quotes(std::string_view line) noexcept;
 
-/// What paths have in common.
+/// Statistics of sample lines, by which paths are distinguished from other text.
 struct PathShape {
   std::size_t lines = 0;
-  std::size_t joined = 0;    ///< of more than one name
-  std::size_t alone = 0;     ///< of one name, which begins no other line
-  std::size_t shared = 0;    ///< joined, and another line begins with the same name
-  std::size_t firsts = 0;    ///< different first names of joined lines
-  std::size_t lasts = 0;     ///< different last ones
-  std::size_t again = 0;     ///< first names that stand behind others too
-  std::size_t shortest = 0;  ///< names of joined lines
+  std::size_t joined = 0;    ///< lines with several names
+  std::size_t alone = 0;     ///< lines with one name that begins no other line
+  std::size_t shared = 0;    ///< joined lines whose first name begins another line too
+  std::size_t firsts = 0;    ///< distinct first names of joined lines
+  std::size_t lasts = 0;     ///< distinct last names
+  std::size_t again = 0;     ///< first names that also occur later in a path
+  std::size_t shortest = 0;  ///< the fewest and most names in a joined line
   std::size_t longest = 0;
   bool first_shared = false;  ///< the first line begins with the same name as another one
 
-  /// Whether the last names lie on top, as in "dog > mammal", "cat > mammal".
+  /// Whether paths end with the root, as in "dog > mammal", "cat > mammal".
   [[nodiscard]] bool rises() const noexcept;
-  /// Whether a line goes on where another one ends: they are edges of a graph.
+  /// Whether lines begin where others end, which makes them edges of a graph, not paths.
   [[nodiscard]] bool chained() const noexcept;
 };
 [[nodiscard]] PathShape path_shape(const TextLines& lines, const PathDialect& dialect);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kFirstLines = 500;
 
-// "Fish, bony", but not "12, Fish".
+// Whether a comma is part of a name: true for "Fish, bony", false for "12, Fish".
 bool comma_in_text(std::string_view line) {
   const std::size_t first = line.find(',');
   if (number_of(line.substr(0, first))) return false;
@@ -38,7 +38,7 @@ bool fall_into_cells(const TextLines& lines, char delimiter) {
   });
 }
 
-// Whether a quoted cell begins in a line and goes on in the next one.
+// Whether a line ends inside a quoted cell.
 bool leaves_cell_open(std::string_view line) {
   const bool quoted = line.find(",\"") != kNone || line.find(";\"") != kNone;
   return quoted && std::count(line.begin(), line.end(), '"') % 2 == 1;

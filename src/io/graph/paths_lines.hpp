@@ -1,3 +1,4 @@
+// Helpers that examine the first lines of a text, for the detectors of paths and arrows.
 #pragma once
 
 #include <string_view>
@@ -7,16 +8,15 @@ namespace spiraltorch::io {
 
 using TextLines = std::vector<std::string_view>;
 
-/// The first lines of a text that say something: no blank ones, and none that only draw a table.
+/// The lines of `head`, without blank lines and table rulings.
 [[nodiscard]] TextLines first_lines(std::string_view head);
 
-/// Takes out lines that are remarks, as in a table of text: "# a remark", and "#remark" where it
-/// holds nothing of what joins names in the other lines.
+/// Removes comments: "# a comment", and "#comment" if it lacks the separator `joint`.
 void drop_remarks(TextLines& lines, std::string_view joint);
 [[nodiscard]] bool is_remark(std::string_view line, std::string_view joint) noexcept;
 
-/// Whether lines fall into cells as those of a table do: at tabs, or at equally many commas,
-/// semicolons or bars. `joint`, which joins names, is none of them.
+/// Whether the lines form a table: they have tabs, or equally many commas, semicolons or bars,
+/// other than the separator `joint`.
 [[nodiscard]] bool have_cells(const TextLines& lines, std::string_view joint = {});
 
 }  // namespace spiraltorch::io

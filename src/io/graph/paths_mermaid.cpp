@@ -19,7 +19,7 @@ bool is_mermaid_word(string_view word, const std::array<string_view, kCount>& wo
   return std::find(words.begin(), words.end(), word) != words.end();
 }
 
-// The direction of "graph TD", "flowchart LR" or "graph" alone; empty: the line is another one.
+// The direction in "graph TD", "flowchart LR" or a bare "graph"; empty for another line.
 string_view flow_direction(string_view line) {
   constexpr std::array<string_view, 5> kDirections{"TD", "TB", "BT", "LR", "RL"};
   const string_view word = mermaid_word(line);
@@ -36,7 +36,7 @@ bool is_mermaid_layout(string_view line) {
   return is_mermaid_word(mermaid_word(line), kWords);
 }
 
-// Where a link begins: "--", "==", "-.", "<--"; the end where none does.
+// The position of the first link ("--", "==", "-.", "<--"), or the text's end.
 std::size_t link_at(string_view text) {
   for (std::size_t i = 0; i + 1 < text.size(); ++i) {
     const char next = text[i + 1];
@@ -51,7 +51,7 @@ std::size_t link_at(string_view text) {
 }  // namespace
 
 bool begins_mermaid(string_view head) {
-  bool titled = false;  // within what two lines "---" enclose
+  bool titled = false;  // inside the front matter between two "---" lines
   for (bool first = true; !head.empty(); first = false) {
     const string_view whole = head.substr(0, head.find_first_of("\r\n"));
     head.remove_prefix(std::min(whole.size() + 1, head.size()));
@@ -130,7 +130,7 @@ bool MermaidLines::take_node(Group& group) {
              !take_label(label)) {
     return false;
   }
-  if (rest_.starts_with(":::")) {  // a class of its style
+  if (rest_.starts_with(":::")) {  // a style class
     rest_.remove_prefix(std::min(rest_.find_first_of(" \t&;"), rest_.size()));
   }
   nodes_.push_back({id, label});
@@ -202,7 +202,7 @@ bool MermaidLines::take_link(string_view& text) {
 }
 
 bool MermaidLines::join(const Group& from, const Group& to, string_view text) {
-  constexpr std::size_t kMost = 4096;  // links of one arrow
+  constexpr std::size_t kMost = 4096;  // the most links that one arrow may imply
   if (from.size() * to.size() > kMost) return false;
   for (const string_view tail : from) {
     for (const string_view head : to) {

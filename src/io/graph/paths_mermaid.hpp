@@ -1,3 +1,4 @@
+// The line parser of Mermaid flowcharts.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +10,7 @@ namespace spiraltorch::io {
 
 struct MermaidNode {
   std::string_view id;
-  std::string_view label;  ///< empty: it has none here
+  std::string_view label;  ///< empty if this line gives none
 };
 struct MermaidLink {
   std::string_view lower;  ///< the end that is drawn below the other
@@ -17,14 +18,14 @@ struct MermaidLink {
   std::string_view text;
 };
 
-/// Whether a text begins as a flowchart of Mermaid: "graph TD", "flowchart LR".
+/// Whether a text begins a Mermaid flowchart: "graph TD", "flowchart LR".
 [[nodiscard]] bool begins_mermaid(std::string_view head);
 
-/// The lines of a flowchart: "A[Animal] --> B[Mammal] & C", "B -->|kind| D".
+/// Parses lines such as "A[Animal] --> B[Mammal] & C" and "B -->|kind| D".
 class MermaidLines {
  public:
   enum class Kind : std::uint8_t { nodes, comment, layout, bad };
-  /// What it finds holds as long as the line does.
+  /// Parses a line. The resulting nodes and links are views into it.
   Kind read(std::string_view line);
   [[nodiscard]] const std::vector<MermaidNode>& nodes() const noexcept { return nodes_; }
   [[nodiscard]] const std::vector<MermaidLink>& links() const noexcept { return links_; }
@@ -43,8 +44,8 @@ class MermaidLines {
   std::vector<MermaidNode> nodes_;
   std::vector<MermaidLink> links_;
   std::string_view rest_;
-  bool begun_ = false;   // the line "graph TD" has gone by
-  bool rising_ = false;  // it was "graph BT": links lead up
+  bool begun_ = false;   // whether the line "graph TD" has been read
+  bool rising_ = false;  // "graph BT": links point up
 };
 
 }  // namespace spiraltorch::io

@@ -6,7 +6,7 @@
 
 namespace spiraltorch::io {
 
-// Both are told once for many triples, which takes as long as they are.
+// Limits the size of subject and predicate, which one short statement can repeat for many triples.
 void RdfTable::triple(std::string_view subject, std::string_view predicate,
                       const RdfObject& object) {
   constexpr std::size_t kLongest = 10'000;
@@ -19,7 +19,7 @@ void RdfTable::triple(std::string_view subject, std::string_view predicate,
 std::string RdfTable::new_blank() { return spiraltorch::text(kRdfBlank, "[", blanks_++); }
 
 bool RdfTable::read() {
-  constexpr std::size_t kAtATime = 1000;  // records that are held
+  constexpr std::size_t kAtATime = 1000;  // records per batch
   if (!parsed_) {
     parsed_ = !parse();
     if (!parsed_) return true;

@@ -1,3 +1,4 @@
+// The base class of the RDF readers.
 #pragma once
 
 #include <cstddef>
@@ -10,8 +11,7 @@
 
 namespace spiraltorch::io {
 
-/// The records of a text in any form of RDF. Triples come in any order, so that records begin when
-/// all have been read.
+/// Triples come in any order, so the records are yielded after the whole file is parsed.
 class RdfTable : public GraphTable {
  public:
   [[nodiscard]] Ends ends() const noexcept final {
@@ -22,10 +22,10 @@ class RdfTable : public GraphTable {
   explicit RdfTable(const Opening& opening)
       : GraphTable(opening), graph_(opening.options.all_relations) {}
 
-  /// Reads on and tells triples; false at the end of the text.
+  /// Parses more input and calls `triple` for it. Returns false at the end.
   virtual bool parse() = 0;
   void triple(std::string_view subject, std::string_view predicate, const RdfObject& object);
-  /// A name that no text gives to a node.
+  /// A fresh blank node name, which cannot collide with those in the file.
   [[nodiscard]] std::string new_blank();
 
  private:
@@ -36,7 +36,7 @@ class RdfTable : public GraphTable {
   RdfGraph graph_;
   std::int64_t blanks_ = 0;
   bool parsed_ = false;
-  std::size_t things_ = 0;  // told
+  std::size_t things_ = 0;  // the numbers of resources and edges yielded so far
   std::size_t edges_ = 0;
 };
 

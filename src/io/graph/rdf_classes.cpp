@@ -27,8 +27,8 @@ void RdfClasses::tell(RdfSays part, std::int32_t node, std::int32_t value) {
   }
 }
 
-// Its cells are taken out, so that a list in a circle ends and one that many classes share costs
-// once.
+// Returns a list's items and consumes it, so that a circular list ends and a shared one is walked
+// only once.
 std::vector<std::int32_t> RdfClasses::take_list(std::int32_t& list) {
   std::vector<std::int32_t> out;
   std::int32_t cell = std::exchange(list, -1);

@@ -1,3 +1,4 @@
+// OWL class expressions: restrictions, intersections and unions.
 #pragma once
 
 #include <cstdint>
@@ -9,29 +10,28 @@
 
 namespace spiraltorch::io {
 
-/// Classes that OWL describes instead of naming them: "a part of some leg". Their parts come in any
-/// order.
+/// Collects the triples of anonymous classes such as "part of some leg", in any order.
 class RdfClasses {
  public:
-  /// All members of a class are in the class `of`, or stand in a relation to something of it.
+  /// A superclass `of`, or an existential restriction with `relation` and the filler `of`.
   struct Above {
-    std::int32_t relation;  ///< -1: they are in it
+    std::int32_t relation;  ///< -1 for a plain superclass
     std::int32_t of;
   };
 
-  /// `part` is one of `RdfSays`, from `property` on.
+  /// Records one triple of a class expression. `part` is `RdfSays::property` or a later value.
   void tell(RdfSays part, std::int32_t node, std::int32_t value);
-  /// What the description of a class says of all its members. A list is told once.
+  /// The superclasses and restrictions that an expression implies. Its list is consumed.
   [[nodiscard]] std::vector<Above> above(std::int32_t node, const RdfNames& names);
-  /// The classes that make up a class, and their descriptions. A list is told once.
+  /// The operands of a union, which are its subclasses. Its list is consumed.
   [[nodiscard]] std::vector<std::int32_t> below(std::int32_t node);
 
  private:
   struct Parts {
     std::int32_t property = -1;
     std::int32_t filler = -1;
-    std::int32_t members = -1;  // a list: its cells have a first and a rest
-    std::int32_t either = -1;   // the same
+    std::int32_t members = -1;  // the RDF list of an intersection
+    std::int32_t either = -1;   // the RDF list of a union
     std::int32_t first = -1;
     std::int32_t rest = -1;
   };

@@ -74,8 +74,8 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
   }
 }
 
-// A label without a language is the best, then English, then the language that the text names
-// first: all nodes that have it are called in the same one. "de-AT" is German.
+// Ranks a label's language: none, then English, then in order of first appearance, so that all
+// nodes use the same one. "de-AT" counts as German.
 std::uint16_t RdfGraph::language_rank(std::string_view language) {
   constexpr std::int32_t kMost = 1000;
   if (language.empty()) return 0;
@@ -120,7 +120,7 @@ void RdfGraph::type(std::int32_t subject, std::int32_t type, std::int32_t predic
   }
 }
 
-// The best stays, the others are synonyms.
+// The best label is stored as the label, and the others become synonyms.
 void RdfGraph::label(RdfThing& thing, std::string text, std::uint16_t rank) {
   if (text.empty() || text == thing.label) return;
   if (rank < thing.label_rank) {

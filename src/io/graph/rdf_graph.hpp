@@ -1,3 +1,4 @@
+// Builds a hierarchy from RDF triples.
 #pragma once
 
 #include <array>
@@ -14,26 +15,26 @@
 
 namespace spiraltorch::io {
 
-/// What stands behind a triple's predicate.
+/// The object of a triple.
 struct RdfObject {
-  std::string_view text;  ///< an address, the name of a blank node, or a literal's text
+  std::string_view text;  ///< an IRI, a blank node's name, or a literal's text
   bool literal = false;
   std::string_view language{};
 };
 
-/// Whatever triples speak of.
+/// What the triples say about one resource.
 struct RdfThing {
   std::string label;
   std::string explanation;
   std::vector<std::string> synonyms;
-  std::int64_t line = 0;              ///< where it was first spoken of
-  std::uint16_t label_rank = 0xFFFF;  ///< the lowest is the best
+  std::int64_t line = 0;              ///< the line of its first mention
+  std::uint16_t label_rank = 0xFFFF;  ///< preference of the current label; lower is better
   bool is_concept = false;
   bool is_class = false;
   bool is_removed = false;
-  bool has_class_above = false;  ///< one that has a name
-  bool is_node = false;          ///< whether edges lead to it or not
-  bool is_linked = false;        ///< by one of the edges
+  bool has_class_above = false;  ///< whether it has a named superclass
+  bool is_node = false;          ///< whether it is a node even without edges
+  bool is_linked = false;        ///< whether an edge of the hierarchy touches it
 };
 
 struct RdfEdge {
@@ -43,23 +44,22 @@ struct RdfEdge {
   RdfGroup group;
 };
 
-/// The hierarchy that triples tell of: a thesaurus in SKOS, an ontology in OWL, or things with
-/// relations between them.
+/// Extracts a SKOS thesaurus, an OWL ontology, or resources with other relations between them.
 class RdfGraph {
  public:
-  /// `all_relations`: also those that the hierarchy does without.
+  /// With `all_relations`, non-hierarchical relations are retained too.
   explicit RdfGraph(bool all_relations) : all_relations_(all_relations) {}
   /// Takes a triple, in any order. Names of blank nodes begin with `kRdfBlank`.
   void tell(std::string_view subject, std::string_view predicate, const RdfObject& object,
             std::int64_t line);
-  /// Makes the hierarchy once all triples are told. What follows holds only then.
+  /// Builds the hierarchy after the last triple. The accessors below are valid only afterwards.
   void settle();
 
   [[nodiscard]] const RdfNames& names() const noexcept { return names_; }
   [[nodiscard]] const std::vector<RdfThing>& things() const noexcept { return things_; }
   [[nodiscard]] const std::vector<RdfEdge>& edges() const noexcept { return edges_; }
   [[nodiscard]] const RdfNames& relations() const noexcept { return relations_; }
-  /// Whether there is only a relation of which nothing is known.
+  /// Whether the only relation is an unknown one, whose direction must be inferred.
   [[nodiscard]] bool is_drawn() const noexcept { return drawn_; }
   [[nodiscard]] const std::vector<std::pair<std::string_view, std::int64_t>>& left_out() const {
     return left_out_;
@@ -69,7 +69,7 @@ class RdfGraph {
   static constexpr std::size_t kGroups = static_cast<std::size_t>(RdfGroup::others) + 1;
   struct Spelled {
     std::int32_t thing;
-    std::int32_t label;  // a thing that has the text, or stands for this one
+    std::int32_t label;  // the SKOS-XL label resource that holds the text
     RdfSays says;
   };
 
@@ -92,14 +92,16 @@ class RdfGraph {
   void leave_out(std::string_view what, std::int64_t count);
 
   RdfNames names_;
-  std::vector<RdfThing> things_;  // of the names
+  std::vector<RdfThing> things_;  // indexed like `names_`
   RdfNames languages_;
   RdfNames predicates_;
-  std::vector<RdfWord> words_;  // of the predicates
+  std::vector<RdfWord> words_;  // indexed like `predicates_`
   RdfNames relations_;
-  std::vector<RdfEdge> edges_;  // their relations are predicates, in the end `relations_`
+  // their relations index `predicates_` at first, and finally `relations_`
+  std::vector<RdfEdge> edges_;
   RdfClasses classes_;
-  std::vector<std::pair<std::int32_t, std::int32_t>> definitions_;  // a class, its description
+  // a class and its equivalent class expression
+  std::vector<std::pair<std::int32_t, std::int32_t>> definitions_;
   std::vector<Spelled> spelled_;
   std::vector<std::pair<std::string_view, std::int64_t>> left_out_;
   std::int64_t line_ = 0;

@@ -5,7 +5,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// "http" of "http://…"; empty where there is none.
+// The scheme of an IRI, such as "http"; empty if it has none.
 std::string_view address_scheme(std::string_view address) {
   const std::size_t end = address.find_first_of(":/?#");
   if (end == std::string_view::npos || end == 0 || address[end] != ':') return {};
@@ -17,7 +17,7 @@ std::string_view address_scheme(std::string_view address) {
   return named ? scheme : std::string_view{};
 }
 
-// Without "." and "..": "/a/b/../c" is "/a/c".
+// Removes dot segments: "/a/b/../c" becomes "/a/c".
 std::string path_without_dots(std::string_view path) {
   std::string out;
   while (!path.empty()) {

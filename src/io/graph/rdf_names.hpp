@@ -1,3 +1,4 @@
+// Interning and resolution of IRIs.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +11,13 @@
 
 namespace spiraltorch::io {
 
-/// What a blank node's name begins with; no address does.
+/// The prefix of blank node names, which no IRI has.
 inline constexpr std::string_view kRdfBlank = "_:";
 
-/// Most bytes of an address that others begin with: a base, a prefix, a namespace. A short text
-/// could stand for gigabytes otherwise.
+/// The longest base, prefix or namespace. Without a limit, a short file could expand to gigabytes.
 inline constexpr std::size_t kLongestRdfBase = 1000;
 
-/// The things that triples speak of, numbered by first appearance.
+/// Numbers resources in the order of their first appearance.
 class RdfNames {
  public:
   /// The number of a name, new or known.
@@ -38,7 +38,8 @@ class RdfNames {
   std::vector<const std::string*> names_;
 };
 
-/// `reference` as a full address, by RFC 3986, section 5.2. Without a base it stays as it is.
+/// Resolves an IRI reference against a base (RFC 3986, section 5.2). Without a base it is
+/// unchanged.
 [[nodiscard]] std::string resolved(std::string_view base, std::string_view reference);
 
 }  // namespace spiraltorch::io

@@ -1,3 +1,4 @@
+// The second phase of `RdfGraph`: selects the edges and nodes of the hierarchy from all triples.
 #include <algorithm>
 #include <array>
 #include <tuple>
@@ -10,8 +11,8 @@ namespace {
 
 constexpr std::string_view kRdfSubClassOf = "http://www.w3.org/2000/01/rdf-schema#subClassOf";
 
-// What all things, properties or concepts belong to, or none: no node, as every hierarchy would
-// have it.
+// Universal classes and properties such as owl:Thing. They are not nodes, since everything is below
+// them.
 constexpr std::array kRdfEverything{
     std::string_view("http://www.w3.org/2002/07/owl#Thing"),
     std::string_view("http://www.w3.org/2002/07/owl#Nothing"),
@@ -46,7 +47,7 @@ std::string_view rdf_group_title(RdfGroup group) {
   }
 }
 
-// "BFO_0000050": only a label says what it is.
+// Whether a local name is an opaque id such as "BFO_0000050".
 bool is_rdf_number(std::string_view name) {
   const std::size_t digits = name.find_last_not_of("0123456789") + 1;
   return digits < name.size() && name.find_first_of("0123456789") == digits;
@@ -68,7 +69,8 @@ void RdfGraph::leave_out(std::string_view what, std::int64_t count) {
   if (count > 0) left_out_.emplace_back(what, count);
 }
 
-// Labels that are things of their own (SKOS-XL), and the addresses of terms that others replace.
+// Resolves SKOS-XL labels, which are resources of their own, and adds the IRIs of replaced terms as
+// synonyms.
 void RdfGraph::spell_labels() {
   for (const Spelled& spelled : spelled_) {
     RdfThing& text = thing(spelled.label);
@@ -85,8 +87,8 @@ void RdfGraph::spell_labels() {
   }
 }
 
-// A description stands for the classes and relations that it names. What defines a class, or names
-// its parts, counts only for classes above which none is named: it may lie several steps up.
+// Replaces class expressions by the classes and relations that they name. Equivalences and unions
+// count only for classes without a named superclass, since they may skip levels.
 void RdfGraph::describe_classes() {
   const std::vector<RdfEdge> reported = std::exchange(edges_, {});
   std::int64_t unsaid = 0;
@@ -123,8 +125,8 @@ void RdfGraph::describe_classes() {
   leave_out("descriptions of classes", unsaid);
 }
 
-// Of two classes with the same members, one may say nothing else: it lies below the other. Those of
-// other vocabularies are no nodes for that.
+// Of two equivalent classes, one without a superclass becomes a child of the other. Classes of
+// other vocabularies do not become nodes by this.
 void RdfGraph::join_equal(std::int32_t one, std::int32_t other) {
   if (thing(one).has_class_above) std::swap(one, other);
   if (!thing(one).is_class || thing(one).has_class_above || !thing(other).has_class_above) return;
@@ -147,9 +149,8 @@ void RdfGraph::drop_nameless() {
   leave_out("relations of nodes without a name", nameless);
 }
 
-// A thesaurus describes itself with a few classes, an ontology lists a few concepts: the larger
-// part is the hierarchy. Relations that are not known count where there is no ontology, whose
-// individuals they would join.
+// Chooses between concepts and classes by which has more edges, since a thesaurus has a few classes
+// and an ontology a few concepts. Unknown relations count only if there is no ontology.
 void RdfGraph::choose_edges() {
   std::array<std::int64_t, kGroups> counts{}, dropped{};
   for (const RdfEdge& edge : edges_) ++counts[static_cast<std::size_t>(edge.group)];
@@ -206,7 +207,7 @@ std::string RdfGraph::relation_name(std::int32_t predicate) {
   return name.empty() ? address : std::string(name);
 }
 
-// One edge is left of those that stand in both directions, or twice.
+// Names the relations, and merges edges that are stated twice or in both directions.
 void RdfGraph::name_relations() {
   std::vector<std::int32_t> named(predicates_.size(), -1);
   for (RdfEdge& edge : edges_) {

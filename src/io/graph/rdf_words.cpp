@@ -93,7 +93,7 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kOboInOwlSpace, "hasExactSynonym", kSaysSynonym},
     KnownPredicate{kOboInOwlSpace, "hasAlternativeId", kSaysSynonym},
     KnownPredicate{kOboInOwlSpace, "id", kSaysSynonym},
-    // Their labels stand in another file as a rule.
+    // The labels of these relations are usually in another file.
     KnownPredicate{kOboSpace, "BFO_0000050", {RdfSays::above, RdfGroup::things, "part of"}},
     KnownPredicate{kOboSpace, "BFO_0000051", {RdfSays::above, RdfGroup::things, "has part"}},
     KnownPredicate{kOboSpace, "IAO_0000115", {RdfSays::explanation}},
@@ -125,8 +125,8 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kWikidataDirectSpace, "P131", {RdfSays::above, RdfGroup::things}},
 };
 
-// Vocabularies that describe files, classes and things. What is not in the table above is no
-// relation of a hierarchy.
+// Vocabularies of metadata. Their predicates are not hierarchical, unless the table above lists
+// them.
 constexpr std::array kDescribingSpaces{kRdfSpace,
                                        kRdfsSpace,
                                        kOwlSpace,

@@ -1,3 +1,4 @@
+// The meaning of predicates and types from RDFS, OWL, SKOS and other vocabularies.
 #pragma once
 
 #include <cstdint>
@@ -12,27 +13,27 @@ inline constexpr std::string_view kRdfRest = "http://www.w3.org/1999/02/22-rdf-s
 inline constexpr std::string_view kRdfNil = "http://www.w3.org/1999/02/22-rdf-syntax-ns#nil";
 inline constexpr std::string_view kOwlSpace = "http://www.w3.org/2002/07/owl#";
 
-/// What a triple tells of a hierarchy, by its predicate.
+/// What a predicate means for a hierarchy.
 enum class RdfSays : std::uint8_t {
   nothing,
   label,
-  title,  ///< a label where no other is
+  title,  ///< a label of last resort
   synonym,
   explanation,  ///< a definition in words
-  above,        ///< the subject lies below the object
-  below,        ///< the object lies below the subject
+  above,        ///< the object is the subject's parent
+  below,        ///< the object is the subject's child
   type,         ///< the object is the subject's class
-  top,          ///< the subject is a concept of a thesaurus
-  tops,         ///< the object is one
-  deprecated,   ///< there is no such term any more, if the object is true
-  replaced,     ///< the object stands for the subject, if that is deprecated
-  file,         ///< the object is another file
-  definition,   ///< the object is a class with the same members
-  // Parts of unnamed classes.
+  top,          ///< the subject is a top concept of a thesaurus
+  tops,         ///< the object is a top concept
+  deprecated,   ///< the subject is obsolete, if the object is true
+  replaced,     ///< the object replaces the subject, if that is deprecated
+  file,         ///< the object is an imported file
+  definition,   ///< the object is an equivalent class
+  // Parts of class expressions.
   property,
   filler,
-  members,  ///< of all these classes
-  either,   ///< of one of them
+  members,  ///< an intersection
+  either,   ///< a union
   first,
   rest
 };
@@ -40,37 +41,37 @@ enum class RdfSays : std::uint8_t {
 /// Relations that are read together.
 enum class RdfGroup : std::uint8_t {
   concepts,     ///< a thesaurus
-  transitive,   ///< the same with all ancestors
+  transitive,   ///< a thesaurus's transitive closure
   classes,      ///< an ontology
-  things,       ///< "part of" and the like, of whatever there is
-  subclasses,   ///< the same of classes that are such things (Wikidata)
-  instances,    ///< of these classes
-  members,      ///< what is in a collection
-  individuals,  ///< what is of a class
-  properties,   ///< relations below relations
-  others        ///< of vocabularies that are not known
+  things,       ///< "part of" and similar relations between any resources
+  subclasses,   ///< Wikidata's "subclass of"
+  instances,    ///< Wikidata's "instance of"
+  members,      ///< members of a collection
+  individuals,  ///< instances of a class
+  properties,   ///< subproperties
+  others        ///< predicates of unknown vocabularies
 };
 
 struct RdfWord {
   RdfSays says = RdfSays::nothing;
   RdfGroup group = RdfGroup::others;
-  std::string_view relation{};  ///< what the relation is called; empty: as its address ends
+  std::string_view relation{};  ///< the relation's name; if empty, the IRI's local name
 };
 
-/// What the predicate at this address means.
+/// Looks up a predicate by its IRI.
 [[nodiscard]] RdfWord understand_predicate(std::string_view address);
 
-/// What a thing is by its type.
+/// What an rdf:type says about its subject.
 enum class RdfType : std::uint8_t {
   skos_concept,
   owl_class,
   deprecated_class,
-  description,  ///< of the file: a scheme, a collection, a property, an axiom
-  named         ///< a class that the file may tell of
+  description,  ///< metadata: a scheme, a collection, a property or an axiom
+  named         ///< any other class, which the file may define
 };
 [[nodiscard]] RdfType understand_type(std::string_view address);
 
-/// The last part of an address: "broader".
+/// The local name of an IRI, such as "broader".
 [[nodiscard]] std::string_view rdf_local_name(std::string_view address);
 
 }  // namespace spiraltorch::io

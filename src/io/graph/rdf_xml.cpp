@@ -1,3 +1,4 @@
+// Reads RDF/XML as triples.
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,10 +17,10 @@ constexpr std::string_view kXmlSpace = "http://www.w3.org/XML/1998/namespace";
 constexpr std::string_view kRdfXmlRoot = "http://www.w3.org/1999/02/22-rdf-syntax-ns# RDF";
 constexpr std::string_view kOwlXmlRoot = "http://www.w3.org/2002/07/owl# Ontology";
 
-// Attributes without a namespace are how early files write those of RDF.
+// Early files write RDF's attributes without a namespace.
 bool is_rdf_attribute(XmlName name) { return name.space == kRdfSpace || name.space.empty(); }
 
-/// RDF/XML: elements for things stand in elements for their relations, and so on.
+/// Elements for resources and for their properties alternate.
 class RdfXmlTable final : public RdfTable, private XmlEvents {
  public:
   explicit RdfXmlTable(Opening o)
@@ -27,25 +28,25 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
 
  private:
   enum class Holds : std::uint8_t {
-    things,     // the outermost element
-    relations,  // of the thing `subject`
-    object,     // of the relation `predicate`: a thing, or text
-    list,       // the same: several things
-    markup      // that says nothing
+    things,     // resources: inside the root element
+    relations,  // properties of `subject`
+    object,     // the object of `predicate`: a resource or a literal
+    list,       // a collection of resources
+    markup      // an XML literal, which is ignored
   };
   struct Level {
     Holds holds = Holds::markup;
-    std::string subject{};    // of a list its last cell
-    std::string predicate{};  // of a list how the next cell follows
+    std::string subject{};    // in a list, its last cell
+    std::string predicate{};  // in a list, the predicate that links the next cell
     std::string text{};
     bool has_object = false;
-    std::size_t bases = 0;  // what holds inside, in bases_ and languages_
+    std::size_t bases = 0;  // the sizes of bases_ and languages_ inside the element
     std::size_t languages = 0;
   };
-  // The attributes that RDF gives a meaning. The others are triples.
+  // RDF's own attributes. All others are triples.
   struct Marks {
-    std::optional<std::string> thing;   // about, ID or nodeID of a thing
-    std::optional<std::string> object;  // resource or nodeID of a relation
+    std::optional<std::string> thing;   // a resource's about, ID or nodeID
+    std::optional<std::string> object;  // a property's resource or nodeID
     std::string_view parse_type;
     bool has_others = false;
   };
@@ -163,7 +164,7 @@ void RdfXmlTable::begin_thing(Level& level, XmlName name, const XmlAttributes& a
   if (levels_.back().holds != Holds::things) begin_object(level.subject);
 }
 
-// A thing stands in the relation at hand.
+// Adds a resource as the object of the current property.
 void RdfXmlTable::begin_object(const std::string& thing) {
   Level& relation = levels_.back();
   relation.has_object = true;

@@ -1,3 +1,4 @@
+// Reads Turtle as triples, with an explicit stack for brackets.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -14,7 +15,7 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kDeepestTurtle = 10'000;  // brackets inside each other
+constexpr std::size_t kDeepestTurtle = 10'000;  // the limit on nested brackets
 
 /// Turtle, and with it N-Triples, N-Quads and TriG, whose graphs are read as one.
 class TurtleTable final : public RdfTable {
@@ -24,14 +25,14 @@ class TurtleTable final : public RdfTable {
 
  private:
   enum class Next : std::uint8_t { subject, predicate, object, end };
-  /// A statement, or what stands in brackets.
+  /// A statement, or the content of brackets.
   struct Level {
     char closing;
     Next next = Next::subject;
-    bool may_end = false;   // instead of a predicate
-    std::string subject{};  // of a list its last cell
+    bool may_end = false;   // whether it may end instead of another predicate
+    std::string subject{};  // in a list, its last cell
     std::string predicate{};
-    std::string first{};  // of a list
+    std::string first{};  // in a list, its first cell
   };
 
   bool parse() override;
@@ -51,7 +52,7 @@ class TurtleTable final : public RdfTable {
   TurtleTerms terms_;
   std::vector<Level> levels_;
   TurtleTerm term_;
-  bool in_graph_ = false;  // "<g> { … }"
+  bool in_graph_ = false;  // inside a TriG graph: "<g> { … }"
 };
 
 bool TurtleTable::parse() {
@@ -152,7 +153,7 @@ void TurtleTable::open(Level level) {
   levels_.push_back(std::move(level));
 }
 
-// What stood in brackets is a blank node, or a list by its first cell.
+// Closes brackets, which denote a blank node or the first cell of a list.
 void TurtleTable::close() {
   Level closed = std::move(levels_.back());
   levels_.pop_back();
@@ -191,7 +192,7 @@ void TurtleTable::take_item(Level& list, const TurtleTerm& term) {
 
 constexpr std::string_view kTurtleSpace = " \t\r\n";
 
-// Takes off the first line that says something.
+// Removes and returns the first line that is neither blank nor a comment.
 std::string_view next_turtle_line(std::string_view& head) {
   for (;;) {
     head.remove_prefix(std::min(head.find_first_not_of(kTurtleSpace), head.size()));
@@ -201,7 +202,7 @@ std::string_view next_turtle_line(std::string_view& head) {
   }
 }
 
-// Takes the next word off a line.
+// Removes and returns a line's first word.
 std::string_view next_turtle_word(std::string_view& line) {
   const std::string_view word = line.substr(0, line.find_first_of(" \t"));
   line.remove_prefix(word.size());
@@ -219,7 +220,7 @@ bool is_turtle_declaration(std::string_view line) {
   return (word == "@base" || word == "base") && line.starts_with('<');
 }
 
-// "<a:b> <c:d> … ." Tables of triples have no such mark at the end.
+// Whether a line is a statement such as "<a:b> <c:d> … .". A table of triples lacks the final mark.
 bool is_turtle_statement(std::string_view line) {
   const bool ends = line.ends_with('.') || line.ends_with(';') || line.ends_with(',');
   const std::string_view subject = next_turtle_word(line);
@@ -230,7 +231,7 @@ bool is_turtle_statement(std::string_view line) {
          (predicate == "a" || (predicate.starts_with('<') && predicate.ends_with('>')));
 }
 
-// Other forms of OWL, which are refused.
+// Detects OWL's functional and Manchester syntaxes, which are not supported.
 bool is_owl_text(std::string_view line) {
   const bool begins = line.starts_with("Prefix(") || line.starts_with("Ontology(") ||
                       line.starts_with("Prefix: ") || line.starts_with("Ontology: ");

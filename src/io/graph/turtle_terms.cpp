@@ -196,7 +196,8 @@ void TurtleTerms::read_string(std::string& out) {
     const int c = text_.peek();
     if (c == '\\') {
       read_escape(out);
-    } else if (!(is_long && text_.peek(3) == quote) && text_.take(end)) {  // the last three end it
+      // the last three quotes close it
+    } else if (!(is_long && text_.peek(3) == quote) && text_.take(end)) {
       return;
     } else if (c == quote) {
       out.push_back(static_cast<char>(text_.take()));
@@ -223,7 +224,7 @@ void TurtleTerms::read_escape(std::string& out) {
   out.push_back(kMeant[at]);
 }
 
-// Some writers give characters beyond U+FFFF as two halves.
+// Some writers escape characters beyond U+FFFF as surrogate pairs.
 std::uint32_t TurtleTerms::read_code(std::size_t digits) {
   const auto read = [&] {
     std::uint32_t code = 0;
@@ -257,7 +258,7 @@ void TurtleTerms::read_number(std::string& out) {
   }
 }
 
-// A full stop belongs to a name if more of it follows.
+// A full stop belongs to a name only if the name continues after it.
 void TurtleTerms::read_name(std::string& out) {
   for (;;) {
     const int c = text_.peek();

@@ -1,3 +1,4 @@
+// The tokenizer of Turtle and N-Triples.
 #pragma once
 
 #include <cstddef>
@@ -15,28 +16,27 @@ namespace spiraltorch::io {
 
 /// A subject, a predicate or an object.
 struct TurtleTerm {
-  std::string text;  ///< a full address, a blank node ("_:a"), or a literal's text
+  std::string text;  ///< an absolute IRI, a blank node ("_:a"), or a literal's text
   bool literal = false;
   std::string language{};
 };
 
-/// The terms of a text in Turtle, with prefixes and escapes resolved. FormatError of `table` for
-/// what is none.
+/// Reads terms, and resolves prefixes and escapes. Syntax errors are FormatErrors of `table`.
 class TurtleTerms {
  public:
   TurtleTerms(const Table& table, std::unique_ptr<ByteSource> text, std::size_t longest)
       : table_(table), text_(std::move(text)), longest_(longest) {}
 
-  /// The byte that begins what comes behind blanks and comments; `Characters::kEnd`.
+  /// The next byte after white space and comments, or `Characters::kEnd`.
   int peek();
-  /// Goes on behind that byte if it is this one.
+  /// Consumes that byte if it equals `byte`.
   bool take(char byte);
-  /// Goes on behind this word, in small letters or capitals, if it comes next.
+  /// Consumes `word` if it comes next, in any case.
   bool take_word(std::string_view word);
-  /// Reads what declares a prefix or the base, if that comes next.
+  /// Consumes a prefix or base declaration, if one comes next.
   bool take_declaration();
   void read(TurtleTerm& term);
-  /// The same of a predicate, where "a" stands for rdf:type.
+  /// Reads a predicate, for which "a" stands for rdf:type.
   void read_predicate(std::string& address);
   [[nodiscard]] std::int64_t line() const noexcept { return text_.line(); }
   [[noreturn]] void refuse_next(std::string_view expected);

@@ -1,3 +1,4 @@
+// Reads trees of nested XML elements, such as OPML and mind maps.
 #include <string>
 #include <utility>
 #include <vector>
@@ -28,9 +29,9 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
     std::size_t rank = std::string::npos;
   };
   struct Open {
-    std::int32_t node = kNoNode;   // the element itself
-    std::int32_t above = kNoNode;  // the innermost node around it
-    bool in_node = false;          // directly
+    std::int32_t node = kNoNode;   // the node that this element is
+    std::int32_t above = kNoNode;  // the innermost enclosing node
+    bool in_node = false;          // whether its parent element is a node
     std::string kind;
     Name id, name, note;
   };
@@ -51,17 +52,17 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   XmlTreeDialect dialect_;
   XmlReader reader_;
   std::vector<Open> open_;
-  int naming_ = 0;  // open elements from the one on whose text is a name
-  std::string by_;  // its name
+  int naming_ = 0;  // the depth inside the element whose text is a name
+  std::string by_;  // that element's name
   std::string text_;
 };
 
-// Whether an element holds a name of the one around it.
+// Whether an element's text names the enclosing node.
 bool XmlTreeTable::begins_name(XmlName name, const XmlAttributes& attributes) {
   if (open_.empty() || dialect_.is_node(name.local)) return false;
   if (open_.back().node == kNoNode && !open_.back().in_node) return false;
   by_ = json_key(name.local);
-  // Mind maps keep formatted text so, and notes of other types.
+  // Mind maps store formatted names as richcontent of type NODE; other types are notes.
   if (by_ == "richcontent" && attributes.value("TYPE") == "NODE") by_ = "text";
   return is_listed(kXmlNames, by_) || is_listed(kXmlIds, by_) || is_listed(kXmlNotes, by_);
 }
@@ -119,8 +120,8 @@ void XmlTreeTable::end(XmlName) {
   open_.pop_back();
 }
 
-// A name such as "A00.1" or "IV" beside a description is a code. Outlines and mind maps number what
-// they name by "text".
+// Sets a node's id and name. A name such as "A00.1" or "IV" that comes with a description is a
+// code.
 void XmlTreeTable::tell_names(const Open& element) {
   const std::string& name = element.name.text;
   const bool is_roman = !name.empty() && name.find_first_not_of("IVX") == std::string::npos;

@@ -14,7 +14,7 @@
 namespace spiraltorch::io {
 namespace {
 
-// Looks for a named element within a named one of the same kind.
+// Looks for a named element inside a named element of the same kind.
 class XmlNesting final : public XmlEvents {
  public:
   void begin(XmlName name, const XmlAttributes& attributes) override {
@@ -39,8 +39,8 @@ class XmlNesting final : public XmlEvents {
     bool named;
   };
 
-  // The innermost open element has a name. Names count more than ids, and what stands further out
-  // more than what tells of it.
+  // Records that the innermost element has a name. Names take precedence over ids, and outer
+  // elements over inner ones.
   void name_element(const std::string& by, bool attribute) {
     Open& inner = open_.back();
     inner.named = true;
@@ -58,7 +58,7 @@ class XmlNesting final : public XmlEvents {
     }
   }
 
-  using Worth = std::tuple<bool, std::ptrdiff_t, std::size_t>;  // the least is the best
+  using Worth = std::tuple<bool, std::ptrdiff_t, std::size_t>;  // lower is better
   Worth worth_;
   std::vector<Open> open_;
   std::optional<XmlTreeDialect> found_;
@@ -79,7 +79,7 @@ std::optional<XmlTreeDialect> xml_tree_dialect(std::string_view head) {
   try {
     while (reader.next()) continue;
   } catch (const FormatError&) {
-    // The head ends within the document.
+    // The head is a truncated document.
   }
   return nesting.found();
 }

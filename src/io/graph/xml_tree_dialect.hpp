@@ -1,3 +1,4 @@
+// Detects which elements of an XML document are the nodes of a tree.
 #pragma once
 
 #include <optional>
@@ -7,12 +8,12 @@
 
 namespace spiraltorch::io {
 
-// What names an element, as `json_key` writes it: its attributes, or elements in it.
+// Attributes and child elements that give a node's id or name, normalised by `json_key`.
 inline constexpr std::string_view kXmlIds = "id code";
 inline constexpr std::string_view kXmlNames =
     "text name title label term heading caption preflabel";
-// Elements that are leaves in nodes of another kind. What else has a name there may tell of a node:
-// a phone, an address.
+// Elements that count as leaves inside nodes of another element name. Other named children, such as
+// a phone or an address, are attributes of the node.
 inline constexpr std::string_view kXmlLeaves =
     "leaf item subitem menuitem entry element bookmark link shortcut alias symlink url file "
     "document "
@@ -22,16 +23,14 @@ inline constexpr std::string_view kXmlNotes = "desc description definition";
 
 /// The elements of an XML document that are the nodes of a tree.
 struct XmlTreeDialect {
-  std::vector<std::string>
-      nodes;                  ///< names of elements: one that stands in itself, those around it
-  std::string naming;         ///< what names that one
-  bool by_attribute = false;  ///< whether that is an attribute, or an element in it
+  std::vector<std::string> nodes;  ///< element names: one that nests in itself, and those around it
+  std::string naming;              ///< the attribute or child element that names a node
+  bool by_attribute = false;       ///< whether `naming` is an attribute
 
   [[nodiscard]] bool is_node(std::string_view element) const;
 };
 
-/// The form of a document that begins so; nothing where no named element stands in another one of
-/// its kind.
+/// Detects the layout from a document's beginning; nothing if no named element nests in itself.
 [[nodiscard]] std::optional<XmlTreeDialect> xml_tree_dialect(std::string_view head);
 
 }  // namespace spiraltorch::io

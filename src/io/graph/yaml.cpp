@@ -113,7 +113,7 @@ class YamlConverter {
   void add_value(YamlEvent& event, int depth) {
     if (depth >= Json::kDepth) refuse(text("YAML has ", Json::kTooDeep));
     const bool is_scalar = event.type == YAML_SCALAR_EVENT;
-    // All kinds of nodes have their anchor first in the union.
+    // In libyaml's union, every kind of node has its anchor first.
     const auto* anchor = reinterpret_cast<const char*>(event.data.alias.anchor);
     const std::string name = anchor == nullptr ? "" : anchor;
     for (; line_ < at_ && !event.is_null(); ++line_) json_ += '\n';
@@ -188,7 +188,7 @@ class YamlConverter {
     json_ += '}';
   }
 
-  // Of a mapping, or of a list of them.
+  // The members that a merge key "<<" takes from a mapping, or from a list of mappings.
   std::vector<JsonMember> merged_members(const std::string& json) {
     spend(json.size());
     std::vector<JsonMember> out;
@@ -219,7 +219,7 @@ class YamlConverter {
   std::size_t budget_;  // bytes that aliases may still expand to
   yaml_parser_t parser_{};
   std::string json_;
-  std::size_t at_ = 0, line_ = 0;  // of the last event, and of the end of json_
+  std::size_t at_ = 0, line_ = 0;  // the lines of the last event and of the end of json_
   std::unordered_map<std::string, std::string> anchors_;
   std::size_t keys_ = 0, fields_ = 0;
   std::unordered_set<std::string> field_names_;

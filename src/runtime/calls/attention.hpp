@@ -1,3 +1,4 @@
+// The arguments of the attention kernels.
 #pragma once
 
 #include <cstdint>

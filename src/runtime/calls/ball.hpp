@@ -1,3 +1,4 @@
+// The arguments of the kernels of the Poincaré ball.
 #pragma once
 
 #include <cstdint>
@@ -8,8 +9,8 @@
 
 namespace spiraltorch {
 
-/// A ball as kernels see it: curvature −κ, and points within √κ‖x‖ ≤ rim. It is all that most
-/// operations of the ball are told, and the rim stands behind the other doubles of the rest.
+/// A ball of curvature −κ whose points satisfy √κ‖x‖ ≤ rim. Most ball kernels take only this; the
+/// others pass `rim` after their other doubles.
 struct BallSpace {
   double kappa = 1.0;
   double rim = kBallMax;
@@ -28,7 +29,7 @@ struct BallDistCall {
 /// `ball_dist_matrix`
 struct BallDistMatrixCall {
   BallSpace ball;
-  bool same = false;  ///< both operands are one: the diagonal is 0
+  bool same = false;  ///< both operands are the same tensor, so the diagonal is 0
 
   auto fields() { return std::tie(ball.kappa, ball.rim, same); }
 };

@@ -14,7 +14,7 @@
 // `KernelArgs::ints`.
 namespace spiraltorch {
 
-/// What a kernel was called with. Numbers that were left out at the end keep their defaults.
+/// Decodes a kernel's arguments. Omitted trailing ones keep their defaults.
 template <class Call>
 [[nodiscard]] Call read_call(const KernelArgs& args) {
   Call call;
@@ -31,7 +31,7 @@ template <class Call>
   return call;
 }
 
-/// Runs `op` with the numbers of `call`.
+/// Launches `op` with the arguments in `call`.
 template <class Call>
 void launch(OpId op, std::span<const KernelOperand> in, std::span<const KernelOperand> out,
             Call call) {
@@ -54,7 +54,7 @@ void launch(OpId op, std::span<const KernelOperand> in, std::span<const KernelOp
               .ints = std::span(ints).first(integer)});
 }
 
-/// Runs an op that is told no numbers.
+/// Launches an operation that has no scalar arguments.
 inline void launch(OpId op, std::span<const KernelOperand> in, std::span<const KernelOperand> out) {
   launch(op, {.in = in, .out = out, .scalars = {}, .ints = {}});
 }

@@ -1,3 +1,4 @@
+// The arguments of the kernels that slice and fill tensors.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +33,7 @@ struct SliceAssignCall {
 /// `philox_uniform`
 struct PhiloxUniformCall {
   std::uint64_t seed = 0;
-  std::uint64_t block = 0;  ///< of the stream, the first
+  std::uint64_t block = 0;  ///< the first counter block of the stream
 
   auto fields() { return std::tie(seed, block); }
 };

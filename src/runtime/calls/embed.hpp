@@ -1,3 +1,4 @@
+// The arguments and constants of the kernels that train hierarchy embeddings.
 #pragma once
 
 #include <cstdint>
@@ -17,39 +18,40 @@ struct EmbedTrainCall {
   std::int64_t negatives = 0;
   bool grouped = true;           ///< items are nodes, not pairs
   bool weighted = false;         ///< negatives are drawn by `cumulative`
-  std::int64_t most_linked = 0;  ///< to one node; 0: a card reads the offsets to find it
+  std::int64_t most_linked = 0;  ///< the largest degree; with 0, the GPU back end computes it
 
   auto fields() {
     return std::tie(rate, scale, seed, epoch, batch, negatives, grouped, weighted, most_linked);
   }
 };
 
-/// Up to here CUDA and HIP keep a point in a thread's registers, and rank float64 tables.
+/// The largest dimension for which CUDA and HIP hold a point in registers, and can rank float64
+/// tables.
 inline constexpr std::int64_t kMostRankedDim = 64;
 
-/// What another ancestor counts among a parent's rivals, a stranger being 1. With more the
-/// ancestors are found less well, with less the parent is.
+/// The weight of another ancestor among the negatives of a parent; an unrelated node has 1. A
+/// larger weight ranks ancestors worse, and a smaller one parents.
 inline constexpr double kParentRival = 0.7;
 
-/// A node's step adds up over its ancestors and would grow with their number; it is taken for this
-/// many, and with the root of the number. (WordNet's nouns have nine on the average.)
+/// A node's gradient sums over its ancestors, so its step is normalised to this many, and grows
+/// with the square root of their number. WordNet's nouns have nine on average.
 inline constexpr double kUsualLinks = 9;
 
-/// Rows stay where 1 − |x|² is at least this: radius 14.5 in float32.
+/// The lower bound of 1 − |x|² for a point, which is radius 14.5 in float32.
 template <class T>
 inline constexpr T kLeastAlpha = sizeof(T) == 4 ? T(2e-6) : T(1e-12);
 
-/// `embed_pools`, on CUDA and HIP. `pools`, `rounds` and `racing` only keep the others' positions.
+/// `embed_pools`, on CUDA and HIP. `pools`, `rounds` and `racing` are unused placeholders.
 struct EmbedPoolsCall {
   double rate = 0.0;
   double scale = 1.0;   ///< 1/√κ
-  double power = 1.0;   ///< of distances in the loss
-  double unit = 1.0;    ///< the space's coordinates are the table's times this
+  double power = 1.0;   ///< exponent of the distances in the loss
+  double unit = 1.0;    ///< factor from the table's coordinates to the space's
   double parent = 0.0;  ///< weight of the loss's second part, for direct parents
   std::uint64_t seed = 0;
   std::int64_t epoch = 0;
   std::int64_t negatives = 0;
-  std::int64_t local = 0;  ///< of the negatives, those from the neighbourhood
+  std::int64_t local = 0;  ///< how many of the negatives come from the neighbourhood
   std::int64_t pools = 1;
   std::int64_t rounds = 1;
   bool grouped = true;    ///< items are nodes, not pairs

@@ -1,3 +1,4 @@
+// Tables for negative sampling on a GPU, which are computed once per training.
 #pragma once
 
 #include <algorithm>
@@ -6,7 +7,7 @@
 #include <span>
 #include <vector>
 
-// What a card's `embed_train` needs of operands that no epoch changes. A training finds it once.
+// The largest number of links of any node.
 namespace spiraltorch {
 
 [[nodiscard]] inline std::int64_t most_linked_of(std::span<const std::int64_t> offsets) {
@@ -17,7 +18,7 @@ namespace spiraltorch {
   return most;
 }
 
-/// How many random words have their place in a distribution before `bound`.
+/// The number of 32-bit random words that map below `bound` in a distribution of mass `total`.
 [[nodiscard]] inline std::uint64_t words_below(double bound, double total) {
   std::uint64_t low = 0;
   std::uint64_t high = std::uint64_t{1} << 32U;
@@ -32,8 +33,9 @@ namespace spiraltorch {
   return low;
 }
 
-/// For each node the last word that chooses it or one before it, as the CPU's search in doubles
-/// does. The last node needs none: in its place stands the first node that any word chooses.
+/// Integer thresholds for inverse transform sampling that match the CPU's search in doubles: for
+/// each node, the last word that selects it or an earlier node. The last entry holds instead the
+/// first node that can be selected.
 [[nodiscard]] inline std::vector<std::uint32_t> last_words_of(std::span<const double> cumulative) {
   std::vector<std::uint32_t> out(cumulative.size());
   for (std::size_t i = 0; i + 1 < out.size(); ++i) {

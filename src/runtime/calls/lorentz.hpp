@@ -1,3 +1,4 @@
+// The arguments of the kernels of the Lorentz model.
 #pragma once
 
 #include <cstdint>

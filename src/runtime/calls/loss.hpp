@@ -1,3 +1,4 @@
+// The arguments of the loss kernels.
 #pragma once
 
 #include <tuple>
@@ -12,7 +13,7 @@ struct LogisticLossCall {
   double shift = 0.0;
   double low = 0.0;
   double high = 0.0;
-  bool checked = false;  ///< NaN for what is neither a length nor a probability
+  bool checked = false;  ///< invalid predictions and targets give NaN
 
   auto fields() { return std::tie(slope, shift, low, high, checked); }
 };

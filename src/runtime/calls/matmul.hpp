@@ -1,3 +1,4 @@
+// The arguments of the matrix product.
 #pragma once
 
 #include <tuple>

@@ -1,3 +1,4 @@
+// The arguments of the optimiser kernels.
 #pragma once
 
 #include <cstdint>
@@ -20,10 +21,9 @@ struct OptimStepCall {
   bool nesterov = false;
   bool decoupled = false;  ///< decay of the weights themselves (AdamW)
   bool lazy = false;       ///< rows without a gradient are skipped
-  bool listed = false;     ///< the gradient is of some rows, which in[1] names
+  bool listed = false;     ///< the gradient is sparse, and in[1] lists its rows
 
-  /// For float32, where the square of a smaller gradient vanishes and would leave nothing to divide
-  /// by.
+  /// `eps` with a lower bound for float32, in which the square of a tiny gradient underflows to 0.
   [[nodiscard]] double narrow_eps() const noexcept { return eps < 1e-19 ? 1e-19 : eps; }
 
   auto fields() {
@@ -41,7 +41,7 @@ struct BallOptimStepCall : OptimStepCall {
   }
 };
 
-/// Either of them; in flat space the ball means nothing.
+/// Decodes the arguments of `ball_optim_step`, or of `optim_step` with an unused ball.
 [[nodiscard]] inline BallOptimStepCall read_optim_step(const KernelArgs& args, bool ball) {
   return ball ? read_call<BallOptimStepCall>(args)
               : BallOptimStepCall{read_call<OptimStepCall>(args), {}};

@@ -1,3 +1,4 @@
+// The arguments of the kernels that select by range and split into bands.
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,4 @@
+// The arguments of the reduction kernels.
 #pragma once
 
 #include <cstdint>

@@ -1,3 +1,4 @@
+// UTF-8 input and output on a Windows console.
 #pragma once
 
 #include <windows.h>
@@ -6,11 +7,11 @@
 #include <cstdint>
 #include <string_view>
 
-// A console gives and takes characters. Bytes it reads by a code page, which is seldom UTF-8.
+// Whether a handle is a console. Its byte functions use a code page, which is rarely UTF-8.
 namespace spiraltorch::system {
 
 [[nodiscard]] bool is_console(HANDLE file) noexcept;
-/// As `read` and `write` (system/file.hpp), of UTF-8.
+/// Like `read` and `write` of system/file.hpp, for UTF-8 text.
 [[nodiscard]] std::int64_t read_console(HANDLE console, char* to, std::size_t bytes);
 [[nodiscard]] std::int64_t write_console(HANDLE console, std::string_view utf8);
 

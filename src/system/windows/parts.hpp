@@ -1,3 +1,4 @@
+// Helpers that the Windows sources share.
 #pragma once
 
 #include <windows.h>
@@ -7,11 +8,11 @@
 
 namespace spiraltorch::system {
 
-/// Windows' functions take UTF-16; those that take bytes read them in the machine's own code page.
+/// Conversions between UTF-8 and the UTF-16 of the Windows API.
 [[nodiscard]] std::wstring wide(std::string_view utf8);
 [[nodiscard]] std::string narrow(std::wstring_view text);
 
-/// What the C library's number stands for.
+/// The Windows handle of a file descriptor.
 [[nodiscard]] HANDLE handle_of(int file) noexcept;
 
 }  // namespace spiraltorch::system

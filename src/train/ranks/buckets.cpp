@@ -59,7 +59,7 @@ void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bo
   compresses_ = compresses;
   sent_ = 0;
   for (Bucket& bucket : buckets_) bucket.missing = bucket.end - bucket.first;
-  std::exception_ptr refusal;  // waits until the other ranks have got their buckets
+  std::exception_ptr refusal;  // rethrown after the other ranks have received their buckets
   try {
     if (output.requires_grad()) {
       detail::backward_by_leaf(output, gradient.scale(share),
@@ -149,7 +149,7 @@ std::function<void()> Buckets::transfer_of(Bucket& bucket) {
       std::ceil(kept_.options.compression->density * static_cast<double>(bucket.size)));
   kept_.traffic.bytes_sent += 8 * k * (ranks - 1);
   kept_.traffic.bytes_saved += whole - 8 * k * (ranks - 1);
-  // A NaN travels first, so that every rank refuses the step.
+  // NaN is selected first, so that every rank rejects the step.
   const IndexTensor above =
       topk(flat.abs().reshape(1, -1), k, {.sorted = false, .nan = NanPolicy::largest}).indices;
   const Tensor chosen = ops::index_select(flat, above);
@@ -162,7 +162,7 @@ std::function<void()> Buckets::transfer_of(Bucket& bucket) {
   };
 }
 
-// A tape guards the sum, as it guards the gradient of one process.
+// A tape checks the sum, as it checks the gradient of a single process.
 void Buckets::deliver(Bucket& bucket) {
   const DeviceId device = entries_[bucket.first].parameter.device();
   Tensor sum = brought_to(std::exchange(bucket.values, {}), device);

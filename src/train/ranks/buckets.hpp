@@ -1,3 +1,4 @@
+// Bucketed all-reduce of gradients, overlapped with the backward pass (Li et al. 2020).
 #pragma once
 
 #include <cstdint>
@@ -11,17 +12,17 @@
 
 namespace spiraltorch::train {
 
-/// Sums the gradients of all ranks. Buckets leave in one order on every rank, each as soon as the
-/// backward pass has filled it.
+/// Sums the gradients of all ranks. Every rank sends the buckets in the same order, each as soon as
+/// the backward pass has filled it.
 class Buckets {
  public:
-  /// `parameters` stand in the order in which their gradients are expected.
+  /// `parameters` are in the order in which their gradients are expected.
   Buckets(distributed::Group& group, Distribution& kept, const nn::NamedParameters& parameters);
 
   /// Runs this rank's backward pass, if it has an `output`, and leaves in each parameter the sum
   /// over the ranks of `share` times their gradient. An Error of any rank is thrown on all.
   void sum(const Tensor& output, const Tensor& gradient, double share, bool compresses);
-  /// The step is taken: what was not sent is due in the next.
+  /// Confirms that the step was taken, and carries what compression did not send over to the next.
   void commit();
 
  private:
@@ -33,10 +34,10 @@ class Buckets {
     bool is_present = false;
   };
   struct Bucket {
-    std::size_t first = 0, end = 0;  // entries
+    std::size_t first = 0, end = 0;  // its range of entries
     std::int64_t size = 0;
     std::size_t missing = 0;
-    Tensor values{};  // a column: the sum, or all ranks' chosen entries
+    Tensor values{};  // a column: the sum, or the entries that all ranks selected
     IndexTensor places{};
     Tensor rest{};
   };
@@ -52,7 +53,7 @@ class Buckets {
   std::vector<Entry> entries_;
   std::unordered_map<std::uintptr_t, std::size_t> by_leaf_;
   std::vector<Bucket> buckets_;
-  // Of the present step:
+  // The state of the current step:
   double share_ = 0;
   bool compresses_ = false;
   std::size_t sent_ = 0;

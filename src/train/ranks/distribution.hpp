@@ -1,3 +1,4 @@
+// A trainer's state for distributed training, and its part of checkpoints.
 #pragma once
 
 #include <map>
@@ -12,7 +13,7 @@
 
 namespace spiraltorch::train {
 
-/// By parameter: what compression has not sent yet.
+/// For each parameter, the error-feedback residual that compression has not sent yet.
 using Residuals = std::map<std::string, Tensor>;
 
 /// What a checkpoint holds of one rank.
@@ -21,24 +22,24 @@ struct RankState {
   Residuals residuals{};
 };
 
-/// What a trainer keeps about ranks between its calls.
+/// The distributed state that persists between a trainer's calls.
 struct Distribution {
   std::shared_ptr<distributed::Group> chosen{};  ///< by `distribute`
   distributed::DistributeOptions options{};
   distributed::Traffic traffic{};
   Residuals residuals{};
 
-  /// Null where steps are those of a process on its own.
+  /// The group to train with, or null for single-process training.
   [[nodiscard]] std::shared_ptr<distributed::Group> group() const;
-  /// Adds what each rank keeps for itself. Rank 0 writes, and all learn how that went. After a
-  /// failure, and where not `together`, this process writes what it has.
+  /// Adds each rank's own state to a checkpoint. Rank 0 writes it, and all ranks learn the outcome.
+  /// After a failure, or without `together`, this process writes only what it has.
   void write_checkpoint(nn::StateFile& file, bool together,
                         const std::function<void()>& write) const;
-  /// Takes all of that out of a file again, and returns this rank's part.
+  /// Removes the ranks' states from a loaded file, and returns this rank's.
   [[nodiscard]] RankState take_own(nn::StateFile& file, const nn::NamedParameters& all) const;
 };
 
-/// A tensor may be undefined, and comes out on the host.
+/// Serialise a tensor, which may be undefined. It is deserialised on the host.
 void put_tensor(Packet& packet, const Tensor& x);
 [[nodiscard]] Tensor take_tensor(Packet& packet);
 

@@ -14,7 +14,7 @@
 namespace spiraltorch::train {
 namespace {
 
-// While it lives, ranks with equal seeds draw different masks of dropout.
+// While it lives, ranks with equal seeds draw different dropout masks.
 class OwnRandomNumbers {
  public:
   explicit OwnRandomNumbers(int rank)
@@ -33,7 +33,8 @@ class OwnRandomNumbers {
   std::uint64_t salt_;
 };
 
-// The module's from last to first, as a backward pass finds them; then the optimiser's others.
+// The module's parameters in reverse, as a backward pass reaches them, followed by the optimiser's
+// others.
 nn::NamedParameters in_backward_order(const nn::Module& module, const optim::Optimizer* optimizer) {
   nn::NamedParameters out = all_parameters(module, optimizer);
   std::reverse(out.begin(), out.begin() + std::ssize(module.named_parameters()));
@@ -67,8 +68,8 @@ std::string settings_of(const ModuleTrainer::State& state) {
               moments, '\n');
 }
 
-// Generators that were equal stay so, though ranks draw unequally many numbers: a program may
-// shuffle by them.
+// Resynchronises generators that began equal, since ranks draw different amounts and a program may
+// shuffle with them.
 void keep_generators_equal(Packets& all) {
   std::set<std::pair<std::uint64_t, std::uint64_t>> starts;
   std::uint64_t end = 0;
@@ -80,8 +81,8 @@ void keep_generators_equal(Packets& all) {
   if (starts.size() == 1) set_rng_state({rng_state().seed, std::max(end, rng_state().block)});
 }
 
-// Ranks that encode a table each from its own rows give one class different numbers, and
-// standardise by different means.
+// Checks that all ranks have the same table encoding. Encodings fitted to each rank's own rows
+// would number classes and scale columns differently.
 void check_encodings(distributed::Group& group, const nn::Module& module) {
   std::string encoding;
   for (const char* key : {"classes", "table"}) {
@@ -92,7 +93,7 @@ void check_encodings(distributed::Group& group, const nn::Module& module) {
   own.put(encoding.empty() ? std::uint64_t{0} : checksum_of(encoding));
   std::set<std::uint64_t> kinds;
   for (Packet& from : group.gather(own)) kinds.insert(from.take<std::uint64_t>());
-  kinds.erase(0);  // of a rank that has not loaded the module's file
+  kinds.erase(0);  // 0 is a rank that has not loaded the module's file
   group.same([&] {
     require(
         kinds.size() < 2, Errc::invalid_value, "distribute",
@@ -112,7 +113,7 @@ void add_rank(StepResult& sum, const StepResult& one, double share) {
 
 }  // namespace
 
-// The loss of probabilities is a mean over the rows, whatever the classes weigh.
+// With probabilities as targets, the loss is a mean over rows, whatever the class weights.
 std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch) {
   const std::span<const double> of_classes = class_weights_of(loss, batch);
   if (of_classes.empty()) return {};
@@ -170,7 +171,7 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
   take_first(all);
 }
 
-// After the first epoch parameters are equal, and their checksums alone travel.
+// After the first epoch parameters are equal, so only their checksums are exchanged.
 void Replica::take_first(const nn::StateDict& tensors) const {
   const NoGrad guard;
   Packet own;

@@ -1,3 +1,4 @@
+// Data-parallel training steps.
 #pragma once
 
 #include <functional>
@@ -14,36 +15,38 @@ namespace spiraltorch::train {
 struct Forward {
   Batch batch{};
   Tensor output{};
-  Tensor gradient{};  ///< of the loss, by the output
+  Tensor gradient{};  ///< of the loss with respect to the output
   StepResult result{};
-  /// The batch's part of what the step's gradient is the mean over. Where it is 0, loss and
+  /// The batch's share of the denominator of the step's mean gradient. Where it is 0, loss and
   /// gradient are means over `result.mass`.
   double divisor = 0;
 };
 
-/// Rows whose classes weigh 0 have a loss from smoothing, which counts beside other ranks' rows.
-/// Gives a batch whose loss is their mean, or nothing for other losses.
+/// With label smoothing, rows whose classes have weight 0 still add to the loss of all ranks.
+/// Returns a batch whose loss is their mean, or nothing for other losses.
 [[nodiscard]] std::optional<Batch> as_mean_over_rows(const nn::Loss& loss, const Batch& batch);
 
 /// One rank's copy of a module, for an epoch. It lives within `Group::together`.
 class Replica {
  public:
-  /// Compares module and trainer with the other ranks', and takes rank 0's parameters and buffers.
+  /// Checks that module and trainer match those of the other ranks, and copies rank 0's parameters
+  /// and buffers.
   Replica(distributed::Group& group, ModuleTrainer::State& state, const nn::Module& module,
           const nn::Loss& loss);
 
   /// A batch for each step of all ranks. Where this rank has none, its tensors are undefined.
   [[nodiscard]] NextBatch next_epoch(const EpochSource& source, std::int64_t done);
-  /// One step of all ranks: `forward` of this rank's batch, the sum of the gradients, and `update`,
-  /// which gets the figures of all batches together.
+  /// Takes one step on all ranks: `forward` on this rank's batch, the all-reduce of the gradients,
+  /// and `update` with the combined result.
   [[nodiscard]] StepResult step(const std::function<Forward()>& forward, Gathered* metrics,
                                 const std::function<void(StepResult&)>& update);
-  /// Compares the parameters. Buffers follow each rank's own batches, and rank 0's count.
+  /// Checks that the ranks' parameters are equal, and copies rank 0's buffers.
   void end_epoch() const;
 
  private:
   void take_first(const nn::StateDict& tensors) const;
-  /// Callbacks may freeze parameters and thaw them. Returns a line that says which are trained.
+  /// Updates the buckets after callbacks freeze or unfreeze parameters. Returns a line that
+  /// describes which are trained.
   [[nodiscard]] std::string follow_freezing();
 
   distributed::Group& group_;
@@ -55,7 +58,7 @@ class Replica {
   bool is_sharded_ = false;
 };
 
-/// What ranks compare at the start of a fit, and of an epoch.
+/// The settings that ranks compare at the start of a fit, and of an epoch.
 [[nodiscard]] std::string settings_of(std::int64_t epochs, bool validates,
                                       const FitOptions& options);
 [[nodiscard]] std::string settings_of(const RoundtableSchedule* schedule);

@@ -62,7 +62,7 @@ std::string Share::advice_on(const std::optional<Sample>& first) const {
   Packet own;
   own.put_list(
       text(first ? checksum_of(first->input) : 0, loader ? data::describe_order(*loader) : ""));
-  // A file's length is not known before its first pass: -1.
+  // -1 for a file whose length is unknown before its first pass.
   own.put<std::int64_t>(!loader                       ? source_.num_batches().value_or(-1)
                         : loader->known_num_batches() ? loader->size()
                                                       : -1);

@@ -10,11 +10,11 @@
 #include "spiraltorch/train/epoch_source.hpp"
 #include "spiraltorch/train/outputs.hpp"
 
-// Which batches a rank works on. Batch i goes to rank i mod ranks, so the batches of one step
-// together are one of a loader whose batches are so many times as large.
+// Assigns batch i to rank i mod ranks. One step of all ranks therefore equals one step with a batch
+// that is that many times as large.
 namespace spiraltorch::train {
 
-/// What a module has made of a batch. A rank without a batch has no output.
+/// A module's output and loss for a batch. A rank without a batch has no output.
 struct Outcome {
   Tensor output{};
   Batch batch{};
@@ -30,15 +30,15 @@ class Share {
   Share(distributed::Group& group, const EpochSource& source, bool shard,
         std::string_view name = "batches");
 
-  /// This rank's batches of the next epoch, behind the first `done` of all ranks. `advise` hears of
-  /// data that the ranks seem to leave out or to repeat.
+  /// This rank's batches of the next epoch, skipping the first `done` of all ranks. `advise`
+  /// receives warnings about data that the ranks seem to omit or repeat.
   [[nodiscard]] NextBatch next_epoch(std::int64_t done, const Advise& advise) const;
   /// Evaluates this rank's batches, and visits the outcomes of all ranks in order. `measure` runs
-  /// where the output was made: a loss may read what the module has kept of its input.
+  /// on the rank that computed the output, since a loss may read the module's cached input.
   void evaluate(DeviceId device, nn::Module& module,
                 const std::function<Outcome(const Tensor&, const Batch&)>& measure,
                 bool with_inputs, const VisitOutcome& visit, const Advise& advise) const;
-  /// Of so many batches of the source.
+  /// The number of steps that this many batches of the source take.
   [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const;
   /// Whether the ranks take turns at one source. Otherwise each brings its own batches.
   [[nodiscard]] bool is_sharded() const noexcept { return is_sharded_; }
@@ -53,8 +53,8 @@ class Share {
   bool is_sharded_;
 };
 
-/// Visits each rank's outcome, where it has one; false if none has. Inputs that do not travel keep
-/// their rows alone.
+/// Visits each rank's outcome, if it has one; false if none has. Without `with_inputs`, only the
+/// inputs' numbers of rows are sent.
 bool visit_ranks(distributed::Group& group, const std::function<Outcome()>& own, bool with_inputs,
                  const VisitOutcome& visit);
 

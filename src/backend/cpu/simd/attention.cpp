@@ -40,7 +40,7 @@ struct Queries {
         keys(h.causal ? begin + count : h.length) {}
   std::int64_t first, count;
   std::int64_t lanes;  // count, rounded up to whole vectors
-  std::int64_t keys;   // that any of them attends to
+  std::int64_t keys;   // number of keys that any of them attends to
 };
 
 // c (rows × cols) = a (rows × depth) · panel.

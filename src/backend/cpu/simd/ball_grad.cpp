@@ -17,7 +17,8 @@ HWY_BEFORE_NAMESPACE();
 namespace spiraltorch::cpu::HWY_NAMESPACE {
 namespace {
 
-// A value with its derivatives by the three products of `Rows`, as `Dual` for single rows.
+// A forward-mode dual number with derivatives by the three products of `Rows`: the SIMD counterpart
+// of `Dual`.
 struct Slope {
   W value;
   W by[3];
@@ -30,7 +31,7 @@ HWY_INLINE Slope input(int k, W value) {
   return out;
 }
 
-// ca·a + cb·b on the derivatives, with a value of its own.
+// The chain rule: a number with this value and the derivatives ca·a + cb·b.
 HWY_INLINE Slope chain(W value, const Slope& a, W ca, const Slope& b, W cb) {
   Slope out{value, {}};
   for (int k = 0; k < 3; ++k) out.by[k] = hn::MulAdd(ca, a.by[k], hn::Mul(cb, b.by[k]));
@@ -57,7 +58,7 @@ HWY_INLINE Slope gap(W kappa, const Slope& squares) {  // 1 − κ|x|²
   return chain(hn::NegMulAdd(kappa, squares.value, set(1.0)), squares, hn::Neg(kappa));
 }
 
-constexpr double kSeries = 1e-3;  // below, six terms are exact to double
+constexpr double kSeries = 1e-3;  // below this, six terms of the series are exact in double
 
 // f(√n)/√n, whose derivative is ½(f'(√n) − f(√n)/√n)/n, or a series near 0.
 HWY_INLINE Slope ratio_of(const Slope& n, W f, W derivative, const double (&c)[6]) {
@@ -98,18 +99,19 @@ HWY_INLINE Slope asinh_ratio(const Slope& n) {
 struct Rows {
   Slope pp, qq, third;
   W kappa;
-  double edge;  ///< up to this √κ·|x| a point is inside
+  double edge;  ///< a point is inside up to this √κ·|x|
   bool squared;
 };
 
-// A result row is on_p·p + on_u·u, where u is p ± q or q; that of `dist` is the number on_p.
-// `inside`: whether √κ times this length, squared, is that of a point in the ball.
+// A result row is on_p·p + on_u·u, where u is p ± q or q; for `dist` it is the number on_p.
+// `inside` is the result's κ|x|², which shows whether it is in the ball.
 struct Result {
   Slope on_p, on_u;
   W inside;
 };
 
-// Operand rows, whether the second is a point, the sign of q in u = p ± q, 0 for u = q.
+// The number of operand rows, whether the second is a point, and the sign of q in u = p ± q (0 for
+// u = q).
 template <int rows, bool q_is_point, int sign, bool number = false>
 struct Traits {
   static constexpr int kRows = rows;
@@ -155,7 +157,8 @@ struct Expmap : Traits<2, false, 0> {
     const Slope sum = x.pp + set(2.0) * (k * x.third) + step;  // |p + kq|²
     const Slope n = x.kappa * sum;
     const Slope d = n + c * gap(x.kappa, step);
-    // Where the sum cancels, its digits are in the coordinates alone.
+    // Where the sum cancels, the inner products are too inaccurate, so the row is marked for the
+    // scalar path.
     const auto cancels = hn::Lt(sum.value, hn::Mul(set(1e-3), hn::Add(x.pp.value, step.value)));
     return {(n + c) / d, k * c / d, hn::IfThenElse(cancels, set(2.0), hn::Div(n.value, d.value))};
   }
@@ -176,7 +179,7 @@ struct Logmap : Traits<2, true, -1> {
   }
 };
 
-// (2/√κ)·asinh √m with the same m; its derivative is 0 where the points are one.
+// (2/√κ)·asinh √m with the same m. Its derivative is 0 where the points coincide.
 struct Dist : Traits<2, true, -1, true> {
   static Result apply(const Rows& x) {
     const Slope m = x.kappa * x.third / (gap(x.kappa, x.pp) * gap(x.kappa, x.qq));
@@ -191,17 +194,18 @@ struct Dist : Traits<2, true, -1, true> {
   }
 };
 
-// A block of rows, turned: operands, whose places their gradients take, and the one that arrives.
+// A transposed block of rows: the operands, which their gradients overwrite, and the incoming
+// gradient.
 struct Block {
   std::int64_t rows;
-  std::int64_t stride;  // between coordinates
+  std::int64_t stride;  // between a row's coordinates
   std::int64_t cols;
   float* p;
   float* q;
   float* g;
 };
 
-// What is left of a result's gradient: products of it with p and u, or the number itself.
+// The incoming gradient's inner products with p and u, or its value for a scalar result.
 struct Arriving {
   W on_p, on_u;
 };
@@ -240,7 +244,7 @@ HWY_INLINE Arriving add_products(const Block& b, std::int64_t r, Rows& x) {
   return {gp, gu};
 }
 
-// Whether √κ·|x|, squared, is that of a point inside; not for what is not finite.
+// Whether κ|x|² is that of a point inside the ball. False if it is not finite.
 HWY_INLINE auto is_inside(const Rows& x, W squares) {
   return hn::Le(squares, set(x.edge * x.edge));
 }

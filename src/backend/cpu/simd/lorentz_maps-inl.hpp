@@ -43,17 +43,17 @@ HWY_INLINE Mix value_of(const Place& end) {
           pick(end.radius.is_inside(), end.radius.cosh, set(kMargin))};
 }
 
-/// A tangent vector at x as a gradient by a vector's columns of space; `g` as in Mix.
+/// Converts a tangent vector at x to the gradient by a vector's spatial coordinates; `g` as in Mix.
 HWY_INLINE Mix by_vector(const Radius& x, const Flat& c, W g) {
   return {.flat = {c.along / x.cosh, c.across}, .g = g};
 }
-/// The same by the point's columns of space.
+/// Converts a tangent vector at x to the gradient by the point's spatial coordinates.
 HWY_INLINE Mix by_point(const Radius& x, const Flat& c, W g = zero(), W v = zero()) {
   return {.flat = {pick(x.is_inside(), c.along / x.cosh, zero()), x.clamp * c.across},
           .v = x.clamp * v,
           .g = x.clamp * g};
 }
-/// The same at y, whose frame is turned.
+/// The same for the second point y, whose frame is rotated by the angle between the rays.
 HWY_INLINE Mix by_other(const PlaneInput& in, const Flat& c, W g = zero(), W v = zero()) {
   Mix row = by_point(in.y, c, g, v);
   row.flat = turned_back(row.flat, in.ray);
@@ -76,7 +76,7 @@ inline Gradients expmap0_gradients(const PlaneInput& in) {
 struct Step {
   Flat v, to;
   W length;
-  Arc arc;  ///< as far as it is followed
+  Arc arc;  ///< the step's length, capped at kLongest
   Place end;
 };
 
@@ -105,7 +105,7 @@ inline Gradients expmap_gradients(const PlaneInput& in) {
 /// The point of a geodesic at t: (sinh((1−t)d)·x + sinh(td)·y)/sinh d.
 struct Between {
   Segment line;
-  Arc whole, from_x, to_y;  ///< as far as it is followed
+  Arc whole, from_x, to_y;  ///< arc lengths, capped at kLongest
   W on_x, on_y;
   Mask inside;  ///< 0 ≤ t ≤ 1
   Place end;
@@ -120,7 +120,7 @@ inline Between between(const PlaneInput& in) {
           on_y = ratio(from_x.sinh, line.sinh, in.t);
   const Mask inside = hn::Not(hn::Or(in.t<zero(), in.t> set(1.0)));
   const W y = on_y * in.y.sinh, way = hn::CopySign(set(1.0), n);
-  // Beyond the ends the sum cancels.
+  // Outside [0, 1] that sum cancels, so the point is reached by a step from x.
   const Flat beyond =
       reached(in.x, scaled(line.at_x, way), {way * n, way * from_x.sinh, from_x.grown});
   const Flat at = pick(inside, {on_x * in.x.sinh + y * in.ray.cos, y * in.ray.sin}, beyond);
@@ -223,7 +223,7 @@ inline Gradients transport_gradients(const PlaneInput& in) {
       by_vector(in.x, here, set(1.0)));
 }
 
-/// Of H + ⟨X,H⟩X for H = (−t, v).
+/// The gradients of `egrad2rgrad`, which is H + ⟨X,H⟩X for H = (−t, v).
 inline Gradients egrad2rgrad_gradients(const PlaneInput& in) {
   const Covector h = covector_of(in.x, in.t, in.v), c = covector_of(in.x, in.g_time, in.g);
   const Flat by_x{c.normal * h.flat.along + h.normal * c.flat.along,
@@ -290,7 +290,7 @@ inline Gradients from_poincare_tangent_gradients(const PlaneInput& in, const Bal
                       {.flat = p.pulled(in), .g = p.factor});
 }
 
-/// Of every operation but the distances, which need no plane.
+/// The result of any operation except the distances, which need no plane.
 inline Mix value(const LorentzJob& job, const PlaneInput& in) {
   switch (job.info.op) {
     case LorentzOp::project: {

@@ -34,7 +34,7 @@ HWY_INLINE W pick(Mask first, W a, W b) { return hn::IfThenElse(first, a, b); }
 /// 1/a, and 0 where a is 0.
 HWY_INLINE W inverse_of(W a) { return ratio(set(1.0), a, zero()); }
 
-/// The factor that brings a point at sinh ρ = s back to the margin: 1 for a point inside.
+/// The factor that clips a point at sinh ρ = s to the largest radius; 1 for a point inside.
 HWY_INLINE W margin_factor(W s) {
   const Mask outside = s > set(kMargin * kBallSlack);
   return hn::AllFalse(Wide(), outside) ? set(1.0) : pick(outside, kMargin / s, set(1.0));
@@ -74,14 +74,14 @@ HWY_INLINE Flat turned_back(const Flat& v, const Angle& by) { return turned(v, {
 struct Radius {
   W sinh = zero();
   W cosh = set(1.0);
-  W clamp = set(1.0);  ///< what brought the point back to the margin
+  W clamp = set(1.0);  ///< the factor that clipped the point
 
   [[nodiscard]] HWY_INLINE W exp() const { return sinh + cosh; }
   [[nodiscard]] HWY_INLINE W tanh() const { return sinh / cosh; }
   [[nodiscard]] HWY_INLINE Mask is_inside() const { return clamp == set(1.0); }
 };
 
-/// Of a point at sinh ρ = s, whose square is given too, brought back to the margin.
+/// The radius of a point from s = sinh ρ and its square, clipped to the largest radius.
 HWY_INLINE Radius radius_of(W s, W square) {
   const W clamp = margin_factor(s);
   const Mask inside = clamp == set(1.0);
@@ -112,14 +112,14 @@ inline Arc arc_of(W n) {
 /// What an operation reads. Components are those along x's ray and, towards the second row, across.
 struct PlaneInput {
   Radius x{};
-  Radius y{};         ///< of two points
-  Angle ray{};        ///< of y, from x's
+  Radius y{};         ///< the second point, if there is one
+  Angle ray{};        ///< the angle from x's ray to y's
   W more = zero();    ///< sinh²ρ(y) − sinh²ρ(x)
-  Flat v{};           ///< columns of space of a vector at x
+  Flat v{};           ///< the spatial coordinates of a vector at x
   W t = zero();       ///< a geodesic's parameter, or the time of `egrad2rgrad`'s operand
   W length = zero();  ///< of the first row itself, where it is not a point of the hyperboloid
-  W g_time = zero();  ///< the gradient by the result's time or number
-  Flat g{};           ///< and by its space
+  W g_time = zero();  ///< the gradient by the result's time or scalar value
+  Flat g{};           ///< the gradient by its spatial coordinates
 };
 
 /// The angle between the frames of x and y, whose rays are `ray` apart: parallel transport turns by
@@ -182,9 +182,9 @@ HWY_INLINE Flat reached(const Radius& x, const Flat& to, const Arc& arc) {
 /// A result that is a point.
 struct Place {
   Flat at;
-  Radius radius;  ///< not yet brought back to the margin
+  Radius radius;  ///< before clipping
 
-  /// From x's.
+  /// The angle of its ray, measured from x's ray.
   [[nodiscard]] HWY_INLINE Angle ray() const { return angle_of(at, radius.sinh); }
 };
 
@@ -205,7 +205,7 @@ HWY_INLINE Covector covector_of(const Radius& p, W time, const Flat& space) {
   return {{grows + fade * space.along, space.across}, grows + fade * time};
 }
 
-/// The gradient by a place, as a tangent vector there.
+/// The gradient by a resulting point, as a tangent vector at that point.
 HWY_INLINE Flat arriving(const Place& end, const PlaneInput& in) {
   const Flat g = covector_of(end.radius, in.g_time, turned(in.g, end.ray())).flat;
   return {pick(end.radius.is_inside(), g.along, zero()), end.radius.clamp * g.across};

@@ -24,13 +24,13 @@ namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz {
 namespace {
 
 constexpr std::size_t kMostRows = 4;
-constexpr std::int64_t kLongRow = 24;    // columns from which transposing costs more than it saves
-constexpr std::int64_t kLongBlock = 16;  // such rows in a block
+constexpr std::int64_t kLongRow = 24;    // from this width on, transposing costs more than it saves
+constexpr std::int64_t kLongBlock = 16;  // long rows per block
 
 // A number for each row of a block.
 template <class T>
 using Column = std::array<T, kMostBlockRows>;
-// Of x, of each reduced row, and last of the second row itself.
+// The coefficients of x, of each reduced row, and finally of the unreduced second row.
 using Coefficients = std::array<Column<double>, kMostRows + 1>;
 
 HWY_INLINE W load(const Column<double>& from, std::int64_t i) {
@@ -40,13 +40,13 @@ HWY_INLINE void store(W x, Column<double>& to, std::int64_t i) {
   hn::StoreU(x, Wide(), to.data() + i);
 }
 
-// What the steps pass on for a block of rows.
+// The intermediate results for a block of rows.
 struct alignas(64) Block {
   std::array<Column<float>, kMostRows> pivot;         // p, then each r_p
   std::array<Column<double>, kMostRows> with_x;       // ⟨x, x⟩, then each ⟨x, a⟩
   std::array<Column<double>, kMostRows> with_second;  // products of the first a with each a
   Column<double> t, g_time;
-  std::array<Coefficients, 3> on;  // of each output
+  std::array<Coefficients, 3> on;  // one set for each output
   std::array<Column<double>, 3> time;
 };
 
@@ -64,7 +64,7 @@ struct Passes {
 
   std::array<Strided, kMostRows> from;
   std::int64_t rows, space;
-  std::int64_t ahead;  // rows from which on memory is prefetched
+  std::int64_t ahead;  // prefetch distance, in rows
 
   // Where the second vector of a row begins, how far apart the others are, and where they end.
   [[nodiscard]] HWY_INLINE std::array<std::int64_t, 3> walk(std::int64_t lanes) const {
@@ -102,7 +102,8 @@ struct Passes {
     for (std::int64_t i = 0; i < rows; i += kLong ? 1 : kLanes) {
       auto largest = hn::Zero(d);
       std::array<decltype(largest), R> found;
-      for (std::size_t k = 0; k < R; ++k) found[k] = hn::Set(d, k == 0 ? 1.0F : 0.0F);  // of x = 0
+      // the default, for x = 0
+      for (std::size_t k = 0; k < R; ++k) found[k] = hn::Set(d, k == 0 ? 1.0F : 0.0F);
       for (std::int64_t at = 0, next = second; at < end; at = next, next += step) {
         const auto size = hn::Abs(hn::LoadU(d, row(0, i) + at));
         const auto is_larger = size > largest;
@@ -135,7 +136,7 @@ struct Passes {
       }
       for (std::int64_t at = second; at < end; at += step) {
         a = reduced(p, i, at);
-        // The next block, which `find_pivots` would have to wait for.
+        // Prefetches the next block for `find_pivots`.
         for (std::size_t k = 0; kLong && k < R; ++k) __builtin_prefetch(row(k, i + ahead) + at);
         for (std::size_t k = 0; k < R; ++k) with_x[k] = hn::MulAdd(a[0], a[k], with_x[k]);
         for (std::size_t k = 1; k < R; ++k) with_second[k] = hn::MulAdd(a[1], a[k], with_second[k]);
@@ -171,7 +172,7 @@ struct Passes {
 template <std::size_t R>
 class Plane {
  public:
-  // Of the rows from i on.
+  // Loads the rows from i on.
   HWY_INLINE Plane(const Block& block, std::int64_t i)
       : i_(i),
         squares_(load(block.with_x[0], i)),
@@ -212,7 +213,7 @@ class Plane {
     const W length = hn::Sqrt(squares);
     in.y = radius_of(length, squares);
     in.ray = angle_of(scaled(parts_[1], set(root)), length);
-    // From the difference of the rows: the points may be close.
+    // Uses the difference of the rows, since the points may be close.
     in.more = pick(hn::And(in.x.is_inside(), in.y.is_inside()),
                    job.kappa * (gap_ * (along + length_) + across_squares_),
                    (in.y.sinh - in.x.sinh) * (in.y.sinh + in.x.sinh));
@@ -237,8 +238,8 @@ class Plane {
   W squares_, length_, per_length_;  // of x
   W per_pivot_;
   W per_across_, gap_, across_squares_;  // of the second row; it goes `gap_` further along than x
-  std::array<W, kMostRows> left_;        // what a/p has along x
-  std::array<Flat, kMostRows> parts_;    // of each row in the plane
+  std::array<W, kMostRows> left_;        // the component of a/p along x
+  std::array<Flat, kMostRows> parts_;    // each row's coordinates in the plane
 };
 
 // Distances alone take a third of the plane's roots and divisions:
@@ -308,16 +309,16 @@ void find_coefficients(const LorentzJob& job, std::int64_t rows, Block& block) {
 // The columns of an output.
 struct Output {
   float* data = nullptr;
-  std::int64_t time = 0;  // 1 if it has a time or is a number
+  std::int64_t time = 0;  // 1 if it has a time coordinate or is a scalar
   std::int64_t cols = 0;
   std::int64_t stride = cols;
 };
 
-// Where a job's numbers are.
+// The memory layout of a job's operands and outputs.
 struct Layout {
   std::int64_t space = 0;
-  std::size_t count = 0;                  // of rows
-  std::array<Strided, kMostRows> rows{};  // their space
+  std::size_t count = 0;                  // number of operand rows
+  std::array<Strided, kMostRows> rows{};  // their spatial coordinates
   Strided t, g_time;
   std::array<Output, 3> out{};
 };
@@ -358,7 +359,8 @@ template <std::size_t R, bool kLong>
 void run_blocks(const LorentzJob& job, const Layout& layout, std::int64_t begin, std::int64_t end) {
   constexpr std::int64_t kRows = kLong ? kLongBlock : kMostBlockRows;
   const std::int64_t space = layout.space, panel = kLong ? 0 : space * kRows;
-  float* const panels = panel_memory(std::int64_t{R + 1} * panel);  // an output's first
+  // the first panel is for an output
+  float* const panels = panel_memory(std::int64_t{R + 1} * panel);
   Block block{};
   for (std::int64_t first = begin; first < end; first += kRows) {
     const std::int64_t rows = std::min(kRows, end - first);

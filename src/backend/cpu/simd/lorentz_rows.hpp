@@ -27,7 +27,7 @@ struct LorentzJob {
   const float* g = nullptr;     ///< the gradient by the result, or null to compute the result
   std::int64_t g_stride = 0;    ///< of its rows
   std::array<float*, 3> out{};  ///< the result, or the gradients by the operands that are wanted
-  std::int64_t spread = 1;      ///< the result fills every so many rows of its output
+  std::int64_t spread = 1;      ///< the output's row step between two results
 };
 
 struct LorentzTable {

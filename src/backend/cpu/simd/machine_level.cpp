@@ -1,3 +1,4 @@
+// Detects the processor's SIMD level with CPUID.
 #include "backend/cpu/simd/level.hpp"
 
 #if defined(__x86_64__)
@@ -23,7 +24,7 @@ Registers ask(unsigned leaf) {
 
 bool has(unsigned bits, unsigned wanted) { return (bits & wanted) == wanted; }
 
-// The registers that the system keeps for each thread, as a mask.
+// The mask of the register sets that the operating system saves (XCR0).
 unsigned kept_registers() {
   unsigned low = 0, high = 0;
   __asm__("xgetbv" : "=a"(low), "=d"(high) : "c"(0));
@@ -33,7 +34,8 @@ unsigned kept_registers() {
 }  // namespace
 #endif
 
-// Asks the processor itself: the compiler's own question needs a library that not every one brings.
+// Uses CPUID directly, since the compiler's builtin needs a runtime library that some toolchains
+// lack.
 SimdLevel machine_level() {
 #if defined(__x86_64__)
   constexpr unsigned kAvx = bit_OSXSAVE | bit_AVX | bit_FMA;

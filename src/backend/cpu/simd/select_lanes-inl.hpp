@@ -1,4 +1,5 @@
-// The few best of short rows, a row a lane. Included by select.cpp once per target.
+// Top-k of short rows for small k, with one row in each SIMD lane. Included by select.cpp once per
+// target.
 #if defined(SPIRALTORCH_SELECT_LANES_INL) == defined(HWY_TARGET_TOGGLE)
 #ifdef SPIRALTORCH_SELECT_LANES_INL
 #undef SPIRALTORCH_SELECT_LANES_INL
@@ -29,7 +30,7 @@ HWY_INLINE void larger_first(V& a, V& b) {
   b = smaller;
 }
 
-// Every kStep-th of kCount words, whose halves descend: the odd-even merge.
+// Batcher's odd-even merge of every kStep-th of kCount words, whose two halves each descend.
 template <int kCount, int kStep = 1>
 HWY_INLINE void merge_halves(VU* v) {
   if constexpr (2 * kStep == kCount) {
@@ -50,7 +51,7 @@ HWY_INLINE void sort_words(VU* v) {
   }
 }
 
-// Words that fall and then rise.
+// Sorts a bitonic sequence: one that falls and then rises.
 template <int kCount>
 HWY_INLINE void sort_bitonic(VU* v) {
   if constexpr (kCount > 1) {
@@ -60,8 +61,8 @@ HWY_INLINE void sort_bitonic(VU* v) {
   }
 }
 
-// Leaves the kCount + 1 largest of n vectors of words in front, descending. Zeros follow the words.
-// `ahead` is on its way into the cache meanwhile.
+// Moves the kCount + 1 largest of n vectors of words to the front, descending. The words are
+// followed by zeros. `ahead` is prefetched meanwhile.
 template <int kCount>
 HWY_NOINLINE void largest_words(std::uint32_t* words, std::int64_t n, const float* ahead) {
   const DU d;
@@ -84,7 +85,8 @@ HWY_NOINLINE void largest_words(std::uint32_t* words, std::int64_t n, const floa
   hn::Store(next, d, words + kCount * kRowsAtOnce);
 }
 
-// What takes no part has the upper bits 0, as what follows a row has: such rows are not sure.
+// Packs keys and columns into words. Ignored elements get the upper bits 0, like the padding, so
+// rows that select one are left to the caller.
 template <class K>
 void words_of(const float* x, std::int64_t n, std::uint32_t low, std::uint32_t* words) {
   constexpr std::int64_t kPart = 64;

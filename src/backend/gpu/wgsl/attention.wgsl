@@ -29,7 +29,7 @@ var<workgroup> found: vec4<u32>;
 
 // The sequence's first row and its length; `own` is the tile's first token.
 struct Place { start: u32, length: u32, own: u32, head: u32, x: u32, y: u32 }
-// For the other tokens x + SIDE·i, or for the columns 4x + i.
+// Four vectors: one for each of the other tokens x + SIDE·i, or of the columns 4x + i.
 struct Block { a: vec4<f32>, b: vec4<f32>, c: vec4<f32>, d: vec4<f32> }
 
 fn filled(v: vec4<f32>) -> Block { return Block(v, v, v, v); }
@@ -146,7 +146,7 @@ fn put_block(at: Place, part: u32, col: u32, s: Block) {
   put(at, part, 3u, c, vec4<f32>(s.a.w, s.b.w, s.c.w, s.d.w));
 }
 
-// Where a query's log sum and mean are; the last query stands in for those beyond it.
+// The indices of a query's log sum and mean, clamped to the last query.
 fn slots(at: Place, tokens: vec4<u32>) -> vec4<u32> {
   return at.head * p.rows + at.start + min(tokens, vec4<u32>(at.length - 1u));
 }

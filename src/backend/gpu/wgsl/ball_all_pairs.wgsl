@@ -5,17 +5,17 @@
 const OWN_ROWS: u32 = ROWS / LANES;
 const CHUNK: u32 = 16u;  // columns in memory at once
 const PITCH: u32 = CHUNK + 1u;  // odd, so that rows lie in different banks
-// Differences within the ball are at most 2. Grown so, their squares stay within float32.
+// Differences within the ball are at most 2. Scaled by this, their squares stay within float32.
 const GROWTH: f32 = 0x1p60f;
 const SHRINKING: f32 = 0x1p-60f;
 
 struct Point {
-  squares: Pair,  // within the ball, κ included
-  factor: Pair,   // brings it there
+  squares: Pair,  // squared norm after the projection into the ball, κ included
+  factor: Pair,   // projects the point into the ball
   scale: f32,
   is_finite: u32,
 }
-// Those of a, then those of b.
+// The points of a, then those of b.
 var<workgroup> points: array<Point, 2u * ROWS>;
 var<workgroup> entries: array<vec2<f32>, 2u * ROWS * PITCH>;
 
@@ -23,7 +23,7 @@ var<private> first_a: u32;
 var<private> first_b: u32;
 var<private> count_a: u32;
 
-// Rows beyond the last are the last.
+// Row indices are clamped to the last row.
 fn to_rows(local: u32) {
   base_a = min(first_a + local, count_a - 1u) * p.cols;
   base_b = min(first_b + local, p.a_divisor - 1u) * p.cols;

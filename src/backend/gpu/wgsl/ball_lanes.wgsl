@@ -1,7 +1,7 @@
 // LANES threads a row of the ball, ROWS rows a workgroup. Constants: WG, LANES. Needs ball_rows.wgsl.
 
 const ROWS: u32 = WG / LANES;
-// What threads exchange: nothing where each has a row of its own.
+// The size of the exchange buffer, which is unused if each thread has a row of its own.
 const EXCHANGING: u32 = select(WG, 1u, LANES == 1u);
 var<workgroup> tops: array<u32, EXCHANGING * TOPS>;
 var<workgroup> sums: array<Pair, EXCHANGING * SUMS>;

@@ -1,3 +1,5 @@
+// Scatters the gradient of a minimum or maximum to the selected elements.
+
 @group(0) @binding(1) var<storage, read_write> out: array<u32>;
 @group(0) @binding(2) var<storage, read_write> g: array<u32>;
 @group(0) @binding(3) var<storage, read_write> first: array<u32>;

@@ -7,7 +7,7 @@ struct Params {
   cols: u32,
   splits: u32,
   blocks: u32,
-  known: u32,  // rounds whose sums have been found before
+  known: u32,  // number of rounds whose sums an earlier dispatch computed
   eps: f32,
   has_w: u32,
   has_b: u32,
@@ -38,9 +38,9 @@ const SHRINK: f32 = 0x1p-80f;
 // Where a thread works: its row's number and first element, its piece of the columns.
 struct Place { row: u32, first: u32, begin: u32, end: u32, lane: u32 }
 struct Slot { number: u32, x: vec4<f32>, g: vec4<f32> }
-// `damping` brings large deviations to about 1, so that their products with g stay within float32.
+// `damping` scales large deviations to about 1, so that their products with g stay within float32.
 struct Centre { scale: f32, mean: f32, damping: f32 }
-// `rest`: what the mean's rounding left. With h = g⊙w, `lift` is mean h and `tilt` mean(h⊙x̂).
+// `rest` is the rounding error of the mean. With h = g⊙w, `lift` is mean h and `tilt` mean(h⊙x̂).
 struct Moments { rest: f32, inverse: f32, slope: f32, lift: f32, tilt: f32 }
 
 fn unit_of(source: u32, i: u32) -> Unit {
@@ -138,7 +138,7 @@ fn spreads_of(at: Place, s: Slot, c: Centre) -> vec4<f32> {
 fn moments_of(spreads: vec4<f32>, c: Centre) -> Moments {
   let means = spreads / f32(p.cols);
   let variance = means.y - means.x * means.x;
-  // A constant row of vast numbers: eps, which the scale has made 0, is all that there is.
+  // In a constant row of huge numbers the variance is only eps, which the scale has flushed to 0.
   let is_flat = c.scale != 1.0 && !is_nan(variance) && variance <= 0.0;
   let inverse = select(1.0 / sqrt(variance + p.eps * c.scale * c.scale), 0.0, is_flat);
   let slope = select(inverse * c.scale, 1.0 / sqrt(p.eps), is_flat);

@@ -7,7 +7,7 @@ const OP_L_EXPMAP0: u32 = 19u;
 const OP_L_LOGMAP0: u32 = 20u;
 const OP_L_CONFORMAL_FACTOR: u32 = 26u;
 const OP_L_TO_POINCARE: u32 = 29u;
-const OP_L_FROM_TANGENT: u32 = 31u;  // of the ball
+const OP_L_FROM_TANGENT: u32 = 31u;  // the input is a tangent vector of the ball
 
 const IS_LORENTZ: bool = OP >= OP_L_PROJECT && OP <= OP_L_FROM_TANGENT;
 // Operand rows have a time column first.
@@ -19,7 +19,7 @@ const L_EDGE: f32 = 1.17692745e17;  // L_MAX·(1 + 2^-20)
 
 fn time_of(squares: Num) -> Num { return n_sqrt(n_add(n_of(1.0), squares)); }
 
-// The usual rim of the ball.
+// The default largest norm in the ball.
 const BALL_MAX = Pair(0.9999899864196777, 1.3580322311135262e-8);
 const BALL_EDGE = Pair(0.9999909400939941, 1.3570785606376035e-8);  // BALL_MAX·(1 + 2^-20)
 

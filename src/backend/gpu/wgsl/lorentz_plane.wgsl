@@ -1,6 +1,6 @@
-// Operations of two rows of the hyperboloid for κ = 1, in pairs: as the CPU's
-// lorentz_plane-inl.hpp, which tells the mathematics, with the orders of products that float32's
-// range asks for. At radius 40 an e^ρ is 2^58, and a sinh of a distance 2^115. OP is a constant.
+// Operations on two rows of the hyperboloid for κ = 1, in double-float arithmetic. The CPU's
+// lorentz_plane-inl.hpp explains the mathematics; here the products are ordered to stay within
+// float32. At radius 40, e^ρ is 2^58 and the sinh of a distance is 2^115. OP is a constant.
 
 const OP_EXPMAP: u32 = 3u;
 const OP_LOGMAP: u32 = 4u;
@@ -130,7 +130,7 @@ struct Segment {
   sinh: Pair,
   cosh: Pair,
   half_tanh: Pair,
-  from_one: Pair,  // of half_tanh
+  from_one: Pair,  // 1 - half_tanh
   at_x: Flat,
   at_y: Flat,
 }
@@ -164,14 +164,14 @@ fn less_than_one(line: Segment, to: Flat) -> Pair {
   return p_add(line.from_one, rest);
 }
 
-// How far a geodesic from x is followed: beyond, it is at the margin.
+// The length of a geodesic step from x, clamped where it passes the margin.
 fn followed(to_along: f32, n: Pair) -> Pair {
   let most = select(85.0, 48.0, to_along >= 0.0);
   if (n.x > most) { return p_of(most); }
   return n;
 }
 
-// What a geodesic reaches, times `scale` where float32 would not hold it.
+// The end point of a geodesic, multiplied by `scale` if it would overflow float32.
 struct Reached {
   at: Flat,
   scale: Pair,
@@ -203,8 +203,8 @@ fn reached(x: Radius, to: Flat, n: Pair) -> Reached {
 }
 
 struct Place {
-  at: Flat,       // at the margin at most
-  radius: Radius,  // before that; its clamp is what brings a gradient there
+  at: Flat,       // clamped to the margin
+  radius: Radius,  // before clamping, which the gradient needs
   ray: Angle,
 }
 

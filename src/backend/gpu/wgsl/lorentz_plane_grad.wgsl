@@ -25,7 +25,7 @@ fn by_other(i: Inputs, c: Flat, g: Pair, v: Pair) -> Mix {
   return Mix(here.along, here.across, ZERO, row.v, row.g);
 }
 
-// The gradient by a place, as a tangent vector there.
+// The gradient with respect to an end point, as a tangent vector there.
 fn arriving(end: Place, time: Pair, space: Flat) -> Flat {
   let here = turned(space, end.ray);
   if (is_clamped(end)) { return Flat(ZERO, p_mul(end.radius.clamp, here.across)); }

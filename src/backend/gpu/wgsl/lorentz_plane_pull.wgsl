@@ -5,14 +5,14 @@
 @group(0) @binding(6) var<storage, read_write> out_other: array<u32>;
 @group(0) @binding(7) var<storage, read_write> out_third: array<u32>;
 
-// By column j of space, and by time or the number.
+// The incoming gradient for space column j; the next function reads that for time or a scalar.
 fn raw_g(j: u32) -> f32 { return bitcast<f32>(rows_g[base_g + j + select(0u, 1u, TIMED_OUT)]); }
 fn raw_g_time() -> f32 {
   if (!TIMED_OUT && !ONLY_NUMBER) { return 0.0; }
   return bitcast<f32>(rows_g[base_g]);
 }
 
-// Powers of two of a gradient by a point: what the margin took, and the vector's scale.
+// The binary exponent of a point's gradient: the margin's clamping plus the vector's scale.
 fn power_by_point(k: i32) -> i32 {
   var sum = power[3] - max(0, k + p.shift - MOST_POWER);
   if (LINEAR) { sum = sum + p.shift + power[select(1, 2, HAS_THIRD)]; }

@@ -5,7 +5,7 @@
 
 struct Params {
   rows: u32,
-  cols: u32,  // of space
+  cols: u32,  // space columns
   groups: u32,
   x_divisor: u32,  // row i meets row i / x_divisor of x, row i % other_modulus of the other
   other_modulus: u32,
@@ -45,7 +45,7 @@ const ARRIVING: u32 = THIRD_PART + select(0u, 3u, HAS_THIRD);
 const SUMS: u32 = ARRIVING + select(0u, 3u, GRADIENT != 0u && !ONLY_NUMBER);
 var<workgroup> sums: array<Pair, WG * SUMS>;
 
-// The row a thread is at: where its operands begin, and their scales.
+// The current row of this thread: the offsets of its operands, and their scales.
 var<private> base_x: u32;
 var<private> base_other: u32;
 var<private> base_third: u32;
@@ -161,8 +161,8 @@ fn row_sum(local: u32, k: u32) -> Pair {
   return total;
 }
 
-// A row beside x, scaled: its part along x, `lean` of its minors along x in parts of x, its part
-// across x towards the second row.
+// A scaled row decomposed relative to x: its component along x, the component of its minors along x
+// (`lean`, in multiples of x), and its component across x towards the second row.
 struct Part {
   along: Pair,
   lean: Pair,
@@ -170,8 +170,8 @@ struct Part {
 }
 
 struct Frame {
-  length: Pair,  // of x, scaled; 1 for a row of zeros
-  size: Pair,    // of the second row's minors across x
+  length: Pair,  // |x|, scaled; 1 for a row of zeros
+  size: Pair,    // the norm of the second row's minors across x
   other: Part,
   third: Part,
   arriving: Part,
@@ -245,7 +245,7 @@ fn inputs_of(local: u32, f: Frame) -> Inputs {
   return i;
 }
 
-// The difference of the radii from that of the rows: the points may be close.
+// The difference of the two radii, computed from the difference of the rows to avoid cancellation.
 fn growth_of(i: Inputs, more: Pair) -> Pair {
   let both = p_add(i.x.sinh, i.y.sinh);
   if (!(both.x > 0.0)) { return ZERO; }
@@ -257,7 +257,8 @@ fn growth_of(i: Inputs, more: Pair) -> Pair {
   return p_mul(apart, p_add_f(p_div(both, p_add(i.x.cosh, i.y.cosh)), 1.0));
 }
 
-// A result row over x, y, and the minors of the second row, the third and the gradient.
+// A result row is a linear combination of x, y, and the minors of the second row, the third row and
+// the gradient.
 const ENTRIES: u32 = 5u;
 const OUTPUTS: u32 = select(1u, 3u, GRADIENT != 0u);
 var<workgroup> results: array<Pair, ROWS * OUTPUTS * ENTRIES>;

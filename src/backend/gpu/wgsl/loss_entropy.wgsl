@@ -1,9 +1,11 @@
-// Sums of the terms −t·log softmax, and with GRAD the gradient softmax·Σt − t, each over the number
-// of rows. Comes after the texts of log_softmax, whose x and out are prediction and gradient. NaN
-// where a target is neither a class (CLASSES) nor probabilities. A slot's columns are STEP apart.
+// Cross-entropy: sums of the terms −t·log softmax, and with GRAD the gradient softmax·Σt − t, each
+// divided by the number of rows. It is appended to the source of log_softmax, whose x and out are
+// the prediction and the gradient. The result is NaN if a target is neither a class (CLASSES) nor
+// probabilities. A slot's columns are STEP apart.
 @group(0) @binding(3) var<storage, read_write> goal: array<f32>;
-@group(0) @binding(4) var<storage, read_write> terms: array<f32>;  // CLASSES: of rows, else of pieces
-// Found before, where a row has several pieces:
+// one for each row with CLASSES, else for each piece
+@group(0) @binding(4) var<storage, read_write> terms: array<f32>;
+// Statistics from an earlier dispatch, for rows that have several pieces:
 @group(0) @binding(5) var<storage, read_write> whole: array<Stats>;
 @group(0) @binding(6) var<storage, read_write> masses: array<f32>;
 
@@ -52,7 +54,7 @@ fn term_of(bits: u32, t: f32, c: Common) -> f32 {
   return -t * log_share(bits, c.row) * c.scale;
 }
 
-// Writes a slot's gradient and gives the sum of its terms. That of a class is its row's only one.
+// Writes a slot's gradient and returns the sum of its terms. With CLASSES a row has one term.
 fn settle(at: Place, slot: u32, v: vec4<u32>, e: vec4<f32>, given: vec4<f32>, c: Common) -> f32 {
   let j = slot_at(at, slot);
   if (slot >= PER || j >= at.end) { return 0.0; }

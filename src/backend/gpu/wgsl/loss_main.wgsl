@@ -1,5 +1,5 @@
-// A loss of elements: `evaluate`, which comes before this, gives term and slope of one,
-// over the count. A workgroup writes the sum of its terms.
+// An elementwise loss. `evaluate`, defined earlier in the shader, returns an element's term and
+// derivative, divided by the count. A workgroup writes the sum of its terms.
 struct Params {
   count: u32,
   blocks: u32,
@@ -35,7 +35,7 @@ fn run(block: u32, lid: u32) {
   var sum = 0.0;
   for (var k = 0u; k < EACH; k += 4u) {
     let i = (block * EACH + k) * WG + lid;
-    // All four are read before one is written: the reads then wait together.
+    // All four are read before any is written, so that the loads overlap.
     let first = pair_at(i);
     let second = pair_at(i + WG);
     let third = pair_at(i + 2u * WG);

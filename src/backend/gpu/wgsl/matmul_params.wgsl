@@ -16,7 +16,7 @@ struct Params {
 @group(0) @binding(0) var<uniform> p: Params;
 @group(0) @binding(4) var<storage, read_write> bias: array<f32>;
 
-// With the bias of its column, and cut at 0 by its bits, so that a NaN stays.
+// Adds the column's bias and applies ReLU by the sign bit, so that NaN propagates.
 fn finished(sum: f32, col: u32) -> f32 {
   var value = sum;
   if (BIAS == 1u) { value += bias[col]; }

@@ -1,6 +1,6 @@
-// Sum over a workgroup, right in thread 0: within subgroups by shuffles, then over one sum a
-// subgroup. The size of subgroups is that of this run: a driver may choose another for each
-// pipeline.
+// A sum over a workgroup, valid in thread 0: first within subgroups by shuffles, then over the
+// subgroups' sums. The subgroup size is read at run time, because a driver may choose another for
+// each pipeline.
 struct Thread {
   @builtin(subgroup_id) subgroup: u32,
   @builtin(subgroup_size) size: u32,

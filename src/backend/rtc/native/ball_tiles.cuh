@@ -1,27 +1,27 @@
-// Row-wise operations of the ball and their gradients, in the place of ball_main.wgsl: the formulas
-// are the translated ones, in `Kernel`. A warp copies its rows of TILED columns to shared memory in
-// whole lines, works on them there, and copies results back from the operands' places. All LANES
-// threads of a row evaluate its coefficients, so no warp waits for another.
+// Row-wise operations of the ball and their gradients. This replaces ball_main.wgsl and calls the
+// translated formulas in `Kernel`. A warp copies its rows of TILED columns to shared memory with
+// coalesced loads, computes there, and copies the results back. All LANES threads of a row evaluate
+// its coefficients, so no warp waits for another.
 
 constexpr u32 kWarp = 32;
 constexpr u32 kTileRows = kWarp / LANES;
 constexpr u32 kPieceWords = TILED % 4 == 0 ? 4 : TILED % 2 == 0 ? 2 : 1;
 constexpr u32 kRowPieces = TILED / kPieceWords;
 constexpr u32 kLanePieces = (kRowPieces + LANES - 1) / LANES;
-constexpr u32 kPitch = (kLanePieces | 1) * LANES;  // an odd multiple: no two threads meet in a bank
+constexpr u32 kPitch = (kLanePieces | 1) * LANES;  // an odd multiple, which avoids bank conflicts
 constexpr bool kHasRowsG = HAS_G && !ONLY_NUMBER;
 
-// What one instruction moves.
+// The unit of one vector load or store.
 struct alignas(4 * kPieceWords) Piece {
   u32 words[kPieceWords];
 };
 
-// Tiles of a warp. An operand that is not there has the place of the one before.
+// The tile indices of a warp. An absent operand shares the tile of the previous one.
 constexpr u32 kTileA = 0, kTileB = HAS_B, kTileV = kTileB + HAS_V, kTileG = kTileV + kHasRowsG;
 using Tile = Piece[kTileRows * kPitch];
 __shared__ Tile all_tiles[WG / kWarp][kTileG + 1];
 
-// Copies past the registers, so that all of a warp's loads are under way at once.
+// An asynchronous copy that bypasses the registers, so that all of a warp's loads overlap.
 DEVICE void start_copy(Piece& to, const u32* from) {
 #if __CUDA_ARCH__ >= 800
   const u32 at = u32(__cvta_generic_to_shared(&to));
@@ -42,7 +42,7 @@ DEVICE void await_copies() {
   __syncwarp();
 }
 
-// Calls move(place in a tile, row, column) for the pieces of `rows` rows, neighbours side by side.
+// Calls move(offset in the tile, row, column) for the pieces of `rows` rows, in coalesced order.
 template <class Move>
 DEVICE void each_piece(u32 rows, Move move) {
 #pragma unroll
@@ -52,7 +52,8 @@ DEVICE void each_piece(u32 rows, Move move) {
   }
 }
 
-// Calls visit(column) for the thread's columns of a tile's row. kKeeps: what it makes of them stays.
+// Calls visit(column) for the thread's columns of a tile's row. With kKeeps, changes are written
+// back.
 template <bool kKeeps, class Visit>
 DEVICE void each_column(Tile* tiles, u32 row, Visit visit) {
 #pragma unroll
@@ -75,7 +76,7 @@ DEVICE void each_column(Tile* tiles, u32 row, Visit visit) {
   }
 }
 
-// Joins the first kCount values of a row's threads; each gets the same bits.
+// Reduces the first kCount values over a row's threads; every thread gets the identical result.
 template <u32 kCount, class Bits, class T, u32 N, class Join>
 DEVICE void join_lanes(array<T, N>& values, Join join) {
 #pragma unroll
@@ -122,7 +123,7 @@ DEVICE void native_main(Kernel& f) {
   Tile* const tiles = all_tiles[threadIdx.x / kWarp];
   const u32 rows = min(kTileRows, f.p.rows - first);
   load_tiles(f, tiles, first, rows);
-  // Threads beyond the last row repeat it, and keep nothing.
+  // Threads beyond the last row repeat it and store nothing.
   const u32 own = threadIdx.x % kWarp / LANES, row = min(own, rows - 1);
   f.to_row(first + row);
   Tops top = f.first_tops();

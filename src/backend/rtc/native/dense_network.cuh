@@ -1,13 +1,13 @@
-// A dense network's training in one launch: what all its parts know. The macros and the memory's
-// layout are those of dense_plan.cpp.
+// Definitions shared by the parts of the fused training kernel for dense networks. dense_plan.cpp
+// defines the macros and the memory layout.
 enum Activation { kNone, kRelu, kTanh, kSigmoid };
 enum Loss { kSquares, kClasses, kProbabilities };
 
 struct Layer {
   i32 in, out, activation, has_bias;
-  i32 stride;   // of a row of weights; the bias is row `in`
-  i32 weights;  // where they begin in a plane of the state
-  i32 before;   // padded columns of the layers in front
+  i32 stride;   // length of a row of weights; the bias is row `in`
+  i32 weights;  // offset of the weights in a plane of the state
+  i32 before;   // padded columns of the preceding layers
   i32 tile;     // side of the tiles of its output, and of the gradient by that output
 };
 DEVICE constexpr Layer layer_at(i32 l) {
@@ -31,7 +31,7 @@ struct Batch {
 };
 struct Control {
   u32 arrivals;
-  u32 sound_steps;  // those before the first that met a number that is not finite
+  u32 sound_steps;  // number of steps before the first with a non-finite value
 };
 
 // Rows of COLS numbers. Where STRIDE is a multiple of four, a row ends with zeros up to the next
@@ -41,7 +41,7 @@ struct Matrix {
   const f32* values;
   i32 rows;
 
-  // Zeros beyond the matrix. Other workgroups write it, so loads pass by the first cache.
+  // Reads zeros outside the matrix. Other workgroups write it, so loads bypass the L1 cache.
   DEVICE vec4f four(i32 row, i32 col) const {
     vec4f out(0.0F);
     const f32* at = values + row * STRIDE + col;
@@ -61,7 +61,7 @@ struct Matrix {
 };
 DEVICE vec4f& four_at(f32* at) { return *reinterpret_cast<vec4f*>(at); }
 
-// A part of a matrix on its way to shared memory: all loads are under way before one is awaited.
+// A block of a matrix staged for shared memory: all loads are issued before any is awaited.
 template <i32 ROWS, i32 COLS>
 struct Fetched {
   static constexpr i32 kAcross = (COLS + 3) / 4, kFours = ROWS * kAcross;
@@ -92,7 +92,7 @@ struct Step {
   f32* state;
   f32* next;  // the state after the step
   f32* outputs;
-  f32* gradients;  // by the layers' sums, before their activations
+  f32* gradients;  // with respect to the layers' pre-activations
   f32* shared;
 
   template <i32 L>
@@ -134,7 +134,7 @@ DEVICE vec4f activated(vec4f sums, i32 col) {
   return sums;
 }
 
-// The gradient by a sum, from that by its activation y.
+// The gradient of a pre-activation, from the gradient of its activation y.
 template <i32 L>
 DEVICE f32 pulled_back(f32 gradient, f32 y) {
   constexpr i32 activation = layer_at(L).activation;

@@ -1,6 +1,6 @@
-// Steps of a training, one behind the other. All workgroups run at once, and meet between the
-// phases of a step. A step writes a second state, so one that is not finite leaves the first as it
-// was.
+// Runs consecutive training steps in one launch. All workgroups are resident and synchronise at a
+// grid barrier between the phases of a step. A step writes a second copy of the state, so a
+// non-finite step leaves the first unchanged.
 struct Meeting {
   u32* arrivals;
   u32 expected;
@@ -32,7 +32,7 @@ struct Meeting {
   }
 };
 
-// The layers in front of the tail, in tiles.
+// The forward pass of the layers before the tail, in tiles.
 template <i32 L>
 DEVICE void front_forward(const Step& step, Meeting& all) {
   if constexpr (L < TAIL) {
@@ -68,8 +68,8 @@ DEVICE void front_backward(const Step& step, Meeting& all) {
   }
 }
 
-// Between the tensors (of each layer and plane a weight and a bias) and the state. IN fills both
-// states, since no step writes the zeros around the numbers.
+// Copies between the tensors (a weight and a bias for each layer and plane) and the state. IN fills
+// both copies of the state, since no step writes the zero padding.
 template <i32 L, bool IN>
 DEVICE void move_state(const Step& step, f32* const* tensors) {
   constexpr Layer layer = layer_at(L);
@@ -88,7 +88,7 @@ DEVICE void move_state(const Step& step, f32* const* tensors) {
   if constexpr (L + 1 < DEPTH) move_state<L + 1, IN>(step, tensors);
 }
 
-// Sums over all threads, by their number: a step's loss, then its squared norm.
+// Grid-wide sums: a step's loss and its squared gradient norm.
 struct Totals {
   double* of_warps;
 
@@ -106,7 +106,7 @@ struct Totals {
   }
 };
 
-// Step n. False, in all threads, if the step before it was not sound.
+// Runs step n. Returns false in all threads if the previous step was not finite.
 DEVICE bool take_step(const Step& step, u32 n, Control* control, Meeting& all,
                       const Totals& totals) {
   const u32 sound_steps = __ldcg(&control->sound_steps);
@@ -118,7 +118,7 @@ DEVICE bool take_step(const Step& step, u32 n, Control* control, Meeting& all,
   all.wait();
   front_backward<TAIL - 1>(step, all);
   const double squares = weight_gradients<0>(step, blockIdx.x);
-  // Far enough below float32's end for the sum over all threads.
+  // Far enough below float32's maximum that the sum over all threads cannot overflow.
   if (!(loss < 1e30F && squares < 1e60)) atomicMin(&control->sound_steps, n);
   if (CLIPS) {
     totals.add(2 * n + 1, squares);

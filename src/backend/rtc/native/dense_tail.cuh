@@ -7,8 +7,8 @@ constexpr i32 kTailWeights = TAIL_END - kTailBegin;
 
 DEVICE constexpr i32 inputs_of(i32 l) { return l < DEPTH ? layer_at(l).in : kOutputs; }
 
-// Shared memory holds the weights, the targets, then each layer's inputs. On the way back a
-// gradient takes its input's place.
+// Shared memory holds the weights, the targets, then each layer's inputs. In the backward pass a
+// gradient overwrites its input.
 DEVICE constexpr i32 inputs_at(i32 l) {
   i32 columns = padded(kTargets);
   for (i32 i = TAIL; i < l; ++i) columns += padded(inputs_of(i));
@@ -22,7 +22,7 @@ DEVICE f32* tail_row(const Step& step, i32 row) {
   return step.shared + first + row * stride;
 }
 
-// Threads that share one of `sums` sums. A thread's own terms cost less than an exchange.
+// The number of threads that share one of `sums` sums. Adding a term costs less than a shuffle.
 DEVICE constexpr i32 lanes_for(i32 sums, i32 terms) {
   i32 lanes = 1;
   while (lanes < 32 && 2 * lanes * sums <= WG && 8 * lanes <= terms) lanes *= 2;
@@ -59,7 +59,7 @@ DEVICE void tail_forward(const Step& step, i32 first_row) {
   }
 }
 
-// From the gradient by an output of layer L.
+// Stores the pre-activation gradient, given the gradient of an output of layer L.
 template <i32 L>
 DEVICE void put_gradient(const Step& step, i32 first_row, i32 row, i32 col, f32 gradient) {
   constexpr i32 kCols = layer_at(L).out;
@@ -113,8 +113,8 @@ DEVICE f32 cross_entropy(const Step& step, i32 first_row, i32 row, const f32* ta
   for (i32 j = lane; j < kOutputs; j += 32) top = max(top, output[j]);
 #pragma unroll
   for (i32 n = 0; n < 5; ++n) top = max(top, __shfl_xor_sync(kWholeWarp, top, 1 << n));
-  // The largest terms are counted apart: the loss of a sure answer is far below float32's step
-  // at 1.
+  // The largest terms are summed separately: the loss of a confident prediction is far below
+  // float32's epsilon.
   f32 tops = 0.0F, others = 0.0F, mass = 0.0F;
   for (i32 j = lane; j < kOutputs; j += 32) {
     tops += f32(output[j] == top);

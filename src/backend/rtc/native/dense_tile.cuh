@@ -2,16 +2,18 @@
 // length, and their sums are added in order.
 template <i32 SIDE>
 struct Tile {
-  static constexpr i32 kChunk = SIDE == 64 ? 64 : 128;  // of the inner length, in shared memory
-  static constexpr i32 kRows = SIDE == 16 ? 4 : 8;      // of a thread, which has four columns
+  static constexpr i32 kChunk = SIDE == 64 ? 64 : 128;  // inner indices held in shared memory
+  static constexpr i32 kRows = SIDE == 16 ? 4 : 8;      // rows of a thread, which has four columns
   static constexpr i32 kAcross = SIDE / 4, kDown = SIDE / kRows;
   static constexpr i32 kSlices = WG / (kAcross * kDown);
-  static constexpr i32 kFactor = SIDE * (kChunk + 4);              // shared numbers of a factor
-  static constexpr i32 kResults = (SIDE * kAcross + WG - 1) / WG;  // fours that a thread finishes
+  // floats of shared memory for one factor
+  static constexpr i32 kFactor = SIDE * (kChunk + 4);
+  // vectors of four results that a thread finishes
+  static constexpr i32 kResults = (SIDE * kAcross + WG - 1) / WG;
 };
 
-// A factor's chunk, which keeps the order that it has in memory. ALONG: its rows run along the
-// inner length. A thread has OWN of the tile's rows or columns. The factor has ones in column ONES.
+// A chunk of one factor, in the order that it has in global memory. With ALONG its rows run along
+// the inner dimension. A thread has OWN of the tile's rows or columns. Column ONES reads as ones.
 template <i32 SIDE, bool ALONG, i32 OWN, i32 ONES = -1>
 struct Factor {
   static constexpr i32 kChunk = Tile<SIDE>::kChunk, kThreads = SIDE / OWN;
@@ -105,7 +107,7 @@ DEVICE void multiply_slices(f32* shared, const A& a, const B& b, i32 row, i32 co
 
 struct Product {
   i32 rows, cols, inner;
-  i32 first_tile;  // of this workgroup
+  i32 first_tile;  // this workgroup's first tile
 };
 
 // This workgroup's tiles of a·b. `finish(row, col, sums, fetched)` takes four sums, with what

@@ -3,7 +3,7 @@ struct Entries {
   vec4f planes[PLANES];
 };
 
-// The direction of entry j, whose moments move on.
+// The update direction of entry j; also advances its moments.
 DEVICE f32 direction(const Step& step, Entries& entries, i32 j, f32 h) {
   const Settings& s = step.settings;
   if (PLANES == 1) return h;
@@ -42,8 +42,8 @@ DEVICE void update(const Step& step, i32 row, i32 col, vec4f gradient, Entries e
   }
 }
 
-// The next state of the layers from L on; with CLIPS their gradients in its place. A column of ones
-// behind the inputs gives the bias its gradient. Returns the thread's part of the squared norm.
+// Writes the next state of the layers from L on, or with CLIPS their gradients. A column of ones
+// after the inputs yields the bias gradient. Returns the thread's part of the squared norm.
 template <i32 L>
 DEVICE double weight_gradients(const Step& step, i32 first_tile) {
   constexpr Layer layer = layer_at(L);

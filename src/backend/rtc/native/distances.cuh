@@ -1,4 +1,5 @@
-// An epoch of the goal "distances", as src/embed/train/distances/refinement.cpp has it for the host.
+// One epoch of the goal "distances" on a GPU; the CPU version is
+// src/embed/train/distances/refinement.cpp.
 using i64 = long long;
 using u64 = unsigned long long;
 #if WIDE
@@ -19,14 +20,14 @@ struct Quotient {
   double above, below;
 };
 
-// What both kernels get.
+// The arguments of both kernels.
 struct Epoch : Numbers {
   const i64* begins;
   const Near* entries;
   const i32* drawn_places;
   const Real* points;
-  double* lengths;  // a row for each drawn place, to all places
-  Quotient* sums;   // of the scale for each drawn place, then of the distortion for each workgroup
+  double* lengths;  // shortest path lengths from each sampled node to all nodes
+  Quotient* sums;   // of the scale for each sampled node, then of the distortion for each workgroup
 
   DEVICE explicit Epoch(const Arguments& arguments)
       : Numbers(*reinterpret_cast<const Numbers*>(arguments.words)),
@@ -58,7 +59,8 @@ struct Point {
   }
 };
 
-// The distance, and in `way` the unit vector at x that points to y. 0 without a way.
+// Returns the distance and sets `way` to the unit vector at x towards y; 0 if there is no
+// direction.
 DEVICE double towards(const Point& x, const Point& y, Point& way) {
   for (i32 k = 0; k < DIM; ++k) way.at[k] = y.at[k] - x.at[k];
   const double apart = way.square(), gap = 1.0 - x.square(), gaps = gap * (1.0 - y.square());

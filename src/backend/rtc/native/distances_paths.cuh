@@ -1,11 +1,12 @@
-// A workgroup finds the shortest paths from one drawn place, and its pairs' part of the scale. Each
-// round goes on from the places that have come nearer (Moore, 1959). The least lengths do not
-// depend on the threads' order. Lengths are compared as bits, which are in order above 0.
-constexpr u32 kLanes = 4;  // threads that share a place's edges
+// A workgroup finds the shortest paths from one sampled node, and its pairs' contribution to the
+// scale. Each round relaxes the edges of the nodes whose distance fell (Bellman-Ford-Moore). The
+// result does not depend on the threads' order. Positive lengths are compared by their bit
+// patterns.
+constexpr u32 kLanes = 4;  // threads that share a node's edges
 
 __shared__ u32 queued;
 
-// `work` has three words a place: two queues, and the last round that has queued it.
+// `work` has three words for each node: two queues, and the last round that queued it.
 DEVICE void find_paths(const Epoch& epoch, i32 start, u64* lengths, u32* work) {
   u32* last_round = work + 2 * epoch.places;
   for (i64 i = threadIdx.x; i < epoch.places; i += WG) {

@@ -34,7 +34,8 @@ struct Equations {
   }
 };
 
-// x ⊕ t·way/|way|, for the epoch's part of the way.
+// Moves x along `way` by the exponential map, scaled by the learning rate and clipped to the
+// longest step.
 DEVICE void go(const Epoch& epoch, Point& x, Point way) {
   const double length = sqrt(way.square());
   if (!(length > 0.0)) return;
@@ -48,7 +49,7 @@ DEVICE void go(const Epoch& epoch, Point& x, Point way) {
   for (i32 k = 0; k < DIM; ++k) x.at[k] = (on_x * x.at[k] + on_way * way.at[k]) / under;
 }
 
-// A bit for each drawn place that is neither the node nor one of its neighbours.
+// A bit for each sampled node that is neither this node nor one of its neighbours.
 DEVICE u64 far_places(const Epoch& epoch, i64 node, const Near* near, i32 count) {
   u64 far = 0;
   for (i32 d = 0; d < epoch.drawn; ++d) far |= u64(epoch.drawn_places[d] != node) << d;

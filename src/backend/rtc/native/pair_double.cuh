@@ -1,5 +1,5 @@
-// A Pair as one double, for cards whose double is fast. Each function here takes the place of the one
-// of its name in pair.wgsl or pair_math.wgsl.
+// A Pair as one double, for GPUs with fast double precision. Each function here replaces the one of
+// the same name in pair.wgsl or pair_math.wgsl.
 struct Pair {
   double value;
   Pair() = default;
@@ -35,8 +35,8 @@ DEVICE bool is_one(Pair a) { return a.value == 1; }
 DEVICE Pair p_expm1(Pair a) { return Pair(expm1(a.value)); }
 DEVICE Pair p_log1p(Pair a) { return Pair(log1p(a.value)); }
 
-// 1/a and 1/√a to 20 bits. Pairs keep to float32's range, so quotients and roots need none of the
-// branches that CUDA's own have for the ends of double's.
+// 1/a and 1/√a to 20 bits. Pairs stay within float32's range, so division and square roots need
+// none of CUDA's branches for extreme exponents.
 #ifdef __CUDACC_RTC__
 DEVICE double rough_inverse(double a) {
   asm("rcp.approx.ftz.f64 %0, %0;" : "+d"(a));

@@ -1,6 +1,6 @@
-// Rows move by what a batch has summed. Many stiff pulls together would overshoot, so a row whose
-// pulls have stiffness k in all goes the part (1 − e^−k)/k of the way: where gradient flow would
-// have come, had each pull lessened as the row followed it.
+// Applies the updates that a batch has accumulated. Many updates of one row would overshoot, so a
+// row whose updates have total curvature k (stiffness) moves by the fraction (1 − e^−k)/k, which is
+// the exact gradient flow of a quadratic loss.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   char* work = static_cast<char*>(arguments.bindings[0]);
@@ -31,7 +31,7 @@ extern "C" __global__ void __launch_bounds__(WG)
   for (i32 j = 0; j < DIM; ++j) out[j] = x[j] / unit;
 #if WIDE
   if (arguments.words[6] == 0) return;
-  // The table in float32, too. What lies beyond that type's widest rim comes to it.
+  // Also writes the table in float32, clamped to the largest norm of that type.
   f32* narrow = static_cast<f32*>(arguments.bindings[4]) + (out - table);
   const double rim = bitcast<double>(arguments.words[7] | static_cast<u64>(arguments.words[8]) << 32);
   double square = 0.0;

@@ -1,4 +1,4 @@
-// An epoch's start: rows, links and branches by place, and sums of nothing.
+// Starts an epoch: reorders rows, links and branches by depth-first position, and zeroes the sums.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   const Real* table = static_cast<const Real*>(arguments.bindings[0]);

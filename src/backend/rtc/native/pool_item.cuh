@@ -1,17 +1,17 @@
-// What a step of embed_pools is given, and which node takes it.
+// The arguments of a step of embed_pools, and the choice of the node that a workgroup updates.
 struct Batch {
   const Branch* branches;
   const Real* rows;
   Sum* sums;
-  const i32* links;          // by node, as places
-  const i32* owners;         // by link: the node's place
-  const double* cumulative;  // weights up to each place
+  const i32* links;          // linked positions, grouped by node
+  const i32* owners;         // for each link, the position of its node
+  const double* cumulative;  // cumulative weights by position
   const i32* direct;         // by link: 1 for a parent
   i32 nodes;
   u32 items, first, half, key, size;
   Real negatives, local, rate, power, scale, firm_pull, firm_push;
-  Real fine;           // how many units of the rows' sums are 1
-  Real parent, rival;  // weights of the loss's second part, and of other ancestors in it
+  Real fine;           // fixed-point scale of the rows' sums
+  Real parent, rival;  // weights of the parent loss, and of other ancestors in it
 
   DEVICE explicit Batch(const Arguments& arguments) {
     char* work = static_cast<char*>(arguments.bindings[0]);
@@ -50,8 +50,8 @@ DEVICE u32 mixed(u32 x) {
   return x ^ (x >> 15);
 }
 
-// Number i of a shuffle of [0, count): rounds of a Feistel cipher on 2·half bits, again while the
-// result lies beyond.
+// Element i of a random permutation of [0, count): a Feistel cipher on 2·half bits with cycle
+// walking.
 DEVICE u32 shuffled(u32 i, u32 count, u32 half, u32 key) {
   const u32 mask = (1U << half) - 1;
   do {
@@ -70,10 +70,10 @@ DEVICE u32 shuffled(u32 i, u32 count, u32 half, u32 key) {
 struct Item {
   i32 place;
   Branch branch;
-  const i32* links;  // of the node
+  const i32* links;  // the node's links
   const i32* positives;
   i32 positive_count;
-  u32 word;  // of its random numbers
+  u32 word;  // seed of its random numbers
 
   DEVICE Item(const Batch& batch, u32 number) {
     const u32 chosen = shuffled(number, batch.items, batch.half, batch.key);

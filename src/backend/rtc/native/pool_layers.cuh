@@ -1,13 +1,13 @@
-// Negatives as on the CPU (backend/cpu/embed_pools_draw.hpp): half of them from everywhere, half
-// from the layers of the tree around the node, as many from each. Each node has a chance, alike
-// within a layer, and a comb with one tooth for each whole chance falls on their sum.
-constexpr i32 kLayers = 64;  // nearer ones; one more has all other nodes
+// Negative sampling as on the CPU (backend/cpu/embed_pools_draw.hpp): half of the negatives are
+// uniform, and half come from the layers of the tree around the node, equally from each layer.
+// Nodes of a layer have equal probability, and are drawn by systematic sampling.
+constexpr i32 kLayers = 64;  // the nearest layers; one more holds all other nodes
 
-// Nodes further out than those of the layer before: a range on either side.
+// The nodes that a layer adds to the previous one: a range of positions on either side.
 struct Layer {
   i32 first, before, after, end;
-  double begin;          // the sum of the chances of all nodes before
-  double chance, apart;  // of each node, and its inverse
+  double begin;          // cumulative probability of all earlier nodes
+  double chance, apart;  // inclusion probability of each node, and its inverse
   Real weight;
   DEVICE i32 size() const { return before - first + end - after; }
 };
@@ -17,7 +17,7 @@ struct Layers {
   i32 count;
 };
 
-// By one thread.
+// Called by one thread.
 DEVICE void find_layers(const Batch& batch, const Item& item, Layers& layers) {
   i32 count = 0, from = item.place, to = item.place + 1, top = item.place;
   Branch branch = item.branch;
@@ -37,7 +37,8 @@ DEVICE void find_layers(const Batch& batch, const Item& item, Layers& layers) {
 
 class Draws {
  public:
-  // False where no node is a stranger. By all threads.
+  // Called by all threads. Returns false if every node is linked to this one, so that there is no
+  // negative.
   DEVICE bool prepare(const Batch& batch, const Item& item, Layers& layers) {
     if (threadIdx.x == 0) find_layers(batch, item, layers);
     __syncthreads();
@@ -54,7 +55,8 @@ class Draws {
       places += layers_[i].size();
       filled += layers_[i].size() > 0 ? 1 : 0;
     }
-    const i32 linked = item.branch.links - (batch.nodes - 1 - places);  // in the layers
+    // linked nodes within the layers
+    const i32 linked = item.branch.links - (batch.nodes - 1 - places);
     const i32 strangers = places - linked;
     if (strangers <= 0) return false;
     some_linked = linked > 0;
@@ -82,7 +84,7 @@ class Draws {
     return true;
   }
 
-  // Number i of `count`: its place, and how many negatives it stands for.
+  // Returns the position of sample i of `count`; `weight` is the number of negatives it represents.
   DEVICE i32 draw(i32 i, Real& weight) const {
     const double tooth = ahead_ + i;
     i32 l = 0;
@@ -96,10 +98,10 @@ class Draws {
   }
 
   i32 count;
-  bool some_linked;  // some that are drawn may be linked to the node
+  bool some_linked;  // whether samples may be linked to the node
 
  private:
   Layer* layers_;
   i32 last_;
-  double ahead_;  // to the first tooth, as a part of their distance
+  double ahead_;  // offset of the first sample, as a fraction of the sampling interval
 };

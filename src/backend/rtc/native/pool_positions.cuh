@@ -1,4 +1,4 @@
-// Where each node stands in the forest.
+// Computes each node's depth-first position in the forest.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   const i32* preorder = static_cast<const i32*>(arguments.bindings[0]);

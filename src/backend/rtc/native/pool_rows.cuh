@@ -1,5 +1,5 @@
-// What the kernels of embed_pools share. Rows lie in the order of the spanning forest, depth first,
-// so that a subtree is a range of places. A row has DIM coordinates and 1 − |x|².
+// Definitions shared by the kernels of embed_pools. Rows are in depth-first order of the spanning
+// forest, so that a subtree is a range of positions. A row has DIM coordinates and 1 − |x|².
 #if WIDE
 using Real = double;
 constexpr Real kAlphaLeast = 1e-12, kTiny = 1e-18;
@@ -12,12 +12,12 @@ constexpr Real kFirmUnit = 4294967296.0F;  // 2^32
 constexpr double kLossUnit = 16777216.0;   // 2^24
 constexpr i32 kStride = (DIM + 4) / 4 * 4;
 
-using Sum = long long;  // of fixed-point numbers: no order of additions changes a bit
+using Sum = long long;  // fixed-point, so that sums do not depend on their order
 
 struct alignas(16) Branch {
-  i32 above;  // the parent's place, or -1
-  i32 end;    // behind the subtree
-  i32 first;  // of the node's links
+  i32 above;  // the parent's position, or -1
+  i32 end;    // one past the subtree's last position
+  i32 first;  // offset of the node's links
   i32 links;
 };
 
@@ -38,7 +38,7 @@ DEVICE Real short_tanh(Real y) {
 }
 #endif
 
-// Sets 1 − |x|² from the coordinates, and brings a row back that has left the ball.
+// Recomputes 1 − |x|², and projects a row that has left the ball back into it.
 DEVICE void settle(Real* x) {
 #if EUCLIDEAN
   x[DIM] = 1;

@@ -1,14 +1,14 @@
-// One batch of an epoch. A workgroup takes one node's step against its ancestors and its negatives,
-// all read as they were before the batch. What rows move by is summed, with how stiff each pull on
-// them was; pool_apply.cuh moves them.
-constexpr i32 kKept = 256;  // candidates
-constexpr u32 kTeams = 8;   // that add up for the others
+// One batch of an epoch. A workgroup computes one node's SGD step against its ancestors and
+// negatives, reading all rows as they were before the batch. The updates and their curvature
+// (stiffness) are accumulated for each row; pool_apply.cuh applies them.
+constexpr i32 kKept = 256;  // candidates held in shared memory
+constexpr u32 kTeams = 8;   // teams that compute partial sums
 constexpr Real kLongest = 2, kLongestOwn = 1, kStiffest = 10;
 
 struct Candidate {
   i32 place;
   Real square, alpha;  // |x − u|², 1 − |x|²
-  Real weight;  // how many negatives it stands for; 0 for an ancestor and for what is left out
+  Real weight;  // number of negatives it represents; 0 for ancestors and excluded nodes
 };
 // A row's step is x ← x + on_row·x + on_diff·(x − u), and u's direction has on_own·(x − u).
 struct Pull {
@@ -21,7 +21,7 @@ struct Shared {
   Real own[DIM + 1], way[DIM], parts[WG], reduced[8][WG + kTeams];
 };
 
-// The sum over the workgroup, in one order; every thread gets it. `of` is for this sum alone.
+// A sum over the workgroup in a fixed order, returned to every thread. `of` is its scratch memory.
 DEVICE Real total(Real* of, Real mine) {
   of[threadIdx.x] = mine;
   __syncthreads();
@@ -108,8 +108,8 @@ class Step {
     t = max(c.square * inverse(c.alpha * beta_), kTiny);
     return root(fma(t, t, t));
   }
-  // e^{−scale·d}; if the scale is not 1, relative to the nearest negative's. It is 0 itself for all
-  // candidates of a point far from everything. e^70 stands for anything larger, e^-80 for less.
+  // e^{−scale·d}. If the scale is not 1, it is relative to the nearest negative, to avoid underflow
+  // for a point far from everything. The exponent is clamped to [−80, 70].
   DEVICE Real decay_of(const Candidate& c) const {
 #if SHIFTED
     return exp(max(min(exponent(c) - most_, Real(70)), Real(-80)));
@@ -129,16 +129,17 @@ class Step {
 #endif
   }
 
-  // ℓ^(power−1), as often as `part` says.
+  // ℓ^(power−1), multiplied by `part` and the distance scale.
   DEVICE Real steepness(Real loss, Real part) const {
     part *= batch_.scale;
     return batch_.power == 1 ? part : part * pow(max(loss, Real(1e-30F)), batch_.power - 1);
   }
-  // The item's part: a node's step adds up over its ancestors and would grow with their number.
+  // Scales a node's own step, which sums over its ancestors and would otherwise grow with their
+  // number.
   DEVICE Real own_part() const { return sqrt(Real(9) / static_cast<Real>(item_.branch.links)); }
 
-  // A positive's derivative in a part of the loss that has this sum of rivals; adds to `firm` the
-  // second derivative.
+  // The derivative for a positive in a loss term whose competitors sum to `rivals`; adds the second
+  // derivative to `firm`.
   DEVICE Real pull_up(Real decay, Real rivals, Real part, Real& firm) const {
     const Real loss = log1p(rivals / decay), side = rivals / (decay + rivals);
     const Real bend = (batch_.power - 1) * side / max(loss, Real(1e-30F)) + (1 - side);
@@ -151,8 +152,8 @@ class Step {
   DEVICE bool is_parent(i32 positive) const {
     return batch_.direct[item_.positives - batch_.links + positive] != 0;
   }
-  // The loss's second part has a node's parents alone as positives, and its other ancestors are
-  // among the rivals.
+  // The parent loss: only a node's parents are positives, and its other ancestors count as
+  // negatives.
   DEVICE void weigh_parents() {
     Real near = 0, shares = 0;
     for (i32 i = threadIdx.x; i < positives_; i += WG) {
@@ -168,7 +169,7 @@ class Step {
   }
 #endif
 
-  // The sum S of the negatives' e^{−d}, and the loss; false where no stranger was drawn.
+  // Computes the sum S of the negatives' e^{−d} and the loss; false if no valid negative was drawn.
   DEVICE bool weigh() {
 #if SHIFTED
     Real most = -1e30F;
@@ -234,14 +235,14 @@ class Step {
     out.on_diff = -k * c.alpha * r;
     out.on_own = g * ib * ia;
     turn_ = fma(out.on_own, c.square, turn_);
-    // |g|·coth d: how a pull turns as the row moves across it.
+    // |g|·coth d: the curvature of the loss across the direction of the step.
     firm = max(firm, min(abs(g) * fma(Real(2), t, Real(1)) * inverse(2 * q), kStiffest));
 #endif
     out.firm = min(rate * firm * (is_positive ? batch_.firm_pull : batch_.firm_push), Real(8));
     return out;
   }
 
-  // Threads side by side in a row, as many rows at once as there is room for.
+  // Accumulates the candidates' updates, with adjacent threads on adjacent columns.
   DEVICE void move_rows(i32 here) {
     constexpr i32 kAcross = DIM + 1 < WG ? DIM + 1 : WG, kAtOnce = WG / kAcross;
     const i32 thread = static_cast<i32>(threadIdx.x), team = thread / kAcross;
@@ -269,7 +270,7 @@ class Step {
     }
   }
 
-  // In double: weights of a flat space make squares that float32 does not hold.
+  // In double, because the squares can overflow float32 when the curvature is near 0.
   DEVICE void move_own(Real turn) const {
     const auto direction = [&](i32 j) {
       const double way = shared_.way[j];
@@ -302,11 +303,11 @@ class Step {
   const Item& item_;
   const Draws& draws_;
   Shared& shared_;
-  i32 positives_, count_;  // count_: of all candidates, positives first
+  i32 positives_, count_;  // count_: all candidates, positives first
   Real beta_ = 1;          // 1 − |u|²
-  Real each_ = 1;          // of the negatives' weights
+  Real each_ = 1;          // common factor of the negatives' weights
   Real most_ = 0, sum_ = 0, down_ = 0, turn_ = 0;
-  Real rivals_ = 0, rivals_down_ = 0;  // sum_ and down_ of the loss's second part
+  Real rivals_ = 0, rivals_down_ = 0;  // sum_ and down_ for the parent loss
 };
 
 extern "C" __global__ void __launch_bounds__(WG)

@@ -1,4 +1,4 @@
-// Negatives by weight, one from each stratum of the weights; what is hit again counts once.
+// Stratified sampling of negatives by weight; a node that is drawn again counts once.
 struct Layers {};
 
 class Draws {

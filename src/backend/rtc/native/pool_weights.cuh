@@ -1,4 +1,4 @@
-// The sums of weights up to each place, by one workgroup.
+// Computes the cumulative weights by position in one workgroup.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   __shared__ double parts[WG];

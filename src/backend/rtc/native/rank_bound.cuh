@@ -1,6 +1,7 @@
-// A workgroup finds a bound that k entries of a source reach, and few more. An entry is a key with
-// its place behind it, so no two are equal. `source.each(f)` calls f(four keys, the first's place)
-// for a thread's share; places from `source.size` on do not count.
+// Radix selection of a threshold: a workgroup finds a bound that admits k entries of a source and
+// only a few more. An entry is a key followed by its index, so no two are equal. `source.each(f)`
+// calls f(four keys, index of the first) for a thread's share; indices from `source.size` on are
+// ignored.
 
 // Its size is the plan's shared_bytes (src/rank/native_rules.cpp).
 struct Memory {
@@ -9,14 +10,14 @@ struct Memory {
     vec4u maxima[HELD / 4];
   };
   vec4u bins[WG + 1];
-  u32 chosen[CHOSEN];  // chunks, and in the end the answer's columns
+  u32 chosen[CHOSEN];  // chunks, and finally the result's columns
   u32 of_warps[2][32];
   u32 found_bin, found_before, found_count;
   u32 is_crowded;
   u32 counts[4];
 };
 static_assert(sizeof(Memory) == SHARED, "the plan counts these bytes");
-#if SHARED > 49152 && defined(__CUDACC_RTC__)  // beyond that it is requested at the launch
+#if SHARED > 49152 && defined(__CUDACC_RTC__)  // larger shared memory must be dynamic
 extern __shared__ Memory requested_memory[];
 #define memory (*requested_memory)
 #else
@@ -28,7 +29,7 @@ DEVICE u32 key_in(u64 entry) { return entry >> 32; }
 DEVICE u32 place_in(u64 entry) { return static_cast<u32>(entry); }
 DEVICE u32& bin(u32 number) { return reinterpret_cast<u32*>(memory.bins)[number]; }
 
-// Both ends belong to it.
+// A closed interval of keys.
 struct Range {
   u32 low, high;
   // log₂ of the least width of bins that cover it.
@@ -45,7 +46,7 @@ DEVICE void each_entry(const Source& source, Visit visit) {
   });
 }
 
-// Keys among which the k least lie. If k threads have entries, their least ones span such a range.
+// A range that contains the k least keys: if k threads have entries, their minima span one.
 template <class Source>
 DEVICE Range range_of(const Source& source, bool has_k_threads) {
   Range own{kNone, 0};
@@ -64,7 +65,7 @@ DEVICE void clear_bins() {
   __syncthreads();
 }
 
-// For each of a thread's four bins the sum of all earlier ones.
+// The exclusive prefix sums of a thread's four bins.
 DEVICE vec4u sums_before(vec4u counts) {
   const u32 own = counts.x + counts.y + counts.z + counts.w;
   u32 sum = own;
@@ -81,7 +82,7 @@ DEVICE vec4u sums_before(vec4u counts) {
   return {sum - own, sum - own + counts.x, sum - counts.w - counts.z, sum - counts.w};
 }
 
-// Notes the bin in which the counts reach `wanted`.
+// Records the bin in which the cumulative count reaches `wanted`.
 DEVICE void find_bin(u32 wanted) {
   __syncthreads();
   const vec4u counts = memory.bins[threadIdx.x];
@@ -98,7 +99,7 @@ DEVICE void find_bin(u32 wanted) {
 
 struct Cut {
   u32 number;
-  u32 wanted_ties;  // 0: all that equal the number are taken
+  u32 wanted_ties;  // 0 means that all ties are taken
 };
 
 // Narrows the range a histogram at a time, until `wanted` numbers and at most `spare` more reach
@@ -121,8 +122,7 @@ DEVICE Cut cut_of(const Source& source, NumberOf number_of, Range range, u32 wan
   }
 }
 
-// From k to k + spare entries are not above the result. Among too many equal keys the places
-// decide.
+// Between k and k + spare entries are at most the returned bound. Ties are broken by index.
 template <class Source>
 DEVICE u64 bound_of(const Source& source, Range keys, u32 k, u32 spare) {
   const Cut cut = cut_of(
@@ -133,8 +133,8 @@ DEVICE u64 bound_of(const Source& source, Range keys, u32 k, u32 spare) {
   return entry_of(cut.number, cut_of(source, place_of_tie, places, cut.wanted_ties, spare).number);
 }
 
-// Counts the entries up to the bound, and lists them in any order if all have room. A list of
-// 32-bit items gets their places. `counter` is 0 before.
+// Counts the entries up to the bound, and lists them in any order if they fit. A list of 32-bit
+// items receives their indices. `counter` must be 0 on entry.
 template <class Source, class Item, u32 kRoom>
 DEVICE u32 collect(const Source& source, u64 bound, u32& counter, Item (&list)[kRoom]) {
   source.each([&](vec4u keys, u32 first) {

@@ -23,7 +23,7 @@ struct Row {
   DEVICE u32 chunks() const { return (last_quad >> quad_shift) + 1; }
   // Columns before the row wrap around, so `< cols` tests both ends.
   DEVICE u32 first_column(u32 quad) const { return 4 * quad - lead; }
-  // Another library's memory has no padding behind the matrix.
+  // Guards the last quad, because another library's memory has no padding after the matrix.
   DEVICE float4 load(u32 quad) const {
     if (tail == 4 || quad < last_quad) return ordered_like(__ldg(quads + min(quad, last_quad)));
     const Bits* last = reinterpret_cast<const Bits*>(quads + last_quad);

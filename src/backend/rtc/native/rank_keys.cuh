@@ -42,7 +42,7 @@ struct Selection {
   u32 nan_key;
   bool takes_nan, is_sorted;
   u32 chunk_shift;  // log₂ of a chunk's columns
-  u32 pitch;        // maxima from one row to the next
+  u32 pitch;        // row stride of the maxima
   u32 pieces;
   bool has_int64_indices;
 
@@ -63,7 +63,7 @@ struct Selection {
         pieces(a.words[9]),
         has_int64_indices(a.words[10] != 0) {}
 
-  // The sum turns −0 into +0.
+  // Negates for the largest-first order; the addition turns −0 into +0.
   DEVICE f32 turned(f32 value) const { return fmaf(value, sign, 0.0F); }
 
   DEVICE u32 key_of_turned(f32 value) const {
@@ -76,7 +76,7 @@ struct Selection {
     return {key_of(v.x), key_of(v.y), key_of(v.z), key_of(v.w)};
   }
 
-  // `min` passes over NaN, which is right unless NaN comes first.
+  // `min` ignores NaN, which is correct unless NaN ranks first.
   DEVICE u32 least_key_of(float4 v) const {
     const f32 a = turned(v.x), b = turned(v.y), c = turned(v.z), d = turned(v.w);
     const u32 key = key_of_turned(min(min(a, b), min(c, d)));
@@ -84,7 +84,7 @@ struct Selection {
     return size != size ? key & nan_key : key;
   }
 
-  // NaN that takes no part is ranked last like any element, and then moved beyond the columns.
+  // An ignored NaN is ranked last like any element, and then gets an index beyond the columns.
   DEVICE u32 column_to_report(u32 key, u32 column, u32 rank) const {
     return key == kNone && !takes_nan ? cols + rank : column;
   }

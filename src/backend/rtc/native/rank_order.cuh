@@ -1,6 +1,6 @@
-// A workgroup puts its list of entries into order.
+// Sorts a workgroup's list of entries.
 
-// Entries of one bin beyond which comparing each with each costs more than a sorting network.
+// The bin size beyond which all-pairs comparison costs more than a sorting network.
 constexpr u32 kCrowd = 64;
 constexpr u32 kListedEach = (LISTED + WG - 1) / WG;
 
@@ -23,7 +23,7 @@ DEVICE void sort_list(u32 count) {
   }
 }
 
-// Groups the list by bins, which then hold where their entries begin. False if a bin is crowded.
+// Groups the list by bins, which then hold their entries' offsets. False if a bin exceeds kCrowd.
 template <class BinOf>
 DEVICE bool group_list(u32 count, BinOf bin_of) {
   if (threadIdx.x == 0) {

@@ -77,7 +77,7 @@ DEVICE Listed list_best(const Selection& s, const Row& row, const Maxima& maxima
   } else {
     keys = range_of(elements, false);
   }
-  // Good elements stand side by side, as in a sorted row: the bound comes from the elements.
+  // The best elements are adjacent, as in a sorted row, so compute the bound from the elements.
   bound = bound_of(elements, keys, s.k, LISTED - MOST_K);
   return {collect(elements, bound, memory.counts[2], memory.list), {keys.low, key_in(bound)}};
 }

@@ -3,7 +3,7 @@ struct Held {
   u32 key, column;
 };
 
-// Only neighbours change places, so equal keys stay in the order of their columns.
+// A stable sort: only neighbours are swapped, so equal keys stay in column order.
 DEVICE void sort_held(Held (&held)[ITEMS]) {
 #pragma unroll
   for (u32 round = 0; round < ITEMS; ++round) {

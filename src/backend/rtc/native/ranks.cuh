@@ -1,8 +1,8 @@
-// What the kernels of embed_ranks share. The order of v seen from u is |u−v|²/(1−|v|²) in double,
-// summed in order of the coordinates, as on the CPU. Most nodes need less: v is closer than an
-// order f only if |u|² − f + (1+f)|v|² − 2⟨u,v⟩ < 0, which is looked at in float32 first.
+// Definitions shared by the kernels of embed_ranks. The sort key (`order`) of v from u is
+// |u−v|²/(1−|v|²) in double, summed in the order of the coordinates, as on the CPU. A float32 test
+// rejects most nodes first: v is closer than a key f only if |u|² − f + (1+f)|v|² − 2⟨u,v⟩ < 0.
 #if WIDE
-using Real = double;  // of the table
+using Real = double;  // the table's element type
 #else
 using Real = float;
 #endif
@@ -27,7 +27,7 @@ DEVICE double order_of(const Real* u, const Real* v, double gap) {
   return sum / gap;
 }
 
-// How many of the ascending `hits` are not farther.
+// The number of ascending `hits` that are at most `order`.
 DEVICE i32 place_of(const double* hits, i32 count, double order) {
   i32 low = 0, high = count;
   while (low < high) {

@@ -1,5 +1,5 @@
-// Sums of ranks and average precisions, without each node itself, those linked to it and those that
-// are left out.
+// Sums the ranks and average precisions, excluding each node itself, its linked nodes and filtered
+// nodes.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   const Real* table = static_cast<const Real*>(arguments.bindings[0]);

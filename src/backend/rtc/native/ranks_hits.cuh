@@ -1,5 +1,5 @@
-// The orders of a node's linked nodes, ascending, and the limit of the float32 test: one workgroup
-// a node.
+// Computes the ascending sort keys of a node's linked nodes and the limit of the float32 test, with
+// one workgroup for each node.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   __shared__ double farthest[WG];

@@ -1,6 +1,6 @@
-// The k nearest nodes of each query, a thread a query. It keeps them in order, place by place
-// beside those of the other queries. A sum in the table's own type turns most nodes away.
-constexpr i32 kAtOnce = 4;  // nodes whose loads wait together
+// The k nearest nodes of each query, with one thread for each query. The sorted lists of all
+// queries are interleaved in memory. A distance in the table's own precision rejects most nodes.
+constexpr i32 kAtOnce = 4;  // nodes whose loads overlap
 
 struct Nearest {
   double* orders;
@@ -9,7 +9,7 @@ struct Nearest {
   i32 room, count;
 
   DEVICE double farthest() const { return orders[(room - 1) * stride]; }
-  // Behind equal ones, whose numbers are smaller.
+  // Inserts after equal keys, whose node indices are smaller.
   DEVICE void offer(double order, i32 node) {
     if (count == room && !(order < farthest())) return;
     i32 at = count < room ? count++ : room - 1;

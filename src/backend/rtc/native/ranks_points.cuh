@@ -13,5 +13,6 @@ extern "C" __global__ void __launch_bounds__(WG)
   for (i32 j = 0; j < DIM; ++j) to[j] = static_cast<f32>(from[j]);
   to[DIM] = static_cast<f32>(square);
   gaps[node] = 1.0 - square;
-  atomicMax(most, bitcast<u32>(static_cast<f32>(square)));  // bits of numbers above 0 are in order
+  // positive floats order like their bit patterns
+  atomicMax(most, bitcast<u32>(static_cast<f32>(square)));
 }

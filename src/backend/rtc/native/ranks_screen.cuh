@@ -1,5 +1,5 @@
-// Every node against a part of all others: a thread has one u, a workgroup shares the others. What
-// passes the float32 test is counted at the first linked node that is farther.
+// Compares every node with a block of all others: a thread has one u, and a workgroup shares the
+// block. A node that passes the float32 test is counted at the first linked node that is farther.
 constexpr i32 kTile = 128;
 
 extern "C" __global__ void __launch_bounds__(WG)

@@ -1,4 +1,5 @@
-// Each workgroup's part of a sum in double: of squares of float32, or with OF_PARTS of such parts.
+// Each workgroup's partial sum in double: of squares of float32, or with OF_PARTS of such partial
+// sums.
 extern "C" __global__ void __launch_bounds__(WG)
     spiraltorch_kernel(const GRID_CONSTANT Arguments arguments) {
   __shared__ double sums[WG];

@@ -15,7 +15,7 @@
 namespace spiraltorch {
 namespace {
 
-// Turns v by the reflection at the plane across `mirror`.
+// Applies the Householder reflection with the normal `mirror` to v.
 void reflect(std::span<double> v, std::span<const double> mirror) {
   const double norm = ball::square(mirror);
   if (norm == 0) return;
@@ -54,18 +54,19 @@ std::vector<double> TreeConstruction::points(double radius) const {
     check_interrupt();
     const std::int32_t parent = tree.parent[at(i)];
     if (parent < 0) continue;
-    // The first direction of a set is the way up, except in the middle.
+    // The first direction of a set points to the parent, except at the root.
     const std::int32_t above = tree.parent[at(parent)];
     const std::span all(sets_.at(neighbours_[at(parent)]));
     const std::size_t mine = at(placed[at(parent)]++) + (above >= 0 ? 1 : 0);
     std::copy_n(all.begin() + static_cast<std::ptrdiff_t>(mine * axes), axes, direction.begin());
     if (above >= 0) {
-      // Small sets are flat. Without a random turn a binary tree would lie in one plane.
+      // Small sets of directions are planar. Without a random rotation, a binary tree would lie in
+      // one plane.
       random_direction(seed_, tree.order.size() + at(parent), mirror);
       std::copy_n(all.begin(), axes, first.begin());
       reflect(first, mirror);
       reflect(direction, mirror);
-      // Then the first of the set goes up.
+      // A second reflection turns the first direction towards the parent.
       ball::towards(point(parent), point(above), up);
       std::ranges::transform(first, up, mirror.begin(), std::minus<>());
       reflect(direction, mirror);

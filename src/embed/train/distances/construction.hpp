@@ -25,8 +25,8 @@ class TreeConstruction {
   const PathLengths& paths_;
   std::size_t axes_;
   std::uint64_t seed_;
-  std::vector<std::size_t> neighbours_;              // of each vertex in the tree
-  std::map<std::size_t, std::vector<double>> sets_;  // of directions, by their number
+  std::vector<std::size_t> neighbours_;              // each vertex's degree in the tree
+  std::map<std::size_t, std::vector<double>> sets_;  // sets of directions, by their size
 };
 
 }  // namespace spiraltorch

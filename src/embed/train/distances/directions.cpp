@@ -13,7 +13,8 @@ namespace {
 
 constexpr std::uint64_t kDirectionBlocks = std::uint64_t{5}
                                            << 60;  // start.cpp draws from 1 << 63 on
-constexpr double kWork = 3e7;                      // coordinates of pairs for one set
+// the budget of pairwise coordinate operations for one set
+constexpr double kWork = 3e7;
 constexpr std::size_t kRounds = 100;
 
 // Helmert's matrix has these corners as columns: corner i has 1/√(k(k+1)) on the axes k > i, and
@@ -29,8 +30,8 @@ void simplex(std::size_t count, std::size_t dim, std::vector<double>& out) {
   }
 }
 
-// A vector's way out: from the others by the inverse of their distance to the fifth, so that the
-// nearest count most. The steps shorten to nothing.
+// Spreads unit vectors by repulsion that falls with the fifth power of the distance, in shrinking
+// steps.
 void push_apart(std::size_t count, std::size_t dim, std::vector<double>& all) {
   constexpr double kTouching = 1e-9;
   const double pairs = static_cast<double>(count) * static_cast<double>(count * dim);

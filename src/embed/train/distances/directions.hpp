@@ -1,6 +1,6 @@
 #pragma once
 
-// Well-separated and random unit vectors. The tree construction vertices the neighbours of a vertex
+// Well-separated and random unit vectors. The tree construction places the neighbours of a vertex
 // along them.
 
 #include <cstddef>
@@ -10,13 +10,13 @@
 
 namespace spiraltorch {
 
-/// `count` unit vectors of `dim` dimensions, row by row, as far from each other as may be. Up to
-/// dim + 1 are the corners of a regular simplex, where no angle can be wider. More are pushed apart
-/// from random points, the longer the fewer they are.
+/// `count` unit vectors of `dim` dimensions, row-major, spread as far apart as possible. Up to dim
+/// + 1 are the corners of a regular simplex, which is optimal. More start at random and repel each
+/// other, for more iterations the fewer they are.
 [[nodiscard]] std::vector<double> spread_directions(std::size_t count, std::size_t dim,
                                                     std::uint64_t seed);
 
-/// A random unit vector, one for each number.
+/// A random unit vector that is determined by the seed and `number`.
 void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out);
 
 }  // namespace spiraltorch

@@ -14,10 +14,10 @@ namespace spiraltorch {
 namespace {
 
 constexpr double kFar = std::numeric_limits<double>::infinity();
-constexpr double kMinWeight = 1e-300;  // a branch without length has less, since none has 0
-constexpr double kMinLength = 1e-30;   // of the mean edge, which is about 1
+constexpr double kMinWeight = 1e-300;  // smaller weights stand for branches without length
+constexpr double kMinLength = 1e-30;   // relative to the mean edge length, which is about 1
 
-// The parts of a hierarchy that edges hold together: each node points towards one for its part.
+// Union-find, for the connected components of a hierarchy.
 class DisjointSets {
  public:
   explicit DisjointSets(std::size_t nodes) : above_(nodes, -1) {}
@@ -33,7 +33,8 @@ class DisjointSets {
     a = find(a);
     b = find(b);
     if (a == b) return;
-    if (above_[at(a)] > above_[at(b)]) std::swap(a, b);  // the larger one: −1 − its size
+    // a root stores −1 − its size; the larger set wins
+    if (above_[at(a)] > above_[at(b)]) std::swap(a, b);
     above_[at(a)] += above_[at(b)];
     above_[at(b)] = a;
   }
@@ -74,7 +75,7 @@ void PathLengths::join(const Hierarchy& hierarchy) {
   mean_edge_ = std::ldexp(mean, -exponent_);
   std::vector<Edge> all(given);
   for (Edge& e : all) e.weight = length_of(e.weight);
-  // A part's top is its first root. One that goes round has none, and its first node stands for it.
+  // A component's top is its first root, or its first node if it has no root.
   std::vector<std::int32_t> tops(at(nodes_), -1);
   for (const bool rounds : {false, true}) {
     for (std::int32_t i = 0; i < nodes_; ++i) {
@@ -108,7 +109,8 @@ void PathLengths::join(const Hierarchy& hierarchy) {
   is_tree_ = std::ssize(edges_) == 2 * (vertices() - 1);
 }
 
-// Of the edges between two vertices the shortest stays. `ends`: of each vertex's edges.
+// Sorts the edges, and retains the shortest of parallel ones. `ends` has the end of each vertex's
+// list.
 void PathLengths::sort_edges(const std::vector<std::int64_t>& ends) {
   auto retained = edges_.begin();
   for (std::size_t i = 0; i + 1 < begins_.size(); ++i) {
@@ -129,7 +131,7 @@ void PathLengths::sort_edges(const std::vector<std::int64_t>& ends) {
   begins_.back() = std::ssize(edges_);
 }
 
-// Dijkstra's search. Of paths equally long the one found first.
+// Dijkstra's algorithm. Of equally long paths, the first one found wins.
 void PathLengths::run_dijkstra(std::int32_t vertex, std::span<double> lengths,
                                std::vector<std::int32_t>* order,
                                std::vector<std::int32_t>* parent) const {
@@ -155,8 +157,8 @@ void PathLengths::run_dijkstra(std::int32_t vertex, std::span<double> lengths,
   }
 }
 
-// The middle is half way between two vertices that are far apart: the farthest from any vertex, and
-// the farthest from that. In a tree there is no better one.
+// Builds a shortest-path tree from the centre, which is found by two farthest-vertex searches. That
+// is exact for a tree.
 void PathLengths::build_tree() {
   const std::size_t count = at(vertices());
   std::vector<double> a(count), b(count);
@@ -202,15 +204,15 @@ void PathLengths::lengths_from(std::int32_t vertex, std::span<double> lengths) c
   }
 }
 
-// A search that takes a vertex's next edge only when it has gone the one before: a vertex with many
-// neighbours costs each of them no more than others do.
+// Finds the nearest vertices by Dijkstra's algorithm with lazy edge relaxation, so that a vertex of
+// high degree costs no more than others.
 std::vector<PathLengths::Neighbour> PathLengths::find_nearest(std::int32_t vertex,
                                                               std::size_t count) const {
-  constexpr std::size_t kTurn = 7919;  // a prime, so that vertices spread over any number of edges
+  constexpr std::size_t kTurn = 7919;  // a prime, which spreads vertices over any number of edges
   struct Step {
     double length;
     std::int32_t vertex;
-    std::int32_t from;  // in `out`; its edge `edge` leads here
+    std::int32_t from;  // the index in `out` of the vertex whose edge `edge` leads here
     std::size_t edge;
     bool operator>(const Step& other) const {
       return std::pair(length, vertex) > std::pair(other.length, other.vertex);
@@ -222,7 +224,8 @@ std::vector<PathLengths::Neighbour> PathLengths::find_nearest(std::int32_t verte
     const auto [last, length] = out[at(from)];
     const auto edges = edges_of(last);
     if (edge >= edges.size()) return;
-    // Of equally long edges each vertex begins with others: siblings would all know the same few.
+    // Each vertex starts at another of the equally long edges, or all siblings would get the same
+    // neighbours.
     const auto [first, end] = std::equal_range(
         edges.begin(), edges.end(), edges[edge],
         [](const Neighbour& a, const Neighbour& b) { return a.length < b.length; });

@@ -28,27 +28,27 @@ class PathLengths {
   /// Shortest paths from the middle of the hierarchy.
   struct Tree {
     std::vector<std::int32_t> order;   ///< parents before children, from the middle on
-    std::vector<std::int32_t> parent;  ///< -1: the middle
+    std::vector<std::int32_t> parent;  ///< −1 for the central vertex
     std::vector<double> length;        ///< of the edge to the parent
-    double radius = 0.0;               ///< of the farthest vertex
+    double radius = 0.0;               ///< the distance of the farthest vertex
   };
 
   explicit PathLengths(const Hierarchy& hierarchy);
 
   [[nodiscard]] std::int64_t nodes() const noexcept { return nodes_; }
-  /// Nodes, and perhaps the vertex that joins parts.
+  /// The number of nodes, plus one if a virtual vertex joins several components.
   [[nodiscard]] std::int64_t vertices() const noexcept { return std::ssize(begins_) - 1; }
   /// The largest power of two that is no longer than the mean edge.
   [[nodiscard]] double unit() const noexcept { return std::ldexp(1.0, exponent_); }
-  /// From 1 to 2, whatever the weights are.
+  /// The mean edge length in units of `unit`, between 1 and 2.
   [[nodiscard]] double mean_edge() const noexcept { return mean_edge_; }
   [[nodiscard]] const Tree& tree() const noexcept { return tree_; }
-  /// Whether there are no other paths than the tree's.
+  /// Whether the graph has no edges besides those of the tree.
   [[nodiscard]] bool is_tree() const noexcept { return is_tree_; }
-  /// Where each vertex's edges begin, and all edges.
+  /// The graph in CSR format: where each vertex's edges begin, and all edges.
   [[nodiscard]] const std::vector<std::int64_t>& begins() const noexcept { return begins_; }
   [[nodiscard]] const std::vector<Neighbour>& edges() const noexcept { return edges_; }
-  /// From one vertex to each.
+  /// The shortest-path lengths from one vertex to all.
   void lengths_from(std::int32_t vertex, std::span<double> lengths) const;
   /// Up to `count` nodes nearest to one, by length.
   [[nodiscard]] std::vector<Neighbour> find_nearest(std::int32_t vertex, std::size_t count) const;
@@ -63,9 +63,9 @@ class PathLengths {
   void build_tree();
 
   std::int64_t nodes_;
-  int exponent_ = 0;  // of the unit
+  int exponent_ = 0;  // log₂ of `unit`
   double mean_edge_ = 1.0;
-  std::vector<std::int64_t> begins_;  // of each vertex's edges
+  std::vector<std::int64_t> begins_;  // CSR offsets into `edges_`
   std::vector<Neighbour> edges_;      // the shortest first
   Tree tree_;
   bool is_tree_ = false;

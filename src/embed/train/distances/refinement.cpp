@@ -17,25 +17,27 @@
 namespace spiraltorch {
 namespace {
 
-constexpr std::int64_t kPivots = 64;                       // vertices an epoch
-constexpr std::size_t kNear = 32;                          // neighbours of a node
+constexpr std::int64_t kPivots = 64;                       // pivots per epoch
+constexpr std::size_t kNear = 32;                          // neighbours per node
 constexpr std::uint64_t kBlocks = std::uint64_t{6} << 60;  // directions.cpp draws from 5 << 60 on
-constexpr std::int64_t kGrain = 64;                        // steps worth a thread
-constexpr std::int64_t kBlock = 256;                       // nodes whose sums are added as one
-constexpr double kDamping = 0.03;     // of a step, by the sum of its pairs' weights
+constexpr std::int64_t kGrain = 64;                        // the fewest steps per thread
+// nodes per block of the deterministic sum
+constexpr std::int64_t kBlock = 256;
+// Levenberg damping, relative to the sum of the pairs' weights
+constexpr double kDamping = 0.03;
 constexpr double kSmall = 1e-3;       // from here on log is as good as log1p, and faster
-constexpr double kLongestStep = 1.0;  // hyperbolic
+constexpr double kLongestStep = 1.0;  // in hyperbolic distance
 
 // Some 512 nodes are enough to find the scale.
 std::int64_t scale_stride(std::int64_t nodes) { return std::max<std::int64_t>(1, nodes / 512); }
 
 }  // namespace
 
-// What an epoch's pairs are made with.
+// An epoch's pivots and their path lengths.
 struct DistanceRefinement::Pivots {
   std::vector<std::int32_t> vertices;
-  std::vector<float> lengths;  // a row for each of them, to all nodes
-  std::size_t row;             // of `lengths`
+  std::vector<float> lengths;  // one row per pivot, with the lengths to all nodes
+  std::size_t row;             // the row stride of `lengths`
 
   [[nodiscard]] double length(std::size_t drawn, std::size_t vertex) const {
     return lengths[drawn * row + vertex];
@@ -67,7 +69,7 @@ std::int64_t DistanceRefinement::pairs() const noexcept {
   return std::ssize(near_) + paths_.nodes() * std::min(kPivots, paths_.nodes());
 }
 
-// Vertices without repetition: the first of a shuffle of which only these vertices are kept.
+// Samples distinct vertices by a sparse partial Fisher-Yates shuffle.
 std::vector<std::int32_t> DistanceRefinement::draw_pivots(std::int64_t epoch) const {
   const std::int64_t count = paths_.nodes();
   std::vector<std::int32_t> vertices;
@@ -100,7 +102,7 @@ DistanceRefinement::Pivots DistanceRefinement::draw(std::int64_t epoch) const {
   return out;
 }
 
-// One node's step: the pairs' sums, then the solution of their normal equations.
+// One node's Gauss-Newton step: accumulates its pairs, then solves the normal equations.
 class DistanceRefinement::GaussNewtonStep {
  public:
   GaussNewtonStep(const std::vector<double>& points, std::size_t dim)
@@ -114,7 +116,7 @@ class DistanceRefinement::GaussNewtonStep {
     weights_ = 0.0;
   }
 
-  // A pair that stands for `count`, whose distance should be `length`.
+  // Adds a weighted pair whose distance should be `length`.
   double add(std::size_t other, double length, double weight) {
     const double* y = points_.data() + other * dim_;
     double apart = 0.0, square = 0.0;
@@ -123,7 +125,7 @@ class DistanceRefinement::GaussNewtonStep {
       apart += direction_[k] * direction_[k];
       square += y[k] * y[k];
     }
-    if (!(apart > 0)) return 0.0;  // one point: no direction leads away
+    if (!(apart > 0)) return 0.0;  // coinciding points give no direction
     const double gaps = gap_ * (1.0 - square);
     // With t = apart / gaps, 2·asinh(√t) is log(1 + 2t + 2√(t(1+t))), whose root gives `by` as
     // well.
@@ -144,7 +146,7 @@ class DistanceRefinement::GaussNewtonStep {
     return distance;
   }
 
-  // Moves x by `part` of the solution, by Cholesky's decomposition.
+  // Solves by Cholesky decomposition, and moves x by the fraction `part` of the solution.
   void apply(std::span<double> x, double part) {
     if (!(weights_ > 0)) return;
     double* const a = normal_.data();
@@ -173,13 +175,13 @@ class DistanceRefinement::GaussNewtonStep {
   const std::vector<double>& points_;
   std::size_t dim_;
   std::vector<double> direction_, pull_;
-  std::vector<double> normal_;  // the lower half
+  std::vector<double> normal_;  // the lower triangle
   const double* x_ = nullptr;
   double gap_ = 0.0;
   double weights_ = 0.0;
 };
 
-// The scale at which the relative stress is least, of some vertices' pairs.
+// The scale that minimises the relative stress, on a sample of pairs.
 double DistanceRefinement::scale_of(const std::vector<double>& points, const Pivots& drawn) const {
   const std::size_t count = drawn.row;
   const std::size_t stride = at(scale_stride(paths_.nodes()));
@@ -227,7 +229,7 @@ double DistanceRefinement::epoch(std::vector<double>& points, std::int64_t epoch
       };
       one.begin(at(i));
       for (const auto& [other, length] : near) add(other, length, 1.0);
-      // Those drawn stand for all that are no neighbours.
+      // The pivots represent all nodes that are not neighbours.
       std::array<std::size_t, kPivots> far{};
       std::size_t others = 0;
       for (std::size_t d = 0; d < drawn.vertices.size(); ++d) {

@@ -22,15 +22,15 @@ namespace spiraltorch {
 /// change nothing.
 class DistanceRefinement {
  public:
-  /// `radius`: how far from the origin points may lie.
+  /// `radius` is the largest allowed distance from the origin.
   DistanceRefinement(const PathLengths& paths, std::int64_t dim, double radius, std::uint64_t seed);
 
-  /// One epoch in place; `step` is the part of the way that points go. Returns the average
-  /// distortion of the pairs before it.
+  /// Runs one epoch in place; `step` is the fraction of the Gauss-Newton step to take. Returns the
+  /// average distortion before it.
   [[nodiscard]] double epoch(std::vector<double>& points, std::int64_t epoch, double step) const;
-  /// Copies edges and neighbours to a GPU that offers epochs.
+  /// Copies edges and neighbours to a GPU that has a kernel for the epochs.
   void send_to(DeviceId gpu);
-  /// The same epoch there.
+  /// Runs one epoch on that GPU.
   [[nodiscard]] double epoch_on_gpu(EmbeddingTable& table, std::int64_t epoch, double step) const;
   /// Pairs that an epoch looks at.
   [[nodiscard]] std::int64_t pairs() const noexcept;
@@ -44,10 +44,10 @@ class DistanceRefinement {
 
   const PathLengths& paths_;
   std::size_t dim_;
-  double rim_;       // the norm of the farthest points
-  double shortest_;  // lengths below it weigh no more than it
+  double rim_;       // the largest allowed norm
+  double shortest_;  // a floor on the lengths in the stress's weights
   std::uint64_t seed_;
-  std::vector<std::int64_t> begins_;          // of each node's neighbours
+  std::vector<std::int64_t> begins_;          // CSR offsets into `near_`
   std::vector<PathLengths::Neighbour> near_;  // by vertex
   struct {
     std::shared_ptr<Buffer> edge_begins, edges, near_begins, near;

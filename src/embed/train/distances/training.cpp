@@ -17,12 +17,12 @@ namespace spiraltorch {
 namespace {
 
 constexpr std::int64_t kEpochs = 200;
-constexpr double kStep = 0.4;  // more makes points overshoot: each moves as if the others stayed
+constexpr double kStep = 0.4;  // larger steps overshoot, since all points move at once
 constexpr double kWideRadius = 29.0;
-constexpr double kMinRadius = 0.4;    // of a start; flat space differs from it by a hundredth
-constexpr std::int64_t kTrials = 20;  // epochs from each start
+constexpr double kMinRadius = 0.4;    // the smallest initial radius, where space is flat within 1%
+constexpr std::int64_t kTrials = 20;  // trial epochs for each start
 
-// The host trains where no GPU can.
+// The requested GPU if it can run this training, else the CPU.
 DeviceId device_for(const EmbeddingOptions& o, std::int64_t nodes) {
   const DeviceId wanted = requested_device("HierarchyEmbedding", o.device);
   if (o.dim > DistanceEpoch::kMostDimensions || find_backend(wanted.type) == nullptr ||
@@ -56,11 +56,13 @@ class DistanceTraining final : public EpochTraining {
     const TreeConstruction construction(paths_, dim_, seed_);
     const auto constructed = [&](double radius) {
       std::vector<double> points = construction.points(radius);
-      points.resize(static_cast<std::size_t>(paths_.nodes() * dim_));  // less the vertex that joins
+      // drops the virtual vertex that joins the components
+      points.resize(static_cast<std::size_t>(paths_.nodes() * dim_));
       return points;
     };
     if (paths_.is_tree()) return table_of(constructed(radius_), is_wide_);
-    // Trees want all the room that there is. A ring lies best where space is nearly flat.
+    // Tries several initial radii: trees need the largest, while a ring fits best where space is
+    // nearly flat.
     WidePoints best;
     double least = std::numeric_limits<double>::infinity();
     for (double radius = radius_; radius > kMinRadius; radius /= 2) {
@@ -73,7 +75,7 @@ class DistanceTraining final : public EpochTraining {
     return table_of(best.values(), is_wide_);
   }
 
-  // The step falls to nothing in the second half.
+  // The step size decays to 0 in the second half.
   [[nodiscard]] double epoch(EmbeddingTable& table, std::int64_t epoch) const override {
     const double left = 1.0 - static_cast<double>(epoch) / static_cast<double>(epochs_);
     return refine(table, epoch, step_ * std::min(1.0, 2 * left));

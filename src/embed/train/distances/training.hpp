@@ -9,7 +9,7 @@
 
 namespace spiraltorch {
 
-/// The training of the goal "distances". It keeps copies of what it needs of both.
+/// Creates the trainer for the goal "distances". It copies what it needs from its arguments.
 [[nodiscard]] std::unique_ptr<const EpochTraining> distance_training(
     const Hierarchy& hierarchy, const EmbeddingOptions& options);
 

@@ -11,14 +11,14 @@
 namespace spiraltorch::tiles {
 namespace {
 
-constexpr std::size_t kRowsAhead = 24;  // on their way into the cache
+constexpr std::size_t kRowsAhead = 24;  // prefetch distance, in rows
 
 template <class T>
 T* row_in(const Packet& packet, std::size_t index, std::int64_t width) {
   return reinterpret_cast<T*>(packet.data()) + static_cast<std::int64_t>(index) * width;
 }
 
-// Rows are a few vectors long, and a call of memcpy would take longer than the copy.
+// Copies a short row, faster than a call of memcpy.
 template <class T>
 inline void copy_row(const T* from, std::int64_t count, T* to) {
   constexpr std::int64_t kSome = 4;
@@ -50,7 +50,7 @@ void for_each_run(std::span<Run> runs, Work work) {
 
 }  // namespace
 
-// Among kParts·ranks runs that follow each other in the order, each rank has kParts.
+// Of kParts·ranks consecutive runs, each rank owns kParts.
 template <class T>
 DistributedEngine<T>::DistributedEngine(distributed::Group& group, Plan plan, const Forest& forest,
                                         std::span<const std::int32_t> rows, std::int64_t dim)
@@ -234,7 +234,7 @@ void DistributedEngine<T>::add(std::span<const std::int64_t> wave, std::int64_t 
         {request.take_list<std::uint32_t>().data(), request.take_list<std::uint32_t>()});
   }
   const Rows<T> sums = points_.sums();
-  std::vector<std::uint32_t> mine;  // of a run's forces, those on this thread's rows
+  std::vector<std::uint32_t> mine;  // the forces of a run that act on this thread's rows
   for (const std::int64_t first : wave) {
     const std::uint32_t rank = partition_.owner(first * kTile);
     Sender& from = senders[rank];

@@ -26,8 +26,8 @@ class DistributedEngine {
   DistributedEngine(distributed::Group& group, Plan plan, const Forest& forest,
                     std::span<const std::int32_t> rows, std::int64_t dim);
 
-  /// Finds the forces on this rank's points; returns the sum of ℓ over all ranks' pairs. Without
-  /// `whole`, all points by position, those of other ranks are fetched.
+  /// Computes the forces on this rank's points, and returns the loss summed over all ranks. Points
+  /// of other ranks are fetched, unless `whole` has all points by position.
   [[nodiscard]] double find_forces(const T* table, const Epoch& epoch,
                                    const Rows<T>* whole = nullptr);
   [[nodiscard]] bool are_finite() const;
@@ -35,18 +35,18 @@ class DistributedEngine {
   void move(T* table, const Epoch& epoch) const;
 
  private:
-  // Where a candidate stands in the packets of a wave.
+  // A candidate's owner, and its index in that rank's packet of a wave.
   struct Address {
     std::uint32_t rank, index;
   };
   // One of this rank's runs in the present wave.
   struct Run {
-    std::int64_t first = 0;  // tile
+    std::int64_t first = 0;  // the run's first tile
     std::vector<Candidates> tiles;
     std::vector<std::int32_t> positions, layers;
     std::vector<float> weights;
     std::vector<Address> addresses;     // of the tiles' candidates, without gaps
-    std::vector<std::uint32_t> counts;  // by owner; then where the next one goes
+    std::vector<std::uint32_t> counts;  // candidates by owner, then the next free index
     double loss = 0;
   };
 
@@ -64,11 +64,12 @@ class DistributedEngine {
   Plan plan_;
   Points<T> points_;
   std::vector<std::int64_t> order_;  // the first tiles of all ranks' runs
-  std::size_t wave_ = 0;             // runs of all ranks between two exchanges
+  std::size_t wave_ = 0;             // the number of runs of all ranks between two exchanges
   std::vector<Run> runs_;
-  // By rank. A question has the number of candidates of each run, and then their local positions.
+  // Packets by rank. A request has the number of candidates of each run, and then their local
+  // positions.
   Packets requests_, received_, outgoing_, incoming_;
-  std::vector<std::uint32_t> totals_;  // of this rank's candidates
+  std::vector<std::uint32_t> totals_;  // the number of this rank's candidates by owner
 };
 
 }  // namespace spiraltorch::tiles

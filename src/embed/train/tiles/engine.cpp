@@ -10,7 +10,7 @@ namespace spiraltorch::tiles {
 namespace {
 
 constexpr std::int64_t kTask = 2;             // tiles that a thread claims at once
-constexpr std::int64_t kWaveBytes = 1 << 19;  // of forces, for each thread
+constexpr std::int64_t kWaveBytes = 1 << 19;  // bytes of forces per thread
 
 }  // namespace
 
@@ -81,7 +81,7 @@ void Engine<T>::compute(Wave& wave, Slot& slot, const Epoch& epoch) const {
   slot.count = candidates.count;
 }
 
-// A tile's relatives ascend, and so do its drawn candidates.
+// A tile's relatives are sorted, and so are its sampled candidates.
 template <class T>
 void Engine<T>::add(const Wave& wave, std::int64_t begin, std::int64_t end) const {
   const std::int32_t* positions = wave.positions.data();

@@ -15,8 +15,9 @@
 
 namespace spiraltorch::tiles {
 
-/// Epochs in tiles. All forces are found at the table as it was, and each point takes one step.
-/// Forces are summed in one order of the tiles, so any number of threads gives the same bits.
+/// Runs epochs in tiles. All forces are computed from the table as it was, and then each point
+/// takes one step. Forces are summed in a fixed order, so the result is deterministic for any
+/// number of threads.
 template <class T>
 class Engine {
  public:
@@ -48,7 +49,7 @@ class Engine {
 
   const Kernels<T>& kernels_ = kernels<T>();
   Plan plan_;
-  std::vector<std::int64_t> order_;  // of the tiles
+  std::vector<std::int64_t> order_;  // the order in which tiles are summed
   Points<T> rows_;
   const Rows<T> points_ = rows_.all();
   std::array<Wave, 2> waves_;

@@ -9,17 +9,17 @@
 
 namespace spiraltorch::tiles {
 
-inline constexpr std::int64_t kTile = 16;   ///< nodes, whatever the width of a vector
+inline constexpr std::int64_t kTile = 16;   ///< nodes in a tile, for any SIMD width
 inline constexpr std::int64_t kUnroll = 4;  ///< candidates that share a load of the tile
 
-/// A node that a tile always meets: one of its own, a linked one, or one above them in the forest.
-/// Bit i of a mask is about the tile's node i.
+/// A candidate that a tile always includes: one of its own nodes, a linked node, or an ancestor in
+/// the forest. Bit i of a mask refers to the tile's node i.
 struct Relative {
   std::int32_t position;  ///< in the forest's preorder
   std::int32_t size;      ///< of its subtree, itself included
   std::int32_t above;     ///< the nearest relative above it, counted from 1; 0: none
-  std::uint16_t linked;   ///< whose positive it is
-  std::uint16_t direct;   ///< whose parent
+  std::uint16_t linked;   ///< the tile's nodes for which it is a positive
+  std::uint16_t direct;   ///< the tile's nodes whose direct parent it is
 };
 
 /// One tile's candidates: its relatives, then negatives that were drawn. The arrays are padded to
@@ -32,8 +32,7 @@ struct Candidates {
   const std::int32_t* layers =
       nullptr;                     ///< the nearest relative at or above each, as `Relative::above`
   const float* weights = nullptr;  ///< the inverse of its chance of being drawn
-  /// Where the points lie of the tile's first node and of the candidates, if not at their
-  /// positions.
+  /// The rows that hold the tile's first node and the candidates; by default their positions.
   std::int32_t first_row = first;
   const std::int32_t* rows = positions;
 };
@@ -45,7 +44,7 @@ struct Objective {
   double power = 1;
   double parent = 0;       ///< weight of the second part, for direct parents
   bool euclidean = false;  ///< d = |x − u|²
-  /// By position: what a node counts as a negative, 1 on average. Empty: all alike.
+  /// By position, a node's weight as a negative, 1 on average. Empty: all are equal.
   std::span<const float> emphasis{};
 };
 
@@ -58,11 +57,11 @@ struct Rows {
   [[nodiscard]] T* operator[](std::int64_t position) const { return first + position * stride; }
 };
 
-/// A force is a row too: the steepest descent of the loss, divided by 1 − |x|² and by the scale.
-/// What follows its coordinates means nothing.
+/// The kernels of one instruction set. A force is a row like a point: the negative gradient of the
+/// loss, divided by 1 − |x|² and by the scale. The entries after its coordinates are undefined.
 template <class T>
 struct Kernels {
-  std::int64_t lanes;  ///< a stride is a multiple of these and of kUnroll
+  std::int64_t lanes;  ///< the SIMD width; a stride is a multiple of it and of kUnroll
   /// Writes the force on each candidate, and returns the sum of ℓ over the tile's pairs.
   double (*forces)(const Rows<T>& points, const Candidates& tile, const Objective& objective,
                    T* forces);

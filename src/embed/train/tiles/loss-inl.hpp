@@ -69,18 +69,19 @@ class Loss {
     return hn::RebindMask(
         D(), hn::TestBit(hn::Set(Ints(), static_cast<Int>(bits)), hn::Load(Ints(), kBits + lane_)));
   }
-  // The tile's nodes among `count` positions.
+  // The mask of the tile's nodes that are among `count` positions from `position` on.
   [[nodiscard]] HWY_INLINE unsigned bits_of(std::int64_t position, std::int64_t count) const {
     const std::int64_t from = position - p_.tile.first;
     return (1U << std::clamp<std::int64_t>(from + count, 0, kTile)) -
            (1U << std::clamp<std::int64_t>(from, 0, kTile));
   }
-  // Those to which a candidate is no negative.
+  // The lanes for which candidate k is not a negative.
   [[nodiscard]] HWY_INLINE hn::Mask<D> related_lanes(std::int64_t k) const {
     return lanes_of(relative(k).linked | bits_of(relative(k).position, 1));
   }
 
-  // What one negative counts in each layer: all alike, and local negatives alike for each layer.
+  // Computes a negative's weight in each layer of the tree: a uniform part, plus an equal share of
+  // the local negatives for each layer.
   HWY_INLINE void weigh_layers() {
     auto inner = hn::Zero(Ints());  // nodes below the last layer's top
     V layers = all(0);
@@ -110,8 +111,8 @@ class Loss {
     }
   }
 
-  // e^{−scale·d}, relative to the nearest negative's: it is 0 itself for a point far from
-  // everything. Derivatives do not change. e^±60 stand for anything beyond.
+  // Rescales the terms e^{−scale·d} relative to that of the nearest negative, so that they do not
+  // all underflow. Derivatives are unchanged. Exponents are clamped to ±60.
   HWY_INLINE void rescale() const {
     V most = all(-1e12);
     for (std::int64_t c = 0; c < p_.tile.count; ++c) {
@@ -132,7 +133,7 @@ class Loss {
     return hn::Set(D(), emphasis == nullptr ? drawn : drawn * emphasis[p_.tile.positions[c]]);
   }
 
-  // S; its terms stay in `pulls`.
+  // The softmax denominator S over the negatives. Its terms are stored in `pulls`.
   [[nodiscard]] HWY_INLINE V sum_negatives() const {
     V sum = all(0);
     for (std::int64_t k = 0; k < relative_count_; ++k) {
@@ -206,7 +207,7 @@ class Loss {
     put(hn::Add(pulls, hn::Div(turns, get(p_.own, p_.points.dim))), p_.totals, 0);
   }
 
-  const Pairs<T> p_;  // a copy: stores of vectors could be to anything else
+  const Pairs<T> p_;  // a copy, so that vector stores cannot alias it
   const Objective objective_;
   const std::int64_t relative_count_, lane_;
   V links_ = all(0);

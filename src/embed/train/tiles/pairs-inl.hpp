@@ -32,15 +32,15 @@ template <class T>
 struct Pairs {
   Rows<T> points;
   Candidates tile;
-  std::int64_t padded;  // candidates
-  // A row a candidate:
+  std::int64_t padded;  // the number of candidates, padded to kUnroll
+  // These have one row for each candidate.
   T* squares;   // n
-  T* inverses;  // 1/r; 0 where the points are one
+  T* inverses;  // 1/r; 0 where the points coincide
   T* decays;    // e^{−d}; Euclidean: −d, until the loss rescales it
   T* pulls;     // the loss's derivative by d, divided by r
-  T* slopes;    // of relatives: the derivative as a linked node
-  T* counts;    // a row a layer: what a negative counts
-  T* own;       // a row a column of the tile's points
+  T* slopes;    // for relatives, the derivative as a positive
+  T* counts;    // one row for each layer: a negative's weight
+  T* own;       // the tile's points, transposed
   T* totals;    // Σ pull·(1 + n/β)
 
   Pairs(const Rows<T>& all, const Candidates& candidates)
@@ -79,7 +79,7 @@ struct Sums {
       for (std::int64_t v = 0; v < kWide; ++v) at[i][v] = hn::Zero(Tag<T>());
     }
   }
-  // Row i gets numbers[i·apart] times the vectors.
+  // Adds numbers[i·apart] times the vectors to row i.
   HWY_INLINE void add(const T* numbers, std::int64_t apart, const T* vectors) {
     const Tag<T> d;
     HWY_UNROLL(4)
@@ -93,7 +93,7 @@ struct Sums {
   }
 };
 
-// n by differences: near the rim nothing is left of |x|² + |u|² − 2x·u.
+// Computes n from differences, because |x|² + |u|² − 2x·u cancels near the boundary.
 template <bool kEuclidean, class T>
 HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t lane) {
   const Tag<T> d;
@@ -137,7 +137,7 @@ HWY_INLINE void measure_some(const Pairs<T>& p, std::int64_t first, std::int64_t
 // Fills `own`, `squares`, `inverses` and `decays`. The points are padded to a whole tile.
 template <bool kEuclidean, class T>
 HWY_NOINLINE void measure(const Pairs<T> p) {
-  constexpr std::int64_t kAhead = 20;  // candidates on their way into the cache
+  constexpr std::int64_t kAhead = 20;  // the prefetch distance, in candidates
   for (std::int64_t j = 0; j <= p.points.dim; ++j) {
     for (std::int64_t i = 0; i < kTile; ++i)
       p.own[j * kTile + i] = p.points[p.tile.first_row + i][j];
@@ -178,7 +178,7 @@ template <class T>
 HWY_NOINLINE void push_candidates(const Pairs<T> p, T* forces) {
   const Tag<T> d;
   const std::int64_t dim = p.points.dim, stride = p.points.stride;
-  T* totals = p.decays;  // no longer needed
+  T* totals = p.decays;  // reuses memory that is no longer needed
   for (std::int64_t c = 0; c < p.padded; ++c) {
     const auto inverse = hn::Set(d, 1 / p.points[p.tile.rows[c]][dim]);
     auto total = hn::Zero(d);

@@ -10,8 +10,8 @@
 
 namespace spiraltorch::tiles {
 
-inline constexpr std::int64_t kRun = 16;    ///< tiles that follow each other in every order
-inline constexpr std::int64_t kParts = 32;  ///< of the preorder, whose runs take turns
+inline constexpr std::int64_t kRun = 16;    ///< consecutive tiles that stay together in every order
+inline constexpr std::int64_t kParts = 32;  ///< parts of the preorder whose runs are interleaved
 
 /// Which positions of the preorder a rank owns: runs go to the ranks in turn. Stored shards depend
 /// on it.
@@ -30,7 +30,7 @@ struct Partition {
   [[nodiscard]] std::int64_t position(std::int64_t local) const {
     return (local / kPositions * ranks + rank) * kPositions + local % kPositions;
   }
-  /// This rank's positions.
+  /// The number of positions that this rank owns.
   [[nodiscard]] std::int64_t count(std::int64_t nodes) const {
     const std::int64_t whole = nodes / kPositions / ranks * kPositions;
     return whole + std::clamp<std::int64_t>(nodes - position(whole), 0, kPositions);

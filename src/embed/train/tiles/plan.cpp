@@ -11,14 +11,15 @@
 namespace spiraltorch::tiles {
 namespace {
 
-constexpr int kMaxLayers = 64;  // above a tile, where the nodes there are not linked to it anyway
+constexpr int kMaxLayers = 64;  // the most ancestors of a tile that get their own layer
 
-// The larger a subtree, the nearer the origin its root, and so to every negative.
+// A node's sampling weight. It grows with its subtree, whose root is nearer the origin and so to
+// every negative.
 std::int64_t tickets_of(std::int32_t size) {
   return std::lround(std::min(std::pow(size, 0.3), 64.0));
 }
 
-// Some more than once.
+// The relatives of some positions, possibly with duplicates.
 std::vector<Relative> collect_relatives(const Forest& forest, const LinksOf& links,
                                         std::span<const std::int32_t> positions,
                                         std::int64_t first) {
@@ -38,7 +39,7 @@ std::vector<Relative> collect_relatives(const Forest& forest, const LinksOf& lin
     for (const Link link : own)
       add(link.node, static_cast<std::uint16_t>(1U << lane), link.is_direct);
   }
-  // What lies above a later node and outside the tile lies above the first node too.
+  // An ancestor of a later node that lies outside the tile is also an ancestor of its first node.
   std::int32_t above = forest.parent[at(forest.preorder[at(first)])];
   for (int i = 0; i < kMaxLayers && above >= 0; ++i, above = forest.parent[at(above)]) {
     add(above, 0, false);
@@ -98,8 +99,8 @@ Plan::Plan(const Forest& forest, const LinksOf& links, std::int64_t draws, Parti
   });
 }
 
-// Neighbours share rows in the cache, so short runs of tiles stay together. Runs that follow each
-// other lie far apart, so that a wave's forces fall on all threads' rows alike.
+// The order of tiles. Short runs stay together for the cache, and consecutive runs are far apart,
+// so that a wave's forces spread over all threads.
 std::vector<std::int64_t> Plan::runs() const {
   const std::int64_t part = (count_ / (kRun * kParts) + 1) * kRun;
   std::vector<std::int64_t> out;
@@ -109,7 +110,7 @@ std::vector<std::int64_t> Plan::runs() const {
   return out;
 }
 
-// Subtrees are ranges of positions, one inside the other. Sets `Relative::above` on the way.
+// Computes the nested subtree ranges of a tile, and sets `Relative::above`.
 void Plan::find_ranges(Tile& tile, std::span<const std::int64_t> first_tickets) {
   std::int64_t next = 0;
   std::int32_t layer = 0;
@@ -139,7 +140,8 @@ void Plan::find_ranges(Tile& tile, std::span<const std::int64_t> first_tickets) 
   tile.ranges.shrink_to_fit();
 }
 
-// A part of the draws falls on all tickets alike, and of the others as many on each layer.
+// Allocates the negative samples: a part uniformly over all tickets, and the rest equally among the
+// layers.
 void Plan::allocate_draws(Tile& tile, std::int64_t nodes, std::int64_t draws) {
   constexpr double kNearby = 0.4;
   std::vector<double> sizes(tile.relatives.size() + 1, 0.0);
@@ -173,7 +175,7 @@ Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* posit
   };
   for (; count < std::ssize(own.relatives); ++count)
     put(count, own.relatives[at(count)].position, count + 1, 1.0F);
-  double ahead = word * 0x1p-32;  // to the next sample, as a part of their distance
+  double ahead = word * 0x1p-32;  // distance to the next sample, as a fraction of the step
   std::int64_t samples = count;
   for (const TicketRange s : own.ranges) {
     const Ticket* tickets = tickets_.data() + s.begin;
@@ -186,7 +188,7 @@ Candidates Plan::draw(std::int64_t tile, std::uint32_t word, std::int32_t* posit
     }
     ahead = (cursor - length) / s.apart;
   }
-  // Repeated ones go in a pass of its own, so that no read of a ticket waits for the one before.
+  // Duplicates are merged in a separate pass, so that the ticket reads above are independent.
   for (std::int64_t i = count, last = -1; i < samples; ++i) {
     const std::int32_t position = positions[i];
     put(count, position, layers[i], weights[i]);

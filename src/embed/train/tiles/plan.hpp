@@ -18,15 +18,15 @@ struct Link {
   std::int32_t node;
   bool is_direct;
 };
-/// Fills an empty list with a node's links, in any order. Threads ask at the same time.
+/// Fills an empty list with a node's links, in any order. It is called from several threads at
+/// once.
 using LinksOf = std::function<void(std::int32_t node, std::vector<Link>& out)>;
 
-/// What no epoch changes. A tile is kTile nodes that follow each other in the forest's preorder.
-/// They share most ancestors, and the layers of the tree around them: so they share negatives too.
+/// The part of tile training that no epoch changes. A tile is kTile consecutive nodes in the
+/// forest's preorder. They share most ancestors, and so can share their negatives.
 class Plan {
  public:
-  /// A tile draws at most about `draws` negatives. Only the tiles of `partition` can be
-  /// asked for.
+  /// A tile draws at most about `draws` negatives. Only the tiles of `partition` are planned.
   Plan(const Forest& forest, const LinksOf& links, std::int64_t draws, Partition partition);
   Plan(const TrainingLinks& links, std::int64_t draws, Partition partition = {});
 
@@ -41,16 +41,16 @@ class Plan {
                                 std::int32_t* layers, float* weights) const;
 
  private:
-  // A node's chance of being drawn grows with its tickets.
+  // A lottery ticket: a node's chance of being drawn is proportional to its number of tickets.
   struct Ticket {
     std::int32_t position;
-    float part;  // of its node's tickets
+    float part;  // this ticket's fraction of its node's tickets
   };
   // Tickets between relatives, all of one layer.
   struct TicketRange {
     std::int64_t begin, end;
     std::int32_t layer;
-    float apart;  // from one drawn ticket to the next, at least 1
+    float apart;  // the step between drawn tickets, at least 1
   };
   struct Tile {
     std::vector<Relative> relatives;

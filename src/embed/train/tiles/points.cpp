@@ -12,21 +12,23 @@
 namespace spiraltorch::tiles {
 namespace {
 
-constexpr std::int64_t kPrefetchDistance = 16;  // whose rows are on their way into the cache
-constexpr double kMaxRate = 1e30;               // times any force it does not overflow
+constexpr std::int64_t kPrefetchDistance = 16;  // in rows
+constexpr double kMaxRate = 1e30;               // its product with any force is finite
 constexpr double kLongestStep = 2;              // up to here the rational form of tanh holds
-constexpr double kEuclideanRadius = 1024;  // points stay within, where the table's ball is flat
-// Found on the hierarchies of docs/benchmarks/embeddings.md:
-constexpr double kReachPower = 0.05;  // of a subtree's size, by which its root reaches farther
+// the bound on Euclidean points, within which the table's ball is flat
+constexpr double kEuclideanRadius = 1024;
+// Tuned on the hierarchies of docs/benchmarks/embeddings.md:
+// a root's step limit grows with this power of its subtree's size
+constexpr double kReachPower = 0.05;
 
-constexpr std::size_t kLevels = 64;     // that settle one after the other
-constexpr std::size_t kDeepLevel = 32;  // the mean level from which they do
+constexpr std::size_t kLevels = 64;     // levels that settle one after the other
+constexpr std::size_t kDeepLevel = 32;  // the mean level from which a forest counts as deep
 
 // Each position's level, from 1 for a root to at most kLevels. Empty unless the forest is deep.
 std::vector<std::uint8_t> levels_if_deep(std::span<const std::int32_t> sizes) {
   std::vector<std::uint8_t> out;
   out.reserve(sizes.size());
-  std::vector<std::int64_t> ends;  // of the subtrees that contain the position
+  std::vector<std::int64_t> ends;  // the ends of the subtrees that contain the position
   std::size_t sum = 0;
   for (const std::int32_t size : sizes) {
     while (!ends.empty() && ends.back() <= std::ssize(out)) ends.pop_back();
@@ -42,7 +44,7 @@ struct StepRule {
 };
 
 // A Möbius translation along the force. Its length is the harmonic sum of rate·strength and the
-// reach. Far out a point can hardly turn any more, so the part along the radius is held back.
+// reach. The radial part is damped, since a point far out can hardly change its direction.
 template <class T>
 void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   const auto [rate, reach, gap, damping] = rule;
@@ -53,7 +55,7 @@ void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   }
   const double alpha = x[dim], norm = 1 - alpha;
   const double half = 0.5 * reach * rate * alpha / (reach + rate * alpha * std::sqrt(square));
-  const double back = damping * along;  // the way is force − back·x
+  const double back = damping * along;  // the direction is force − back·x
   const double z = half * half * (square - back * (2 * along - back * norm));
   const double shorter = (15 + z) / (15 + 6 * z);  // tanh(√z)/√z
   const double on_way = half * shorter, tt = z * shorter * shorter;
@@ -63,7 +65,7 @@ void step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   for (std::int64_t j = 0; j < dim; ++j) out[j] = static_cast<T>(on_x * x[j] + on_force * force[j]);
 }
 
-// The same length along a straight line. `out` is in the unit of a Euclidean table.
+// A straight step of the same length. `out` is in the unit of a Euclidean table.
 template <class T>
 void euclidean_step(const T* x, const T* force, std::int64_t dim, StepRule rule, T* out) {
   double square = 0, norm = 0;

@@ -13,20 +13,20 @@
 
 namespace spiraltorch::tiles {
 
-inline constexpr std::int64_t kRowsOfThread = 128;  ///< fewer are not worth a thread
+inline constexpr std::int64_t kRowsOfThread = 128;  ///< the least number of rows for a thread
 
-/// What an epoch gets beside the table.
+/// The parameters of one epoch.
 struct Epoch {
   Objective objective;
-  double rate = 0;       ///< a weak force moves its point by this times its strength
-  double reach = 0;      ///< a strong one moves a leaf this far
+  double rate = 0;       ///< the learning rate: a weak force's step is this times its size
+  double reach = 0;      ///< the longest step of a leaf, for strong forces
   double gap = 0;        ///< the least 1 − |x|², if that is more than the type needs
   double remaining = 1;  ///< falls to 0 at the end of a run, and the reach with it
   double subtree = 1, damping = 0.5;  ///< as in `StepLimits`
   std::uint64_t seed = 0;
   std::int64_t number = 0;
 
-  /// For a tile's draws.
+  /// The random word for a tile's negative sampling.
   [[nodiscard]] std::uint32_t random_word(std::int64_t tile) const;
 };
 
@@ -41,19 +41,19 @@ class Points {
   Points(const Points&) = delete;
   Points& operator=(const Points&) = delete;
 
-  /// They are padded to a whole tile.
+  /// All points, padded to a whole tile.
   [[nodiscard]] const Rows<T>& all() const noexcept { return points_; }
   [[nodiscard]] const Rows<T>& sums() const noexcept { return sums_; }
-  /// Also clears the sums.
+  /// Copies the points from the table, and clears the sums.
   void load(const T* table, const Epoch& epoch) const;
-  /// Writes where these positions' sums take them.
+  /// Takes a step for the positions [begin, end), and writes the new points to the table.
   void move(T* table, const Epoch& epoch, std::int64_t begin, std::int64_t end) const;
 
  private:
   [[nodiscard]] double reach_of(std::size_t position, const Epoch& epoch) const;
 
   std::span<const std::int32_t> rows_;
-  std::vector<float> reaches_;        // a leaf's being 1
+  std::vector<float> reaches_;        // each node's step limit, relative to a leaf's
   std::vector<std::uint8_t> levels_;  // by local position, in a deep forest only
   Aligned<T> memory_;
   Rows<T> points_, sums_;

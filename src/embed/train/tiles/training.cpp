@@ -14,15 +14,15 @@
 namespace spiraltorch::tiles {
 namespace {
 
-// Where there is room enough, points stay inside the rim of a default PoincareBall, whose functions
-// then give the embedding's own distances.
+// The smallest 1 − |x|². If the hierarchy fits, points stay inside the rim of a default
+// PoincareBall, whose functions then give the embedding's own distances.
 double gap_of(const EmbeddingOptions& o, std::int64_t nodes, std::int64_t pairs) {
   constexpr std::int64_t kCrowded = 20'000, kDeep = 16;
   const bool has_room = o.dim >= 3 && nodes < kCrowded && pairs <= kDeep * nodes;
   return has_room && o.dtype == "float32" ? 2.1e-5 : 0.0;
 }
 
-// What each position counts as a negative in burn-in; empty if all count alike.
+// Each position's weight as a negative during burn-in; empty if all are equal.
 std::vector<float> emphasis_of(const TrainingLinks& links, double power) {
   if (power == 0 || links.links.ids.empty()) return {};
   std::vector<double> weights = degree_weights(links.links, 1.0);
@@ -141,7 +141,7 @@ class TileTraining final : public EpochTraining {
     return engine_->run(table, epoch);
   }
 
-  EmbeddingOptions options_;  // with what the goal chooses
+  EmbeddingOptions options_;  // with the goal's defaults filled in
   TrainingLinks links_;
   Schedule schedule_;
   std::vector<float> emphasis_;
@@ -153,8 +153,8 @@ class TileTraining final : public EpochTraining {
 
 }  // namespace
 
-// A tile's nodes share their draws: with few, most points would not be pushed in an epoch. In few
-// dimensions far branches lie side by side, which the layers of the tree do not tell.
+// The negatives per tile. Its nodes share them, so too few would leave most points unrepelled in an
+// epoch. Low dimensions need more, since distant branches become neighbours.
 std::int64_t draws_of(const Schedule& schedule, std::int64_t dim) {
   constexpr std::int64_t kFewest = 100, kAll = std::int64_t{1} << 31;
   return std::clamp(schedule.negatives, kFewest, kAll) * (dim < 5 ? 3 : 1);

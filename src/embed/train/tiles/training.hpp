@@ -19,7 +19,7 @@ namespace spiraltorch::tiles {
                                                             const EmbeddingOptions& options,
                                                             distributed::Group* group);
 
-/// The negatives of a tile.
+/// The number of negatives that a tile draws.
 [[nodiscard]] std::int64_t draws_of(const Schedule& schedule, std::int64_t dim);
 [[nodiscard]] Epoch epoch_of(const EmbeddingOptions& options, const Schedule& schedule,
                              std::int64_t nodes, std::int64_t pairs, std::int64_t number);
