@@ -23,7 +23,7 @@ def _short(name: str) -> str:
 
 
 def _accepts(annotation: str, given: str) -> bool | None:
-    """None where the names do not tell."""
+    """Whether the annotation accepts the value; None if its names do not decide that."""
     outer = re.sub(r"\[.*\]", "", annotation)
     names = set(re.findall(r"\w+", outer))
     if _short(given) in names or any(given in _ALSO.get(name, ()) for name in names):

@@ -1,5 +1,5 @@
-"""Operations of the ball and the hyperboloid with their gradients, for libraries that differentiate
-by themselves."""
+"""Operations of the ball and the hyperboloid with their gradients, for other libraries'
+autograd."""
 
 from __future__ import annotations
 
@@ -20,9 +20,8 @@ if TYPE_CHECKING:
 
 
 class Operation(NamedTuple):
-    """What happens to the operands when all lengths are measured in another unit: each is
-    multiplied by this power of it, and so is the result. The derivative by the curvature follows
-    from that."""
+    """How an operation scales with the unit of length: each operand and the result is multiplied by
+    this power of it. The derivative by the curvature follows from that."""
 
     operands: tuple[int, ...]
     result: int = 1

@@ -11,7 +11,7 @@ from ._core import DTypeError, InvalidArgument
 
 
 def _is_frame(given: Any) -> bool:
-    """Of pandas, Polars or Arrow."""
+    """Whether it is a data frame of pandas, Polars or Arrow."""
     return any(hasattr(type(given), name) for name in ("itertuples", "iter_rows", "itercolumns"))
 
 
@@ -24,7 +24,7 @@ def _names(labels: Iterable[Any]) -> tuple[str, ...]:
 
 
 def _row_names(row: Any) -> tuple[str, ...]:
-    """Of a named tuple, a mapping, a pandas Series or a record of NumPy."""
+    """The field names of a named tuple, a mapping, a pandas Series or a NumPy record."""
     if hasattr(row, "_fields"):
         return _names(row._fields)
     if hasattr(row, "keys"):

@@ -57,7 +57,7 @@ def _one_handle(parameter: Parameter) -> Parameter:
 
 
 def _value(node: expr) -> Any:
-    """What an argument in constructor form says: a literal, or another such object."""
+    """Evaluates an argument of a repr: a literal, or another constructor call."""
     import ast
 
     return _called(node) if isinstance(node, ast.Call) else ast.literal_eval(node)
@@ -70,8 +70,8 @@ def _called(node: Any) -> Any:
 
 
 def _arguments(thing: Any, name: str | None = None) -> tuple[list[Any], dict[str, Any]]:
-    """What to call a class with to get another such object; its text is in constructor form. `name`
-    is a layer's, which stands there as it is, quotes and all."""
+    """The constructor arguments that recreate an object, parsed from its repr. `name` is a layer's
+    name, which the repr contains unescaped."""
     import ast
 
     text = repr(thing)
@@ -86,7 +86,7 @@ def _arguments(thing: Any, name: str | None = None) -> tuple[list[Any], dict[str
 
 # Pickles hold the names of this module and of the functions below that make something: they stay.
 def _make(name: str, arguments: list[Any], options: dict[str, Any]) -> Any:
-    """An object of the core. Its first weights leave the random numbers alone."""
+    """Constructs an object of the core without advancing the global random generator."""
     before = _core.rng_state()
     try:
         return getattr(_core, name)(*arguments, **options)
@@ -105,7 +105,7 @@ def _reduce_by_attributes(self: Any) -> tuple[Any, ...]:
 
 
 def _make_blank(name: str) -> Any:
-    """An object of the core that its state completes."""
+    """Constructs an empty object of the core, whose state is set afterwards."""
     kind = getattr(_core, name)
     return kind.__new__(kind)
 
@@ -182,7 +182,7 @@ def _set_module_state(self: Module, state: dict[str, Any]) -> None:
 def _make_optimizer(
     kind: type[Optimizer], native: str, groups: list[dict[str, Any]], state: dict[str, Any]
 ) -> Optimizer:
-    """A class of one's own is not asked: its constructor takes what it likes."""
+    """Bypasses a subclass's constructor, whose arguments are unknown."""
     out = kind.__new__(kind)
     getattr(_core, native).__init__(out, groups)
     out.load_state_dict(state)
@@ -204,7 +204,7 @@ def _reduce_optimizer(self: Optimizer) -> tuple[Any, ...]:
 
 
 def _make_scheduler(name: str, arguments: list[Any], options: dict[str, Any], state: Any) -> Any:
-    """A schedule as far as it was, attached to nothing."""
+    """A scheduler at its saved step, attached to no optimiser."""
     out = getattr(_core, name)(*arguments, **options)
     out.load_state_dict(state)
     return out
@@ -254,7 +254,7 @@ def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
 
 
 def _copy_table_model(self: TableModel) -> TableModel:
-    """With weights of its own, unlike the shallow copies of other modules."""
+    """Copies the weights too, unlike the shallow copies of other modules."""
     import copy
 
     return copy.deepcopy(self)

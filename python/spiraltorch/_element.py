@@ -15,7 +15,7 @@ Slope = Callable[[float, float, float], float]  # of x, y and the result
 
 
 class TrackedNumber(float):
-    """What `w[i, j]` of a tracked tensor is: a float that knows its derivatives.
+    """The result of `w[i, j]` on a tracked tensor: a float that carries its derivatives.
 
     Sums, products, quotients, powers and remainders carry the gradient. It has a Tensor's methods.
 

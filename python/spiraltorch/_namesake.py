@@ -1,4 +1,4 @@
-"""What to do where a distribution called `spiraltorch` shares this package's folder."""
+"""Detects another distribution called `spiraltorch` that shares this package's folder."""
 
 import os
 import warnings
@@ -12,7 +12,7 @@ spiraltorch-cpp again:
 
 
 def advice(folder: str) -> str | None:
-    """For the folder that holds the package; None where there is no such distribution."""
+    """The remedy for a package folder; None if there is no such distribution."""
     try:
         names = os.listdir(folder)
     except OSError:  # imported from an archive
@@ -24,7 +24,8 @@ def advice(folder: str) -> str | None:
 
 
 class Watch:
-    """Around the package's own imports: one that fails says what to do, one that works warns."""
+    """Wraps the package's imports: on a conflict, a failure names the remedy and a success
+    warns."""
 
     def __enter__(self) -> None:
         pass

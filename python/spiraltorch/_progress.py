@@ -35,14 +35,14 @@ def write(text: str, live: bool) -> None:
 
 
 def _notebook() -> Any | None:
-    """IPython, where a page shows the cells. A notebook has imported it."""
+    """The IPython shell if it runs in a notebook, which has then imported it."""
     ipython = sys.modules.get("IPython")
     shell = ipython.get_ipython() if ipython is not None else None
     return ipython if hasattr(shell, "kernel") else None
 
 
 class _Bar:
-    """How far a call is. `_end_of_call` is called when it ends, however it does."""
+    """A progress bar. `_end_of_call` is called when the call ends or fails."""
 
     def __init__(self) -> None:
         self._done: float = 0
@@ -84,7 +84,7 @@ class _Cell(_Bar):
 
 
 class _Lines(_Bar):
-    """The same on a terminal or in the log."""
+    """A bar on a terminal or in the log."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -155,6 +155,6 @@ def embedding_bar() -> Callable[[EmbeddingProgress], None]:
 
 
 def trainer_bar() -> Callable[[ProgressEvent], None] | None:
-    """The same of a trainer's `fit`, in a notebook; elsewhere the trainer writes lines itself."""
+    """Shows a trainer's `fit` in a notebook; elsewhere the trainer writes lines itself."""
     ipython = _notebook()
     return None if ipython is None else _TrainerBar(_Cell(ipython))

@@ -1,4 +1,4 @@
-"""Signatures of the core's classes for `inspect`, which notebooks ask."""
+"""Signatures of the core's classes for `inspect`, which notebooks use."""
 
 from __future__ import annotations
 

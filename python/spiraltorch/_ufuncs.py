@@ -40,7 +40,7 @@ def _refuse(name: str, what: str) -> NoReturn:
 
 
 def reduce(name: str, x: Tensor, axis: Any, **options: Any) -> Any:
-    """numpy.sum(x) and its like of a tracked tensor: the method's result, with its gradient."""
+    """A NumPy reduction such as numpy.sum of a tracked tensor, with its gradient."""
     options.pop("keepdims", None)  # a Tensor keeps both axes anyway
     given = {option: value for option, value in options.items() if value is not None}
     divisor = {"ddof": given.pop("ddof")} if "ddof" in given else {}
@@ -50,7 +50,7 @@ def reduce(name: str, x: Tensor, axis: Any, **options: Any) -> Any:
 
 
 def apply(ufunc: Any, method: str, inputs: tuple[Any, ...], options: dict[str, Any]) -> Any:
-    """An array, as of any object with a buffer; of tracked tensors a Tensor with its gradient."""
+    """Applies a ufunc: the result is an array, or a Tensor with a gradient for tracked operands."""
     import numpy as np
 
     name = ufunc.__name__

@@ -67,7 +67,8 @@ __all__ = [
 
 @atexit.register
 def _abort_after_exception() -> None:
-    """A rank that ends in order waits for the others, and its launcher would hear of no failure."""
+    """Aborts the group, since an orderly exit would wait for the other ranks and hide the
+    failure."""
     if is_initialized() and hasattr(sys, "last_value"):
         current().abort(repr(sys.last_value))
 

@@ -150,7 +150,7 @@ class Manifold:
         return self._run("dist_matrix", *operands)
 
     def expmap(self, x: Any, v: Any) -> Any:
-        """Where the geodesic from x in the direction v is after the length of v."""
+        """The exponential map at x."""
         return self._rows("expmap", x, v)
 
     def logmap(self, x: Any, y: Any) -> Any:
@@ -158,11 +158,11 @@ class Manifold:
         return self._rows("logmap", x, y)
 
     def expmap0(self, v: Any) -> Any:
-        """The same from the origin."""
+        """The exponential map at the origin."""
         return self._rows("expmap0", v)
 
     def logmap0(self, y: Any) -> Any:
-        """Its inverse."""
+        """The logarithmic map at the origin."""
         return self._rows("logmap0", y)
 
     def project(self, x: Any) -> Any:
@@ -243,7 +243,7 @@ class Lorentz(Manifold):
         return self._rows("from_poincare", p)
 
     def to_poincare(self, x: Any) -> Any:
-        """Its inverse."""
+        """Points of the hyperboloid, as points of the ball."""
         return self._rows("to_poincare", x)
 
 

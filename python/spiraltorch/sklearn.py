@@ -350,7 +350,7 @@ class HierarchyEncoder(TransformerMixin, BaseEstimator):  # type: ignore[misc,un
         return np.asarray(points).astype(np.float64)
 
     def _row(self, value: Any) -> int:
-        """That of a category's place; the last one, all zeros, is the origin."""
+        """The row of a category's node; the last row, all zeros, is the origin."""
         names = [] if (own := _name(value)) is None else [own]
         nodes = self.hierarchy_ if self.method in _EXACT else self.embedding_
         for name in names:  # the nearest ones first, and each once

@@ -1,4 +1,4 @@
-"""Names in this package's signatures that Python itself lacks. Programs may use them as well."""
+"""Type aliases and protocols in this package's signatures. Programs may use them as well."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ AnyModule = TypeVar("AnyModule", bound="Module")
 
 
 class ListLike(Protocol[T_co]):
-    """What has a length and gives an item for each number: a list, a tuple, a range, an array."""
+    """An object with a length and integer indexing: a list, a tuple, a range, an array."""
 
     def __len__(self) -> int: ...
     def __getitem__(self, index: int, /) -> T_co: ...
@@ -42,7 +42,7 @@ class SupportsDLPack(Protocol):
 
 
 class SupportsArray(Protocol):
-    """What NumPy makes an array of by itself."""
+    """An object that NumPy converts through `__array__`."""
 
     def __array__(self, *args: Any, **kwargs: Any) -> Any: ...
 

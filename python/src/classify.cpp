@@ -130,7 +130,7 @@ void bind_properties(Class& c) {
         if (!o.label_separator.empty()) out["label_separator"] = o.label_separator;
         return out;
       },
-      "What it was made with.");
+      "The options of its constructor.");
   c.def_prop_ro(
       "classes",
       [](const PathClassifier& self) {
@@ -149,7 +149,7 @@ void bind_properties(Class& c) {
       "The columns of `text`, `label` and `features` that it was trained on, if they had names.");
   c.def_prop_ro("is_fitted", &PathClassifier::is_fitted, "Whether it is trained.");
   c.def_prop_ro("temperature", &PathClassifier::temperature,
-                "What scores are divided by, so that confidences fit the held-out texts.");
+                "The divisor of the scores that calibrates confidences on held-out texts.");
   c.def_prop_ro("is_calibrated", &PathClassifier::is_calibrated,
                 "Whether enough texts were held out to calibrate the confidences.");
   c.def_prop_ro("threshold", &PathClassifier::threshold,

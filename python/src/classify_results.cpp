@@ -22,13 +22,13 @@ namespace {
 void bind_answer(nb::module_& m) {
   using State = std::tuple<std::vector<std::string>, std::vector<double>, double, bool>;
   using LabelledState = std::tuple<State, std::vector<std::string>, bool>;
-  nb::class_<PathAnswer>(m, "PathAnswer", "Where a text belongs.")
+  nb::class_<PathAnswer>(m, "PathAnswer", "The predicted path of a text.")
       .def_prop_ro(
           "path",
           [](const PathAnswer& a) {
             return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.path)));
           },
-          "From the top; empty if no level reaches the threshold.")
+          "The nodes from the top; empty if no level reaches the threshold.")
       .def_prop_ro(
           "labels",
           [](const PathAnswer& a) {
@@ -40,9 +40,9 @@ void bind_answer(nb::module_& m) {
           [](const PathAnswer& a) {
             return Result<"tuple[float, ...]">(nb::tuple(nb::cast(a.confidences)));
           },
-          "For each level: that the text belongs there or below.")
+          "For each level, the probability that the text belongs there or below.")
       .def_ro("confidence", &PathAnswer::confidence,
-              "Of the class if `complete`, else of the last level; 0 without one.")
+              "The confidence of the class if `complete`, else of the last level; 0 without one.")
       .def_ro("complete", &PathAnswer::complete,
               "Whether the path names a class, and the threshold did not shorten it.")
       .def_ro("calibrated", &PathAnswer::calibrated,
@@ -117,10 +117,11 @@ void bind_scores(nb::class_<PathReport>& c) {
 void bind_path_report(nb::module_& m) {
   auto c = nb::class_<PathReport>(
       m, "PathReport", "How well a PathClassifier classifies texts whose labels are known.");
-  c.def_ro("learnt", &PathReport::learnt, "Texts; 0 of `evaluate`.");
+  c.def_ro("learnt", &PathReport::learnt,
+           "The number of training texts; 0 in a report of `evaluate`.");
   c.def_ro("tested", &PathReport::tested, "The number of evaluated texts.");
   c.def_ro("skipped", &PathReport::skipped, "Rows without a label, or of weight 0.");
-  c.def_ro("classes", &PathReport::classes, "How many the classifier has.");
+  c.def_ro("classes", &PathReport::classes, "The number of the classifier's classes.");
   c.def_ro("untested_classes", &PathReport::untested_classes, "Classes without a tested text.");
   c.def_ro("single_text_classes", &PathReport::single_text_classes,
            "Classes with one distinct text in this training, which is never held out.");
@@ -153,8 +154,8 @@ void bind_path_report(nb::module_& m) {
   add_list(
       "nodes",
       "Each node's `path`, its `texts`, and the number that are correct down to it (`right`).");
-  c.def("text", &PathReport::text, "For people.");
-  c.def("json", &PathReport::json, "All members, for programs.");
+  c.def("text", &PathReport::text, "The report as text.");
+  c.def("json", &PathReport::json, "The report as JSON.");
   c.def("svg", &PathReport::svg, "The tree, coloured by accuracy.");
   c.def(
       "save",

@@ -148,22 +148,25 @@ void bind_encoding(nb::module_& m) {
       .def_prop_ro(
           "kind",
           [](const EncodedColumn& c) { return std::string(st::dataset::kind_name(c.kind)); })
-      .def_ro("first", &EncodedColumn::first, "Of the input's columns.")
+      .def_ro("first", &EncodedColumn::first, "The index of its first input column.")
       .def_ro("width", &EncodedColumn::width)
-      .def_ro("categories", &EncodedColumn::categories, "Of a category, most frequent first.")
+      .def_ro("categories", &EncodedColumn::categories,
+              "The categories of a categorical column, most frequent first.")
       .def_ro("indices", &EncodedColumn::indices,
               "One input column with the number of the category, from 1; 0: any other value.")
       .def("__repr__", [](const EncodedColumn& c) { return to_text(c); });
   nb::class_<EncodedTarget>(m, "EncodedTarget", "The target of a table: what is to be predicted.")
       .def_ro("name", &EncodedTarget::name)
-      .def_ro("classes", &EncodedTarget::classes, "None of them: the target is a number.")
+      .def_ro("classes", &EncodedTarget::classes,
+              "The names of the classes; empty if the target is a number.")
       .def_ro("mean", &EncodedTarget::mean,
-              "Of a number in the training rows, weighted if they have weights.")
-      .def_ro("deviation", &EncodedTarget::deviation, "The same; 1 where all are equal.");
+              "The mean of a numeric target in the training rows, weighted if they have weights.")
+      .def_ro("deviation", &EncodedTarget::deviation,
+              "The standard deviation of a numeric target; 1 if all values are equal.");
   nb::class_<TableEncoding>(m, "TableEncoding",
                             "How the rows of a table become inputs and targets, with all that was "
                             "fitted to its values: scales, categories, classes, points.")
-      .def_prop_ro("width", &TableEncoding::width, "Columns of the input.")
+      .def_prop_ro("width", &TableEncoding::width, "The number of input columns.")
       .def_prop_ro("columns", &TableEncoding::columns)
       .def("names", &TableEncoding::names, "A name for each column of the input.")
       .def_prop_ro("target", &TableEncoding::target)
@@ -186,10 +189,10 @@ void bind_encoding(nb::module_& m) {
           "mark"_a, "A copy that reads all numbers of new rows with this decimal mark, '.' or ','.")
       .def("agrees_with", &TableEncoding::agrees_with, "other"_a,
            "Whether both have the same input columns, scales, categories and classes.")
-      .def("to_json", &TableEncoding::to_json, Unlocked(), "All of it as JSON.")
+      .def("to_json", &TableEncoding::to_json, Unlocked(), "The encoding as JSON.")
       .def_static(
           "from_json", [](const std::string& json) { return TableEncoding::from_json(json); },
-          Unlocked(), "json"_a, "What to_json wrote.")
+          Unlocked(), "json"_a, "Reads what to_json wrote.")
       .def("__getstate__", &TableEncoding::to_json)
       .def("__setstate__",
            [](TableEncoding& e, const std::string& json) {
@@ -199,12 +202,12 @@ void bind_encoding(nb::module_& m) {
 }
 
 void bind_table_class(nb::module_& m) {
-  nb::class_<TableColumn>(m, "TableColumn", "What was found out about a column.")
+  nb::class_<TableColumn>(m, "TableColumn", "The detected type and statistics of a column.")
       .def_ro("name", &TableColumn::name)
       .def_prop_ro("kind",
                    [](const TableColumn& c) { return std::string(st::dataset::kind_name(c.kind)); })
-      .def_ro("gaps", &TableColumn::gaps, "Rows without a value.")
-      .def_ro("examples", &TableColumn::examples, "Its first different values.")
+      .def_ro("gaps", &TableColumn::gaps, "The number of rows with a missing value.")
+      .def_ro("examples", &TableColumn::examples, "Its first distinct values.")
       .def_ro("why", &TableColumn::why)
       .def("__repr__", [](const TableColumn& c) { return to_text(c); });
   nb::class_<Table>(m, "Table",

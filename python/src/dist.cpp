@@ -143,15 +143,16 @@ void bind_training(nb::module_& m) {
                           "A trainer's first steps send all entries.")
                   .def("__repr__", &AboveBand::repr);
   bind_state(band, &AboveBand::density, &AboveBand::warmup_steps);
-  auto traffic =
-      nb::class_<Traffic>(m, "Traffic",
-                          "The gradients that a trainer's rank has sent, as rings send them.")
-          .def_ro("bytes_sent", &Traffic::bytes_sent, "Entries and their indices.")
-          .def_ro("bytes_saved", &Traffic::bytes_saved, "By compression.")
-          .def_ro("buckets", &Traffic::buckets, "That were sent.")
-          .def_ro("overlapped_buckets", &Traffic::overlapped_buckets,
-                  "Of these, while the backward pass went on.")
-          .def("__repr__", &Traffic::repr);
+  auto traffic = nb::class_<Traffic>(m, "Traffic",
+                                     "The volume of gradients that a trainer's rank has sent, "
+                                     "counted as for a ring all-reduce.")
+                     .def_ro("bytes_sent", &Traffic::bytes_sent,
+                             "Bytes of gradient entries and their indices.")
+                     .def_ro("bytes_saved", &Traffic::bytes_saved, "Bytes saved by compression.")
+                     .def_ro("buckets", &Traffic::buckets, "The number of buckets sent.")
+                     .def_ro("overlapped_buckets", &Traffic::overlapped_buckets,
+                             "The number of buckets sent during the backward pass.")
+                     .def("__repr__", &Traffic::repr);
   bind_state(traffic, &Traffic::bytes_sent, &Traffic::bytes_saved, &Traffic::buckets,
              &Traffic::overlapped_buckets);
   nb::borrow<nb::class_<st::ModuleTrainer>>(nb::type<st::ModuleTrainer>())

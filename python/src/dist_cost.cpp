@@ -44,11 +44,12 @@ void bind_job(nb::module_& m) {
               "What a rank spends on each further message."},
       Setting{"bandwidth", &Cluster::bandwidth,
               "Bytes a second that a rank sends while it receives as many."},
-      Setting{"flops", &Cluster::flops, "Of a network's training."},
+      Setting{"flops", &Cluster::flops,
+              "Floating-point operations a second in a network's training."},
       Setting{"memory_bandwidth", &Cluster::memory_bandwidth,
               "Bytes a second of a pass over a tensor."},
       Setting{"host_bandwidth", &Cluster::host_bandwidth,
-              "The same in host memory, where embeddings are stored."},
+              "The bandwidth of host memory, where embeddings are stored."},
       Setting{"tile_pairs", &Cluster::tile_pairs,
               "Pairs a second that tiles train, at 10 dimensions."},
       Setting{"ranked_pairs", &Cluster::ranked_pairs,
@@ -56,18 +57,18 @@ void bind_job(nb::module_& m) {
       Setting{"ranks_per_core", &Cluster::ranks_per_core,
               "Above 1 where ranks take turns on fewer cores."});
   bind_settings(m, "Workload", "The sizes of a job, for all ranks together.",
-                Setting{"nodes", &Workload::nodes, "Of a hierarchy."},
-                Setting{"ancestors", &Workload::ancestors, "Of a node, on average."},
-                Setting{"dim", &Workload::dim, "Of its points."},
-                Setting{"negatives", &Workload::negatives, "That a tile draws."},
+                Setting{"nodes", &Workload::nodes, "Nodes of the hierarchy."},
+                Setting{"ancestors", &Workload::ancestors, "Mean ancestors of a node."},
+                Setting{"dim", &Workload::dim, "Dimensions of the points."},
+                Setting{"negatives", &Workload::negatives, "Negative samples per tile."},
                 Setting{"dtype", &Workload::dtype, "'float32' or 'float64'."},
                 Setting{"sample", &Workload::sample, "Nodes that an evaluation ranks."},
-                Setting{"parameters", &Workload::parameters, "Of a network."},
+                Setting{"parameters", &Workload::parameters, "Parameters of the network."},
                 Setting{"batch", &Workload::batch, "Rows of a step."},
-                Setting{"density", &Workload::density, "Of compressed gradients."},
-                Setting{"rows", &Workload::rows, "Of a matrix to select from."},
-                Setting{"cols", &Workload::cols, "Which the ranks divide."},
-                Setting{"k", &Workload::k, "To select in each row."});
+                Setting{"density", &Workload::density, "Density of compressed gradients."},
+                Setting{"rows", &Workload::rows, "Rows of the matrix to select from."},
+                Setting{"cols", &Workload::cols, "Its columns, divided among the ranks."},
+                Setting{"k", &Workload::k, "Elements to select in each row."});
 }
 
 }  // namespace
@@ -76,15 +77,19 @@ void bind_dist_cost(nb::module_& m) {
   bind_job(m);
   auto cost =
       nb::class_<Cost>(m, "Cost", "What one epoch, step or call costs each rank.")
-          .def_ro("divided_seconds", &Cost::divided_seconds, "Work that more ranks make shorter.")
-          .def_ro("repeated_seconds", &Cost::repeated_seconds, "Work that every rank does whole.")
-          .def_ro("transfer_seconds", &Cost::transfer_seconds, "Bytes over bandwidth.")
-          .def_ro("latency_seconds", &Cost::latency_seconds, "Messages, however short.")
-          .def_ro("bytes_sent", &Cost::bytes_sent, "By one rank.")
+          .def_ro("divided_seconds", &Cost::divided_seconds,
+                  "Time of the work that is divided among the ranks.")
+          .def_ro("repeated_seconds", &Cost::repeated_seconds,
+                  "Time of the work that every rank repeats.")
+          .def_ro("transfer_seconds", &Cost::transfer_seconds, "Bytes divided by bandwidth.")
+          .def_ro("latency_seconds", &Cost::latency_seconds,
+                  "Time spent on the latency of messages.")
+          .def_ro("bytes_sent", &Cost::bytes_sent, "Bytes that one rank sends.")
           .def_ro("memory_bytes", &Cost::memory_bytes,
-                  "Of one rank at its peak, beside the program's own.")
+                  "Peak memory of one rank, without the program's own.")
           .def_prop_ro("seconds", &Cost::seconds, "The sum of the four times.")
-          .def("text", &Cost::text, "times"_a = 1, "In words, for so many epochs, steps or calls.")
+          .def("text", &Cost::text, "times"_a = 1,
+               "A description of the cost of that many epochs, steps or calls.")
           .def("__repr__", &Cost::repr);
   bind_state(cost, &Cost::divided_seconds, &Cost::repeated_seconds, &Cost::transfer_seconds,
              &Cost::latency_seconds, &Cost::bytes_sent, &Cost::memory_bytes);

@@ -141,7 +141,7 @@ void bind_shard_files(nb::class_<ShardedEmbedding>& c) {
         const Unlock unlock;
         return ShardedEmbedding::load(path, hierarchy);
       },
-      "folder"_a, "hierarchy"_a, "What `save` wrote, by any number of ranks.");
+      "folder"_a, "hierarchy"_a, "Reads what `save` wrote, with any number of ranks.");
 }
 
 void bind_sharded_embedding(nb::module_& m) {
@@ -194,7 +194,8 @@ void bind_sharded_embedding(nb::module_& m) {
         return nb::cast<nb::dict>(nb::cast(st::HierarchyEmbedding(self.options())).attr("options"));
       },
       "As HierarchyEmbedding has them.");
-  c.def_prop_ro("epochs_done", &ShardedEmbedding::epochs_done, "Burn-in included.");
+  c.def_prop_ro("epochs_done", &ShardedEmbedding::epochs_done,
+                "The finished epochs, burn-in included.");
   c.def_prop_ro("exact_nodes", &ShardedEmbedding::exact_nodes,
                 "As HierarchyEmbedding.exact_nodes.");
   c.def("__repr__", &ShardedEmbedding::repr);

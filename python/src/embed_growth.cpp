@@ -17,12 +17,11 @@ namespace {
 
 void bind_results(nb::module_& m) {
   using Growth = st::EmbeddingGrowth;
-  auto growth =
-      nb::class_<Growth>(m, "EmbeddingGrowth", "What `extend` changed, by name.")
-          .def_ro("added", &Growth::added)
-          .def_ro("removed", &Growth::removed)
-          .def_ro("moved", &Growth::moved, "Nodes from before that have another point now.")
-          .def("__repr__", [](const Growth& g) { return st::to_text(g); });
+  auto growth = nb::class_<Growth>(m, "EmbeddingGrowth", "What `extend` changed, by name.")
+                    .def_ro("added", &Growth::added)
+                    .def_ro("removed", &Growth::removed)
+                    .def_ro("moved", &Growth::moved, "Existing nodes whose points changed.")
+                    .def("__repr__", [](const Growth& g) { return st::to_text(g); });
   bind_state(growth, &Growth::added, &Growth::removed, &Growth::moved);
 }
 

@@ -47,7 +47,7 @@ void bind_guide(nb::module_& m) {
           .def_ro("metric", &Guide::metric, "'l2' or 'ip'.")
           .def_ro("shrink", &Guide::shrink, "Queries of 'l2' are divided by 1 + shrink.")
           .def_ro("vectors", &Guide::vectors)
-          .def_ro("width", &Guide::width, "Numbers of a vector.")
+          .def_ro("width", &Guide::width, "The length of an exported vector.")
           .def_ro("candidates", &Guide::candidates,
                   "How many candidates to fetch and re-rank by distance.")
           .def_ro("recall", &Guide::recall,
@@ -90,8 +90,9 @@ void bind_embed_points(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
             {std::move(manifold), curvature});
       },
       "path"_a, "names"_a = nb::none(), "manifold"_a = "poincare", "curvature"_a = -1.0,
-      "The same from word2vec's text format, CSV, rows of numbers or safetensors.");
-  c.def_static("from_gensim", from_gensim, "model"_a, "The same of a gensim PoincareModel.");
+      "Reads points from word2vec's text format, CSV, rows of numbers or safetensors.");
+  c.def_static("from_gensim", from_gensim, "model"_a,
+               "An embedding of the points of a gensim PoincareModel.");
   c.def(
       "export_table",
       [](const HierarchyEmbedding& e, GivenPath path, const std::optional<std::string>& format,

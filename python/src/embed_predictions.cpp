@@ -46,14 +46,15 @@ void bind_predicted_nodes(nb::module_& m) {
           .def_ro("of", &EmbeddingGuess::of, "The queried nodes.")
           .def_ro("nodes", &EmbeddingGuess::nodes,
                   "Names, and their distances from the first queried node.")
-          .def_ro("labels", &EmbeddingGuess::labels, "What the hierarchy calls them, else names.")
+          .def_ro("labels", &EmbeddingGuess::labels,
+                  "The labels of the nodes; a node without one has its name.")
           .def_ro("in_hierarchy", &EmbeddingGuess::in_hierarchy,
                   "For each node, whether the hierarchy confirms it; None without a hierarchy.")
           .def_ro(
               "missing", &EmbeddingGuess::missing,
               "The nodes that the hierarchy has and the result lacks; None without a hierarchy.")
           .def_ro("of_labels", &EmbeddingGuess::of_labels, "The labels of the queried nodes.")
-          .def_ro("missing_labels", &EmbeddingGuess::missing_labels, "As labels, of missing.")
+          .def_ro("missing_labels", &EmbeddingGuess::missing_labels, "The labels of `missing`.")
           .def_prop_ro("names", &EmbeddingGuess::names, "The names alone.")
           .def_prop_ro("best", &EmbeddingGuess::best, "The first name; None if nothing was found.")
           .def("__len__", &EmbeddingGuess::size)

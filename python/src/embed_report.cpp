@@ -16,7 +16,7 @@ std::string quoted(const std::string& text) {
 void bind_comparison(nb::module_& m) {
   using Setting = st::ComparedSetting;
   auto setting =
-      nb::class_<Setting>(m, "ComparedSetting", "A setting that was tried, and what it gave.")
+      nb::class_<Setting>(m, "ComparedSetting", "A setting that was tried, and its scores.")
           .def_ro("dim", &Setting::dim)
           .def_ro("objective", &Setting::objective)
           .def_ro("map", &Setting::map)
@@ -29,12 +29,13 @@ void bind_comparison(nb::module_& m) {
   using Comparison = st::SettingsComparison;
   auto comparison =
       nb::class_<Comparison>(m, "SettingsComparison", "Settings, each trained on the same nodes.")
-          .def_ro("settings", &Comparison::settings, "As they were trained.")
-          .def_ro("nodes", &Comparison::nodes, "That they were trained on.")
-          .def_ro("sampled", &Comparison::sampled, "Whether these were drawn from more.")
+          .def_ro("settings", &Comparison::settings,
+                  "The settings, in the order of their training.")
+          .def_ro("nodes", &Comparison::nodes, "The number of nodes that they were trained on.")
+          .def_ro("sampled", &Comparison::sampled, "Whether the nodes are a sample.")
           .def_ro("finished", &Comparison::finished, "False where a callback stopped it.")
           .def_prop_ro("advice", &Comparison::advice,
-                       "What the other settings would give over the first one.")
+                       "How the other settings compare with the first one.")
           .def("smallest_dim", &Comparison::smallest_dim, "objective"_a = "papers",
                "within"_a = 0.005,
                "The fewest dimensions whose MAP is within `within` of the objective's best.")
@@ -82,11 +83,11 @@ void bind_report(nb::module_& m) {
              &Node::average_precision);
   using Branch = st::ReportedBranch;
   auto branch =
-      nb::class_<Branch>(m, "ReportedBranch", "The same of all nodes below one, and itself.")
+      nb::class_<Branch>(m, "ReportedBranch", "The scores of a node together with its descendants.")
           .def_ro("name", &Branch::name)
           .def_ro("label", &Branch::label)
-          .def_ro("size", &Branch::size, "Its nodes.")
-          .def_ro("nodes", &Branch::nodes, "Of these, how many were ranked.")
+          .def_ro("size", &Branch::size, "The number of its nodes.")
+          .def_ro("nodes", &Branch::nodes, "The number of its nodes that were ranked.")
           .def_ro("pairs", &Branch::pairs)
           .def_ro("mean_rank", &Branch::mean_rank)
           .def_ro("map", &Branch::map)
@@ -99,10 +100,10 @@ void bind_report(nb::module_& m) {
   using Report = st::EmbeddingReport;
   auto report =
       nb::class_<Report>(m, "EmbeddingReport", "Where an embedding is weak; print it.")
-          .def_ro("evaluation", &Report::evaluation, "As `evaluate` has it.")
-          .def_ro("worst_nodes", &Report::worst_nodes, "Those with the worst mean ranks.")
-          .def_ro("branches", &Report::branches, "Those that cost the most MAP.")
-          .def_ro("comparison", &Report::comparison, "Of this setting with others.")
+          .def_ro("evaluation", &Report::evaluation, "The result of `evaluate`.")
+          .def_ro("worst_nodes", &Report::worst_nodes, "The nodes with the worst mean ranks.")
+          .def_ro("branches", &Report::branches, "The branches that lower the MAP most.")
+          .def_ro("comparison", &Report::comparison, "A comparison of this setting with others.")
           .def_prop_ro(
               "advice", [](const Report& r) { return r.comparison ? r.comparison->advice() : ""; },
               "Whether more dimensions or another objective would help, as measured.")

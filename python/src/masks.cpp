@@ -68,14 +68,14 @@ void bind_mask(nb::module_& m) {
   c.def_prop_ro(
       "dtype",
       [](const Mask&) -> Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
-      "bool, as NumPy has it.");
+      "The NumPy dtype bool.");
   c.def("any", &Mask::any, "Whether one is true.");
   c.def("all", &Mask::all, "Whether all are true.");
   c.def("sum", &Mask::count, "How many are true.");
   for (const char* name : {"any", "all", "sum"}) def_numpy_call(c, name);
   c.def("count", &Mask::count, "How many are true.");
   c.def("tolist", lists_of, "List of rows.");
-  def_array(c, "BoolArray", "The same as an array of NumPy, read-only.");
+  def_array(c, "BoolArray", "The mask as a read-only NumPy array.");
   c.def(
       "to_tensor", [](const Mask& x) { return x.to_tensor(st::default_device()); },
       "1 for true and 0 for false.");

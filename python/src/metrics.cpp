@@ -117,23 +117,23 @@ void bind_metric(nb::module_& m) {
             const auto* own = written_in_python(metric);
             return own != nullptr ? own->class_name() : metric.name();
           },
-          "What it is called.")
+          "The metric's name.")
       .def_prop_ro(
           "higher_is_better",
           [](const Metric& metric) {
             return written_in_python(metric) != nullptr || metric.higher_is_better();
           },
           "Whether early stopping waits for larger values.")
-      .def("fresh", fresh, "An empty one of the same kind.")
+      .def("fresh", fresh, "A new, empty metric of the same kind.")
       .def("update", update, "prediction"_a, "target"_a, "weight"_a = nb::none(),
-           "Counts a batch: what the module gave, and what is true.")
+           "Accumulates a batch of predictions and targets.")
       .def(
           "merge",
           [](Metric& metric, const Metric& other) {
             if (const auto* own = written_in_python(metric)) fail_undefined("merge", *own);
             metric.merge(other);
           },
-          "other"_a, "Takes over what another one of the same kind has gathered.")
+          "other"_a, "Adds what another metric of the same kind has accumulated.")
       .def(
           "value",
           [](const Metric& metric) {
@@ -144,7 +144,7 @@ void bind_metric(nb::module_& m) {
             const Unlock unlock;
             return counted->value();
           },
-          "Of all batches so far; NaN without any.")
+          "The score of all batches so far; NaN without any.")
       .def("__repr__", [](const Metric& metric) { return "Metric('" + metric.name() + "')"; });
 }
 

@@ -28,10 +28,11 @@ void bind_learnable_ball(nb::module_& m) {
        "curvature"_a = -1.0, "name"_a = "ball")
       .def_prop_ro("log_curvature", &LearnableBall::log_curvature,
                    "The parameter p of the curvature -exp(p).")
-      .def("curvature", &LearnableBall::curvature, Unlocked(), "(1, 1): as it is now, tracked.")
+      .def("curvature", &LearnableBall::curvature, Unlocked(),
+           "The current curvature, as a (1, 1) tensor with a gradient.")
       .def("to_unit", &LearnableBall::to_unit, "x"_a, Unlocked(),
            "Points, tangent vectors or distances in the ball of curvature -1.")
-      .def("from_unit", &LearnableBall::from_unit, "x"_a, Unlocked(), "And back.")
+      .def("from_unit", &LearnableBall::from_unit, "x"_a, Unlocked(), "The inverse of to_unit.")
       .def("project", &LearnableBall::project, "x"_a, Unlocked(),
            "x, or its radial projection to the boundary.")
 

@@ -143,5 +143,5 @@ void def_numpy_call(nb::class_<Class>& c, const char* name, bool keeps_gradient 
         }
       },
       nb::arg("axis") = nb::none(), nb::kw_only(), nb::arg("out").none(),
-      nb::arg("options: typing.Any"), "As NumPy's function of that name calls it.");
+      nb::arg("options: typing.Any"), "The overload that NumPy's function of the same name calls.");
 }

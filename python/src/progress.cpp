@@ -72,12 +72,13 @@ std::shared_ptr<void> watch_call() {
 }
 
 void bind_progress(nb::module_& m) {
-  nb::class_<CallProgress>(m, "CallProgress", "How far a long call is.")
-      .def_ro("call", &CallProgress::call, "Its name, such as 'evaluate'.")
-      .def_ro("done", &CallProgress::done, "Parts done.")
-      .def_ro("total", &CallProgress::total, "All parts; 0 where that is not known.")
-      .def_ro("seconds", &CallProgress::seconds, "Since it began.")
-      .def_ro("seconds_left", &CallProgress::seconds_left, "An estimate, or None.")
+  nb::class_<CallProgress>(m, "CallProgress", "The progress of a long call.")
+      .def_ro("call", &CallProgress::call, "The name of the call, such as 'evaluate'.")
+      .def_ro("done", &CallProgress::done, "The number of finished parts.")
+      .def_ro("total", &CallProgress::total, "The number of parts; 0 if it is unknown.")
+      .def_ro("seconds", &CallProgress::seconds, "Seconds since the call began.")
+      .def_ro("seconds_left", &CallProgress::seconds_left,
+              "The estimated remaining seconds, or None.")
       .def("__repr__", [](const CallProgress& p) { return st::to_text(p); });
   nb::class_<Scope>(m, "ProgressScope",
                     "Within `with`, `report` hears every `every` seconds how far this thread's "
@@ -99,5 +100,5 @@ void bind_progress(nb::module_& m) {
             const auto last = std::find(reports.rbegin(), reports.rend(), self.report);
             if (last != reports.rend()) reports.erase(std::next(last).base());
           },
-          nb::sig(kExit), "The outer scope, if there is one, hears again.");
+          nb::sig(kExit), "Restores the outer scope, if there is one.");
 }

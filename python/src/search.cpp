@@ -182,7 +182,7 @@ void bind_search(nb::module_& m) {
         "The k nearest other points with their distances. `ancestors`: only points nearer the "
         "origin; `rows`: only these, as numbers (-1 is ignored) or as a Boolean mask.");
   c.def("nearest", nearest_to<RowName>, "row"_a, "k"_a = 10, "ancestors"_a = false,
-        "rows"_a = nb::none(), "The same for a point that is called by its row.");
+        "rows"_a = nb::none(), "The k nearest other points of the point in this row.");
   c.def(
       "nearest", nearest, "points"_a, "k"_a = 10, "ancestors"_a = false, "rows"_a = nb::none(),
       "(rows, distances), each (queries, k), of the k nearest of each point, nearest first; or of "
@@ -196,14 +196,14 @@ void bind_search(nb::module_& m) {
         const Unlock unlock;
         return index.add(rows, names ? *names : std::vector<std::string>());
       },
-      "points"_a, "names"_a = nb::none(), "Takes new points in; returns the first one's row.");
+      "points"_a, "names"_a = nb::none(), "Adds points and returns the row of the first.");
   c.def(
       "row",
       [](const Index& index, const NodeArgument& name) { return index.row(name.text("row")); },
       "name"_a, "The row of a name.");
   c.def("name", &Index::name, "row"_a, "The name of a row.");
   c.def_prop_ro("curvature", &Index::curvature);
-  c.def_prop_ro("width", &Index::width, "Numbers of a point as it is given.");
+  c.def_prop_ro("width", &Index::width, "The number of coordinates of a point.");
   c.def_prop_ro("nbytes", &Index::bytes, "Memory of coordinates and tree.");
   c.def("__len__", &Index::size);
   c.def("__repr__", &Index::repr);

@@ -67,14 +67,14 @@ void bind_spreads(nb::class_<Tensor>& c) {
   def("var", st::ops::var,
       "Variance over all, over rows (axis 0) or columns (axis 1): of n elements the squares' sum "
       "is divided by n - ddof. PyTorch's is that with ddof=1.");
-  def("std", st::ops::stddev, "The root of var.");
+  def("std", st::ops::stddev, "The standard deviation: the square root of var.");
 }
 
 void bind_extremes(nb::class_<Tensor>& c) {
   def_reduction(c, "argmax", st::ops::argmax,
                 "The position of the largest element: its flattened index, its row in each column "
                 "(axis 0) or its column in each row (axis 1). Of equal ones the first.");
-  def_reduction(c, "argmin", st::ops::argmin, "The same for the smallest.");
+  def_reduction(c, "argmin", st::ops::argmin, "The position of the smallest element; see argmax.");
   for (const char* name : {"argmax", "argmin"}) def_numpy_call(c, name);
 }
 

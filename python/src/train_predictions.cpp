@@ -66,8 +66,9 @@ void bind_prediction(nb::module_& m) {
             new (self) Prediction(rows_or_column(outputs), std::move(names), scores_of(scores));
           },
           "outputs"_a, "names"_a = std::vector<std::string>(), "scores"_a = "logits")
-      .def_prop_ro("outputs", &Prediction::outputs, "As the module gave them, on the CPU.")
-      .def_prop_ro("names", &Prediction::names, "Of the classes; empty if they are not known.")
+      .def_prop_ro("outputs", &Prediction::outputs, "The module's raw outputs, on the CPU.")
+      .def_prop_ro("names", &Prediction::names,
+                   "The names of the classes; empty if they are not known.")
       .def_prop_ro(
           "classes",
           [](const Prediction& p) {
@@ -168,9 +169,9 @@ ConfusionMatrix confusion(const Prediction& prediction, GivenTruth targets,
 
 void bind_confusion(nb::module_& m) {
   nb::class_<ConfusionMatrix> c(m, "ConfusionMatrix",
-                                "How many rows of each class were taken for which.");
+                                "Counts of rows by true and predicted class.");
   def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
-  c.def_prop_ro("names", &ConfusionMatrix::names, "Of the classes.")
+  c.def_prop_ro("names", &ConfusionMatrix::names, "The names of the classes.")
       .def_prop_ro("rows", &ConfusionMatrix::rows, "How many rows were compared.")
       .def_prop_ro("counts", &ConfusionMatrix::counts, "`counts[true class][predicted class]`.")
       .def_prop_ro("weighted", &ConfusionMatrix::weighted,
@@ -195,7 +196,7 @@ void bind_confusion(nb::module_& m) {
             }
             return out;
           },
-          "count"_a = 10, "(truth, taken for, rows) of different classes, most rows first.")
+          "count"_a = 10, "(true class, predicted class, rows) of the errors, most rows first.")
 
       .def("__str__", &ConfusionMatrix::text)
       .def("__repr__", &ConfusionMatrix::text);
@@ -207,10 +208,11 @@ void bind_confusion(nb::module_& m) {
 }
 
 void bind_curve(nb::module_& m) {
-  nb::class_<LearningCurve> c(m, "LearningCurve",
-                              "How the loss and each metric of a fit went, the best epoch marked.");
+  nb::class_<LearningCurve> c(
+      m, "LearningCurve",
+      "The loss and each metric of a fit by epoch, with the best epoch marked.");
   def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
-  c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The marked one, or None.")
+  c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The best epoch, or None.")
       .def_prop_ro(
           "series",
           [](const LearningCurve& curve) -> Result<"dict[str, tuple[list[float], list[float]]]"> {

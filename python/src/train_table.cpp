@@ -106,7 +106,7 @@ void bind_model(nb::module_& m) {
             const Unlock unlock;
             return TableModel::open(file);
           },
-          "path"_a, "What save wrote.")
+          "path"_a, "Reads what save wrote.")
       .def("predict", predict, "rows"_a, nb::kw_only(), "encoding"_a = nb::none(),
            "decimal"_a = nb::none(),
            "The model's predictions, as a Prediction: of a path, a data frame, a dict of columns "
@@ -119,29 +119,30 @@ void bind_model(nb::module_& m) {
 
 void bind_report(nb::module_& m) {
   nb::class_<TableReport>(m, "TableReport",
-                          "How a table's model was trained, and what it is worth.")
-      .def_ro("table", &TableReport::table, "What the columns were taken for.")
-      .def_ro("trained", &TableReport::trained, "Rows that trained.")
-      .def_ro("tested", &TableReport::tested, "Rows that were held out.")
+                          "How a table's model was trained, and its scores on held-out rows.")
+      .def_ro("table", &TableReport::table, "The table, with the detected types of its columns.")
+      .def_ro("trained", &TableReport::trained, "The number of training rows.")
+      .def_ro("tested", &TableReport::tested, "The number of held-out rows.")
       .def_prop_ro(
           "metrics", [](const TableReport& r) { return dict_of(r.metrics); },
-          "Of the rows that were held out, by name.")
+          "The metrics of the held-out rows, by name.")
       .def_ro("baseline", &TableReport::baseline,
               "The accuracy of always predicting their most frequent class, by weight if any.")
       .def_ro("weight", &TableReport::weight,
               "The column whose weights count in metrics, baseline and confusion, or None.")
       .def_ro("positive_class", &TableReport::positive_class,
-              "Of two classes, the one that f1 is about. Of more, f1 is the macro average.")
+              "With two classes, the positive class of f1. With more, f1 is the macro average.")
       .def_ro("untested_classes", &TableReport::untested_classes,
               "Classes without a test row of positive weight.")
       .def_ro("untrained_classes", &TableReport::untrained_classes,
               "Classes without a training row of positive weight.")
-      .def_ro("confusion", &TableReport::confusion, "Their ConfusionMatrix, or None.")
-      .def_ro("history", &TableReport::history, "Of the fit.")
+      .def_ro("confusion", &TableReport::confusion,
+              "The ConfusionMatrix of the held-out rows, or None.")
+      .def_ro("history", &TableReport::history, "The training history.")
       .def_ro("seconds", &TableReport::seconds, "Time taken.")
       .def("__str__", &TableReport::text)
       .def("__repr__", &TableReport::text);
-  nb::class_<TableFit>(m, "TableFit", "A table's trained model, and the report of it.")
+  nb::class_<TableFit>(m, "TableFit", "A table's trained model and its report.")
       .def_ro("model", &TableFit::model)
       .def_ro("report", &TableFit::report)
       .def("__repr__", &TableFit::repr);

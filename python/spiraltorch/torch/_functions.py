@@ -182,7 +182,7 @@ def apply(
     layout: Layout | None,
     operands: Sequence[torch.Tensor],
 ) -> torch.Tensor:
-    """An operation of the core, which PyTorch is told of where it records anything."""
+    """Applies an operation of the core, through autograd if PyTorch records it."""
     if forward_ad._current_level >= 0:
         _refuse_tangents(name, "operand", *operands)
         _refuse_tangents(name, "curvature", curvature)

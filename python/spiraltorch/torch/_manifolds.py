@@ -100,7 +100,7 @@ class Manifold(torch.nn.Module):
         return self._rows("dist_matrix", x, x if y is None else y)
 
     def expmap(self, x: torch.Tensor, v: torch.Tensor) -> torch.Tensor:
-        """Where the geodesic from x in the direction v is after the length of v."""
+        """The exponential map at x."""
         return self._rows("expmap", x, v)
 
     def logmap(self, x: torch.Tensor, y: torch.Tensor) -> torch.Tensor:
@@ -108,11 +108,11 @@ class Manifold(torch.nn.Module):
         return self._rows("logmap", x, y)
 
     def expmap0(self, v: torch.Tensor) -> torch.Tensor:
-        """The same from the origin."""
+        """The exponential map at the origin."""
         return self._rows("expmap0", v)
 
     def logmap0(self, y: torch.Tensor) -> torch.Tensor:
-        """Its inverse."""
+        """The logarithmic map at the origin."""
         return self._rows("logmap0", y)
 
     def project(self, x: torch.Tensor) -> torch.Tensor:
@@ -161,7 +161,7 @@ class Manifold(torch.nn.Module):
     # What optimisers ask, by geoopt's names.
 
     def assert_check_point(self, x: torch.Tensor) -> None:
-        """Points outside come to the edge: every finite tensor will do."""
+        """Accepts every finite tensor, because points outside are projected to the boundary."""
 
     def projx(self, x: torch.Tensor) -> torch.Tensor:
         """`project`."""
@@ -287,7 +287,7 @@ class Lorentz(Manifold):
         return self._rows("from_poincare", p)
 
     def to_poincare(self, x: torch.Tensor) -> torch.Tensor:
-        """Its inverse."""
+        """Points of the hyperboloid, as points of the ball."""
         return self._rows("to_poincare", x)
 
     def inner(
@@ -298,7 +298,7 @@ class Lorentz(Manifold):
         *,
         keepdim: bool = False,
     ) -> torch.Tensor:
-        """The space's ⟨u, v⟩ less the product of the times."""
+        """The Minkowski product: that of the spatial parts minus that of the times."""
         return minkowski(u, v, keepdim)
 
     def component_inner(

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 def _capsule(x: torch.Tensor) -> Any:
-    """A bare capsule spares small operations the protocol's questions about devices and streams."""
+    """A bare DLPack capsule, which avoids the protocol's device and stream queries."""
     if x.is_neg() or x._is_zerotensor():  # flags in place of values, which a capsule loses
         x = x.clone()
     return torch.to_dlpack(x.detach() if x.requires_grad else x)

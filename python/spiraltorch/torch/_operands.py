@@ -22,7 +22,7 @@ _NUMBER_OPERAND = {"geodesic": 2, "gyromidpoint": 1, "mobius_scalar": 0}
 
 
 def checked(name: str, x: Any) -> torch.Tensor:
-    """x in float32 or float64, or one clear sentence for what the core cannot take."""
+    """x in float32 or float64; raises a clear error for what the core cannot take."""
     if not isinstance(x, torch.Tensor):
         raise TypeError(f"[{name}] operand: got {type(x).__name__}, expected a torch.Tensor")
     if x.layout is not torch.strided:

@@ -28,7 +28,7 @@ _T = TypeVar("_T", bound=torch.Tensor)
 
 
 class ManifoldParameter(_Parameter):
-    """A `torch.nn.Parameter` of points of a manifold; those outside come to its edge."""
+    """A `torch.nn.Parameter` of points of a manifold; those outside are projected onto it."""
 
     manifold: Manifold
 

@@ -41,7 +41,7 @@ class _Place(NamedTuple):
 
 
 def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
-    """Of a native layer, whose names are "layer::weight"."""
+    """The parameters of a native layer, whose names are "layer::weight"."""
     for name, parameter in layer.named_parameters():
         short = name.rpartition("::")[2]
         is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm)
@@ -51,7 +51,7 @@ def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:
-    """Of a native model, those with parameters: their names begin with the child's."""
+    """The children of a native model that have parameters, whose names begin with the child's."""
     names = {_parameter_identity(value): name for name, value in model.named_parameters()}
     for child in model.children():
         if parameters := child.parameters():

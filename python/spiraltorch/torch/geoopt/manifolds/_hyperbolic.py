@@ -145,7 +145,7 @@ class Hyperbolic(Manifold, _manifolds.Manifold):
         super()._load_from_state_dict(state, prefix, *rest)
 
     def __setstate__(self, state: dict[str, Any]) -> None:
-        """The same for a pickle."""
+        """Migrates the curvature in a pickle of 0.2.0."""
         curvature, _ = state.pop("_value", None), state.pop("_rim", None)
         super().__setstate__(state)
         if curvature is not None and self._stored not in self._parameters:
@@ -183,7 +183,7 @@ def _with_released_keywords(method: Any, native: Any) -> Any:
 
 
 def _has_sign(k: float | Tensor, sign: int) -> bool:
-    """Presumed where the value cannot be read."""
+    """Whether the curvature has this sign; True if the value cannot be read."""
     if isinstance(k, Tensor):
         return not is_readable(k) or k.item() * sign > 0
     return k * sign > 0

@@ -39,12 +39,12 @@ class Manifold(torch.nn.Module, abc.ABC):
 
     @property
     def device(self) -> torch.device | None:
-        """That of the manifold's tensors, if it has any."""
+        """The device of the manifold's tensors, if it has any."""
         return getattr(self._first_tensor(), "device", None)
 
     @property
     def dtype(self) -> torch.dtype | None:
-        """That of the manifold's tensors, if it has any."""
+        """The dtype of the manifold's tensors, if it has any."""
         return getattr(self._first_tensor(), "dtype", None)
 
     def _placed(self, dtype: Any = None, device: Any = None, **others: Any) -> dict[str, Any]:

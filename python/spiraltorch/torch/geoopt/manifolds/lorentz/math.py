@@ -47,7 +47,8 @@ def lorentz_to_poincare(x: Tensor, k: Any, dim: int = -1) -> Any:
 
 
 def poincare_to_lorentz(x: Tensor, k: Any, dim: int = -1, eps: float = 1e-6) -> Any:
-    """Its inverse. Points are clipped near the boundary, so `eps` is not needed."""
+    """The inverse of `lorentz_to_poincare`. Points are clipped near the boundary, so `eps` is not
+    needed."""
     return (
         along(dim, functools.partial(operate, "to_lorentz", BallOperations._rim, -1.0), x) * k**0.5
     )

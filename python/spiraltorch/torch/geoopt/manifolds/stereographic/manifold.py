@@ -76,7 +76,7 @@ class BallOperations(Operations):
         return torch.broadcast_tensors(x, u)[1]
 
     def expmap(self, x: Tensor, u: Tensor, *, project: bool = True, dim: int = -1) -> Tensor:
-        """Where the geodesic from x in the direction u is after the length of u."""
+        """The exponential map at x."""
         return self._run("expmap", dim, x, u, project=project)
 
     def expmap0(self, u: Tensor, *, dim: int = -1, project: bool = True) -> Tensor:
