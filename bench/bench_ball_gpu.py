@@ -1,4 +1,4 @@
-"""Geometry by CUDA beside torch.compile on the same card: python bench/bench_ball_gpu.py
+"""Geometry by CUDA beside torch.compile on the same GPU: python bench/bench_ball_gpu.py
 
 Runs the program bench_ball_gpu of a release build (--program) with native kernels and with
 translated ones. PyTorch computes the textbook's formulas in float32, without projections. It is
@@ -49,7 +49,7 @@ CASES = {
 }
 
 
-def peer(compiled_all: Barrier, card: Lock, case: str) -> tuple[float, float]:
+def peer(compiled_all: Barrier, gpu: Lock, case: str) -> tuple[float, float]:
     """Milliseconds as called and as a graph. Cases compile side by side and are timed in turn."""
     name, cols, backward = CASES[case]
     try:
@@ -70,14 +70,14 @@ def peer(compiled_all: Barrier, card: Lock, case: str) -> tuple[float, float]:
             call()
     finally:
         compiled_all.wait()
-    with card:
+    with gpu:
         return milliseconds(call, CALLS), milliseconds(graph.replay, CALLS)
 
 
 def peers() -> dict[str, tuple[float, float]]:
     """Each case in a process of its own."""
     os.environ["TORCHINDUCTOR_COMPILE_THREADS"] = "1"
-    context = multiprocessing.get_context("fork")  # this process has not used the card yet
+    context = multiprocessing.get_context("fork")  # this process has not used the GPU yet
     with context.Manager() as manager, ProcessPoolExecutor(len(CASES), context) as pool:
         times = pool.map(partial(peer, manager.Barrier(len(CASES)), manager.Lock()), CASES)
         return dict(zip(CASES, times, strict=True))

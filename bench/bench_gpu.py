@@ -1,8 +1,8 @@
-"""A card by WebGPU or CUDA, beside PyTorch on the same one, in one run: python bench/bench_gpu.py
+"""A GPU by WebGPU or CUDA, beside PyTorch on the same one, in one run: python bench/bench_gpu.py
 
 Runs the program bench_gpu of a release build (--program) and times the same work by PyTorch on
 CUDA, eager. Both enqueue calls and wait once; medians of rounds, in milliseconds. "x" is PyTorch's
-time divided by ours. Needs PyTorch, and for WebGPU a Vulkan driver for the card
+time divided by ours. Needs PyTorch, and for WebGPU a Vulkan driver for the GPU
 (SPIRALTORCH_LIB_WGPU_NATIVE names wgpu-native where the program stands alone).
 """
 
@@ -25,7 +25,7 @@ LINE = re.compile(r"^(?P<name>.+?) +(?P<ms>[\d.]+) ms +(?P<rate>[\d.]+) (?P<unit
 
 
 def milliseconds(call: Callable[[], object], repeats: int = 10) -> float:
-    """As long as cpp/timing.hpp takes for ours: a card slows down under a lasting load."""
+    """As long as cpp/timing.hpp takes for ours: a GPU slows down under a lasting load."""
     times: list[float] = []
     while len(times) < 7 or (len(times) < 202 and sum(times[2:]) * repeats < 500):
         torch.cuda.synchronize()

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Compiles the kernels' texts with NVRTC and hipRTC. No card is needed.
+"""Compiles the kernels' texts with NVRTC and hipRTC. No GPU is needed.
 
     check_kernels.py FOLDER [--nvrtc LIBRARY] [--hiprtc LIBRARY] [--every N] [--oldest SM]
 
-FOLDER holds what an emulated card had to compile (FAKE_GPU_TEXTS, tests/fakes/gpu/gpu.hpp).
+FOLDER holds what an emulated GPU had to compile (FAKE_GPU_TEXTS, tests/fakes/gpu/gpu.hpp).
 """
 
 import argparse
@@ -58,7 +58,7 @@ def architectures(nvrtc: str, oldest: int) -> list[int]:
 
 
 def compilers(nvrtc: str | None, hiprtc: str | None, oldest: int = 0) -> list[Compiler]:
-    """One for each kind of card."""
+    """One for each kind of GPU."""
     found = []
     if nvrtc:
         for arch in architectures(nvrtc, oldest):
@@ -78,7 +78,7 @@ def main() -> int:
     parser.add_argument("--nvrtc", help="libnvrtc.so")
     parser.add_argument("--hiprtc", help="libhiprtc.so, or a libamdhip64.so that has it")
     parser.add_argument("--every", type=int, default=1, help="only each N-th text")
-    parser.add_argument("--oldest", type=int, default=0, help="such as 80: no card before sm_80")
+    parser.add_argument("--oldest", type=int, default=0, help="such as 80: no GPU before sm_80")
     options = parser.parse_args()
     texts = sorted(options.folder.glob("*.cu"))[:: options.every]
     refused = 0

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The bridges to PyTorch and JAX, beside geoopt, and ranks that torchrun starts. Needs micromamba and the wheel
-# of test.sh. PyTorch comes from conda-forge, whose build for CPUs leaves out the gigabytes for cards.
+# of test.sh. PyTorch comes from conda-forge, whose build for CPUs leaves out the gigabytes for GPUs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
@@ -20,5 +20,5 @@ export PIP_ROOT_USER_ACTION=ignore # the environment is ours alone
 ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 "$python" -m pytest -q -rs tests/python/test_{torch*,jax,exchange,everyday_gradients,foreign_arrays}.py \
-  tests/python/test_dist.py::test_torchrun_starts_ranks_of_cards
+  tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md)"

@@ -25,7 +25,7 @@ browser    ^src/((embed/)?view|serve)/|^tests/python/(test_)?view|^tools/(webdri
 sanitizers ^(src|include|tests/unit)/.*pp$
 threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/(train|tiles)|^src/backend/wgpu/
 fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
-gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(cards|kernels)
+gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/

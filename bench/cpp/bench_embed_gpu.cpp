@@ -15,7 +15,7 @@
 #include "spiraltorch/tensor/detail.hpp"
 #include "timing.hpp"
 
-// Times of an embedding's training and exact evaluation on a card. Usage: bench_embed_gpu FILE
+// Times of an embedding's training and exact evaluation on a GPU. Usage: bench_embed_gpu FILE
 // [device] [dimensions] [runs] [goal] [epochs] [burn-in] [dtype]. The first run compiles the
 // kernels that are not kept yet.
 namespace st = spiraltorch;

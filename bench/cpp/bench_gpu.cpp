@@ -1,7 +1,7 @@
-// Times operations on a card: bench_gpu [--device wgpu|cuda] [name...]. Prints one line a
+// Times operations on a GPU: bench_gpu [--device wgpu|cuda] [name...]. Prints one line a
 // figure: name, milliseconds, and the rate (TFLOP/s, or GB/s of bytes read and written). Calls are
 // enqueued and waited for once; the median of rounds is printed. `bench/bench_gpu.py` runs it
-// beside PyTorch on the same card.
+// beside PyTorch on the same GPU.
 #include <chrono>
 #include <cstdio>
 #include <cstring>
@@ -117,7 +117,7 @@ std::vector<Figure> layer_figures() {
   return out;
 }
 
-// Where host and card wait for each other.
+// Where host and GPU wait for each other.
 void add_host_figures(std::vector<Figure>& out) {
   out.push_back({"host pause beside products", [](const std::string& name) {
                    const auto a = random(2048, 2048);

@@ -40,7 +40,7 @@ bool wants_split(const RankProblem& q, const DeviceCaps& caps) {
 
 std::int64_t sorting_threads(const RankProblem& q) { return ceil_pow2(std::min(q.k, q.cols)) / 4; }
 
-// Small workgroups hide each other's barriers; few rows need large ones to fill the card.
+// Small workgroups hide each other's barriers; few rows need large ones to fill the GPU.
 std::int64_t whole_row_threads(const RankProblem& q, const DeviceCaps& caps) {
   const std::int64_t busy = floor_pow2(q.cols / (2 * kLaneColumns));
   const std::int64_t filling = floor_pow2(kNativeThreads * caps.compute_units / q.rows);

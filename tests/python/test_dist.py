@@ -1,4 +1,4 @@
-"""Several ranks on loopback: by both MPIs, and by NCCL on emulated cards.
+"""Several ranks on loopback: by both MPIs, and by NCCL on emulated GPUs.
 
 MPICH, and four and eight ranks, belong to `tools/long_checks.sh ranks`.
 """
@@ -39,8 +39,8 @@ print(comm.device, comm.all_gather([[comm.rank]]).data())
 
 
 @pytest.fixture(scope="module")
-def cards(root, tmp_path_factory):
-    library = tmp_path_factory.mktemp("cards") / "card.so"
+def gpus(root, tmp_path_factory):
+    library = tmp_path_factory.mktemp("gpus") / "gpu.so"
     build_fake_gpu(root, library)
     own = {f"SPIRALTORCH_LIB_{name}": str(library) for name in ("CUDA", "NVRTC", "NCCL")}
     return own | {"FAKE_GPU_DEVICES": "8", "SPIRALTORCH_CACHE_DIR": str(library.parent)}
@@ -56,7 +56,7 @@ def run(launcher, count, program, settings=None):
 
 
 @pytest.fixture
-def fail(tmp_path, cards):
+def fail(tmp_path, gpus):
     """Runs a case of failing.py, and gives what each rank but the victim has raised."""
 
     def job(launcher, count, case, victim, **settings):
@@ -70,7 +70,7 @@ def fail(tmp_path, cards):
             str(victim),
             backend,
         ]
-        done = run(launcher, count, program, cards | settings)
+        done = run(launcher, count, program, gpus | settings)
         paths = [tmp_path / f"{rank}.json" for rank in range(count) if rank != victim]
         assert all(path.exists() for path in paths), done.stdout
         said = [json.loads(path.read_text()) for path in paths]
@@ -203,7 +203,7 @@ def test_an_error_of_the_library_reaches_every_rank(fail, tmp_path, fails):
 
 
 @pytest.mark.parametrize("way", ["file", "stale file", "beside torchrun", *MPIS])
-def test_ranks_of_cards_meet(cards, tmp_path, way):
+def test_ranks_of_gpus_meet(gpus, tmp_path, way):
     path = tmp_path / "id"
     port = RANKS["free_port"]()
     if way == "stale file":
@@ -215,7 +215,7 @@ def test_ranks_of_cards_meet(cards, tmp_path, way):
         way if way in SPARING else "plain",
         2,
         [sys.executable, "-c", SUM.format(60)],
-        cards | settings,
+        gpus | settings,
     )
     assert (
         done.returncode == 0 and done.stdout.count("[0.0, 1.0]") == 2 and "cuda:1" in done.stdout
@@ -224,7 +224,7 @@ def test_ranks_of_cards_meet(cards, tmp_path, way):
 
 
 @pytest.mark.parametrize("is_standalone", [False, True])
-def test_torchrun_starts_ranks_of_cards(cards, tmp_path, is_standalone):
+def test_torchrun_starts_ranks_of_gpus(gpus, tmp_path, is_standalone):
     pytest.importorskip("torch", reason="PyTorch is not installed")
     script = tmp_path / "train.py"
     script.write_text(SUM.format(60))
@@ -234,7 +234,7 @@ def test_torchrun_starts_ranks_of_cards(cards, tmp_path, is_standalone):
         way = ["--master-addr=127.0.0.1", f"--master-port={RANKS['free_port']()}"]
     done = subprocess.run(
         [sys.executable, "-m", "torch.distributed.run", "--nproc-per-node=2", *way, script],
-        env=os.environ | cards,
+        env=os.environ | gpus,
         capture_output=True,
         text=True,
         timeout=200,
@@ -244,11 +244,11 @@ def test_torchrun_starts_ranks_of_cards(cards, tmp_path, is_standalone):
     assert done.stdout.count("[0.0, 1.0]") == 2 and "cuda:1" in done.stdout
 
 
-def test_rank_0_lets_nobody_in_without_the_token(cards):
+def test_rank_0_lets_nobody_in_without_the_token(gpus):
     port = RANKS["free_port"]()
     job = (
         os.environ
-        | cards
+        | gpus
         | {"MASTER_ADDR": "127.0.0.1", "MASTER_PORT": str(port), "WORLD_SIZE": "2"}
     )
 
@@ -271,9 +271,9 @@ ONE_HOST = {"MASTER_ADDR": "127.0.0.1", "WORLD_SIZE": "2", "LOCAL_WORLD_SIZE": "
 
 
 @pytest.mark.parametrize("run_id", ["", "none"])
-def test_the_default_token_is_a_secret_of_the_user(cards, tmp_path, run_id):
+def test_the_default_token_is_a_secret_of_the_user(gpus, tmp_path, run_id):
     port = RANKS["free_port"]()
-    job = os.environ | cards | ONE_HOST | {"MASTER_PORT": str(port), "TORCHELASTIC_RUN_ID": run_id}
+    job = os.environ | gpus | ONE_HOST | {"MASTER_PORT": str(port), "TORCHELASTIC_RUN_ID": run_id}
 
     def start(rank):
         own = job | {"RANK": str(rank), "XDG_CACHE_HOME": str(tmp_path)}
@@ -291,10 +291,10 @@ def test_the_default_token_is_a_secret_of_the_user(cards, tmp_path, run_id):
     assert not files[0].exists()
 
 
-def test_a_rank_that_finds_no_token_names_the_remedy(cards, tmp_path):
+def test_a_rank_that_finds_no_token_names_the_remedy(gpus, tmp_path):
     own = {"MASTER_PORT": str(RANKS["free_port"]()), "RANK": "1", "XDG_CACHE_HOME": str(tmp_path)}
     program = [sys.executable, "-c", SUM.format(0.3)]
-    env = os.environ | cards | ONE_HOST | own
+    env = os.environ | gpus | ONE_HOST | own
     done = subprocess.run(program, env=env, capture_output=True, text=True, check=False)
     assert str(tmp_path) in done.stderr and "need SPIRALTORCH_TOKEN" in done.stderr
 
@@ -303,14 +303,14 @@ def test_a_rank_that_finds_no_token_names_the_remedy(cards, tmp_path):
     ("nodes", "tasks", "node", "local"),
     [(1, "2", 0, 2), (2, "1(x2)", 1, 1), (4, "1(x3),2", 2, 1), (4, "1(x3),2", 3, 2)],
 )
-def test_ranks_of_slurm_divide_the_cores_of_their_node(cards, nodes, tasks, node, local):
+def test_ranks_of_slurm_divide_the_cores_of_their_node(gpus, nodes, tasks, node, local):
     program = "import spiraltorch as st; st.dist.init(); print(f'threads {st.num_threads()} ')"
     cores = int(subprocess.check_output([sys.executable, "-c", program]).split()[1])
     step = {"NUM_TASKS": 2, "NUM_NODES": nodes, "TASKS_PER_NODE": tasks}
     settings = {f"SLURM_STEP_{name}": str(value) for name, value in step.items()}
     settings |= {"SLURM_NODEID": str(node), "LOCAL_WORLD_SIZE": ""}
     threads = re.findall(
-        r"threads (\d+)", run("plain", 2, [sys.executable, "-c", program], cards | settings).stdout
+        r"threads (\d+)", run("plain", 2, [sys.executable, "-c", program], gpus | settings).stdout
     )
     assert threads == [str(max(1, min(cores, os.cpu_count() // local)))] * 2
 
@@ -332,9 +332,9 @@ def test_ranks_of_slurm_divide_the_cores_of_their_node(cards, nodes, tasks, node
         ({"WORLD_SIZE": ""}, "a rank without a world_size"),
     ],
 )
-def test_a_start_that_cannot_succeed_says_why(cards, settings, message):
+def test_a_start_that_cannot_succeed_says_why(gpus, settings, message):
     assert (
-        message in run("plain", 1, [sys.executable, "-c", SUM.format(0.3)], cards | settings).stdout
+        message in run("plain", 1, [sys.executable, "-c", SUM.format(0.3)], gpus | settings).stdout
     )
 
 

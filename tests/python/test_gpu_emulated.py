@@ -1,4 +1,4 @@
-"""CUDA and HIP from Python, on emulated cards; each program in a process of its own."""
+"""CUDA and HIP from Python, on emulated GPUs; each program in a process of its own."""
 
 import json
 import math
@@ -20,9 +20,9 @@ ABSENT = {
 
 
 @pytest.fixture(scope="module", params=["cuda", "hip"])
-def card(request, root, tmp_path_factory):
+def gpu(request, root, tmp_path_factory):
     """(device, environment): the vendor's libraries are the fake's, and the cache is empty."""
-    folder = tmp_path_factory.mktemp("card")
+    folder = tmp_path_factory.mktemp("gpu")
     library = folder / f"lib{request.param}.so"
     flags = ["-DFAKE_HIP"] if request.param == "hip" else []
     build_fake_gpu(root, library, *flags)
@@ -32,16 +32,16 @@ def card(request, root, tmp_path_factory):
     return request.param, ABSENT | own | {"SPIRALTORCH_CACHE_DIR": str(folder / "cache")}
 
 
-def run(card, program, **env):
-    """What a program prints as JSON; `device` is the card's."""
-    device, own = card
+def run(gpu, program, **env):
+    """What a program prints as JSON; `device` is the GPU's."""
+    device, own = gpu
     source = f"import json, spiraltorch as st\ndevice = {device!r}\n{program}"
     return json.loads(run_program(source, os.environ | own | env).stdout)
 
 
-def test_tensors_gradients_and_selections(card):
+def test_tensors_gradients_and_selections(gpu):
     found = run(
-        card,
+        gpu,
         """
 with st.SpiralSession(device="auto"):
     x = st.Tensor(2, 3, [1, 5, 3, 4, 2, 6]).requires_grad_()
@@ -52,16 +52,16 @@ print(json.dumps([x.device, x.grad.tolist(), st.midk(x, 1).indices.tolist(),
                   ball.dist(p, p * 0).tolist()]))
 """,
     )
-    assert found[0] == card[0]
+    assert found[0] == gpu[0]
     assert found[1] == [[2, 11, 6], [8, 4, 13]]
     assert found[2] == [[2], [0]]
     norms = [math.hypot(0.1, 0.5, 0.3), math.hypot(0.4, 0.2, 0.6)]
     assert found[3] == [pytest.approx([2 * math.atanh(norm)]) for norm in norms]
 
 
-def test_an_embedding_trains_there(card):
+def test_an_embedding_trains_there(gpu):
     quality = run(
-        card,
+        gpu,
         """
 from spiraltorch.embed import Hierarchy, HierarchyEmbedding
 tree = Hierarchy.from_edges([(f"n{i}", f"n{(i - 1) // 2}") for i in range(1, 31)])
@@ -92,10 +92,10 @@ def fit(device, rule=st.optim.SGD, at_once=4, rows=5, batches=6, more=(), progre
 
 
 @pytest.fixture
-def cuda(card):
-    if card[0] != "cuda":
+def cuda(gpu):
+    if gpu[0] != "cuda":
         pytest.skip("whole steps are CUDA's")
-    return card
+    return gpu
 
 
 @pytest.mark.parametrize("rule", ["SGD", "Adam"])
@@ -147,7 +147,7 @@ print(json.dumps(seen))
     assert 0 < left <= passed  # half of the work is done
 
 
-def test_tf32_is_asked_for(card):
+def test_tf32_is_asked_for(gpu):
     program = """
 fine = (st.Tensor.eye(170) * (1 + 2**-20)).to(device)
 seen = []
@@ -157,24 +157,24 @@ for following in (True, False, False):
 print(json.dumps(seen))
 """
     exact = 1 + 2**-19
-    rounded = 1 if card[0] == "cuda" else exact
-    assert run(card, program) == [[False, exact], [True, rounded], [False, exact]]
+    rounded = 1 if gpu[0] == "cuda" else exact
+    assert run(gpu, program) == [[False, exact], [True, rounded], [False, exact]]
 
 
-def test_a_card_describes_itself(card):
-    caps = run(card, "print(json.dumps(st.describe_device(device)))")
+def test_a_gpu_describes_itself(gpu):
+    caps = run(gpu, "print(json.dumps(st.describe_device(device)))")
     assert caps["available"] is True and caps["source"] == "queried" and caps["error"] is None
     assert caps["arch"] in ("sm_90", "gfx90a") and caps["compute_units"] == 104
 
 
-def test_plans_name_native_kernels_where_the_card_uses_them(card: tuple[str, dict]) -> None:
+def test_plans_name_native_kernels_where_the_gpu_uses_them(gpu: tuple[str, dict]) -> None:
     program = "print(json.dumps(st.plan('topk', 8, 65_536, 16, device=device).algorithm))"
-    assert run(card, program) == {"cuda": "chunk_maxima", "hip": "dispatch_radix"}[card[0]]
-    assert run(card, program, FAKE_GPU_ARCH="75") == "dispatch_radix"
-    assert run(card, program, SPIRALTORCH_NATIVE_KERNELS="0") == "dispatch_radix"
+    assert run(gpu, program) == {"cuda": "chunk_maxima", "hip": "dispatch_radix"}[gpu[0]]
+    assert run(gpu, program, FAKE_GPU_ARCH="75") == "dispatch_radix"
+    assert run(gpu, program, SPIRALTORCH_NATIVE_KERNELS="0") == "dispatch_radix"
 
 
-def test_errors_have_their_classes(card):
+def test_errors_have_their_classes(gpu):
     names = """
 kept = st.Tensor.ones(2, 2, device=device)
 def name(call):
@@ -186,17 +186,17 @@ large = name(lambda: st.Tensor.ones(4000, 5000, device=device))
 print(json.dumps([large, name(lambda: kept + kept)]))
 """
     fails = "cuLaunchKernel:719@2,hipModuleLaunchKernel:719@2"
-    memory, lost = run(card, names, FAKE_GPU_MEMORY="40000000", FAKE_GPU_FAIL=fails)
+    memory, lost = run(gpu, names, FAKE_GPU_MEMORY="40000000", FAKE_GPU_FAIL=fails)
     assert memory[0] == "OutOfMemory" and "largest buffer" in memory[1]
     assert lost[0] == "DeviceError" and "has failed" in lost[1] and "(719)" in lost[1]
 
 
-def test_a_missing_compiler_says_what_to_install(card):
-    device, _ = card
+def test_a_missing_compiler_says_what_to_install(gpu):
+    device, _ = gpu
     if device == "hip":
         pytest.skip("HIP's runtime may have the compiler within")
     missing = {"SPIRALTORCH_LIB_NVRTC": "/nonexistent/libnvrtc.so"}
-    error = run(card, "print(json.dumps(st.describe_device(device)['error']))", **missing)
+    error = run(gpu, "print(json.dumps(st.describe_device(device)['error']))", **missing)
     assert "/nonexistent/libnvrtc.so" in error and "pip install nvidia-cuda-nvrtc" in error
 
 
@@ -234,8 +234,8 @@ print(json.dumps({one["device"]: one["libraries"]["libnvrtc"]
     assert run(cuda, program, FAKE_GPU_DRIVER="12080", **both) == {"cuda": "12.0"}
 
 
-def test_rocblas_is_not_called_without_kernels_for_the_gpu(card, tmp_path):
-    if card[0] != "hip":
+def test_rocblas_is_not_called_without_kernels_for_the_gpu(gpu, tmp_path):
+    if gpu[0] != "hip":
         pytest.skip("rocBLAS is HIP's")
     program = """
 x = st.Tensor.ones(170, 170, device=device)
@@ -245,9 +245,9 @@ except st.DeviceError as error:
     print(json.dumps(error.call))
 """
     env = {"FAKE_GPU_FAIL": "rocblas_sgemm:13"}
-    assert run(card, program, **env) == "rocblas_sgemm"
+    assert run(gpu, program, **env) == "rocblas_sgemm"
     (tmp_path / "TensileLibrary_lazy_gfx1030.dat").touch()
-    assert run(card, program, ROCBLAS_TENSILE_LIBPATH=str(tmp_path), **env) == 170
+    assert run(gpu, program, ROCBLAS_TENSILE_LIBPATH=str(tmp_path), **env) == 170
 
 
 def check_devices(env, *flags):
@@ -263,18 +263,18 @@ def test_the_device_check_passes_on_the_cpu_and_says_what_is_missing():
 
 
 @pytest.mark.tier("gpu")
-def test_the_device_check_passes_on_a_gpu(card):
-    report = json.loads(check_devices(card[1], "--json").stdout)
-    assert report["passed"] and card[0] in [one["device"] for one in report["devices"]], report
+def test_the_device_check_passes_on_a_gpu(gpu):
+    report = json.loads(check_devices(gpu[1], "--json").stdout)
+    assert report["passed"] and gpu[0] in [one["device"] for one in report["devices"]], report
 
 
-def test_the_device_check_reports_every_failure(card):
+def test_the_device_check_reports_every_failure(gpu):
     fails = {"FAKE_GPU_FAIL": "nvrtcCompileProgram:6,hiprtcCompileProgram:6"}
-    done = check_devices(card[1] | fails | {"SPIRALTORCH_CACHE_DIR": ""}, "--json")
+    done = check_devices(gpu[1] | fails | {"SPIRALTORCH_CACHE_DIR": ""}, "--json")
     report = json.loads(done.stdout)
     checks = {one["device"]: one["checks"] for one in report["devices"]}
     assert done.returncode == 1 and not report["passed"]
     assert all(one["passed"] for one in checks["cpu"])
-    failed = {one["name"]: one["detail"] for one in checks[card[0]] if not one["passed"]}
+    failed = {one["name"]: one["detail"] for one in checks[gpu[0]] if not one["passed"]}
     assert set(failed) == {one["name"] for one in checks["cpu"]} - {"large product"}  # by BLAS
     assert "does not compile" in failed["softmax"]

@@ -3,20 +3,20 @@
 import pathlib
 
 import pytest
-from test_gpu_emulated import card, run  # noqa: F401
+from test_gpu_emulated import gpu, run  # noqa: F401
 
 
-def check(card, program):  # noqa: F811
+def check(gpu, program):  # noqa: F811
     folder = str(pathlib.Path(__file__).parent)
     head = (
         f"import sys, weakref, pytest; sys.path.append({folder!r})\nfrom emulated_arrays import *\n"
     )
-    assert run(card, f"{head}{program}\nprint(1)", FAKE_GPU_LATE="1") == 1
+    assert run(gpu, f"{head}{program}\nprint(1)", FAKE_GPU_LATE="1") == 1
 
 
-def test_memory_is_shared_both_ways(card):  # noqa: F811
+def test_memory_is_shared_both_ways(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 x = on_device(np.float32([[1, 5, 3], [4, 2, 6]]))
 ours = st.Tensor.from_dlpack(Array(x))
@@ -47,9 +47,9 @@ for unfit in (frozen, x.T, x[1:]):
     )
 
 
-def test_other_types_and_layouts_are_converted(card):  # noqa: F811
+def test_other_types_and_layouts_are_converted(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 values = np.random.default_rng(0).integers(-100, 100, (5, 7))
 for dtype in ("float32", "float64", "int8", "uint16", "int64", "bool"):
@@ -66,9 +66,9 @@ for array, expected in (
     )
 
 
-def test_streams_are_ordered_and_memory_may_be_freed_early(card):  # noqa: F811
+def test_streams_are_ordered_and_memory_may_be_freed_early(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 values = np.random.default_rng(0).permutation(3 * 67).reshape(3, 67).astype("float32")
 producer, consumer = Stream(), Stream()
@@ -101,9 +101,9 @@ assert not freed.alive
     )
 
 
-def test_neighbours_of_shared_memory_are_not_touched(card):  # noqa: F811
+def test_neighbours_of_shared_memory_are_not_touched(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 x = on_device(np.full((2, 5), 0.25, "float32"))
 x[1, 0] = np.nan
@@ -116,9 +116,9 @@ assert x[1, 1:].tolist() == [0.25] * 4
     )
 
 
-def test_imported_memory_outlives_a_consumer_of_its_export(card):  # noqa: F811
+def test_imported_memory_outlives_a_consumer_of_its_export(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 x, found, consumer = on_device(np.ones(4, "float32")), on_device(np.zeros(4, "float32")), Stream()
 view = x.view()
@@ -133,20 +133,20 @@ assert (found.sum(), x.sum()) == (4, -4)
     )
 
 
-def test_released_exports_are_reused_when_memory_runs_out(card):  # noqa: F811
+def test_released_exports_are_reused_when_memory_runs_out(gpu):  # noqa: F811
     program = """
 for _ in range(40):
     st.Tensor(np.ones((512, 1024), "float32"), device=device).__dlpack__()
 print(1)
 """
-    assert run(card, f"import numpy as np{program}", FAKE_GPU_MEMORY=str(2**24)) == 1
+    assert run(gpu, f"import numpy as np{program}", FAKE_GPU_MEMORY=str(2**24)) == 1
 
 
-def test_selection_between_the_callers_arrays(card):  # noqa: F811
-    if card[0] != "cuda":
+def test_selection_between_the_callers_arrays(gpu):  # noqa: F811
+    if gpu[0] != "cuda":
         pytest.skip("native selection is CUDA's")
     check(
-        card,
+        gpu,
         """
 from spiraltorch import _core
 
@@ -177,9 +177,9 @@ for rows, cols, k, largest in ((3, 101, 5, True), (3, 1001, 40, False), (1, 70_0
     )
 
 
-def test_weights_and_samples_stay_on_their_gpu(card):  # noqa: F811
+def test_weights_and_samples_stay_on_their_gpu(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 points, weights = np.float32([[0.5, 0], [0, -0.3], [0.1, 0.1]]), np.float32([[3], [0], [7]])
 ball, x = st.PoincareBall(), st.Tensor(points, device=device)
@@ -199,9 +199,9 @@ assert st.nn.CrossEntropy()(scores, classes).device == device
     )
 
 
-def test_the_bridge_uses_the_callers_stream_and_memory(card):  # noqa: F811
+def test_the_bridge_uses_the_callers_stream_and_memory(gpu):  # noqa: F811
     check(
-        card,
+        gpu,
         """
 from spiraltorch import _bridge, _core
 

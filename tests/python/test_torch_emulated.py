@@ -3,7 +3,7 @@
 import pathlib
 
 import pytest
-from test_gpu_emulated import card, run  # noqa: F401
+from test_gpu_emulated import gpu, run  # noqa: F401
 
 pytest.importorskip("torch", reason="PyTorch is not installed")
 
@@ -50,7 +50,7 @@ print(len(found))
 """
 
 
-def test_operations_gradients_and_topk(card):  # noqa: F811
+def test_operations_gradients_and_topk(gpu):  # noqa: F811
     path = str(pathlib.Path(__file__).parent)
     program = f"import sys; sys.path.append({path!r}){PROGRAM}"
-    assert run(card, program, FAKE_GPU_UNIFIED="1") > 30
+    assert run(gpu, program, FAKE_GPU_UNIFIED="1") > 30

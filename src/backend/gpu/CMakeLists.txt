@@ -1,4 +1,4 @@
-# What all cards share: kernels, whose texts are WGSL, and their host side.
+# What all GPUs share: kernels, whose texts are WGSL, and their host side.
 target_sources(spiraltorch PRIVATE
   affine.cpp
   attention.cpp

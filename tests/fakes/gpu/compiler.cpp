@@ -76,7 +76,7 @@ CALL NAMED(nvrtcCompileProgram, hiprtcCompileProgram)(void* handle, int, const c
     return failed;
   }
   const char* temporary = std::getenv("TMPDIR");
-  std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_card_XXXXXX";
+  std::string folder = std::string(temporary == nullptr ? "/tmp" : temporary) + "/fake_gpu_XXXXXX";
   if (mkdtemp(folder.data()) == nullptr) return 1;
   std::ofstream(folder + "/kernel.cpp") << kShim << made.text;
   const std::string command = "cd '" + folder +

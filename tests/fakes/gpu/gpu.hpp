@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <functional>
 
-// A card without a card: driver, compiler, BLAS and NCCL of CUDA in one library, or with -DFAKE_HIP
+// A GPU without a GPU: driver, compiler, BLAS and NCCL of CUDA in one library, or with -DFAKE_HIP
 // those of HIP. Kernels run on the host. A use that a real driver forbids ends the process with a
 // message.
 //

@@ -1,4 +1,4 @@
-# The cases hold for any number of ranks. SPIRALTORCH_TEST_BACKEND=nccl runs them on a real card.
+# The cases hold for any number of ranks. SPIRALTORCH_TEST_BACKEND=nccl runs them on a real GPU.
 spiraltorch_test(unit_dist unit SOURCES "collectives.cpp embeddings.cpp selection.cpp training.cpp")
 set(ranks ${PROJECT_SOURCE_DIR}/tools/ranks.py)
 foreach(mpi IN ITEMS openmpi mpich)
@@ -18,7 +18,7 @@ TSAN_OPTIONS=detect_deadlocks=0;UCX_MEM_EVENTS=no")
   endif()
 endforeach()
 
-function(on_fake_cards backend vendor count)
+function(on_fake_gpus backend vendor count)
   if(NOT vendor IN_LIST SPIRALTORCH_BACKENDS)
     return()
   endif()
@@ -30,5 +30,5 @@ function(on_fake_cards backend vendor count)
 SPIRALTORCH_TEST_BACKEND=${backend};FAKE_GPU_DEVICES=${count};FAKE_GPU_UNITS=2;\
 SPIRALTORCH_CACHE_DIR=${CMAKE_CURRENT_BINARY_DIR}/cache;ASAN_OPTIONS=intercept_tls_get_addr=0")
 endfunction()
-on_fake_cards(nccl cuda 2 CUDA NVRTC CUBLASLT NCCL)
-on_fake_cards(rccl hip 2 AMDHIP64 HIPRTC ROCBLAS RCCL)
+on_fake_gpus(nccl cuda 2 CUDA NVRTC CUBLASLT NCCL)
+on_fake_gpus(rccl hip 2 AMDHIP64 HIPRTC ROCBLAS RCCL)

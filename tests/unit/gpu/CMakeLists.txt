@@ -1,4 +1,4 @@
-# Every operation on a card against the CPU. In these runs the card is WebGPU's first adapter, which must
+# Every operation on a GPU against the CPU. In these runs the GPU is WebGPU's first adapter, which must
 # be there; SPIRALTORCH_TEST_CARD=cuda names another, and SPIRALTORCH_LONG_TESTS=1 adds inputs of all sizes.
 if(SPIRALTORCH_TEST_WGPU_LIBRARY)
   spiraltorch_test(unit_gpu unit SPLIT points=ball:*,lorentz:* SOURCES

@@ -1,4 +1,4 @@
-// Operations that a card has no kernel for.
+// Operations that a GPU has no kernel for.
 #include <array>
 
 #include "conformance.hpp"

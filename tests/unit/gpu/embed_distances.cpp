@@ -1,4 +1,4 @@
-// The goal "distances" on a card, against the host's epochs.
+// The goal "distances" on a GPU, against the host's epochs.
 #include "conformance.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
@@ -39,12 +39,12 @@ void check_like_host(const Hierarchy& hierarchy, const char* dtype) {
   options.dtype = dtype;
   const Trained host(hierarchy, options);
   options.device = to_text(kGpu);
-  const Trained card(hierarchy, options);
-  CHECK(card.embedding.vectors().device() == kGpu);
-  for (std::size_t i = 0; i < 3; ++i) CHECK(std::abs(card.losses[i] - host.losses[i]) < 1e-5);
-  const auto got = card.embedding.vectors().data(), wanted = host.embedding.vectors().data();
+  const Trained on_gpu(hierarchy, options);
+  CHECK(on_gpu.embedding.vectors().device() == kGpu);
+  for (std::size_t i = 0; i < 3; ++i) CHECK(std::abs(on_gpu.losses[i] - host.losses[i]) < 1e-5);
+  const auto got = on_gpu.embedding.vectors().data(), wanted = host.embedding.vectors().data();
   CHECK(std::ranges::equal(got, wanted, [](float a, float b) { return std::abs(a - b) < 1e-5F; }));
-  CHECK(std::abs(card.embedding.evaluate_distances(hierarchy).average_distortion -
+  CHECK(std::abs(on_gpu.embedding.evaluate_distances(hierarchy).average_distortion -
                  host.embedding.evaluate_distances(hierarchy).average_distortion) < 1e-5);
 
   HierarchyEmbedding stopped(options);

@@ -12,7 +12,7 @@ using namespace spiraltorch;
 
 namespace {
 
-// False, with a message, where the card has no kernel of its own for it (WebGPU).
+// False, with a message, where the GPU has no kernel of its own for it (WebGPU).
 bool has_pools() {
   if (!adapter_here()) return false;
   const bool found = supports(*find_backend(kGpu.type), OpId::embed_pools);
@@ -184,7 +184,7 @@ TEST_CASE("embed_pools: short steps follow the gradient") {
   check_gradient(kGpu, {.euclidean = true, .unit = 0x1p20});
 }
 
-TEST_CASE("embed_pools: a card trains as well as the CPU") {
+TEST_CASE("embed_pools: a GPU trains as well as the CPU") {
   if (!has_pools()) return;
   const Hierarchy some = dogs();
   for (const EmbeddingOptions& options : std::initializer_list<EmbeddingOptions>{
@@ -198,7 +198,7 @@ TEST_CASE("embed_pools: a card trains as well as the CPU") {
   }
 }
 
-TEST_CASE("embed_pools: a card finds held-out links as well as the CPU") {
+TEST_CASE("embed_pools: a GPU finds held-out links as well as the CPU") {
   if (!has_pools()) return;
   const auto [train, test] = dogs().split(0.2);
   EmbeddingOptions options{.dim = 10, .epochs = 60, .burn_in = 10, .dtype = "float64"};
@@ -217,7 +217,7 @@ TEST_CASE("embed_pools: a card finds held-out links as well as the CPU") {
   CHECK(found.mean_rank == fetched.evaluate_links(train, test).mean_rank);
 }
 
-TEST_CASE("embed_pools: a card stops, saves and goes on to the same bits") {
+TEST_CASE("embed_pools: a GPU stops, saves and goes on to the same bits") {
   if (!has_pools()) return;
   const Hierarchy some = dogs();
   const EmbeddingOptions options{
@@ -239,7 +239,7 @@ TEST_CASE("embed_pools: a card stops, saves and goes on to the same bits") {
   CHECK(again.vectors().data() == whole.vectors().data());
 }
 
-TEST_CASE("embed_pools: a float64 table on a card answers as its file does on the host") {
+TEST_CASE("embed_pools: a float64 table on a GPU answers as its file does on the host") {
   if (!has_pools()) return;
   const Hierarchy some = dogs();
   for (const char* manifold : {"poincare", "euclidean"}) {

@@ -1,4 +1,4 @@
-// Gradients of tables of which few rows were read, on a card.
+// Gradients of tables of which few rows were read, on a GPU.
 #include "spiraltorch/tensor/row_gradient.hpp"
 
 #include "conformance.hpp"
@@ -57,7 +57,7 @@ Tensor trained(DeviceId device, const Manifold& manifold, bool adam, bool dense)
 
 }  // namespace
 
-TEST_CASE("few rows of a long table stay rows on a card, the same ones each time") {
+TEST_CASE("few rows of a long table stay rows on a GPU, the same ones each time") {
   if (!adapter_here()) return;
   const auto found = [](DeviceId device) {
     Tensor table = table_on(device);
@@ -77,7 +77,7 @@ TEST_CASE("few rows of a long table stay rows on a card, the same ones each time
   CHECK(found(kGpu).values.data() == got.values.data());
 }
 
-TEST_CASE("a card's rows join a dense gradient, and become one where somebody reads it") {
+TEST_CASE("a GPU's rows join a dense gradient, and become one where somebody reads it") {
   if (!adapter_here()) return;
   Tensor table = Tensor::zeros(100, 2, {.requires_grad = true, .device = kGpu});
   const auto rows = IndexTensor::from_values(1, 3, {9, 3, 9}, ElementType::i32, kGpu);
@@ -90,7 +90,7 @@ TEST_CASE("a card's rows join a dense gradient, and become one where somebody re
   CHECK(table.grad()->sum().item() == 12.0);
 }
 
-TEST_CASE("steps of few rows on a card") {
+TEST_CASE("steps of few rows on a GPU") {
   if (!adapter_here()) return;
   for (const Manifold& manifold : {Manifold(Euclidean()), Manifold(PoincareBall(-1.0))}) {
     for (const bool adam : {false, true}) {

@@ -2,7 +2,7 @@
 
 // CUDA and HIP have a kernel for every operation. WebGPU has no double, so it leaves neighbours to
 // the host (embed_nearest), and trains embeddings in batches, not in pools.
-TEST_CASE("the op table is complete on cards") {
+TEST_CASE("the op table is complete on GPUs") {
   using namespace spiraltorch;
   using conformance::kGpu;
   const BackendInfo* backend = find_backend(kGpu.type);

@@ -125,8 +125,8 @@ struct Run {
   }
 };
 
-void check_close(const Run& card, const Run& cpu) {
-  const auto got = card.state(), wanted = cpu.state();
+void check_close(const Run& on_gpu, const Run& cpu) {
+  const auto got = on_gpu.state(), wanted = cpu.state();
   REQUIRE(got.size() == wanted.size());
   for (std::size_t t = 0; t < got.size(); ++t) {
     double error = 0, size = 0;
@@ -253,22 +253,22 @@ TEST_CASE("dense steps: rates of single steps and frozen parameters are heeded")
   const auto halving = [] {
     return std::make_shared<optim::StepLR>(1, 0.5, optim::Interval::step);
   };
-  Run cpu(network, {}, 8, halving()), card(network, kGpu, 8, halving());
-  for (Run* run : {&cpu, &card}) {
+  Run cpu(network, {}, 8, halving()), on_gpu(network, kGpu, 8, halving());
+  for (Run* run : {&cpu, &on_gpu}) {
     run->trainer.fit(run->model, nn::CrossEntropy(), network.batches({}), 1, {}, {.progress = {}});
     run->model->parameters().front().requires_grad_(false);
     run->epoch(network.batches({}));
   }
   CHECK(launches() == Counts{1, 1, 1, 1});
-  check_close(card, cpu);
+  check_close(on_gpu, cpu);
 }
 
-TEST_CASE("process: a card that cannot run all workgroups at once" * doctest::skip()) {
+TEST_CASE("process: a GPU that cannot run all workgroups at once" * doctest::skip()) {
   setenv("FAKE_GPU_FAIL", "cuLaunchCooperativeKernel:720", 1);
   const Network network;
-  Run cpu(network, {}), card(network, kGpu, 8);
-  for (Run* run : {&cpu, &card}) run->epoch(network.batches({}));
+  Run cpu(network, {}), on_gpu(network, kGpu, 8);
+  for (Run* run : {&cpu, &on_gpu}) run->epoch(network.batches({}));
   CHECK(launches() == Counts{0, 0, 0, 0});
   CHECK(batches_sent == 3 + 1 + 1 + 1);
-  check_close(card, cpu);
+  check_close(on_gpu, cpu);
 }

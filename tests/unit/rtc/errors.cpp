@@ -1,4 +1,4 @@
-// What goes wrong on CUDA and HIP, on emulated cards. CTest runs the cases one by one, for each
+// What goes wrong on CUDA and HIP, on emulated GPUs. CTest runs the cases one by one, for each
 // vendor.
 #include <sys/wait.h>
 #include <unistd.h>
@@ -26,7 +26,7 @@ void check_absent(const std::string& reason) {
   CAPTURE(caps.error);
   CHECK(!caps.available);
   CHECK(caps.error.find(reason) != std::string::npos);
-  check_fails(Errc::device, {reason}, [] { (void)Tensor::ones(2, 2).to(card()); });
+  check_fails(Errc::device, {reason}, [] { (void)Tensor::ones(2, 2).to(gpu_device()); });
 }
 
 std::vector<float> doubled(const Tensor& x) { return x.add(x).to(DeviceId{}).data(); }
@@ -39,13 +39,13 @@ TEST_CASE("process: no driver" * doctest::skip()) {
   check_absent("/nonexistent/driver.so");
   setenv(vendor().driver, vendor().library, 1);  // one that comes later is found
   CHECK(describe_device(vendor().device).available);
-  CHECK(resolve_device("auto") == card());
+  CHECK(resolve_device("auto") == gpu_device());
 }
 
 TEST_CASE("process: no compiler" * doctest::skip()) {
   const FakeGpu fake;
   setenv(vendor().compiler, "/nonexistent/compiler.so", 1);
-  if (card().type == DeviceType::hip) {  // older runtimes have the compiler within
+  if (gpu_device().type == DeviceType::hip) {  // older runtimes have the compiler within
     CHECK(describe_device("hip").available);
   } else {
     check_absent("libnvrtc: /nonexistent/compiler.so");
@@ -67,60 +67,60 @@ TEST_CASE("process: a driver that does not start" * doctest::skip()) {
 TEST_CASE("process: two devices" * doctest::skip()) {
   const FakeGpu fake;
   setenv("FAKE_GPU_DEVICES", "2", 1);
-  const Tensor x = Tensor::ones(2, 3).to(card(1));
-  CHECK(x.device() == card(1));
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device(1));
+  CHECK(x.device() == gpu_device(1));
   CHECK(doubled(x) == std::vector<float>(6, 2));
-  CHECK(doubled(x.to(card(0))) == std::vector<float>(6, 2));
+  CHECK(doubled(x.to(gpu_device(0))) == std::vector<float>(6, 2));
   CHECK(available_devices().size() == 3);
-  check_fails(Errc::device, {"2 present"}, [] { (void)Tensor::ones(2, 2).to(card(2)); });
-  check_fails(Errc::device, {"one device"}, [&] { (void)x.add(x.to(card(0))); });
+  check_fails(Errc::device, {"2 present"}, [] { (void)Tensor::ones(2, 2).to(gpu_device(2)); });
+  check_fails(Errc::device, {"one device"}, [&] { (void)x.add(x.to(gpu_device(0))); });
 }
 
-TEST_CASE("process: a card that the compiler does not know" * doctest::skip()) {
+TEST_CASE("process: a GPU that the compiler does not know" * doctest::skip()) {
   const FakeGpu fake;
   setenv("FAKE_GPU_ARCH", "50", 1);
-  if (card().type == DeviceType::hip) return;
+  if (gpu_device().type == DeviceType::hip) return;
   check_absent("NVRTC 13.0 does not support sm_50; pip install nvidia-cuda-nvrtc-cu12");
 }
 
 TEST_CASE("process: a driver that does not name the architecture" * doctest::skip()) {
   FakeGpu fake;
-  if (card().type == DeviceType::cuda) return;
+  if (gpu_device().type == DeviceType::cuda) return;
   const std::string newer = "hipGetDevicePropertiesR0600:1";  // ROCm 5 has the older one alone
   fake.fail(newer);
   check_absent("does not name the GPU's architecture");
   setenv("FAKE_GPU_ARCH", "gfx906:sramecc+:xnack-", 1);
-  CHECK(describe_device(card()).arch == "gfx906");
+  CHECK(describe_device(gpu_device()).arch == "gfx906");
 }
 
-TEST_CASE("process: a card newer than the compiler" * doctest::skip()) {
+TEST_CASE("process: a GPU newer than the compiler" * doctest::skip()) {
   const FakeGpu fake;
   setenv("FAKE_GPU_ARCH", "120", 1);
-  CHECK(doubled(Tensor::ones(2, 3).to(card())) == std::vector<float>(6, 2));
+  CHECK(doubled(Tensor::ones(2, 3).to(gpu_device())) == std::vector<float>(6, 2));
 }
 
 TEST_CASE("process: native kernels are turned off" * doctest::skip()) {
   const FakeGpu fake;
   const RankProblem problem{RankKind::topk, 1, 4, 2};
-  const DeviceCaps before = describe_device(card());
+  const DeviceCaps before = describe_device(gpu_device());
   const bool is_native = plan(problem, before)->algorithm == RankAlgorithm::warp_rounds;
-  CHECK(is_native == (card().type == DeviceType::cuda));
+  CHECK(is_native == (gpu_device().type == DeviceType::cuda));
   const auto stored = std::make_shared<const RankPlan>(
       replace(plan(problem, before), before, {.algorithm = RankAlgorithm::tile_sort}));
   setenv("SPIRALTORCH_NATIVE_KERNELS", "0", 1);
   CHECK((*plan_for(problem, vendor().device))->algorithm == RankAlgorithm::tile_sort);
-  CHECK(tuning_path(describe_device(card())) == tuning_path(before));
-  const Tensor x = Tensor(1, 4, {3, 9, 1, 5}).to(card());
+  CHECK(tuning_path(describe_device(gpu_device())) == tuning_path(before));
+  const Tensor x = Tensor(1, 4, {3, 9, 1, 5}).to(gpu_device());
   CHECK(rank(stored, x).values.to(DeviceId{}).data() == std::vector<float>{9, 5});
 }
 
 TEST_CASE("process: memory runs out" * doctest::skip()) {
   const FakeGpu fake;
   setenv("FAKE_GPU_MEMORY", "100000000", 1);
-  const Tensor x = Tensor::ones(3000, 5000).to(card());
+  const Tensor x = Tensor::ones(3000, 5000).to(gpu_device());
   check_fails(Errc::out_of_memory, {vendor().device, "60000000", "OutOfMemory"}, [] {
     try {
-      (void)Tensor::ones(3000, 5000).to(card());
+      (void)Tensor::ones(3000, 5000).to(gpu_device());
     } catch (const Error& e) {  // both vendors' names for it
       std::string what = e.what();
       const auto at = what.find("OUT_OF_MEMORY");
@@ -129,15 +129,16 @@ TEST_CASE("process: memory runs out" * doctest::skip()) {
     }
   });
   check_fails(Errc::out_of_memory, {"largest buffer"},
-              [] { (void)Tensor::ones(5001, 5000).to(card()); });
+              [] { (void)Tensor::ones(5001, 5000).to(gpu_device()); });
   CHECK(x.sum().item() == 15e6F);
-  { const Tensor small = Tensor::ones(1000, 5000).to(card()); }
-  CHECK(Tensor::ones(1300, 5000).to(card()).sum().item() == 6.5e6F);  // unused memory made room
+  { const Tensor small = Tensor::ones(1000, 5000).to(gpu_device()); }
+  CHECK(Tensor::ones(1300, 5000).to(gpu_device()).sum().item() ==
+        6.5e6F);  // unused memory made room
 }
 
 TEST_CASE("process: a kernel that does not compile" * doctest::skip()) {
   FakeGpu fake;
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   fake.fail("nvrtcCompileProgram:6,hiprtcCompileProgram:6");
   check_fails(Errc::device, {"[add]", "does not compile", "Fake ", "kernel.cu(7): error"},
               [&] { (void)x.add(x); });
@@ -148,7 +149,7 @@ TEST_CASE("process: a kernel that does not compile" * doctest::skip()) {
 
 TEST_CASE("process: a call that fails once" * doctest::skip()) {
   FakeGpu fake;
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   CHECK(doubled(x) == std::vector<float>(6, 2));
   fake.fail("cuLaunchKernel:1,hipModuleLaunchKernel:1");
   check_fails(Errc::device, {"[add]", "LaunchKernel", "(1)"}, [&] { (void)x.add(x); });
@@ -156,17 +157,17 @@ TEST_CASE("process: a call that fails once" * doctest::skip()) {
   CHECK(doubled(x) == std::vector<float>(6, 2));
 }
 
-TEST_CASE("process: a card that is full when it is opened" * doctest::skip()) {
+TEST_CASE("process: a GPU that is full when it is opened" * doctest::skip()) {
   FakeGpu fake;
   fake.fail("cuDevicePrimaryCtxRetain:2,hipSetDevice:2");
-  check_fails(Errc::out_of_memory, {"(2)"}, [] { (void)Tensor::ones(2, 3).to(card()); });
+  check_fails(Errc::out_of_memory, {"(2)"}, [] { (void)Tensor::ones(2, 3).to(gpu_device()); });
   fake.fail("");
-  CHECK(doubled(Tensor::ones(2, 3).to(card())) == std::vector<float>(6, 2));
+  CHECK(doubled(Tensor::ones(2, 3).to(gpu_device())) == std::vector<float>(6, 2));
 }
 
-TEST_CASE("process: a thread that cannot use the card" * doctest::skip()) {
+TEST_CASE("process: a thread that cannot use the GPU" * doctest::skip()) {
   FakeGpu fake;
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   fake.fail("cuCtxPushCurrent_v2:3,hipSetDevice:3");
   check_fails(Errc::device, {"[allocate]", "(3)"}, [&] { (void)x.add(x); });
   fake.fail("");
@@ -175,7 +176,7 @@ TEST_CASE("process: a thread that cannot use the card" * doctest::skip()) {
 
 TEST_CASE("process: a kernel that cannot be loaded" * doctest::skip()) {
   FakeGpu fake;
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   fake.fail("cuModuleLoadData:2,hipModuleLoadData:2");
   check_fails(Errc::out_of_memory, {"[add]", "ModuleLoadData"}, [&] { (void)x.add(x); });
   fake.fail("cuModuleGetFunction:500,hipModuleGetFunction:500");
@@ -186,7 +187,7 @@ TEST_CASE("process: a kernel that cannot be loaded" * doctest::skip()) {
 
 TEST_CASE("process: a lost device" * doctest::skip()) {
   FakeGpu fake;
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   fake.fail("cuLaunchKernel:719,hipModuleLaunchKernel:719");
   const std::vector<std::string> parts{"has failed", "LaunchKernel", "(719)",
                                        "restart the process"};
@@ -198,13 +199,13 @@ TEST_CASE("process: a lost device" * doctest::skip()) {
   } catch (const DeviceError& e) {
     REQUIRE(e.driver() != nullptr);
     CHECK(e.driver()->status == 719);
-    CHECK(e.driver()->device == card());
+    CHECK(e.driver()->device == gpu_device());
     CHECK(e.driver()->call.ends_with("LaunchKernel"));
   }
   CHECK(Tensor::ones(2, 3).sum().item() == 6);  // the CPU goes on
 }
 
-TEST_CASE("process: a child of one that looked for cards" * doctest::skip()) {
+TEST_CASE("process: a child of one that looked for GPUs" * doctest::skip()) {
   const FakeGpu fake;
   CHECK(describe_device(vendor().device).available);
   const pid_t child = fork();
@@ -217,12 +218,12 @@ TEST_CASE("process: a child of one that looked for cards" * doctest::skip()) {
   int status = -1;
   waitpid(child, &status, 0);
   CHECK(status == 0);
-  CHECK(doubled(Tensor::ones(2, 3).to(card())) == std::vector<float>(6, 2));
+  CHECK(doubled(Tensor::ones(2, 3).to(gpu_device())) == std::vector<float>(6, 2));
 }
 
 TEST_CASE("process: a forked child" * doctest::skip()) {
   const FakeGpu fake;
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   const pid_t child = fork();
   if (child == 0) {
     try {

@@ -14,7 +14,7 @@
 #include "spiraltorch/tensor/tensor.hpp"
 #include "temporary.hpp"
 
-/// What the tests on emulated cards share (tests/fakes/gpu). Each case has a process of its own.
+/// What the tests on emulated GPUs share (tests/fakes/gpu). Each case has a process of its own.
 namespace fake_gpu {
 
 struct Vendor {
@@ -35,12 +35,12 @@ inline const Vendor& vendor() {
   return name != nullptr && std::string(name) == "hip" ? kHip : kCuda;
 }
 
-inline spiraltorch::DeviceId card(int index = 0) {
+inline spiraltorch::DeviceId gpu_device(int index = 0) {
   using spiraltorch::DeviceType;
   return {&vendor() == &kHip ? DeviceType::hip : DeviceType::cuda, index};
 }
 
-/// A card of its own for the process, with an empty cache of kernels.
+/// A GPU of its own for the process, with an empty cache of kernels.
 class FakeGpu {
  public:
   FakeGpu() {

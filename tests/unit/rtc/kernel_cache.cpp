@@ -1,4 +1,4 @@
-// Compiled kernels that the next process finds. Those on a card run one by one.
+// Compiled kernels that the next process finds. Those on a GPU run one by one.
 #include "backend/rtc/kernel_cache.hpp"
 
 #include <sys/stat.h>
@@ -15,7 +15,7 @@ using namespace fake_gpu;
 namespace {
 
 void compute() {
-  const Tensor x = Tensor::ones(2, 3).to(card());
+  const Tensor x = Tensor::ones(2, 3).to(gpu_device());
   CHECK(x.add(x).exp().to(DeviceId{}).data().size() == 6);
 }
 

@@ -20,7 +20,7 @@ Tensor whole_numbers(std::int64_t rows, std::int64_t cols) {
 bool multiplies_right(bool trans_a = false, bool trans_b = false) {
   const Tensor a = trans_a ? whole_numbers(150, 190) : whole_numbers(190, 150);
   const Tensor b = trans_b ? whole_numbers(171, 150) : whole_numbers(150, 171);
-  return ops::matmul(a.to(card()), b.to(card()), trans_a, trans_b).data() ==
+  return ops::matmul(a.to(gpu_device()), b.to(gpu_device()), trans_a, trans_b).data() ==
          ops::matmul(a, b, trans_a, trans_b).data();
 }
 
@@ -35,14 +35,15 @@ TEST_CASE("process: products by the vendor" * doctest::skip()) {
 
   for (const std::int64_t cols : {171, 172}) {
     const Tensor x = whole_numbers(190, 150), w = whole_numbers(150, cols);
-    const Tensor bias = whole_numbers(1, cols), there = bias.to(card());
-    CHECK(ops::linear(x.to(card()), w.to(card()), &there, true).data() ==
+    const Tensor bias = whole_numbers(1, cols), there = bias.to(gpu_device());
+    CHECK(ops::linear(x.to(gpu_device()), w.to(gpu_device()), &there, true).data() ==
           ops::linear(x, w, &bias, true).data());
     const Tensor spoilt(190, 150, std::vector<float>(x.data().size(), NAN));
-    CHECK(std::isnan(ops::linear(spoilt.to(card()), w.to(card()), &there, true).at(0, 0)));
+    CHECK(std::isnan(
+        ops::linear(spoilt.to(gpu_device()), w.to(gpu_device()), &there, true).at(0, 0)));
   }
 
-  const Tensor fine = Tensor::eye(170).scale(1 + 0x1p-20).to(card());
+  const Tensor fine = Tensor::eye(170).scale(1 + 0x1p-20).to(gpu_device());
   CHECK(ops::matmul(fine, fine).at(0, 0) == 1 + 0x1p-19F);
   allow_tf32(true);
   CHECK(ops::matmul(fine, fine).at(0, 0) == (&vendor() == &kCuda ? 1 : 1 + 0x1p-19F));
