@@ -3,7 +3,6 @@
 #include <nanobind/stl/vector.h>
 
 #include <string>
-#include <vector>
 
 #include "embed.hpp"
 #include "node_arguments.hpp"

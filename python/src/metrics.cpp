@@ -7,7 +7,6 @@
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/train/metrics.hpp>
 #include <string>
-#include <utility>
 
 #include "arrays.hpp"
 #include "dataset.hpp"

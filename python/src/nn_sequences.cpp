@@ -1,5 +1,4 @@
 #include <spiraltorch/nn/transformer.hpp>
-#include <vector>
 
 #include "nn.hpp"
 #include "rank.hpp"

@@ -3,8 +3,6 @@
 #include <spiraltorch/train/fit_table.hpp>
 #include <spiraltorch/train/learning_curve.hpp>
 #include <string>
-#include <utility>
-#include <variant>
 
 #include "aliases.hpp"
 #include "arrays.hpp"

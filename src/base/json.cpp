@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <iterator>
 #include <nlohmann/json.hpp>
-#include <optional>
 
 #include "base/checksum.hpp"
 #include "base/shown.hpp"

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <charconv>
 #include <optional>
-#include <span>
 #include <string_view>
 
 #include "base/checksum.hpp"

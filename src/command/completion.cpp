@@ -2,7 +2,6 @@
 
 #include <cstdlib>
 #include <memory>
-#include <string_view>
 
 #include "base/shown.hpp"
 #include "command/built_in.hpp"

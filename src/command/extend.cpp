@@ -1,6 +1,5 @@
 #include <memory>
 #include <optional>
-#include <utility>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"

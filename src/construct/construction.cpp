@@ -1,7 +1,6 @@
 #include "construct/construction.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "base/long_call.hpp"

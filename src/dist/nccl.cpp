@@ -1,5 +1,4 @@
 // NCCL and RCCL: two libraries with the same functions.
-#include <algorithm>
 #include <array>
 #include <utility>
 

@@ -1,6 +1,5 @@
 // Draws a confusion matrix as SVG.
 #include <algorithm>
-#include <array>
 #include <cmath>
 
 #include "base/columns.hpp"

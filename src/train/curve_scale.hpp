@@ -16,14 +16,11 @@ class CurveScale {
   [[nodiscard]] double height(double value) const;
   /// The number at a height.
   [[nodiscard]] double value(double height) const;
-  /// Whether the axis is logarithmic, which it is if the maximum exceeds a hundred times the
-  /// minimum.
-  [[nodiscard]] bool in_tens() const noexcept { return in_tens_; }
   /// Whether there is any finite number.
   [[nodiscard]] bool has_numbers() const noexcept { return most_ >= least_; }
 
  private:
-  bool in_tens_ = false;
+  bool in_tens_ = false;  // logarithmic, as the maximum exceeds a hundred times the minimum
   double least_;
   double most_;
 };

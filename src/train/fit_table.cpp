@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
-#include <span>
-#include <string_view>
 #include <utility>
 
 #include "base/shown.hpp"

@@ -1,7 +1,5 @@
 // `predict`: a module's outputs for tensors and loaders.
 #include <algorithm>
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>

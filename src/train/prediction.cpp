@@ -2,12 +2,9 @@
 #include "spiraltorch/train/prediction.hpp"
 
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <cmath>
-#include <memory>
 #include <numeric>
-#include <optional>
 
 #include "base/checks.hpp"
 #include "base/columns.hpp"

@@ -1,7 +1,6 @@
 #include "train/random_stream.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <span>
 #include <utility>
 

@@ -1,6 +1,5 @@
 // Formats the report of `fit_table`.
 #include <charconv>
-#include <cmath>
 
 #include "base/number_text.hpp"
 #include "base/shown.hpp"

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <numeric>
 #include <unordered_map>
-#include <utility>
 #include <vector>
 
 #include "base/capitals.hpp"

@@ -1,4 +1,3 @@
-#include <memory>
 
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/parts.hpp"

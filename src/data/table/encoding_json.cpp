@@ -1,5 +1,4 @@
 // Converts a `TableEncoding` to and from JSON.
-#include <array>
 #include <bit>
 #include <cmath>
 #include <cstring>

@@ -1,7 +1,6 @@
 #include "data/table/titles.hpp"
 
 #include <algorithm>
-#include <unordered_set>
 
 #include "base/shown.hpp"
 #include "data/table/date_cell.hpp"

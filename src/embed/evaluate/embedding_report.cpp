@@ -1,8 +1,6 @@
 // `embedding_report`: ranks ancestors as `evaluate` does, then lists the nodes and the branches
 // that lose the most average precision.
 #include <algorithm>
-#include <cmath>
-#include <memory>
 
 #include "base/checks.hpp"
 #include "base/index.hpp"

@@ -1,7 +1,6 @@
 // Formats `EmbeddingReport` and `SettingsComparison` as text and as JSON, and derives the sentence
 // of advice from a comparison.
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <span>
 #include <vector>

@@ -1,8 +1,6 @@
 #include "embed/grow/precision.hpp"
 
-#include <memory>
 #include <numeric>
-#include <string_view>
 
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"

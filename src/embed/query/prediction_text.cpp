@@ -1,7 +1,6 @@
 // Formats an `EmbeddingGuess` as text and as JSON, with the hierarchy's true answer beside the
 // prediction if there is one.
 #include <algorithm>
-#include <charconv>
 
 #include "base/json.hpp"
 #include "base/number_text.hpp"

@@ -2,7 +2,6 @@
 // compare the prediction with a hierarchy if one is given.
 #include <functional>
 #include <unordered_set>
-#include <utility>
 
 #include "base/checks.hpp"
 #include "base/shown.hpp"

@@ -1,7 +1,6 @@
 #include "hierarchy/read/joined_trees.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "base/index.hpp"
 #include "base/shown.hpp"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <unordered_set>
-#include <utility>
 
 #include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"

@@ -1,6 +1,3 @@
-#include <algorithm>
-#include <memory>
-#include <utility>
 
 #include "base/shown.hpp"
 #include "hierarchy/read/graph_rows.hpp"

@@ -1,6 +1,5 @@
 #include "hierarchy/read/tree_names.hpp"
 
-#include <algorithm>
 #include <cstring>
 
 #include "base/index.hpp"

@@ -1,7 +1,5 @@
 #include "base/json.hpp"
 
-#include <algorithm>
-
 #include "base/index.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "spiraltorch/base/error.hpp"

@@ -1,20 +1,67 @@
 // Reads Graphviz's DOT language, with an explicit stack for subgraphs.
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "base/shown.hpp"
-#include "io/graph/dot_attributes.hpp"
 #include "io/graph/dot_text.hpp"
 #include "io/graph/dot_tokens.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
 namespace {
+
+/// A parsed attribute list, such as [label="is a", weight=2].
+struct DotAttributes {
+  bool hidden = false;
+  bool back = false;  ///< dir=back: the arrow points to the first node
+  std::string label{};
+  std::string relation{};
+  std::string key{};  ///< distinguishes parallel edges, and may name their relation
+  std::string weight{};
+
+  /// Stores an attribute, or ignores an unknown one. `value` is the raw text, and `node` replaces
+  /// "\N" in a label.
+  void set(std::string_view name, std::string_view value, bool html, std::string_view node);
+  /// The edge's relation; empty if its label is a number or a long text.
+  [[nodiscard]] std::string_view edge_name() const;
+};
+
+constexpr std::size_t kLongDotWord = 256;  // bytes
+
+std::string short_dot_word(std::string_view value) {
+  return std::string(value.size() > kLongDotWord ? std::string_view{} : value);
+}
+
+void DotAttributes::set(std::string_view name, std::string_view value, bool html,
+                        std::string_view node) {
+  if (name == "label") {
+    label = html ? dot_html_text(value) : dot_label(value, node);
+  } else if (name == "relation") {
+    relation = short_dot_word(value);
+  } else if (name == "key") {
+    key = short_dot_word(value);
+  } else if (name == "weight") {
+    weight = short_dot_word(value);
+  } else if (name == "style") {
+    hidden = value.find("invis") != std::string_view::npos;
+  } else if (name == "dir") {
+    back = value == "back";
+  }
+}
+
+std::string_view DotAttributes::edge_name() const {
+  for (const std::string* name : {&relation, &key, &label}) {
+    if (!name->empty() && name->size() <= kLongDotWord && !number_of(*name)) return *name;
+  }
+  return {};
+}
 
 /// Consumes "strict digraph name {". Returns false if something else comes.
 bool take_dot_heading(DotTokens& tokens, bool& directed) {

@@ -1,5 +1,9 @@
 // Reads outlines: indented lists, headings, numbered lines and the output of `tree`.
+#include <algorithm>
+#include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <unordered_set>
 #include <utility>
 #include <vector>
@@ -8,13 +12,275 @@
 #include "io/delimiter.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
-#include "io/graph/outline_dialect.hpp"
+#include "io/graph/outline_line.hpp"
+#include "io/graph/paths_lines.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
 namespace {
+
+using std::string_view;
+using OutlineKind = OutlineDialect::Kind;
+using OutlineLines = std::vector<OutlineLine>;
+
+OutlineLines read_outline(const TextLines& lines, const OutlineDialect& dialect) {
+  OutlineLines out;
+  for (const string_view line : lines) {
+    const OutlineLine read = outline_line(line, dialect);
+    if (read.kind == OutlineLine::Kind::name) out.push_back(read);
+  }
+  return out;
+}
+
+bool goes_deeper(const OutlineLines& lines) {
+  return std::adjacent_find(lines.begin(), lines.end(), [](const auto& above, const auto& below) {
+           return below.depth > above.depth;
+         }) != lines.end();
+}
+
+// Whether box-drawing lines lead to most names and do not continue between texts, as they do in a
+// table and in the output of `pstree`.
+bool is_drawn_tree(const TextLines& lines) {
+  const OutlineLines names = read_outline(lines, {.kind = OutlineKind::drawn});
+  std::size_t below = 0;
+  bool drawn = false;
+  for (const OutlineLine& line : names) {
+    if (line.name.find("\u2502") != kNone || line.name.find(" | ") != kNone) return false;
+    below += line.depth > 0 ? 1 : 0;
+    drawn = drawn || line.branch;
+  }
+  return drawn && 2 * below + 2 >= names.size();
+}
+
+// Whether equally many words stand in all lines: a table may be aligned so.
+bool have_equal_words(const TextLines& lines) {
+  const auto words = [](string_view line) { return count_cells(line, ' ', true); };
+  return lines.size() > 1 && words(lines[0]) > 1 &&
+         std::all_of(lines.begin(), lines.end(),
+                     [&](string_view line) { return words(line) == words(lines[0]); });
+}
+
+TextLines without_fences(const TextLines& lines) {
+  TextLines out;
+  bool fenced = false;
+  for (const string_view line : lines) {
+    const bool fence = trimmed(line).starts_with("```");
+    if (!fence && !fenced) out.push_back(line);
+    fenced = fenced != fence;
+  }
+  return out;
+}
+
+// Whether a text has headings of two depths, or only headings and lists. Comments above a table
+// begin with "#" too.
+bool has_headings(const TextLines& all, char mark) {
+  const TextLines lines = without_fences(all);
+  const OutlineDialect dialect{.kind = OutlineKind::headings, .heading = mark, .ordered = true};
+  std::set<std::size_t> levels;
+  TextLines text;
+  std::size_t listed = 0;
+  bool between = false;  // whether prose precedes a heading
+  for (const string_view line : lines) {
+    if (const std::size_t level = heading_level(line, mark); level > 0) {
+      levels.insert(level);
+      between = between || !text.empty();
+    } else if (outline_line(line, dialect).kind == OutlineLine::Kind::name) {
+      ++listed;
+    } else {
+      text.push_back(line);
+    }
+  }
+  if (levels.empty()) return false;
+  if (mark != '#' && (levels.size() == 1 || (mark != '=' && *levels.begin() != 1))) return false;
+  if (text.empty()) return levels.size() > 1 || listed > 0;
+  // A name above a list whose marks show depth.
+  if (mark == '*' && text.size() == 1 && text[0] == lines[0] && text[0][0] != '#') return false;
+  const bool table = have_cells(text) || have_equal_words(text);
+  return mark != '-' && levels.size() > 1 && !table && (between || listed > 0 || text.size() == 1);
+}
+
+// Whether lines are numbered as in "1 Animals", "1.1 Mammals": each number's prefix is another
+// line's number.
+bool is_numbered(const TextLines& lines) {
+  std::unordered_set<string_view> ids;
+  const OutlineLines read = read_outline(lines, {.kind = OutlineKind::numbered});
+  std::size_t numbers = 0;  // lines that end in a number, as a table's do
+  TextLines names;
+  for (const OutlineLine& line : read) {
+    if (!ids.insert(line.id).second) return false;
+    names.push_back(line.name);
+    numbers += number_of(line.name.substr(line.name.find_last_of(" \t") + 1)) ? 1 : 0;
+  }
+  if (have_cells(names)) return false;
+  std::size_t below = 0;
+  for (const OutlineLine& line : read) {
+    if (ids.contains(line.name)) return false;  // a table of children and parents
+    string_view above = line.id;
+    while (above.find('.') != kNone && (above == line.id || !ids.contains(above))) {
+      above = above.substr(0, above.rfind('.'));
+    }
+    if (!ids.contains(above)) return false;
+    below += above.size() < line.id.size() ? 1 : 0;
+  }
+  return below > 0 && read.size() == lines.size() && 2 * numbers < lines.size();
+}
+
+// Whether a list marker continues the previous one at its depth.
+bool goes_on(const OutlineLine& before, const OutlineLine& line) {
+  if (before.ordinal == 0 || line.ordinal == 0) return before.ordinal == line.ordinal;
+  return line.ordinal == before.ordinal + 1 || line.roman == before.roman + 1 ||
+         line.ordinal * before.ordinal == 1;
+}
+
+// Whether the list markers count up, from "1." below each name.
+bool count_up(const OutlineLines& lines) {
+  const auto indent = [](const OutlineLine& line) { return line.depth / kIndentStep; };
+  OutlineLines open;
+  bool any = false;
+  for (const OutlineLine& line : lines) {
+    const auto deeper = std::find_if(open.begin(), open.end(), [&](const OutlineLine& other) {
+      return indent(other) >= indent(line);
+    });
+    const bool first = deeper == open.end() || indent(*deeper) > indent(line);
+    const bool begins = line.ordinal <= 1 || line.roman == 1;
+    if (first ? !begins : !goes_on(*deeper, line)) return false;
+    any = any || line.ordinal > 0;
+    open.erase(deeper, open.end());
+    open.push_back(line);
+  }
+  return any;
+}
+
+void find_marks(const TextLines& lines, OutlineDialect& dialect) {
+  OutlineDialect marked = dialect;
+  marked.ordered = marked.lettered = true;
+  const OutlineLines all = read_outline(lines, marked);
+  const bool every =
+      std::all_of(all.begin(), all.end(), [](const OutlineLine& line) { return line.ordinal > 0; });
+  // "A. Smith" has an initial, so letters are markers only together with "1." or "II.".
+  marked.lettered = every && std::any_of(lines.begin(), lines.end(), [](string_view line) {
+                      line = trimmed(line);
+                      return number_of(line.substr(0, 1)) || line.find_first_of(".)") > 1;
+                    });
+  if (count_up(read_outline(lines, marked))) dialect = marked;
+}
+
+// Whether every parent's name ends in a colon.
+bool outline_has_keys(const OutlineLines& lines) {
+  bool any = false;
+  for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
+    if (lines[i + 1].depth <= lines[i].depth) continue;
+    if (!lines[i].name.ends_with(':')) return false;
+    any = true;
+  }
+  return any;
+}
+
+// Whether the lines are columns aligned by spaces, left or right.
+bool is_aligned(const TextLines& lines) {
+  std::size_t gaps = 0;
+  std::set<std::size_t> begins, ends;
+  for (const string_view line : lines) {
+    const std::size_t begin = line.find_first_not_of(' ');
+    const std::size_t end = line.find(' ', begin);
+    begins.insert(begin);
+    ends.insert(end);
+    gaps += trimmed(line).find("  ") != kNone ? 1 : 0;
+  }
+  const bool right = begins.size() > 1 && ends.size() == 1 && !ends.contains(kNone);
+  const bool by_one = begins.size() == 2 && *begins.rbegin() - *begins.begin() == 1;
+  return right || 2 * gaps >= lines.size() || (by_one && have_equal_words(lines));
+}
+
+// The tab width, for a text that indents with both tabs and spaces.
+std::size_t tab_width(const TextLines& lines) {
+  constexpr std::size_t kUsual = 4;
+  std::size_t least = kNone;
+  for (const string_view line : lines) {
+    const std::size_t blanks = line.find_first_not_of(' ');
+    if (blanks > 0 && line[blanks] != '\t') least = std::min(least, blanks);
+  }
+  return least == kUsual ? kUsual : 0;
+}
+
+// "dog  # barks", "dog: # barks".
+bool has_notes(const TextLines& lines) {
+  return std::any_of(lines.begin(), lines.end(), [](string_view line) {
+    return line.find("  # ") != kNone || line.find(": # ") != kNone;
+  });
+}
+
+// Lines of a diagram: "A --> B", "A <|-- B".
+bool are_linked(const TextLines& lines) {
+  const auto linked = std::count_if(lines.begin(), lines.end(), [](string_view line) {
+    return line.find("-->") != kNone || line.find("|--") != kNone || line.find("--|") != kNone;
+  });
+  return 2 * static_cast<std::size_t>(linked) >= lines.size();
+}
+
+// Whether a line such as "#dogs" has indented lines below it, which makes it a name.
+bool has_hashes(const TextLines& lines) {
+  for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
+    const bool name = lines[i].starts_with('#') && heading_level(lines[i], '#') == 0;
+    if (name && (lines[i + 1][0] == ' ' || lines[i + 1][0] == '\t')) return true;
+  }
+  return false;
+}
+
+std::optional<OutlineDialect> indented_dialect(TextLines lines) {
+  OutlineDialect dialect{.hashes = has_hashes(lines), .notes = has_notes(lines)};
+  dialect.mindmap = trimmed(lines[0]) == "mindmap";
+  if (dialect.mindmap) lines.erase(lines.begin());
+  std::erase_if(lines, [&](string_view line) {
+    return outline_line(line, dialect).kind == OutlineLine::Kind::remark;
+  });
+  TextLines texts;
+  for (string_view& line : lines) {
+    const string_view name = line.substr(0, dialect.notes ? line.find(" # ") : kNone);
+    if (!trimmed(name).empty()) line = name;
+    texts.push_back(without_mark(trimmed(line), true));
+    if (texts.back().find('\t') != kNone || texts.back().find("\",") != kNone) return {};
+  }
+  if (lines.empty() || have_cells(texts) || is_aligned(lines) || are_linked(lines)) return {};
+  dialect.tab = tab_width(lines);
+  OutlineLines read = read_outline(lines, dialect);
+  const bool rises = std::any_of(read.begin(), read.end(), [&](const OutlineLine& line) {
+    return line.depth < read[0].depth;
+  });
+  if (!goes_deeper(read) || (rises && have_equal_words(lines))) return {};
+  dialect.keys = outline_has_keys(read);
+  find_marks(lines, dialect);
+  read = read_outline(lines, dialect);
+  const auto listed =
+      std::count_if(read.begin(), read.end(), [](const auto& l) { return l.listed; });
+  dialect.listed = read[0].listed && 2 * static_cast<std::size_t>(listed) >= read.size();
+  return dialect;
+}
+
+/// Detects the dialect from the first lines; nothing if they are not an outline.
+std::optional<OutlineDialect> outline_dialect(string_view head) {
+  const TextLines lines = first_lines(head);
+  if (lines.empty()) return {};
+  // `pstree` puts several names in a row
+  for (const string_view row : {"-+-", "\u2500\u252C\u2500"}) {
+    if (lines[0].find(row) != kNone) return {};
+  }
+  if (is_drawn_tree(lines))
+    return OutlineDialect{.kind = OutlineKind::drawn, .notes = has_notes(lines)};
+  for (const char mark : {'#', '=', '*', '-'}) {
+    if (has_headings(lines, mark)) {
+      return OutlineDialect{.kind = OutlineKind::headings, .heading = mark, .ordered = true};
+    }
+  }
+  TextLines names = lines;
+  drop_remarks(names, {});
+  if (is_numbered(names)) {
+    return OutlineDialect{.kind = OutlineKind::numbered};
+  }
+  return indented_dialect(lines);
+}
 
 constexpr std::size_t kOutlineHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
 using OutlineKind = OutlineDialect::Kind;

@@ -1,5 +1,11 @@
 // Reads trees of nested XML elements, such as OPML and mind maps.
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -7,7 +13,6 @@
 #include "io/graph/formats.hpp"
 #include "io/graph/json_detection.hpp"
 #include "io/graph/nested_table.hpp"
-#include "io/graph/xml_tree_dialect.hpp"
 #include "io/word_list.hpp"
 #include "io/xml.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -15,6 +20,97 @@
 
 namespace spiraltorch::io {
 namespace {
+
+// Attributes and child elements that give a node's id or name, normalised by `json_key`.
+inline constexpr std::string_view kXmlIds = "id code";
+inline constexpr std::string_view kXmlNames =
+    "text name title label term heading caption preflabel";
+// Elements that count as leaves inside nodes of another element name. Other named children, such as
+// a phone or an address, are attributes of the node.
+inline constexpr std::string_view kXmlLeaves =
+    "leaf item subitem menuitem entry element bookmark link shortcut alias symlink url file "
+    "document "
+    "doc page article book image video track product part component person employee member user "
+    "species taxon term concept topic task place city";
+inline constexpr std::string_view kXmlNotes = "desc description definition";
+
+/// The elements of an XML document that are the nodes of a tree.
+struct XmlTreeDialect {
+  std::vector<std::string> nodes;  ///< element names: one that nests in itself, and those around it
+  std::string naming;              ///< the attribute or child element that names a node
+  bool by_attribute = false;       ///< whether `naming` is an attribute
+
+  [[nodiscard]] bool is_node(std::string_view element) const;
+};
+
+// Looks for a named element inside a named element of the same kind.
+class XmlNesting final : public XmlEvents {
+ public:
+  void begin(XmlName name, const XmlAttributes& attributes) override {
+    const std::string key = json_key(name.local);
+    if (!open_.empty() && (is_listed(kXmlNames, key) || is_listed(kXmlIds, key))) {
+      name_element(key, false);
+    }
+    open_.push_back({std::string(name.local), false});
+    attributes.each([&](XmlName attribute, std::string_view) {
+      const std::string by = json_key(attribute.local);
+      if (is_listed(kXmlNames, by) || is_listed(kXmlIds, by)) name_element(by, true);
+    });
+  }
+  void end(XmlName) override { open_.pop_back(); }
+  void text(std::string_view) override {}
+
+  [[nodiscard]] const std::optional<XmlTreeDialect>& found() const noexcept { return found_; }
+
+ private:
+  struct Open {
+    std::string element;
+    bool named;
+  };
+
+  // Records that the innermost element has a name. Names take precedence over ids, and outer
+  // elements over inner ones.
+  void name_element(const std::string& by, bool attribute) {
+    Open& inner = open_.back();
+    inner.named = true;
+    const auto outer = std::find_if(open_.begin(), open_.end() - 1, [&](const Open& open) {
+      return open.named && open.element == inner.element;
+    });
+    if (outer == open_.end() - 1) return;
+    const std::size_t rank = find_word(kXmlNames, by);
+    const Worth worth{rank == std::string::npos, outer - open_.begin(), rank};
+    if (found_ && worth > worth_) return;
+    if (!found_ || worth < worth_) found_ = XmlTreeDialect{{}, by, attribute};
+    worth_ = worth;
+    for (const Open& open : open_) {
+      if (open.named && !found_->is_node(open.element)) found_->nodes.push_back(open.element);
+    }
+  }
+
+  using Worth = std::tuple<bool, std::ptrdiff_t, std::size_t>;  // lower is better
+  Worth worth_;
+  std::vector<Open> open_;
+  std::optional<XmlTreeDialect> found_;
+};
+
+bool XmlTreeDialect::is_node(std::string_view element) const {
+  return std::find(nodes.begin(), nodes.end(), element) != nodes.end();
+}
+
+/// Detects the layout from a document's beginning; nothing if no named element nests in itself.
+std::optional<XmlTreeDialect> xml_tree_dialect(std::string_view head) {
+  const std::string root = xml_root(head);
+  const std::string_view element = XmlName(root).local;
+  if (element.empty() || element == "html" || element == "svg") return {};
+  XmlNesting nesting;
+  XmlReader reader("read", "", std::make_unique<TextBytes>(head), {}, nesting);
+  try {
+    while (reader.next()) continue;
+  } catch (const FormatError&) {
+    // The head is a truncated document.
+  }
+  return nesting.found();
+}
 
 class XmlTreeTable final : public NestedTable, private XmlEvents {
  public:

@@ -1,7 +1,6 @@
 #include "embed/train/tiles/engine.hpp"
 
 #include <algorithm>
-#include <span>
 
 #include "base/per_thread.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
