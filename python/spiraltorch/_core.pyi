@@ -103,27 +103,27 @@ def is_grad_enabled() -> bool:
     """Whether operations on tracked tensors are recorded."""
 
 class CallProgress:
-    """How far a long call is."""
+    """The progress of a long call."""
 
     @property
     def call(self) -> str:
-        """Its name, such as 'evaluate'."""
+        """The name of the call, such as 'evaluate'."""
 
     @property
     def done(self) -> int:
-        """Parts done."""
+        """The number of finished parts."""
 
     @property
     def total(self) -> int:
-        """All parts; 0 where that is not known."""
+        """The number of parts; 0 if it is unknown."""
 
     @property
     def seconds(self) -> float:
-        """Since it began."""
+        """Seconds since the call began."""
 
     @property
     def seconds_left(self) -> float | None:
-        """An estimate, or None."""
+        """The estimated remaining seconds, or None."""
 
     def __repr__(self) -> str: ...
 
@@ -141,7 +141,7 @@ class ProgressScope:
         """Watches the calls of this thread."""
 
     def __exit__(self, *args: Any) -> None:
-        """The outer scope, if there is one, hears again."""
+        """Restores the outer scope, if there is one."""
 
 def describe_device(device: str | None = None) -> dict[str, Any]:
     """
@@ -439,7 +439,7 @@ class Tensor:
 
     @overload
     def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def mean(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
@@ -447,7 +447,7 @@ class Tensor:
 
     @overload
     def mean(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def max(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
@@ -455,7 +455,7 @@ class Tensor:
 
     @overload
     def max(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def min(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
@@ -463,7 +463,7 @@ class Tensor:
 
     @overload
     def min(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     def norm(self, axis: int | None = None, *, dim: int | None = None) -> Tensor:
         """Euclidean norm over all, over rows or columns."""
@@ -476,15 +476,15 @@ class Tensor:
 
     @overload
     def var(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def std(self, axis: int | None = None, *, ddof: float = 0.0, dim: int | None = None) -> Tensor:
-        """The root of var."""
+        """The standard deviation: the square root of var."""
 
     @overload
     def std(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def argmax(self, axis: int | None = None, *, dim: int | None = None) -> IndexTensor:
@@ -494,15 +494,15 @@ class Tensor:
 
     @overload
     def argmax(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def argmin(self, axis: int | None = None, *, dim: int | None = None) -> IndexTensor:
-        """The same for the smallest."""
+        """The position of the smallest element; see argmax."""
 
     @overload
     def argmin(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     def eq(self, other: spiraltorch.typing.TensorLike | float) -> Mask:
         """Where elements are equal. == checks whether two names are one tensor."""
@@ -591,7 +591,7 @@ class Mask:
 
     @property
     def dtype(self) -> spiraltorch.typing.BoolType:
-        """bool, as NumPy has it."""
+        """The NumPy dtype bool."""
 
     @overload
     def any(self) -> bool:
@@ -599,7 +599,7 @@ class Mask:
 
     @overload
     def any(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def all(self) -> bool:
@@ -607,7 +607,7 @@ class Mask:
 
     @overload
     def all(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     @overload
     def sum(self) -> int:
@@ -615,7 +615,7 @@ class Mask:
 
     @overload
     def sum(self, axis: Any | None = None, *, out: Any | None, **options: Any) -> Any:
-        """As NumPy's function of that name calls it."""
+        """The overload that NumPy's function of the same name calls."""
 
     def count(self) -> int:
         """How many are true."""
@@ -628,7 +628,7 @@ class Mask:
         """Two."""
 
     def numpy(self) -> spiraltorch.typing.BoolArray:
-        """The same as an array of NumPy, read-only."""
+        """The mask as a read-only NumPy array."""
 
     def __array__(self, dtype: Any = None, copy: Any = None) -> spiraltorch.typing.BoolArray: ...
 
@@ -2161,13 +2161,13 @@ class LearnableBall(Module):
         """The parameter p of the curvature -exp(p)."""
 
     def curvature(self) -> Tensor:
-        """(1, 1): as it is now, tracked."""
+        """The current curvature, as a (1, 1) tensor with a gradient."""
 
     def to_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """Points, tangent vectors or distances in the ball of curvature -1."""
 
     def from_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """And back."""
+        """The inverse of to_unit."""
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """x, or its radial projection to the boundary."""
@@ -2970,14 +2970,14 @@ class EncodedColumn:
 
     @property
     def first(self) -> int:
-        """Of the input's columns."""
+        """The index of its first input column."""
 
     @property
     def width(self) -> int: ...
 
     @property
     def categories(self) -> list[str]:
-        """Of a category, most frequent first."""
+        """The categories of a categorical column, most frequent first."""
 
     @property
     def indices(self) -> bool:
@@ -2995,15 +2995,17 @@ class EncodedTarget:
 
     @property
     def classes(self) -> list[str]:
-        """None of them: the target is a number."""
+        """The names of the classes; empty if the target is a number."""
 
     @property
     def mean(self) -> float:
-        """Of a number in the training rows, weighted if they have weights."""
+        """
+        The mean of a numeric target in the training rows, weighted if they have weights.
+        """
 
     @property
     def deviation(self) -> float:
-        """The same; 1 where all are equal."""
+        """The standard deviation of a numeric target; 1 if all values are equal."""
 
 class TableEncoding:
     """
@@ -3012,7 +3014,7 @@ class TableEncoding:
 
     @property
     def width(self) -> int:
-        """Columns of the input."""
+        """The number of input columns."""
 
     @property
     def columns(self) -> list[EncodedColumn]: ...
@@ -3043,11 +3045,11 @@ class TableEncoding:
         """
 
     def to_json(self) -> str:
-        """All of it as JSON."""
+        """The encoding as JSON."""
 
     @staticmethod
     def from_json(json: str) -> TableEncoding:
-        """What to_json wrote."""
+        """Reads what to_json wrote."""
 
     def __getstate__(self) -> str: ...
 
@@ -3056,7 +3058,7 @@ class TableEncoding:
     def __repr__(self) -> str: ...
 
 class TableColumn:
-    """What was found out about a column."""
+    """The detected type and statistics of a column."""
 
     @property
     def name(self) -> str: ...
@@ -3066,11 +3068,11 @@ class TableColumn:
 
     @property
     def gaps(self) -> int:
-        """Rows without a value."""
+        """The number of rows with a missing value."""
 
     @property
     def examples(self) -> list[str]:
-        """Its first different values."""
+        """Its first distinct values."""
 
     @property
     def why(self) -> str: ...
@@ -3151,23 +3153,23 @@ class Metric:
 
     @property
     def name(self) -> str:
-        """What it is called."""
+        """The metric's name."""
 
     @property
     def higher_is_better(self) -> bool:
         """Whether early stopping waits for larger values."""
 
     def fresh(self) -> Metric:
-        """An empty one of the same kind."""
+        """A new, empty metric of the same kind."""
 
     def update(self, *args: Any, **kwargs: Any) -> None:
-        """Counts a batch: what the module gave, and what is true."""
+        """Accumulates a batch of predictions and targets."""
 
     def merge(self, other: Metric) -> None:
-        """Takes over what another one of the same kind has gathered."""
+        """Adds what another metric of the same kind has accumulated."""
 
     def value(self) -> float:
-        """Of all batches so far; NaN without any."""
+        """The score of all batches so far; NaN without any."""
 
     def __repr__(self) -> str: ...
 
@@ -3621,11 +3623,11 @@ class Prediction:
 
     @property
     def outputs(self) -> Tensor:
-        """As the module gave them, on the CPU."""
+        """The module's raw outputs, on the CPU."""
 
     @property
     def names(self) -> list[str]:
-        """Of the classes; empty if they are not known."""
+        """The names of the classes; empty if they are not known."""
 
     @property
     def classes(self) -> list[int]:
@@ -3660,7 +3662,7 @@ def predict(module: Module, rows: spiraltorch.typing.AnyRows) -> Prediction:
     """
 
 class ConfusionMatrix:
-    """How many rows of each class were taken for which."""
+    """Counts of rows by true and predicted class."""
 
     def svg(self) -> str:
         """The plot as SVG."""
@@ -3670,7 +3672,7 @@ class ConfusionMatrix:
 
     @property
     def names(self) -> list[str]:
-        """Of the classes."""
+        """The names of the classes."""
 
     @property
     def rows(self) -> int:
@@ -3703,7 +3705,7 @@ class ConfusionMatrix:
         """For each class, the fraction of its rows that were predicted as it."""
 
     def most_confused(self, count: int = 10) -> list[tuple[str, str, int]]:
-        """(truth, taken for, rows) of different classes, most rows first."""
+        """(true class, predicted class, rows) of the errors, most rows first."""
 
     def __str__(self) -> str: ...
 
@@ -3715,7 +3717,9 @@ def confusion_matrix(prediction: Prediction, targets: spiraltorch.typing.ArrayLi
     """
 
 class LearningCurve:
-    """How the loss and each metric of a fit went, the best epoch marked."""
+    """
+    The loss and each metric of a fit by epoch, with the best epoch marked.
+    """
 
     def svg(self) -> str:
         """The plot as SVG."""
@@ -3725,7 +3729,7 @@ class LearningCurve:
 
     @property
     def best_epoch(self) -> int | None:
-        """The marked one, or None."""
+        """The best epoch, or None."""
 
     @property
     def series(self) -> dict[str, tuple[list[float], list[float]]]:
@@ -3749,7 +3753,7 @@ class TableModel(Module):
 
     @staticmethod
     def open(path: spiraltorch.typing.AnyPath) -> TableModel:
-        """What save wrote."""
+        """Reads what save wrote."""
 
     def predict(self, rows: spiraltorch.typing.TensorLike | spiraltorch.typing.TableRows, *, encoding: str | None = None, decimal: str | None = None) -> Prediction:
         """
@@ -3767,23 +3771,23 @@ class TableModel(Module):
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
 class TableReport:
-    """How a table's model was trained, and what it is worth."""
+    """How a table's model was trained, and its scores on held-out rows."""
 
     @property
     def table(self) -> str:
-        """What the columns were taken for."""
+        """The table, with the detected types of its columns."""
 
     @property
     def trained(self) -> int:
-        """Rows that trained."""
+        """The number of training rows."""
 
     @property
     def tested(self) -> int:
-        """Rows that were held out."""
+        """The number of held-out rows."""
 
     @property
     def metrics(self) -> dict[str, float]:
-        """Of the rows that were held out, by name."""
+        """The metrics of the held-out rows, by name."""
 
     @property
     def baseline(self) -> float | None:
@@ -3800,7 +3804,7 @@ class TableReport:
     @property
     def positive_class(self) -> str | None:
         """
-        Of two classes, the one that f1 is about. Of more, f1 is the macro average.
+        With two classes, the positive class of f1. With more, f1 is the macro average.
         """
 
     @property
@@ -3813,11 +3817,11 @@ class TableReport:
 
     @property
     def confusion(self) -> ConfusionMatrix | None:
-        """Their ConfusionMatrix, or None."""
+        """The ConfusionMatrix of the held-out rows, or None."""
 
     @property
     def history(self) -> History:
-        """Of the fit."""
+        """The training history."""
 
     @property
     def seconds(self) -> float:
@@ -3828,7 +3832,7 @@ class TableReport:
     def __repr__(self) -> str: ...
 
 class TableFit:
-    """A table's trained model, and the report of it."""
+    """A table's trained model and its report."""
 
     @property
     def model(self) -> TableModel: ...
@@ -4581,12 +4585,12 @@ class HierarchyEmbedding:
     @staticmethod
     def read_points(path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, manifold: str = 'poincare', curvature: float = -1.0) -> HierarchyEmbedding:
         """
-        The same from word2vec's text format, CSV, rows of numbers or safetensors.
+        Reads points from word2vec's text format, CSV, rows of numbers or safetensors.
         """
 
     @staticmethod
     def from_gensim(model: Any) -> HierarchyEmbedding:
-        """The same of a gensim PoincareModel."""
+        """An embedding of the points of a gensim PoincareModel."""
 
     def export_table(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
@@ -4643,7 +4647,7 @@ class HierarchyEmbedding:
         """
 
 class ComparedSetting:
-    """A setting that was tried, and what it gave."""
+    """A setting that was tried, and its scores."""
 
     @property
     def dim(self) -> int: ...
@@ -4668,15 +4672,15 @@ class SettingsComparison:
 
     @property
     def settings(self) -> list[ComparedSetting]:
-        """As they were trained."""
+        """The settings, in the order of their training."""
 
     @property
     def nodes(self) -> int:
-        """That they were trained on."""
+        """The number of nodes that they were trained on."""
 
     @property
     def sampled(self) -> bool:
-        """Whether these were drawn from more."""
+        """Whether the nodes are a sample."""
 
     @property
     def finished(self) -> bool:
@@ -4684,7 +4688,7 @@ class SettingsComparison:
 
     @property
     def advice(self) -> str:
-        """What the other settings would give over the first one."""
+        """How the other settings compare with the first one."""
 
     def smallest_dim(self, objective: str = 'papers', within: float = 0.005) -> int:
         """
@@ -4737,7 +4741,7 @@ class ReportedNode:
     def __setstate__(self, arg: tuple[str, str, int, int, float, float], /) -> None: ...
 
 class ReportedBranch:
-    """The same of all nodes below one, and itself."""
+    """The scores of a node together with its descendants."""
 
     @property
     def name(self) -> str: ...
@@ -4747,11 +4751,11 @@ class ReportedBranch:
 
     @property
     def size(self) -> int:
-        """Its nodes."""
+        """The number of its nodes."""
 
     @property
     def nodes(self) -> int:
-        """Of these, how many were ranked."""
+        """The number of its nodes that were ranked."""
 
     @property
     def pairs(self) -> int: ...
@@ -4773,19 +4777,19 @@ class EmbeddingReport:
 
     @property
     def evaluation(self) -> EmbeddingEvaluation:
-        """As `evaluate` has it."""
+        """The result of `evaluate`."""
 
     @property
     def worst_nodes(self) -> list[ReportedNode]:
-        """Those with the worst mean ranks."""
+        """The nodes with the worst mean ranks."""
 
     @property
     def branches(self) -> list[ReportedBranch]:
-        """Those that cost the most MAP."""
+        """The branches that lower the MAP most."""
 
     @property
     def comparison(self) -> SettingsComparison | None:
-        """Of this setting with others."""
+        """A comparison of this setting with others."""
 
     @property
     def advice(self) -> str:
@@ -4838,7 +4842,7 @@ class EmbeddingGuess:
 
     @property
     def labels(self) -> list[str]:
-        """What the hierarchy calls them, else names."""
+        """The labels of the nodes; a node without one has its name."""
 
     @property
     def in_hierarchy(self) -> list[bool] | None:
@@ -4858,7 +4862,7 @@ class EmbeddingGuess:
 
     @property
     def missing_labels(self) -> list[str]:
-        """As labels, of missing."""
+        """The labels of `missing`."""
 
     @property
     def names(self) -> list[str]:
@@ -4911,7 +4915,7 @@ class EmbeddingGrowth:
 
     @property
     def moved(self) -> list[str]:
-        """Nodes from before that have another point now."""
+        """Existing nodes whose points changed."""
 
     def __repr__(self) -> str: ...
 
@@ -4938,7 +4942,7 @@ class VectorGuide:
 
     @property
     def width(self) -> int:
-        """Numbers of a vector."""
+        """The length of an exported vector."""
 
     @property
     def candidates(self) -> int:
@@ -5039,7 +5043,7 @@ class Index:
 
     @overload
     def nearest(self, row: int, k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> list[tuple[str, float]]:
-        """The same for a point that is called by its row."""
+        """The k nearest other points of the point in this row."""
 
     @overload
     def nearest(self, points: spiraltorch.typing.Points | Sequence[str], k: int = 10, ancestors: bool = False, rows: Sequence[int] | IndexTensor | Mask | spiraltorch.typing.SupportsArray | None = None) -> tuple[IndexTensor, Tensor]:
@@ -5053,7 +5057,7 @@ class Index:
         """
 
     def add(self, points: spiraltorch.typing.Points, names: Sequence[str] | None = None) -> int:
-        """Takes new points in; returns the first one's row."""
+        """Adds points and returns the row of the first."""
 
     def row(self, name: str | int) -> int:
         """The row of a name."""
@@ -5066,7 +5070,7 @@ class Index:
 
     @property
     def width(self) -> int:
-        """Numbers of a point as it is given."""
+        """The number of coordinates of a point."""
 
     @property
     def nbytes(self) -> int:
@@ -5221,23 +5225,25 @@ class AboveBand:
     def __setstate__(self, arg: tuple[float, int], /) -> None: ...
 
 class Traffic:
-    """The gradients that a trainer's rank has sent, as rings send them."""
+    """
+    The volume of gradients that a trainer's rank has sent, counted as for a ring all-reduce.
+    """
 
     @property
     def bytes_sent(self) -> int:
-        """Entries and their indices."""
+        """Bytes of gradient entries and their indices."""
 
     @property
     def bytes_saved(self) -> int:
-        """By compression."""
+        """Bytes saved by compression."""
 
     @property
     def buckets(self) -> int:
-        """That were sent."""
+        """The number of buckets sent."""
 
     @property
     def overlapped_buckets(self) -> int:
-        """Of these, while the backward pass went on."""
+        """The number of buckets sent during the backward pass."""
 
     def __repr__(self) -> str: ...
 
@@ -5255,9 +5261,9 @@ class Cluster:
         - `latency`: Seconds for a short message to arrive.
         - `message_seconds`: What a rank spends on each further message.
         - `bandwidth`: Bytes a second that a rank sends while it receives as many.
-        - `flops`: Of a network's training.
+        - `flops`: Floating-point operations a second in a network's training.
         - `memory_bandwidth`: Bytes a second of a pass over a tensor.
-        - `host_bandwidth`: The same in host memory, where embeddings are stored.
+        - `host_bandwidth`: The bandwidth of host memory, where embeddings are stored.
         - `tile_pairs`: Pairs a second that tiles train, at 10 dimensions.
         - `ranked_pairs`: Pairs a second of an evaluation, at 10 dimensions.
         - `ranks_per_core`: Above 1 where ranks take turns on fewer cores.
@@ -5277,7 +5283,7 @@ class Cluster:
 
     @property
     def flops(self) -> float:
-        """Of a network's training."""
+        """Floating-point operations a second in a network's training."""
 
     @property
     def memory_bandwidth(self) -> float:
@@ -5285,7 +5291,7 @@ class Cluster:
 
     @property
     def host_bandwidth(self) -> float:
-        """The same in host memory, where embeddings are stored."""
+        """The bandwidth of host memory, where embeddings are stored."""
 
     @property
     def tile_pairs(self) -> float:
@@ -5310,35 +5316,35 @@ class Workload:
 
     def __init__(self, *, nodes: int = 10000000, ancestors: float = 15.0, dim: int = 10, negatives: int = 200, dtype: str = 'float32', sample: int = 10000, parameters: int = 25000000, batch: int = 65536, density: float = 0.001, rows: int = 1024, cols: int = 10000000, k: int = 100) -> None:
         """
-        - `nodes`: Of a hierarchy.
-        - `ancestors`: Of a node, on average.
-        - `dim`: Of its points.
-        - `negatives`: That a tile draws.
+        - `nodes`: Nodes of the hierarchy.
+        - `ancestors`: Mean ancestors of a node.
+        - `dim`: Dimensions of the points.
+        - `negatives`: Negative samples per tile.
         - `dtype`: 'float32' or 'float64'.
         - `sample`: Nodes that an evaluation ranks.
-        - `parameters`: Of a network.
+        - `parameters`: Parameters of the network.
         - `batch`: Rows of a step.
-        - `density`: Of compressed gradients.
-        - `rows`: Of a matrix to select from.
-        - `cols`: Which the ranks divide.
-        - `k`: To select in each row.
+        - `density`: Density of compressed gradients.
+        - `rows`: Rows of the matrix to select from.
+        - `cols`: Its columns, divided among the ranks.
+        - `k`: Elements to select in each row.
         """
 
     @property
     def nodes(self) -> int:
-        """Of a hierarchy."""
+        """Nodes of the hierarchy."""
 
     @property
     def ancestors(self) -> float:
-        """Of a node, on average."""
+        """Mean ancestors of a node."""
 
     @property
     def dim(self) -> int:
-        """Of its points."""
+        """Dimensions of the points."""
 
     @property
     def negatives(self) -> int:
-        """That a tile draws."""
+        """Negative samples per tile."""
 
     @property
     def dtype(self) -> str:
@@ -5350,7 +5356,7 @@ class Workload:
 
     @property
     def parameters(self) -> int:
-        """Of a network."""
+        """Parameters of the network."""
 
     @property
     def batch(self) -> int:
@@ -5358,19 +5364,19 @@ class Workload:
 
     @property
     def density(self) -> float:
-        """Of compressed gradients."""
+        """Density of compressed gradients."""
 
     @property
     def rows(self) -> int:
-        """Of a matrix to select from."""
+        """Rows of the matrix to select from."""
 
     @property
     def cols(self) -> int:
-        """Which the ranks divide."""
+        """Its columns, divided among the ranks."""
 
     @property
     def k(self) -> int:
-        """To select in each row."""
+        """Elements to select in each row."""
 
     def __repr__(self) -> str: ...
 
@@ -5383,34 +5389,34 @@ class Cost:
 
     @property
     def divided_seconds(self) -> float:
-        """Work that more ranks make shorter."""
+        """Time of the work that is divided among the ranks."""
 
     @property
     def repeated_seconds(self) -> float:
-        """Work that every rank does whole."""
+        """Time of the work that every rank repeats."""
 
     @property
     def transfer_seconds(self) -> float:
-        """Bytes over bandwidth."""
+        """Bytes divided by bandwidth."""
 
     @property
     def latency_seconds(self) -> float:
-        """Messages, however short."""
+        """Time spent on the latency of messages."""
 
     @property
     def bytes_sent(self) -> float:
-        """By one rank."""
+        """Bytes that one rank sends."""
 
     @property
     def memory_bytes(self) -> float:
-        """Of one rank at its peak, beside the program's own."""
+        """Peak memory of one rank, without the program's own."""
 
     @property
     def seconds(self) -> float:
         """The sum of the four times."""
 
     def text(self, times: int = 1) -> str:
-        """In words, for so many epochs, steps or calls."""
+        """A description of the cost of that many epochs, steps or calls."""
 
     def __repr__(self) -> str: ...
 
@@ -5547,7 +5553,7 @@ class ShardedEmbedding:
 
     @staticmethod
     def load(folder: spiraltorch.typing.AnyPath, hierarchy: ShardedHierarchy) -> ShardedEmbedding:
-        """What `save` wrote, by any number of ranks."""
+        """Reads what `save` wrote, with any number of ranks."""
 
     @property
     def options(self) -> dict[str, Any]:
@@ -5555,7 +5561,7 @@ class ShardedEmbedding:
 
     @property
     def epochs_done(self) -> int:
-        """Burn-in included."""
+        """The finished epochs, burn-in included."""
 
     @property
     def exact_nodes(self) -> int | None:
@@ -5695,11 +5701,11 @@ class SemanticIndex:
     def __repr__(self) -> str: ...
 
 class PathAnswer:
-    """Where a text belongs."""
+    """The predicted path of a text."""
 
     @property
     def path(self) -> tuple[str, ...]:
-        """From the top; empty if no level reaches the threshold."""
+        """The nodes from the top; empty if no level reaches the threshold."""
 
     @property
     def labels(self) -> tuple[str, ...]:
@@ -5707,11 +5713,13 @@ class PathAnswer:
 
     @property
     def confidences(self) -> tuple[float, ...]:
-        """For each level: that the text belongs there or below."""
+        """For each level, the probability that the text belongs there or below."""
 
     @property
     def confidence(self) -> float:
-        """Of the class if `complete`, else of the last level; 0 without one."""
+        """
+        The confidence of the class if `complete`, else of the last level; 0 without one.
+        """
 
     @property
     def complete(self) -> bool:
@@ -5761,7 +5769,7 @@ class PathReport:
 
     @property
     def learnt(self) -> int:
-        """Texts; 0 of `evaluate`."""
+        """The number of training texts; 0 in a report of `evaluate`."""
 
     @property
     def tested(self) -> int:
@@ -5773,7 +5781,7 @@ class PathReport:
 
     @property
     def classes(self) -> int:
-        """How many the classifier has."""
+        """The number of the classifier's classes."""
 
     @property
     def untested_classes(self) -> int:
@@ -5858,10 +5866,10 @@ class PathReport:
         """
 
     def text(self) -> str:
-        """For people."""
+        """The report as text."""
 
     def json(self) -> str:
-        """All members, for programs."""
+        """The report as JSON."""
 
     def svg(self) -> str:
         """The tree, coloured by accuracy."""
@@ -5899,7 +5907,7 @@ class PathClassifier:
 
     @property
     def options(self) -> dict[str, Any]:
-        """What it was made with."""
+        """The options of its constructor."""
 
     @property
     def classes(self) -> list[tuple[str, ...]]:
@@ -5918,7 +5926,7 @@ class PathClassifier:
     @property
     def temperature(self) -> float:
         """
-        What scores are divided by, so that confidences fit the held-out texts.
+        The divisor of the scores that calibrates confidences on held-out texts.
         """
 
     @property
