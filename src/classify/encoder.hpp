@@ -19,8 +19,8 @@ struct Dropout {
 class Encoder {
  public:
   explicit Encoder(const Vocabulary& vocabulary) : vocabulary_(vocabulary) {}
-  /// Lists an item's terms. Each column's weights are normalised to the column's weight, however
-  /// long its text is.
+  /// Lists an item's terms. Each column's weights are scaled to an L2 norm proportional to the
+  /// column's weight, however long its text is.
   void encode(const Item& item, std::vector<Term>& terms, Dropout dropout = {});
   /// Appends the terms of the known n-grams among the keys. Returns the sum of squared weights of
   /// the unknown ones, which each weigh as much as the rarest.

@@ -16,8 +16,8 @@ struct Decimal {
   bool known = true;  ///< if false, "1,250" is ambiguous
 };
 
-/// Whether a record is data, not a header: all its values are numbers, other than the column
-/// numbers 0, 1, 2 … that pandas writes as a header.
+/// Whether a record is data, not a header: all its values are numbers, and they are not just column
+/// indices such as 0, 1, 2 or 1, 2, 3.
 [[nodiscard]] bool looks_like_data(const Table& record);
 
 /// Infers the decimal mark from the next records' cells in these columns. Without evidence it is a

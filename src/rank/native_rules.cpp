@@ -27,7 +27,8 @@ std::int64_t chunks_of(const RankProblem& q, std::int64_t chunk) {
   return ceil_div(q.cols + (q.cols % kQuad == 0 ? 0 : kQuad - 1), chunk);
 }
 
-// About as many maxima as chosen elements; twice as many where they lie in workgroup memory.
+// The smallest power-of-two chunk size that gives at most k × size chunks, or twice as many if the
+// row is not split.
 std::int64_t balanced_chunk(const RankProblem& q, bool split) {
   std::int64_t chunk = kQuad;
   while ((split ? 1 : 2) * std::min(q.k, q.cols) * chunk < chunks_of(q, chunk)) chunk *= 2;

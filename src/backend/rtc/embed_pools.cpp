@@ -96,7 +96,7 @@ class Epoch {
     const auto dim = static_cast<std::uint64_t>(args_.out[0].cols);
     const std::uint64_t real = width_.value == 0 ? 4 : 8;
     Parts parts;
-    parts.take(16 * nodes_);  // branches
+    parts.take(16 * nodes_);  // a Branch for each node
     rows_ = parts.take((dim + 4) / 4 * 4 * real * nodes_);
     sums_ = parts.take(8 * ((dim + 1) * nodes_ + 1));
     links_ = parts.take(4 * pairs_);

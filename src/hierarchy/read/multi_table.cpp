@@ -67,7 +67,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& 
                    [](const auto& a, const auto& b) { return a.second.naming < b.second.naming; });
   std::int64_t others = std::ssize(files) - std::ssize(found);
   for (const auto& [file, columns] : found) {
-    if (columns.naming == LabelKind::text && !find(file)) {  // the nodes already have labels
+    if (columns.naming == LabelKind::text && !find(file)) {  // an earlier table has the labels
       ++others;
     } else {
       add_labels(*file, columns, *file->open(options), to);

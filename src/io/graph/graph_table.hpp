@@ -52,7 +52,7 @@ class GraphTable : public Table {
   [[nodiscard]] std::string_view title() const noexcept { return title_; }
   [[nodiscard]] std::string_view format() const noexcept final { return title_; }
   [[nodiscard]] virtual Names node_names() const noexcept { return Names::keys; }
-  /// Known once `next` has returned false.
+  /// Which end of an edge is the parent; valid once `next` has returned false.
   [[nodiscard]] virtual Ends ends() const noexcept { return Ends::known; }
 
  protected:
