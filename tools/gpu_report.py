@@ -28,8 +28,8 @@ STAGES = {"devices": 40, "tests": 190, "sanitizer": 75, "benchmarks": 150}  # at
 BENCHMARKS = {  # what each needs beside PyTorch on a GPU
     "topk": (),
     "geoopt": ("geoopt",),
-    "encoder": ("sentence_transformers",),
-    "transformer": (),
+    "encoder": ("sentence_transformers", "cuda"),
+    "transformer": ("cuda",),
     "matmul": ("wgpu",),
 }
 # Each shard compiles its own kernels, which takes most of the time.
@@ -150,7 +150,7 @@ class Machine:
 
     def sanitizer(self) -> Iterator[Part]:
         tool = ["compute-sanitizer", "--error-exitcode", "1", "--report-api-errors", "no"]
-        tool += ["--kernel-name", "kns=spiraltorch_kernel"]
+        tool += ["--kernel-name", "kns=spiraltorch_kernel", "--launch-timeout", "0"]
         exact_blocks = {"PYTORCH_NO_CUDA_MEMORY_CACHING": "1"}  # PyTorch's cache hides overruns
         for case in ("topk", "dlpack", "attention", "ball"):
             command = [sys.executable, "tools/gpu_memory_cases.py", case]

@@ -17,7 +17,9 @@ cell_name: Callable[[Any], tuple[str | None, bool]] = _cell_name
 
 def level_name(value: Any) -> str:
     """Empty for a missing value. A column with missing values holds the number 3 as 3.0."""
-    return (cell_name(value)[0] or "").strip()
+    name = cell_name(value)[0]
+    # Stored classifiers name the float32 label 3 "3.0".
+    return "" if name is None else (name if isinstance(value, float) else str(value)).strip()
 
 
 def paths_of(y: Any, separator: str, hierarchy: Hierarchy | None = None) -> list[Path]:

@@ -1,16 +1,16 @@
 #include "cells.hpp"
 
 #include <cmath>
+#include <limits>
 
 #include "objects.hpp"
 
 namespace {
 
-// The bits of a floating-point scalar's significand; 0 for other types.
-int precision_of(nb::handle value) {
-  if (PyFloat_Check(value.ptr())) return 53;
-  const std::string type = class_name(value);
-  return type == "float16" ? 11 : type == "float32" ? 24 : type == "longdouble" ? 53 : 0;
+// The bits of a floating-point type's significand; 0 for other types.
+int precision_of(std::string_view type) {
+  if (type == "longdouble") return std::numeric_limits<long double>::digits;
+  return type == "float" ? 53 : type == "float32" ? 24 : type == "float16" ? 11 : 0;
 }
 
 bool is_integer(nb::handle value) {
@@ -21,12 +21,11 @@ bool is_integer(nb::handle value) {
 }
 
 // NaT and Decimal("NaN") differ from themselves.
-bool is_missing_object(nb::handle value) {
-  const std::string type = class_name(value);
+bool is_missing_object(nb::handle value, std::string_view type) {
   if (type == "NAType" || type == "MaskedConstant") return true;
   const nb::object differs = nb::steal(PyObject_RichCompare(value.ptr(), value.ptr(), Py_NE));
   if (!differs.is_valid()) nb::raise_python_error();
-  return class_name(differs).starts_with("bool") && nb::bool_(differs);
+  return !differs.is(Py_False) && class_name(differs).starts_with("bool") && nb::bool_(differs);
 }
 
 }  // namespace
@@ -38,12 +37,15 @@ PyCell::PyCell(nb::handle value) : value_(value) {
     kind_ = Kind::boolean;
   } else if (is_integer(value)) {
     kind_ = Kind::integer;
-  } else if (const int bits = value.is_none() ? 0 : precision_of(value); bits > 0) {
+  } else if (value.is_none()) {
+    kind_ = Kind::missing;
+  } else if (const std::string type = PyFloat_Check(value.ptr()) ? "float" : class_name(value);
+             precision_of(type) > 0) {
     const double number = PyFloat_AsDouble(value.ptr());
     const bool is_whole = std::isfinite(number) && number == std::floor(number);
     kind_ = std::isnan(number) ? Kind::missing : is_whole ? Kind::whole_float : Kind::other_float;
-    is_rounded_ = is_whole && std::abs(number) >= std::ldexp(1.0, bits);
-  } else if (value.is_none() || is_missing_object(value)) {
+    is_rounded_ = is_whole && std::abs(number) >= std::ldexp(1.0, precision_of(type));
+  } else if (is_missing_object(value, type)) {
     kind_ = Kind::missing;
   }
 }

@@ -41,7 +41,11 @@ std::optional<double> plain_number(std::string_view text) {
 
 }  // namespace
 
-std::string_view trimmed(std::string_view text) noexcept { return strip(text, " \t"); }
+std::string_view trimmed(std::string_view text) noexcept {
+  // It runs for every cell of a table, and few cells have anything to strip.
+  const bool is_bare = text.empty() || (text.front() > ' ' && text.back() > ' ');
+  return is_bare ? text : strip(text, " \t");
+}
 
 std::optional<double> number_of(std::string_view text, char decimal) {
   text = trimmed(text);
