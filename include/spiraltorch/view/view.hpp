@@ -15,7 +15,7 @@ namespace spiraltorch {
 /// Columns of a table, by name or number, whose cells a view shows for its nodes.
 struct ViewColumns {
   std::optional<std::string> link{};    ///< an address: http, https, mailto, or beside the page
-  std::optional<std::string> image{};   ///< an image's URL, loaded when its node is selected
+  std::optional<std::string> image{};   ///< the same of a picture, loaded when its node is selected
   std::optional<std::string> text{};    ///< what the node's card says
   std::optional<std::string> colour{};  ///< kinds, numbers, or colours as "#2b6fdb"
   std::optional<std::string> size{};    ///< numbers >= 0: areas of the dots

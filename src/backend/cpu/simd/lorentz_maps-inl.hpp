@@ -148,7 +148,7 @@ inline Gradients geodesic_gradients(const PlaneInput& in) {
   const Between at = between(in);
   const Radius& end = at.end.radius;
   const Angle ray = at.end.ray();
-  const Flat seen = turned({ray.cos, ray.sin}, in.ray);  // direction, relative to y's ray
+  const Flat seen = turned({ray.cos, ray.sin}, in.ray);  // from y's ray
   const W sin =
       pick(end.sinh < set(1.0), seen.across, -at.on_x * in.x.sinh * in.ray.sin / end.sinh);
   const Flat there = arriving(at.end, in);
