@@ -60,7 +60,7 @@ TEST_CASE("money, shares, gaps and classes by name") {
   CHECK(table.rows() == 3);
   CHECK(table.classes() == std::vector<std::string>{"no", "yes"});
   CHECK(table.columns()[2].kind == ColumnKind::category);
-  CHECK(table.columns()[2].missing_values == 1);
+  CHECK(table.columns()[2].gaps == 1);
   const DataLoader loader = table.loader();
   const Batch batch = whole(loader);
   CHECK(batch.target.data() == std::vector<float>{1, 0, 1});

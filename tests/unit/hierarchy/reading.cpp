@@ -58,11 +58,11 @@ TEST_CASE("a parent is one in any letter case and with any separator") {
 }
 
 TEST_CASE("ids, labels, levels and loose ends") {
-  CHECK(parse_title("taxid").form == NameKind::id);
+  CHECK(parse_title("taxid").kind == NameKind::id);
   CHECK(parse_title("taxid").stem == parse_title("parent_taxid").stem);
-  CHECK(parse_title("childName").form == NameKind::label);
+  CHECK(parse_title("childName").kind == NameKind::label);
   CHECK(parse_title("childName").role == Role::child);
-  CHECK(parse_title("grid").form == NameKind::plain);
+  CHECK(parse_title("grid").kind == NameKind::plain);
   CHECK(parse_title("source").is_edge_end);
   CHECK(parse_title("id2").role == Role::parent);
   CHECK(parse_title("Level 3").number == 3);

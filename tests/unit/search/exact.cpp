@@ -140,7 +140,7 @@ TEST_CASE("a tree is the same for any number of threads, and takes few bytes a p
   }();
   const ScopedThreadCount several(5);
   const auto five = tree_of(x, 10, false);
-  CHECK(std::ranges::equal(one->places, five->places));
+  CHECK(std::ranges::equal(one->positions, five->positions));
   CHECK(std::ranges::equal(one->boxes, five->boxes));
   CHECK(std::ranges::equal(one->children, five->children));
   CHECK(one->reaches == five->reaches);
