@@ -164,13 +164,16 @@ void check_gpu(const RankPlanFields& p) {
   const std::int64_t pieces = stride > 0 ? ranking::ceil_div(p.problem.cols, stride) : 1;
   const std::int64_t most = ranking::most_blocks(p.device.type) / p.problem.rows;
   if (pieces > most) fail_field("channel_stride", text(stride), text(most, " pieces at most"));
+  if (p.algorithm != RankAlgorithm::warp_queue) {  // whose workgroups had several rows
+    check_grid(p, ranking::spread(p.problem.rows * pieces, p.device.type));
+  }
+  if (ranking::is_retired(p.algorithm)) return;
   RankPlanFields want;
   want.algorithm = p.algorithm;
   want.choice.channel_stride = stride;
   ranking::set_merge(want);
   check_number("merge_kind", p.choice.merge_kind, want.choice.merge_kind);
   check_number("merge_detail", p.choice.merge_detail, want.choice.merge_detail);
-  check_grid(p, ranking::spread(p.problem.rows * pieces, p.device.type));
   check_number("workspace_bytes", p.workspace_bytes, ranking::gpu_workspace(p));
 }
 
@@ -207,7 +210,7 @@ void check_choice(const RankPlanFields& p) {
     check_cpu(p);
   } else if (ranking::is_native(p.algorithm)) {
     check_native(p);
-  } else if (!ranking::is_retired(p.algorithm)) {
+  } else {
     check_gpu(p);
   }
 }

@@ -137,7 +137,11 @@ TEST_CASE("what is unknown is answered with what may have been meant") {
 TEST_CASE("help has the form that programs read") {
   const CLI::App& program = parser().program();
   const std::string all = help_text(&program, "spiraltorch", CLI::AppFormatMode::Normal);
-  CHECK(holds(all, "\ncommands:\n    embed "));
+  CHECK(holds(all, "\ncommands:\n"));
+  for (const CLI::App* command : program.get_subcommands({})) {
+    const bool is_hidden = command->get_group().empty();
+    CHECK(holds(all, "\n    " + command->get_name() + " ") != is_hidden);
+  }
   CHECK(holds(all, "\n  --version "));
   const std::string embed =
       help_text(find_command(program, "embed"), "spiraltorch embed", CLI::AppFormatMode::Normal);

@@ -45,7 +45,7 @@ void check_common(const RankPlan& p) {
   check_named(p, "channel_stride", [](F& f) { f.choice.channel_stride = f.problem.cols; });
   check_named(p, "channel_stride", [](F& f) { f.choice.channel_stride = -1; });
   check_named(p, "merge_kind", [](F& f) { f.choice.merge_kind = 7; });
-  check_named(p, "merge_detail", [](F& f) { f.choice.merge_detail = 7; });
+  check_named(p, "merge_detail", [](F& f) { f.choice.merge_detail = 9; });
   check_named(p, "block", [](F& f) { ++f.block; });
   check_named(p, "sort_stage", [](F& f) { f.sort_stage = SortStage::none; });
   check_named(p, "workspace_bytes", [](F& f) { --f.workspace_bytes; });

@@ -116,6 +116,13 @@ DEVICE void store_tiles(const Formulas& f, const Tile* tiles, u32 first, u32 row
   }
 }
 
+// The translation makes `first_tops` a member only where it reads the gradient.
+template <class Formulas>
+DEVICE Tops initial_tops(Formulas& f) {
+  if constexpr (HAS_G) return f.first_tops();
+  return {};
+}
+
 DEVICE void native_main(Kernel& f) {
   const u32 group = workgroup();
   const u32 first = group * ROWS + threadIdx.x / kWarp * kTileRows;
@@ -126,7 +133,7 @@ DEVICE void native_main(Kernel& f) {
   // Threads beyond the last row repeat it and store nothing.
   const u32 own = threadIdx.x % kWarp / LANES, row = min(own, rows - 1);
   f.to_row(first + row);
-  Tops top = f.first_tops();
+  Tops top = initial_tops(f);
   await_copies();
 
   each_column<false>(tiles, row, [&](Column c) { top = tops_with(top, c); });
