@@ -223,7 +223,7 @@ using HierarchyState =
                std::vector<std::string>>;
 constexpr int kStateVersion = 1;
 
-// Definitions and then `has_id` follow the state, if there are any.
+// Definitions, `has_id` and related synonyms follow the state, up to the last that is not empty.
 AnyTuple state_of(const Hierarchy& h) {
   st::HierarchyParts p = h.parts();
   const nb::object state = nb::cast(HierarchyState{
@@ -231,20 +231,21 @@ AnyTuple state_of(const Hierarchy& h) {
       nb::bytes(p.edges.data(), p.edges.size() * sizeof(st::Edge)), std::move(p.labels),
       std::move(p.aliases), p.report.duplicate_edges, p.report.self_edges,
       std::move(p.report.read_as), std::move(p.report.skipped), std::move(p.report.warnings)});
-  if (!p.has_id.empty()) {
-    return {
-        nb::make_tuple(state, p.definitions, std::vector<int>(p.has_id.begin(), p.has_id.end()))};
-  }
+  const std::vector<int> has_id(p.has_id.begin(), p.has_id.end());
+  if (!p.related_synonyms.empty())
+    return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms)};
+  if (!has_id.empty()) return {nb::make_tuple(state, p.definitions, has_id)};
   return {p.definitions.empty() ? nb::tuple(state) : nb::make_tuple(state, p.definitions)};
 }
 
 void set_state(Hierarchy& h, const AnyTuple& stored) {
   HierarchyState state;
-  decltype(st::HierarchyParts::definitions) definitions;
+  decltype(st::HierarchyParts::definitions) definitions, related;
   std::vector<int> has_id;
-  const bool fits = stored.size() == 2 || stored.size() == 3
+  const bool fits = stored.size() >= 2 && stored.size() <= 4
                         ? nb::try_cast(stored[0], state) && nb::try_cast(stored[1], definitions) &&
-                              (stored.size() == 2 || nb::try_cast(stored[2], has_id))
+                              (stored.size() < 3 || nb::try_cast(stored[2], has_id)) &&
+                              (stored.size() < 4 || nb::try_cast(stored[3], related))
                         : nb::try_cast(stored, state);
   st::require(fits, st::Errc::dtype, "Hierarchy", "the pickled state is damaged");
   auto& [version, nodes, edges, labels, aliases, duplicates, loops, read_as, skipped, warnings] =
@@ -257,6 +258,7 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   p.edges.resize(edges.size() / sizeof(st::Edge));
   if (edges.size() > 0) std::memcpy(p.edges.data(), edges.data(), edges.size());
   p.definitions = std::move(definitions);
+  p.related_synonyms = std::move(related);
   p.has_id.assign(has_id.begin(), has_id.end());
   p.report.duplicate_edges = duplicates;
   p.report.self_edges = loops;

@@ -162,6 +162,9 @@ void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
   for (const auto& [definition, node] : parts.definitions) {
     if (ids[at(node)] >= 0) names().definitions.emplace(ids[at(node)], definition);
   }
+  for (const auto& [synonym, node] : parts.related_synonyms) {
+    if (ids[at(node)] >= 0) names().related_synonyms.emplace_back(synonym, ids[at(node)]);
+  }
   for (std::size_t i = 0; i < parts.has_id.size(); ++i) {
     if (ids[i] >= 0 && names()[ids[i]] == parts.nodes[i])
       names().set_has_id(ids[i], parts.has_id[i]);

@@ -52,6 +52,7 @@ class NodeNames : public NameTable {
 
   /// By node; the first one of a node counts.
   std::map<std::int32_t, std::string> definitions;
+  std::vector<std::pair<std::string, std::int32_t>> related_synonyms;  ///< with their nodes
 
  private:
   std::int32_t intern_alias(std::int32_t node, std::string_view name);

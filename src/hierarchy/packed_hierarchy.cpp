@@ -66,6 +66,7 @@ void unpack_texts(const SafetensorsEntry& entry, HierarchyParts& parts) {
   if (const Json* labels = json.find("labels")) labels->get_to(parts.labels);
   if (const Json* aliases = json.find("aliases")) get_pairs(*aliases, parts.aliases);
   if (const Json* texts = json.find("definitions")) get_pairs(*texts, parts.definitions);
+  if (const Json* texts = json.find("related")) get_pairs(*texts, parts.related_synonyms);
   for (const char digit : json.value<std::string>("has_id", ""))
     parts.has_id.push_back(digit == '1');
   if (!json.contains("read_as")) return;
@@ -96,6 +97,8 @@ PackedHierarchy::PackedHierarchy(const Hierarchy& hierarchy, const std::vector<s
   if (!digits.empty()) texts.set("has_id", digits);
   if (with_report) {
     if (!parts.definitions.empty()) texts.set("definitions", json_of_pairs(parts.definitions));
+    if (!parts.related_synonyms.empty())
+      texts.set("related", json_of_pairs(parts.related_synonyms));
     texts.set("duplicate_edges", parts.report.duplicate_edges);
     texts.set("self_edges", parts.report.self_edges);
     texts.set("read_as", parts.report.read_as);

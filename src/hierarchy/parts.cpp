@@ -23,6 +23,7 @@ HierarchyParts Hierarchy::parts() const {
   }
   for (const auto& [node, definition] : names_->definitions)
     out.definitions.emplace_back(definition, node);
+  out.related_synonyms = names_->related_synonyms;
   bool is_implied = true;
   for (std::int32_t i = 0; i < size() && names_->has_id_record(); ++i) {
     out.has_id.push_back(names_->has_id(i));
@@ -85,6 +86,8 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
     check(node, "definitions");
     builder.names().definitions.emplace(node, std::move(definition));
   }
+  for (const auto& synonym : parts.related_synonyms) check(synonym.second, "related_synonyms");
+  builder.names().related_synonyms = std::move(parts.related_synonyms);
   HierarchyReport& report = builder.report();
   parts.report.duplicate_edges += report.duplicate_edges;
   parts.report.self_edges += report.self_edges;

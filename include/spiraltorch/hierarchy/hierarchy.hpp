@@ -90,6 +90,8 @@ struct HierarchyParts {
   /// For each node whether its name is an id, which it keeps in other versions, rather than its
   /// label or a name that a reader derived ("Men/Shoes"). Empty where the spelling implies it.
   std::vector<bool> has_id{};
+  /// With their nodes. They serve `SemanticIndex`, and do not name a node in queries.
+  std::vector<std::pair<std::string, std::int32_t>> related_synonyms{};
 };
 
 /// How a text names a node. `id` is its entry in `Hierarchy::nodes`.

@@ -41,8 +41,9 @@ void GraphRows::take(const GraphTable& record) {
     nodes_[at(child)].removed = true;
     return;
   }
-  if (kind == GraphTable::Record::definition) {
-    if (!label.empty()) definitions_.emplace_back(child, label);
+  if (kind == GraphTable::Record::definition || kind == GraphTable::Record::related) {
+    auto& texts = kind == GraphTable::Record::related ? related_ : definitions_;
+    if (!label.empty()) texts.emplace_back(child, label);
     return;
   }
   if (!label.empty()) {
@@ -263,6 +264,9 @@ void GraphRows::name_by_keys() {
   }
   for (auto& [node, text] : definitions_) {
     if (ids[at(node)] >= 0) builder_.names().definitions.emplace(ids[at(node)], std::move(text));
+  }
+  for (const auto& [node, text] : related_) {
+    if (ids[at(node)] >= 0) builder_.names().related_synonyms.emplace_back(text, ids[at(node)]);
   }
 }
 

@@ -63,7 +63,7 @@ class GraphRows {
   NameTable relations_;
   std::vector<std::int64_t> uses_;  // edges of each relation
   std::vector<std::pair<std::int32_t, std::int32_t>> synonyms_;
-  std::vector<std::pair<std::int32_t, std::string>> definitions_;
+  std::vector<std::pair<std::int32_t, std::string>> definitions_, related_;
   std::string read_as_;
 };
 

@@ -102,10 +102,11 @@ std::string format_hierarchy(const Hierarchy& h, const OutputFormat& form, bool 
                     : form.text != nullptr ? form.text(h)
                                            : columnar_bytes(h, form.name);
   const auto names = HierarchyBuilder::names_of(h);
-  const auto synonyms = std::ranges::count_if(names->synonyms(), [&](const auto& synonym) {
+  auto synonyms = std::ranges::count_if(names->synonyms(), [&](const auto& synonym) {
     const std::string& other = names->others()[synonym.first];
     return other != h.label(synonym.second) && other != (*names)[synonym.second];
   });
+  synonyms += std::ssize(names->related_synonyms);
   if (synonyms > 0 || !names->definitions.empty()) {
     warn(text("write: ", synonyms, " synonyms and ", names->definitions.size(),
               " definitions are left out, because no output format holds them"));

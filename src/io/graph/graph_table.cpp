@@ -70,8 +70,8 @@ void GraphTable::add_label(std::string_view node, std::string_view label) {
   put(add(Record::label, node), kLabel, label);
 }
 
-void GraphTable::add_synonym(std::string_view node, std::string_view synonym) {
-  put(add(Record::synonym, node), kLabel, synonym);
+void GraphTable::add_synonym(std::string_view node, std::string_view synonym, Record kind) {
+  put(add(kind, node), kLabel, synonym);
 }
 
 void GraphTable::add_definition(std::string_view node, std::string_view definition) {

@@ -26,6 +26,7 @@ class GraphTable : public Table {
     edge,        ///< declares `kNode` a child of `kParent`, and both as nodes
     label,       ///< gives a label to a node, if it is declared
     synonym,     ///< gives it a synonym
+    related,     ///< gives it a related synonym, which does not name it
     definition,  ///< gives it a definition
     removed      ///< removes a node whatever other records say: an obsolete term
   };
@@ -68,7 +69,7 @@ class GraphTable : public Table {
   /// Adds an edge and the child's label in one record. Parents must be added first.
   void add_child(std::string_view node, std::string_view parent, std::string_view label);
   void add_label(std::string_view node, std::string_view label);
-  void add_synonym(std::string_view node, std::string_view synonym);
+  void add_synonym(std::string_view node, std::string_view synonym, Record kind = Record::synonym);
   void add_definition(std::string_view node, std::string_view definition);
   void remove_node(std::string_view node);
 

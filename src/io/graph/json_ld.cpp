@@ -120,7 +120,8 @@ class JsonLdTable final : public RdfTable {
                   std::string_view language = {}) {
     const RdfSays says = understand_predicate(term.address).says;
     const bool is_name = says == RdfSays::label || says == RdfSays::title ||
-                         says == RdfSays::synonym || says == RdfSays::explanation;
+                         says == RdfSays::synonym || says == RdfSays::related ||
+                         says == RdfSays::explanation;
     if (value.is_array()) {
       for (const Json& one : value) add_values(subject, term, one, language);
     } else if (const Json* literal = value.find("@value")) {

@@ -38,7 +38,7 @@ class OboTable final : public GraphTable {
   void take(std::string_view tag, std::string_view value);
   void take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges);
   void take_relation(std::string_view value, std::vector<Edge>& edges);
-  void take_synonym(std::string_view value);
+  void take_synonym(std::string_view value, bool is_related);
   void finish();
   void emit_term();
   void tell(const Edge& edge);
@@ -52,7 +52,7 @@ class OboTable final : public GraphTable {
   std::string name_;
   bool obsolete_ = false;
   std::string explanation_;
-  std::vector<std::string> synonyms_;
+  std::vector<std::string> synonyms_, related_;
   std::vector<std::string> replacements_;
   std::vector<Edge> edges_;
   std::vector<Edge> definition_;
@@ -176,6 +176,7 @@ void OboTable::begin(std::string_view name) {
   explanation_.clear();
   obsolete_ = false;
   synonyms_.clear();
+  related_.clear();
   replacements_.clear();
   edges_.clear();
   definition_.clear();
@@ -203,8 +204,8 @@ void OboTable::take(std::string_view tag, std::string_view value) {
     explanation_ = obo_text(value.substr(1), true);
   } else if (tag == "alt_id") {
     synonyms_.push_back(take_obo_word(value));
-  } else if (tag == "synonym" || tag == "exact_synonym") {
-    take_synonym(value);
+  } else if (tag == "synonym" || tag == "exact_synonym" || tag == "related_synonym") {
+    take_synonym(value, tag == "related_synonym");
   }
 }
 
@@ -226,9 +227,9 @@ void OboTable::take_relation(std::string_view value, std::vector<Edge>& edges) {
   }
 }
 
-// Reads a synonym: "text" EXACT [sources]. Those of other scopes name related things, and are
+// Reads a synonym: "text" EXACT [sources]. Broad and narrow ones name other things, and are
 // skipped.
-void OboTable::take_synonym(std::string_view value) {
+void OboTable::take_synonym(std::string_view value, bool is_related) {
   if (!value.starts_with('"')) return;
   value.remove_prefix(1);
   std::string text = obo_text(value, true);
@@ -237,8 +238,8 @@ void OboTable::take_synonym(std::string_view value) {
   value = value.substr(std::min(end + 1, value.size()));
   value.remove_prefix(std::min(value.find_first_not_of(kOboBlanks), value.size()));
   const std::string scope = take_obo_word(value);
-  if (scope != "BROAD" && scope != "NARROW" && scope != "RELATED") {
-    synonyms_.push_back(std::move(text));
+  if (scope != "BROAD" && scope != "NARROW") {
+    (is_related || scope == "RELATED" ? related_ : synonyms_).push_back(std::move(text));
   }
 }
 
@@ -265,6 +266,7 @@ void OboTable::emit_term() {
   add_node(id_, name_);
   add_definition(id_, explanation_);
   for (const std::string& synonym : synonyms_) add_synonym(id_, synonym);
+  for (const std::string& synonym : related_) add_synonym(id_, synonym, Record::related);
   const bool below = std::any_of(edges_.begin(), edges_.end(),
                                  [](const Edge& edge) { return edge.relation == "is_a"; });
   if (!below) edges_.insert(edges_.end(), definition_.begin(), definition_.end());

@@ -55,6 +55,7 @@ void RdfTable::emit_thing(std::size_t number) {
   }
   add_definition(name, thing.explanation);
   for (const std::string& synonym : thing.synonyms) add_synonym(name, synonym);
+  for (const std::string& synonym : thing.related) add_synonym(name, synonym, Record::related);
 }
 
 void RdfTable::emit_edge(const RdfEdge& edge) {

@@ -57,6 +57,7 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
       break;
     case RdfSays::label:
     case RdfSays::synonym:
+    case RdfSays::related:
     case RdfSays::replaced:
       spelled_.push_back({from, to, word.says});
       break;
@@ -91,6 +92,8 @@ void RdfGraph::literal(RdfSays says, std::string_view subject, const RdfObject& 
     label(thing(number(subject)), std::string(object.text), static_cast<std::uint16_t>(rank));
   } else if (says == RdfSays::synonym) {
     thing(number(subject)).synonyms.emplace_back(object.text);
+  } else if (says == RdfSays::related) {
+    thing(number(subject)).related.emplace_back(object.text);
   } else if (says == RdfSays::explanation) {
     std::string& explanation = thing(number(subject)).explanation;
     if (explanation.empty() || small_letters(object.language.substr(0, 2)) == "en")

@@ -26,7 +26,7 @@ struct RdfObject {
 struct RdfThing {
   std::string label;
   std::string explanation;
-  std::vector<std::string> synonyms;
+  std::vector<std::string> synonyms, related;
   std::int64_t line = 0;              ///< the line of its first mention
   std::uint16_t label_rank = 0xFFFF;  ///< preference of the current label; lower is better
   bool is_concept = false;

@@ -82,7 +82,8 @@ void RdfGraph::spell_labels() {
     if (spelled.says == RdfSays::label) {
       label(thing(spelled.thing), text.label, text.label_rank);
     } else {
-      thing(spelled.thing).synonyms.push_back(text.label);
+      RdfThing& own = thing(spelled.thing);
+      (spelled.says == RdfSays::related ? own.related : own.synonyms).push_back(text.label);
     }
   }
 }

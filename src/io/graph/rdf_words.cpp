@@ -91,6 +91,7 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kGermanSpace, "broaderTermInstantial", kSaysBroader},
     KnownPredicate{kGermanSpace, "broaderTermPartitive", kSaysBroader},
     KnownPredicate{kOboInOwlSpace, "hasExactSynonym", kSaysSynonym},
+    KnownPredicate{kOboInOwlSpace, "hasRelatedSynonym", {RdfSays::related}},
     KnownPredicate{kOboInOwlSpace, "hasAlternativeId", kSaysSynonym},
     KnownPredicate{kOboInOwlSpace, "id", kSaysSynonym},
     // The labels of these relations are usually in another file.

@@ -19,6 +19,7 @@ enum class RdfSays : std::uint8_t {
   label,
   title,  ///< a label of last resort
   synonym,
+  related,      ///< a related synonym
   explanation,  ///< a definition in words
   above,        ///< the object is the subject's parent
   below,        ///< the object is the subject's child
