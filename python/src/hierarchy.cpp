@@ -75,23 +75,48 @@ using GivenPaths = Given<
     "spiraltorch.typing.Frame | collections.abc.Mapping[typing.Any, typing.Any]">;
 using Texts = std::variant<std::string, std::vector<std::string>>;
 
-Hierarchy read_any(GivenPaths path, std::optional<std::vector<st::ArrowEdgeColumn>> columns,
+using Column = st::ReadOptions::Column;
+using Columns = std::variant<Column, std::vector<Column>>;
+using ColumnOrPair = std::variant<Column, std::pair<Column, Column>>;
+
+// The items of an argument that is one item or a list.
+template <class T>
+std::vector<T> listed(const std::optional<std::variant<T, std::vector<T>>>& given) {
+  if (!given) return {};
+  return given->index() == 0 ? std::vector<T>{std::get<0>(*given)} : std::get<1>(*given);
+}
+
+Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair>>& columns,
                    std::optional<bool> header, const std::optional<std::string>& delimiter,
-                   std::optional<std::string> encoding, bool reverse, std::optional<Texts> relation,
-                   std::optional<std::string> format, std::optional<std::string> part, bool lengths,
-                   std::optional<std::string> layout) {
+                   std::optional<std::string> encoding, bool reverse,
+                   const std::optional<Texts>& relation, std::optional<std::string> format,
+                   std::optional<std::string> part, bool lengths, std::optional<std::string> layout,
+                   std::optional<Column> id, const std::optional<Columns>& label,
+                   std::optional<Column> definition, const std::optional<Texts>& children,
+                   std::optional<std::string> language,
+                   const std::optional<std::string>& quotechar) {
   st::ReadOptions options;
-  if (columns) {
-    st::require(columns->size() > (layout ? 0 : 1), st::Errc::invalid_value, "read",
-                "columns must name the child and the parent, or the columns of the layout");
-    options.columns = std::move(*columns);
+  st::require(!columns || columns->size() > (layout ? 0 : 1), st::Errc::invalid_value, "read",
+              "columns must name the child and the parent, or the columns of the layout");
+  for (const ColumnOrPair& column : columns.value_or(std::vector<ColumnOrPair>{})) {
+    const auto* pair = std::get_if<1>(&column);
+    options.columns.push_back(pair != nullptr ? pair->first : std::get<0>(column));
+    if (pair == nullptr) continue;
+    options.level_labels.resize(options.columns.size());
+    options.level_labels.back() = pair->second;
   }
+  options.id = std::move(id);
+  options.label = listed(label);
+  options.no_label = label && options.label.empty();
+  options.definition = std::move(definition);
+  options.children = listed(children);
+  options.language = std::move(language);
+  options.quotechar = character("read", "quotechar", quotechar);
   options.header = header;
   options.delimiter = character("read", "delimiter", delimiter);
   options.encoding = std::move(encoding);
   options.reverse = reverse;
-  if (relation && relation->index() == 0) options.relations = {std::get<0>(*relation)};
-  if (relation && relation->index() == 1) options.relations = std::get<1>(std::move(*relation));
+  options.relations = listed(relation);
   options.format = std::move(format);
   options.part = std::move(part);
   options.lengths = lengths;
@@ -212,6 +237,10 @@ AnyDict report_of(const Hierarchy& h) {
   d["read_as"] = report.read_as;
   d["skipped"] = skipped;
   d["warnings"] = report.warnings;
+  d["options"] = nb::module_::import_("json").attr("loads")(report.options.json());
+  d["unused_columns"] = report.unused_columns;
+  d["records_without_node"] = report.records_without_node;
+  d["sample_paths"] = report.sample_paths;
   return d;
 }
 
@@ -223,15 +252,25 @@ using HierarchyState =
                std::vector<std::string>>;
 constexpr int kStateVersion = 1;
 
-// Definitions, `has_id` and related synonyms follow the state, up to the last that is not empty.
+// The options of a file that was read, its unused columns and its records without a node.
+using ReadingState = std::tuple<std::string, std::vector<std::string>, std::int64_t>;
+
+// Definitions, `has_id`, related synonyms and the reading follow the state, up to the last that is
+// not empty.
 AnyTuple state_of(const Hierarchy& h) {
   st::HierarchyParts p = h.parts();
+  const bool was_read = !p.report.read_as.empty();
   const nb::object state = nb::cast(HierarchyState{
       kStateVersion, std::move(p.nodes),
       nb::bytes(p.edges.data(), p.edges.size() * sizeof(st::Edge)), std::move(p.labels),
       std::move(p.aliases), p.report.duplicate_edges, p.report.self_edges,
       std::move(p.report.read_as), std::move(p.report.skipped), std::move(p.report.warnings)});
   const std::vector<int> has_id(p.has_id.begin(), p.has_id.end());
+  if (was_read) {
+    const ReadingState reading{p.report.options.json(), p.report.unused_columns,
+                               p.report.records_without_node};
+    return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms, reading)};
+  }
   if (!p.related_synonyms.empty())
     return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms)};
   if (!has_id.empty()) return {nb::make_tuple(state, p.definitions, has_id)};
@@ -242,10 +281,12 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   HierarchyState state;
   decltype(st::HierarchyParts::definitions) definitions, related;
   std::vector<int> has_id;
-  const bool fits = stored.size() >= 2 && stored.size() <= 4
+  ReadingState reading{"{}", {}, 0};
+  const bool fits = stored.size() >= 2 && stored.size() <= 5
                         ? nb::try_cast(stored[0], state) && nb::try_cast(stored[1], definitions) &&
                               (stored.size() < 3 || nb::try_cast(stored[2], has_id)) &&
-                              (stored.size() < 4 || nb::try_cast(stored[3], related))
+                              (stored.size() < 4 || nb::try_cast(stored[3], related)) &&
+                              (stored.size() < 5 || nb::try_cast(stored[4], reading))
                         : nb::try_cast(stored, state);
   st::require(fits, st::Errc::dtype, "Hierarchy", "the pickled state is damaged");
   auto& [version, nodes, edges, labels, aliases, duplicates, loops, read_as, skipped, warnings] =
@@ -265,6 +306,8 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   p.report.read_as = std::move(read_as);
   p.report.skipped = std::move(skipped);
   p.report.warnings = std::move(warnings);
+  p.report.options = st::ReadOptions::from_json(std::get<0>(reading));
+  std::tie(std::ignore, p.report.unused_columns, p.report.records_without_node) = reading;
   new (&h) Hierarchy(Hierarchy::from_parts(std::move(p)));
 }
 
@@ -294,14 +337,22 @@ void bind_hierarchy(nb::module_& m) {
           "read", read_any, "path"_a, "columns"_a = nb::none(), "header"_a = nb::none(),
           "delimiter"_a = nb::none(), "encoding"_a = nb::none(), "reverse"_a = false,
           "relation"_a = nb::none(), "format"_a = nb::none(), "part"_a = nb::none(),
-          "lengths"_a = false, "layout"_a = nb::none(),
+          "lengths"_a = false, "layout"_a = nb::none(), nb::kw_only(), "id"_a = nb::none(),
+          "label"_a = nb::none(), "definition"_a = nb::none(), "children"_a = nb::none(),
+          "language"_a = nb::none(), "quotechar"_a = nb::none(),
           "Reads a hierarchy in any supported format: a table of children and parents, an outline, "
           "paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; "
           "compressed or not. The "
           "roles of a table's columns are detected from their names and values; columns= names "
           "them (child, parent and perhaps weight, by number or name), reverse=True takes the "
-          "first for the parent. layout: 'edges', 'levels', 'paths', 'codes', 'depth', 'indented', "
+          "first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', "
+          "'depth', 'indented', "
           "'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. "
+          "A level may be a pair of a code and a label column. id, label, definition: the columns "
+          "of these roles; several label columns are joined, and label=[] reads none. children: "
+          "the "
+          "key or keys of the children in nested JSON and YAML. language: that of the labels in "
+          "RDF. report()['options'] repeats a reading. "
           "relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
           "folder or an archive are one hierarchy: edges are joined, and tables of ids and names "

@@ -271,7 +271,8 @@ std::optional<Hierarchy> read_object(nb::handle source, const st::ReadOptions& o
   if (nb::hasattr(source, "__arrow_c_stream__")) return of_frame(source, options);
   if (is_edge_view(source)) return hierarchy_of(source, options.reverse);
   if (!is_mapping(source)) return {};
-  if (options.columns.empty() && !options.layout && !is_document(source)) {
+  const bool has_roles = options.id || !options.label.empty() || !options.children.empty();
+  if (options.columns.empty() && !options.layout && !has_roles && !is_document(source)) {
     Hierarchy out = hierarchy_of(source, options.reverse);
     return options.reverse || !lists_children(source, out) ? out : hierarchy_of(source, true);
   }

@@ -122,6 +122,20 @@ bool may_compose(std::string_view text) noexcept {
   return false;
 }
 
+std::uint32_t base_letter(std::uint32_t code) {
+  constexpr std::uint32_t kFirstAccented = 0xC0, kCyrillic = 0x400;
+  static const Table letters = [] {
+    Table out{{U'ł', 'l'}, {U'Ł', 'L'}, {U'ø', 'o'}, {U'Ø', 'O'},
+              {U'đ', 'd'}, {U'Đ', 'D'}, {U'ı', 'i'}};
+    for (const auto& [key, both] : make_table()) out.emplace(both, key >> 32);
+    return out;
+  }();
+  if (code < kFirstAccented) return code;
+  const auto found = letters.find(code);
+  const std::uint32_t base = found == letters.end() ? code : base_letter(found->second);
+  return base < kCyrillic ? base : code;
+}
+
 std::string composed(std::string_view text) {
   std::string out;
   std::uint32_t last = 0;

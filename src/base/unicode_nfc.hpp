@@ -2,6 +2,7 @@
 // use and for Hangul. Names that differ only in this respect mean the same node.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -13,5 +14,9 @@ namespace spiraltorch {
 /// UTF-8 text with letters and their marks joined, as Unicode's form C has them: macOS writes é as
 /// e and a mark, most others as one character.
 [[nodiscard]] std::string composed(std::string_view text);
+
+/// A Latin or Greek letter without its accents or stroke: e for é, l for ł. Other code points are
+/// unchanged.
+[[nodiscard]] std::uint32_t base_letter(std::uint32_t code);
 
 }  // namespace spiraltorch

@@ -123,6 +123,11 @@ TableReader::TableReader(const char* op, const std::string& path, PathColumns co
     header_ = io::read_header(op, *table_, wanted).titles;
     is_ahead_ = false;
   }
+  for (ColumnList* list : {&columns_.text, &columns_.label, &columns_.features}) {
+    for (std::string& name : *list) {  // the model stores the names as the file spells them
+      if (const auto found = io::find_title(names(), name)) name = names()[*found];
+    }
+  }
   if (model == nullptr) patterns_ = columns_.features;
   columns_.features = expanded_features(columns_, names(), model);
   find_columns(!is_ahead_);

@@ -140,10 +140,11 @@ Json file_facts(const std::string& path, const ReadOptions& options, Read read) 
 }
 
 void print_facts(const Json& facts) {
-  constexpr std::size_t kKeyWidth = 16, kMostProblems = 50;
+  constexpr std::size_t kKeyWidth = 20, kMostProblems = 50;
   for (const auto& [key, value] : facts.items()) {
-    const std::string cell =
+    std::string cell =
         value.is_string() ? value.string() : value.dump({.spaced = true, .repair = true});
+    if (key == "options" && value.is_object()) cell = reading_flags(ReadOptions::from_json(cell));
     if (value.is_null() || cell.empty() || cell == "[]" || cell == "{}" || key == "problems")
       continue;
     print(printable(text(left(key, kKeyWidth), ' ', cell)) + '\n');

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <iterator>
+#include <sstream>
 
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
 #include "command/results.hpp"
 #include "command/values.hpp"
+#include "hierarchy/readers.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
@@ -25,7 +28,55 @@ CyclePolicy cycles(const std::string& text) {
   return static_cast<CyclePolicy>(found - std::begin(kCyclePolicies));
 }
 
+Column one_column(const std::string& given) {
+  const std::vector<Column> all = columns(given);
+  if (all.size() > 1) throw Usage(text("got '", given, "', expected one column"));
+  return all[0];
+}
+
+// "name1,,name3": a level without a column of labels has an empty entry.
+std::vector<std::optional<Column>> level_labels(const std::string& given) {
+  std::vector<std::optional<Column>> out;
+  std::istringstream entries(given);
+  for (std::string entry; std::getline(entries, entry, ',');) {
+    out.push_back(entry.empty() ? std::nullopt : std::optional(one_column(entry)));
+  }
+  return out;
+}
+
+// A value, or a list with commas. Of a pair in a list it takes the given half.
+std::string flag_value(const Json& value, std::size_t half = 0) {
+  if (!value.is_array()) return value.is_string() ? value.string() : value.dump();
+  std::vector<std::string> items;
+  for (const Json& item : value) {
+    items.push_back(item.is_array() ? flag_value(item.at(half))
+                    : half == 0     ? flag_value(item)
+                                    : "");
+  }
+  return join(items, ",");
+}
+
 }  // namespace
+
+std::string reading_flags(const ReadOptions& options) {
+  std::vector<std::string> out;
+  const auto add = [&out](const std::string& flag, const std::string& value) {
+    out.push_back(text("--", flag, value.starts_with('-') ? '=' : ' ',
+                       shell_word(value == "\t" ? "tab" : value)));
+  };
+  const Json json = Json::parse(options.json());
+  for (const auto& [name, value] : json.items()) {
+    if (value.is_boolean() || (value.is_array() && value.empty())) {
+      out.push_back((value.dump() == "true" ? "--" : "--no-") + name);
+      continue;
+    }
+    const bool is_role = name == "id" || name == "label" || name == "definition";
+    add(is_role ? name + "-column" : name, flag_value(value));
+    if (value.is_array() && std::ranges::any_of(value, &Json::is_array))
+      add("level-labels", flag_value(value, 1));
+  }
+  return join(out, " ");
+}
 
 void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   const auto add = [&](const char* name, const char* value, const char* help, auto& to, auto read) {
@@ -35,9 +86,24 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
       "the columns, by name or by number from 0 (detected by default)", into.options.columns,
       columns);
   add("--layout", "NAME",
-      "the table layout: edges, levels, paths, codes, depth, indented, stairs, children, triples "
-      "or parent_rows (detected by default)",
+      "the table layout: edges, levels, paths, parent_paths, codes, depth, indented, stairs, "
+      "children, triples or parent_rows (detected by default)",
       into.options.layout, word);
+  add("--level-labels", "COLUMNS",
+      "for each level of --columns that holds codes, the column of its labels",
+      into.options.level_labels, level_labels);
+  add("--id-column", "COLUMN", "the column or key of the ids, which become the nodes' names",
+      into.options.id, one_column);
+  add("--label-column", "COLUMN[,COLUMN]", "the column or key of the labels; several are joined",
+      into.options.label, columns);
+  command.add_flag("--no-label", into.options.no_label, "read no column of labels")
+      ->group(kReading);
+  add("--definition-column", "COLUMN", "the column of the definitions", into.options.definition,
+      one_column);
+  add("--children", "KEY[,KEY]", "the keys of the children in nested JSON or YAML",
+      into.options.children, words);
+  add("--language", "TAG", "the language of the labels in RDF, such as de (English by default)",
+      into.options.language, word);
   command
       .add_flag_function(
           "--header,!--no-header", [&into](std::int64_t yes) { into.options.header = yes > 0; },
@@ -46,6 +112,8 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
   add("--delimiter", "CHARACTER",
       "the cell delimiter: a character, tab or space (detected by default)", into.options.delimiter,
       delimiter);
+  add("--quotechar", "CHARACTER", "the character that encloses cells (detected by default)",
+      into.options.quotechar, delimiter);
   add("--encoding", "NAME",
       "the text encoding, such as windows-1252 (UTF-8 and UTF-16 are detected)",
       into.options.encoding, word);
@@ -112,7 +180,8 @@ Hierarchy read_silently(const std::string& path, const Reading& reading) {
 
 void say_what_was_read(const std::string& path, const Hierarchy& hierarchy) {
   const std::string source = path == "-" ? "standard input" : path;
-  note(printable(text(source, ": ", hierarchy.summary())) + '\n');
+  note(text(printable(source), ": ",
+            printable_lines(join(summary_parts(hierarchy, reading_flags), "\n  ")), '\n'));
   for (const std::string& warning : hierarchy.warnings()) complain("warning: " + warning);
 }
 
@@ -135,11 +204,20 @@ Json report_of(const Hierarchy& hierarchy) {
   const HierarchyReport r = hierarchy.report();
   Json skipped = Json::object();
   for (const auto& [what, count] : r.skipped) skipped.set(what, count);
-  return {
-      {"nodes", r.nodes},           {"edges", r.edges},     {"duplicate_edges", r.duplicate_edges},
-      {"self_edges", r.self_edges}, {"roots", r.roots},     {"first_roots", r.first_roots},
-      {"depth", or_null(r.depth)},  {"read_as", r.read_as}, {"skipped", skipped},
-      {"warnings", r.warnings}};
+  return {{"nodes", r.nodes},
+          {"edges", r.edges},
+          {"duplicate_edges", r.duplicate_edges},
+          {"self_edges", r.self_edges},
+          {"roots", r.roots},
+          {"first_roots", r.first_roots},
+          {"depth", or_null(r.depth)},
+          {"read_as", r.read_as},
+          {"skipped", skipped},
+          {"warnings", r.warnings},
+          {"options", Json::parse(r.options.json())},
+          {"unused_columns", r.unused_columns},
+          {"records_without_node", r.records_without_node},
+          {"sample_paths", r.sample_paths}};
 }
 
 }  // namespace spiraltorch::command

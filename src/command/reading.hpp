@@ -20,6 +20,8 @@ struct Reading {
 
 /// Adds the options of `Reading` to a command that reads a hierarchy.
 void add_reading(Parser& parser, CLI::App& command, Reading& into);
+/// The flags that set these options, quoted for a shell.
+[[nodiscard]] std::string reading_flags(const ReadOptions& options);
 /// Adds --hierarchy and --no-hierarchy to a command that saves an embedding.
 void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optional<bool>& into);
 /// The options of `Reading` that were given, as they are typed: " --columns id,parent_id

@@ -50,7 +50,7 @@ std::string search_form(std::string_view name) {
   for (const std::uint32_t code : decode_utf8("find", composed(name) + ' ')) {
     const bool is_blank = code == ' ' || code == '_' || code == '-';
     if (is_blank && out.size() > 3 && out.back() == 's') out.pop_back();
-    append_utf8(out, is_blank ? ' ' : small_code_point(code));
+    append_utf8(out, is_blank ? ' ' : small_code_point(base_letter(code)));
   }
   out.pop_back();
   return out;

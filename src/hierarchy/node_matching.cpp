@@ -29,9 +29,10 @@ class Matcher {
     const std::vector<std::string_view> names(newer_.nodes().begin(), newer_.nodes().end());
     const NodeIds same_name = HierarchyBuilder::names_of(older_)->find_all(names);
     const bool names_suffice = names_are_labels(older_) && names_are_labels(newer_);
+    if (renames) match_record_ids();
     for (std::int32_t node = 0; node < newer_.size(); ++node) {
       const std::int32_t old = same_name[at(node)];
-      if (old >= 0 && (names_suffice || has_id(older_, old) || has_id(newer_, node)))
+      if (is_free(old, node) && (names_suffice || has_id(older_, old) || has_id(newer_, node)))
         join(old, node);
     }
     if (!names_suffice && std::ranges::any_of(old_of_, [](auto old) { return old < 0; })) {
@@ -67,6 +68,28 @@ class Matcher {
     if (old < 0 || new_of_[at(old)] >= 0 || old_of_[at(node)] >= 0) return false;
     return !has_id(older_, old) || !has_id(newer_, node) ||
            composed(older_.nodes()[at(old)]) == composed(newer_.nodes()[at(node)]);
+  }
+
+  // An id beside the levels of a table is an alias of a node without an id of its own. Row numbers
+  // look alike but shift between versions, so most of the pairs must have the same label.
+  void match_record_ids() {
+    const auto before = HierarchyBuilder::names_of(older_),
+               after = HierarchyBuilder::names_of(newer_);
+    std::vector<std::pair<std::int32_t, std::int32_t>> pairs;
+    std::size_t alike = 0;
+    for (const auto& [alias, node] : after->synonyms()) {
+      if (has_id(newer_, node) || after->meant(alias) != node) continue;
+      const std::int32_t known = before->others().find(after->others()[alias]);
+      const std::int32_t old = known < 0 ? -1 : before->meant(known);
+      if (old < 0 || has_id(older_, old)) continue;
+      pairs.emplace_back(old, node);
+      alike += composed_label(older_, old) == composed_label(newer_, node) ? 1 : 0;
+    }
+    constexpr double kLeastAlike = 0.8;
+    if (static_cast<double>(alike) < kLeastAlike * static_cast<double>(pairs.size())) return;
+    for (const auto& [old, node] : pairs) {
+      if (is_free(old, node)) join(old, node);
+    }
   }
 
   // Siblings with the same label are paired in their order.

@@ -75,6 +75,10 @@ void unpack_texts(const SafetensorsEntry& entry, HierarchyParts& parts) {
   json.at("read_as").get_to(parts.report.read_as);
   get_pairs(json.at("skipped"), parts.report.skipped);
   json.at("warnings").get_to(parts.report.warnings);
+  if (!json.contains("options")) return;
+  parts.report.options = ReadOptions::from_json(json.at("options").string());
+  json.at("unused_columns").get_to(parts.report.unused_columns);
+  json.at("records_without_node").get_to(parts.report.records_without_node);
 }
 
 }  // namespace
@@ -104,6 +108,9 @@ PackedHierarchy::PackedHierarchy(const Hierarchy& hierarchy, const std::vector<s
     texts.set("read_as", parts.report.read_as);
     texts.set("skipped", json_of_pairs(parts.report.skipped));
     texts.set("warnings", parts.report.warnings);
+    texts.set("options", parts.report.options.json());
+    texts.set("unused_columns", parts.report.unused_columns);
+    texts.set("records_without_node", parts.report.records_without_node);
   }
   // A warning may name a file, in any encoding.
   if (!texts.empty()) texts_ = texts.dump({.repair = true});

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "io/lines.hpp"
 #include "io/table.hpp"
@@ -31,6 +32,12 @@ struct TableOrigin {
                                    const ReadOptions& options = {});
 [[nodiscard]] Hierarchy read_table(const TableOrigin& origin, io::Table& table,
                                    const GivenColumns& columns);
+/// The options as Python's keyword arguments: "layout='codes', columns=['code']".
+[[nodiscard]] std::string python_arguments(const ReadOptions& options);
+/// The parts of `Hierarchy::summary`, with the options as `spell` prints them.
+[[nodiscard]] std::vector<std::string> summary_parts(const Hierarchy& h,
+                                                     std::string (*spell)(const ReadOptions&));
+
 /// WordNet's data.noun and index.noun.
 [[nodiscard]] Hierarchy read_wordnet(io::LineReader data, io::LineReader index);
 

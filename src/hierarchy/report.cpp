@@ -2,7 +2,10 @@
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/ancestors.hpp"
+#include "hierarchy/read/table_layout.hpp"
+#include "hierarchy/readers.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
@@ -36,6 +39,30 @@ std::string format_count(std::int64_t count, std::string_view one, std::string_v
   return digits + " " + std::string(count == 1 ? one : many);
 }
 
+// The paths to the first, the middle and the last leaf, with at most their last six names.
+std::vector<std::string> sample_paths(const Hierarchy& h) {
+  constexpr int kLevels = 6;
+  std::vector<std::int32_t> above(h.nodes().size(), -1), leaves;
+  std::vector<bool> is_parent(above.size(), false);
+  for (const Edge& e : h.edges()) {
+    if (above[at(e.child)] < 0) above[at(e.child)] = e.parent;
+    is_parent[at(e.parent)] = true;
+  }
+  for (std::int32_t node = 0; node < h.size(); ++node) {
+    if (!is_parent[at(node)] && above[at(node)] >= 0) leaves.push_back(node);
+  }
+  if (leaves.size() > 3) leaves = {leaves.front(), leaves[leaves.size() / 2], leaves.back()};
+  std::vector<std::string> out;
+  for (std::int32_t node : leaves) {
+    std::string path = shown(h.label(node));
+    for (int level = 1; level <= kLevels && (node = above[at(node)]) >= 0; ++level) {
+      path.insert(0, (level < kLevels ? shown(h.label(node)) : "…") + " > ");
+    }
+    out.push_back(std::move(path));
+  }
+  return out;
+}
+
 }  // namespace
 
 HierarchyReport Hierarchy::report() const {
@@ -47,16 +74,22 @@ HierarchyReport Hierarchy::report() const {
     if (!has_parent[i]) out.first_roots.push_back(nodes()[i]);
   }
   if (len() > 0) out.depth = measure_depth(*this);
+  out.sample_paths = sample_paths(*this);
   return out;
 }
 
 std::string Hierarchy::summary() const {
-  const HierarchyReport r = report();
+  return join(summary_parts(*this, python_arguments), "; ");
+}
+
+std::vector<std::string> summary_parts(const Hierarchy& h,
+                                       std::string (*spell)(const ReadOptions&)) {
+  const HierarchyReport r = h.report();
   std::string out = format_count(r.nodes, "node", "nodes") + ", " +
                     format_count(r.edges, "edge", "edges") + ", " +
                     format_count(r.roots, "root", "roots");
   for (std::size_t i = 0; i < r.first_roots.size(); ++i) {
-    out += (i == 0 ? " (" : ", ") + shown(label(index(r.first_roots[i])));
+    out += (i == 0 ? " (" : ", ") + shown(h.label(h.index(r.first_roots[i])));
   }
   if (!r.first_roots.empty()) out += std::cmp_less(r.first_roots.size(), r.roots) ? ", …)" : ")";
   out += r.depth ? text(", depth ", *r.depth) : ", with cycles";
@@ -65,7 +98,20 @@ std::string Hierarchy::summary() const {
     out +=
         (i == 0 ? "; skipped " : ", ") + describe_skipped(r.skipped[i].first, r.skipped[i].second);
   }
-  return out;
+  std::vector<std::string> parts{out};
+  if (r.read_as.empty()) return parts;
+  if (!r.unused_columns.empty()) {
+    const std::string unused = read::describe_unused(r.unused_columns);
+    if (!r.read_as.ends_with(unused)) parts.push_back(unused);
+  }
+  if (r.records_without_node > 0) {
+    parts.push_back(format_count(r.records_without_node, "record without a node of its own",
+                                 "records without a node of their own"));
+  }
+  if (!r.sample_paths.empty()) parts.push_back("paths: " + join(r.sample_paths, " | "));
+  if (const std::string options = spell(r.options); !options.empty())
+    parts.push_back("options: " + options);
+  return parts;
 }
 
 }  // namespace spiraltorch

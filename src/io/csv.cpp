@@ -21,10 +21,23 @@ char named_separator(std::string_view line) {
 }
 
 // Whether a cell may begin with a quote, possibly after spaces.
-bool opens(std::string_view line, std::size_t begin) noexcept {
-  if (begin >= line.size() || (line[begin] != '"' && line[begin] != ' ')) return false;
+bool opens(std::string_view line, std::size_t begin, char quote) noexcept {
+  if (begin >= line.size() || (line[begin] != quote && line[begin] != ' ')) return false;
   const std::size_t first = line.find_first_not_of(' ', begin);
-  return first != kNone && line[first] == '"';
+  return first != kNone && line[first] == quote;
+}
+
+// Whether each line below the first begins and ends with a cell in single quotes: 'a';'b'.
+bool has_single_quotes(std::string_view head, char line_end) {
+  std::size_t lines = 0;
+  for (std::size_t end = head.find(line_end); end != kNone; end = head.find(line_end)) {
+    head.remove_prefix(end + 1);
+    const std::string_view line = trimmed(head.substr(0, head.find_first_of("\r\n")));
+    if (line.empty()) continue;
+    if (line[0] != '\'' || line.back() != '\'' || std::ranges::count(line, '\'') < 4) return false;
+    ++lines;
+  }
+  return lines > 1;
 }
 
 }  // namespace
@@ -41,7 +54,13 @@ CsvTable::CsvTable(LineReader lines, const TableOptions& options)
   layout_.delimiter = options.delimiter.value_or('\0');
   const char end = lines_.end();
   read_separator();
-  const std::string_view first = head();
+  std::string_view first = head();
+  quote_ = options.quote ? *options.quote : has_single_quotes(first, end) ? '\'' : '"';
+  std::string requoted;  // the layout is detected in a copy with the usual quotes
+  if (quote_ != '"') {
+    for (const char c : first) requoted += c == quote_ ? '"' : c == '"' ? quote_ : c;
+    first = requoted;
+  }
   const char given = layout_.delimiter;
   layout_ = options.continues
                 ? layout_after(*options.continues, first, lines_.at_end(), end, comment_)
@@ -58,6 +77,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
     : lines_(std::move(lines)),
       layout_(like.layout_),
       comment_(like.comment_),
+      quote_(like.quote_),
       of_numbers_(like.of_numbers_),
       of_samples_(like.of_samples_),
       check_(like.check_) {
@@ -173,7 +193,7 @@ std::size_t CsvTable::next_cell(std::string_view line, std::size_t end) const no
 void CsvTable::split(std::string_view line) {
   cells_.clear();
   for (std::size_t begin = first_cell(line); begin != kNone;) {
-    if (opens(line, begin)) return split_quoted();
+    if (opens(line, begin, quote_)) return split_quoted();
     const std::size_t end = cell_end(line, begin);
     cells_.push_back({.text = line.substr(begin, end - begin)});
     begin = next_cell(line, end);
@@ -206,12 +226,13 @@ void CsvTable::split_quoted() {
 // The position of the cell's opening quote; npos if it has none, or if the quote is literal.
 std::size_t CsvTable::opening_quote(std::size_t begin) {
   const std::string_view line = lines_.line();
-  if (!opens(line, begin)) return kNone;
+  if (!opens(line, begin, quote_)) return kNone;
   const char delimiter = layout_.delimiter;
-  const std::size_t quote = line.find('"', begin);
+  const std::size_t quote = line.find(quote_, begin);
   if (quote == begin && delimiter != '\t' && delimiter != '\0') return quote;
-  Quoted text = quoted_text(line, quote + 1, delimiter);
-  if (text.open && quote == begin) text = quoted_text(lines_.ahead(kLayoutHead), 0, delimiter);
+  Quoted text = quoted_text(line, quote + 1, delimiter, quote_);
+  if (text.open && quote == begin)
+    text = quoted_text(lines_.ahead(kLayoutHead), 0, delimiter, quote_);
   return text.end == kNone ? kNone : quote;
 }
 
@@ -219,11 +240,11 @@ std::size_t CsvTable::opening_quote(std::size_t begin) {
 std::size_t CsvTable::take_quoted(std::size_t quote) {
   for (std::size_t begin = quote + 1;;) {
     const std::string_view line = lines_.line();
-    const std::size_t end = line.find('"', begin);
+    const std::size_t end = line.find(quote_, begin);
     text_.append(line.substr(begin, end - begin));
     if (end != kNone) {
-      if (end + 1 == line.size() || line[end + 1] != '"') return end + 1;
-      text_.push_back('"');
+      if (end + 1 == line.size() || line[end + 1] != quote_) return end + 1;
+      text_.push_back(quote_);
       begin = end + 2;
       continue;
     }

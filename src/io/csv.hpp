@@ -61,6 +61,7 @@ class CsvTable final : public Table {
   LineReader lines_;
   Layout layout_;
   std::string comment_;
+  char quote_ = '"';
   bool of_numbers_ = false;
   bool of_samples_ = false;
   bool begun_ = false;  // whether a record has been returned

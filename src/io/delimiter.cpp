@@ -173,15 +173,16 @@ bool is_ruling(std::string_view line) noexcept {
          (line.find("---") != kNone || line.find("===") != kNone);
 }
 
-Quoted quoted_text(std::string_view text, std::size_t begin, char delimiter) {
+Quoted quoted_text(std::string_view text, std::size_t begin, char delimiter, char quote) {
   const bool strict = delimiter == '\t' || delimiter == '\0';
-  const std::string_view stops = delimiter == '\t' ? "\"\t" : "\"";
+  const char quote_and_tab[]{quote, '\t'};
+  const std::string_view stops(quote_and_tab, delimiter == '\t' ? 2 : 1);
   for (std::size_t i = begin;; ++i) {
     i = text.find_first_of(stops, i);
     if (i == kNone) return {kNone, true};
-    if (text[i] != '"') return {kNone, false};
+    if (text[i] != quote) return {kNone, false};
     const char next = ++i < text.size() ? text[i] : '\n';
-    if (next == '"') continue;
+    if (next == quote) continue;
     const bool ends = next == delimiter || next == '\n' || next == '\r';
     return {!strict || ends ? i : kNone, false};
   }

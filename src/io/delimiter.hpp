@@ -47,6 +47,7 @@ struct Quoted {
 };
 /// Finds the end of the quoted text at `begin`. In tab-separated and single-column text, where
 /// names may begin with a quote, quotes count only if they enclose the whole cell and no tab.
-[[nodiscard]] Quoted quoted_text(std::string_view text, std::size_t begin, char delimiter);
+[[nodiscard]] Quoted quoted_text(std::string_view text, std::size_t begin, char delimiter,
+                                 char quote = '"');
 
 }  // namespace spiraltorch::io

@@ -231,6 +231,21 @@ void check_format(const char* op, const std::string& path, const Format& format,
       code);
 }
 
+// Rejects an option of another format. YAML is checked as the JSON that it becomes.
+void check_options(const char* op, const Format& format, const TableOptions& options) {
+  if (is_listed("zip tar", format.name)) return;
+  const auto check = [&](bool is_given, std::string_view option, std::string_view names) {
+    if (!is_given || is_listed(names, format.name)) return;
+    fail(Errc::invalid_value, op, text(option, " has no meaning for ", format.title));
+  };
+  const TableOptions::Keys& keys = options.keys;
+  check(!keys.children.empty(), "children", "jsontree yaml");
+  check(format.graph && !keys.id.empty(), "id", "jsontree");
+  check(format.graph && !keys.label.empty(), "label", "jsontree");
+  check(!options.language.empty(), "language", "turtle rdfxml jsonld");
+  check(options.quote.value_or('"') != '"', "quotechar", "csv");
+}
+
 }  // namespace
 
 std::span<const Format> formats() { return kFormats; }
@@ -242,9 +257,12 @@ std::string suffix_of(std::string_view path) {
 
 bool has_parts(std::string_view head) { return head.starts_with(kZip) || is_tar(head); }
 
-const Format& json_format(std::string_view head, bool graphs) {
-  const Format* found = by_content(head.substr(0, kFormatHead), true, graphs);
-  return found != nullptr && found->name.starts_with("json") ? *found : *by_name("read", "json");
+const Format& json_format(const char* op, std::string_view head, const TableOptions& options) {
+  const Format* found = by_content(head.substr(0, kFormatHead), true, options.graphs);
+  if (found == nullptr || !found->name.starts_with("json")) found = by_name(op, "json");
+  if (!options.keys.children.empty()) found = by_name(op, "jsontree");
+  check_options(op, *found, options);
+  return *found;
 }
 
 std::unique_ptr<Table> open_table(const char* op, const std::string& path,
@@ -273,13 +291,16 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
   if (format == nullptr || format->text) {
     bytes = std::make_unique<Lookahead>(
         decoded(op, path, std::move(bytes), options.encoding, options.code));
-    if (!options.format && format != nullptr && format->name == "json") {
-      format = &json_format(bytes->ahead(kFormatHead), options.graphs);
-    }
+    const bool is_named_json = !options.format && format != nullptr && format->name == "json";
     if (format == nullptr) format = by_content(bytes->ahead(kFormatHead), true, options.graphs);
+    const bool has_children =
+        !options.keys.children.empty() && format != nullptr && format->name.starts_with("json");
+    if (is_named_json || has_children)
+      format = &json_format(op, bytes->ahead(kFormatHead), options);
     if (format == nullptr) format = named != nullptr ? named : &kFormats.back();
     check_format(op, path, *format, options.code);
   }
+  check_options(op, *format, options);
   return format->open({op, path, std::move(bytes), options, format->title});
 }
 

@@ -31,6 +31,7 @@ struct Format {
 /// Whether a file with this beginning is an archive or a workbook.
 [[nodiscard]] bool has_parts(std::string_view head);
 /// Chooses among the JSON formats, for a text that is known to be JSON.
-[[nodiscard]] const Format& json_format(std::string_view head, bool graphs);
+[[nodiscard]] const Format& json_format(const char* op, std::string_view head,
+                                        const TableOptions& options);
 
 }  // namespace spiraltorch::io

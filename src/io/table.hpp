@@ -53,6 +53,7 @@ struct Skipped {
   /// the first record, and rulings or empty lines that contain the delimiter.
   std::int64_t like_rows = 0;
   std::int64_t first_like_row = 0;
+  std::int64_t repeated_paths = 0;  ///< paths that an earlier record has too
 };
 
 /// A stream of records, whatever the file's format. A CSV table yields all its records, and the
@@ -142,6 +143,16 @@ struct TableOptions {
   /// The CSV delimiter. By default it is detected, and if there is none, each line is one cell. A
   /// detected space stands for a run of spaces; a given one does not.
   std::optional<char> delimiter{};
+  /// The CSV quote character. Without one it is detected among the single and the double quote.
+  std::optional<char> quote = '"';
+  /// Keys of nested JSON and YAML. By default they are detected.
+  struct Keys {
+    std::vector<std::string> children{};
+    std::string id{};
+    std::vector<std::string> label{};  ///< joined by spaces
+  } keys{};
+  /// The preferred language of labels in RDF.
+  std::string language{};
   /// The layout of the CSV table that this one continues, instead of `delimiter`.
   std::optional<Layout> continues{};
   /// "utf-8", "utf-16", "latin-1", "windows-1252", "cp850", … By default UTF-8, unless there is

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/near_names.hpp"
@@ -136,6 +137,18 @@ bool has_titles(const Titles& cells, std::span<const std::string> wanted) {
   });
 }
 
+std::optional<std::size_t> find_title(const Titles& titles, const std::string& name) {
+  auto found = std::ranges::find(titles, name);
+  const auto is_like = [small = small_letters(name)](const std::string& title) {
+    return small_letters(title) == small;
+  };
+  if (found == titles.end() && std::ranges::count_if(titles, is_like) == 1) {
+    found = std::ranges::find_if(titles, is_like);
+  }
+  if (found == titles.end()) return {};
+  return static_cast<std::size_t>(found - titles.begin());
+}
+
 FoundHeader read_header(const char* op, Table& table, Titles wanted) {
   for (std::string& name : wanted) name = std::string(trimmed(name));
   const auto record = [&table](std::size_t row) {
@@ -146,12 +159,15 @@ FoundHeader read_header(const char* op, Table& table, Titles wanted) {
     return out;
   };
   FoundHeader first = record(0);
-  if (has_titles(first.titles, wanted)) return first;
+  const auto is_header = [&wanted](std::size_t, const Titles& cells) {
+    return std::ranges::all_of(wanted, [&](auto& name) { return !!find_title(cells, name); });
+  };
+  if (is_header(0, first.titles)) return first;
   const auto row = find_header(
       [&](std::size_t r) {
         return r == 0 || table.next() ? std::optional(record(r).titles) : std::nullopt;
       },
-      [&](std::size_t, const Titles& cells) { return has_titles(cells, wanted); });
+      is_header);
   if (!row) return first;
   warn(text("[", op, "] the header is in line ", table.place().line,
             ", and everything above it is left out"));
@@ -167,7 +183,8 @@ std::size_t ColumnLookup::find(std::string_view what,
   } else {
     const auto& name = std::get<std::string>(column);
     message += text("'", shown(name), "'");
-    if (const auto at = std::find(titles.begin(), titles.end(), name); at != titles.end()) {
+    if (const auto found = find_title(titles, name)) {
+      const auto at = titles.begin() + static_cast<std::ptrdiff_t>(*found);
       const auto twin = unique ? std::find(at + 1, titles.end(), name) : titles.end();
       if (twin == titles.end()) return static_cast<std::size_t>(at - titles.begin());
       fail(Errc::invalid_value, op,

@@ -123,6 +123,9 @@ using Titles = std::vector<std::string>;
 /// The usual test of a header: whether it has all the columns that the caller wants.
 [[nodiscard]] bool has_titles(const Titles& cells, std::span<const std::string> wanted);
 
+/// The first column of this name, or else the only one whose name differs in letter case alone.
+[[nodiscard]] std::optional<std::size_t> find_title(const Titles& titles, const std::string& name);
+
 struct FoundHeader {
   Titles titles;
   Titles untrimmed;

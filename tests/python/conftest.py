@@ -10,6 +10,7 @@ import subprocess
 import sys
 import time
 import urllib.parse
+import warnings
 
 import pytest
 
@@ -204,3 +205,25 @@ def late_bars(monkeypatch, caplog):
 
     monkeypatch.setattr(_progress, "_ProgressLine", late)
     caplog.set_level(logging.INFO, logger="spiraltorch")
+
+
+@pytest.fixture(autouse=True)
+def repeated_readings(request, monkeypatch):
+    """In the readers' tests, each small file is read again with the options of its report."""
+    if not request.path.name.startswith(("test_hierarchy_", "test_formats_")):
+        return
+    read = st.Hierarchy.read
+
+    def read_twice(path, *arguments, **options):
+        first = read(path, *arguments, **options)
+        is_file = isinstance(path, (str, os.PathLike)) and os.path.isfile(path)
+        if is_file and os.path.getsize(path) < 100_000 and len(first) < 10_000:
+            options = first.report()["options"]
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")
+                again = read(path, **options)
+            for part in ("nodes", "labels", "edges"):
+                assert getattr(again, part) == getattr(first, part), options
+        return first
+
+    monkeypatch.setattr(st.Hierarchy, "read", staticmethod(read_twice))

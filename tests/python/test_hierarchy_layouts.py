@@ -12,7 +12,7 @@ import pytest
 import spiraltorch as st
 from spiraltorch.hierarchy import Hierarchy
 
-pytestmark = pytest.mark.filterwarnings("error")
+pytestmark = pytest.mark.filterwarnings("error", "ignore:no column name says")
 SEEDS = range(12)
 
 
@@ -158,7 +158,7 @@ def test_random_levels_keep_their_records(read):
         for code, name, group in records:
             assert h.labels[h.index(code)] == name
             assert parents(h)[str(code)] == title(group)
-        assert h.summary().endswith("columns not used: 'balance'")
+        assert "columns not used: 'balance';" in h.summary()
 
 
 def test_pairs_of_digits_may_count_past_nine(read):
@@ -233,7 +233,7 @@ def test_levels_with_longer_titles(read):
 
 def test_labelled_texts_are_not_records(root):
     products = Hierarchy.read(root / "examples" / "products.csv")
-    assert products.depth() == 2 and products.summary().endswith("columns not used: 'name'")
+    assert products.depth() == 2 and "columns not used: 'name';" in products.summary()
 
 
 def test_codes_beside_other_columns(read):
@@ -329,7 +329,7 @@ def test_top_codes_may_end_in_a_zero(read):
         ("level1,level2\nÉpices,a\nÉPICES,b\n", "'Épices' and 'ÉPICES'"),
         ("child,parent\nIce cream,Food\nIcecream,Food\n", "'Ice cream' and 'Icecream'"),
         ("".join(f"p{i},q{min(i, 8)}\n" for i in range(10)), "flat forest"),
-        ("5.1,3.5\n4.9,3.5\n4.7,3.2\n4.6,3.2\n", "measurements"),
+        ("".join(f"{i},{100 + min(i, 7)}\n" for i in range(10)), "measurements"),
         ("code,title\n1,a\n11,b\n12,c\n13,d\n14,e\n7,f\n", "such as '7'"),
         ("code,title\n1,a\n1.1,b\n1.2,c\n1.1,d\n", "'1.1' has several titles"),
         (

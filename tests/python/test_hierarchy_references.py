@@ -5,6 +5,8 @@ import pytest
 import spiraltorch as st
 from spiraltorch.embed import Hierarchy
 
+pytestmark = pytest.mark.filterwarnings("ignore:no column name says")
+
 IDS = [("2", "1"), ("3", "2")]
 CHAIN = [("B", "A"), ("C", "B")]
 PARTS = [("B1", "A1"), ("C1", "A1"), ("D1", "B1"), ("E1", "B1")]
@@ -193,7 +195,7 @@ def test_parents_in_another_form_than_the_records_are_refused(tmp_path, table):
     ],
 )
 def test_numbers_of_parents_without_a_column_of_ids_are_refused(tmp_path, table):
-    with pytest.raises(st.FormatError, match=r"no column.*ids.*columns=\(0, \d\)"):
+    with pytest.raises(st.FormatError, match=r"no column.*ids.*columns=\('name', 'parent"):
         read(tmp_path, table)
 
 
@@ -233,7 +235,10 @@ def test_columns_that_group_nothing_are_refused(tmp_path, table):
 @pytest.mark.parametrize(
     ("table", "message"),
     [
-        ("Store,Manager / Rome,Ann / Nice,Ann / Oslo,Cy", r"leads or owns.*columns=\(0, 1\)"),
+        (
+            "Store,Manager / Rome,Ann / Nice,Ann / Oslo,Cy",
+            r"leads or owns.*columns=\('Store', 'Manager'\)",
+        ),
         (
             "Recipe,Ingredient / Cake,Flour / Cake,Eggs / Bread,Flour / Bread,Yeast",
             r"each with several.*columns=\(0, 1\).*columns=\(1, 0\)",

@@ -7,6 +7,8 @@ import pytest
 import spiraltorch as st
 from spiraltorch.embed import Hierarchy
 
+pytestmark = pytest.mark.filterwarnings("ignore:no column name says")
+
 FILES = pathlib.Path(__file__).parents[1] / "files" / "hierarchies"
 CHAIN = [("dog", "mammal"), ("mammal", "animal")]
 IDS = [("2", "1"), ("3", "2")]

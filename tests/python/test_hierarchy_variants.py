@@ -13,6 +13,8 @@ import pytest
 import spiraltorch as st
 from spiraltorch.embed import Hierarchy
 
+pytestmark = pytest.mark.filterwarnings("ignore:no column name says")
+
 TABLES = {
     "ids and names": [
         ["id", "name", "parent_id"],

@@ -198,7 +198,9 @@ CALLS = {
 VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.items()} | {
     "--out": "elsewhere", "--resume": "other.safetensors", "--columns": "1,0", "--delimiter": ";",
     "--encoding": "utf-16", "--relation": "part_of", "--format": "obo", "--with": "names.csv",
-    "--layout": "levels",
+    "--layout": "levels", "--level-labels": "absent", "--id-column": "absent", "--children": "a",
+    "--label-column": "absent", "--definition-column": "absent", "--language": "de",
+    "--quotechar": "n",
     "--part": "sheet", "--refine": "all", "--links": "links.csv", "--sample": "3", "-k": "2",
     "--edges": "tree.csv", "--for": "pgvector", "--title": "Tree", "--color": "parent",
     "--size": "parent", "--text": "parent", "--link": "parent", "--image": "parent",
@@ -227,6 +229,7 @@ SILENT = {
     "--checkpoint": "it is removed at the end",
     "--add": "the new hierarchy has all former nodes",
     "--separator": "the classifier stores it to join the paths that it predicts",
+    "--no-label": "the tables have no labels",
     "--cycles": "the hierarchies have no cycle",
     "--quiet": "it hides progress and notes, not results",
     "--access-log": "it adds to the log, not to results",

@@ -77,6 +77,10 @@ struct HierarchyReport {
   std::vector<std::pair<std::string, std::int64_t>> skipped{};
   /// A sentence each: what looks upside down or torn apart, names that look the same.
   std::vector<std::string> warnings{};
+  ReadOptions options{};                      ///< reading the file with these gives the same result
+  std::vector<std::string> unused_columns{};  ///< "'price'", or "column 2" without a name
+  std::int64_t records_without_node = 0;      ///< records that only repeat a node, or are empty
+  std::vector<std::string> sample_paths{};    ///< to the first, the middle and the last leaf
 };
 
 /// The parts of a hierarchy, to store it and to make it again.
@@ -213,7 +217,7 @@ class SPIRALTORCH_API Hierarchy {
   }
   [[nodiscard]] std::vector<std::string> warnings() && { return std::move(report_.warnings); }
   /// One line: nodes, edges, roots with the first names, depth, how columns were read, lines
-  /// skipped and why.
+  /// skipped and why, the options that repeat the reading, and sample paths.
   [[nodiscard]] std::string summary() const;
   [[nodiscard]] std::string repr() const;
   /// All nodes that a text names, each once, in the order of `MatchKind`. A path is written as

@@ -4,15 +4,20 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
+
+#include "spiraltorch/base/api.hpp"
 
 namespace spiraltorch {
 
 /// Options of `Hierarchy::read`. What is not given is detected from the content;
 /// docs/input-formats.md has the rules.
 struct ReadOptions {
+  using Column = std::variant<std::int64_t, std::string>;  ///< by number (from 0) or name
+
   /// Child, parent and perhaps weight, by number (from 0) or name; or, where the third holds no
   /// numbers or there are more, one column a level from the root down.
   std::vector<std::variant<std::int64_t, std::string>> columns{};
@@ -30,9 +35,27 @@ struct ReadOptions {
   /// Reads Newick's branch lengths as edge weights; by default they are ignored. A branch without a
   /// length has weight 1, and one of length 0 has 1e-307, which adds nothing to a path.
   bool lengths = false;
-  /// How a table holds the hierarchy: "edges", "levels", "paths", "codes", "depth", "indented",
-  /// "stairs", "children", "triples" or "parent_rows". `columns` then names that layout's columns.
+  /// How a table holds the hierarchy: "edges", "levels", "paths", "parent_paths", "codes", "depth",
+  /// "indented", "stairs", "children", "triples" or "parent_rows". `columns` then names that
+  /// layout's columns.
   std::optional<std::string> layout{};
+  /// For each level of `columns` that holds codes, the column of its labels.
+  std::vector<std::optional<Column>> level_labels{};
+  /// The column, or the key in nested JSON, of each record's id. The ids become the nodes' names.
+  std::optional<Column> id{};
+  /// The column or key of each record's label. Several are joined by spaces.
+  std::vector<Column> label{};
+  bool no_label = false;                ///< reads no column of labels, even if one is detected
+  std::optional<Column> definition{};   ///< the column of each record's definition
+  std::vector<std::string> children{};  ///< the keys of the children in nested JSON or YAML
+  /// The language of the labels and definitions in RDF, such as "de"; by default English.
+  std::optional<std::string> language{};
+  std::optional<char> quotechar{};  ///< the character that encloses cells; by default detected
+
+  /// The options that are set, as a JSON object of Python's keyword arguments.
+  [[nodiscard]] SPIRALTORCH_API std::string json() const;
+  /// The inverse of `json`. `invalid_value` for another text.
+  [[nodiscard]] SPIRALTORCH_API static ReadOptions from_json(std::string_view json);
 };
 
 /// How `Hierarchy::from_csv` reads a file whose columns are given.

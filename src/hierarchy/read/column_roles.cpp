@@ -228,6 +228,8 @@ ColumnTitle parse_title(string_view name) {
   } else if (is_listed(kWeights, out.word)) {
     out.role = Role::weight;
   } else {
+    out.is_kind_first = words.size() > 1 && is_listed(kLeadingKinds, words[0]);
+    if (out.is_kind_first) std::rotate(words.begin(), words.begin() + 1, words.end());
     out.kind = extract_kind(words);
     out.is_pedigree = out.is_pedigree || any_in(kOfTwo);  // "fatherid"
     out.is_thing =

@@ -37,6 +37,7 @@ struct ColumnTitle {
   bool is_plural = false;       ///< "stores": a numeric column with this title is a count
   bool is_leaf = false;         ///< "product", "employee": a level that groups nothing else
   bool is_dependency = false;   ///< "depends on": a parent only if no other column is
+  bool is_kind_first = false;   ///< "código grupo": the word for id or label comes first
   std::optional<int> number{};  ///< of "level2": 2
 
   [[nodiscard]] bool has(std::string_view part) const { return word.find(part) != word.npos; }
@@ -65,6 +66,11 @@ struct Relation {
 /// Whether a text stands for "no value" in databases and data frames: NULL, NaN, \N, n/a, a GUID of
 /// zeros. NA does not: it is Namibia.
 [[nodiscard]] bool is_missing_value(std::string_view text) noexcept;
+
+/// The same, but with NA, for a table that uses such markers for the levels that a path lacks.
+[[nodiscard]] inline bool is_missing_level(std::string_view text) noexcept {
+  return text == "NA" || is_missing_value(text);
+}
 
 /// Whether a word among numbers says that there is nothing: "NO_MANAGER", "(blank)", "00000000".
 [[nodiscard]] bool is_no_parent_word(std::string_view text);

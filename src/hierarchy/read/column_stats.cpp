@@ -13,6 +13,8 @@ bool means_no_parent(std::string_view value) {
   return value.empty() || value == "0" || value == "-1" || is_missing_value(value);
 }
 
+}  // namespace
+
 bool is_date(std::string_view value) {
   const std::size_t first = value.find_first_of("-/.");
   if (first == std::string_view::npos) return false;
@@ -25,8 +27,6 @@ bool is_date(std::string_view value) {
   return is_whole(year) && is_whole(month) && is_whole(day) && month.size() <= 2 &&
          (year.size() == 4 || day.size() == 4);
 }
-
-}  // namespace
 
 ColumnStats::ColumnStats(const io::TableHead& sample, std::size_t first)
     : sample_(sample),

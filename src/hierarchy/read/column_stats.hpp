@@ -12,6 +12,9 @@
 /// inclusion and functional dependencies between columns. Titles play no part here.
 namespace spiraltorch::read {
 
+/// Whether a value is a date such as 2020-01-31, 31/1/2020 or 31.1.2020, perhaps with a time.
+[[nodiscard]] bool is_date(std::string_view value);
+
 class ColumnStats {
  public:
   struct Column {
@@ -61,7 +64,6 @@ class ColumnStats {
   [[nodiscard]] bool is_filled(std::size_t column) const {
     return 10 * columns_[column].filled >= 9 * rows();
   }
-  /// Whether the values are dates such as 2020-01-31, 31/1/2020 or 31.1.2020, perhaps with a time.
   [[nodiscard]] bool holds_dates(std::size_t column) const;
   /// Whether some record has no value, or one that means "no parent".
   [[nodiscard]] bool marks_roots(std::size_t column) const;

@@ -39,8 +39,8 @@ void reject_missing_ids(const Evidence& e, const Link& link) {
   }
   e.sample.refuse_file(
       text("numbers in ", e.describe(link.parent), ", and no column with the ids of the records"),
-      text("one, or columns=(", link.child, ", ", link.parent,
-           ") to read them as they are (--columns)"));
+      text("one, or ", e.columns_option({link.child, link.parent}),
+           " to read them as they are (--columns)"));
 }
 
 // Rejects "file, folder, parent folder", whose records are the folders' contents.
@@ -51,7 +51,7 @@ void reject_folder_contents(const Evidence& e, const Link& folders) {
     return;
   }
   for (const std::size_t c : e.usable) {
-    if (e.is_key(c) && !e.words[c].is_attribute) e.refuse_links({c, folders.child}, folders);
+    if (e.is_key(c) && !e.words[c].is_attribute) refuse_links(e, {c, folders.child}, folders);
   }
 }
 
@@ -64,7 +64,7 @@ void reject_amounts(const Evidence& e, const Link& link) {
                       e.words[link.child].role != Role::child &&
                       e.found(link.parent, link.child) == 0;
   if (amount && !parent.has("parent") && !parent.has("folder") && !parent.has("directory")) {
-    e.refuse_link(link);
+    refuse_link(e, link);
   }
 }
 
@@ -140,7 +140,7 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
                       (together && e.is_one_to_one(other.parent, best.parent));
     if (!same && links_records(e, other) == links_records(e, best) &&
         e.found(other.parent, other.child) >= 0.5) {
-      e.refuse_links(best, other);
+      refuse_links(e, best, other);
     }
   }
 }
@@ -163,7 +163,7 @@ void separate_namesakes(const Evidence& e, TableLayout& layout) {
     if (above.empty() || e.count(name, above) < 2) continue;
     e.refuse_ambiguous(text("'", shown(above), "' in ", e.describe(parent),
                             ", as several records in ", e.describe(name), " are called"),
-                       text("columns=(", name, ", ", parent, ") makes one node of them"));
+                       e.columns_option({name, parent}) + " makes one node of them");
   }
   layout.child = ids[0];
   layout.label = name;
@@ -207,14 +207,7 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
   }
   separate_namesakes(e, out);
   const ColumnTitle &child = e.words[out.child], &parent = e.words[best.parent];
-  const bool wide = e.sample.columns() > 2;
-  // a table of nodes, not of edges
-  const bool records = child.kind == NameKind::id && child.role != Role::child;
-  const bool several = records && parent.kind == NameKind::id &&
-                       e.found(best.parent, out.child) >= 0.5;  // several records share an id
-  out.own_records = (e.is_key(out.child) && (wide || records)) || (several && wide);
-  out.among_records =
-      (out.own_records || wide) && child.role != Role::child && e.states(best.parent, Role::parent);
+  mark_records(e, out, false);
   out.direction_stated = e.states(out.child, Role::child) || e.states(best.parent, Role::parent);
   if (out.relation) choose_relations(e, out);
   if ((child.is_edge_end || parent.is_edge_end) && out.relations == 0) {
@@ -224,6 +217,20 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
 }
 
 }  // namespace
+
+void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
+  const std::size_t above = layout.parents[0];
+  const ColumnTitle &child = e.words[layout.child], &parent = e.words[above];
+  const bool wide = e.sample.columns() > 2;
+  // a table of nodes, not of edges
+  const bool records = child.kind == NameKind::id && child.role != Role::child;
+  const bool several = records && parent.kind == NameKind::id &&
+                       e.found(above, layout.child) >= 0.5;  // several records share an id
+  layout.own_records =
+      (e.is_key(layout.child) && (wide || records || has_ids)) || (several && wide);
+  layout.among_records =
+      (layout.own_records || wide) && child.role != Role::child && e.states(above, Role::parent);
+}
 
 void choose_relations(const Evidence& e, TableLayout& layout) {
   if (!e.options.relations.empty()) {
@@ -241,7 +248,7 @@ void choose_relations(const Evidence& e, TableLayout& layout) {
   if (layout.relations != 0 || seen.size() < 2 || e.states(layout.child, Role::child)) return;
   e.refuse_ambiguous(text("several relations in ", e.describe(*layout.relation), ", '",
                           shown(seen[0]), "' and '", shown(seen[1]), "' among them"),
-                     text("columns=(", layout.child, ", ", layout.parents[0], ") takes them all"));
+                     e.columns_option({layout.child, layout.parents[0]}) + " takes them all");
 }
 
 Match match_untitled_parents(const Evidence& e) {

@@ -60,8 +60,8 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
   e.refuse_ambiguous(text(e.describe(first), " and ", e.describe(second),
                           ", each with several of the other, as children and parents or as parents "
                           "and children"),
-                     text("columns=(", first, ", ", second, ") for the first, columns=(", second,
-                          ", ", first, ") for the second"));
+                     text(e.columns_option({first, second}), " for the first, ",
+                          e.columns_option({second, first}), " for the second"));
 }
 
 // Rejects tables without any parent-child relation: people, prices, measurements.
@@ -69,7 +69,7 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
   const bool wide = e.usable.size() > 2, titled = !e.titles.empty();
   const bool edges = e.words[first].kind != NameKind::id || e.words[first].role == Role::child;
   if (const auto link = wide || !edges ? find_doubtful_link(e) : std::nullopt) {
-    if (wide || !is_certain_link(e, *link)) e.refuse_link(*link);
+    if (wide || !is_certain_link(e, *link)) refuse_link(e, *link);
   }
   // Ids with names beside them, or countries with their capitals.
   const ColumnTitle& word = e.words[second];
@@ -97,8 +97,7 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
   if (lists || labelled || (e[first].numbers && find_depth_column(e) == first) || sizes ||
       names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
       (titled && (wide || attribute))) {
-    e.sample.fail_file(text("no hierarchy was found in ", e.describe_columns(),
-                            ", none of which refers to another. Pass ", suggest_options(e)));
+    refuse_table(e, ", none of which refers to another");
   }
 }
 
@@ -118,7 +117,7 @@ void check_direction(const Evidence& e, const Link& link) {
   e.refuse_ambiguous(
       text(e.describe(child), " and ", e.describe(parent), ", which read both ways: ", low,
            " below ", high, " and others, or ", high, " below ", low, " alone"),
-      text("columns=(", child, ", ", parent, ") (--columns ", child, ",", parent,
+      text(e.columns_option({child, parent}), " (--columns ", child, ",", parent,
            ") for the first, reverse=True (--reverse) for the second"));
 }
 
@@ -144,7 +143,7 @@ Match reject_one_record(const Evidence& e) {
 }
 
 Match reject_leader(const Evidence& e) {
-  if (e.leader) e.refuse_link(*e.leader, "who leads or owns them");
+  if (e.leader) refuse_link(e, *e.leader, "who leads or owns them");
   return {};
 }
 

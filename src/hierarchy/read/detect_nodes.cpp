@@ -42,6 +42,16 @@ bool is_referred_to(const Evidence& e, std::size_t column) {
   });
 }
 
+// Whether a second column's codes always begin this one's, or the reverse: then both are edges.
+bool has_parent_codes(const Evidence& e, std::size_t column) {
+  const auto begins = [&e](std::size_t low, std::size_t high) {
+    return e.found(high, low) > 0 && !e.any_row([&](std::size_t r) {
+      return e.value(r, low) == e.value(r, high) || !e.value(r, low).starts_with(e.value(r, high));
+    });
+  };
+  return e.any_column([&](std::size_t c) { return begins(column, c) || begins(c, column); });
+}
+
 // Whether the depths can be those of a preorder traversal: they begin at the top and rarely skip a
 // level. Records sorted by depth do not qualify.
 bool is_preorder(const std::vector<std::size_t>& depths) {
@@ -95,9 +105,10 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
     const bool is_weak =
         tree.is_padded && (e.value(e.rows() - 1, c).size() < kShortestPadded ||
                            std::set(tree.parents.begin(), tree.parents.end()).size() < 3);
-    if (tree.direct <= most || 10 * tree.direct < e[c].distinct ||
-        (tree.is_padded && tree.is_serial))
-      continue;
+    // Numbers that count from 09 to 10 have no padding, unless points separate their levels.
+    const bool is_counter =
+        tree.is_padded && tree.is_serial && std::ranges::count(e.value(0, c), '.') < 2;
+    if (tree.direct <= most || 10 * tree.direct < e[c].distinct || is_counter) continue;
     const bool is_fraction = e.is_measurement(c) && e.any_row([&](std::size_t r) {
       return e.sample.value(e.skip + r, c).ends_with(".0");  // 4.5 is no kind of 4.0
     });
@@ -114,6 +125,7 @@ std::optional<std::size_t> find_code_column(const Evidence& e, bool certain) {
 Match match_codes(const Evidence& e) {
   const auto code = e.options.reverse ? std::nullopt : find_code_column(e, !e.options.layout);
   if (!code || (!e.options.layout && is_referred_to(e, *code))) return {};
+  if (!e.options.layout && e.usable.size() == 2 && has_parent_codes(e, *code)) return {};
   TableLayout out{.kind = TableLayout::Kind::codes, .child = *code};
   out.label = find_node_title(e, *code);
   // Without titles, codes beside a column of groups are a list of edges.
@@ -185,7 +197,10 @@ Match match_indented_cells(const Evidence& e) {
 // Matches a staircase, in which each record ends in the column of its depth. The cells before are
 // all empty or all filled.
 Match match_stairs(const Evidence& e) {
-  const Columns columns = e.compared();
+  Columns columns = e.compared();
+  std::erase_if(columns, [&](std::size_t c) {
+    return e.holds_dates(c) || e.words[c].word.ends_with("date");
+  });
   const auto is_step = [&](std::size_t c) { return e[c].filled < e.rows(); };
   auto begin = std::ranges::find_if(columns, is_step);
   const auto title = std::find_if(begin, columns.end(), [&](std::size_t c) {

@@ -138,9 +138,8 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   return out;
 }
 
-Evidence::Evidence(const io::TableHead& head, const ReadOptions& given)
+Evidence::Evidence(io::TableHead& head, const ReadOptions& given)
     : Header(detect_header(head, given)), ColumnStats(head, skip), sample(head), options(given) {
-  if (!options.columns.empty()) return;  // no rule has to compare columns
   const Evidence& e = *this;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const bool names = words[c].known || (e[c].filled > 0 && !e[c].signs);
@@ -148,6 +147,7 @@ Evidence::Evidence(const io::TableHead& head, const ReadOptions& given)
     if (names && !words[c].is_unrelated && !counts) usable.push_back(c);
   }
   if (usable.size() > 2 && is_row_index(e, usable[0])) usable.erase(usable.begin());
+  if (!options.columns.empty()) return;  // no rule has to compare columns
   for (const std::size_t p : with_role(Role::parent)) {
     if (const auto link = find_leader_link(e, p)) {
       leader = link;
@@ -204,27 +204,23 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
 std::optional<std::size_t> Evidence::find_paired_label(std::size_t id) const {
   if (words[id].kind != NameKind::id || words[id].stem.empty()) return {};
   for (const std::size_t c : usable) {
-    const bool titled = words[c].kind == NameKind::label && words[c].stem == words[id].stem;
+    const bool is_name = words[c].kind == NameKind::label ||
+                         (words[c].kind == NameKind::plain && words[id].is_kind_first);
+    const bool titled = is_name && words[c].stem == words[id].stem;
     if (titled && is_one_to_one(id, c)) return c;
   }
   return {};
 }
 
+Header Evidence::likely_header() const {
+  if (maybe_header && sample.columns() > 2 && rows() > kShortTable && resembles_header(sample)) {
+    return {.skip = 1, .titles = sample.values(0)};
+  }
+  return {.skip = skip, .titles = skip > 0 ? titles : sample.names()};
+}
+
 void Evidence::refuse_ambiguous(const std::string& got, const std::string& remedy) const {
   sample.fail_file(text("the table is ambiguous, with ", got, ". To decide: ", remedy));
-}
-
-void Evidence::refuse_links(const Link& one, const Link& other) const {
-  refuse_ambiguous(text(describe(one.parent), " as parents of ", describe(one.child), ", or ",
-                        describe(other.parent), " as parents of ", describe(other.child)),
-                   text("columns=(", one.child, ", ", one.parent, ") or columns=(", other.child,
-                        ", ", other.parent, ") (--columns)"));
-}
-
-void Evidence::refuse_link(const Link& link, const char* other) const {
-  refuse_ambiguous(
-      text(describe(link.parent), " as parents of ", describe(link.child), ", or as ", other),
-      text("columns=(", link.child, ", ", link.parent, ") for the first"));
 }
 
 void Evidence::refuse_first_line(const std::vector<std::string>& names,

@@ -26,12 +26,12 @@ struct Link {
 inline constexpr std::size_t kShortTable = 8;
 
 struct Evidence : Header, ColumnStats {
-  Evidence(const io::TableHead& head, const ReadOptions& given);
+  Evidence(io::TableHead& head, const ReadOptions& given);
 
-  const io::TableHead& sample;
+  io::TableHead& sample;  ///< only its position changes, when a suggestion is tried
   const ReadOptions& options;
+  Columns usable;  ///< columns that can name nodes
   // The following members are empty if the options name the columns.
-  Columns usable;              ///< columns that can name nodes
   Columns parents;             ///< usable columns whose titles mean parents
   Columns levels;              ///< usable columns whose titles mean levels
   bool parents_refer = false;  ///< whether a value of `parents` appears in another usable column
@@ -65,13 +65,15 @@ struct Evidence : Header, ColumnStats {
   /// "Region code, region name": a label of the same stem that matches the id one to one.
   [[nodiscard]] std::optional<std::size_t> find_paired_label(std::size_t id) const;
 
+  /// The header for suggestions: the detected one, or else a first record that resembles one.
+  [[nodiscard]] Header likely_header() const;
+  [[nodiscard]] std::string columns_option(const Columns& columns) const {
+    return likely_header().columns_option(columns);
+  }
+
   /// FormatError for a table with several possible layouts; `remedy` names the options that choose.
   [[noreturn]] void refuse_ambiguous(const std::string& got, const std::string& remedy) const;
-  /// Throws that error for two links that give different trees.
-  [[noreturn]] void refuse_links(const Link& one, const Link& other) const;
-  /// Throws it for a column that may hold parents or something else.
-  [[noreturn]] void refuse_link(const Link& link, const char* other = "numbers of its own") const;
-  /// Throws it for a first record that may be the header.
+  /// Throws that error for a first record that may be the header.
   [[noreturn]] void refuse_first_line(const std::vector<std::string>& names,
                                       const char* alternatives) const;
   /// "the 2 columns 'id', 'name'".

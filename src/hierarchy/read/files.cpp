@@ -35,6 +35,11 @@ Hierarchy read_table_or_archive(const TableOrigin& origin, io::Table& table,
 
 io::TableOptions read::table_options(const char* op, const ReadOptions& options) {
   check_delimiter(op, options.delimiter);
+  if (const auto quote = options.quotechar) {
+    const bool is_sign = *quote > ' ' && *quote < '\x7F' && quote != options.delimiter;
+    require(is_sign, Errc::invalid_value, op,
+            "quotechar must be a visible ASCII character other than the delimiter");
+  }
   io::TableOptions out;
   out.delimiter = options.delimiter;
   out.encoding = options.encoding;
@@ -44,9 +49,20 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   // An explicit layout, column, header or delimiter implies a table, not a graph format.
   const bool of_lines = options.layout == "paths" || options.layout == "indented";
   out.graphs = options.columns.empty() && !options.header && !options.delimiter &&
-               (!options.layout || of_lines);
+               !options.quotechar && (!options.layout || of_lines);
   out.all_relations = !options.relations.empty();
   out.lengths = options.lengths;
+  out.quote = options.quotechar;
+  out.language = options.language.value_or("");
+  const auto key = [](const ReadOptions::Column& c) {
+    return std::visit([](const auto& name) { return text(name); }, c);
+  };
+  out.keys = {options.children, options.id ? key(*options.id) : ""};
+  for (const ReadOptions::Column& column : options.label) out.keys.label.push_back(key(column));
+  if (!out.graphs && !options.children.empty()) {
+    fail(Errc::invalid_value, op,
+         "children is for nested JSON and YAML, and excludes the options of tables");
+  }
   if (options.delimiter && !out.format) out.format = "csv";
   return out;
 }

@@ -110,7 +110,7 @@ void reject_rival_keys(const Evidence& e, const std::vector<ForeignKey>& keys) {
     // Ids and names side by side give the same tree twice.
     const bool same = other.child != best.child && e.is_one_to_one(other.child, best.child) &&
                       e.is_one_to_one(other.parent, best.parent);
-    if (!same) e.refuse_links(best, other);
+    if (!same) refuse_links(e, best, other);
   }
 }
 
@@ -207,10 +207,10 @@ Match find_foreign_key(const Evidence& e) {
       role == Role::parent || role == Role::level || e.words[best.child].role == Role::child;
   if (!e.titles.empty() && !best.key && !is_titled && e.found(best.child, best.parent) > 0 &&
       e[best.parent].distinct < e[best.parent].filled) {
-    e.refuse_links(best, {best.parent, best.child});
+    refuse_links(e, best, {best.parent, best.child});
   }
   if (e[best.parent].numbers && role != Role::parent) {
-    if (const auto other = find_doubtful_link(e, best.parent)) e.refuse_links(best, *other);
+    if (const auto other = find_doubtful_link(e, best.parent)) refuse_links(e, best, *other);
   }
   // Provinces are named like their capitals.
   if (Match levels = refers_to_itself(e, best) ? find_levels_above(e, best) : Match())

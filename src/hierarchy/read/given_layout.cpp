@@ -1,14 +1,15 @@
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "base/shown.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/readers.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// The layout that the options `layout` and `columns` state, and the advice on these options for a
-// table whose layout was not detected.
+// The layout that the options `layout` and `columns` state, and the roles that other options name.
 namespace spiraltorch::read {
 namespace {
 
@@ -21,14 +22,13 @@ std::optional<std::size_t> optional_column(const Columns& columns, std::size_t p
 }
 
 TableLayout given_edges(const Evidence& e, const Columns& c) {
-  TableLayout out =
-      labelled_pair_layout(e, e.options.reverse ? Link{c[1], c[0]} : Link{c[0], c[1]});
-  out.weight = e.options.columns.empty() ? std::nullopt : optional_column(c, 2);
+  TableLayout out = labelled_pair_layout(e, {c[0], c[1]});
+  out.weight = optional_column(c, 2);
   return out;
 }
 
 TableLayout given_levels(const Evidence& e, const Columns& c) {
-  TableLayout out = level_layout(e.options.reverse ? Columns(c.rbegin(), c.rend()) : c);
+  TableLayout out = level_layout(c);
   out.fill_down = fills_down(e, out.levels[0].id);
   return out;
 }
@@ -43,6 +43,7 @@ TableLayout given_stairs(const Evidence&, const Columns& c) {
 TableLayout given_triples(const Evidence& e, const Columns& c) {
   TableLayout out = given_edges(e, {c[0], c[2]});
   out.relation = c[1];
+  out.direction_stated = e.states(c[0], Role::child) || e.states(c[2], Role::parent);
   choose_relations(e, out);
   return out;
 }
@@ -68,10 +69,12 @@ struct NamedLayout {
   Rule* detect = nullptr;  ///< detects the columns; without it, the first ones are used
 };
 
-// The layout "paths" is handled earlier, by path_column.cpp.
 constexpr auto kNamedLayouts = std::to_array<NamedLayout>({
     {"edges", "child, parent and optionally weight", 2, 3, given_edges, match_parent_columns},
     {"levels", "one for each level", 2, kAnyNumber, given_levels, match_level_columns},
+    {"paths", "path and optionally id", 0, 2, given_paths},
+    {"parent_paths", "the parent's path, and the node", 2, 2, given_parent_paths,
+     match_parent_paths},
     {"codes", "code and optionally label", 1, 2, given_nodes<LayoutKind::codes>, match_codes},
     {"depth", "depth, node and optionally label", 2, 3, given_depths, match_depth_column},
     {"indented", "node and optionally label", 1, 2, given_nodes<LayoutKind::depth>,
@@ -86,56 +89,86 @@ const NamedLayout& find_named_layout(const Evidence& e, std::string_view name) {
   std::string names;
   for (const NamedLayout& layout : kNamedLayouts) {
     if (layout.name == name) return layout;
-    names += text(layout.name, ", ");
+    names += text(names.empty() ? "" : ", ", layout.name);
   }
   fail(Errc::invalid_value, e.sample.op(),
-       text("unknown layout '", shown(name), "': choose one of ", names, "paths"));
+       text("unknown layout '", shown(name), "': choose one of ", names));
 }
-
-std::string columns_option(const Evidence& e, const Columns& columns) {
-  std::string out;
-  for (const std::size_t c : columns) {
-    out += text(out.empty() ? "" : ", ", e.title(c).empty() ? text(c) : e.describe(c));
-  }
-  return text("columns=[", out, "]");
-}
-
-}  // namespace
 
 // A name that no column has exactly may be spelled differently: "parent id" finds "Parent_ID".
-std::size_t find_given_column(const io::TableHead& sample, const Header& header,
-                              const std::variant<std::int64_t, std::string>& column) {
+std::size_t find_given_column(const Evidence& e, const char* option,
+                              const ReadOptions::Column& column) {
   const auto* name = std::get_if<std::string>(&column);
-  if (name != nullptr && !io::has_titles(header.titles, {name, 1})) {
+  if (name != nullptr && !io::has_titles(e.titles, {name, 1})) {
     const std::string word = parse_title(*name).word;
     Columns like;
-    for (std::size_t c = 0; c < header.words.size() && !word.empty(); ++c) {
-      if (header.words[c].word == word) like.push_back(c);
+    for (std::size_t c = 0; c < e.words.size() && !word.empty(); ++c) {
+      if (e.words[c].word == word) like.push_back(c);
     }
     if (like.size() == 1) return like[0];
     if (like.size() > 1)
-      sample.refuse_file(text("columns: '", shown(*name), "', which two have"), "a number");
+      e.sample.refuse_file(text(option, ": '", shown(*name), "', which two have"), "a number");
   }
-  return sample.find_column(header.titles, "columns", column);
+  return e.sample.find_column(e.titles, option, column);
 }
 
 // Without a layout the columns are child, parent and perhaps a weight; or, where the third holds no
 // numbers or there are more, levels.
-Match match_given_layout(const Evidence& e) {
-  if (e.options.columns.empty() && !e.options.layout) return {};
+std::string_view default_layout(const Evidence& e, const ReadOptions& options, const Columns& c) {
+  const bool is_third_text = c.size() == 3 && e[c[2]].filled > 0 && !e[c[2]].numbers;
+  if (is_third_text && e.states(c[1], Role::parent) && e.found(c[1], c[0]) >= 0.5) {
+    ReadOptions meant{.columns = {e.column(c[0]), e.column(c[1])}, .label = {e.column(c[2])}};
+    e.refuse_ambiguous(text("a third column, ", e.describe(c[2]), ", of labels or of a level"),
+                       python_arguments(meant) + " for the first, layout='levels' for the second");
+  }
+  return c.size() > 3 || is_third_text || !options.level_labels.empty() ? "levels" : "edges";
+}
+
+void add_level_labels(const Evidence& e, const ReadOptions& options, TableLayout& layout) {
+  const std::size_t levels = layout.kind == LayoutKind::levels ? layout.levels.size() : 0;
+  for (std::size_t i = 0; i < options.level_labels.size(); ++i) {
+    if (!options.level_labels[i]) continue;
+    if (i >= levels) e.sample.fail_file("only a level can be a pair of a code and a label column");
+    layout.levels[options.reverse ? levels - 1 - i : i].label =
+        find_given_column(e, "columns", *options.level_labels[i]);
+  }
+}
+
+// Makes a column the names of the records. Beside edges, parents may still be given by the former
+// column of children.
+void apply_id(const Evidence& e, std::size_t id, TableLayout& layout) {
+  if (layout.kind != LayoutKind::pairs) {
+    layout.id = id;
+    layout.alias.reset();
+    return;
+  }
+  if (const std::size_t name = std::exchange(layout.child, id); name != id) {
+    if (layout.label != name) (layout.label ? layout.alias : layout.label) = name;
+    layout.parent_label.reset();
+    layout.by_label = true;
+  }
+  mark_records(e, layout, true);
+}
+
+}  // namespace
+
+TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
   Columns columns;
-  for (const auto& one : e.options.columns) columns.push_back(find_given_column(e.sample, e, one));
-  const bool levels = columns.size() > 3 ||
-                      (columns.size() == 3 && e[columns[2]].filled > 0 && !e[columns[2]].numbers);
+  for (const auto& one : options.columns) columns.push_back(find_given_column(e, "columns", one));
   const NamedLayout& named =
-      find_named_layout(e, e.options.layout.value_or(levels ? "levels" : "edges"));
-  if (e.options.reverse && !io::is_listed("edges levels triples", named.name)) {
+      find_named_layout(e, options.layout ? *options.layout : default_layout(e, options, columns));
+  if (options.reverse && !io::is_listed("edges levels triples", named.name)) {
     e.sample.fail_file(text("reverse has no meaning for the layout '", named.name, "'"));
   }
   if (columns.empty()) {
-    if (Match found = named.detect != nullptr ? named.detect(e) : Match()) return found;
+    if (Match found = named.detect != nullptr ? named.detect(e) : Match()) {
+      complete_layout(e, *found);
+      apply_roles(e, options, *found);
+      return *found;
+    }
     columns = e.usable;
-    columns.resize(std::min(columns.size(), named.most));
+    const bool takes_fewest = io::is_listed("edges paths", named.name);
+    columns.resize(std::min(columns.size(), takes_fewest ? named.fewest : named.most));
   }
   Columns sorted = columns;
   std::ranges::sort(sorted);
@@ -144,32 +177,42 @@ Match match_given_layout(const Evidence& e) {
     e.sample.refuse_file(text("columns: ", columns.size(), " of them"),
                          text("different ones for the layout '", named.name, "': ", named.columns));
   }
+  if (options.reverse) {  // a weight stays last
+    std::reverse(columns.begin(), named.name == "edges" ? columns.begin() + 2 : columns.end());
+  }
   TableLayout out = named.make(e, columns);
   out.given = true;
+  add_level_labels(e, options, out);
+  if (options.layout == "levels") {
+    out.padded = is_padded(e, out.levels);
+    add_record_ids(e, out);
+  }
+  apply_roles(e, options, out);
   return out;
 }
 
-std::string suggest_options(const Evidence& e) {
-  std::string out;
-  const auto add = [&](std::string_view layout, const Columns& columns, std::string_view where) {
-    out += text("layout='", layout, "', ", columns_option(e, columns), " if ", where, "; ");
-  };
-  if (const Columns chain = find_level_chain(e, false); !chain.empty()) {
-    add("levels", chain, "these are levels");
+void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& layout) {
+  if (layout.skip == 0) {  // else the rule has found a header
+    layout.skip = e.skip;
+    layout.titles = e.titles;
   }
-  const auto code = find_code_column(e, false), depth = find_depth_column(e);
-  if (code) {
-    const auto label = e.find_label(*code);
-    add("codes", label ? Columns{*code, *label} : Columns{*code},
-        "each code begins with that of its parent");
+  layout.given_relations = options.relations;
+  layout.has_missing_levels = has_missing_levels(e, layout);
+  const std::array without_ids{LayoutKind::children, LayoutKind::lines, LayoutKind::codes};
+  if (options.id && std::ranges::count(without_ids, layout.kind) > 0) {
+    e.sample.fail_file("id has no meaning for a table that is read as " + layout.text());
   }
-  const Columns names =
-      e.select_columns([&](std::size_t c) { return c != depth && !e[c].numbers; });
-  if (depth && !names.empty()) add("depth", {*depth, names[0]}, "each record follows its parent");
-  if (e.usable.size() < 2) return out;
-  return text(out,
-              "columns=(child, parent), by name or number, if two columns are edges (--columns",
-              out.empty() ? ")" : ", --layout)");
+  Columns labels;
+  for (const auto& one : options.label) labels.push_back(find_given_column(e, "label", one));
+  if (options.no_label || !labels.empty()) {
+    if (layout.label != optional_column(labels, 0)) layout.parent_label.reset();
+    layout.label = optional_column(labels, 0);
+    if (labels.size() > 1) layout.more_labels.assign(labels.begin() + 1, labels.end());
+  }
+  if (options.id) apply_id(e, find_given_column(e, "id", *options.id), layout);
+  if (options.definition) {
+    layout.given_definition = find_given_column(e, "definition", *options.definition);
+  }
 }
 
 }  // namespace spiraltorch::read

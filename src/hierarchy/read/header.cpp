@@ -6,6 +6,7 @@
 #include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_stats.hpp"
+#include "hierarchy/readers.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -168,9 +169,14 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   if (!sample.names().empty()) return {.titles = sample.names()};
   if (options.header == false) return {};
   io::Titles wanted;
-  for (const auto& column : options.columns) {
-    if (const auto* name = std::get_if<std::string>(&column)) wanted.push_back(*name);
-  }
+  const auto want = [&wanted](const std::optional<ReadOptions::Column>& column) {
+    if (column && column->index() == 1) wanted.push_back(std::get<1>(*column));
+  };
+  std::ranges::for_each(options.columns, want);
+  std::ranges::for_each(options.level_labels, want);
+  std::ranges::for_each(options.label, want);
+  want(options.id);
+  want(options.definition);
   auto row = find_header_row(sample, [&](std::size_t r) {
     // A title row may be the one name among `columns`, but has no cells for the others.
     const io::Titles cells = sample.values(r);
@@ -256,6 +262,26 @@ std::vector<std::string> split_comment_titles(std::string_view rest, char delimi
 
 std::string Header::describe(std::size_t column) const {
   return title(column).empty() ? text("column ", column) : text("'", shown(title(column)), "'");
+}
+
+ReadOptions::Column Header::column(std::size_t number) const {
+  const std::string name(title(number));
+  const bool is_clear = !name.empty() && !is_whole(name) && name.find(',') == std::string::npos &&
+                        printable(name) == name && std::ranges::count(titles, name) == 1;
+  return is_clear ? ReadOptions::Column(name) : static_cast<std::int64_t>(number);
+}
+
+std::string Header::columns_option(const std::vector<std::size_t>& columns) const {
+  ReadOptions options;
+  for (const std::size_t c : columns) options.columns.push_back(column(c));
+  std::string out = python_arguments(options);
+  out[out.find('[')] = '(';
+  out.back() = ')';
+  return out;
+}
+
+bool resembles_header(const io::TableHead& sample) {
+  return std::ranges::all_of(sample.values(0), has_letter) && has_unique_values(sample, 0);
 }
 
 Header detect_header(const io::TableHead& sample, const ReadOptions& options) {

@@ -24,9 +24,16 @@ struct Header {
   }
   /// "'id'" or "column 0".
   [[nodiscard]] std::string describe(std::size_t column) const;
+  /// A column as an option names it: by its title, unless that is ambiguous on a command line.
+  [[nodiscard]] ReadOptions::Column column(std::size_t number) const;
+  /// "columns=('id', 'parent')".
+  [[nodiscard]] std::string columns_option(const std::vector<std::size_t>& columns) const;
 };
 
 [[nodiscard]] Header detect_header(const io::TableHead& sample, const ReadOptions& options);
+
+/// Whether the first record has only words, each of which occurs in no other record.
+[[nodiscard]] bool resembles_header(const io::TableHead& sample);
 
 /// Splits a comment line into the titles that it would have as a header.
 [[nodiscard]] std::vector<std::string> split_comment_titles(std::string_view rest, char delimiter);

@@ -114,6 +114,7 @@ void JoinedTrees::add_report(const HierarchyParts& parts) {
   }
   report.duplicate_edges += parts.report.duplicate_edges;
   report.self_edges += parts.report.self_edges;
+  report.records_without_node += parts.report.records_without_node;
   report.skipped.insert(report.skipped.end(), parts.report.skipped.begin(),
                         parts.report.skipped.end());
 }

@@ -11,10 +11,19 @@
 namespace spiraltorch::read {
 namespace {
 
+// Marks the layout of a rule that no title supports, if other columns were possible.
+template <Rule* kRule>
+Match by_values(const Evidence& e) {
+  Match out = kRule(e);
+  if (out) out->by_values = e.usable.size() > 2;
+  return out;
+}
+
 // The first rule that returns a layout decides. Rules after `reject_one_column` can rely on two
 // usable columns, and the last one returns a layout or throws.
 constexpr auto kLayoutRules = std::to_array<Rule*>({
-    match_given_layout,  // layout="codes", columns=("id", "up")
+    match_parent_paths,  // Spades, Garden/Tools
+    match_paths,         // Garden > Tools > Spades, 12
     reject_non_tabular,  // nested JSON, Newick, "animal: mammal bird"
     // By the titles.
     match_untitled_parents,  // unit, manager, higher unit
@@ -27,19 +36,19 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     match_assemblies,        // component, assembly, quantity
     match_one_level,         // name, category
     // By the values.
-    match_indented_cells,     // Assets, 100 / ··Cash, 40
-    reject_one_column,        // dog
-    match_indented_levels,    // animal,, / ,mammal, / ,,dog
-    match_triples,            // dog, is a, mammal
-    match_line_numbers,       // animal, -1 / mammal, 0
-    match_adjacency_lists,    // mammal, dog, cat
-    match_padded_levels,      // Animalia, Chordata, Chordata
-    match_foreign_key,        // 2, mammal, 1 / 3, dog, 2
-    match_nested_levels,      // animal, mammal, dog
-    match_level_chain,        // GICS Sector, GICS Sub-Industry, Security
-    reject_one_record,        // a, b, c
-    reject_leader,            // store, manager
-    match_first_two_columns,  // dog, mammal
+    match_indented_cells,                // Assets, 100 / ··Cash, 40
+    reject_one_column,                   // dog
+    match_indented_levels,               // animal,, / ,mammal, / ,,dog
+    match_triples,                       // dog, is a, mammal
+    match_line_numbers,                  // animal, -1 / mammal, 0
+    by_values<match_adjacency_lists>,    // mammal, dog, cat
+    by_values<match_padded_levels>,      // Animalia, Chordata, Chordata
+    by_values<match_foreign_key>,        // 2, mammal, 1 / 3, dog, 2
+    by_values<match_nested_levels>,      // animal, mammal, dog
+    by_values<match_level_chain>,        // GICS Sector, GICS Sub-Industry, Security
+    reject_one_record,                   // a, b, c
+    reject_leader,                       // store, manager
+    by_values<match_first_two_columns>,  // dog, mammal
 });
 
 // `reverse` says that parents come first.
@@ -51,27 +60,39 @@ void put_parents_first(TableLayout& layout) {
   std::ranges::sort(layout.levels, {}, &TableLayout::Level::id);
 }
 
-}  // namespace
-
-TableLayout detect_layout(const io::TableHead& sample, const ReadOptions& options) {
-  const Evidence evidence(sample, options);
+TableLayout match_rules(const Evidence& e) {
   Match match;
   for (Rule* rule : kLayoutRules) {
-    if (!match) match = rule(evidence);
+    if (!match) match = rule(e);
   }
   TableLayout out = std::move(match).value();
-  if (options.reverse && !out.given) put_parents_first(out);
-  if (!out.levels.empty() && !out.given && !out.label) complete_levels(evidence, out);
+  complete_layout(e, out);
+  if (const std::string fault = find_type_fault(e, out); !fault.empty())
+    refuse_table(e, ": " + fault);
+  apply_roles(e, e.options, out);
+  return out;
+}
+
+}  // namespace
+
+void complete_layout(const Evidence& e, TableLayout& layout) {
+  if (e.options.reverse) put_parents_first(layout);
+  if (layout.kind == TableLayout::Kind::levels && !layout.label) complete_levels(e, layout);
+}
+
+TableLayout detect_layout(const Evidence& e) {
+  const ReadOptions& options = e.options;
+  const bool is_given = options.layout || !options.columns.empty();
+  TableLayout out = is_given ? given_layout(e, options) : match_rules(e);
   if (!options.relations.empty() && !out.relation) {
-    sample.fail_file(text("the relation '", shown(options.relations[0]),
-                          "' cannot be selected: no column that is read names relations"));
-  }
-  out.given_relations = options.relations;
-  if (out.skip == 0) {  // else the rule has found a header
-    out.skip = evidence.skip;
-    out.titles = evidence.titles;
+    e.sample.fail_file(text("the relation '", shown(options.relations[0]),
+                            "' cannot be selected: no column that is read names relations"));
   }
   return out;
+}
+
+TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options) {
+  return detect_layout(Evidence(sample, options));
 }
 
 TableLayout detect_titles(const io::TableHead& sample, const std::optional<bool>& header) {

@@ -8,9 +8,8 @@
 /// a fixed order, and the first that matches decides.
 namespace spiraltorch::read {
 
-/// Finds the layout that names and data agree on. FormatError where there is none, or where two
-/// are as good: the message shows them and names the option that chooses.
-[[nodiscard]] TableLayout detect_layout(const io::TableHead& sample, const ReadOptions& options);
+/// FormatError for a table without a layout, or with several.
+[[nodiscard]] TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options);
 
 /// A layout with only the column titles and the first data record filled in.
 [[nodiscard]] TableLayout detect_titles(const io::TableHead& sample,

@@ -14,12 +14,42 @@ namespace spiraltorch::read {
 using Match = std::optional<TableLayout>;
 using Rule = Match(const Evidence&);
 
+// layout_detector.cpp
+/// Finds the layout that names and data agree on. FormatError where there is none, or where two
+/// are as good: the message shows them and names the option that chooses.
+[[nodiscard]] TableLayout detect_layout(const Evidence& e);
+/// Applies `reverse` to the result of a rule, and completes its levels.
+void complete_layout(const Evidence& e, TableLayout& layout);
+
 // given_layout.cpp
-Rule match_given_layout;
-[[nodiscard]] std::size_t find_given_column(const io::TableHead& sample, const Header& header,
-                                            const std::variant<std::int64_t, std::string>& column);
-/// The options that may fit a table whose layout was not detected, with semicolons between them.
+/// The layout that `options.layout` or `options.columns` states, with the other given roles.
+[[nodiscard]] TableLayout given_layout(const Evidence& e, const ReadOptions& options);
+/// Applies the options `id`, `label` and `definition`.
+void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& layout);
+
+// veto.cpp: each says why a layout is no hierarchy, or returns an empty text
+[[nodiscard]] std::string find_type_fault(const Evidence& e, const TableLayout& layout);
+[[nodiscard]] std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
+                                           const Hierarchy& result);
+
+// suggestions.cpp
+/// The options that work for a table whose layout was not detected, with semicolons between them.
 [[nodiscard]] std::string suggest_options(const Evidence& e);
+/// FormatError with those options. `reason` continues the sentence, or is empty.
+[[noreturn]] void refuse_table(const Evidence& e, const std::string& reason);
+/// FormatError for two links that give different trees.
+[[noreturn]] void refuse_links(const Evidence& e, const Link& one, const Link& other);
+/// FormatError for a column that may hold parents or something else.
+[[noreturn]] void refuse_link(const Evidence& e, const Link& link,
+                              const char* other = "numbers of its own");
+/// The most explicit options under which the table has this layout.
+[[nodiscard]] ReadOptions repeating_options(const Evidence& e, const TableLayout& layout);
+
+// path_column.cpp
+Rule match_parent_paths, match_paths;
+/// The layout of a column of paths: that of `given`, or the first with separators.
+[[nodiscard]] TableLayout given_paths(const Evidence& e, const Columns& given);
+[[nodiscard]] TableLayout given_parent_paths(const Evidence& e, const Columns& given);
 
 // detect_nodes.cpp
 Rule match_depth_column, match_stairs, match_codes, match_indented_cells;
@@ -31,6 +61,10 @@ Rule match_depth_column, match_stairs, match_codes, match_indented_cells;
 Rule match_level_chain;
 /// Adds the records, their ids and labels, and optional levels to the levels that a rule found.
 void complete_levels(const Evidence& e, TableLayout& layout);
+/// With one record for each path, makes a column of ids the aliases of the paths' last nodes.
+void add_record_ids(const Evidence& e, TableLayout& layout);
+/// Whether markers such as NA stand for the levels that a path lacks, rather than for names.
+[[nodiscard]] bool has_missing_levels(const Evidence& e, const TableLayout& layout);
 /// The longest series of columns in which each subdivides the one before, down to the records. With
 /// `titled`, titles must mention a kind of group ("GICS Sector"), or the values be codes.
 [[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);
@@ -42,6 +76,8 @@ Rule reject_non_tabular;
 
 // detect_by_names.cpp
 Rule match_untitled_parents, match_parent_columns, match_assemblies, match_one_level;
+/// Sets whether the children are records, to which the parents refer. `has_ids` states that.
+void mark_records(const Evidence& e, TableLayout& layout, bool has_ids);
 /// Selects the best kind of relation that the column has: "is a" before "part of".
 void choose_relations(const Evidence& e, TableLayout& layout);
 
@@ -91,7 +127,7 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
 [[nodiscard]] inline TableLayout labelled_pair_layout(const Evidence& e, const Link& link) {
   TableLayout out = pair_layout(link);
   out.label = e.find_label(link.child);
-  out.parent_label = e.find_label(link.parent);
+  if (e.find_label(link.parent) != out.label) out.parent_label = e.find_label(link.parent);
   return out;
 }
 /// One column a level, from the root down.

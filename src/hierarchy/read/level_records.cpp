@@ -53,21 +53,39 @@ std::optional<std::size_t> find_unused(const Evidence& e, const TableLayout& lay
   return found.empty() ? std::nullopt : std::optional(found[0]);
 }
 
+std::optional<std::size_t> find_record_id(const Evidence& e, const TableLayout& layout) {
+  return find_unused(e, layout, [&](std::size_t c) {
+    return e.is_key(c) && (e.titles.empty() ? c == 0 : e.words[c].kind == NameKind::id);
+  });
+}
+
+bool ends_with_record_codes(const Evidence& e, const TableLayout& layout) {
+  const std::size_t last = layout.levels.back().id;
+  return e.is_key(last) && (e[last].numbers || e.words[last].kind == NameKind::id);
+}
+
 void add_records(const Evidence& e, TableLayout& layout) {
   const auto name = find_unused(e, layout, [&](std::size_t c) {
     return e.words[c].kind == NameKind::label && names_records(e, c);
   });
-  const auto id = find_unused(e, layout, [&](std::size_t c) {
-    return e.is_key(c) && (e.titles.empty() ? c == 0 : e.words[c].kind == NameKind::id);
-  });
+  const auto id = find_record_id(e, layout);
   TableLayout::Level& last = layout.levels.back();
-  const bool is_code = e[last.id].numbers || e.words[last.id].kind == NameKind::id;
-  if (e.is_key(last.id) && is_code) {
+  if (ends_with_record_codes(e, layout)) {
     if (!last.label) last.label = name ? name : e.find_label(last.id);
-  } else if (has_distinct_paths(e, layout)) {
+    return;
+  }
+  const bool are_named = name && (id || e.is_key(*name)) && !layout.fill_down &&
+                         (e.words[*name].is_name() || e.words[*name].has("title"));
+  // "Account code, account name" name something else than the levels do, even with one in each.
+  const auto is_level_name = [&](std::size_t r) {
+    return e.value(r, *name) == e.value(r, last.id);
+  };
+  const bool are_other_things =
+      are_named && id && !e.words[*id].stem.empty() && e.words[*id].stem == e.words[*name].stem &&
+      e[last.id].filled == e.rows() && 2 * e.count_rows(is_level_name) < e.rows();
+  if (has_distinct_paths(e, layout) && !are_other_things) {
     layout.alias = id;
-  } else if (name && (id || e.is_key(*name)) && !layout.fill_down &&
-             (e.words[*name].is_name() || e.words[*name].has("title"))) {
+  } else if (are_named) {
     layout.levels.push_back(id ? TableLayout::Level{*id, name} : TableLayout::Level{*name});
   }
 }
@@ -94,6 +112,24 @@ void add_optional_levels(const Evidence& e, TableLayout& layout) {
 void complete_levels(const Evidence& e, TableLayout& layout) {
   add_records(e, layout);
   if (!layout.fill_down) add_optional_levels(e, layout);
+}
+
+void add_record_ids(const Evidence& e, TableLayout& layout) {
+  if (ends_with_record_codes(e, layout) || !has_distinct_paths(e, layout)) return;
+  layout.alias = find_record_id(e, layout);
+}
+
+// NA may be Namibia, but then it is neither below itself nor below several parents.
+bool has_missing_levels(const Evidence& e, const TableLayout& layout) {
+  if (layout.kind != TableLayout::Kind::levels) return false;
+  const std::size_t last = layout.levels.back().id, above = layout.levels.end()[-2].id;
+  std::unordered_set<std::string_view> parents;
+  return e.any_row([&](std::size_t r) {
+    if (!is_missing_level(e.value(r, last))) return false;
+    parents.insert(e.value(r, above));
+    return parents.size() > 1 ||
+           (layout.levels.size() > 2 && e.value(r, above) == e.value(r, last));
+  });
 }
 
 Columns find_level_chain(const Evidence& e, bool titled) {

@@ -140,7 +140,12 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
   if (names.size() <= above.size()) return {};
   const Columns reversed(names.rbegin(), names.rend());
   below.insert(below.begin(), above.begin(), above.end());  // "name, department, team"
-  for (const Columns& columns : {names, reversed, below}) {
+  // A flag, such as "developed / developing", has fewer values than the levels on its left.
+  Columns unflagged = names;
+  std::erase_if(unflagged, [&](std::size_t c) {
+    return c > std::ranges::max(above) && e[c].distinct < e[above.back()].distinct;
+  });
+  for (const Columns& columns : {names, reversed, below, unflagged}) {
     Match path = find_nested_levels(e, columns);
     if (!path || path->levels.size() <= known.size()) continue;
     auto at = path->levels.begin();

@@ -102,8 +102,8 @@ Match find_nested_levels(const Evidence& e) {
   if (out && out->skip == 0 && e.titles.empty() && e.sample.columns() == 3) {
     e.refuse_ambiguous(
         "three columns without names, a child, its parent and a remark, or one level each",
-        text("columns=(", names[2], ", ", names[1], ") for the first, columns=(", names[0], ", ",
-             names[1], ", ", names[2], ") for the second"));
+        text(e.columns_option({names[2], names[1]}), " for the first, ",
+             e.columns_option({names[0], names[1], names[2]}), " for the second"));
   }
   return out;
 }
@@ -118,6 +118,11 @@ Match find_nested_levels(const Evidence& e, Columns columns) {
   });
   for (const std::size_t c : Columns(columns)) {
     if (const auto label = e.find_paired_label(c)) std::erase(columns, *label);
+  }
+  const auto is_nearly_key = [&](std::size_t c) { return 100 * e[c].distinct > 97 * e.rows(); };
+  if (columns.size() > 3 && !e.is_key(columns.back()) &&
+      std::all_of(columns.end() - 2, columns.end(), is_nearly_key)) {
+    columns.pop_back();  // a further name of the records, like a further key
   }
   if (e.rows() < 2 || columns.size() < 3) return {};
   bool repeats = false;

@@ -141,7 +141,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   };
   std::vector<const TableFile*> trees, labels;
   for (const TableFile& file : files) {
-    const bool alone = holds_only_labels(sample(file), options);
+    io::TableHead head = sample(file);
+    const bool alone = holds_only_labels(head, options);
     if (alone) refuse_graph_file(file, table);
     (alone ? labels : trees).push_back(&file);
   }
@@ -157,6 +158,7 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file->name));
   }
   joined.builder().report().read_as = read_as;
+  joined.builder().report().options = options;
   add_all_labels(labels, sample, table, joined.builder());
   return joined.finish();
 }
@@ -197,7 +199,9 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
     }
     ReadOptions rest = options;
     rest.part.reset();
-    return Hierarchy::read(file, rest);
+    HierarchyParts parts = Hierarchy::read(file, rest).parts();
+    parts.report.options.part = options.part;
+    return Hierarchy::from_parts(std::move(parts));
   }
   std::vector<std::string> names, subfolders, found;
   std::error_code error;

@@ -85,7 +85,7 @@ void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
 
 }  // namespace
 
-bool holds_only_labels(const io::TableHead& sample, const ReadOptions& options) {
+bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
   const TableLayout titled = detect_titles(sample, options.header);
   bool parent_told = false, child = false, parent = false;
   for (const std::string& title : titled.titles) {
@@ -99,7 +99,7 @@ bool holds_only_labels(const io::TableHead& sample, const ReadOptions& options) 
   TableLayout layout;
   try {
     ReadOptions open = options;
-    if (named) open.columns.clear();  // they name columns of the other table
+    if (named) open = {.header = options.header};  // its columns are those of the other table
     layout = detect_layout(sample, open);
   } catch (const FormatError&) {
     return true;

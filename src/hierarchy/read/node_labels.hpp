@@ -30,7 +30,7 @@ struct LabelColumns {
 };
 
 /// Whether a table describes nodes alone, without their parents.
-[[nodiscard]] bool holds_only_labels(const io::TableHead& sample, const ReadOptions& options);
+[[nodiscard]] bool holds_only_labels(io::TableHead& sample, const ReadOptions& options);
 /// Finds the columns of ids and labels by matching the known nodes; nullopt if the table holds
 /// other attributes. FormatError if no column matches, or if its numbers seem to identify other
 /// things.

@@ -43,6 +43,8 @@ void CodeRows::take(const io::Table& record) {
     return;
   }
   const std::int32_t code = builder_.node(node.first);
+  count_record(code);
+  if (!definition(record).empty()) builder_.names().definitions.emplace(code, definition(record));
   if (node.second.empty()) return;
   builder_.names().set_label(code, node.second);
   if (builder_.names().label(code) != node.second && builder_.report().warnings.empty()) {
@@ -83,6 +85,7 @@ void DepthRows::take(const io::Table& record) {
   while (!open_.empty() && open_.back().first >= *depth) open_.pop_back();
   const std::int32_t parent = open_.empty() ? TreeNames::kNoParent : open_.back().second;
   open_.emplace_back(*depth, id.empty() ? nodes_.path(parent, title) : node(parent, id, title));
+  describe(open_.back().second, record);
 }
 
 // A part that recurs with the same id and label is one node with several parents.
@@ -95,13 +98,6 @@ std::int32_t DepthRows::node(std::int32_t parent, std::string_view id, std::stri
     further_edges_.push_back({part_nodes_[part], parent});
   }
   return part_nodes_[part];
-}
-
-HierarchyBuilder DepthRows::finish() {
-  parts_ = {};
-  const std::vector<std::int32_t> ids = nodes_.finish(builder_);
-  for (const Edge& e : further_edges_) builder_.edge(ids[at(e.child)], ids[at(e.parent)]);
-  return std::move(builder_);
 }
 
 }  // namespace spiraltorch::read

@@ -380,6 +380,10 @@ class NodeNormalizer {
     for (const auto& [node, definition] : names.definitions) {
       if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);
     }
+    for (const auto& [alias, node] : names.synonyms()) {
+      if (layout_.kind == TableLayout::Kind::pairs || ids[at(node)] == kGone) continue;
+      out.names().add_alias(ids[at(node)], names.others()[alias]);
+    }
     // The nodes that a name stands for: none, itself, or those of a list.
     const auto meant = [&](std::int32_t node) {
       std::vector<std::int32_t> nodes;

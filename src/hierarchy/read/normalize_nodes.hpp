@@ -44,6 +44,8 @@ struct Shape {
 void warn_of_unrelated_columns(HierarchyBuilder& builder);
 /// For outlines and paths: warns if the first name alone has no edge, as a header would.
 void warn_of_stray_root(HierarchyBuilder& builder);
+/// For a mapping of lists: warns if it has two levels but for a few keys that are items too.
+void warn_of_keys_among_items(HierarchyBuilder& builder);
 /// For staircases, whose first column may hold both sections and divisions.
 void warn_of_childless_roots(HierarchyBuilder& builder);
 

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/read/column_roles.hpp"
@@ -11,6 +12,14 @@
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
+namespace {
+
+// Empty for a list, an object or a missing value.
+std::string_view cell_text(const io::Table& record, std::size_t column) {
+  return record[column].kind < io::Cell::Kind::nested ? stripped(record.text(column)) : "";
+}
+
+}  // namespace
 
 void Rows::other_width(const io::Table& record) {
   if (width_ == 0) {
@@ -47,9 +56,26 @@ bool Rows::is_data(const io::Table& record) {
   return !is_header;
 }
 
-std::string_view Rows::label(const io::Table& record) const {
-  const bool has_one = layout_.label && record[*layout_.label].kind < io::Cell::Kind::nested;
-  return has_one ? stripped(record.text(*layout_.label)) : std::string_view{};
+std::string_view Rows::label(const io::Table& record) {
+  if (!layout_.label) return {};
+  if (layout_.more_labels.empty()) return cell_text(record, *layout_.label);
+  joined_label_ = cell_text(record, *layout_.label);
+  for (const std::size_t column : layout_.more_labels) {
+    const std::string_view part = cell_text(record, column);
+    if (!part.empty()) joined_label_.append(joined_label_.empty() ? "" : " ").append(part);
+  }
+  return joined_label_;
+}
+
+std::string_view Rows::definition(const io::Table& record) const {
+  const bool has_one = definition_ && record[*definition_].kind == io::Cell::Kind::text;
+  return has_one ? stripped(record.text(*definition_)) : std::string_view{};
+}
+
+void Rows::count_record(std::int32_t node) {
+  if (at(node) >= has_record_.size()) has_record_.resize(2 * at(node) + 1);
+  left_out_.repeats += has_record_[at(node)] ? 1 : 0;
+  has_record_[at(node)] = true;
 }
 
 void PairRows::take(const io::Table& record) {
@@ -68,11 +94,8 @@ void PairRows::take(const io::Table& record) {
   if (layout_.relation && !take_relation(record)) return;
   builder_.names().expect(record.text(layout_.parents[0]));
   const std::int32_t node = builder_.node(child);
-  if (layout_.label) label(record, node, *layout_.label);
-  if (definition_ && record[*definition_].kind == io::Cell::Kind::text) {
-    const std::string_view definition = stripped(record.text(*definition_));
-    if (!definition.empty()) builder_.names().definitions.emplace(node, definition);
-  }
+  if (layout_.own_records) count_record(node);
+  describe(node, record);
   if (layout_.alias) {
     const std::string_view alias = names_(record, *layout_.alias);
     if (!alias.empty()) builder_.names().add_alias(node, alias);
@@ -118,7 +141,7 @@ void PairRows::edges(const io::Table& record, std::int32_t child) {
     root = false;
     const std::int32_t parent = builder_.node(name);
     if (layout_.parent_label && column == layout_.parents[0])
-      label(record, parent, *layout_.parent_label);
+      set_label(parent, cell_text(record, *layout_.parent_label));
     if (inverse_) {
       builder_.edge(parent, child, weight);
     } else {
@@ -174,7 +197,10 @@ void PairRows::family(const io::Table& record) {
     return;
   }
   const std::int32_t parent = builder_.node(name);
+  describe(parent, record);
   for (std::size_t c = layout_.given ? layout_.child + 1 : 1; c < record.size(); ++c) {
+    if (c == layout_.label || c == definition_ || std::ranges::count(layout_.more_labels, c) > 0)
+      continue;
     const std::string_view child = names_(record, c);
     if (!child.empty()) builder_.edge(builder_.node(child), parent);
   }
@@ -201,7 +227,7 @@ double PairRows::weight(const io::Table& record) {
   auto value = io::number_of(cell);
   if (!value && record.delimiter() != ',') value = io::number_of(cell, ',');
   if (value && std::isfinite(*value) && *value > 0) return *value;
-  if (!layout_.given) {
+  if (!layout_.given || (cell.empty() && cell_text(record, layout_.parents[0]).empty())) {
     left_out_.weights += cell.empty() ? 0 : 1;
     return 1.0;
   }
@@ -231,9 +257,12 @@ bool PairRows::take_relation(const io::Table& record) {
   return is_selected_;
 }
 
-void PairRows::label(const io::Table& record, std::int32_t node, std::size_t column) {
-  if (record[column].kind == io::Cell::Kind::nested) return;
-  const std::string_view label = stripped(record.missing(column) ? "" : record.text(column));
+void PairRows::describe(std::int32_t node, const io::Table& record) {
+  if (layout_.label) set_label(node, label(record));
+  if (!definition(record).empty()) builder_.names().definitions.emplace(node, definition(record));
+}
+
+void PairRows::set_label(std::int32_t node, std::string_view label) {
   if (!label.empty()) builder_.names().set_label(node, label);
 }
 

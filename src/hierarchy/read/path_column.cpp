@@ -1,15 +1,10 @@
-#include "hierarchy/read/path_column.hpp"
-
+// Rules for tables with a column of paths: "Pets > Dogs", "d__Bacteria; p__Firmicutes", "/1/2/".
+// A path leads to the record's own node, or to its parent.
 #include <algorithm>
 #include <unordered_set>
 
-#include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
-#include "hierarchy/read/column_roles.hpp"
-#include "hierarchy/read/column_stats.hpp"
-#include "hierarchy/read/header.hpp"
 #include "hierarchy/read/layout_rules.hpp"
-#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
 namespace {
@@ -28,15 +23,20 @@ bool refers_to_column(const io::TableHead& sample, std::size_t column) {
   return false;
 }
 
+std::string column_as_lines(const io::TableHead& sample, std::size_t column, std::size_t first) {
+  std::string lines;
+  for (std::size_t r = first; r < sample.rows(); ++r) {
+    for (const char c : sample.value(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
+    lines += '\n';
+  }
+  return lines;
+}
+
 // Detects a column of paths by its title, which may be in the first record. Rank prefixes need no
 // title, and neither does " > " in a table without a header.
 std::optional<io::PathDialect> detect_path_dialect(const io::TableHead& sample, std::size_t column,
                                                    const Header& known, bool stated) {
-  std::string lines;
-  for (std::size_t r = known.skip; r < sample.rows(); ++r) {
-    for (const char c : sample.value(r, column)) lines += c == '\n' || c == '\r' ? ' ' : c;
-    lines += '\n';
-  }
+  const std::string lines = column_as_lines(sample, column, known.skip);
   auto dialect = io::path_dialect(lines);
   if (dialect && dialect->ranks) return dialect;
   const bool titled = column < known.titles.size();
@@ -99,42 +99,74 @@ bool begins_with_title(const io::TableHead& sample, std::size_t column,
   return true;
 }
 
-}  // namespace
-
-std::unique_ptr<io::GraphTable> open_path_column(const TableOrigin& origin, io::TableHead& sample,
-                                                 io::Table& rest, const ReadOptions& options) {
-  const bool stated = options.layout == "paths";
-  if (!stated && (options.layout || !options.columns.empty() || sample.columns() < 2))
-    return nullptr;
-  Header header = detect_header(sample, options);
-  for (const std::string& title : header.titles) {
-    if (!stated && parse_title(title).role == Role::parent) return nullptr;
+// Whether at least 90% of the paths of several names are the path and the name of another record.
+bool leads_to_parents(const Evidence& e, const TableLayout& layout) {
+  std::unordered_set<std::string> records;
+  std::vector<std::string> paths;
+  io::TextLines names;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    io::split_path(e.value(r, layout.child), layout.dialect, names);
+    std::string path;
+    for (const std::string_view name : names) path.append(name) += '\n';
+    if (names.size() > 1) paths.push_back(path);
+    records.insert(path.append(e.value(r, layout.levels[0].id)) + '\n');
   }
-  Columns given;
-  for (const auto& one : options.columns) given.push_back(find_given_column(sample, header, one));
+  const auto known = std::ranges::count_if(paths, [&](auto& p) { return records.contains(p); });
+  return known > 0 && 10 * known >= 9 * std::ssize(paths);
+}
+
+Match find_paths(const Evidence& e, const Columns& given, bool stated) {
+  const io::TableHead& sample = e.sample;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     if (!given.empty() && c != given[0]) continue;
-    const auto dialect = detect_path_dialect(sample, c, header, stated);
+    const auto dialect = detect_path_dialect(sample, c, e, stated);
     if (!dialect) continue;
-    if (header.maybe_header && !dialect->titled && begins_with_title(sample, c, *dialect))
-      header = {1, sample.values(0)};
-    const bool has_ids = !dialect->ranks && has_record_per_node(sample, c, header.skip, *dialect);
-    auto id = has_ids ? find_id_column(sample, c, header.skip) : std::nullopt;
-    if (given.size() > 1) id = given[1];
-    const auto next = [&sample, &rest, c, id]() -> std::optional<io::PathRecord> {
-      const io::Table* record = sample.next_in(rest);
-      if (record == nullptr) return {};
-      return io::PathRecord{id ? stripped(record->text(*id)) : "", stripped(record->text(c)),
-                            record->place().line};
-    };
-    sample.rewind(header.skip);
-    const std::string title =
-        text("paths in ", header.title(c).empty() ? "" : "column ", header.describe(c));
-    return io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
-                               {*dialect, id.has_value(), next});
+    TableLayout out{.kind = TableLayout::Kind::paths, .child = c, .dialect = *dialect};
+    if (e.maybe_header && !dialect->titled && begins_with_title(sample, c, *dialect)) {
+      use_first_record_as_header(e, out);
+    }
+    const std::size_t skip = std::max(out.skip, e.skip);
+    const bool has_ids = !dialect->ranks && has_record_per_node(sample, c, skip, *dialect);
+    if (has_ids) out.alias = find_id_column(sample, c, skip);
+    if (given.size() > 1) out.alias = given[1];
+    if (!e.any_value(c, has_letter)) out.label = e.find_label(c);  // a path of ids
+    return out;
   }
-  if (stated) sample.fail_file("no column of paths, such as 'Food > Fruit', was found");
-  return nullptr;
+  return {};
+}
+
+}  // namespace
+
+TableLayout given_paths(const Evidence& e, const Columns& given) {
+  if (Match found = find_paths(e, given, true)) return *found;
+  e.sample.fail_file("no column of paths, such as 'Food > Fruit', was found");
+}
+
+TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
+  const std::string lines = column_as_lines(e.sample, given[0], e.skip);
+  return {.kind = TableLayout::Kind::paths,
+          .child = given[0],
+          .label = e.words[given[1]].kind == NameKind::id ? e.find_label(given[1]) : std::nullopt,
+          .levels = {{given[1]}},
+          .dialect = io::declared_path_dialect(lines).value_or(io::PathDialect{" > "})};
+}
+
+Match match_parent_paths(const Evidence& e) {
+  for (const std::size_t p : e.compared()) {
+    const bool is_only_parent = std::ranges::all_of(e.parents, [p](auto c) { return c == p; });
+    if (!io::names_paths(e.title(p)) || !is_only_parent || e.options.reverse) continue;
+    for (const std::size_t c : e.compared()) {
+      if (c == p || e[c].filled < e.rows()) continue;
+      if (TableLayout out = given_parent_paths(e, {p, c}); leads_to_parents(e, out)) return out;
+    }
+  }
+  return {};
+}
+
+Match match_paths(const Evidence& e) {
+  const auto is_parent = [](const std::string& t) { return parse_title(t).role == Role::parent; };
+  if (e.sample.columns() < 2 || std::ranges::any_of(e.titles, is_parent)) return {};
+  return find_paths(e, {}, false);
 }
 
 }  // namespace spiraltorch::read

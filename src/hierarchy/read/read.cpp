@@ -3,8 +3,8 @@
 #include "hierarchy/read/graph_rows.hpp"
 #include "hierarchy/read/json_records.hpp"
 #include "hierarchy/read/layout_detector.hpp"
+#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
-#include "hierarchy/read/path_column.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/read/tree_names.hpp"
@@ -26,6 +26,7 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   if (table.delimiter() != 0 || layout.kind != TableLayout::Kind::pairs) return;
   std::vector<std::size_t> columns = layout.parents;
   columns.push_back(layout.child);
+  columns.insert(columns.end(), layout.more_labels.begin(), layout.more_labels.end());
   for (const auto& more : {layout.weight, layout.relation, layout.label, layout.parent_label,
                            layout.alias, layout.definition()}) {
     if (more) columns.push_back(*more);
@@ -44,6 +45,7 @@ void report_on(HierarchyReport& report, std::size_t skip, const io::Skipped& ski
   note("repeated headers", left_out.headers);
   note("other relations", left_out.relations);
   for (const auto& [what, count] : skipped.others) note(what.c_str(), count);
+  report.records_without_node = left_out.empty + left_out.repeats + skipped.repeated_paths;
   if (left_out.weights == 0) return;
   report.warnings.push_back(text(left_out.weights,
                                  " cells of the column of weights hold no positive number; their "
@@ -56,6 +58,11 @@ void report_on(HierarchyReport& report, std::size_t skip, const io::Skipped& ski
             "no edges: a hierarchy needs at least one edge between two nodes"));
 }
 
+std::string edge_columns(const TableLayout& layout) {
+  const read::Header header{.titles = layout.titles};
+  return header.columns_option({layout.child, layout.parents[0]});
+}
+
 // Rejects parents such as "Ann Lee" for the ids 1, 2, 3, which would give a wrong tree of one
 // level.
 void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layout,
@@ -64,8 +71,8 @@ void refuse_unknown_parents(const io::TableHead& sample, const TableLayout& layo
   if (parent.empty()) return;
   sample.refuse_file(text("parents that no record names in '", shown(layout.titles[layout.child]),
                           "', '", shown(parent), "' among them"),
-                     text("parents written as the records are, or columns=(", layout.child, ", ",
-                          layout.parents[0], ") to read them as they are"));
+                     text("parents written as the records are, or ", edge_columns(layout),
+                          " to read them as they are"));
 }
 
 // Only the order of two columns said which has the children, and the other direction gives nearly a
@@ -77,14 +84,13 @@ void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
   if (!shape.is_inverted() || shape.is_flat() || !is_nearly_tree) return;
   sample.fail_file(text("with the children first, ", shape.roots, " of ", shape.nodes,
                         " nodes are roots, so the hierarchy seems upside down. Pass reverse=True "
-                        "(--reverse) if the parents come first, else columns=(",
-                        layout.child, ", ", layout.parents[0], ")"));
+                        "(--reverse) if the parents come first, else ",
+                        edge_columns(layout)));
 }
 
 template <class Rows>
-Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
-                    const TableLayout& layout) {
-  Rows rows(table, layout, origin.op);
+HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
+  Rows rows(table, layout, sample.op());
   sample.rewind(layout.skip);
   while (const io::Table* record = sample.next_in(table)) {
     check_interrupt();
@@ -95,8 +101,8 @@ Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table&
     sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),
                        "one of those in the table");
   }
-  if (builder.edges().empty()) fail_empty(origin);
-  if (layout.among_records) refuse_unknown_parents(sample, layout, builder);
+  if (builder.edges().empty()) fail_empty({sample.op(), sample.path()});
+  if (layout.among_records && !layout.given) refuse_unknown_parents(sample, layout, builder);
   if (layout.by_position) {
     refuse_inverted(sample, layout, builder);
     read::warn_of_unrelated_columns(builder);
@@ -107,28 +113,16 @@ Hierarchy read_rows(const TableOrigin& origin, io::TableHead& sample, io::Table&
   if (layout.fill_down && layout.label) read::warn_of_childless_roots(builder);
   builder.report().read_as = layout.text();
   report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
+  if (!layout.own_records)
+    builder.report().records_without_node += builder.report().duplicate_edges;
   read::record_ids(builder);
   read::add_warnings(builder);
-  return builder.finish();
-}
-
-Hierarchy read_as(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
-                  const TableLayout& layout) {
-  select_columns(table, layout);
-  switch (layout.kind) {
-    case TableLayout::Kind::levels:
-      return read_rows<read::LevelRows>(origin, sample, table, layout);
-    case TableLayout::Kind::codes:
-      return read_rows<read::CodeRows>(origin, sample, table, layout);
-    case TableLayout::Kind::depth:
-      return read_rows<read::DepthRows>(origin, sample, table, layout);
-    default:
-      return read_rows<read::PairRows>(origin, sample, table, layout);
-  }
+  return builder;
 }
 
 // Reads a format whose edges are explicit.
-Hierarchy read_graph(const TableOrigin& origin, io::GraphTable& table, const ReadOptions& options) {
+HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
+                            const ReadOptions& options) {
   read::GraphRows rows(origin.op);
   while (table.next()) {
     check_interrupt();
@@ -139,25 +133,99 @@ Hierarchy read_graph(const TableOrigin& origin, io::GraphTable& table, const Rea
   builder.report().read_as = rows.read_as();
   report_on(builder.report(), 0, table.skipped(), {});
   if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
+  if (table.is_mapping()) read::warn_of_keys_among_items(builder);
   read::record_ids(builder);
   read::add_warnings(builder);
-  return builder.finish();
+  return builder;
+}
+
+// Reads a column of paths, with no other role than their ids, as a file of paths is read.
+HierarchyBuilder read_paths(const TableOrigin& origin, io::TableHead& sample, io::Table& rest,
+                            const TableLayout& layout, const ReadOptions& options) {
+  const auto next = [&]() -> std::optional<io::PathRecord> {
+    const io::Table* record = sample.next_in(rest);
+    if (record == nullptr) return {};
+    return io::PathRecord{layout.alias ? io::stripped(record->text(*layout.alias)) : "",
+                          io::stripped(record->text(layout.child)), record->place().line};
+  };
+  sample.rewind(layout.skip);
+  const std::string title = layout.text();
+  const auto paths =
+      io::open_path_cells({origin.op, origin.path, nullptr, {.code = origin.code}, title},
+                          {layout.dialect, layout.alias.has_value(), next});
+  return read_graph(origin, *paths, options);
+}
+
+// Adds the options that repeat the reading, now that the whole file has decided on the header.
+void report_options(const read::Evidence& e, TableLayout layout, HierarchyReport& report) {
+  const auto has_skipped = [&report](std::string_view what) {
+    return std::ranges::any_of(report.skipped, [=](auto& s) { return s.first.starts_with(what); });
+  };
+  if (has_skipped("header (")) read::use_first_record_as_header(e, layout);
+  ReadOptions titled = e.options;
+  titled.header = true;
+  if (has_skipped("title (")) {
+    report.options = e.options;
+  } else if (layout.skip > e.skip) {
+    report.options = read::repeating_options({e.sample, titled}, layout);
+  } else {
+    report.options = read::repeating_options(e, layout);
+  }
+  report.unused_columns = layout.unused(e.sample.columns());
+  if (!layout.by_values) return;
+  report.warnings.push_back(
+      text("no column name says which columns hold the hierarchy, so they were chosen by their "
+           "values alone: check the result, and confirm it with ",
+           report.options.columns.empty() ? "columns=" : python_arguments(report.options)));
 }
 
 Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Table& table,
                         const ReadOptions& options) {
   if (sample.rows() == 0) fail_empty(origin);
-  if (const auto paths = read::open_path_column(origin, sample, table, options)) {
-    return read_graph(origin, *paths, options);
-  }
-  return read_as(origin, sample, table, read::detect_layout(sample, options));
+  const read::Evidence evidence(sample, options);
+  TableLayout layout = read::detect_layout(evidence);
+  const bool is_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
+  const bool has_roles = layout.label || layout.id || layout.definition();
+  TableLayout read_by = layout;
+  if (is_paths && has_roles && !layout.id) std::swap(read_by.id, read_by.alias);
+  HierarchyBuilder builder = is_paths && !has_roles
+                                 ? read_paths(origin, sample, table, layout, options)
+                                 : read::read_rows(sample, table, read_by);
+  report_options(evidence, layout, builder.report());
+  Hierarchy out = builder.finish();
+  if (options.layout || !options.columns.empty()) return out;
+  const std::string fault = read::find_shape_fault(evidence, layout, out);
+  if (!fault.empty()) read::refuse_table(evidence, ": " + fault);
+  return out;
 }
 
 }  // namespace
 
+HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest,
+                                 const TableLayout& layout) {
+  select_columns(rest, layout);
+  switch (layout.kind) {
+    case TableLayout::Kind::levels:
+    case TableLayout::Kind::paths:
+      return read_with<LevelRows>(sample, rest, layout);
+    case TableLayout::Kind::codes:
+      return read_with<CodeRows>(sample, rest, layout);
+    case TableLayout::Kind::depth:
+      return read_with<DepthRows>(sample, rest, layout);
+    default:
+      return read_with<PairRows>(sample, rest, layout);
+  }
+}
+
 Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOptions& options) {
   if (auto* graph = dynamic_cast<io::GraphTable*>(&table)) {
-    return read_graph(origin, *graph, options);
+    if (options.definition || options.no_label) {
+      table.fail_file(text(options.definition ? "definition" : "an empty label",
+                           " has no meaning for ", graph->title()));
+    }
+    HierarchyBuilder builder = read_graph(origin, *graph, options);
+    builder.report().options = options;
+    return builder.finish();
   }
   io::TableHead sample(origin.op, origin.path, origin.code, table);
   if (const auto records = read::open_json_records(origin, sample); records && !table.next()) {
@@ -183,7 +251,7 @@ Hierarchy read_table(const TableOrigin& origin, io::Table& table, const GivenCol
   layout.child = find("child", columns.child);
   layout.parents = {find("parent", columns.parent)};
   if (columns.weight) layout.weight = find("weight", *columns.weight);
-  return read_as(origin, sample, table, layout);
+  return read::read_rows(sample, table, layout).finish();
 }
 
 }  // namespace spiraltorch

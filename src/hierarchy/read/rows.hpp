@@ -20,13 +20,17 @@ struct LeftOut {
   std::int64_t empty = 0;      ///< without child and parent
   std::int64_t relations = 0;  ///< of another kind than the one that is read
   std::int64_t weights = 0;    ///< invalid weights; their edges are still read
+  std::int64_t repeats = 0;    ///< read, but their node has an earlier record
 };
 
 /// The base of the row readers: it checks the records' width and skips repeated headers.
 class Rows {
  public:
   Rows(const io::Table& table, const TableLayout& layout, std::string_view op)
-      : layout_(layout), text_(table.delimiter() != 0), builder_(op) {}
+      : layout_(layout),
+        definition_(layout.definition()),
+        text_(table.delimiter() != 0),
+        builder_(op) {}
 
   [[nodiscard]] HierarchyBuilder& builder() noexcept { return builder_; }
   [[nodiscard]] const LeftOut& left_out() const noexcept { return left_out_; }
@@ -41,10 +45,14 @@ class Rows {
   [[nodiscard]] bool repeats_header(const io::Table& record) const;
   /// Checks the width. Returns false for a repeated header, and counts it.
   [[nodiscard]] bool is_data(const io::Table& record);
-  /// The cell of the layout's label; empty without one.
-  [[nodiscard]] std::string_view label(const io::Table& record) const;
+  /// The record's label, valid until the next call; empty without one.
+  [[nodiscard]] std::string_view label(const io::Table& record);
+  [[nodiscard]] std::string_view definition(const io::Table& record) const;
+  /// Counts a record as a repeat if its node had one before.
+  void count_record(std::int32_t node);
 
   const TableLayout& layout_;
+  std::optional<std::size_t> definition_;
   CellNames names_;
   bool text_;
   std::size_t width_ = 0;  // of the first record
@@ -53,6 +61,27 @@ class Rows {
 
  private:
   void other_width(const io::Table& record);
+
+  std::string joined_label_;
+  std::vector<bool> has_record_;  // by node
+};
+
+/// The base of the readers of nodes that their position in a tree identifies.
+class TreeRows : public Rows {
+ public:
+  using Rows::Rows;
+  /// Names each node by its id, or by as much of its path as makes it unique.
+  [[nodiscard]] HierarchyBuilder finish();
+
+ protected:
+  /// Gives a node the id, the alias and the definition of its record.
+  void describe(std::int32_t node, const io::Table& record);
+
+  TreeNames nodes_;
+  std::vector<Edge> further_edges_;  // to second parents
+
+ private:
+  std::vector<std::pair<std::int32_t, std::string>> aliases_, definitions_;
 };
 
 /// Reads the layouts `pairs`, `children` and `lines`, in which a record names a node and its
@@ -60,7 +89,7 @@ class Rows {
 class PairRows : public Rows {
  public:
   PairRows(const io::Table& table, const TableLayout& layout, std::string_view op)
-      : Rows(table, layout, op), definition_(layout.definition()) {
+      : Rows(table, layout, op) {
     if (layout.skip > 0 && layout.child < layout.titles.size()) {
       title_ = layout.titles[layout.child];
     }
@@ -78,9 +107,9 @@ class PairRows : public Rows {
   void line(const io::Table& record);
   [[nodiscard]] double weight(const io::Table& record);
   [[nodiscard]] bool take_relation(const io::Table& record);
-  void label(const io::Table& record, std::int32_t node, std::size_t column);
+  void describe(std::int32_t node, const io::Table& record);
+  void set_label(std::int32_t node, std::string_view label);
 
-  std::optional<std::size_t> definition_;
   std::string title_;            // the child column's title, if a record holds it
   std::string relation_ = "\n";  // the previous record's relation
   bool is_selected_ = true;      // whether such edges are read
@@ -88,18 +117,20 @@ class PairRows : public Rows {
   std::vector<std::int32_t> lines_;  // node of each record
 };
 
-/// One column a level. A node is its path: equal names under different parents are different nodes.
-class LevelRows : public Rows {
+/// Reads a path from each record: from a column of paths, and from one column for each level. Equal
+/// names under different parents are different nodes.
+class LevelRows : public TreeRows {
  public:
-  using Rows::Rows;
+  using TreeRows::TreeRows;
   void take(const io::Table& record);
-  /// Names each node by as much of its path as makes it unique.
-  [[nodiscard]] HierarchyBuilder finish();
 
  private:
-  TreeNames nodes_;
+  [[nodiscard]] std::int32_t follow_path(const io::Table& record);
+  [[nodiscard]] std::int32_t follow_levels(const io::Table& record);
+
   std::vector<std::string> above_;  // cells of the record before, to fill down
-  std::vector<std::pair<std::int32_t, std::string>> aliases_;
+  io::TextLines path_;
+  bool is_title_ = layout_.dialect.titled;
 };
 
 /// Reads records of a code and its title. The parents are found when all codes are known.
@@ -111,21 +142,23 @@ class CodeRows : public Rows {
 };
 
 /// Reads one node from each record. Its parent is the last node of a lesser depth.
-class DepthRows : public Rows {
+class DepthRows : public TreeRows {
  public:
-  using Rows::Rows;
+  using TreeRows::TreeRows;
   void take(const io::Table& record);
-  [[nodiscard]] HierarchyBuilder finish();
 
  private:
   std::int32_t node(std::int32_t parent, std::string_view id, std::string_view title);
 
-  TreeNames nodes_;
   std::vector<std::pair<std::size_t, std::int32_t>> open_;  // depth and node, from a root down
   NameTable parts_;                                         // ids with their labels
   std::vector<std::int32_t> part_nodes_;
-  std::vector<Edge> further_edges_;
 };
+
+/// Reads the records of `sample` and then those of `rest`, which may be `sample` itself. The report
+/// has everything but the options.
+[[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
+                                         const TableLayout& layout);
 
 /// Code and title of a line such as "111 Crop production".
 [[nodiscard]] std::pair<std::string_view, std::string_view> split_code(std::string_view cell);

@@ -1,29 +1,24 @@
 #include "hierarchy/read/table_layout.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "base/small_letters.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/read/header.hpp"
 
 namespace spiraltorch::read {
 
-namespace {
-
-// "; columns not used: 'price', 'stock'".
-std::string describe_unused(const TableLayout& layout, const Header& header) {
+std::string describe_unused(std::vector<std::string> columns) {
   constexpr std::size_t kMostShown = 8;
-  std::string out;
-  std::size_t count = 0;
-  for (std::size_t c = 0; c < layout.titles.size(); ++c) {
-    if (layout.uses(c) || layout.titles[c].empty() || ++count > kMostShown) continue;
-    out += (count == 1 ? "; columns not used: " : ", ") + header.describe(c);
-  }
-  return count > kMostShown ? out + " and " + std::to_string(count - kMostShown) + " more" : out;
+  const std::size_t more = columns.size() - std::min(columns.size(), kMostShown);
+  columns.resize(columns.size() - more);
+  return "columns not used: " + join(columns, ", ") +
+         (more > 0 ? " and " + std::to_string(more) + " more" : "");
 }
 
-}  // namespace
-
 std::optional<std::size_t> TableLayout::definition() const {
+  if (given_definition || !(kind == Kind::pairs || kind == Kind::lines)) return given_definition;
   for (const char* wanted : {"definition", "description"}) {
     for (std::size_t c = 0; c < titles.size(); ++c) {
       const bool is_free = c != child && c != label && std::ranges::count(parents, c) == 0;
@@ -35,8 +30,21 @@ std::optional<std::size_t> TableLayout::definition() const {
 
 bool TableLayout::uses(std::size_t column) const {
   const auto has_it = [column](const Level& l) { return l.id == column || l.label == column; };
-  return label == column || alias == column || depth == column ||
-         (kind == Kind::levels ? std::ranges::any_of(levels, has_it) : child == column);
+  const std::array single{label, parent_label, alias, id, depth, weight, relation, definition()};
+  return std::ranges::count(single, column) > 0 || std::ranges::count(parents, column) > 0 ||
+         std::ranges::count(more_labels, column) > 0 || std::ranges::any_of(levels, has_it) ||
+         (kind != Kind::levels && child == column) || (kind == Kind::children && column > child);
+}
+
+std::vector<std::string> TableLayout::unused(std::size_t columns) const {
+  const Header header{.titles = titles};
+  const bool is_open = kind == Kind::levels && titles.empty() && !label;  // see `LevelRows::take`
+  std::vector<std::string> out;
+  for (std::size_t c = 0; c < columns; ++c) {
+    if (uses(c) || (is_open && c > levels.back().id && levels.back().id > levels[0].id)) continue;
+    if (titles.empty() || !header.title(c).empty()) out.push_back(header.describe(c));
+  }
+  return out;
 }
 
 std::string TableLayout::text() const {
@@ -50,6 +58,9 @@ std::string TableLayout::text() const {
     for (const Level& level : levels) {
       out += (&level == levels.data() ? "" : ", ") + name(level.id);
     }
+  } else if (kind == Kind::paths) {
+    out = std::string("paths in ") + (header.title(child).empty() ? "" : "column ") + name(child);
+    if (!levels.empty()) out += " to the parents of " + name(levels[0].id);
   } else if (kind == Kind::codes) {
     out = "codes in " + name(child);
   } else if (kind == Kind::depth) {
@@ -59,10 +70,14 @@ std::string TableLayout::text() const {
   }
   for (std::size_t i = 1; i < parents.size(); ++i) out += " and " + name(parents[i]);
   if (label) out += ", label " + name(*label);
-  if (alias) out += ", other name " + name(*alias);
+  for (const std::size_t column : more_labels) out += " and " + name(column);
+  if (id) out += ", id " + name(*id);
+  if (alias && kind != Kind::paths) out += ", other name " + name(*alias);
   if (relation) out += ", relation " + name(*relation);
   if (weight) out += ", weight " + name(*weight);
-  return kind == Kind::pairs ? out : out + describe_unused(*this, header);
+  const std::vector<std::string> rest = unused(titles.size());
+  const bool lists_rest = kind != Kind::pairs && kind != Kind::paths && !rest.empty();
+  return lists_rest ? out + "; " + describe_unused(rest) : out;
 }
 
 }  // namespace spiraltorch::read

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "io/graph/paths_dialect.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
@@ -17,6 +18,7 @@ struct TableLayout {
   enum class Kind : std::uint8_t {
     pairs,     ///< each record has a child and its parents
     levels,    ///< each record is a path, with a column for each level
+    paths,     ///< `child` holds a record's path; with a level of names, that of its parent
     children,  ///< each record has a parent and all its children
     lines,     ///< a name and the number of the record that holds its parent
     codes,     ///< each record is a node whose code extends its parent's
@@ -26,6 +28,8 @@ struct TableLayout {
   struct Level {
     std::size_t id = 0;
     std::optional<std::size_t> label{};
+
+    bool operator==(const Level&) const = default;
   };
 
   Kind kind = Kind::pairs;
@@ -40,6 +44,10 @@ struct TableLayout {
   std::optional<std::size_t> alias{};  ///< an alias of that node, by which some parents are given
   std::optional<std::size_t> depth{};  ///< without it, the indent of `child` is the depth
   std::vector<Level> levels{};         ///< from the root down
+  std::vector<std::size_t> more_labels{};  ///< joined to `label`
+  std::optional<std::size_t> id{};  ///< the given name of a node that its position identifies
+  std::optional<std::size_t> given_definition{};
+  io::PathDialect dialect{};
 
   bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
   int relations = 0;              ///< rank of the relations that are read; 0: all
@@ -54,14 +62,20 @@ struct TableLayout {
   bool fill_down = false;       ///< an empty cell on the left repeats the one above
   bool padded = false;          ///< a record's last name is repeated up to the last level
 
-  bool by_position = false;  ///< only the columns' order says which has the children
+  bool by_position = false;         ///< only the columns' order says which has the children
+  bool by_values = false;           ///< no title supports the layout
+  bool has_missing_levels = false;  ///< markers such as NA stand for the levels that a path lacks
 
-  /// The column "definition" or "description" beside pairs, unless it has another role.
+  /// The given column, or else "definition" or "description" beside pairs if it has no other role.
   [[nodiscard]] std::optional<std::size_t> definition() const;
-  /// Whether a column is read, by a layout of levels, codes or depths.
   [[nodiscard]] bool uses(std::size_t column) const;
+  /// The columns that are not read: "'price'", or "column 2" in a table without titles.
+  [[nodiscard]] std::vector<std::string> unused(std::size_t columns) const;
   /// "child 'id', parent 'parent_id', label 'name'".
   [[nodiscard]] std::string text() const;
 };
+
+/// "columns not used: 'price', 'stock'".
+[[nodiscard]] std::string describe_unused(std::vector<std::string> columns);
 
 }  // namespace spiraltorch::read

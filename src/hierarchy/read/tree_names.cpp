@@ -1,6 +1,7 @@
 #include "hierarchy/read/tree_names.hpp"
 
 #include <cstring>
+#include <set>
 
 #include "base/index.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -10,7 +11,7 @@ namespace spiraltorch::read {
 std::int32_t TreeNames::add(std::int32_t parent, std::string_view text, std::string_view label,
                             double weight) {
   nodes_.push_back(
-      {parent, texts_.intern(text), label.empty() ? -1 : texts_.intern(label), weight});
+      {parent, texts_.intern(text), label.empty() ? -1 : texts_.intern(label), false, weight});
   return static_cast<std::int32_t>(nodes_.size()) - 1;
 }
 
@@ -23,6 +24,13 @@ std::int32_t TreeNames::path(std::int32_t parent, std::string_view text, std::st
   (void)paths_.add(key);
   path_nodes_.push_back(add(parent, text, label));
   return path_nodes_.back();
+}
+
+bool TreeNames::set_id(std::int32_t node, std::string_view id) {
+  Node& n = nodes_[at(node)];
+  if (n.has_id) return texts_[n.text] == id;
+  n = {n.parent, texts_.intern(id), n.label >= 0 ? n.label : n.text, true, n.weight};
+  return true;
 }
 
 void TreeNames::merge_padding() {
@@ -80,8 +88,10 @@ std::string TreeNames::make_unique_name(const std::string& name, const NameTable
 std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
   constexpr std::size_t kWhole = 1000;  // the most names in a path
   std::vector<std::int32_t> uses(at(texts_.size()), 0);
+  std::vector<bool> is_id(uses.size(), false);
   for (const Node& n : nodes_) {
     if (n.text >= 0) ++uses[at(n.text)];
+    if (n.text >= 0 && n.has_id) is_id[at(n.text)] = true;
   }
   NameTable pairs;  // the last two names of paths
   std::vector<std::int32_t> pair_uses;
@@ -97,12 +107,13 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     if (n.text < 0) continue;
     const auto node = static_cast<std::int32_t>(i);
     std::string name = join_path(node, 1);
-    if (uses[at(n.text)] > 1 && n.parent >= 0) {
+    const bool is_shared = uses[at(n.text)] > 1 && !n.has_id;
+    if (is_shared && n.parent >= 0) {
       name = join_path(node, 2);
       const std::int32_t pair = pairs.find(name);
       if (pair_uses[at(pair)] > 1 || texts_.find(name) >= 0) name = join_path(node, kWhole);
       name = make_unique_name(name, builder.names());
-    } else if (uses[at(n.text)] > 1 && builder.names().find(name) >= 0) {
+    } else if (is_shared && (is_id[at(n.text)] || builder.names().find(name) >= 0)) {
       name = make_unique_name(name, builder.names());  // a second root of that name
     }
     ids[i] = builder.node(name);
@@ -110,13 +121,16 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     if (shown != name) builder.names().set_label(ids[i], shown);
     builder.names().set_has_id(ids[i], n.label >= 0 && name == texts_[n.text]);
   }
+  std::set<std::pair<std::int32_t, std::int32_t>> joined;  // the edges of ids with several paths
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    if (nodes_[i].text < 0) {
-      ids[i] = ids[at(nodes_[i].parent)];
-    } else if (nodes_[i].parent < 0) {
+    const Node& n = nodes_[i];
+    if (n.text < 0) {
+      ids[i] = ids[at(n.parent)];
+    } else if (n.parent < 0) {
       builder.root(ids[i]);
-    } else {
-      builder.edge(ids[i], ids[at(nodes_[i].parent)], nodes_[i].weight);
+    } else if (!n.has_id || uses[at(n.text)] == 1 ||
+               joined.emplace(ids[i], ids[at(n.parent)]).second) {
+      builder.edge(ids[i], ids[at(n.parent)], n.weight);
     }
   }
   return ids;

@@ -27,6 +27,9 @@ class TreeNames {
   void set_label(std::int32_t node, std::string_view label) {
     nodes_[static_cast<std::size_t>(node)].label = texts_.intern(label);
   }
+  /// Makes an id a node's name, and its text the label unless it has one. Nodes with the same id
+  /// become one node. Returns false if the node has another id.
+  [[nodiscard]] bool set_id(std::int32_t node, std::string_view id);
   /// Merges an only child into its parent if both have the same text, which is how tables pad short
   /// paths. Parents must precede their children.
   void merge_padding();
@@ -41,6 +44,7 @@ class TreeNames {
     std::int32_t parent;
     std::int32_t text;   // index in texts_; -1 for a merged node
     std::int32_t label;  // in texts_, or -1
+    bool has_id;         // whether `text` is an id
     double weight;       // of the edge to its parent
   };
   [[nodiscard]] std::string join_path(std::int32_t node, std::size_t names) const;

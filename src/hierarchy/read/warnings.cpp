@@ -210,6 +210,20 @@ void warn_of_stray_root(HierarchyBuilder& builder) {
            "', is the only node without an edge: remove its line if it is a header"));
 }
 
+void warn_of_keys_among_items(HierarchyBuilder& builder) {
+  const Shape shape = shape_of(builder);
+  const std::int64_t inner = shape.nodes - shape.roots - shape.leaves + shape.isolated;
+  if (inner == 0 || 3 * inner > shape.roots) return;
+  std::vector<bool> is_key(at(shape.nodes), false);
+  for (const Edge& e : builder.edges()) is_key[at(e.parent)] = true;
+  const Edge& both =
+      *std::ranges::find_if(builder.edges(), [&](auto& e) { return is_key[at(e.child)]; });
+  builder.report().warnings.push_back(text(
+      "'", shown(builder.names()[both.child]), "' is a key and an item of '",
+      shown(builder.names()[both.parent]),
+      "', so equal names are read as one node: rename one of them if the lists are two levels"));
+}
+
 void warn_of_childless_roots(HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
   if (shape.isolated < 2) return;

@@ -10,11 +10,15 @@ using std::string_view;
 
 inline constexpr string_view kIds =
     "id ids key code no nr num number uid uuid guid pk fk oid iri uri url qid ref curie "
-    "notation isbn cui sku path identifier nummer numero clave codigo kennung 编号 编码 代码 "
+    "notation isbn cui sku path identifier nummer numero clave codigo codice kennung 编号 编码 "
+    "代码 "
     "コード код";
 inline constexpr string_view kLabels =
     "name names label labels title text caption summary description desc titel nom nombre libelle "
-    "bezeichnung nome etiqueta titulo titre naam term heading nazwa namn 名称 名字 название";
+    "bezeichnung nome etiqueta titulo titre naam term heading nazwa namn 名称 名字 название "
+    "preflabel";
+// Words for ids and labels that Romance languages put before the noun: "código grupo".
+inline constexpr string_view kLeadingKinds = "code codigo codice clave nom nome libelle";
 
 // Language suffixes of label columns, as in "name_en".
 inline constexpr string_view kLanguages =

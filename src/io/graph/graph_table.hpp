@@ -55,6 +55,8 @@ class GraphTable : public Table {
   [[nodiscard]] virtual Names node_names() const noexcept { return Names::keys; }
   /// Which end of an edge is the parent; valid once `next` has returned false.
   [[nodiscard]] virtual Ends ends() const noexcept { return Ends::known; }
+  /// Whether the file maps each name to a list of names, which may also be meant as two levels.
+  [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
 
  protected:
   explicit GraphTable(const Opening& opening);

@@ -104,7 +104,11 @@ void GraphmlTable::begin(XmlName name, const XmlAttributes& attributes) {
     const auto key = keys_.find(std::string(attributes.value("key")));
     attribute_ = key == keys_.end() ? std::string() : key->second;
   } else if (element == "default" || element == "NodeLabel" || element == "EdgeLabel") {
-    attribute_ = element == "EdgeLabel" ? "relation" : "label";  // yEd's drawings
+    attribute_ = element == "EdgeLabel" ? "relation" : "label";                    // yEd's drawings
+  } else if (edges_.empty() && (element == "Label" || element == "Label.Text")) {  // yFiles
+    attribute_ = "label";
+    text_ = attributes.value("Text");
+    if (element == "Label") return take_attribute();
   } else {
     return;
   }
@@ -127,7 +131,7 @@ void GraphmlTable::take_attribute() {
 
 void GraphmlTable::end(XmlName name) {
   const std::string_view element = name.local;
-  if (element == "data" || element == "NodeLabel" || element == "EdgeLabel") {
+  if (is_listed("data NodeLabel EdgeLabel Label.Text", element)) {
     take_attribute();
   } else if (element == "default") {
     usual_.take(declared_, text_);

@@ -27,6 +27,7 @@ class JsonNeighbours final : public DrawnTable {
   explicit JsonNeighbours(Opening o)
       : DrawnTable(o),
         json_(o.op, o.path, std::move(o.bytes), o.options.longest_object, o.options.code) {}
+  [[nodiscard]] bool is_mapping() const noexcept override { return true; }
 
  private:
   bool parse_next() override {

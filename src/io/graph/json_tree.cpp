@@ -1,9 +1,12 @@
 // Reads trees of nested JSON objects.
+#include <algorithm>
 #include <string>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/json_detection.hpp"
 #include "io/graph/json_tree_dialect.hpp"
@@ -18,13 +21,23 @@ namespace {
 // A rank after those of all known keys.
 constexpr std::size_t kFurther = kIdKeys.size() + kNameKeys.size();
 
+TableOptions::Keys normalised(TableOptions::Keys keys) {
+  for (std::string& key : keys.children) key = json_key(key);
+  return keys;
+}
+
 class JsonTreeTable final : public NestedTable {
  public:
   JsonTreeTable(const Opening& opening, std::unique_ptr<ByteSource> bytes, JsonTreeDialect dialect)
       : NestedTable(opening),
         json_(opening.op, opening.path, std::move(bytes), opening.options.longest_object,
               opening.options.code),
-        dialect_(std::move(dialect)) {}
+        dialect_(std::move(dialect)),
+        given_(normalised(opening.options.keys)),
+        unseen_(given_.label) {
+    unseen_.insert(unseen_.end(), given_.children.begin(), given_.children.end());
+    if (!given_.id.empty()) unseen_.push_back(given_.id);
+  }
 
  private:
   using Kind = JsonTokenizer::Kind;
@@ -41,11 +54,16 @@ class JsonTreeTable final : public NestedTable {
   void begin_part();
   void begin_in_nodes(std::int32_t parent, bool object);
   void skip_part();
+  [[nodiscard]] bool holds_children(const std::string& key);
   void take_value();
+  void take_given_key(std::int32_t node);
   void take_name_key();
 
   JsonTokenizer json_;
   JsonTreeDialect dialect_;
+  TableOptions::Keys given_;
+  std::vector<std::string> unseen_;  // given keys that no node has had so far
+  std::unordered_map<std::int32_t, std::vector<std::string>> label_parts_;  // of the open nodes
   std::vector<Open> open_;
   std::string place_;
 };
@@ -55,6 +73,7 @@ void JsonTreeTable::read_nodes() {
     set_line(json_.line());
     if (json_.kind() == Kind::end) {
       if (open_.back().holds == Open::Holds::maybe) drop_node();
+      if (open_.back().holds == Open::Holds::node) label_parts_.erase(open_.back().node);
       place_.resize(open_.back().place);
       open_.pop_back();
     } else if (dialect_.children.empty()) {
@@ -65,6 +84,14 @@ void JsonTreeTable::read_nodes() {
       take_value();
     }
   }
+  if (!unseen_.empty())
+    fail_file(spiraltorch::text("no node has the key '", shown(unseen_[0]), "'"));
+}
+
+bool JsonTreeTable::holds_children(const std::string& key) {
+  if (given_.children.empty()) return key == dialect_.children || key == "children";
+  std::erase(unseen_, key);
+  return std::ranges::count(given_.children, key) > 0;
 }
 
 // Whether this is a sibling of the root, as in {"roots": {"bar": {"children": []}, "other":
@@ -92,7 +119,7 @@ void JsonTreeTable::begin_part() {
     if (dialect_.keyed && now == Holds::node) set_id(open_.back().node, json_.name(), 0);
   } else if (holds == Holds::nodes) {
     begin_in_nodes(node, object);
-  } else if (is_node && (key == dialect_.children || key == "children")) {
+  } else if (is_node && holds_children(key)) {
     open_.back().holds = Holds::node;
     open_.push_back({Holds::nodes, node, place});
   } else if (is_node && object && key == kNamesWithin) {
@@ -133,16 +160,39 @@ void JsonTreeTable::take_value() {
     refuse(spiraltorch::text("a text as '", shown(json_.name()), "' among children"), "objects");
   }
   if (holds == Open::Holds::way) return;
+  take_given_key(node);
   const std::string key = json_key(json_.name());
   const std::size_t further = holds == Open::Holds::names ? kFurther : 0;
+  const auto offer_id = [&, node = node](std::size_t rank) {
+    if (given_.id.empty()) set_id(node, json_.text(), rank);
+  };
+  const auto offer_name = [&, node = node](std::size_t rank) {
+    if (given_.label.empty()) set_name(node, json_.text(), rank);
+  };
   if (const std::size_t rank = find_word(kIdKeys, key); rank != std::string::npos) {
-    set_id(node, json_.text(), rank + further);
+    offer_id(rank + further);
   } else if (const auto other = find_word(kNameKeys, key); other != std::string::npos) {
-    set_name(node, json_.text(), other + further);
+    offer_name(other + further);
   }
   if (key.empty()) return;
-  if (key == dialect_.id) set_id(node, json_.text(), kFurther);
-  if (key == dialect_.name) set_name(node, json_.text(), find_word(kNameKeys, "description"));
+  if (key == dialect_.id) offer_id(kFurther);
+  if (key == dialect_.name) offer_name(find_word(kNameKeys, "description"));
+  // With a key of children for each level, the names may have one too: "ward_name".
+  if (given_.children.size() > 1 && key.ends_with("name")) offer_name(2 * kFurther);
+}
+
+void JsonTreeTable::take_given_key(std::int32_t node) {
+  const auto part = std::ranges::find(given_.label, json_.name());
+  const bool is_id = !given_.id.empty() && json_.name() == given_.id;
+  if (is_id) set_id(node, json_.text(), 0);
+  if (is_id || part != given_.label.end()) std::erase(unseen_, json_.name());
+  if (part == given_.label.end()) return;
+  std::vector<std::string>& parts = label_parts_[node];
+  parts.resize(given_.label.size());
+  parts[static_cast<std::size_t>(part - given_.label.begin())] = json_.text();
+  std::vector<std::string> known = parts;
+  const std::size_t missing = std::erase(known, "");
+  set_name(node, join(known, " "), missing);  // the name with the most parts wins
 }
 
 void JsonTreeTable::take_name_key() {
@@ -177,7 +227,8 @@ std::unique_ptr<Table> open_json_tree(Opening o) {
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   const std::string_view head = bytes->ahead(kHead);
   JsonTreeDialect dialect =
-      json_tree_dialect(head.substr(0, kHead)).value_or(JsonTreeDialect{"children", "/"});
+      json_tree_dialect(head.substr(0, kHead), normalised(o.options.keys).children)
+          .value_or(JsonTreeDialect{"children", "/"});
   return std::make_unique<JsonTreeTable>(o, std::move(bytes), std::move(dialect));
 }
 

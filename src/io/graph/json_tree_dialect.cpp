@@ -90,17 +90,21 @@ bool is_no_json_tree(const Json& object) {
 // key.
 class JsonChildFinder {
  public:
+  explicit JsonChildFinder(const std::vector<std::string>& given) : given_(given) {}
+
   /// `around` is the object that contains `value`.
   void look(const Json& value, const std::string& place, const Json* around = nullptr) {
     if (value.is_array()) return look_at_each(value, place + "/");
-    if (!value.is_object() || is_no_json_tree(value)) return;
+    if (!value.is_object() || (given_.empty() && is_no_json_tree(value))) return;
     const bool has_name = has_json_name(value);
     for (const JsonMember& m : value.items()) {
       const std::string key = json_key(m.name);
       const bool names = names_children(value, key, m.value);
       const bool keyed = names && around != nullptr && has_members(*around, m.value);
       Rank rank = Rank::none;
-      if (names && (keyed || has_name)) {
+      if (!given_.empty()) {
+        if (!m.value.empty() && std::ranges::count(given_, key) > 0) rank = Rank::usual;
+      } else if (names && (keyed || has_name)) {
         rank = Rank::usual;
       } else if (m.value.is_array()) {
         rank = rank_of(key, m.value);
@@ -116,7 +120,7 @@ class JsonChildFinder {
     for (const JsonMember& m : value.items()) look(m.value, place + "/" + m.name, &value);
   }
   void look_at_each(const Json& list, const std::string& place) {
-    if (std::any_of(list.begin(), list.end(), is_no_json_tree)) return;
+    if (given_.empty() && std::any_of(list.begin(), list.end(), is_no_json_tree)) return;
     for (const Json& item : list) look(item, place);
   }
   [[nodiscard]] std::optional<JsonTreeDialect> found() const {
@@ -173,6 +177,7 @@ class JsonChildFinder {
     return again ? Rank::again : Rank::none;
   }
 
+  const std::vector<std::string>& given_;
   Rank rank_ = Rank::none;
   JsonTreeDialect found_;
 };
@@ -257,20 +262,21 @@ Json json_lines(std::string_view head) {
 
 JsonNameKeys json_name_keys(const Json& value) { return JsonNameFinder::dialect_of(value); }
 
-std::optional<JsonTreeDialect> json_tree_dialect(std::string_view head) {
+std::optional<JsonTreeDialect> json_tree_dialect(std::string_view head,
+                                                 const std::vector<std::string>& children) {
   if (!begins_json(head)) return {};
   const Json beginning = json_beginning(head);
   if (beginning.is_object() && is_wrapped_node(beginning) &&
       beginning.items()[0].value.contains("children")) {
     return JsonTreeDialect{.children = "", .place = "", .wrapped = true};
   }
-  JsonChildFinder finder;
+  JsonChildFinder finder(children);
   if (const Json lines = json_lines(head); !lines.empty()) {
     finder.look_at_each(lines, "/");
   } else {
     finder.look(beginning, "/");
   }
-  if (finder.found()) return finder.found();
+  if (finder.found() || !children.empty()) return finder.found();
   return json_name_keys(beginning) == JsonNameKeys::tree ? std::optional(JsonTreeDialect{})
                                                          : std::nullopt;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/json.hpp"
 
@@ -38,7 +39,9 @@ enum class JsonNameKeys : std::uint8_t {
 };
 [[nodiscard]] JsonNameKeys json_name_keys(const Json& value);
 
-/// Detects the layout from a text's beginning; nothing if it holds no tree.
-[[nodiscard]] std::optional<JsonTreeDialect> json_tree_dialect(std::string_view head);
+/// Detects the layout from a text's beginning; nothing if it holds no tree. `children` are the
+/// keys of the children, normalised by `json_key`, if they are given.
+[[nodiscard]] std::optional<JsonTreeDialect> json_tree_dialect(
+    std::string_view head, const std::vector<std::string>& children = {});
 
 }  // namespace spiraltorch::io

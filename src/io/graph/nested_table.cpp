@@ -69,8 +69,12 @@ bool NestedTable::ids_name_nodes() const {
 // An unnamed element is a node only if it has children. The children of an unnamed root become
 // roots.
 void NestedTable::check_names() {
-  for (const Node& node : nodes_) {
-    if (!is_nameless(node) || !node.has_children || node.parent == kNoNode) continue;
+  for (Node& node : nodes_) {
+    if (node.parent == kNoNode) continue;
+    const Node& parent = nodes_[static_cast<std::size_t>(node.parent)];
+    if (skips_unnamed_ && is_nameless(parent)) node.parent = parent.parent;
+    if (skips_unnamed_ && is_nameless(node)) node.has_children = false;
+    if (!is_nameless(node) || !node.has_children) continue;
     set_line(node.line);
     refuse("a node without a name that holds others", "one with a name or an id");
   }

@@ -36,6 +36,9 @@ class NestedTable : public GraphTable {
   void set_id(std::int32_t node, std::string_view text, std::size_t rank);
   void set_name(std::int32_t node, std::string_view text, std::size_t rank);
 
+  /// Whether the children of an unnamed node move up to its parent. Otherwise it is an error.
+  bool skips_unnamed_ = false;
+
  private:
   struct Text {
     std::uint64_t begin = 0;  // offset in texts_

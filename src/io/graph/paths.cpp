@@ -64,6 +64,7 @@ class PathTable final : public GraphTable {
   std::unordered_map<std::string, std::int32_t> known_;  // by parent and text, as bytes
   std::string place_;                                    // the lookup key for `known_`
   std::vector<Node> nodes_;                              // used only if lines have ids
+  std::vector<bool> has_record_;                         // by node
   std::int32_t top_ = kNoParent;                         // the node of "/", once it has a line
   std::int32_t told_ = 0;                                // number of nodes yielded
 };
@@ -110,7 +111,11 @@ void PathTable::read_path(const NumberedPath& numbered) {
   if (names_.empty() && from_top) top_ = node(kNoParent, "/");
   std::int32_t last = from_top ? top_ : kNoParent;
   for (const std::string_view name : names_) last = node(last, name);
-  if (dialect_.ids && last >= 0) take_id(last, numbered.id);
+  if (last < 0) return;
+  if (dialect_.ids) take_id(last, numbered.id);
+  has_record_.resize(known_.size());
+  skipped_.repeated_paths += has_record_[path_index(last)] ? 1 : 0;
+  has_record_[path_index(last)] = true;
 }
 
 void PathTable::take_id(std::int32_t node, std::string_view id) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/shown.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -23,6 +24,14 @@ bool RdfTable::read() {
   if (!parsed_) {
     parsed_ = !parse();
     if (!parsed_) return true;
+    if (graph_.lacks_language()) {
+      std::vector<std::string> tags;
+      for (std::int32_t i = 0; std::cmp_less(i, graph_.languages().size()); ++i) {
+        tags.emplace_back(graph_.languages()[i]);
+      }
+      fail_file("no label has the given language. The file has " +
+                (tags.empty() ? "no language tags" : shown_names(tags)));
+    }
     graph_.settle();
     for (const auto& [what, count] : graph_.left_out()) leave_out(what, count);
   }

@@ -20,7 +20,7 @@ class RdfTable : public GraphTable {
 
  protected:
   explicit RdfTable(const Opening& opening)
-      : GraphTable(opening), graph_(opening.options.all_relations) {}
+      : GraphTable(opening), graph_(opening.options.all_relations, opening.options.language) {}
 
   /// Parses more input and calls `triple` for it. Returns false at the end.
   virtual bool parse() = 0;

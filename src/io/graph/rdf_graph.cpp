@@ -75,14 +75,21 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
   }
 }
 
-// Ranks a label's language: none, then English, then in order of first appearance, so that all
-// nodes use the same one. "de-AT" counts as German.
+// Ranks a label's language: the given one, another variety of it, none, English, and then in order
+// of first appearance, so that all nodes use the same one. "de-AT" counts as German.
 std::uint16_t RdfGraph::language_rank(std::string_view language) {
   constexpr std::int32_t kMost = 1000;
-  if (language.empty()) return 0;
-  const std::string name = small_letters(language.substr(0, language.find_first_of("-_")));
-  if (name == "en") return 1;
-  return static_cast<std::uint16_t>(2 + std::min(languages_.number(name), kMost));
+  const auto primary = [](std::string_view tag) {
+    return small_letters(tag.substr(0, tag.find_first_of("-_")));
+  };
+  if (language.empty()) return 2;
+  const std::string name = primary(language);
+  const std::int32_t number = languages_.number(name);
+  if (name == primary(language_)) {
+    has_language_ = true;
+    return small_letters(language) == small_letters(language_) ? 0 : 1;
+  }
+  return static_cast<std::uint16_t>(name == "en" ? 3 : 4 + std::min(number, kMost));
 }
 
 void RdfGraph::literal(RdfSays says, std::string_view subject, const RdfObject& object) {
@@ -96,7 +103,8 @@ void RdfGraph::literal(RdfSays says, std::string_view subject, const RdfObject& 
     thing(number(subject)).related.emplace_back(object.text);
   } else if (says == RdfSays::explanation) {
     std::string& explanation = thing(number(subject)).explanation;
-    if (explanation.empty() || small_letters(object.language.substr(0, 2)) == "en")
+    const std::string wanted = language_.empty() ? "en" : small_letters(language_.substr(0, 2));
+    if (explanation.empty() || small_letters(object.language.substr(0, 2)) == wanted)
       explanation = object.text;
   } else if (says == RdfSays::deprecated && (object.text == "true" || object.text == "1")) {
     thing(number(subject)).is_removed = true;

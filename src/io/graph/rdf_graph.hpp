@@ -48,7 +48,9 @@ struct RdfEdge {
 class RdfGraph {
  public:
   /// With `all_relations`, non-hierarchical relations are retained too.
-  explicit RdfGraph(bool all_relations) : all_relations_(all_relations) {}
+  /// `language` is the preferred one for labels, or empty.
+  RdfGraph(bool all_relations, std::string language)
+      : language_(std::move(language)), all_relations_(all_relations) {}
   /// Takes a triple, in any order. Names of blank nodes begin with `kRdfBlank`.
   void tell(std::string_view subject, std::string_view predicate, const RdfObject& object,
             std::int64_t line);
@@ -59,6 +61,8 @@ class RdfGraph {
   [[nodiscard]] const std::vector<RdfThing>& things() const noexcept { return things_; }
   [[nodiscard]] const std::vector<RdfEdge>& edges() const noexcept { return edges_; }
   [[nodiscard]] const RdfNames& relations() const noexcept { return relations_; }
+  [[nodiscard]] const RdfNames& languages() const noexcept { return languages_; }
+  [[nodiscard]] bool lacks_language() const { return !language_.empty() && !has_language_; }
   /// Whether the only relation is an unknown one, whose direction must be inferred.
   [[nodiscard]] bool is_drawn() const noexcept { return drawn_; }
   [[nodiscard]] const std::vector<std::pair<std::string_view, std::int64_t>>& left_out() const {
@@ -106,6 +110,8 @@ class RdfGraph {
   std::vector<std::pair<std::string_view, std::int64_t>> left_out_;
   std::int64_t line_ = 0;
   std::int64_t imports_ = 0;
+  std::string language_;
+  bool has_language_ = false;
   bool all_relations_;
   bool thesaurus_ = false;
   bool drawn_ = false;

@@ -117,7 +117,9 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   XmlTreeTable(const Opening& o, std::unique_ptr<ByteSource> bytes, XmlTreeDialect dialect)
       : NestedTable(o),
         dialect_(std::move(dialect)),
-        reader_(o.op, o.path, std::move(bytes), o.options, *this) {}
+        reader_(o.op, o.path, std::move(bytes), o.options, *this) {
+    skips_unnamed_ = dialect_.naming == "text";  // a mind map's node may be an image alone
+  }
 
  private:
   struct Name {

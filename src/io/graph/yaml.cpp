@@ -260,7 +260,7 @@ std::unique_ptr<Table> open_yaml(Opening o) {
   }
   YamlConverter yaml(o.op, o.path, o.options.code, source);
   std::string json = yaml.convert();
-  const Format& format = json_format(json, o.options.graphs);
+  const Format& format = json_format(o.op, json, o.options);
   const bool names_alone = o.options.graphs && !format.graph && !yaml.has_values();
   o.bytes = std::make_unique<OwnedBytes>(std::move(json));
   return (names_alone ? open_json_names : format.open)(std::move(o));

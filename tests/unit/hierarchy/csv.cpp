@@ -92,3 +92,18 @@ TEST_CASE("what is written is read back") {
     Hierarchy::from_edges({{"a ", "b"}, {"a", "b"}}).write_tsv(kFolder.file("bad.tsv"));
   });
 }
+
+TEST_CASE("the options of a report repeat the reading, and convert to JSON and back") {
+  using spiraltorch::Hierarchy;
+  using spiraltorch::ReadOptions;
+  const std::string table = "c1,n1,c2,n2,note\nA,Farm,01,Crops,x\nA,Farm,02,Cattle,y\n";
+  const Hierarchy first = Hierarchy::read_text(
+      table, {.columns = {"c1", "c2"}, .level_labels = {"n1", "n2"}, .definition = "note"});
+  CHECK(first.nodes() == std::vector<std::string>{"A", "01", "02"});
+  CHECK(first.report().sample_paths == std::vector<std::string>{"Farm > Crops", "Farm > Cattle"});
+  const std::string json = first.report().options.json();
+  CHECK(json == R"({"layout":"levels","columns":[["c1","n1"],["c2","n2"]],"header":true,)"
+                R"("definition":"note"})");
+  CHECK(Hierarchy::read_text(table, ReadOptions::from_json(json)).summary() == first.summary());
+  CHECK_THROWS_AS((void)ReadOptions::from_json(R"({"columns": 3})"), spiraltorch::Error);
+}

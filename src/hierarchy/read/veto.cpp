@@ -1,0 +1,115 @@
+// The checks of a detected layout: its nodes must be names rather than values, and its edges must
+// not form a cycle or a chain unless a title says that they lead to parents.
+#include <algorithm>
+#include <unordered_set>
+
+#include "base/small_letters.hpp"
+#include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/layout_rules.hpp"
+#include "io/word_list.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+// Whether more than 80% of a column's values, without the missing ones, have a property.
+template <class Predicate>
+bool mostly(const Evidence& e, std::size_t column, const Predicate& holds) {
+  std::size_t filled = 0, fitting = 0;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    const std::string_view value = e.value(r, column);
+    if (!has_letter_or_digit(value) || is_missing_level(value)) continue;
+    ++filled;
+    fitting += holds(value) ? 1 : 0;
+  }
+  return 5 * fitting > 4 * filled;
+}
+
+bool holds_booleans(const Evidence& e, std::size_t column) {
+  const bool letters = e[column].distinct == 2 && e.rows() > kShortTable;
+  return mostly(e, column, [letters](std::string_view value) {
+    const std::string word = small_letters(value);
+    return io::is_listed("true false yes no wahr falsch vrai faux ja nein oui non", word) ||
+           (letters && io::is_listed("y n t f", word));
+  });
+}
+
+// "4.2", "-3", "$1,200", "51%" and "1991-2014", but no code such as "01.1" or "1.2.3".
+bool is_quantity(std::string_view value) {
+  constexpr std::size_t kYears = 9;
+  if (value.size() == kYears && value[4] == '-') {
+    return is_whole(value.substr(0, 4)) && (value[5] == '1' || value[5] == '2') && value[0] < '3';
+  }
+  std::string number(value);
+  std::erase_if(number, [](char c) { return c == ',' || c == '$' || c == '%' || c == '+'; });
+  return is_number(number) && !(number.size() > 1 && number[0] == '0' && is_digit(number[1]));
+}
+
+// Whether nearly all decimals count up from .1, as the numbers of sections do.
+bool are_section_numbers(const Evidence& e, std::size_t column) {
+  std::unordered_set<std::string_view> all;
+  for (std::size_t r = 0; r < e.rows(); ++r) all.insert(e.value(r, column));
+  const auto follows = [&all](std::string_view value) {
+    const std::size_t point = value.find('.');
+    if (point == std::string_view::npos) return true;
+    return all.contains(text(value.substr(0, point), ".1")) && value[0] != '0';
+  };
+  return 10 * all.size() >= 9 * e.rows() && std::ranges::all_of(all, follows);
+}
+
+// What a column of nodes holds instead of names; empty if it may hold names.
+std::string_view find_value_type(const Evidence& e, const TableLayout& layout, std::size_t c) {
+  if (holds_booleans(e, c)) return "Booleans";
+  const ColumnTitle& title = e.words[c];
+  const bool is_coded = title.kind == NameKind::id || title.role != Role::none ||
+                        title.has("wbs") || title.has("cod") || title.has("digit");
+  if (is_coded) return {};
+  if (mostly(e, c, is_date)) return "dates";
+  if (!mostly(e, c, is_quantity)) return {};
+  const bool are_integers = e[c].whole;
+  bool are_names = are_integers;
+  if (layout.kind == TableLayout::Kind::codes) {
+    const bool are_unique = 100 * e[c].distinct >= 97 * e[c].filled;
+    are_names = e.titles.empty() || (are_integers ? are_unique : are_section_numbers(e, c));
+  } else if (layout.kind == TableLayout::Kind::pairs && !are_integers) {
+    are_names = e.found(layout.parents[0], layout.child) >= 0.5 || !e.any_row([&](std::size_t r) {
+      return !e.value(r, layout.child).starts_with(e.value(r, layout.parents[0]));
+    });
+  }
+  return are_names ? "" : "measurements";
+}
+
+bool has_parent_title(const Evidence& e, const TableLayout& layout) {
+  return !layout.parents.empty() && e.words[layout.parents[0]].role == Role::parent;
+}
+
+}  // namespace
+
+std::string find_type_fault(const Evidence& e, const TableLayout& layout) {
+  if (has_parent_title(e, layout) || layout.kind == TableLayout::Kind::lines) return {};
+  Columns nodes = layout.parents;
+  for (const TableLayout::Level& level : layout.levels) nodes.push_back(level.id);
+  if (layout.kind != TableLayout::Kind::levels) nodes.push_back(layout.child);
+  for (const std::size_t c : nodes) {
+    const std::string_view type = find_value_type(e, layout, c);
+    if (!type.empty()) return text(e.describe(c), " holds ", type, ", not names");
+  }
+  return {};
+}
+
+std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
+                             const Hierarchy& result) {
+  // A bare list of edges, perhaps with weights or relations, can be nothing else.
+  const bool is_edge_list = e.titles.empty() && e.sample.columns() <= 3;
+  if (layout.kind != TableLayout::Kind::pairs || is_edge_list || layout.relations != 0 ||
+      has_parent_title(e, layout) || e.words[layout.child].role == Role::child) {
+    return {};
+  }
+  constexpr std::int64_t kLongChain = 8;
+  const std::optional<std::int64_t> depth = result.report().depth;
+  if (depth && (*depth <= kLongChain || 2 * *depth <= result.size())) return {};
+  return text(e.describe(layout.child), " and ", e.describe(layout.parents[0]), " form a ",
+              depth ? "chain" : "cycle");
+}
+
+}  // namespace spiraltorch::read
