@@ -40,7 +40,7 @@ def visiting(out):
     ended = threading.Event()
     requests = [
         ("GET", "/descendants?node=n0", None, {}),
-        ("GET", "/healthz", None, {"Host": "a.example"}),
+        ("GET", "/parents?node=n1", None, {"Host": "a.example"}),
         ("GET", "/healthz", None, {"Origin": "https://a.example"}),
         ("POST", "/search/batch", '{"texts": ["n1", "n2"]}', {"Content-Type": "application/json"}),
     ]

@@ -38,9 +38,9 @@ def as_category(value):
 
 
 def as_class(value):
-    rows = {"x": [1.0, 2.0, 3.0], "y": [value, "other", "other"]}
+    rows = {"x": [1.0, 2.0, 3.0], "y": [value, "other", "third"]}
     table = st.dataset.from_table(rows, "y")
-    return next((name for name in table.classes if name != "other"), "")
+    return next((name for name in table.classes if name not in ("other", "third")), "")
 
 
 READERS = (as_parent, as_text, as_category, level_name, as_class)
