@@ -1,12 +1,18 @@
 #include "spiraltorch/base/error.hpp"
 
 #include <array>
+#include <string>
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
+#include "spiraltorch/base/file_not_found.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {
 namespace {
+
 constexpr std::array<std::string_view, 21> kNames{"invalid_shape",
                                                   "length_mismatch",
                                                   "shape_mismatch",
@@ -36,6 +42,7 @@ std::string with_op(std::string_view op, std::string_view message) {
   text.append("[").append(op).append("] ").append(message);
   return text;
 }
+
 }  // namespace
 
 std::string_view errc_name(Errc code) noexcept { return kNames[static_cast<std::size_t>(code)]; }
@@ -79,6 +86,24 @@ void fail(Errc code, std::string_view op, std::string_view message, Where where)
 
 void fail_device(std::string_view op, std::string_view message, DriverFailure driver, Where where) {
   throw DeviceError(with_op(op, message), std::move(driver), where);
+}
+
+FormatError::FormatError(std::string_view op, const std::string& message, Where where)
+    : FormatError(op, message, Errc::io, where) {}
+
+FormatError::FormatError(std::string_view op, const std::string& message, Errc code, Where where)
+    : IoError(code, text("[", op, "] ", message), where) {}
+
+void fail_to_open(std::string_view op, std::string_view path, std::error_code reason,
+                  std::string_view action, Where where) {
+  const std::string what = text("cannot ", action, " '", path, "': ");
+  if (reason == std::errc::no_such_file_or_directory) {
+    const char* missing = action == "open" ? "no such file" : "no such folder";
+    throw FileNotFound(Errc::io, text('[', op, "] ", what, missing), where);
+  }
+  std::string words = reason.message();
+  if (!words.empty()) words[0] = small_letter(words[0]);
+  fail(Errc::io, op, what + words, where);
 }
 
 }  // namespace spiraltorch

@@ -3,15 +3,21 @@
 #include <array>
 #include <charconv>
 #include <cmath>
+#include <ostream>
+
+#include "spiraltorch/base/escape_xml.hpp"
+#include "spiraltorch/base/print.hpp"
 
 namespace spiraltorch {
 namespace {
+
 template <class T>
 std::string convert(T value) {
   std::array<char, 64> buffer;
   const auto end = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value).ptr;
   return {buffer.data(), end};
 }
+
 }  // namespace
 
 std::string to_text(double value) { return std::isnan(value) ? "nan" : convert(value); }
@@ -43,5 +49,22 @@ std::string joined(std::initializer_list<TextPart> parts) {
   return out;
 }
 }  // namespace detail
+
+std::ostream& detail::put(std::ostream& out, std::string_view text) { return out << text; }
+
+std::string detail::escape_xml(std::string_view plain, std::string_view special) {
+  std::string out;
+  for (std::size_t i = 0; (i = plain.find_first_of(special)) != std::string_view::npos;) {
+    const char c = plain[i];
+    out.append(plain.substr(0, i));
+    out += c == '<'   ? "&lt;"
+           : c == '>' ? "&gt;"
+           : c == '&' ? "&amp;"
+           : c == '"' ? "&quot;"
+                      : "&#" + std::to_string(c) + ';';
+    plain.remove_prefix(i + 1);
+  }
+  return out.append(plain);
+}
 
 }  // namespace spiraltorch
