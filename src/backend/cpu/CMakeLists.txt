@@ -5,12 +5,10 @@ target_sources(spiraltorch PRIVATE
   ball.cpp
   ball_coefficients.cpp
   ball_grad.cpp
-  ball_grad_mean.cpp
   ball_grad_sums.cpp
   ball_mean.cpp
   ball_stage.cpp
   bands.cpp
-  blas.cpp
   cpu.cpp
   data.cpp
   elementwise.cpp

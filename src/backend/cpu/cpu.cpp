@@ -27,7 +27,6 @@ KernelTable make_table() {
   cpu::register_norm(table);
   cpu::register_ball(table);
   cpu::register_ball_grad(table);
-  cpu::register_ball_grad_mean(table);
   cpu::register_ball_grad_sums(table);
   cpu::register_lorentz(table);
   cpu::register_affine(table);

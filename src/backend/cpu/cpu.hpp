@@ -1,9 +1,9 @@
+// What the CPU back end's files share. Each topic registers its kernels in the table.
 #pragma once
 
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
-// What the CPU back end's files share. Each topic registers its kernels in the table.
 namespace spiraltorch::cpu {
 
 void register_elementwise(KernelTable& table);
@@ -18,7 +18,6 @@ void register_loss(KernelTable& table);
 void register_norm(KernelTable& table);
 void register_ball(KernelTable& table);
 void register_ball_grad(KernelTable& table);
-void register_ball_grad_mean(KernelTable& table);
 void register_ball_grad_sums(KernelTable& table);
 void register_lorentz(KernelTable& table);
 void register_affine(KernelTable& table);
@@ -47,5 +46,8 @@ void ball_to_lorentz_grad(const KernelArgs& args);
 
 /// Work below this many elements is not worth waking a thread (about 50 µs of it).
 inline constexpr std::int64_t kParallelGrain = 32768;
+
+/// The kernel of OpId::embed_ranks; tables of float32 or float64.
+void embed_ranks(const KernelArgs& args);
 
 }  // namespace spiraltorch::cpu

@@ -6,7 +6,6 @@
 
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/embed_nearest.hpp"
-#include "backend/cpu/embed_ranks.hpp"
 #include "runtime/calls/embed.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/philox.hpp"

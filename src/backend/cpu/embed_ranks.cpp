@@ -1,12 +1,10 @@
-#include "backend/cpu/embed_ranks.hpp"
-
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <limits>
 #include <span>
 #include <vector>
 
+#include "backend/cpu/cpu.hpp"
 #include "backend/cpu/embed_points.hpp"
 #include "base/long_call.hpp"
 

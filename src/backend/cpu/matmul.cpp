@@ -1,19 +1,59 @@
 #include "backend/cpu/matmul.hpp"
 
 #include <algorithm>
+#include <cstdint>
 #include <limits>
 #include <numeric>
+#include <string>
 
 #include "backend/cpu/allocator.hpp"
-#include "backend/cpu/blas.hpp"
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/simd/reduce.hpp"
 #include "base/per_thread.hpp"
 #include "runtime/calls/matmul.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
+#include "system/environment.hpp"
+#include "system/shared_library.hpp"
 
 namespace spiraltorch::cpu {
 namespace {
+
+/// row-major cblas_sgemm of the library that SPIRALTORCH_BLAS names, or null without that
+/// variable. It is opened at the first matrix product; a library that cannot be opened or lacks
+/// `cblas_sgemm` and `scipy_cblas_sgemm` throws `device` with the loader's text each time.
+using Sgemm = void (*)(int order, int trans_a, int trans_b, int m, int n, int k, float alpha,
+                       const float* a, int lda, const float* b, int ldb, float beta, float* c,
+                       int ldc);
+
+struct Library {
+  Sgemm sgemm = nullptr;
+  std::string error;
+};
+
+Library open_library() {
+  const std::string path = system::variable("SPIRALTORCH_BLAS").value_or("");
+  if (path.empty()) return {};
+  std::string error;
+  void* handle = system::open_library(path, error);
+  if (handle == nullptr) return {nullptr, error};
+  for (const char* name : {"cblas_sgemm", "scipy_cblas_sgemm"}) {
+    if (void* symbol = system::find_symbol(handle, name))
+      return {reinterpret_cast<Sgemm>(symbol), {}};
+  }
+  system::close_library(handle);
+  return {nullptr, text(path, " has neither cblas_sgemm nor scipy_cblas_sgemm")};
+}
+
+Sgemm external_sgemm() {
+  static const Library library = open_library();
+  if (!library.error.empty()) {
+    fail(Errc::device, "matmul",
+         text("SPIRALTORCH_BLAS: got ", library.error, ", expected a usable BLAS library"));
+  }
+  return library.sgemm;
+}
 
 // Terms per pass at most: a packed panel of b (NR columns) and of a (MR rows) stay near the core.
 constexpr std::int64_t kBlockK = 448;

@@ -5,7 +5,6 @@ target_sources(spiraltorch PRIVATE
   ball.cpp
   ball_grad.cpp
   ball_grad_sums.cpp
-  ball_mean.cpp
   ball_sums.cpp
   bands.cpp
   data.cpp
@@ -14,9 +13,7 @@ target_sources(spiraltorch PRIVATE
   embed.cpp
   gather.cpp
   kernels.cpp
-  linear.cpp
   lorentz.cpp
-  lorentz_plane.cpp
   loss.cpp
   matmul.cpp
   mlr.cpp
@@ -33,7 +30,7 @@ target_sources(spiraltorch PRIVATE
   softmax.cpp
   sort_pairs.cpp
   task.cpp)
-spiraltorch_apart(attention.cpp data.cpp embed.cpp gather.cpp lorentz_plane.cpp loss.cpp mlr.cpp norm.cpp optim.cpp
+spiraltorch_apart(attention.cpp data.cpp embed.cpp gather.cpp lorentz.cpp loss.cpp mlr.cpp norm.cpp optim.cpp
   rank_range.cpp reduce.cpp search.cpp softmax.cpp sort_pairs.cpp)
 
 # Each wgsl/<name>.wgsl becomes the constant spiraltorch::gpu::wgsl::<name>.

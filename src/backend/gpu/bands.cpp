@@ -1,10 +1,8 @@
 #include <algorithm>
 #include <bit>
-#include <cmath>
 
 #include "backend/gpu/kernels.hpp"
 #include "backend/gpu/rank_job.hpp"
-#include "backend/gpu/rank_shaders.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "runtime/calls/rank_range.hpp"
 

@@ -1,3 +1,4 @@
+// The interface of a GPU as kernels see it. The WebGPU and CUDA/HIP back ends implement it.
 #pragma once
 
 #include <array>
@@ -9,7 +10,6 @@
 
 #include "spiraltorch/base/device.hpp"
 
-// The interface of a GPU as kernels see it. The WebGPU and CUDA/HIP back ends implement it.
 namespace spiraltorch::gpu {
 
 /// The limits and features of a GPU that kernels may rely on.
@@ -112,5 +112,27 @@ class Device {
 
 /// Workgroups in x, y and z, at most `most` in each; the kernel ignores those beyond `count`.
 [[nodiscard]] std::array<std::uint32_t, 3> spread(std::uint64_t count, std::uint64_t most);
+
+/// Identifies a compiled kernel by the address of its source and the values of its constants.
+struct KernelKey {
+  const Shader* shader = nullptr;
+  std::array<std::int64_t, kMaxConstants> values{};
+
+  KernelKey(const Shader& text, std::span<const Constant> constants) : shader(&text) {
+    for (std::size_t i = 0; i < constants.size(); ++i) values[i] = constants[i].value;
+  }
+  bool operator==(const KernelKey&) const = default;
+};
+
+struct KernelKeyHash {
+  std::size_t operator()(const KernelKey& key) const noexcept {
+    auto hash = reinterpret_cast<std::size_t>(key.shader);
+    for (const std::int64_t value : key.values) {
+      hash = (hash ^ static_cast<std::size_t>(value)) * 0x9E3779B97F4A7C15ULL;
+      hash ^= hash >> 31U;
+    }
+    return hash;
+  }
+};
 
 }  // namespace spiraltorch::gpu

@@ -11,7 +11,6 @@ const KernelTable& kernels() {
     register_embed(all);
     register_matmul(all);
     register_optim(all);
-    register_linear(all);
     register_attention(all);
     register_loss(all);
     register_norm(all);

@@ -11,7 +11,6 @@ void register_elementwise(KernelTable& table);
 void register_embed(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_optim(KernelTable& table);
-void register_linear(KernelTable& table);
 void register_attention(KernelTable& table);
 void register_loss(KernelTable& table);
 void register_norm(KernelTable& table);

@@ -1,14 +1,113 @@
+// Launches the hyperboloid's shaders.
 #include "runtime/calls/lorentz.hpp"
+
+#include <array>
+#include <cmath>
 
 #include "backend/gpu/ball.hpp"
 #include "backend/gpu/kernels.hpp"
-#include "backend/gpu/lorentz_plane.hpp"
+#include "backend/gpu/task.hpp"
+#include "backend/gpu/wgsl.hpp"
+#include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/runtime/lorentz_op.hpp"
+
+namespace spiraltorch::gpu {
+namespace {
+
+// Operations of two rows of the hyperboloid (wgsl/lorentz_plane.wgsl), their operands in order.
+
+const Shader kValue{
+    "lorentz",
+    {wgsl::pair, wgsl::pair_math, wgsl::lorentz_margin, wgsl::lorentz_plane,
+     wgsl::lorentz_plane_rows, wgsl::lorentz_plane_value, wgsl::lorentz_plane_main}};
+const Shader kGradient{"lorentz_grad",
+                       {wgsl::pair, wgsl::pair_math, wgsl::lorentz_margin, wgsl::lorentz_plane,
+                        wgsl::lorentz_plane_grad, wgsl::lorentz_plane_rows,
+                        wgsl::lorentz_plane_pull, wgsl::lorentz_plane_main}};
+
+// The Params of wgsl/lorentz_plane_rows.wgsl.
+struct Params {
+  std::int64_t rows;
+  std::int64_t cols;
+  std::int64_t x_divisor = 1;
+  std::int64_t other_modulus = 0xFFFFFFFF;
+  std::array<std::int64_t, 4> strides{};
+  std::int64_t wanted = 0;
+};
+
+// Dispatches a task whose operands are bound.
+void dispatch(Task& task, const Params& p, double kappa, std::int64_t group_rows) {
+  const auto groups = (p.rows + group_rows - 1) / group_rows;
+  const double root = std::sqrt(kappa);
+  const int shift = std::ilogb(root);
+  const double scaled = std::ldexp(root, -shift);
+  task.u(p.rows).u(p.cols).u(groups).u(p.x_divisor).u(p.other_modulus);
+  for (const std::int64_t stride : p.strides) task.u(stride);
+  task.u(p.wanted).i(shift).f(scaled).f(scaled - static_cast<double>(static_cast<float>(scaled)));
+  task.u(0);
+  task.run(static_cast<std::uint64_t>(groups));
+}
+
+// As many rows as 16 KiB of workgroup memory hold: one thread evaluates each.
+BallLayout layout_of(std::int64_t cols) {
+  const std::int64_t lanes = ball_lanes(cols);
+  return {lanes == 1 ? 64 : 128, lanes};
+}
+
+void run(const LorentzInfo& info, const KernelArgs& args, const Params& p) {
+  const BallLayout layout = layout_of(p.cols);
+  Task task(device_of(args), kValue,
+            {{"WG", layout.threads},
+             {"LANES", layout.lanes},
+             {"OP", static_cast<std::int64_t>(info.op)},
+             {"GRADIENT", 0},
+             doubles_on(device_of(args))});
+  for (std::size_t k = 0; k < 3; ++k) task.bind(args.in[k < args.in.size() ? k : 0]);
+  task.bind(args.out[0]);
+  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa, layout.rows());
+}
+
+Params params_of(const LorentzInfo& info, const KernelArgs& args, std::int64_t rows) {
+  Params p{.rows = rows, .cols = args.in[0].cols - 1};
+  for (std::size_t k = 0; k < info.roles.size(); ++k) p.strides[k] = args.in[k].row_stride;
+  return p;
+}
+
+void run_lorentz_plane(const LorentzInfo& info, const KernelArgs& args) {
+  run(info, args, params_of(info, args, args.out[0].rows));
+}
+
+// Gradients by the operands whose bit is set in `wanted`.
+void run_lorentz_plane_gradient(const LorentzInfo& info, const KernelArgs& args,
+                                std::int64_t wanted) {
+  const KernelOperand& g = args.in[info.roles.size()];
+  Params p = params_of(info, args, g.rows);
+  p.strides[3] = g.row_stride;
+  p.wanted = wanted;
+  const BallLayout layout = layout_of(p.cols);
+  Task task(device_of(args), kGradient,
+            {{"WG", layout.threads},
+             {"LANES", layout.lanes},
+             {"OP", static_cast<std::int64_t>(info.op)},
+             {"GRADIENT", 1},
+             doubles_on(device_of(args))});
+  for (std::size_t k = 0; k < 3; ++k) task.bind(args.in[k < info.roles.size() ? k : 0]);
+  task.bind(g);
+  std::size_t next = 0;
+  for (std::size_t k = 0; k < 3; ++k) task.bind((wanted >> k & 1) != 0 ? args.out[next++] : g);
+  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa, layout.rows());
+}
+
+void run_lorentz_dist_matrix(const KernelArgs& args) {
+  const LorentzInfo& info = lorentz_info(LorentzOp::dist);
+  Params p = params_of(info, args, args.out[0].size());
+  p.x_divisor = p.other_modulus = args.out[0].cols;
+  p.strides = {args.in[0].cols, args.in[1].cols};
+  run(info, args, p);
+}
 
 // Operations of one row of the hyperboloid, and of a vector of the ball: the ball's kernels with
 // coefficients of their own (wgsl/lorentz_coefficients.wgsl).
-namespace spiraltorch::gpu {
-namespace {
 
 BallOp code_of(LorentzOp op) {
   return static_cast<BallOp>(static_cast<int>(BallOp::lorentz) + static_cast<int>(op));

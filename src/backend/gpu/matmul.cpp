@@ -1,4 +1,5 @@
-#include "backend/gpu/matmul.hpp"
+// The portable GPU matrix product, and the linear layer that is made of it.
+#include "runtime/calls/matmul.hpp"
 
 #include <algorithm>
 #include <array>
@@ -7,9 +8,16 @@
 #include "backend/gpu/task.hpp"
 #include "backend/gpu/temporary.hpp"
 #include "backend/gpu/wgsl.hpp"
+#include "spiraltorch/runtime/kernel.hpp"
 
 namespace spiraltorch::gpu {
 namespace {
+
+/// The epilogue that is fused into a product: a bias and ReLU.
+struct ProductEnd {
+  const KernelOperand* bias = nullptr;  ///< a row that is added to every row of the result
+  bool relu = false;
+};
 
 constexpr std::int64_t kDotThreads = 128;
 constexpr std::int64_t kJoinThreads = 256;
@@ -119,14 +127,40 @@ class TiledProduct {
   std::int64_t inner_, side_, piece_length_, pieces_;
 };
 
-void matmul(const KernelArgs& args) { multiply(args, read_call<MatmulCall>(args)); }
+// out[0] = op(in[0])·op(in[1]).
+void matmul(const KernelArgs& args) { TiledProduct(args, read_call<MatmulCall>(args)).run({}); }
+
+// The linear layer as one matrix product, and its gradients by existing kernels.
+
+void linear(const KernelArgs& args) {
+  TiledProduct(args, {}).run(
+      {.bias = args.in.size() > 2 ? &args.in[2] : nullptr, .relu = args.ints[0] != 0});
+}
+
+void linear_grad(const KernelArgs& args) {
+  const KernelOperand& x = args.in[0];
+  KernelOperand g = args.in[2];
+  std::shared_ptr<Buffer> masked;
+  if (args.in.size() > 3) {
+    masked = Buffer::allocate(g.buffer->device(), static_cast<std::size_t>(g.size()) * 4);
+    const KernelOperand out = operand(*masked, {g.rows, g.cols});
+    run_op(OpId::relu_grad, {args.in[3], g}, {out});
+    g = out;
+  }
+  const KernelOperand* out = args.out.data();
+  const std::int64_t wanted = args.ints[0];
+  if ((wanted & 1) != 0)
+    run_op(OpId::matmul, {g, args.in[1]}, {*out++}, MatmulCall{.trans_b = true});
+  if ((wanted & 2) != 0) run_op(OpId::matmul, {x, g}, {*out++}, MatmulCall{.trans_a = true});
+  if ((wanted & 4) != 0) run_op(OpId::sum, {g}, {*out}, {0});
+}
 
 }  // namespace
 
-void multiply(const KernelArgs& args, const MatmulCall& call, const ProductEnd& end) {
-  TiledProduct(args, call).run(end);
+void register_matmul(KernelTable& table) {
+  set_kernel(table, OpId::matmul, matmul);
+  set_kernel(table, OpId::linear, linear);
+  set_kernel(table, OpId::linear_grad, linear_grad);
 }
-
-void register_matmul(KernelTable& table) { set_kernel(table, OpId::matmul, matmul); }
 
 }  // namespace spiraltorch::gpu

@@ -1,3 +1,4 @@
+// What the parts of the rank kernels share: parameters, shader variants, ranges of rows.
 #pragma once
 
 #include <array>
@@ -10,7 +11,6 @@
 #include "spiraltorch/rank/call.hpp"
 #include "spiraltorch/rank/dispatch_layout.hpp"
 
-// What the parts of the rank kernels share: parameters, shader variants, ranges of rows.
 namespace spiraltorch::gpu {
 
 /// `Params` of wgsl/rank_params.wgsl, in order.
@@ -134,5 +134,14 @@ void issue_radix(const RankJob& job, const Launch& launch);
 void issue_shared(const RankJob& job, const Launch& launch);
 /// `rank_select`: scans for NaN that raises, and hands the plan's other launches to `issue`.
 void execute_plan(const KernelArgs& args, void (*issue)(const RankJob&, const Launch&));
+
+// Kernels of the walk and of the ordered compaction, which selections and bands share.
+
+extern const RankShaders kRankClear;
+extern const RankShaders kRankHistogram;
+extern const RankShaders kRankCollect;
+extern const RankShaders kRankChoose;
+extern const RankShaders kRankCount;
+extern const RankShaders kRankScan;
 
 }  // namespace spiraltorch::gpu

@@ -1,9 +1,7 @@
 #include <algorithm>
-#include <bit>
 #include <charconv>
 
 #include "backend/gpu/rank_job.hpp"
-#include "backend/gpu/rank_shaders.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -1,6 +1,6 @@
 # CUDA and HIP: one device over two drivers, and the translation of kernel texts.
 target_sources(spiraltorch
-  PRIVATE ball.cpp compiler.cpp cublas.cpp cuda.cpp dense_plan.cpp dense_steps.cpp device.cpp embed_distances.cpp
+  PRIVATE compiler.cpp cublas.cpp cuda.cpp dense_steps.cpp device.cpp embed_distances.cpp
           embed_pools.cpp embed_ranks.cpp functions.cpp gradient_norm.cpp hip.cpp kernel_cache.cpp platform.cpp
           products.cpp rank.cpp rocblas.cpp rtc.cpp sharing.cpp side_stream.cpp translate.cpp wgsl_tokens.cpp)
 

@@ -5,15 +5,18 @@
 #include <cstring>
 #include <map>
 #include <optional>
+#include <span>
 
+#include "backend/gpu/device.hpp"
 #include "backend/gpu/shader_text.hpp"
 #include "backend/gpu/task.hpp"
-#include "backend/rtc/ball.hpp"
 #include "backend/rtc/compiler.hpp"
 #include "backend/rtc/kernel_cache.hpp"
+#include "backend/rtc/native.hpp"
 #include "backend/rtc/prelude.hpp"
 #include "backend/rtc/translate.hpp"
 #include "base/per_process.hpp"
+#include "spiraltorch/base/device_caps.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/environment.hpp"
@@ -21,6 +24,27 @@
 
 namespace spiraltorch::rtc {
 namespace {
+
+// The CUDA-specific parts of the geometry kernels: double arithmetic and tiled row access, around
+// the shared formulas.
+
+// Sets `doubles` and `tiles_from` in `limits`, by which kernels request these parts.
+void offer_ball_parts(const DeviceCaps& caps, gpu::Limits& limits) {
+  // A100, H100 and B200 compute double at half the float32 rate; other GPUs at a 64th.
+  limits.doubles = caps.arch == "sm_80" || caps.arch == "sm_90" || caps.arch == "sm_100";
+  // Tiled kernels are compiled for each width, which small inputs do not repay.
+  limits.tiles_from = 1U << 18U;
+}
+
+// The parts that a kernel asks for by its constants DOUBLES and TILED.
+NativeParts ball_parts(std::span<const gpu::Constant> constants) {
+  NativeParts parts;
+  for (const gpu::Constant& c : constants) {
+    if (c.name == "DOUBLES" && c.value != 0) parts.pairs = native::pair_double;
+    if (c.name == "TILED" && c.value != 0) parts.main = native::ball_tiles;
+  }
+  return parts;
+}
 
 // Kernels index words with 32 bits.
 constexpr std::uint64_t kMostBytes = std::uint64_t{8} << 30U;

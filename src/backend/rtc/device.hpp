@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "backend/gpu/device.hpp"
-#include "backend/gpu/kernel_key.hpp"
 #include "backend/gpu/pool.hpp"
 #include "backend/rtc/blas.hpp"
 #include "backend/rtc/compiler.hpp"

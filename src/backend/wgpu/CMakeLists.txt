@@ -2,7 +2,6 @@ target_sources(spiraltorch PRIVATE
   adapters.cpp
   api.cpp
   device.cpp
-  fault.cpp
   feeder.cpp
   health.cpp
   stream.cpp

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "backend/gpu/device.hpp"
-#include "backend/gpu/kernel_key.hpp"
 #include "backend/gpu/pool.hpp"
 #include "backend/wgpu/adapters.hpp"
 #include "backend/wgpu/feeder.hpp"

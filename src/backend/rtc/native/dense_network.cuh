@@ -1,4 +1,4 @@
-// Definitions shared by the parts of the fused training kernel for dense networks. dense_plan.cpp
+// Definitions shared by the parts of the fused training kernel for dense networks. dense_steps.cpp
 // defines the macros and the memory layout.
 enum Activation { kNone, kRelu, kTanh, kSigmoid };
 enum Loss { kSquares, kClasses, kProbabilities };
