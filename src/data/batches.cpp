@@ -1,10 +1,125 @@
 #include "data/batches.hpp"
 
 #include <algorithm>
+#include <cmath>
+#include <cstring>
+#include <iterator>
+#include <span>
+#include <utility>
 
-#include "data/join.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 
-namespace spiraltorch::data {
+namespace spiraltorch {
+namespace data {
+namespace {
+
+[[noreturn]] void refuse_columns(const char* name, std::int64_t number, const Tensor& got,
+                                 std::int64_t cols) {
+  fail(Errc::shape_mismatch, "batch",
+       text(name, " ", number, " of the batch: got ", to_text(got.shape()), ", expected ", cols,
+            " columns"));
+}
+
+// `side` gives a sample's tensor.
+template <class Side>
+Tensor joined(std::span<const Sample> samples, const char* name, Side side) {
+  const std::int64_t cols = side(samples[0]).cols();
+  std::int64_t rows = 0;
+  bool plain = true;
+  for (std::size_t i = 0; i < samples.size(); ++i) {
+    const Tensor& part = side(samples[i]);
+    if (part.cols() != cols) refuse_columns(name, static_cast<std::int64_t>(i), part, cols);
+    rows += part.rows();
+    plain = plain && is_plain(part);
+  }
+  if (!plain) {
+    std::vector<Tensor> parts;
+    for (const Sample& sample : samples) parts.push_back(side(sample));
+    return Tensor::cat_rows(parts);
+  }
+  check_shape("batch", rows, cols);
+  Tensor out = Tensor::empty(rows, cols);
+  auto* to = static_cast<float*>(host_view(*out.buffer()));
+  for (const Sample& sample : samples) {
+    check_interrupt();
+    const Tensor& part = side(sample);
+    std::memcpy(to, host_view(*part.buffer()),
+                static_cast<std::size_t>(part.size()) * sizeof(float));
+    to += part.size();
+  }
+  return out;
+}
+
+std::optional<Tensor> joined_weights(std::span<const Sample> samples) {
+  const auto has = [](const Sample& sample) { return sample.weight.has_value(); };
+  if (std::none_of(samples.begin(), samples.end(), has)) return {};
+  const auto without = std::find_if_not(samples.begin(), samples.end(), has);
+  if (without != samples.end()) {
+    fail(Errc::shape_mismatch, "batch",
+         text("weight ", without - samples.begin(),
+              " of the batch is missing, although other samples have one"));
+  }
+  return joined(samples, "weight",
+                [](const Sample& sample) -> const Tensor& { return *sample.weight; });
+}
+
+}  // namespace
+
+void check_weights(const char* op, const Sample& sample, std::string_view which) {
+  if (!sample.weight) return;
+  const Shape wanted{sample.target.rows(), 1};
+  if (sample.weight->shape() != wanted) {
+    fail(Errc::shape_mismatch, op,
+         text("weights", which, ": got ", to_text(sample.weight->shape()), ", expected ",
+              to_text(wanted), ", one a target"));
+  }
+  const std::vector<float> weights = sample.weight->data();
+  const auto bad = std::find_if_not(weights.begin(), weights.end(),
+                                    [](float w) { return w >= 0.0F && std::isfinite(w); });
+  if (bad == weights.end()) return;
+  fail(Errc::invalid_value, op,
+       text("weights", which, ": got ", *bad, " in row ", bad - weights.begin(),
+            ", expected finite numbers >= 0"));
+}
+
+bool is_plain(const Tensor& x) { return !x.requires_grad() && host_view(*x.buffer()) != nullptr; }
+
+void SampleJoin::add(Sample sample) {
+  check_interrupt();
+  samples_.push_back(std::move(sample));
+  if (!is_joining_ || std::ssize(samples_) < kPart) return;
+  is_joining_ = std::all_of(samples_.begin(), samples_.end(),
+                            [this](const Sample& one) { return fits(one); });
+  if (!is_joining_) return;  // `take` joins them, or reports the error
+  parts_.push_back(concatenate(samples_));
+  samples_.clear();
+}
+
+bool SampleJoin::fits(const Sample& sample) const {
+  const Sample& first = parts_.empty() ? samples_.front() : parts_.front();
+  return is_plain(sample.input) && is_plain(sample.target) &&
+         sample.weight.has_value() == first.weight.has_value() &&
+         sample.input.cols() == first.input.cols() && sample.target.cols() == first.target.cols();
+}
+
+void SampleJoin::check_columns(Tensor Sample::*side, const char* name) const {
+  const std::int64_t cols = (parts_.front().*side).cols();
+  std::int64_t number = std::ssize(parts_) * kPart;
+  for (const Sample& sample : samples_) {
+    if ((sample.*side).cols() != cols) refuse_columns(name, number, sample.*side, cols);
+    ++number;
+  }
+}
+
+Batch SampleJoin::take() {
+  if (parts_.empty()) return concatenate(samples_);
+  check_columns(&Sample::input, "input");
+  check_columns(&Sample::target, "target");
+  std::move(samples_.begin(), samples_.end(), std::back_inserter(parts_));
+  return concatenate(parts_);
+}
 
 BatchMaker::BatchMaker(std::shared_ptr<const DataLoader::Plan> plan, std::uint32_t epoch)
     : plan_(std::move(plan)), epoch_(epoch) {
@@ -86,4 +201,15 @@ std::optional<Batch> BatchMaker::gathered() {
   return plan_->source->gather(numbers);
 }
 
-}  // namespace spiraltorch::data
+}  // namespace data
+
+Batch concatenate(List<Sample> samples) {
+  require(!samples.empty(), Errc::empty_input, "batch", "samples must not be empty");
+  return {data::joined(samples, "input",
+                       [](const Sample& sample) -> const Tensor& { return sample.input; }),
+          data::joined(samples, "target",
+                       [](const Sample& sample) -> const Tensor& { return sample.target; }),
+          data::joined_weights(samples)};
+}
+
+}  // namespace spiraltorch

@@ -4,12 +4,11 @@
 #include <utility>
 
 #include "base/checks.hpp"
-#include "data/join.hpp"
+#include "data/batches.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/data/sources.hpp"
 #include "spiraltorch/ops/gather.hpp"
-#include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch {
 namespace {

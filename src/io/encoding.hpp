@@ -1,14 +1,22 @@
-// Decoding of text streams to UTF-8.
+// Decoding of text streams to UTF-8, with built-in tables of single-byte encodings such as Latin-1.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::io {
+
+/// The UTF-8 text of each byte; empty for an undefined byte.
+using CodePage = std::array<std::string_view, 256>;
+
+/// Looks up a code page by its lower-case name without '-', '_' and spaces.
+[[nodiscard]] std::optional<CodePage> code_page(std::string_view name);
 
 /// Decodes a stream to UTF-8. Without an `encoding`, UTF-16 is detected by its byte-order mark or
 /// its NULs, and other bytes pass unchanged, to be validated by the line reader. Throws

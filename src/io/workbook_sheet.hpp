@@ -1,18 +1,55 @@
-// The streaming reader of one worksheet.
+// The streaming reader of one worksheet, and the conversion of its stored values to text.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "io/archive_reader.hpp"
 #include "io/table.hpp"
-#include "io/workbook_merged.hpp"
 #include "io/workbook_parts.hpp"
 #include "io/xml.hpp"
 
 namespace spiraltorch::io {
+
+constexpr std::size_t kMostSheetColumns = 16384;  // Excel's limit
+
+struct SheetPosition {
+  std::size_t column = kMostSheetColumns;
+  std::int64_t row = 0;
+};
+/// Parses a cell reference: "AB12" is column 27, counted from 0, and row 12. An invalid column
+/// becomes `kMostSheetColumns`.
+[[nodiscard]] SheetPosition sheet_position(std::string_view reference);
+
+/// Rounds a stored number to the 15 digits that Excel shows: "0.30000000000000004" becomes "0.3",
+/// and "1.0" "1". Integers and other text are unchanged.
+[[nodiscard]] std::string shown_number(std::string_view stored);
+
+/// Converts a serial date to ISO 8601: "2020-01-31", "10:30:00" or "2020-01-31T10:30:00". Nothing
+/// if it is not a valid date.
+[[nodiscard]] std::optional<std::string> date_text(std::string_view stored, bool from_1904);
+
+/// Converts a number of days to a duration: "1.5" becomes "36:00:00". Nothing for other text.
+[[nodiscard]] std::optional<std::string> duration_text(std::string_view stored);
+
+/// A vertical range of merged cells. The first one holds the value of all.
+struct MergedCells {
+  std::size_t column = 0;
+  std::int64_t first = 0;  ///< the range's first and last row
+  std::int64_t last = 0;
+  Cell::Kind kind = Cell::Kind::null;  ///< of the value, once it is known
+  std::string text{};
+};
+
+/// Reads the merged ranges, which follow a sheet's rows, sorted by first row. Ranges within one row
+/// are titles, and are skipped.
+[[nodiscard]] std::vector<MergedCells> read_merged(const Archive& archive, std::size_t file,
+                                                   const TableOptions& options);
 
 /// Yields the rows while it parses the XML. Rows without a value are skipped, unless
 /// `TableOptions::of_samples` is set and they lie between others.

@@ -8,7 +8,6 @@
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
-#include "io/code_pages.hpp"
 #include "io/encoding.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -6,7 +6,7 @@
 #include <new>
 #include <utility>
 
-#include "io/code_pages.hpp"
+#include "io/encoding.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 

@@ -2,7 +2,6 @@
 // flowchart.
 #include <algorithm>
 #include <optional>
-#include <string>
 #include <unordered_set>
 #include <utility>
 

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/shown.hpp"
-#include "io/graph/dot_text.hpp"
 #include "io/graph/dot_tokens.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"

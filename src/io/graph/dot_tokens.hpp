@@ -1,4 +1,4 @@
-// The tokenizer of Graphviz's DOT language.
+// The tokenizer of Graphviz's DOT language, and the conversion of its labels to plain text.
 #pragma once
 
 #include <cstddef>
@@ -61,5 +61,12 @@ class DotTokens {
   std::string_view expected_;
   std::int64_t comments_ = 0;
 };
+
+/// Expands the escapes of a label as Graphviz does: "\n", "\N" for the node's name, and entities
+/// such as "&amp;".
+[[nodiscard]] std::string dot_label(std::string_view label, std::string_view node);
+
+/// The text of an HTML-like label, with a space between lines and cells.
+[[nodiscard]] std::string dot_html_text(std::string_view html);
 
 }  // namespace spiraltorch::io

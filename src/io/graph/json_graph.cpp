@@ -1,9 +1,12 @@
 // Reads JSON graphs with lists of nodes and edges: NetworkX, d3, Cytoscape, Neo4j and OBO Graphs.
 #include <algorithm>
 #include <charconv>
+#include <cstddef>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 #include <unordered_set>
 #include <utility>
@@ -12,7 +15,6 @@
 #include "io/graph/drawn_table.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/json_detection.hpp"
-#include "io/graph/json_item.hpp"
 #include "io/graph/json_tree_dialect.hpp"
 #include "io/json_tokenizer.hpp"
 #include "io/opening.hpp"
@@ -21,6 +23,74 @@
 
 namespace spiraltorch::io {
 namespace {
+
+/// The strings, numbers and booleans of one object, by their key paths: "id", "data/id",
+/// "meta/synonyms//val".
+class JsonItem {
+ public:
+  struct Value {
+    std::string way;
+    std::string text;
+    bool number = false;
+  };
+
+  /// Reads the object or list that has just begun, to its end.
+  void read(JsonTokenizer& json) {
+    using Kind = JsonTokenizer::Kind;
+    const std::size_t outside = json.depth() - 1;
+    size_ = 0;
+    std::string way;
+    std::vector<std::size_t> lengths;  // the key path's length at each open level
+    while (json.next() != Kind::end || json.depth() > outside) {
+      if (json.kind() == Kind::end) {
+        way.resize(lengths.back());
+        lengths.pop_back();
+      } else if (json.kind() == Kind::object || json.kind() == Kind::list) {
+        lengths.push_back(way.size());
+        way.append(json_key(json.name())).push_back('/');
+      } else if (json.kind() != Kind::other || json.text() == "true" || json.text() == "false") {
+        if (size_ == values_.size()) values_.emplace_back();
+        Value& value = values_[size_++];
+        value.way.assign(way).append(json_key(json.name()));
+        value.text = json.text();
+        value.number = json.kind() == Kind::number;
+      }
+    }
+  }
+
+  /// The value of the first present key of a space-separated list. The object's own keys take
+  /// precedence over those in "data", "attributes", "metadata" and "properties".
+  [[nodiscard]] const Value* find(std::string_view keys) const {
+    const Value* found = nullptr;
+    std::size_t best = std::string_view::npos;
+    for (const std::string_view within : {"", "data/", "attributes/", "metadata/", "properties/"}) {
+      for (std::size_t i = 0; i < size_; ++i) {
+        std::string_view way = values_[i].way;
+        if (!way.starts_with(within)) continue;
+        way.remove_prefix(within.size());
+        if (const std::size_t rank = find_word(keys, way); rank < best) {
+          best = rank;
+          found = &values_[i];
+        }
+      }
+      if (found != nullptr) break;
+    }
+    return found;
+  }
+
+  /// The text of `find(keys)`, or an empty one.
+  [[nodiscard]] std::string_view text(std::string_view keys) const {
+    const Value* value = find(keys);
+    return value == nullptr ? std::string_view{} : std::string_view(value->text);
+  }
+
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
+  [[nodiscard]] const Value& operator[](std::size_t i) const noexcept { return values_[i]; }
+
+ private:
+  std::vector<Value> values_;  // a reused buffer
+  std::size_t size_ = 0;
+};
 
 class JsonNeighbours final : public DrawnTable {
  public:

@@ -1,4 +1,4 @@
-// The tokenizer of Newick trees and NEXUS commands.
+// The tokenizer of Newick trees and NEXUS commands, with the node annotations in comments.
 #pragma once
 
 #include <cstddef>
@@ -9,9 +9,14 @@
 
 #include "io/bytes.hpp"
 #include "io/characters.hpp"
-#include "io/graph/newick_facts.hpp"
 
 namespace spiraltorch::io {
+
+/// The annotations of a comment such as [&label="Dog",weight=2].
+struct NewickFacts {
+  std::string label{};   ///< in addition to the node's name
+  std::string weight{};  ///< of the edge to its parent
+};
 
 /// The kind of a token.
 enum class Newick : std::uint8_t {

@@ -1,6 +1,5 @@
 #include "io/graph/turtle_terms.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/shown.hpp"

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "io/workbook_values.hpp"
+#include "io/workbook_sheet.hpp"
 #include "tables.hpp"
 
 using namespace spiraltorch;
