@@ -1,8 +1,7 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/geometry)
 target_sources(spiraltorch
   PRIVATE detail.cpp functions.cpp gradient.cpp group_means.cpp layers.cpp lorentz.cpp
-          lorentz_functions.cpp manifold.cpp label_layout.cpp operands.cpp poincare_ball.cpp view.cpp
-          weights.cpp wrapped_normal.cpp
+          operands.cpp poincare_ball.cpp view.cpp wrapped_normal.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/group_means.hpp ${inc}/layers.hpp ${inc}/lorentz.hpp ${inc}/manifold.hpp
                ${inc}/detail.hpp ${inc}/poincare_ball.hpp ${inc}/wrapped_normal.hpp)

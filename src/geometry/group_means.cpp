@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "geometry/gradient.hpp"
-#include "geometry/weights.hpp"
+#include "geometry/operands.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"

@@ -5,7 +5,6 @@
 
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
-#include "geometry/weights.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -244,6 +243,25 @@ double Tensor::hyperbolic_distance(const Tensor& other, double curvature) const 
 
 double PoincareBall::product_dist(const Tensor& x, const Tensor& y) const {
   return product_distance("product_dist", x, y, *this);
+}
+
+double curvature_of(const Manifold& manifold) noexcept {
+  const auto* ball = std::get_if<PoincareBall>(&manifold);
+  return ball == nullptr ? 0.0 : ball->curvature();
+}
+
+double rim_of(const Manifold& manifold) noexcept {
+  const auto* ball = std::get_if<PoincareBall>(&manifold);
+  return ball == nullptr ? 1.0 : ball->rim();
+}
+
+std::string shown_rim(const PoincareBall& ball) {
+  return ball.rim() == kBallMax ? "" : text(", rim=", ball.rim());
+}
+
+std::string to_text(const Manifold& manifold) {
+  const auto* ball = std::get_if<PoincareBall>(&manifold);
+  return ball == nullptr ? "Euclidean()" : ball->repr();
 }
 
 }  // namespace spiraltorch

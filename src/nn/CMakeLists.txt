@@ -1,9 +1,9 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/nn)
 target_sources(spiraltorch
-  PRIVATE activation.cpp doubtful.cpp embedding.cpp entry_loss.cpp function_loss.cpp hyperbolic.cpp
-          hyperbolic_loss.cpp init.cpp learnable_ball.cpp linear.cpp loading.cpp loss.cpp module.cpp
-          module_list.cpp parameter.cpp poincare_batch_norm.cpp poincare_fc.cpp regularise.cpp
-          row_loss.cpp sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
+  PRIVATE activation.cpp doubtful.cpp embedding.cpp entry_loss.cpp hyperbolic.cpp
+          hyperbolic_loss.cpp init.cpp learnable_ball.cpp linear.cpp loss.cpp loss_parts.cpp module.cpp
+          parameter.cpp regularise.cpp
+          sequence.cpp sequential.cpp state_file.cpp transformer.cpp zspace_projector.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/activation.hpp ${inc}/embedding.hpp ${inc}/hyperbolic.hpp
                ${inc}/hyperbolic_loss.hpp ${inc}/learnable_ball.hpp ${inc}/linear.hpp

@@ -2,7 +2,6 @@
 #include <string>
 
 #include "nn/loss_parts.hpp"
-#include "nn/row_loss.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/loss.hpp"

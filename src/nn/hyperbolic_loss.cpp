@@ -1,12 +1,9 @@
 #include "spiraltorch/nn/hyperbolic_loss.hpp"
 
 #include <cmath>
-#include <vector>
 
 #include "base/checks.hpp"
-#include "nn/init.hpp"
 #include "nn/loss_parts.hpp"
-#include "nn/row_loss.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/manifold.hpp"

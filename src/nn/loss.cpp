@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "nn/loss_parts.hpp"
-#include "nn/row_loss.hpp"
 #include "nn/token_rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -108,6 +107,11 @@ ops::LossParts squares(const Tensor& prediction, const Tensor& target, bool grad
   check_same_shape("MeanSquaredError", "target", target.shape(), prediction.shape());
   check_same_device("MeanSquaredError", {&prediction, &target});
   return ops::squared_error(prediction, target, gradient);
+}
+
+Tensor checked(Tensor value) {
+  check_same_shape("loss", "result of the function", value.shape(), {1, 1});
+  return value;
 }
 
 }  // namespace
@@ -290,5 +294,30 @@ std::string CrossEntropy::repr() const {
   return text("CrossEntropy([", weights, "], ", smoothing_,
               ignore_index_ ? text(", ignore_index=", *ignore_index_) : "", ")");
 }
+
+FunctionLoss::FunctionLoss(Function function, Weighted weighted, std::string name)
+    : function_(std::move(function)), weighted_(std::move(weighted)), name_(std::move(name)) {
+  require(function_ != nullptr || weighted_ != nullptr, Errc::invalid_value, "FunctionLoss",
+          "function is required");
+}
+
+Tensor FunctionLoss::forward(const Tensor& prediction, const Tensor& target) const {
+  if (function_ != nullptr) return checked(function_(prediction, target));
+  return checked(weighted_(
+      prediction, target,
+      Tensor::ones(prediction.rows(), 1, {.requires_grad = false, .device = prediction.device()})));
+}
+
+LossResult FunctionLoss::weighted(const Tensor& prediction, const Tensor& target,
+                                  const Tensor& weight) const {
+  require(weighted_ != nullptr, Errc::unsupported, "loss",
+          "the batches have weights, so the loss function must take (prediction, target, weight)");
+  const auto with_weight = [this, &weight](const Tensor& p, const Tensor& t) {
+    return weighted_(p, t, weight);
+  };
+  return FunctionLoss(with_weight).value_and_gradient(prediction, target);
+}
+
+std::string FunctionLoss::repr() const { return name_.empty() ? "FunctionLoss()" : name_; }
 
 }  // namespace spiraltorch::nn

@@ -1,6 +1,7 @@
 #include "spiraltorch/nn/sequential.hpp"
 
 #include <set>
+#include <variant>
 
 #include "base/type.hpp"
 #include "nn/repr.hpp"
@@ -8,6 +9,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/linear.hpp"
+#include "spiraltorch/nn/module_list.hpp"
 
 namespace spiraltorch::nn {
 
@@ -69,5 +71,35 @@ NamedParameters Sequential::named_parameters() const {
 }
 
 std::string Sequential::repr() const { return listed("Sequential", layers()); }
+
+ModuleList::ModuleList(const std::vector<ModulePtr>& modules) {
+  for (const ModulePtr& module : modules) append(module);
+}
+
+Tensor ModuleList::forward(const Tensor& /*input*/) {
+  fail(Errc::unsupported, "ModuleList",
+       "forward: got a call of the list, expected calls of its modules (Sequential applies them in "
+       "order)");
+}
+
+void ModuleList::append(const ModulePtr& module) {
+  check_child("append", module);
+  register_module(text(size()), module);
+}
+
+ModulePtr ModuleList::at(std::size_t i) const {
+  if (i >= size()) {
+    fail(Errc::out_of_range, "ModuleList", text("module: got ", i, ", expected one of ", size()));
+  }
+  return std::get<ModulePtr>(entries()[i].part);
+}
+
+std::vector<ModulePtr> ModuleList::modules() const {
+  std::vector<ModulePtr> out;
+  for (const Entry& entry : entries()) out.push_back(std::get<ModulePtr>(entry.part));
+  return out;
+}
+
+std::string ModuleList::repr() const { return listed("ModuleList", modules()); }
 
 }  // namespace spiraltorch::nn

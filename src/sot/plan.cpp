@@ -6,6 +6,7 @@
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/zspace/differential_trace.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -193,6 +194,20 @@ std::vector<std::pair<std::int64_t, std::string>> SoT3DPlan::reflection_points()
     if (s.macro.reflection) out.emplace_back(s.index, "macro");
   });
   return out;
+}
+
+// Defined here, as the layer of traces does not know plans.
+
+void SpiralDifferentialTrace::attach_sot_plan(std::shared_ptr<const SoT3DPlan> plan) {
+  radii_ = {};
+  if (plan != nullptr) {
+    radii_ = [plan] {
+      std::vector<double> out;
+      plan->for_each([&out](const SoT3DStep& step) { out.push_back(step.radius); });
+      return out;
+    };
+  }
+  sot_plan_ = std::move(plan);
 }
 
 }  // namespace spiraltorch

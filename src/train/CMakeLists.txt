@@ -1,21 +1,21 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/train)
 target_sources(spiraltorch
   PRIVATE advice.cpp batch.cpp checkpoint.cpp checkpoint_json.cpp epoch_source.cpp evaluate.cpp fit.cpp outputs.cpp
-          dense_steps.cpp drawn_batches.cpp progress.cpp roundtable.cpp stats.cpp step.cpp trainer.cpp
+          dense_steps.cpp progress.cpp roundtable.cpp stats.cpp step.cpp trainer.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/distribution.hpp ${inc}/epoch_source.hpp ${inc}/fit.hpp ${inc}/metric.hpp ${inc}/outputs.hpp
                ${inc}/roundtable.hpp ${inc}/stats.hpp ${inc}/trainer.hpp)
 
 # What a trained module says, and how good that is.
 target_sources(spiraltorch
-  PRIVATE class_metrics.cpp class_rows.cpp confusion.cpp confusion_view.cpp learning_curve.cpp
-          learning_curve_view.cpp metrics.cpp number_metrics.cpp predict.cpp prediction.cpp
+  PRIVATE class_metrics.cpp class_rows.cpp confusion.cpp learning_curve.cpp
+          metrics.cpp number_metrics.cpp predict.cpp prediction.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/confusion.hpp ${inc}/learning_curve.hpp ${inc}/metrics.hpp ${inc}/prediction.hpp)
 
 # From a table to a model and predictions.
 target_sources(spiraltorch
-  PRIVATE fit_table.cpp random_stream.cpp table_loss.cpp table_model.cpp table_report.cpp
+  PRIVATE fit_table.cpp random_stream.cpp table_loss.cpp table_model.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/fit_table.hpp ${inc}/table_model.hpp)
 add_subdirectory(ranks)

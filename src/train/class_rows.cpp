@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
-#include <string>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -1,17 +1,20 @@
-// `LearningCurve`: a fit's history as series, and its plot for terminals.
+// `LearningCurve`: a fit's history as series, and its plots for terminals and as SVG.
 #include "spiraltorch/train/learning_curve.hpp"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <cmath>
 #include <limits>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/columns.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
+#include "base/svg.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "train/curve_scale.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -21,6 +24,65 @@ constexpr std::size_t kPlotColumns = 64;
 constexpr std::size_t kPlotLines = 10;
 
 using Series = LearningCurve::Series;
+
+/// Maps a series to heights from 0 (its minimum) to 1 (its largest finite value).
+class CurveScale {
+ public:
+  explicit CurveScale(const Series& series)
+      : least_(std::numeric_limits<double>::infinity()), most_(-least_) {
+    for (const auto* values : {&series.training, &series.validation}) {
+      for (const double v : *values) {
+        if (!std::isfinite(v)) continue;
+        least_ = std::min(least_, v);
+        most_ = std::max(most_, v);
+      }
+    }
+    in_tens_ = least_ > 0 && most_ / least_ > 100.0;
+    if (!in_tens_) return;
+    least_ = std::log10(least_);
+    most_ = std::log10(most_);
+  }
+
+  /// NaN for what is not finite.
+  [[nodiscard]] double height(double value) const {
+    if (!std::isfinite(value)) return kGap;
+    const double at = in_tens_ ? std::log10(value) : value;
+    return most_ > least_ ? std::clamp((at - least_) / (most_ - least_), 0.0, 1.0) : 0.5;
+  }
+
+  /// The number at a height.
+  [[nodiscard]] double value(double height) const {
+    const double at = least_ + height * (most_ - least_);
+    return in_tens_ ? std::pow(10.0, at) : at;
+  }
+
+  /// Whether there is any finite number.
+  [[nodiscard]] bool has_numbers() const noexcept { return most_ >= least_; }
+
+ private:
+  bool in_tens_ = false;  // logarithmic, as the maximum exceeds a hundred times the minimum
+  double least_;
+  double most_;
+};
+
+// Downsamples to at most `most` means of the finite values. A piece without any gives NaN.
+std::vector<double> in_pieces(const std::vector<double>& values, std::size_t most) {
+  std::vector<double> out(std::min(values.size(), most), 0.0);
+  std::vector<double> counts(out.size(), 0.0);
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (!std::isfinite(values[i])) continue;
+    const std::size_t piece = i * out.size() / values.size();
+    out[piece] += values[i];
+    counts[piece] += 1.0;
+  }
+  for (std::size_t k = 0; k < out.size(); ++k) out[k] = counts[k] > 0 ? out[k] / counts[k] : kGap;
+  return out;
+}
+
+// Whether any of them is finite.
+bool has_finite(const std::vector<double>& values) {
+  return std::any_of(values.begin(), values.end(), [](double v) { return std::isfinite(v); });
+}
 
 // The series with this name. A new one is padded with NaN for the earlier epochs.
 Series& series_named(std::vector<Series>& all, const std::string& name, std::size_t epochs) {
@@ -50,11 +112,11 @@ std::size_t step_of(std::size_t epochs) {
 }
 
 std::string plot(const Series& s) {
-  const train::CurveScale scale(s);
+  const CurveScale scale(s);
   const std::size_t step = step_of(s.training.size());
   std::vector<std::string> lines(kPlotLines, std::string(kPlotColumns, ' '));
   const auto draw = [&](const std::vector<double>& values, char mark) {
-    const auto pieces = train::in_pieces(values, kPlotColumns);
+    const auto pieces = in_pieces(values, kPlotColumns);
     for (std::size_t i = 0; i < pieces.size(); ++i) {
       const double height = scale.height(pieces[i]);
       if (std::isnan(height)) continue;
@@ -79,50 +141,95 @@ std::string plot(const Series& s) {
   return out;
 }
 
-}  // namespace
+constexpr double kPlotWidth = 480.0;
+constexpr double kPlotHeight = 140.0;
+constexpr double kBeside = 76.0;
+constexpr double kAbove = 40.0;
+constexpr std::size_t kMostPoints = 480;  // at most one per pixel
+constexpr const char* kFaint = "fill=\"#666\"";
 
-train::CurveScale::CurveScale(const Series& series)
-    : least_(std::numeric_limits<double>::infinity()), most_(-least_) {
-  for (const auto* values : {&series.training, &series.validation}) {
-    for (const double v : *values) {
-      if (!std::isfinite(v)) continue;
-      least_ = std::min(least_, v);
-      most_ = std::max(most_, v);
+struct Frame {
+  double top;
+  std::size_t epochs;
+  [[nodiscard]] double x(double epoch) const {
+    const double last = std::max(1.0, static_cast<double>(epochs) - 1.0);
+    return kBeside + kPlotWidth * (epochs == 1 ? 0.5 : epoch / last);
+  }
+  [[nodiscard]] double y(double height) const { return top + kPlotHeight * (1.0 - height); }
+};
+
+void draw_values(Svg& out, const Frame& frame, const CurveScale& scale,
+                 const std::vector<double>& values, const char* colour) {
+  const auto pieces = in_pieces(values, kMostPoints);
+  const double wide = static_cast<double>(values.size()) / static_cast<double>(pieces.size());
+  std::vector<Svg::Point> points;
+  const auto end_line = [&] {
+    if (points.size() == 1) out.circle(points[0], 3.0, text("fill=\"", colour, "\""));
+    if (points.size() > 1) {
+      out.line(points, text("fill=\"none\" stroke=\"", colour,
+                            "\" stroke-width=\"2\" stroke-linejoin=\"round\""));
+    }
+    points.clear();
+  };
+  for (std::size_t i = 0; i < pieces.size(); ++i) {
+    const double height = scale.height(pieces[i]);
+    if (std::isnan(height)) {
+      end_line();
+    } else {
+      const double middle = (static_cast<double>(i) + 0.5) * wide - 0.5;
+      points.push_back({frame.x(middle), frame.y(height)});
     }
   }
-  in_tens_ = least_ > 0 && most_ / least_ > 100.0;
-  if (!in_tens_) return;
-  least_ = std::log10(least_);
-  most_ = std::log10(most_);
+  end_line();
 }
 
-double train::CurveScale::height(double value) const {
-  if (!std::isfinite(value)) return kGap;
-  const double at = in_tens_ ? std::log10(value) : value;
-  return most_ > least_ ? std::clamp((at - least_) / (most_ - least_), 0.0, 1.0) : 0.5;
-}
-
-double train::CurveScale::value(double height) const {
-  const double at = least_ + height * (most_ - least_);
-  return in_tens_ ? std::pow(10.0, at) : at;
-}
-
-std::vector<double> train::in_pieces(const std::vector<double>& values, std::size_t most) {
-  std::vector<double> out(std::min(values.size(), most), 0.0);
-  std::vector<double> counts(out.size(), 0.0);
-  for (std::size_t i = 0; i < values.size(); ++i) {
-    if (!std::isfinite(values[i])) continue;
-    const std::size_t piece = i * out.size() / values.size();
-    out[piece] += values[i];
-    counts[piece] += 1.0;
+void draw_series(Svg& out, const LearningCurve::Series& s, const Frame& frame,
+                 std::optional<std::int64_t> best) {
+  const CurveScale scale(s);
+  out.label({kBeside, frame.top - 10.0}, cut_to_width(printable(s.name), 40),
+            "font-weight=\"bold\"");
+  out.rect({kBeside, frame.top}, kPlotWidth, kPlotHeight, "fill=\"none\" stroke=\"#ccc\"");
+  if (!scale.has_numbers()) return;
+  for (const double height : {0.0, 0.5, 1.0}) {
+    out.label({kBeside - 8.0, frame.y(height) + 4.0},
+              number_text(scale.value(height), std::chars_format::general, 3),
+              text(kFaint, " text-anchor=\"end\""));
   }
-  for (std::size_t k = 0; k < out.size(); ++k) out[k] = counts[k] > 0 ? out[k] / counts[k] : kGap;
+  if (best) {
+    const double x = frame.x(static_cast<double>(*best));
+    out.line(std::array<Svg::Point, 2>{{{x, frame.y(0.0)}, {x, frame.y(1.0)}}},
+             "stroke=\"#888\" stroke-dasharray=\"4 3\"");
+  }
+  draw_values(out, frame, scale, s.training, "#296bb8");
+  draw_values(out, frame, scale, s.validation, "#d95929");
+}
+
+Svg drawn_curve(const LearningCurve& curve) {
+  const auto& all = curve.series();
+  const std::size_t epochs = all.empty() ? 0 : all[0].training.size();
+  const double step = kAbove + kPlotHeight;
+  const double end = step * static_cast<double>(all.size()) + 20.0;
+  Svg out(kBeside + kPlotWidth + 24.0, end + 24.0);
+  if (epochs == 0) {
+    out.label({24.0, 24.0}, "no epochs", kFaint);
+    return out;
+  }
+  for (std::size_t k = 0; k < all.size(); ++k) {
+    draw_series(out, all[k], {kAbove + step * static_cast<double>(k), epochs}, curve.best_epoch());
+  }
+  out.label({kBeside, end}, text("epochs 0 to ", epochs - 1), kFaint);
+  out.label({kBeside + 130.0, end}, "training", "fill=\"#296bb8\"");
+  if (std::any_of(all.begin(), all.end(), [](const auto& s) { return has_finite(s.validation); })) {
+    out.label({kBeside + 200.0, end}, "validation", "fill=\"#d95929\"");
+  }
+  if (curve.best_epoch()) {
+    out.label({kBeside + 290.0, end}, text("best epoch ", *curve.best_epoch(), " (dashed)"),
+              kFaint);
+  }
   return out;
 }
 
-bool train::has_finite(const std::vector<double>& values) {
-  return std::any_of(values.begin(), values.end(), [](double v) { return std::isfinite(v); });
-}
+}  // namespace
 
 LearningCurve::LearningCurve(std::vector<Series> series, std::optional<std::int64_t> best_epoch)
     : series_(std::move(series)), best_(best_epoch) {
@@ -142,7 +249,7 @@ std::string LearningCurve::text() const {
   std::string out;
   for (const Series& s : series_) {
     const std::string name = cut_to_width(printable(s.name), 24);
-    if (!train::CurveScale(s).has_numbers()) {
+    if (!CurveScale(s).has_numbers()) {
       out += name + ": no finite numbers\n\n";
       continue;
     }
@@ -157,7 +264,7 @@ std::string LearningCurve::text() const {
   }
   out += spiraltorch::text("epochs 0 to ", epochs - 1, "; o training");
   const bool checked = std::any_of(series_.begin(), series_.end(),
-                                   [](const Series& s) { return train::has_finite(s.validation); });
+                                   [](const Series& s) { return has_finite(s.validation); });
   if (checked) out += ", x validation, * both";
   if (best_) out += spiraltorch::text("; ^ best epoch ", *best_);
   return out;
@@ -180,5 +287,9 @@ LearningCurve learning_curve(const History& history) {
   }
   return {std::move(series), history.best_epoch};
 }
+
+std::string LearningCurve::svg() const { return drawn_curve(*this).text(); }
+
+void LearningCurve::view(const std::string& path) const { drawn_curve(*this).write("view", path); }
 
 }  // namespace spiraltorch

@@ -14,7 +14,7 @@
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/train/table_model.hpp"
-#include "train/drawn_batches.hpp"
+#include "train/dense_steps.hpp"
 #include "train/ranks/replica.hpp"
 #include "train/step.hpp"
 #include "train/trainer_state.hpp"

@@ -1,10 +1,9 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/zspace)
 target_sources(spiraltorch
-  PRIVATE approach.cpp barycenter.cpp barycenter_view.cpp contributions.cpp differential_trace.cpp
-          explained_outputs.cpp
+  PRIVATE barycenter.cpp barycenter_view.cpp contributions.cpp differential_trace.cpp
           fourier.cpp hypergrad.cpp language_wave_encoder.cpp ngram_encoder.cpp open_topos.cpp
           resonance.cpp resonance_view.cpp scatter.cpp soft_costs.cpp tensor_biome.cpp text_encoder.cpp
-          text_view.cpp trace_path.cpp transport.cpp transport_entropic.cpp transport_line.cpp
+          text_view.cpp trace_path.cpp transport.cpp transport_entropic.cpp
           transport_plan.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/barycenter.hpp ${inc}/differential_trace.hpp ${inc}/hypergrad.hpp

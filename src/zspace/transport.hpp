@@ -35,11 +35,6 @@ constexpr std::int64_t kMostPositions = 2048;
 [[nodiscard]] std::vector<TransportStage> transport_stages(const TransportProblem& problem,
                                                            std::span<const double> alphas);
 
-/// The exact barycenter in one dimension, by averaging quantile functions.
-[[nodiscard]] TransportStage line_barycenter(const std::vector<std::vector<double>>& shares,
-                                             const std::vector<double>& shares_of_stage,
-                                             const std::vector<double>& weights);
-
 /// The barycenter in all other cases, by entropic optimal transport with a correction for its blur.
 class EntropicBarycenter {
  public:

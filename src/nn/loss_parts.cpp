@@ -1,4 +1,4 @@
-#include "nn/row_loss.hpp"
+#include "nn/loss_parts.hpp"
 
 #include <algorithm>
 #include <cmath>
