@@ -1,8 +1,8 @@
-#pragma once
-
 // The immutable state behind a `HierarchyEmbedding`: names and labels, points, hierarchy and
 // caches. Training and growth publish a new state; a query holds the one that it started with.
+#pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -13,15 +13,37 @@
 #include <utility>
 #include <vector>
 
+#include "base/lazy.hpp"
 #include "embed/options_json.hpp"
 #include "embed/query/index_cache.hpp"
-#include "embed/query/prediction_cache.hpp"
-#include "embed/query/table_cache.hpp"
+#include "embed/query/point_table.hpp"
 #include "embed/train/training.hpp"
 #include "hierarchy/name_table.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
 namespace spiraltorch {
+
+/// What `Relatives` computes on first use for the nodes of an immutable table. Threads share it
+/// without a lock, because racing threads compute the same values.
+struct PredictionCache {
+  static constexpr std::int32_t kNone = -1;     ///< as a parent: the node is a root
+  static constexpr std::int32_t kUnknown = -2;  ///< not looked for yet
+
+  struct Entry {
+    /// The next node on the predicted path to the root.
+    std::atomic<std::int32_t> step{kUnknown};
+    std::atomic<std::int32_t> parent{kUnknown};  ///< the lowest ancestor
+    /// The distance within which inner nodes are ancestors.
+    std::atomic<double> reach{kUnknown};
+  };
+  struct Nodes {
+    std::vector<double> radii;   ///< distances from the origin, where curvature is −1
+    std::vector<double> limits;  ///< the range of each node's children, for `PointTable::within`
+    std::unique_ptr<Entry[]> entries = std::make_unique<Entry[]>(radii.size());
+  };
+
+  Lazy<Nodes> nodes;
+};
 
 /// The names and labels of an embedding's nodes. The names are shared with the hierarchy.
 struct EmbeddedNodes {

@@ -1,6 +1,6 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/search)
 target_sources(spiraltorch
-  PRIVATE build.cpp segmented_tree.cpp index.cpp index_file.cpp names.cpp query.cpp sharded.cpp space.cpp tree_file.cpp
+  PRIVATE build.cpp segmented_tree.cpp index.cpp names.cpp query.cpp sharded.cpp space.cpp tree_file.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/index.hpp ${inc}/points.hpp ${inc}/sharded.hpp)
 spiraltorch_kernels(search walk.cpp)

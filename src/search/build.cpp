@@ -1,11 +1,10 @@
-#include "search/build.hpp"
-
 #include <algorithm>
 #include <cmath>
 #include <numeric>
 #include <utility>
 
 #include "search/query.hpp"
+#include "search/tree.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 

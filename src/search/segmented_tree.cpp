@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "search/build.hpp"
+#include "search/tree.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 

@@ -9,7 +9,7 @@
 #include "base/index.hpp"
 #include "dist/group.hpp"
 #include "search/index_state.hpp"
-#include "search/many_queries.hpp"
+#include "search/segmented_tree.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::distributed {

@@ -1,3 +1,7 @@
+// A k-d tree over points of the unit ball. For a fixed u the distance of v grows with its order
+// f(v) = |u−v|²/(1−|v|²), so a hyperbolic ball is a Euclidean one with another centre, and boxes of
+// ball coordinates bound it well: |u−box|² over the greatest 1−|v|² within. Metric trees prune
+// nothing here. Depth is a further axis of the tree.
 #pragma once
 
 #include <algorithm>
@@ -12,10 +16,6 @@
 
 #include "base/index.hpp"
 
-// A k-d tree over points of the unit ball. For a fixed u the distance of v grows with its order
-// f(v) = |u−v|²/(1−|v|²), so a hyperbolic ball is a Euclidean one with another centre, and boxes of
-// ball coordinates bound it well: |u−box|² over the greatest 1−|v|² within. Metric trees prune
-// nothing here. Depth is a further axis of the tree.
 namespace spiraltorch::search {
 
 inline constexpr std::int64_t kGroup = 16;  ///< points, or boxes, per SIMD group
@@ -99,5 +99,9 @@ template <class T>
 [[nodiscard]] double gap_of(const T* point, std::int64_t dim) {
   return 1.0 - square_of(point, dim);
 }
+
+/// The result does not depend on the number of threads. `points.wide` is not copied, and `owner`
+/// keeps it alive.
+[[nodiscard]] Tree build_tree(const TreePoints& points, std::shared_ptr<const void> owner = {});
 
 }  // namespace spiraltorch::search

@@ -2,6 +2,8 @@
 // distributed tile engine, after a check that the planned memory fits its host.
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "base/long_call.hpp"
@@ -16,7 +18,6 @@
 #include "embed/train/tiles/training.hpp"
 #include "embed/train/training_lock.hpp"
 #include "embed/unused_options.hpp"
-#include "sharded/construction.hpp"
 #include "sharded/state.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -24,6 +25,61 @@
 
 namespace spiraltorch::distributed {
 namespace {
+
+// The construction for a sharded embedding. Every rank knows the edges, so rank 0 constructs all
+// points, as one process does, and sends each to the rank that owns it.
+
+struct ConstructedShard {
+  ShardPoints points;          ///< of this rank
+  std::int64_t inexact_nodes;  ///< summed over all ranks
+  bool is_final;               ///< whether the points are used without training
+};
+
+constexpr std::int64_t kNodesPerExchange = 1 << 18;
+
+struct Outcome {
+  bool has_points, is_final;
+  std::int64_t inexact_nodes;
+};
+
+ShardPoints scatter_points(const ShardedEmbedding::State& state,
+                           const construct::Construction& built) {
+  Group& group = state.group();
+  const Skeleton& skeleton = state.tree->skeleton;
+  ShardPoints own(state.options, std::ssize(state.tree->nodes));
+  const auto all = built.wide.empty() ? std::as_bytes(std::span(built.narrow))
+                                      : std::as_bytes(std::span(built.wide));
+  const std::vector<std::uint16_t> owners = skeleton.owners(tiles::partition_of(group));
+  Packets out = group.empty_packets(), in;
+  std::int64_t row = 0;
+  for (std::int64_t first = 0; first < skeleton.size(); first += kNodesPerExchange) {
+    const std::int64_t end =
+        all.empty() ? first : std::min(skeleton.size(), first + kNodesPerExchange);
+    for (std::int64_t node = first; node < end; ++node) {
+      out[owners[at(node)]].put_list(all.subspan(at(node) * own.row_bytes(), own.row_bytes()));
+    }
+    group.exchange(out, in);
+    while (!in[0].is_read()) own.set(row++, in[0].take_text().data());
+  }
+  return own;
+}
+
+// A collective call. Returns nothing, with a warning, if the method "auto" cannot construct
+// points.
+std::optional<ConstructedShard> construct_shards(const ShardedEmbedding::State& state) {
+  const NodeRows& parents = state.tree->skeleton.parents;
+  construct::Construction built;
+  Packets packets = state.group().gather_results([&](Packet& own) {
+    if (state.group().rank() > 0) return;
+    built = construct_by_method(parents, placed_order(parents, transpose(parents)), state.options);
+    if (!built.has_points()) warn_of_training(built.obstacle, state.options);
+    own.put(Outcome{built.has_points(), is_final(built, state.tree->skeleton.size(), state.options),
+                    built.certificate.inexact});
+  });
+  const auto outcome = packets[0].take<Outcome>();
+  if (!outcome.has_points) return {};
+  return ConstructedShard{scatter_points(state, built), outcome.inexact_nodes, outcome.is_final};
+}
 
 using State = ShardedEmbedding::State;
 

@@ -13,7 +13,7 @@
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/state.hpp"
 #include "embed/train/distributed_checks.hpp"
-#include "search/many_queries.hpp"
+#include "search/segmented_tree.hpp"
 #include "sharded/state.hpp"
 #include "spiraltorch/base/text.hpp"
 

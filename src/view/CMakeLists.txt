@@ -1,6 +1,6 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/view)
 target_sources(spiraltorch
-  PRIVATE data.cpp key_column.cpp layout.cpp node_attributes.cpp view.cpp
+  PRIVATE data.cpp layout.cpp node_attributes.cpp view.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/view.hpp)
 

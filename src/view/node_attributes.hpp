@@ -3,14 +3,19 @@
 // Reads the columns that a view shows for its nodes (link, image, text, colour and size) from a
 // file or from record batches.
 
+#include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/json.hpp"
 #include "spiraltorch/view/view.hpp"
-#include "view/key_column.hpp"
 
 namespace spiraltorch::detail {
+
+// The row of the node that a text names, or -1.
+using FindNode = std::function<std::int64_t(std::string_view)>;
 
 // The shown columns, each with one value per node: {"link": ["", "https://…"]}. The object is empty
 // if none is requested. The hierarchy, if given, distinguishes a child column from a parent column.

@@ -13,8 +13,8 @@
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "embed/goal.hpp"
-#include "embed/grow/constructed.hpp"
 #include "embed/grow/growing_table.hpp"
+#include "embed/grow/insertion.hpp"
 #include "embed/grow/precision.hpp"
 #include "embed/method.hpp"
 #include "embed/train/schedule.hpp"
@@ -296,7 +296,8 @@ struct NewNode {
     out.by_tiles = now.by_tiles;
     out.hierarchy = hierarchy;
     if (now.inexact_nodes) {
-      grow::grow_constructed(now, before, {links, hierarchy == nullptr, {&node, 1}}, options, out);
+      construct::grow_constructed(now, before, {links, hierarchy == nullptr, {&node, 1}}, options,
+                                  out);
       return out;
     }
     grow::GrowingTable rows(now.table, before, links, options);
@@ -376,7 +377,7 @@ struct Extension {
     const std::vector<std::int32_t> new_nodes = nodes_without_point(retained);
     const LongCall call("extend", std::ssize(new_nodes));
     const bool is_partial = options.add && !former.hierarchy;
-    grow::grow_constructed(former, retained, {links, is_partial, new_nodes}, model, next);
+    construct::grow_constructed(former, retained, {links, is_partial, new_nodes}, model, next);
   }
 };
 

@@ -8,6 +8,7 @@
 #include "base/index.hpp"
 #include "base/long_call.hpp"
 #include "construct/constraints.hpp"
+#include "embed/grow/growing_table.hpp"
 
 namespace spiraltorch::construct {
 namespace {
@@ -199,8 +200,12 @@ class GrowingCaps {
   std::vector<float> x_ = std::vector<float>(at(dim_));
 };
 
-}  // namespace
+struct Insertion {
+  EmbeddingTable table;                 ///< the new table, on the host
+  std::vector<std::int32_t> misplaced;  ///< those that found no exact place
+};
 
+// `before`: for each new row the former one whose point it keeps, or −1.
 Insertion insert_nodes(const EmbeddingTable& former, const std::vector<std::int64_t>& before,
                        const Growth& growth, const EmbeddingOptions& options) {
   GrowingCaps caps(former, before, growth, options);
@@ -213,6 +218,8 @@ Insertion insert_nodes(const EmbeddingTable& former, const std::vector<std::int6
   return {caps.table(), std::move(misplaced)};
 }
 
+// Counts the nodes whose membership in a cap contradicts the hierarchy, where the node or the cap
+// is new. It checks the stored coordinates.
 std::int64_t count_inexact(const EmbeddingTable& table, const Growth& growth,
                            const EmbeddingOptions& options) {
   std::vector<std::int64_t> rows(at(table.narrow.rows()));
@@ -224,6 +231,23 @@ std::int64_t count_inexact(const EmbeddingTable& table, const Growth& growth,
     caps.mark_inexact(node, inexact);
   }
   return std::count(inexact.begin(), inexact.end(), true);
+}
+
+}  // namespace
+
+void grow_constructed(const EmbeddingState& former, const std::vector<std::int64_t>& before,
+                      const Growth& growth, const EmbeddingOptions& options, EmbeddingState& next) {
+  auto [table, misplaced] = insert_nodes(former.table, before, growth, options);
+  if (!misplaced.empty() && !growth.is_partial) {
+    std::vector<std::int64_t> all(before.size());
+    std::iota(all.begin(), all.end(), 0);
+    grow::GrowingTable rows(table, all, growth.ancestors, options);
+    for (const std::int32_t node : misplaced) (void)rows.improve(node);
+    table = rows.table();
+  }
+  next.inexact_nodes = std::min<std::int64_t>(
+      std::ssize(before), former.inexact_nodes.value_or(0) + count_inexact(table, growth, options));
+  next.table = {table.narrow.to(former.table.narrow.device()), table.wide};
 }
 
 }  // namespace spiraltorch::construct

@@ -1,5 +1,5 @@
 target_sources(spiraltorch
-  PRIVATE prediction_text.cpp index_cache.cpp nearest.cpp point_table.cpp queries.cpp relative_queries.cpp relatives.cpp
+  PRIVATE index_cache.cpp nearest.cpp point_table.cpp queries.cpp relative_queries.cpp relatives.cpp
 )
 # Distances are those of unfused arithmetic, as the order of neighbours is.
 set_source_files_properties(point_table.cpp TARGET_DIRECTORY spiraltorch PROPERTIES

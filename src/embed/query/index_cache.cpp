@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "search/build.hpp"
+#include "search/tree.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch {

@@ -1,13 +1,14 @@
-#pragma once
-
 // Read access to an embedding's points in double, whatever their dtype and manifold: distances,
 // norms, coordinates, and the linear scan for neighbours.
+#pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <span>
 #include <vector>
 
+#include "base/lazy.hpp"
 #include "embed/wide_points.hpp"
 #include "search/query.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
@@ -69,5 +70,12 @@ class PointTable {
 /// Rounds points of the unit ball to float32. Points beyond float32's largest radius are clipped
 /// first, since rounding could put them outside the ball.
 [[nodiscard]] std::vector<float> rounded_points(std::span<const double> points, std::int64_t dim);
+
+/// What every query needs of a table that no longer changes, so that only the first one reads all
+/// of it.
+struct TableCache {
+  Lazy<PointTable> places;             ///< the points on the host
+  std::atomic<bool> is_finite{false};  ///< false: not checked yet
+};
 
 }  // namespace spiraltorch

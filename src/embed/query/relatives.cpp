@@ -9,7 +9,6 @@
 #include "base/index.hpp"
 #include "embed/goal.hpp"
 #include "embed/query/nearest.hpp"
-#include "embed/query/parent_score.hpp"
 #include "embed/train/schedule.hpp"
 #include "search/tree.hpp"
 #include "spiraltorch/runtime/parallel.hpp"

@@ -6,7 +6,6 @@
 #include "check_error.hpp"
 #include "embed/ball.hpp"
 #include "embed/train/distances/construction.hpp"
-#include "embed/train/distances/directions.hpp"
 #include "embed/train/distances/paths.hpp"
 #include "small_fits.hpp"
 #include "temporary.hpp"

@@ -4,7 +4,7 @@
 #include <limits>
 
 #include "check_error.hpp"
-#include "embed/query/parent_score.hpp"
+#include "embed/query/relatives.hpp"
 #include "small_fits.hpp"
 #include "temporary.hpp"
 

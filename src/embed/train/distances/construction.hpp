@@ -1,16 +1,25 @@
-#pragma once
-
 // The initial points for the goal "distances": a combinatorial embedding of the shortest-path tree,
 // without optimisation.
+#pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "embed/train/distances/paths.hpp"
 
 namespace spiraltorch {
+
+/// `count` unit vectors of `dim` dimensions, row-major, spread as far apart as possible. Up to dim
+/// + 1 are the corners of a regular simplex, which is optimal. More start at random and repel each
+/// other, for more iterations the fewer they are.
+[[nodiscard]] std::vector<double> spread_directions(std::size_t count, std::size_t dim,
+                                                    std::uint64_t seed);
+
+/// A random unit vector that is determined by the seed and `number`.
+void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out);
 
 /// Points of the unit ball, one a vertex, `dim` coordinates each: Sarkar's construction (2011) in
 /// any dimension along the tree of shortest paths, from its middle at the origin to `radius`.

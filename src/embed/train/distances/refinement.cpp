@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::int64_t kPivots = 64;                       // pivots per epoch
 constexpr std::size_t kNear = 32;                          // neighbours per node
-constexpr std::uint64_t kBlocks = std::uint64_t{6} << 60;  // directions.cpp draws from 5 << 60 on
+constexpr std::uint64_t kBlocks = std::uint64_t{6} << 60;  // random_direction draws from 5 << 60
 constexpr std::int64_t kGrain = 64;                        // the fewest steps per thread
 // nodes per block of the deterministic sum
 constexpr std::int64_t kBlock = 256;
