@@ -1,10 +1,10 @@
 spiraltorch_sources(_core
   "hierarchy.cpp hierarchy_edges.cpp hierarchy_write.cpp"
   "complex_tensor.cpp geometry.cpp optim.cpp rank.cpp rank_plan.cpp
-  tensor_gather.cpp train_fit.cpp"
+  train_fit.cpp"
   "array_values.cpp arrays.cpp numbers.cpp operands.cpp embed.cpp errors.cpp index_tensor.cpp lorentz.cpp tensor_index.cpp"
   "masks.cpp tensor_reduce.cpp"
-  "dataset_arrow.cpp dataset_files.cpp nn.cpp nn_layers.cpp tensor.cpp zspace.cpp"
+  "dataset_files.cpp nn.cpp nn_layers.cpp tensor.cpp zspace.cpp"
   "device.cpp embed_queries.cpp embed_view.cpp nn_losses.cpp session.cpp tensor_exchange.cpp dlpack.cpp"
   "columnar.cpp command.cpp dataset.cpp nn_collections.cpp progress.cpp runtime.cpp sot.cpp train.cpp"
   "embed_exchange.cpp embed_report.cpp module.cpp optim_schedulers.cpp trace.cpp train_inputs.cpp"
@@ -14,7 +14,7 @@ spiraltorch_sources(_core
   train_table.cpp embed_construction.cpp embed_growth.cpp "hierarchy_queries.cpp node_arguments.cpp"
   nn_sequences.cpp "semantic.cpp serve.cpp"
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
-  "geometry_groups.cpp nn_ball.cpp wrapped_normal.cpp"
+  nn_ball.cpp
   "dist.cpp dist_cost.cpp dist_shards.cpp"
   "classify.cpp classify_inputs.cpp classify_results.cpp"
   torch_kernels.cpp)

@@ -31,6 +31,7 @@ void bind_runtime(nb::module_& m);
 void bind_progress(nb::module_& m);
 void bind_device(nb::module_& m);
 void bind_tensor(nb::module_& m);
+void bind_torch_kernels(nb::module_& m);
 void bind_complex_tensor(nb::module_& m);
 void bind_geometry(nb::module_& m);
 void bind_lorentz(nb::module_& m);
@@ -54,12 +55,16 @@ void bind_train(nb::module_& m);
 void bind_metrics(nb::module_& m);            // before bind_train, whose fits take them
 void bind_train_predictions(nb::module_& m);  // and methods of trainers and histories
 void bind_optim(nb::module_& m);
+void bind_optim_schedulers(nb::module_& m);  // called by bind_optim
 void bind_dataset_files(nb::module_& m);
 void bind_dataset_table(nb::module_& m);
 void bind_train_table(nb::module_& m);
 void bind_search(nb::module_& m);
 void bind_semantic(nb::module_& m);
+void bind_serve(nb::module_& m);
 void bind_command(nb::module_& m);
+/// Lets the library read and write Parquet and Feather through pyarrow or Polars.
+void install_columnar_codec();
 
 /// A thread that wants the interpreter's lock once the interpreter ends is unwound by Python
 /// (pthread_exit), which no destructor survives: it sleeps until the process is gone instead, as

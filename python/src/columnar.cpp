@@ -1,8 +1,4 @@
-#include "columnar.hpp"
 
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/vector.h>
 
 #include <spiraltorch/base/columnar.hpp>
 #include <stdexcept>

@@ -5,8 +5,6 @@
 #include "bind.hpp"
 #include "spiraltorch/command/run.hpp"
 
-using namespace nb::literals;
-
 void bind_command(nb::module_& m) {
   m.def(
       "run_command",

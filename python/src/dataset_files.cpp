@@ -1,10 +1,12 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/data/sources.hpp>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "arrow_stream.hpp"
 #include "dataset.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
@@ -84,6 +86,38 @@ PyDataLoader from_text(GivenTextsOrFile texts, const st::TextEncoder& encoder, G
   return {st::dataset::from_text(std::move(list), encoder, std::move(given), size)};
 }
 
+// An iterator's batches are gone once drawn, though it may export further, empty streams.
+PyDataLoader from_iterator(nb::handle source, const std::vector<st::dataset::Column>& inputs,
+                           const std::vector<st::dataset::Column>& targets) {
+  ArrowArrayStream stream = export_arrow_stream("from_arrow", source);
+  const Unlock unlock;
+  try {
+    return {st::dataset::from_arrow(&stream, inputs, targets)};
+  } catch (...) {
+    if (stream.release != nullptr) stream.release(&stream);
+    throw;
+  }
+}
+
+PyDataLoader from_arrow(GivenArrowStream source, GivenColumns inputs, GivenColumns targets) {
+  if (!nb::hasattr(source, "__arrow_c_stream__")) {
+    throw nb::type_error("[from_arrow] source: expected an object with __arrow_c_stream__");
+  }
+  const auto x = columns_of("from_arrow", "inputs", inputs);
+  const auto y = columns_of("from_arrow", "targets", targets);
+  if (nb::hasattr(source, "__next__")) return from_iterator(source, x, y);
+  const CalledObject called(nb::borrow(source));
+  auto open = [slot = called.slot()](ArrowArrayStream* out) {
+    const Lock lock;
+    const nb::object object = nb::borrow(slot->object);
+    if (!object.is_valid()) {
+      throw std::runtime_error("[from_arrow] the loaders of this source no longer exist");
+    }
+    *out = export_arrow_stream("from_arrow", object);
+  };
+  return {unlocked([&] { return st::dataset::from_arrow(std::move(open), x, y); }), {called}};
+}
+
 }  // namespace
 
 std::vector<Column> columns_of(const char* op, const char* what, nb::handle object) {
@@ -128,4 +162,10 @@ void bind_dataset_files(nb::module_& m) {
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "
         "given. The width is the encoder's own, else twice the longest text's.");
+}
+
+void bind_dataset_arrow(nb::module_& m) {
+  m.def("from_arrow", from_arrow, "source"_a, "inputs"_a, "targets"_a,
+        "Columns of any object with __arrow_c_stream__, by name or index: numbers, bool, "
+        "fixed-size lists. A new stream each epoch, of unknown length.");
 }

@@ -1,8 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/variant.h>
-#include <nanobind/stl/vector.h>
 
 #include <spiraltorch/dist/selection.hpp>
 #include <spiraltorch/search/sharded.hpp>
@@ -13,7 +8,6 @@
 #include "point_rows.hpp"
 #include "rank.hpp"
 
-using namespace nb::literals;
 using st::distributed::ShardedEmbedding;
 using st::distributed::ShardedHierarchy;
 

@@ -12,7 +12,6 @@
 
 #include "aliases.hpp"
 #include "arrays.hpp"
-#include "embed_view.hpp"
 #include "node_arguments.hpp"
 #include "progress_end.hpp"
 #include "stored.hpp"

@@ -54,3 +54,5 @@ void bind_forms(nb::class_<T>& c) {
       },
       "Dicts, lists, strings and numbers, as the command line's --json has them.");
 }
+
+void bind_embed_view(nb::class_<st::HierarchyEmbedding>& c);

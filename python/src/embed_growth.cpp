@@ -1,6 +1,3 @@
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
 
 #include <string>
 
@@ -8,7 +5,6 @@
 #include "node_arguments.hpp"
 #include "signatures.hpp"
 
-using namespace nb::literals;
 using st::HierarchyEmbedding;
 
 // Embeddings that follow a hierarchy as it changes.

@@ -1,10 +1,4 @@
-#include "embed_view.hpp"
-
 #include <nanobind/stl/map.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/variant.h>
 
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/escape_xml.hpp>
@@ -14,9 +8,9 @@
 #include "aliases.hpp"
 #include "arrays.hpp"
 #include "arrow_stream.hpp"
+#include "embed.hpp"
 #include "node_arguments.hpp"
 
-using namespace nb::literals;
 using st::Hierarchy;
 using st::HierarchyEmbedding;
 

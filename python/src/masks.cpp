@@ -2,11 +2,9 @@
 
 #include <nanobind/ndarray.h>
 
-#include <algorithm>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/compare.hpp>
-#include <string>
 #include <tuple>
 #include <utility>
 #include <vector>

@@ -1,11 +1,8 @@
 #include "bind.hpp"
 #include "cells.hpp"
 #include "classify.hpp"
-#include "columnar.hpp"
 #include "dist.hpp"
 #include "dlpack.hpp"
-#include "serve.hpp"
-#include "torch_kernels.hpp"
 
 NB_MODULE(_core, m) {
   m.doc() = "SpiralTorch's native core. Import spiraltorch instead.";

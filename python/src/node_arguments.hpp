@@ -2,9 +2,6 @@
 
 // Arguments and results of the queries that hierarchies and embeddings share.
 
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/vector.h>
-
 #include <memory>
 #include <spiraltorch/hierarchy/hierarchy.hpp>
 #include <string>

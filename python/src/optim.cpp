@@ -1,5 +1,3 @@
-#include "optim.hpp"
-
 #include <nanobind/stl/map.h>
 #include <nanobind/trampoline.h>
 
@@ -14,6 +12,8 @@
 #include <tuple>
 #include <utility>
 #include <vector>
+
+#include "bind.hpp"
 
 using st::nn::Parameter;
 using st::optim::Optimizer;

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "bind.hpp"
 #include "dataset.hpp"
-#include "optim.hpp"
 
 using st::optim::Interval;
 using st::optim::Optimizer;

@@ -1,8 +1,7 @@
-#include "serve.hpp"
-
 #include <set>
 
 #include "arrays.hpp"
+#include "bind.hpp"
 #include "spiraltorch/serve/server.hpp"
 
 namespace {

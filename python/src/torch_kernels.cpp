@@ -1,7 +1,5 @@
 // Kernels on contiguous tensors of PyTorch, for spiraltorch.torch, which checks the
 // operands and allocates the results. A capsule for each tensor would cost more than most kernels.
-#include "torch_kernels.hpp"
-
 #include <memory>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
@@ -14,6 +12,7 @@
 #include <vector>
 
 #include "arrays.hpp"
+#include "bind.hpp"
 
 namespace {
 

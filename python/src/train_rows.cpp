@@ -3,7 +3,6 @@
 #include <memory>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
-#include <string>
 
 #include "arrays.hpp"
 #include "data_loader.hpp"
