@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/index.hpp"
 #include "spiraltorch/base/philox.hpp"
 
 namespace spiraltorch::construct {

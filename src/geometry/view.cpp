@@ -18,6 +18,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch {
 namespace {

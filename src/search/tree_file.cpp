@@ -6,6 +6,7 @@
 
 #include "base/json.hpp"
 #include "base/stored_arrays.hpp"
+#include "search/query.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::search {

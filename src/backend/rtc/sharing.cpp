@@ -8,6 +8,7 @@
 #include "backend/rtc/device.hpp"
 #include "backend/rtc/native.hpp"
 #include "backend/rtc/own_kernels.hpp"
+#include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::rtc {
 namespace {

@@ -6,6 +6,7 @@
 #include "data/table/date_cell.hpp"
 #include "io/number_cell.hpp"
 #include "io/table_head.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 

@@ -4,6 +4,7 @@
 
 #include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
+#include "embed/grow/fixed_points.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/train/schedule.hpp"
 
