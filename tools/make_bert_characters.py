@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Write src/semantic/resources/characters.json: how BERT's tokenizer treats each character.
+"""Write src/semantic/resources/characters.json: how the encoders' tokenizers treat each character.
 
 Models were trained with the Unicode tables of Hugging Face's `tokenizers` (0.x), which are older
 than Python's. So the classes are observed from that package. Run from the repository root.
@@ -8,10 +8,12 @@ than Python's. So the classes are observed from that package. Run from the repos
 # mypy: disable-error-code="import-untyped,import-not-found"
 
 import json
+import struct
+import unicodedata
 from collections.abc import Callable
 from pathlib import Path
 
-from tokenizers.normalizers import BertNormalizer
+from tokenizers.normalizers import BertNormalizer, Precompiled
 from tokenizers.pre_tokenizers import BertPreTokenizer
 
 CODES = [code for code in range(0x110000) if not 0xD800 <= code < 0xE000]
@@ -24,6 +26,26 @@ def boundaries(belongs: Callable[[str], bool]) -> list[int]:
     return [code for code in range(0x110001) if (code in members) != (code - 1 in members)]
 
 
+def clusters() -> dict[str, list[int]]:
+    """A map from "A" to "x" swallows what shares a grapheme cluster that begins with "A"."""
+    units = [0] * 512
+    units[0], units[256 ^ 65], units[256 ^ 65 ^ 1] = 256 << 10, 1 << 10 | 256 | 65, 1 << 31
+    replace = Precompiled(struct.pack("<513I", 2048, *units) + b"x\0").normalize_str
+
+    def extends(c: str) -> bool:
+        return bool(replace("A" + c) == "x")
+
+    def precedes(c: str) -> bool:
+        return bool(replace(c + "A\u0301").endswith("\u0301"))
+
+    def breaks(c: str) -> bool:
+        is_control = unicodedata.category(c) in ("Cc", "Cf", "Zl", "Zp")
+        return is_control and not extends(c) and not precedes(c)
+
+    tests = {"extenders": extends, "prefixes": precedes, "breaks": breaks}
+    return {name: boundaries(test) for name, test in tests.items()}
+
+
 def main() -> None:
     clean = BertNormalizer(strip_accents=False, lowercase=False).normalize_str
     strip = BertNormalizer(False, False, strip_accents=True, lowercase=False).normalize_str
@@ -34,6 +56,7 @@ def main() -> None:
         "ideographs": boundaries(lambda c: clean(c) == f" {c} "),
         "marks": boundaries(lambda c: strip(c) == ""),
         "punctuation": boundaries(lambda c: len(split(f"a{c}a")) == 3),
+        **clusters(),
         "decompositions": [
             [code, *map(ord, text)]
             for code, text in stripped.items()

@@ -35,11 +35,17 @@ class Audit(NamedTuple):
     duplicates: list[Duplicate]
 
 
+def _filled(cells: Iterable[object]) -> list[object]:
+    """The cells with "" for missing values: None, NaN and pandas' NA. The core calls this."""
+    return ["" if not isinstance(c, str) and str(c) in ("None", "nan", "<NA>") else c for c in cells]
+
+
 def _best_ranked(pairs: Iterable[tuple[str, str]], ranks: Iterable[float]) -> list[tuple[str, str]]:
     """The pairs with the lowest rank of their source; a missing rank is 0. The core calls this."""
     rows = [
         (pair, rank if isinstance(rank, Real) and rank > 0 else 0)
         for pair, rank in zip(pairs, ranks, strict=True)
+        if "" not in _filled(pair)  # an unmatched node
     ]
     least = {source: rank for (source, _), rank in sorted(rows, key=lambda row: -row[1])}
     return [pair for pair, rank in rows if rank == least[pair[0]]]

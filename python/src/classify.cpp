@@ -98,7 +98,8 @@ void bind_making(Class& c) {
       "- `dim`: the dimension of the text vectors: 32, 64, … 1024.\n"
       "- `epochs`: by default 5, with the tree head 15, and more for few texts.\n"
       "- `lr`: Adagrad's initial learning rate, which decays to 0.\n"
-      "- `dropout`: the n-gram dropout probability.\n"
+      "- `dropout`: the n-gram dropout probability. For documents the default rises, unless "
+      "`epochs` is given.\n"
       "- `soft`: label smoothing towards sibling classes, with the flat head.\n"
       "- `head`: 'flat' is one softmax, 'tree' one for each parent, 'auto' flat up to 5,000 "
       "classes.\n"
@@ -164,7 +165,7 @@ void bind_learning(Class& c) {
       [](PathClassifier& self, GivenRows texts, GivenLabels labels, GivenNumbers weights,
          GivenFeatures features, const std::optional<st::Hierarchy>& hierarchy, bool update,
          GivenPath checkpoint, double checkpoint_seconds, std::int64_t suspects,
-         GivenRows unlabelled) {
+         GivenRows unlabelled, std::optional<bool> inner_nodes) {
         Inputs in("fit", update ? self : PathClassifier());
         const auto rows = rows_or_none(in.texts, texts),
                    paths = label_rows(in.labels, self, labels, true);
@@ -176,13 +177,14 @@ void bind_learning(Class& c) {
                                    checkpoint_seconds,
                                    suspects};
         options.unlabelled = rows_or_none(in.texts, unlabelled);
+        options.inner_nodes = inner_nodes;
         options.column_names = {in.texts.names(), in.labels.names(), in.features.names()};
         return trained(self, [&](PathClassifier& copy) { return copy.fit(rows, paths, options); });
       },
       "texts"_a = nb::none(), "labels"_a = nb::none(), nb::kw_only(), "weights"_a = nb::none(),
       "features"_a = nb::none(), "hierarchy"_a = nb::none(), "update"_a = false,
       "checkpoint"_a = nb::none(), "checkpoint_seconds"_a = usual.checkpoint_seconds,
-      "suspects"_a = usual.suspects, "unlabelled"_a = nb::none(),
+      "suspects"_a = usual.suspects, "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(),
       "Trains the classifier, and returns a report on held-out texts. A failure leaves it "
       "unchanged.\n\n"
       "- `texts`: strings, or rows with one for each column; a data frame too, whose columns are "
@@ -195,7 +197,9 @@ void bind_learning(Class& c) {
       "- `update`: continues the training, with new words and classes.\n"
       "- `checkpoint`: a checkpoint file; if it exists, the training resumes from it.\n"
       "- `suspects`: the maximum number of suspected label errors in the report.\n"
-      "- `unlabelled`: texts without labels, to which a classifier with an encoder adapts.");
+      "- `unlabelled`: texts without labels, to which a classifier with an encoder adapts.\n"
+      "- `inner_nodes`: whether the inner nodes of `hierarchy` are classes too; by default with an "
+      "encoder and no examples.");
 }
 
 void bind_files(Class& c) {
@@ -218,7 +222,8 @@ void bind_files(Class& c) {
          GivenNames features, const MaybeText& weight, const MaybeText& delimiter,
          const MaybeText& encoding, const MaybeText& part,
          const std::optional<st::Hierarchy>& hierarchy, bool update, GivenPath checkpoint,
-         double checkpoint_seconds, std::int64_t suspects, GivenRows unlabelled) {
+         double checkpoint_seconds, std::int64_t suspects, GivenRows unlabelled,
+         std::optional<bool> inner_nodes) {
         constexpr const char* kOp = "fit_file";
         const std::string file = path_of(path);
         const auto texts = column_names(kOp, "text", text),
@@ -229,9 +234,17 @@ void bind_files(Class& c) {
         Inputs in(kOp, PathClassifier());
         const st::TextRows more = rows_or_none(in.texts, unlabelled);
         return trained(self, [&](PathClassifier& copy) {
-          return copy.fit_file(
-              file, {texts, labels, numbers, weight, between, encoding, part},
-              {{}, {}, hierarchy, update, retained, checkpoint_seconds, suspects, {}, more});
+          return copy.fit_file(file, {texts, labels, numbers, weight, between, encoding, part},
+                               {{},
+                                {},
+                                hierarchy,
+                                update,
+                                retained,
+                                checkpoint_seconds,
+                                suspects,
+                                {},
+                                more,
+                                inner_nodes});
         });
       },
       "path"_a, "text"_a = nb::none(), "label"_a = nb::none(), nb::kw_only(),
@@ -239,7 +252,7 @@ void bind_files(Class& c) {
       "encoding"_a = nb::none(), "part"_a = nb::none(), "hierarchy"_a = nb::none(),
       "update"_a = false, "checkpoint"_a = nb::none(),
       "checkpoint_seconds"_a = usual.checkpoint_seconds, "suspects"_a = usual.suspects,
-      "unlabelled"_a = nb::none(),
+      "unlabelled"_a = nb::none(), "inner_nodes"_a = nb::none(),
       "`fit` from a table with a header, which may be larger than memory. `text`, `label`, "
       "`features` and `weight` name its columns. A file in fastText's format needs none.");
 }

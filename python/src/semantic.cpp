@@ -20,6 +20,7 @@ using st::SentenceEncoder;
 namespace {
 
 using GivenTextList = Given<"collections.abc.Iterable[str] | str">;
+using GivenDefinitions = Given<"collections.abc.Iterable[str | None] | str | None">;
 using GivenPairs = Given<
     "collections.abc.Mapping[typing.Any, typing.Any] | collections.abc.Iterable[typing.Any] | "
     "spiraltorch.typing.AnyPath | None">;
@@ -59,13 +60,34 @@ ScoredNames scored(const Hierarchy& h, const st::RankedNodes& nodes) {
 }
 
 // One text gives one ranking, and several a list of them.
-template <auto rank>
-AnyResult rankings(const SemanticIndex& index, GivenTextList texts, std::int64_t k) {
-  const auto all = texts_in(rank == &SemanticIndex::search ? "search" : "suggest_parents", texts);
+AnyResult rankings(const SemanticIndex& index, nb::handle texts,
+                   const std::vector<st::RankedNodes>& found) {
   nb::list out;
-  for (const auto& nodes : unlocked([&] { return (index.*rank)(all, k); }))
-    out.append(scored(index.hierarchy(), nodes));
+  for (const auto& nodes : found) out.append(scored(index.hierarchy(), nodes));
   return {nb::isinstance<nb::str>(texts) ? nb::object(out[0]) : nb::object(out)};
+}
+
+AnyResult search(const SemanticIndex& index, GivenTextList texts, std::int64_t k) {
+  return rankings(index, texts,
+                  unlocked([&, all = texts_in("search", texts)] { return index.search(all, k); }));
+}
+
+AnyResult suggest_parents(const SemanticIndex& index, GivenTextList names, std::int64_t k,
+                          GivenDefinitions definitions) {
+  const auto all = texts_in("suggest_parents", names);
+  std::vector<std::string> meanings;
+  if (!definitions.is_none()) {
+    st::require(!nb::isinstance<nb::dict>(definitions), st::Errc::dtype, "suggest_parents",
+                "definitions: got a dict, expected a list with one for each name");
+    meanings =
+        texts_in("suggest_parents", semantic_module().attr("_filled")(elements_of(definitions)));
+  }
+  return rankings(index, names, unlocked([&] { return index.suggest_parents(all, k, meanings); }));
+}
+
+template <auto encode>
+st::Tensor encoded(const SentenceEncoder& encoder, GivenTextList texts) {
+  return unlocked([&, all = texts_in("encode", texts)] { return (encoder.*encode)(all); });
 }
 
 bool is_path(nb::handle given) {
@@ -135,8 +157,10 @@ void bind_sentence_encoder(nb::module_& m) {
   using State = std::tuple<std::string, std::string, std::string, double, std::string>;
   nb::class_<SentenceEncoder, st::TextEncoder>(
       m, "SentenceEncoder",
-      "A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece vocabulary. "
-      "It takes a folder, or a name that is downloaded once through huggingface_hub.")
+      "A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece or Unigram "
+      "tokenizer. "
+      "It takes a folder, or a name such as 'multilingual' that is downloaded once through "
+      "huggingface_hub.")
       .def(
           "__init__",
           [](SentenceEncoder* self, GivenPath model, const std::optional<std::string>& device,
@@ -148,12 +172,14 @@ void bind_sentence_encoder(nb::module_& m) {
           },
           "name_or_folder"_a = st::kDefaultSentenceEncoder, nb::kw_only(), "device"_a = nb::none(),
           "revision"_a = nb::none(), "curvature"_a = -1.0)
-      .def(
-          "encode",
-          [](const SentenceEncoder& e, GivenTextList texts) {
-            return unlocked([&, all = texts_in("encode", texts)] { return e.encode(all); });
-          },
-          "texts"_a, "One row per text, on the CPU. Texts are truncated to `max_length` tokens.")
+      .def("encode", encoded<&SentenceEncoder::encode>, "texts"_a,
+           "One row per text, on the CPU. Texts are truncated to `max_length` tokens.")
+      .def("encode_query", encoded<&SentenceEncoder::encode_query>, "texts"_a,
+           "`encode` with the model's prompt for queries, such as E5's 'query: ', if it has one.")
+      .def("encode_document", encoded<&SentenceEncoder::encode_document>, "texts"_a,
+           "`encode` with the model's prompt for documents, if it has one.")
+      .def("without_prompts", &SentenceEncoder::without_prompts,
+           "A copy that ignores these two prompts, as 0.2.0 did.")
       .def(
           "tokenize",
           [](const SentenceEncoder& e, const nb::str& text) {
@@ -174,9 +200,10 @@ void bind_sentence_encoder(nb::module_& m) {
            })
       .def("__setstate__", [](SentenceEncoder& self, const State& state) {
         const auto& [name, revision, device, curvature, fingerprint] = state;
-        const SentenceEncoder opened(
+        SentenceEncoder opened(
             name, {new_device("SentenceEncoder", device),
                    revision.empty() ? std::nullopt : std::optional(revision), curvature});
+        if (opened.fingerprint() != fingerprint) opened = opened.without_prompts();
         st::require(opened.fingerprint() == fingerprint, st::Errc::invalid_value, "SentenceEncoder",
                     st::text("the model in '", name, "' has changed since it was pickled"));
         new (&self) SentenceEncoder(opened);
@@ -241,10 +268,11 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
       "seed"_a = 0, "The accuracy of searching the names alone for synonyms and definitions.");
   c.def(
       "evaluate_suggestions",
-      [](const SemanticIndex& x, std::uint64_t seed) {
-        return scores_dict(unlocked([&] { return x.evaluate_suggestions(seed); }));
+      [](const SemanticIndex& x, std::uint64_t seed, bool definitions) {
+        return scores_dict(unlocked([&] { return x.evaluate_suggestions(seed, definitions); }));
       },
-      "seed"_a = 0, "The accuracy of `suggest_parents` on held-out leaves.");
+      "seed"_a = 0, nb::kw_only(), "definitions"_a = false,
+      "The accuracy of `suggest_parents` on held-out leaves, with or without their definitions.");
   c.def(
       "evaluate_audit",
       [](const SemanticIndex& x, std::uint64_t seed) {
@@ -269,26 +297,32 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
 }
 
 void bind_tasks(nb::class_<SemanticIndex>& c) {
-  c.def("search", rankings<&SemanticIndex::search>, "texts"_a, "k"_a = 10,
+  c.def("search", search, "texts"_a, "k"_a = 10,
         "Up to k pairs of node and similarity for a text, or a list of those for several texts.");
-  c.def("suggest_parents", rankings<&SemanticIndex::suggest_parents>, "names"_a, "k"_a = 5,
+  c.def("suggest_parents", suggest_parents, "names"_a, "k"_a = 5, nb::kw_only(),
+        "definitions"_a = nb::none(),
         "Up to k pairs of parent and score for a new name, or a list of those for several names. "
-        "The parent None is the top level.");
+        "The parent None is the top level. `definitions` has a text or None for each name.");
   c.def(
       "audit", audit_of, "k"_a = 20, nb::kw_only(), "view"_a = nb::none(),
       "Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is "
       "the path of an HTML page that marks them.");
   c.def(
       "match",
-      [](const SemanticIndex& x, GivenHierarchy other, std::int64_t k, GivenPairs confirmed) {
+      [](const SemanticIndex& x, GivenHierarchy other, std::int64_t k, GivenPairs confirmed,
+         bool equivalent, std::optional<double> threshold) {
         const SemanticIndex target = index_like(x, other);
-        return unlocked(
-            [&, pairs = pairs_in(confirmed, x, target)] { return x.match(target, k, pairs); });
+        return unlocked([&, pairs = pairs_in(confirmed, x, target)] {
+          return x.match(target, {k, pairs, equivalent, threshold});
+        });
       },
-      "other"_a, "k"_a = 1, "confirmed"_a = nb::none(),
+      "other"_a, "k"_a = 1, "confirmed"_a = nb::none(), nb::kw_only(), "equivalent"_a = false,
+      "threshold"_a = nb::none(),
       "For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, "
       "pairs, or a file or DataFrame with the columns source and target) are taken as given and "
-      "guide their relatives. Scores are not probabilities.");
+      "guide their relatives. Scores are not probabilities. `equivalent` returns only pairs that "
+      "mean the same, one to one, whose similarity reaches `threshold` (0.75); other nodes get an "
+      "empty list.");
 }
 
 }  // namespace

@@ -75,6 +75,7 @@ class Corpus::Packer final : public io::ByteSource {
     std::uint64_t hash = 0;
     for (const std::string_view cell : item_.cells) {
       words_.read(cell, 0);
+      corpus_.words_ += words_.size();
       for (std::size_t i = 0; i < words_.size(); ++i) hash = hashed(hash, words_.hash(i));
     }
     if (hash == 0) hash = checksum_of(std::as_bytes(std::span(item_.features)), 0);

@@ -70,6 +70,9 @@ class Corpus {
     return std::ranges::count_if(classes_, [](const auto& one) { return one.second.texts == 0; });
   }
   [[nodiscard]] double mean_weight() const { return weight_ / static_cast<double>(size_); }
+  [[nodiscard]] double mean_words() const {
+    return static_cast<double>(words_) / static_cast<double>(size_);
+  }
   [[nodiscard]] std::uint64_t checksum() const { return checksum_; }
 
  private:
@@ -82,7 +85,7 @@ class Corpus {
   std::vector<std::uint64_t> runs_{0};  // the byte offsets of the runs, and the end of the last
   std::unordered_map<Node, ClassTexts> classes_;
   std::vector<Lot> spared_lots_;  // sorted
-  std::size_t size_ = 0, held_ = 0, names_ = 0;
+  std::size_t size_ = 0, held_ = 0, names_ = 0, words_ = 0;
   double weight_ = 0.0, share_ = 0.0;
   std::uint64_t checksum_ = 0;
 };

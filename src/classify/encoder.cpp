@@ -1,6 +1,7 @@
 #include "classify/encoder.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 
 namespace spiraltorch::classify {
@@ -55,8 +56,16 @@ float Encoder::add_words(std::vector<Term>& terms, Dropout dropout) {
   const bool has_sums = index.size() > vocabulary_.ngrams;
   keys_.clear();
   words_.add_pairs(keys_);
+  const auto is_skipped = [this](Key key) {  // all but the 1st, 2nd, 4th, 8th … occurrence
+    return vocabulary_.is_sublinear && !std::has_single_bit(++repeats_[key % repeats_.size()]);
+  };
+  if (vocabulary_.is_sublinear) {
+    repeats_.assign(std::bit_ceil(64 * words_.size()), 0);
+    std::erase_if(keys_, is_skipped);
+  }
   index.prefetch(keys_);
   for (std::size_t i = 0; i < words_.size(); ++i) {
+    if (is_skipped(words_.key(i))) continue;
     const std::uint32_t sum = has_sums ? index.find(words_.sum_key(i)) : KeyIndex::kAbsent;
     if (sum != KeyIndex::kAbsent && sum >= vocabulary_.ngrams) {
       terms.push_back(term_of(sum));

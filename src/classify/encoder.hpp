@@ -33,6 +33,7 @@ class Encoder {
   const Vocabulary& vocabulary_;
   Words words_;
   Keys keys_;
+  std::vector<std::uint16_t> repeats_;  // in the present text, by a part of the key
 };
 
 /// Scales the weights to this norm, and returns their former norm. Unknown n-grams count as rows of

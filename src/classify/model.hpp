@@ -45,6 +45,7 @@ struct Vocabulary {
   std::vector<float> weights{};      ///< by key: rare n-grams weigh more
   std::size_t ngrams = 0;            ///< how many of the keys are n-grams
   std::vector<std::string> words{};  ///< by column, the words with sums, separated by spaces
+  bool is_sublinear = false;  ///< a word or bigram that occurs n times counts 1 + log₂ n times
 
   [[nodiscard]] std::size_t columns() const { return column_weights.size(); }
   [[nodiscard]] std::size_t features() const { return feature_means.size(); }
@@ -107,7 +108,7 @@ struct Model {
   /// Sets what follows from the options alone.
   void configure(const PathClassifierOptions& options) {
     multilabel = options.multilabel;
-    if (options.encoder) encoder.emplace(*options.encoder);
+    if (options.encoder) encoder.emplace(*options.encoder, true);
     sentence_dim = options.encoder ? options.encoder->dim().value_or(0) : 0;
     dim = padded(static_cast<std::size_t>(encoder ? sentence_dim + 1 : options.dim));
   }

@@ -16,6 +16,8 @@ constexpr const char* kModelFormat = "spiraltorch.filing/1";
 constexpr const char* kSecondFormat = "spiraltorch.filing/2";
 // For models with an output row for texts without labels.
 constexpr const char* kThirdFormat = "spiraltorch.filing/3";
+// For models of long documents, which count repeated words less.
+constexpr const char* kFourthFormat = "spiraltorch.filing/4";
 constexpr const char* kAModel = "what PathClassifier.save or `spiraltorch train` wrote";
 
 template <class Options, class F>
@@ -56,6 +58,7 @@ SafetensorsMetadata metadata_of(const PathClassifierOptions& options, const Mode
   if (options.encoder) semantic::record_encoder(*options.encoder, out);
   if (model == nullptr) return out;
   if (model->tree.is_class[kTop] != 0) out["format"] = kThirdFormat;
+  if (model->vocabulary.is_sublinear) out["format"] = kFourthFormat;
   Json facts = Json::object();
   each_fact(*model, FieldWriter<>{facts});
   if (!model->label_columns.empty()) facts.set("label_columns", Json(model->label_columns));
@@ -158,6 +161,7 @@ std::shared_ptr<const Model> read_model(const StoredArrays& stored,
   m.head = {m.tree, m.head.flat};
   Vocabulary& v = m.vocabulary;
   v.feature_weight = static_cast<float>(options.feature_weight);
+  v.is_sublinear = stored.note("format") == kFourthFormat;
   read_vocabulary(stored, v);
   stored.need(!m.encoder || v.features() == 0, "features beside an encoder");
   const auto owner = stored.owner();
@@ -179,7 +183,8 @@ PathClassifier with_stored_options(const StoredArrays& stored,
                                    std::optional<SentenceEncoder> encoder = {}) {
   const std::string format = stored.note("format");
   stored.need(format.starts_with("spiraltorch.filing/"), "another kind of file");
-  stored.need(format == kModelFormat || format == kSecondFormat || format == kThirdFormat,
+  stored.need(format == kModelFormat || format == kSecondFormat || format == kThirdFormat ||
+                  format == kFourthFormat,
               "a classifier that needs a later release");
   encoder = semantic::recorded_encoder(stored.path, stored.file.metadata, std::move(encoder));
   PathClassifier out;

@@ -19,6 +19,8 @@ constexpr float kSentenceLength = 3.5F;
 constexpr float kSentenceBias = 0.5F;
 constexpr float kPriorSquares = 0.3F;  // Adagrad's first steps must not undo a prototype
 constexpr float kUnlabelledWeight = 4, kAssignmentSharpness = 30;
+// General names resemble many texts, so an inner node must fit clearly better than a leaf.
+#define kInnerDiscount semantic::K("INNER", 0.85F)
 constexpr int kUnlabelledRounds = 3;
 constexpr std::size_t kEncodedTogether = 1024;
 
@@ -31,9 +33,14 @@ std::string sentence_of(const Item& item) {
   return out;
 }
 
-Tensor unit_rows(const Tensor& x) {
-  Tensor out = x.clone();
+// Unit rows. Those of inner nodes without examples are shorter.
+Tensor prototypes_of(const Model& model, const Corpus& corpus, const Tensor& sums) {
+  Tensor out = sums.clone();
   semantic::normalize_rows(out);
+  for (const auto& [node, own] : corpus.classes()) {
+    if (own.texts > 0 || model.head.below[node].size < 2) continue;
+    for (float& x : semantic::Rows(out)[model.head.stay_rows[node]]) x *= kInnerDiscount;
+  }
   return out;
 }
 
@@ -59,7 +66,8 @@ Tensor sums_by_row(const Model& model, const Corpus& corpus, std::int64_t width)
   return sums;
 }
 
-Tensor settled(const Model& model, const Tensor& sums, const TextRows& unlabelled) {
+Tensor settled(const Model& model, const Corpus& corpus, const Tensor& sums,
+               const TextRows& unlabelled) {
   std::vector<Tensor> blocks;
   const LongCall call("encode", static_cast<std::int64_t>(unlabelled.size()));
   for (std::size_t first = 0; first < unlabelled.size(); first += kEncodedTogether) {
@@ -69,7 +77,7 @@ Tensor settled(const Model& model, const Tensor& sums, const TextRows& unlabelle
     std::erase_if(items, [](const Item& item) { return sentence_of(item).empty(); });
     if (!items.empty()) blocks.push_back(encode_items(model, items));
   }
-  Tensor prototypes = unit_rows(sums);
+  Tensor prototypes = prototypes_of(model, corpus, sums);
   for (int round = 0; round < kUnlabelledRounds && !blocks.empty(); ++round) {
     Tensor pull = Tensor::zeros(sums.rows(), sums.cols(), kOnHost);
     for (const Tensor& texts : blocks) {
@@ -81,7 +89,7 @@ Tensor settled(const Model& model, const Tensor& sums, const TextRows& unlabelle
     for (std::int64_t i = 0; i < pull.rows(); ++i) {  // a total weight below one text pulls less
       if (semantic::dot(rows[i], rows[i]) > 1) semantic::normalize(rows[i]);
     }
-    prototypes = unit_rows(sums.add(pull.scale(kUnlabelledWeight)));
+    prototypes = prototypes_of(model, corpus, sums.add(pull.scale(kUnlabelledWeight)));
   }
   return prototypes;
 }
@@ -154,7 +162,7 @@ std::vector<std::pair<Node, std::string>> class_texts(const LabelTree& tree,
 void start_at_prototypes(const Model& model, const Corpus& corpus, const TextRows& unlabelled,
                          Layer& outputs) {
   const Tensor prototypes =
-      settled(model, sums_by_row(model, corpus, model.sentence_dim), unlabelled);
+      settled(model, corpus, sums_by_row(model, corpus, model.sentence_dim), unlabelled);
   const semantic::Rows rows(prototypes);
   for (std::size_t row = 0; row < outputs.squares.size(); ++row) {
     if (outputs.squares[row] > 0) continue;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <set>
 #include <utility>
 
 #include "base/checksum.hpp"
@@ -15,6 +16,7 @@
 #include "classify/sentences.hpp"
 #include "classify/step.hpp"
 #include "classify/vocabulary.hpp"
+#include "semantic/vectors.hpp"  //KNOB
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -25,6 +27,10 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kMostFlatClasses = 5000;
+constexpr std::size_t kFewTexts = 20000;  // below it, more than 5 % are held out
+// Texts with more words are documents, of which a pass reads about half this many. Tuned on
+// Ohsumed.
+constexpr double kDocumentWords = 40, kMostDropout = 0.9;
 
 // Validates the training rows and finds their nodes. After them, it yields the names of leaves
 // without texts.
@@ -129,6 +135,8 @@ class Intake {
   void end_rows() {
     has_rows_ = false;
     std::erase_if(leaves_, [this](const auto& leaf) { return tree_.is_class[leaf.first] != 0; });
+    const bool is_zero_shot = task_.options.encoder && texts() == 0 && task_.before == nullptr;
+    if (task_.fit.inner_nodes.value_or(is_zero_shot) && task_.fit.hierarchy) add_inner_nodes();
     if (!task_.options.encoder || !is_training_) return;
     for (const auto& leaf : leaves_) tree_.is_class[leaf.first] = 1;
     std::vector<Node> added;
@@ -138,6 +146,16 @@ class Intake {
       if (tree_.is_class[node] != 0 && !is_old) added.push_back(node);
     }
     leaves_ = class_texts(tree_, added, task_.fit.hierarchy);
+  }
+
+  // A sole root is left out, because every text is below it.
+  void add_inner_nodes() {
+    const bool has_one_root = std::ranges::count(tree_.depths, 1U) == 1;
+    const std::set<Node> inner(tree_.parents.begin(), tree_.parents.end());
+    for (const Node node : inner) {
+      if (tree_.depths[node] <= (has_one_root ? 1 : 0) || tree_.is_class[node] != 0) continue;
+      leaves_.emplace_back(node, labelled_path(tree_.labels, {tree_.names[node]})[0]);
+    }
   }
 
   bool next_leaf(Item& item, Facts& facts) {
@@ -191,6 +209,8 @@ Vocabulary first_vocabulary(const Task& task, const Intake& intake, const Corpus
     out.column_weights.push_back(static_cast<float>(weight / length));
   }
   out.words.resize(intake.columns);
+  out.is_sublinear =
+      !task.options.encoder && corpus.mean_words() > kDocumentWords * semantic::K("SUBL", 1);
   measure_features(corpus, intake.features, out);
   return out;
 }
@@ -244,15 +264,29 @@ std::size_t epochs_for(const Task& task, const Head& head, std::size_t texts) {
   return std::clamp<std::size_t>(30000 / texts, least, 50);
 }
 
+// Unless epochs or dropout are set, documents get more of both.
+PathClassifierOptions adapted_options(const Task& task, const Model& model, const Corpus& corpus) {
+  PathClassifierOptions out = task.options;
+  auto epochs = static_cast<double>(epochs_for(task, model.head, corpus.size() - corpus.held()));
+  const bool is_default = !out.epochs && out.dropout == PathClassifierOptions().dropout;
+  if (is_default && !model.encoder && corpus.mean_words() > kDocumentWords) {
+    out.dropout = std::min(1 - kDocumentWords / 2 / corpus.mean_words(), kMostDropout);
+    epochs = std::max(epochs, 2 / (1 - out.dropout));
+  }
+  out.epochs = std::llround(epochs);
+  return out;
+}
+
 Layers descend(const Task& task, const Model& model, const Corpus& corpus, Checkpoint& checkpoint) {
   Layers layers = first_layers(task, model);
   if (model.encoder) start_at_prototypes(model, corpus, task.fit.unlabelled, layers.outputs);
   if (model.encoder && corpus.names() == corpus.size()) return layers;
+  const PathClassifierOptions options = adapted_options(task, model, corpus);
   const std::size_t texts = corpus.size() - corpus.held(),
-                    all = texts * epochs_for(task, model.head, texts);
+                    all = texts * static_cast<std::size_t>(options.epochs.value_or(1));
   const std::size_t resumed = checkpoint.resume(layers);
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
-  Stepper stepper(model, task.options, corpus, layers);
+  Stepper stepper(model, options, corpus, layers);
   std::size_t looks = resumed / texts * texts;
   bool is_whole = true;
   const auto learn = [&](std::span<const Record> records) {
@@ -289,6 +323,7 @@ void warn_of_idle_options(const Task& task, const Model& model) {
        "checkpoint_seconds", "without a checkpoint");
   idle(task.fit.unlabelled.size() > 0 && task.before != nullptr, "unlabelled",
        "on the classes of an update");
+  idle(task.fit.inner_nodes && !task.fit.hierarchy, "inner_nodes", "without a hierarchy");
   if (task.before != nullptr) return;
   const PathClassifierOptions &given = task.options, usual;
   const std::size_t columns = model.vocabulary.columns();
@@ -344,10 +379,13 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
   }
 }
 
-// With an encoder the output layer is all there is to train, and examples are often few. So it is
-// trained again, with the held-out texts.
-void train_on_all(const Task& task, Corpus& corpus, Model& model) {
+// Trains again with the held-out texts, from the vocabulary as it was before the first training.
+void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model& model) {
+  model.texts += static_cast<std::int64_t>(corpus.held());
   corpus.hold_out(0.0, model.learnt_lots);
+  model.vocabulary = std::move(vocabulary);
+  if (!model.encoder)
+    add_ngrams(task.op, corpus, static_cast<std::size_t>(task.options.ngrams), model);
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
   store_layers(descend(task, model, corpus, none), model);
@@ -377,7 +415,12 @@ Trained train(const Task& task) {
   }
   model.head = {model.tree, model.head.flat};
   warn_of_idle_options(task, model);
-  if (!model.encoder) add_ngrams(task.op, corpus, static_cast<std::size_t>(options.ngrams), model);
+  // With an encoder, only the output layer is trained, so a second training is cheap.
+  const bool trains_twice = corpus.held() > 0 && (model.encoder || corpus.size() < kFewTexts);
+  Vocabulary first = trains_twice ? model.vocabulary : Vocabulary();
+  if (!model.encoder)
+    add_ngrams(trains_twice ? nullptr : task.op, corpus, static_cast<std::size_t>(options.ngrams),
+               model);
 
   const std::string settings = options_text(options);
   Checkpoint checkpoint(
@@ -392,7 +435,7 @@ Trained train(const Task& task) {
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
   if (!model.encoder && !model.multilabel) count_single_texts(corpus, report);
-  if (model.encoder && corpus.held() > 0) train_on_all(task, corpus, model);
+  if (trains_twice) train_on_all(task, corpus, std::move(first), model);
   checkpoint.remove();
   return {made, std::move(report)};
 }

@@ -245,6 +245,7 @@ void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& m
   }
   const bool is_full = candidates.size() > most;
   candidates.move_into(v, most);
+  if (op == nullptr) return;
   if (is_full && !old.empty()) {
     warn(text(op, ": the vocabulary is full (ngrams=", most, "): ", count_absent(v, old),
               " rare n-grams were replaced by more frequent new ones, and rarer new ones are left "

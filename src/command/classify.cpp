@@ -258,7 +258,8 @@ void add_new_model(CLI::App& c, PathClassifierOptions& o) {
                   whole_or_auto),
            option(c, "--dim", "N", "the dimension of the text vectors (64)", o.dim, whole),
            option(c, "--lr", "X", "the initial learning rate (0.2)", o.lr, real),
-           option(c, "--dropout", "X", "the n-gram dropout probability (0.5)", o.dropout, real),
+           option(c, "--dropout", "X", "the n-gram dropout probability (0.5; more for documents)",
+                  o.dropout, real),
            option(c, "--soft", "X", "label smoothing towards sibling classes (0.1)", o.soft, real),
            option(c, "--head", "{auto,flat,tree}", "a single softmax, or one for each parent",
                   o.head, word),
@@ -302,6 +303,11 @@ void add_learn(Parser& parser) {
   option(c, "--weight", "COLUMN", "the column of sample weights", a->columns.weight, word);
   files.input(option(c, "--hierarchy", "FILE", "the taxonomy whose nodes the labels name",
                      a->hierarchy, word));
+  c.add_flag_callback(
+      "--inner-nodes", [a] { a->fit.inner_nodes = true; },
+      "its inner nodes are classes too (the default with --encoder and no table)");
+  c.add_flag_callback(
+      "--no-inner-nodes", [a] { a->fit.inner_nodes = false; }, "only its leaves are classes");
   files.updated(
       option(c, "--update", "FILE", "a classifier to continue training", a->update, word));
   files.side_output(

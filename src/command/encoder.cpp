@@ -18,7 +18,7 @@ std::optional<SentenceEncoder> EncoderChoice::open() const {
 
 void add_encoder(CLI::App& command, EncoderChoice& into) {
   option(command, "--encoder", "[MODEL]",
-         "use a sentence encoder: a folder, or a name such as the default, "
+         "use a sentence encoder: a folder, multilingual, or a name such as the default, "
          "sentence-transformers/all-MiniLM-L6-v2",
          into.model, word)
       ->group(kEncoding);

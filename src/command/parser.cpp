@@ -24,8 +24,10 @@ bool is_option(const std::string& word) {
   return word.substr(0, word.find('=')).find(' ') == std::string::npos;
 }
 
-// Whether the argument after --encoder is its value: a folder, or "owner/name" that is no file.
+// Whether the argument after --encoder is its value: a folder, "multilingual", or "owner/name"
+// that is no file.
 bool names_a_model(const std::string& word) {
+  if (word == "multilingual") return true;
   std::error_code error;
   const auto status = std::filesystem::status(system::path_of(word), error);
   if (std::filesystem::exists(status)) return std::filesystem::is_directory(status);

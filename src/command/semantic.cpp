@@ -20,10 +20,11 @@ namespace {
 struct SemanticArguments {
   const CLI::App* command = nullptr;
   std::string file, other, from, save, view, out, confirmed;
-  std::vector<std::string> texts{};
+  std::vector<std::string> texts{}, definitions{};
+  std::optional<double> threshold{};
   std::optional<std::string> to{};
   std::int64_t k = 0;
-  bool eval = false, json = false, guard_formulas = false;
+  bool equivalent = false, eval = false, json = false, guard_formulas = false;
   EncoderChoice encoder{};
   Reading reading{};
 };
@@ -94,18 +95,29 @@ int rank_nodes(const SemanticArguments& a, bool parents) {
         text("give ", parents ? "a name" : "a text", ", or --from FILE with one on each line"));
   }
   if (a.from == "-" && a.file == "-") throw Usage("only one file can be standard input");
-  std::vector<std::string> texts = a.texts;
-  if (!a.from.empty()) std::ranges::move(text_lines(a.from), std::back_inserter(texts));
+  std::vector<std::string> texts = a.texts, definitions = a.definitions;
+  if (!definitions.empty() && definitions.size() != texts.size())
+    throw Usage("give one --definition for each name");
+  definitions.resize(texts.size());
+  for (const std::string& line : a.from.empty() ? std::vector<std::string>() : text_lines(a.from)) {
+    const std::size_t tab = parents ? line.find('\t') : line.npos;
+    texts.push_back(line.substr(0, tab));
+    definitions.push_back(tab == line.npos ? "" : line.substr(tab + 1));
+  }
   const SemanticIndex index = first_index(a);
   if (!texts.empty()) {
-    const auto found = parents ? index.suggest_parents(texts, a.k) : index.search(texts, a.k);
+    const auto found =
+        parents ? index.suggest_parents(texts, a.k, definitions) : index.search(texts, a.k);
     for (std::size_t i = 0; i < texts.size(); ++i) {
       print_ranking(a, index.hierarchy(), texts[i], texts.size() > 1 ? printable(texts[i]) : "",
                     found[i]);
       if (found[i].empty()) note(text("No node resembles '", shown(texts[i]), "'.\n"));
     }
   }
-  if (a.eval) print_accuracy(a, parents ? index.evaluate_suggestions() : index.evaluate_search());
+  const bool is_defined = std::ranges::count(definitions, "") < std::ssize(definitions);
+  if (a.eval)
+    print_accuracy(a,
+                   parents ? index.evaluate_suggestions(0, is_defined) : index.evaluate_search());
   return kDone;
 }
 
@@ -148,6 +160,8 @@ int audit_names(const SemanticArguments& a) {
 int match_names(const SemanticArguments& a) {
   if (a.file == "-" && a.other == "-") throw Usage("only one hierarchy can be standard input");
   if (a.eval && a.confirmed.empty()) throw Usage("--eval needs --confirmed pairs to hold out");
+  if (a.eval && a.equivalent)
+    throw Usage("--eval estimates the closest counterparts: leave out --equivalent");
   const bool is_table = !a.out.empty() || a.to,
              is_piped = is_table && (a.out.empty() || a.out == "-");
   if (is_piped && (a.json || a.eval))
@@ -160,12 +174,14 @@ int match_names(const SemanticArguments& a) {
   const Hierarchy &from = source.hierarchy(), &to = target.hierarchy();
   const NodePairs confirmed =
       a.confirmed.empty() ? NodePairs() : HierarchyMapping::read_pairs(a.confirmed, from, to);
-  const HierarchyMapping mapping = source.match(target, a.k, confirmed);
+  const HierarchyMapping mapping =
+      source.match(target, {a.k, confirmed, a.equivalent, a.threshold});
+  const auto matched = from.size() - std::ranges::count(mapping.matches, RankedNodes());
   if (is_piped) print(mapping.write_text(format, a.guard_formulas));
   if (is_table && !is_piped) {
     mapping.write(a.out, format, a.guard_formulas);
-    a.json ? print_json({{"out", absolute(a.out)}, {"nodes", from.size()}})
-           : print(text(from.size(), " nodes matched: ", printable(a.out), '\n'));
+    a.json ? print_json({{"out", absolute(a.out)}, {"nodes", matched}})
+           : print(text(matched, " nodes matched: ", printable(a.out), '\n'));
   }
   for (std::size_t i = 0; !is_table && i < mapping.matches.size(); ++i) {
     const std::string& name = from.nodes()[i];
@@ -209,13 +225,15 @@ std::pair<CLI::App&, SemanticArguments&> add_command(Parser& parser, const Seman
   return {c, *a};
 }
 
-void add_texts(Parser& parser, const SemanticCommand& what, const char* help) {
+std::pair<CLI::App&, SemanticArguments&> add_texts(Parser& parser, const SemanticCommand& what,
+                                                   const char* help) {
   const auto [c, a] = add_command(parser, what);
   c.add_option("text", a.texts, help)
       ->type_name("")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   parser.files().input(
       option(c, "--from", "PATH", "read one from each line; - is standard input", a.from, word));
+  return {c, a};
 }
 
 }  // namespace
@@ -230,7 +248,7 @@ void add_semantic(Parser& parser) {
              "estimate the accuracy, with synonyms and definitions as queries",
              [](const SemanticArguments& a) { return rank_nodes(a, false); }},
             "what to search for");
-  add_texts(
+  const auto [suggest, suggested] = add_texts(
       parser,
       {"suggest",
        "suggest parents for new categories",
@@ -239,6 +257,12 @@ void add_semantic(Parser& parser) {
        "estimate the accuracy on held-out leaves",
        [](const SemanticArguments& a) { return rank_nodes(a, true); }},
       "the name of a new category");
+  suggest
+      .add_option("--definition", suggested.definitions,
+                  "what it means, once for each name; in --from after a tab")
+      ->type_name("TEXT")
+      ->allow_extra_args(false)
+      ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   FileArguments& files = parser.files();
   const auto [audit, audited] = add_command(parser, {"audit",
                                                      "list misplaced nodes and likely duplicates",
@@ -260,6 +284,8 @@ void add_semantic(Parser& parser) {
   files.input(option(c, "other", "", "the hierarchy to map it to", a.other, word))->required();
   files.input(option(c, "--confirmed", "PATH", "known pairs: columns source and target, or SSSOM",
                      a.confirmed, word));
+  c.add_flag("--equivalent", a.equivalent, "only pairs that mean the same, one to one");
+  option(c, "--threshold", "X", "the least similarity of such pairs (0.75)", a.threshold, real);
   files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out, word));
   option(c, "--to", "{csv,tsv,sssom}", "the table's format, whatever the extension", a.to, word);
   c.add_flag("--guard-formulas", a.guard_formulas,

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <numeric>
 
 #include "base/checksum.hpp"
+#include "base/index.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -28,6 +30,22 @@ constexpr std::array<std::array<const char*, 3>, 8> kParts{{
     {"norm2", "output.LayerNorm", "output_layer_norm"},
 }};
 
+// A larger table of token vectors stays in the mapped file, from which each batch takes its rows.
+constexpr std::int64_t kMostCopiedTokens = 100000;
+
+// Rows of an entry whose type and shape are checked, as float32 on the host.
+Tensor rows_of(const SafetensorsEntry& entry, std::span<const std::int64_t> rows) {
+  const NumberType half = entry.dtype == "F16" ? NumberType::float16 : NumberType::bfloat16;
+  const std::int64_t cols = entry.shape.back(), bytes = cols * (entry.dtype == "F32" ? 4 : 2);
+  std::vector<std::byte> gathered(rows.size() * at(bytes));
+  auto next = gathered.begin();
+  for (const std::int64_t row : rows)
+    next = std::copy_n(entry.bytes.begin() + row * bytes, bytes, next);
+  return from_array(
+      {gathered.data(), entry.dtype == "F32" ? NumberType::float32 : half, std::ssize(rows), cols},
+      kOnHost);
+}
+
 // The tensors of a checkpoint, with or without the prefix of a model that has a task head.
 struct Checkpoint {
   const ModelFolder& folder;
@@ -40,10 +58,10 @@ struct Checkpoint {
   }
 
   // `rows` is 0 where any number will do.
-  Tensor read(const std::string& name, std::int64_t rows, std::int64_t cols) {
+  const SafetensorsEntry& find(const std::string& name, std::int64_t rows, std::int64_t cols) {
     std::string older = name;  // as in the checkpoints that were converted from TensorFlow
-    if (const std::size_t at = name.find("LayerNorm."); at != std::string::npos) {
-      older = text(name.substr(0, at), "LayerNorm.", name.ends_with("bias") ? "beta" : "gamma");
+    if (const std::size_t norm = name.find("LayerNorm."); norm != std::string::npos) {
+      older = text(name.substr(0, norm), "LayerNorm.", name.ends_with("bias") ? "beta" : "gamma");
     }
     const auto entry = std::ranges::find_if(file.entries, [&](const SafetensorsEntry& e) {
       std::string_view own = e.name;
@@ -60,14 +78,24 @@ struct Checkpoint {
         height < 1 || (rows > 0 && height != rows)) {
       refuse(name, "has another shape than config.json says");
     }
-    const NumberType half = dtype == "F16" ? NumberType::float16 : NumberType::bfloat16;
-    Tensor out = from_array(
-        {entry->bytes.data(), dtype == "F32" ? NumberType::float32 : half, height, cols}, kOnHost);
-    if (!std::ranges::all_of(out.span(), [](float x) { return std::isfinite(x); })) {
-      refuse(name, "is not finite");
-    }
     checksum = checksum_of(entry->bytes, checksum);
+    return *entry;
+  }
+
+  [[nodiscard]] Tensor finite_rows(const SafetensorsEntry& entry, std::int64_t begin,
+                                   std::int64_t end) const {
+    std::vector<std::int64_t> rows(at(end - begin));
+    std::iota(rows.begin(), rows.end(), begin);
+    Tensor out = rows_of(entry, rows);
+    if (!std::ranges::all_of(out.span(), [](float x) { return std::isfinite(x); })) {
+      refuse(entry.name, "is not finite");
+    }
     return out;
+  }
+
+  Tensor read(const std::string& name, std::int64_t rows, std::int64_t cols) {
+    const SafetensorsEntry& entry = find(name, rows, cols);
+    return finite_rows(entry, 0, entry.shape.size() == 2 ? entry.shape[0] : 1);
   }
 };
 
@@ -154,7 +182,15 @@ Bert::Bert(const ModelFolder& folder, const BertConfig& config, DeviceId device)
   const auto embedding = [&](const char* name, std::int64_t rows) {
     return checkpoint.read(text("embeddings.", name), rows, config.dim).to(device);
   };
-  words_ = embedding("word_embeddings.weight", config.vocabulary);
+  if (config.vocabulary <= kMostCopiedTokens) {
+    words_ = embedding("word_embeddings.weight", config.vocabulary);
+  } else {
+    mapped_words_ =
+        checkpoint.find("embeddings.word_embeddings.weight", config.vocabulary, config.dim);
+    file_ = checkpoint.file;
+    for (std::int64_t row = 0; row < config.vocabulary; row += 1024)
+      (void)checkpoint.finite_rows(mapped_words_, row, std::min(row + 1024, config.vocabulary));
+  }
   positions_ = embedding("position_embeddings.weight", config.positions);
   if (!config.is_distilled) {
     positions_ = positions_.add(embedding("token_type_embeddings.weight", 0).row(0));
@@ -193,8 +229,10 @@ Tensor Bert::pooled(std::span<const std::vector<std::int64_t>> sequences) const 
   };
   const NoGrad no_grad;
   const SequenceScope scope(Sequences{lengths});
-  Tensor x = ops::layer_norm(rows(words_, ids).add(rows(positions_, positions)), &norm_weight_,
-                             &norm_bias_, config_.eps);
+  const Tensor words =
+      words_.defined() ? rows(words_, ids) : rows_of(mapped_words_, ids).to(device());
+  Tensor x = ops::layer_norm(words.add(rows(positions_, positions)), &norm_weight_, &norm_bias_,
+                             config_.eps);
   for (const auto& block : blocks_) x = block->forward(x);
   return config_.first_token ? nn::FirstTokenPooling().forward(x) : nn::MeanPooling().forward(x);
 }

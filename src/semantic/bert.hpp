@@ -32,11 +32,13 @@ class Bert {
   /// One pooled row for each sequence of token ids, on the device. Thread-safe.
   [[nodiscard]] Tensor pooled(std::span<const std::vector<std::int64_t>> sequences) const;
   [[nodiscard]] std::uint64_t checksum() const noexcept { return checksum_; }
-  [[nodiscard]] DeviceId device() const noexcept { return words_.device(); }
+  [[nodiscard]] DeviceId device() const noexcept { return positions_.device(); }
 
  private:
   BertConfig config_;
   Tensor words_, positions_, norm_weight_, norm_bias_;
+  SafetensorsEntry mapped_words_;  // replaces `words_` for a large vocabulary
+  SafetensorsFile file_;           // which owns its bytes
   std::vector<std::unique_ptr<nn::TransformerBlock>> blocks_;
   std::uint64_t checksum_ = 0;
 };

@@ -17,23 +17,6 @@ namespace {
 constexpr float kExcluded = -9;
 constexpr float kNgramShare = 0.3F;  // in the rough score, beside the dense similarity
 
-// (gram + I)⁻¹ by Gauss-Jordan elimination, which needs no pivoting for such a matrix.
-Tensor ridge_inverse(const Tensor& gram) {
-  const std::size_t n = at(gram.rows());
-  std::vector<double> a(gram.span().begin(), gram.span().end());
-  for (std::size_t i = 0; i < n; ++i) a[i * n + i] += 1;
-  for (std::size_t k = 0; k < n; ++k) {
-    const double pivot = std::exchange(a[k * n + k], 1.0);
-    for (std::size_t j = 0; j < n; ++j) a[k * n + j] /= pivot;
-    for (std::size_t i = 0; i < n; ++i) {
-      if (i == k) continue;
-      const double factor = std::exchange(a[i * n + k], 0.0);
-      for (std::size_t j = 0; j < n; ++j) a[i * n + j] -= factor * a[k * n + j];
-    }
-  }
-  return {gram.rows(), gram.rows(), std::span<const double>(a), kOnHost};
-}
-
 }  // namespace
 
 // One similarity of a query to all nodes, summed up for children and for subtrees.

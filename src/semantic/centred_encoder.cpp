@@ -9,11 +9,13 @@
 
 namespace spiraltorch::semantic {
 
-CentredEncoder::CentredEncoder(SentenceEncoder encoder) : encoder_(std::move(encoder)) {
+CentredEncoder::CentredEncoder(SentenceEncoder encoder, bool for_queries)
+    : encoder_(std::move(encoder)),
+      encode_(for_queries ? &SentenceEncoder::encode_query : &SentenceEncoder::encode_document) {
   Tensor unrelated =
-      encoder_.encode({"garden tools", "quantum physics", "chocolate cake", "mortgage rates",
-                       "violin", "kidney disease", "football", "ancient Rome", "software testing",
-                       "winter coats", "volcano", "criminal law"});
+      (encoder_.*encode_)({"garden tools", "quantum physics", "chocolate cake", "mortgage rates",
+                           "violin", "kidney disease", "football", "ancient Rome",
+                           "software testing", "winter coats", "volcano", "criminal law"});
   normalize_rows(unrelated);
   common_ = unrelated.mean(Axis::rows).data();
   const auto n = static_cast<float>(unrelated.rows());
@@ -23,7 +25,7 @@ CentredEncoder::CentredEncoder(SentenceEncoder encoder) : encoder_(std::move(enc
 }
 
 Tensor CentredEncoder::encode(List<std::string> texts) const {
-  Tensor out = encoder_.encode(texts);
+  Tensor out = (encoder_.*encode_)(texts);
   const Rows rows(out);
   for (std::int64_t i = 0; i < out.rows(); ++i) {
     normalize(rows[i]);
@@ -47,6 +49,8 @@ std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
     given.emplace(name, SentenceEncoderOptions{
                             .revision = revision.empty() ? std::nullopt : std::optional(revision)});
   }
+  if (given && given->fingerprint() != metadata["encoder_fingerprint"])
+    given = given->without_prompts();  // as in files of 0.2.0
   if (!given || given->fingerprint() == metadata["encoder_fingerprint"]) return given;
   fail(Errc::invalid_value, "load",
        text("'", path, "' was built with ",

@@ -15,11 +15,13 @@ namespace spiraltorch::semantic {
 /// subtracting a part of their common direction brings that to 0.2.
 class CentredEncoder {
  public:
-  explicit CentredEncoder(SentenceEncoder encoder);
+  /// It applies the model's prompt for queries, or else that for documents.
+  CentredEncoder(SentenceEncoder encoder, bool for_queries);
   [[nodiscard]] Tensor encode(List<std::string> texts) const;
 
  private:
   SentenceEncoder encoder_;
+  Tensor (SentenceEncoder::*encode_)(List<std::string>) const;
   std::vector<float> common_;
 };
 

@@ -70,15 +70,18 @@ RankingScores SemanticIndex::evaluate_search(std::uint64_t seed) const {
   return means_of(sums);
 }
 
-RankingScores SemanticIndex::evaluate_suggestions(std::uint64_t seed) const {
+RankingScores SemanticIndex::evaluate_suggestions(std::uint64_t seed, bool definitions) const {
   const State& s = *state_;
+  require(!definitions || s.names < s.vectors.size(), Errc::invalid_value, "evaluate_suggestions",
+          "the hierarchy has no definitions to hold out");
   const std::vector<std::int32_t> leaves = s.leaves(seed);
   require(leaves.size() >= 5, Errc::invalid_value, "evaluate_suggestions",
           "the hierarchy needs at least 5 leaves to hold some out");
   const auto held = std::span(leaves).first(std::min(leaves.size() / 5, kMostQueries));
   const semantic::Tree& tree = s.finder().space().tree;
-  const auto found = s.rank_parents(s.refined_on(std::span(leaves).subspan(held.size())),
-                                    semantic::names_at(tree, s.vectors, held), held);
+  const auto found =
+      s.rank_parents(s.refined_on(std::span(leaves).subspan(held.size()), definitions),
+                     s.leaf_queries(held, definitions), held, definitions);
   RankingScores sums;
   for (std::size_t i = 0; i < held.size(); ++i) {
     const std::vector<std::string> parents = hierarchy().parents(s.name_of(tree[held[i]].id));

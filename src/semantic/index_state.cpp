@@ -24,6 +24,9 @@ constexpr std::size_t kMostExamples = 4000;  // leaves that refine the ranker
 constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similarity of two texts
 constexpr float kSearchPath = 0.2F;          // share of the path, which tells namesakes apart
 constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-probability
+// The weight of definitions in queries and nodes, and in queries if the nodes have none.
+#define kDefined (semantic::FurtherWeights{semantic::K("DW", 1.2F), semantic::K("SW", 0)})
+#define kDefinedAlone (semantic::FurtherWeights{semantic::K("DW0", 0.5F), 0})
 
 }  // namespace
 
@@ -31,17 +34,21 @@ SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> mode
                             semantic::NodeTexts all, const Tensor& stored)
     : hierarchy(std::move(given)), encoder(std::move(model)), texts(std::move(all)) {
   (void)hierarchy.depth();  // refuses a cycle
-  if (encoder) centred.emplace(*encoder);
+  if (encoder) centred.emplace(*encoder, false);
+  if (encoder) centred_queries.emplace(*encoder, true);
   for (const std::string& one : texts.texts) weights.count(one);
-  vectors = TextVectors(texts.texts, stored.defined() ? stored : encode(texts.texts), weights);
-}
-
-Tensor SemanticIndex::State::encode(List<std::string> given) const {
-  return centred ? centred->encode(given) : Tensor();
+  vectors = TextVectors(
+      texts.texts, stored.defined() || !encoder ? stored : centred->encode(texts.texts), weights);
+  names = std::max(hierarchy.size(), vectors.size() - std::ssize(hierarchy.parts().definitions));
+  std::vector<std::int32_t> lengths(at(hierarchy.size()));
+  for (std::size_t id = 0; id < lengths.size(); ++id) lengths[id] = vectors.words[id].count;
+  std::ranges::sort(lengths);
+  usual_words = lengths[lengths.size() / 2];
+  most_words = lengths[lengths.size() * 99 / 100];
 }
 
 TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::string> given,
-                                          std::int64_t k) const {
+                                          std::int64_t k, bool for_search) const {
   check_count(op, "k", k, 1);
   for (std::size_t i = 0; i < given.size(); ++i) {
     semantic::check_text(op, given[i], i);
@@ -49,13 +56,16 @@ TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::strin
       fail(Errc::invalid_value, op, text("text ", i, " is blank"));
     given[i] = semantic::readable_name(given[i]);
   }
-  return given.empty() ? TextVectors() : TextVectors(given, encode(given), weights);
+  if (given.empty()) return {};
+  const auto& model = for_search ? centred_queries : centred;
+  return {given, model ? model->encode(given) : Tensor(), weights};
 }
 
-const semantic::CandidateFinder& SemanticIndex::State::finder() const {
-  return candidate_finder.get([this] {
-    return semantic::CandidateFinder(
-        {semantic::Tree(semantic::first_parents(hierarchy)), texts, vectors});
+const semantic::CandidateFinder& SemanticIndex::State::finder(bool defined) const {
+  defined = defined && names < vectors.size();
+  return (defined ? defined_finder : candidate_finder).get([&] {
+    return semantic::CandidateFinder({semantic::Tree(semantic::first_parents(hierarchy)), texts,
+                                      vectors, defined ? kDefined : semantic::FurtherWeights()});
   });
 }
 
@@ -109,17 +119,50 @@ std::vector<std::int32_t> SemanticIndex::State::leaves(std::uint64_t seed) const
   return out;
 }
 
-semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> leaves) const {
+TextVectors SemanticIndex::State::leaf_queries(std::span<const std::int32_t> leaves,
+                                               bool defined) const {
+  const semantic::TreeSpace& space = finder(defined).space();
+  if (defined) return space.nodes.select(leaves);
+  std::vector<std::int32_t> ids(leaves.size());
+  std::ranges::transform(leaves, ids.begin(), [&](std::int32_t v) { return space.tree[v].id; });
+  return vectors.select(ids);
+}
+
+semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> leaves,
+                                                  bool defined) const {
+  leaves = leaves.first(std::min(leaves.size(), kMostExamples));
   semantic::RankerExamples examples;
-  examples.add(finder(), vectors, leaves.first(std::min(leaves.size(), kMostExamples)));
+  examples.add(finder(defined), leaf_queries(leaves, defined), leaves);
   return semantic::Ranker::pretrained(encoder.has_value()).refined(examples);
 }
 
-std::vector<RankedIds> SemanticIndex::State::rank_parents(
-    const semantic::Ranker& by, const TextVectors& queries,
-    std::span<const std::int32_t> hidden) const {
+std::vector<RankedIds> SemanticIndex::State::suggest(
+    std::vector<std::string> given, const std::vector<std::string>& definitions) const {
+  const std::size_t count = given.size();
+  if (count == 0) return {};
+  std::vector<std::int32_t> owners(count + definitions.size());
+  for (std::size_t row = 0; row < owners.size(); ++row)
+    owners[row] = static_cast<std::int32_t>(row % count);
+  given.insert(given.end(), definitions.begin(), definitions.end());
+  const bool defined = !definitions.empty() && names < vectors.size();
+  TextVectors all = semantic::combined(queries("suggest_parents", std::move(given), 1), owners,
+                                       std::ssize(owners) - std::ssize(definitions),
+                                       defined ? kDefined : kDefinedAlone);
+  for (semantic::Words& words : all.words) {  // to the ranker, a long name is a sign of a deep node
+    if (words.count > most_words + semantic::K("MORE", 1))
+      words.count = usual_words + static_cast<int>(semantic::K("US", 0));
+  }
+  const auto& by =
+      (defined ? defined_ranker : ranker).get([&] { return refined_on(leaves(0), defined); });
+  return rank_parents(by, all, {}, defined);
+}
+
+std::vector<RankedIds> SemanticIndex::State::rank_parents(const semantic::Ranker& by,
+                                                          const TextVectors& queries,
+                                                          std::span<const std::int32_t> hidden,
+                                                          bool defined) const {
   std::vector<RankedIds> out;
-  finder().each_block(queries, hidden, [&](const semantic::Shortlists& block) {
+  finder(defined).each_block(queries, hidden, [&](const semantic::Shortlists& block) {
     const Tensor logs = by.log_probabilities(block);
     for (std::int64_t i = 0; i < logs.rows(); ++i) {
       const auto& query = block.queries[at(i)];

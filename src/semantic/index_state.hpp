@@ -28,34 +28,43 @@ struct SemanticIndex::State {
   State(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder, semantic::NodeTexts texts,
         const Tensor& stored);
 
-  /// Unit vectors of the encoder; undefined without one.
-  [[nodiscard]] Tensor encode(List<std::string> given) const;
-  /// Checks a user's texts and k.
+  /// Checks a user's texts and k. They are encoded for search, or else like the nodes' texts.
   [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given,
-                                              std::int64_t k) const;
+                                              std::int64_t k, bool for_search = false) const;
   /// Searches the first `rows` rows of `vectors`.
   [[nodiscard]] std::vector<semantic::RankedIds> search(const semantic::TextVectors& queries,
                                                         std::int64_t rows, std::size_t k) const;
   /// The shuffled positions of the leaves that can be held out.
   [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
-  [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves) const;
-  [[nodiscard]] std::vector<semantic::RankedIds> rank_parents(
-      const semantic::Ranker& by, const semantic::TextVectors& queries,
-      std::span<const std::int32_t> hidden) const;
+  /// With `defined`, here and below, the queries include definitions.
+  [[nodiscard]] semantic::TextVectors leaf_queries(std::span<const std::int32_t> leaves,
+                                                   bool defined) const;
+  [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves,
+                                            bool defined) const;
+  [[nodiscard]] std::vector<semantic::RankedIds> rank_parents(const semantic::Ranker& by,
+                                                              const semantic::TextVectors& queries,
+                                                              std::span<const std::int32_t> hidden,
+                                                              bool defined) const;
+  /// `definitions` has one for each name, or none.
+  [[nodiscard]] std::vector<semantic::RankedIds> suggest(
+      std::vector<std::string> names, const std::vector<std::string>& definitions) const;
   /// Audits all nodes, most suspect first, using their synonyms and definitions too.
   [[nodiscard]] std::vector<semantic::Audited> audit(const semantic::CandidateFinder& in) const;
-  [[nodiscard]] const semantic::CandidateFinder& finder() const;
+  [[nodiscard]] const semantic::CandidateFinder& finder(bool defined = false) const;
   [[nodiscard]] std::string name_of(std::int32_t id) const;
 
   Hierarchy hierarchy;
   std::optional<SentenceEncoder> encoder;
   semantic::NodeTexts texts;
-  std::optional<semantic::CentredEncoder> centred;
+  std::optional<semantic::CentredEncoder> centred, centred_queries;
+  std::int64_t names = 0;  ///< how many of the texts are no definitions
+  std::int32_t usual_words = 0,
+               most_words = 0;  ///< of the nodes' names: the median and the 99th percentile
   semantic::NgramWeights weights;
   semantic::TextVectors vectors;  ///< of `texts`
   mutable Lazy<semantic::SparseIndex> text_index;
-  mutable Lazy<semantic::CandidateFinder> candidate_finder;
-  mutable Lazy<semantic::Ranker> ranker;  ///< refined on this hierarchy
+  mutable Lazy<semantic::CandidateFinder> candidate_finder, defined_finder;
+  mutable Lazy<semantic::Ranker> ranker, defined_ranker;  ///< refined on this hierarchy
 };
 
 }  // namespace spiraltorch

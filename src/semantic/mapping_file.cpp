@@ -125,7 +125,9 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
       const bool is_confirmed = ++rank == 1 && mapping.confirmed[at(i)];
       cells = {subject.id(),
                source.label(i),
-               is_broader ? "skos:broadMatch" : "skos:closeMatch",
+               mapping.equivalent ? "skos:exactMatch"
+               : is_broader       ? "skos:broadMatch"
+                                  : "skos:closeMatch",
                object.id(),
                target.label(j),
                is_confirmed ? "semapv:ManualMappingCuration" : "semapv:CompositeMatching",
@@ -237,7 +239,8 @@ NodePairs best_pairs(const std::vector<MappingRow>& rows) {
   }
   NodePairs out;
   for (const auto& [source, target, order] : rows) {
-    if (order == least[source] && !target.empty()) out.emplace_back(source, target);
+    if (order == least[source] && !source.empty() && !target.empty())
+      out.emplace_back(source, target);
   }
   return out;
 }
@@ -272,14 +275,24 @@ std::string HierarchyMapping::write_text(const std::string& format, bool guard_f
   std::string out;
   put_row(out, {"source", "source_label", "target", "target_label", "rank", "score"}, delimiter,
           false);
+  std::vector<bool> is_matched(at(target.size()));
   for (std::int32_t i = 0; i < source.size(); ++i) {
+    if (equivalent && matches[at(i)].empty())
+      put_row(out, {source.nodes()[at(i)], source.label(i), "", "", "", ""}, delimiter,
+              guard_formulas);
     std::int64_t rank = 0;
     for (const auto& [name, score] : matches[at(i)]) {
+      is_matched[at(target.index(name))] = true;
       put_row(out,
               {source.nodes()[at(i)], source.label(i), name, target.label(target.index(name)),
                text(++rank), score_text(score)},
               delimiter, guard_formulas);
     }
+  }
+  for (std::int32_t j = 0; equivalent && j < target.size(); ++j) {
+    if (!is_matched[at(j)])
+      put_row(out, {"", "", target.nodes()[at(j)], target.label(j), "", ""}, delimiter,
+              guard_formulas);
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <map>
 #include <numeric>
 
 #include "base/long_call.hpp"
@@ -21,6 +22,7 @@ constexpr std::size_t kMostSimilar = 24, kInherited = 24, kExpanded = 4, kChildr
 constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found by similarity alone
 constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
 constexpr int kRounds = 3;
+constexpr std::size_t kLeastTranslations = 100;
 
 using RankedPositions = RankedIds;  // the same, by positions in a tree
 
@@ -74,8 +76,7 @@ class PairSimilarity {
 
  private:
   [[nodiscard]] float of_names(std::int32_t v, std::int32_t y) const {
-    return (1 - kNameNgrams) * dot(Rows(source_.nodes.dense)[v], Rows(target_.nodes.dense)[y]) +
-           kNameNgrams * overlap(source_.nodes.sparse[at(v)], target_.nodes.sparse[at(y)]).product;
+    return name_similarity(source_.nodes, v, target_.nodes, y);
   }
 
   void compare(const Slice& rows) {
@@ -120,8 +121,9 @@ class PairSimilarity {
 class MatchModel {
  public:
   MatchModel(const TreeSpace& source, const TreeSpace& target,
-             const std::vector<std::int32_t>& confirmed)
-      : source_(source.tree),
+             const std::vector<std::int32_t>& confirmed, float lift)
+      : lift_(lift),
+        source_(source.tree),
         target_(target.tree),
         similarity_(source, target, confirmed),
         confirmed_(confirmed),
@@ -160,7 +162,9 @@ class MatchModel {
 
   // A target that is much more similar to another source node is taken.
   [[nodiscard]] State state(std::int32_t v, std::int32_t y) const {
-    const float s = similarity_(v, y), taken = similarity_.best_of_target[at(y)] - s;
+    const float plain = similarity_(v, y), s = plain + lift_ * (1 - plain);
+    const float taken =
+        (1 - lift_) * (similarity_.best_of_target[at(y)] - plain) * (lift_ > 0 ? K("TAKEN", 1) : 1);
     return {y, std::exp(12 * (s - 0.3F)),
             std::exp(std::max(22 * (s - 0.3F - 1.3F * taken), -25.0F))};
   }
@@ -264,6 +268,7 @@ class MatchModel {
     for (State& to : states) to.belief /= total;
   }
 
+  float lift_;  // how far all similarities are raised towards 1
   const Tree &source_, &target_;
   PairSimilarity similarity_;
   const std::vector<std::int32_t>& confirmed_;
@@ -271,17 +276,69 @@ class MatchModel {
   Moves shares_{0.25, 0.25, 0.25, 0.25}, used_{};
 };
 
-}  // namespace
-
-std::vector<RankedIds> match_trees(const TreeSpace& source, const TreeSpace& target,
-                                   const std::vector<std::int32_t>& confirmed) {
-  const MatchModel model(source, target, confirmed);
+std::vector<RankedIds> rankings(const TreeSpace& source, const TreeSpace& target,
+                                const std::vector<std::int32_t>& confirmed, float lift) {
+  const MatchModel model(source, target, confirmed, lift);
   std::vector<RankedIds> out;
   for (const std::int32_t v : source.tree.position) {
     out.push_back(confirmed[at(v)] > 0 ? RankedIds{{confirmed[at(v)], 1}} : model.ranking(v));
     for (auto& [node, score] : out.back()) node = target.tree[node].id;
   }
   return out;
+}
+
+// The ids of likely one-to-one pairs, if there are enough and most are spelled differently.
+std::array<std::vector<std::int32_t>, 2> translations(const MatchSide& source,
+                                                      const MatchSide& target,
+                                                      const std::vector<RankedIds>& ranked) {
+  std::map<std::int32_t, std::pair<double, std::int32_t>> best;  // by target
+  for (std::int32_t id = 0; id < std::ssize(ranked); ++id) {
+    const auto [y, belief] = ranked[at(id)][0];
+    if (belief < 0.5) continue;
+    best[y] =
+        std::max(best[y], {belief * name_similarity(source.vectors, id, target.vectors, y), id});
+  }
+  std::array<std::vector<std::int32_t>, 2> out;
+  std::size_t alike = 0;
+  for (const auto& [y, pair] : best) {
+    if (pair.first < K("TMIN", 0.3F)) continue;
+    out[0].push_back(pair.second);
+    out[1].push_back(y);
+    alike +=
+        overlap(source.vectors.sparse[at(pair.second)], target.vectors.sparse[at(y)]).product > 0.2F
+            ? 1U
+            : 0U;
+  }
+  if (K("SAY", 0) > 0) std::fprintf(stderr, "pairs %zu alike %zu\n", out[0].size(), alike);  // KNOB
+  return out[0].size() >= kLeastTranslations && 2 * alike < out[0].size() ? out : decltype(out)();
+}
+
+}  // namespace
+
+float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b, std::int32_t j) {
+  return (1 - kNameNgrams) * dot(Rows(a.dense)[i], Rows(b.dense)[j]) +
+         kNameNgrams * overlap(a.sparse[at(i)], b.sparse[at(j)]).product;
+}
+
+// Between languages, a ridge regression on the likely pairs corrects the source's vectors, and the
+// trees are matched again (self-learning; Artetxe et al. 2017).
+std::vector<RankedIds> match_trees(MatchSide& source, const MatchSide& target,
+                                   const std::vector<std::int32_t>& confirmed, bool is_encoded) {
+  std::vector<RankedIds> ranked = rankings(source.space, target.space, confirmed, 0);
+  const TextVectors original = source.vectors;
+  for (int round = 0; is_encoded && round < K("TR", 2); ++round) {
+    const auto [from, to] = translations(source, target, ranked);
+    if (from.empty()) break;
+    const Tensor x = original.select(from).dense, errors = target.vectors.select(to).dense.sub(x);
+    const Tensor offset = errors.mean(Axis::rows);
+    const Tensor slope = ops::matmul(ridge_inverse(ops::matmul(x, x, true)),
+                                     ops::matmul(x, errors.sub(offset), true));
+    source.vectors.dense = original.dense.add(ops::matmul(original.dense, slope)).add(offset);
+    normalize_rows(source.vectors.dense);
+    source.space = TreeSpace(source.space.tree, source.texts, source.vectors);
+    ranked = rankings(source.space, target.space, confirmed, K("LIFT", 0.3F));
+  }
+  return ranked;
 }
 
 }  // namespace spiraltorch::semantic

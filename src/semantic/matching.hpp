@@ -13,9 +13,29 @@ namespace spiraltorch::semantic {
 /// Ids of nodes with their scores, best first.
 using RankedIds = std::vector<std::pair<std::int32_t, double>>;
 
+/// One of the two hierarchies.
+struct MatchSide {
+  const NodeTexts& texts;
+  std::int64_t names;   ///< how many of the texts are no definitions
+  TextVectors vectors;  ///< of the texts, with the n-gram weights of both sides
+  TreeSpace space;
+};
+
+/// The similarity of row i of `a` and row j of `b`, at most 1.
+[[nodiscard]] float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b,
+                                    std::int32_t j);
+
 /// For each source id, the target ids sorted by posterior probability. `confirmed` has the known
-/// match of each source position, or 0.
-[[nodiscard]] std::vector<RankedIds> match_trees(const TreeSpace& source, const TreeSpace& target,
-                                                 const std::vector<std::int32_t>& confirmed);
+/// match of each source position, or 0. If the sides are encoded and turn out to be in different
+/// languages, the source's vectors are moved to the target's language.
+[[nodiscard]] std::vector<RankedIds> match_trees(MatchSide& source, const MatchSide& target,
+                                                 const std::vector<std::int32_t>& confirmed,
+                                                 bool is_encoded);
+
+/// For each source id, at most one target id with its similarity. `ranked` is from `match_trees`.
+[[nodiscard]] std::vector<RankedIds> equivalences(const MatchSide& source, const MatchSide& target,
+                                                  const std::vector<RankedIds>& ranked,
+                                                  const std::vector<std::int32_t>& confirmed,
+                                                  double threshold);
 
 }  // namespace spiraltorch::semantic

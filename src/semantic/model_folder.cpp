@@ -25,6 +25,8 @@ namespace semantic {
 namespace {
 
 constexpr const char* kDefaultRevision = "1110a243fdf4706b3f48f1d95db1a4f5529b4d41";
+constexpr const char* kMultilingual = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2";
+constexpr const char* kMultilingualRevision = "e8f8c211226b894fcb81acc59f3b34ba3efd5f42";
 constexpr const char* kWeightsFile = "model.safetensors";
 
 std::string hub_cache() {
@@ -61,14 +63,16 @@ ModelFolder::ModelFolder(const std::string& name_or_folder,
     if (!has("config.json")) (void)read("config.json");  // throws
     return;
   }
-  name_ = name_or_folder;
+  name_ = name_or_folder == "multilingual" ? kMultilingual : name_or_folder;
   if (name_.find('/') == std::string::npos) name_.insert(0, "sentence-transformers/");
   if (!is_model_name(name_)) {
     throw FileNotFound(Errc::io, text("[", kEncoderOp, "] '", shown(name_or_folder),
                                       "' is neither a folder nor a model name such as '",
                                       kDefaultSentenceEncoder, "'"));
   }
-  revision_ = revision.value_or(name_ == kDefaultSentenceEncoder ? kDefaultRevision : "main");
+  revision_ = revision.value_or(name_ == kDefaultSentenceEncoder   ? kDefaultRevision
+                                : name_or_folder == "multilingual" ? kMultilingualRevision
+                                                                   : "main");
   const std::size_t slash = name_.find('/');
   const std::string repository =
       text(hub_cache(), "/models--", name_.substr(0, slash), "--", name_.substr(slash + 1));

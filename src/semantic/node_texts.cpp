@@ -79,7 +79,9 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
   require(std::ranges::any_of(out.texts, has_letter), Errc::invalid_value, "SemanticIndex",
           "the nodes have no names in words: read the hierarchy with a column of labels");
   const HierarchyParts parts = hierarchy.parts();
-  for (const auto& [alias, node] : parts.aliases) {
+  auto synonyms = parts.aliases;
+  std::ranges::copy(parts.related_synonyms, std::back_inserter(synonyms));
+  for (const auto& [alias, node] : synonyms) {
     if (is_identifier(alias)) continue;
     if (std::string text = readable_name(alias); text != out.texts[at(node)])
       add(node, std::move(text));

@@ -15,7 +15,7 @@ namespace spiraltorch::semantic {
 /// dog" for "hunting_dog.n.01".
 [[nodiscard]] std::string readable_name(std::string_view name);
 
-/// Text i is the name of node i. Synonyms and definitions follow the names.
+/// Text i is the name of node i. Synonyms follow the names, and definitions come last.
 struct NodeTexts {
   std::vector<std::string> texts;
   std::vector<std::int32_t> nodes;  ///< the node of each text

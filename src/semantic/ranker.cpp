@@ -33,17 +33,9 @@ Tensor tensor_of(const Json& json, std::int64_t rows) {
 
 }  // namespace
 
-TextVectors names_at(const Tree& tree, const TextVectors& names,
-                     std::span<const std::int32_t> positions) {
-  std::vector<std::int32_t> ids(positions.size());
-  std::ranges::transform(positions, ids.begin(), [&](std::int32_t v) { return tree[v].id; });
-  return names.select(ids);
-}
-
 // A parent that had to be added to the list would teach that outliers win.
-void RankerExamples::add(const CandidateFinder& finder, const TextVectors& names,
+void RankerExamples::add(const CandidateFinder& finder, const TextVectors& queries,
                          std::span<const std::int32_t> leaves) {
-  const TextVectors queries = names_at(finder.space().tree, names, leaves);
   finder.each_block(queries, leaves, [&](const Shortlists& block) {
     const Rows rows(block.features);
     for (std::int64_t i = 0; i < std::ssize(block.queries); ++i) {

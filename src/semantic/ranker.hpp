@@ -14,8 +14,8 @@ namespace spiraltorch::semantic {
 
 /// Training examples: held-out leaves whose parent is among their candidates.
 struct RankerExamples {
-  /// The leaves are positions; `names` has a row for each id.
-  void add(const CandidateFinder& finder, const TextVectors& names,
+  /// The leaves are positions; `queries` has a row for each.
+  void add(const CandidateFinder& finder, const TextVectors& queries,
            std::span<const std::int32_t> leaves);
 
   std::vector<float> features;               ///< kCandidates · kFeatures each
@@ -41,9 +41,5 @@ class Ranker {
   Tensor mean_, scale_;            // standardise the features
   std::array<Tensor, 4> weights_;  // hidden weights, hidden bias, output weights, linear weights
 };
-
-/// The rows of `names` (one for each id) of the nodes at these positions.
-[[nodiscard]] TextVectors names_at(const Tree& tree, const TextVectors& names,
-                                   std::span<const std::int32_t> positions);
 
 }  // namespace spiraltorch::semantic

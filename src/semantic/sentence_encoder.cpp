@@ -8,9 +8,10 @@
 #include "base/checksum.hpp"
 #include "base/index.hpp"
 #include "base/long_call.hpp"
+#include "io/word_list.hpp"
 #include "semantic/bert.hpp"
+#include "semantic/tokenizer.hpp"
 #include "semantic/vectors.hpp"
-#include "semantic/wordpiece.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -30,6 +31,50 @@ std::string default_prompt(const semantic::ModelFolder& folder) {
   return name == nullptr || name->is_null() ? "" : config.at("prompts").at(name->string()).string();
 }
 
+// The prompt of one of these names, or else the default one. E5's files lack theirs, which are
+// "query: " and "passage: " (Wang et al. 2022).
+std::string named_prompt(const semantic::ModelFolder& folder, List<const char*> names) {
+  const Json config = folder.json("config_sentence_transformers.json");
+  const Json* prompts = config.find("prompts");
+  for (const char* name : names) {
+    std::string prompt =
+        prompts == nullptr ? "" : semantic::setting_or<std::string>(*prompts, name, "");
+    if (!prompt.empty()) return prompt;
+  }
+  for (const char* e5 : {"e5-small", "e5-base", "e5-large"}) {
+    if (folder.name().find(e5) != std::string::npos) return text(names[0], ": ");
+  }
+  return default_prompt(folder);
+}
+
+std::unique_ptr<semantic::Tokenizer> read_tokenizer(const semantic::ModelFolder& folder,
+                                                    const Json& json) {
+  const bool is_unigram = json.contains("model") && json["model"].contains("unk_id");
+  return is_unigram ? semantic::read_unigram(folder, json) : semantic::read_wordpiece(folder, json);
+}
+
+// Technical English also splits into many tokens, but rarely has foreign letters or function words.
+bool is_plainly_foreign(List<std::string> texts, std::size_t tokens) {
+  constexpr std::string_view kForeign =
+      "und der die das ist mit von ich nicht de du des le la les et "
+      "pour une est el los las y para con que del di il che en een het voor dan yang";
+  std::size_t words = 0, bytes = 0, marked = 0;
+  for (const std::string& one : texts) {
+    bool is_marked = false;
+    for (const std::u32string& word : semantic::split_words(one)) {
+      const auto is_letter = [](char32_t c) {
+        return (c >= 0xC0 && c < 0x2000) || (c >= 0x3040 && c < 0xD7A4);
+      };
+      is_marked = is_marked || std::ranges::any_of(word, is_letter) ||
+                  io::is_listed(kForeign, std::string(word.begin(), word.end()));
+      ++words;
+    }
+    marked += is_marked ? one.size() : 0;
+    bytes += one.size();
+  }
+  return tokens >= 32 && 5 * tokens >= 8 * words && 5 * marked >= bytes;
+}
+
 std::int64_t longest_input(const semantic::ModelFolder& folder, std::int64_t positions) {
   const double of_tokenizer =
       semantic::setting_or(folder.json("tokenizer_config.json"), "model_max_length", 1e9);
@@ -39,9 +84,8 @@ std::int64_t longest_input(const semantic::ModelFolder& folder, std::int64_t pos
   return static_cast<std::int64_t>(std::min(given, static_cast<double>(positions)));
 }
 
-bool cuts_beginning(const semantic::ModelFolder& folder) {
+bool cuts_beginning(const semantic::ModelFolder& folder, const Json& tokenizer) {
   using semantic::setting_or;
-  const Json tokenizer = folder.json("tokenizer.json");
   const Json rule = tokenizer.contains("truncation") ? tokenizer["truncation"] : Json();
   const std::string side = setting_or(folder.json("tokenizer_config.json"), "truncation_side",
                                       setting_or<std::string>(rule, "direction", "right"));
@@ -72,28 +116,42 @@ semantic::BertConfig checked_config(const semantic::ModelFolder& folder) {
 }  // namespace
 
 struct SentenceEncoder::Model {
-  Model(const semantic::ModelFolder& folder, DeviceId device)
+  Model(const semantic::ModelFolder& folder, const Json& tokenizer_json, DeviceId device)
       : name(folder.name()),
         revision(folder.revision()),
         prompt(default_prompt(folder)),
+        query_prompt(named_prompt(folder, {"query"})),
+        document_prompt(named_prompt(folder, {"passage", "document", "corpus"})),
         config(checked_config(folder)),
         dim(output_dim(folder, config.dim)),
         max_length(longest_input(folder, config.positions)),
-        keeps_end(cuts_beginning(folder)),
-        tokenizer(folder),
+        keeps_end(cuts_beginning(folder, tokenizer_json)),
+        tokenizer(read_tokenizer(folder, tokenizer_json)),
         bert(folder, config, device) {
-    if (tokenizer.largest_id() >= config.vocabulary) throw JsonError("more tokens than vocab_size");
+    if (tokenizer->largest_id() >= config.vocabulary)
+      throw JsonError("more tokens than vocab_size");
     std::string settings = text(prompt, ' ', config.heads, ' ', config.eps, ' ', max_length,
                                 int{config.first_token}, int{config.normalize});
     if (keeps_end || config.is_causal || dim != config.dim) {  // stored fingerprints lack these
       settings += text(' ', int{keeps_end}, int{config.is_causal}, dim);
     }
-    fingerprint = hex_digits(checksum_of(settings, bert.checksum() + tokenizer.checksum()));
+    fingerprint = hex_digits(checksum_of(settings, bert.checksum() + tokenizer->checksum()));
+    const bool has_prompts = query_prompt != prompt || document_prompt != prompt;
+    if (has_prompts && !config.pools_prompt) {
+      warn(text("the prompts of the encoder '", name, "' are left out: include_prompt is false"));
+    } else if (has_prompts) {
+      prompted_fingerprint =
+          hex_digits(checksum_of(text(fingerprint, query_prompt, '\n', document_prompt)));
+    }
+    is_english =
+        tokenizer->tokenize("the", 3) == std::vector<std::int64_t>{101, 1996, 102};  // BERT's
   }
 
-  std::vector<std::int64_t> tokenize(std::string_view text, std::atomic<bool>& is_cut) const {
+  Tensor encode(List<std::string> texts, const std::string& prefix) const;
+
+  std::vector<std::int64_t> tokenize(const std::string& text, std::atomic<bool>& is_cut) const {
     std::vector<std::int64_t> ids =
-        tokenizer.tokenize(prompt + std::string(text), keeps_end ? SIZE_MAX : at(max_length) + 1);
+        tokenizer->tokenize(text, keeps_end ? SIZE_MAX : at(max_length) + 1);
     if (const std::int64_t more = std::ssize(ids) - max_length; more > 0) {
       const auto first = keeps_end ? ids.begin() + 1 : ids.end() - 1 - more;
       ids.erase(first, first + more);
@@ -102,13 +160,15 @@ struct SentenceEncoder::Model {
     return ids;
   }
 
-  std::string name, revision, prompt, fingerprint{};
+  std::string name, revision, prompt, query_prompt, document_prompt;
+  std::string fingerprint{}, prompted_fingerprint{};  // the second is empty without such prompts
   semantic::BertConfig config;
   std::int64_t dim, max_length;
   bool keeps_end;  // of a text that is too long
-  semantic::WordPiece tokenizer;
+  std::unique_ptr<const semantic::Tokenizer> tokenizer;
   semantic::Bert bert;
-  mutable std::atomic<bool> has_warned{false};
+  bool is_english = false;
+  mutable std::atomic<bool> has_warned{false}, has_warned_of_language{false};
 };
 
 SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
@@ -116,7 +176,8 @@ SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
     : TextEncoder(semantic::kEncoderOp, options.curvature) {
   const semantic::ModelFolder folder(name_or_folder, options.revision);
   try {
-    model_ = std::make_shared<const Model>(folder, options.device);
+    model_ = std::make_shared<const Model>(folder, folder.json("tokenizer.json"), options.device);
+    has_prompts_ = !model_->prompted_fingerprint.empty();
   } catch (const JsonError& error) {
     throw FormatError(semantic::kEncoderOp,
                       text("the configuration of '", folder.name(), "' has ", error.what()));
@@ -125,36 +186,62 @@ SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
 
 std::vector<std::int64_t> SentenceEncoder::tokenize(std::string_view text) const {
   std::atomic<bool> is_cut{false};
-  return model_->tokenize(text, is_cut);
+  return model_->tokenize(model_->prompt + std::string(text), is_cut);
 }
 
-Tensor SentenceEncoder::encode(List<std::string> texts) const {
+Tensor SentenceEncoder::Model::encode(List<std::string> texts, const std::string& prefix) const {
   require(!texts.empty(), Errc::empty_input, "encode", "texts must not be empty");
   for (std::size_t i = 0; i < texts.size(); ++i) semantic::check_text("encode", texts[i], i);
   const LongCall call("encode", std::ssize(texts));
-  const std::size_t batch = device() == DeviceId{} ? kHostBatch : kGpuBatch;
-  Tensor out = Tensor::empty(std::ssize(texts), model_->config.dim);
+  const std::size_t batch = bert.device() == DeviceId{} ? kHostBatch : kGpuBatch;
+  Tensor out = Tensor::empty(std::ssize(texts), config.dim);
   std::atomic<bool> is_cut{false};
+  std::size_t all_tokens = 0;  // of the texts alone
+  const std::size_t added = tokenize(prefix, is_cut).size();
   float* next = out.writable_span().data();
   for (std::size_t first = 0; first < texts.size(); first += kTextsAtOnce) {
     std::vector<std::vector<std::int64_t>> ids(std::min(kTextsAtOnce, texts.size() - first));
     zspace::each_text("encode", ids.size(),
-                      [&](std::size_t i) { ids[i] = model_->tokenize(texts[first + i], is_cut); });
+                      [&](std::size_t i) { ids[i] = tokenize(prefix + texts[first + i], is_cut); });
+    for (const auto& one : ids) all_tokens += one.size() - std::min(added, one.size());
     for (std::size_t begin = 0, end = 0; begin < ids.size(); begin = end) {
       check_interrupt();
       std::size_t tokens = ids[end++].size();
       while (end < ids.size() && tokens + ids[end].size() <= batch) tokens += ids[end++].size();
-      const Tensor rows = model_->bert.pooled(std::span(ids).subspan(begin, end - begin));
+      const Tensor rows = bert.pooled(std::span(ids).subspan(begin, end - begin));
       next = std::copy_n(rows.host().get(), rows.size(), next);
       LongCall::step(rows.rows());
     }
   }
-  if (model_->config.normalize) semantic::normalize_rows(out);
-  if (is_cut && !model_->has_warned.exchange(true)) {
-    warn(text("texts with more than ", max_length(), " tokens are truncated by the encoder '",
-              name(), "'"));
+  if (config.normalize) semantic::normalize_rows(out);
+  if (is_cut && !has_warned.exchange(true)) {
+    warn(text("texts with more than ", max_length, " tokens are truncated by the encoder '", name,
+              "'"));
   }
-  return model_->dim == out.cols() ? out : out.slice({}, {.start = 0, .stop = model_->dim});
+  if (is_english && !has_warned_of_language && is_plainly_foreign(texts, all_tokens) &&
+      !has_warned_of_language.exchange(true)) {
+    warn(text("most of these texts are not English, but the encoder '", name,
+              "' knows only English: use encoder=\"multilingual\" (--encoder multilingual)"));
+  }
+  return dim == out.cols() ? out : out.slice({}, {.start = 0, .stop = dim});
+}
+
+Tensor SentenceEncoder::encode(List<std::string> texts) const {
+  return model_->encode(texts, model_->prompt);
+}
+
+Tensor SentenceEncoder::encode_query(List<std::string> texts) const {
+  return model_->encode(texts, has_prompts_ ? model_->query_prompt : model_->prompt);
+}
+
+Tensor SentenceEncoder::encode_document(List<std::string> texts) const {
+  return model_->encode(texts, has_prompts_ ? model_->document_prompt : model_->prompt);
+}
+
+SentenceEncoder SentenceEncoder::without_prompts() const {
+  SentenceEncoder out = *this;
+  out.has_prompts_ = false;
+  return out;
 }
 
 Tensor SentenceEncoder::encode_rows(List<std::string> texts,
@@ -186,7 +273,9 @@ std::int64_t SentenceEncoder::max_length() const noexcept { return model_->max_l
 DeviceId SentenceEncoder::device() const noexcept { return model_->bert.device(); }
 const std::string& SentenceEncoder::name() const noexcept { return model_->name; }
 const std::string& SentenceEncoder::revision() const noexcept { return model_->revision; }
-const std::string& SentenceEncoder::fingerprint() const noexcept { return model_->fingerprint; }
+const std::string& SentenceEncoder::fingerprint() const noexcept {
+  return has_prompts_ ? model_->prompted_fingerprint : model_->fingerprint;
+}
 
 std::shared_ptr<const TextEncoder> SentenceEncoder::clone() const {
   return std::make_shared<SentenceEncoder>(*this);

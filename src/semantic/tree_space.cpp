@@ -6,16 +6,13 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// The weight of a node's synonyms and definitions together, relative to its name. Tuned on WordNet.
-constexpr float kFurtherWeight = 0.6F;
-
-SparseVector combined(const TextVectors& vectors, std::int32_t name,
-                      const std::vector<std::int32_t>& further) {
+SparseVector sparse_sum(const TextVectors& vectors, std::int32_t name,
+                        const std::vector<std::int32_t>& further, float factor) {
   std::map<std::uint32_t, float> sum(vectors.sparse[at(name)].begin(),
                                      vectors.sparse[at(name)].end());
   for (const std::int32_t row : further) {
     for (const auto& [hash, weight] : vectors.sparse[at(row)]) {
-      sum[hash] += kFurtherWeight * weight / static_cast<float>(further.size());
+      sum[hash] += factor * weight / static_cast<float>(further.size());
     }
   }
   SparseVector out(sum.begin(), sum.end());
@@ -24,31 +21,36 @@ SparseVector combined(const TextVectors& vectors, std::int32_t name,
   return out;
 }
 
-TextVectors node_vectors(const Tree& tree, const NodeTexts& texts, const TextVectors& vectors) {
-  std::vector<std::int32_t> names;
-  for (const Tree::Node& node : tree.nodes) names.push_back(std::max(node.id, 0));
-  TextVectors out = vectors.select(names);
-  const Rows from(vectors.dense), to(out.dense);
-  std::ranges::fill(to[0], 0.0F);
+TextVectors by_position(const Tree& tree, const TextVectors& by_id) {
+  std::vector<std::int32_t> ids;
+  for (const Tree::Node& node : tree.nodes) ids.push_back(std::max(node.id, 0));
+  TextVectors out = by_id.select(ids);
+  std::ranges::fill(Rows(out.dense)[0], 0.0F);
   out.sparse[0] = {};
   out.words[0] = {};
-  std::vector<std::vector<std::int32_t>> further(at(tree.size()));
-  for (std::int32_t row = tree.size() - 1; row < vectors.size(); ++row) {
-    further[at(tree.position[at(texts.nodes[at(row)])])].push_back(row);
-  }
-  for (std::int32_t v = 1; v < tree.size(); ++v) {
-    const std::vector<std::int32_t>& rows = further[at(v)];
-    if (rows.empty()) continue;
-    for (const std::int32_t row : rows) {
-      add_scaled(to[v], from[row], kFurtherWeight / static_cast<float>(rows.size()));
-    }
-    normalize(to[v]);
-    out.sparse[at(v)] = combined(vectors, tree[v].id, rows);
-  }
   return out;
 }
 
 }  // namespace
+
+TextVectors combined(const TextVectors& vectors, const std::vector<std::int32_t>& nodes,
+                     std::int64_t count, FurtherWeights weights) {
+  TextVectors out = vectors.select(std::span(nodes).first(at(count)));
+  const Rows from(vectors.dense), to(out.dense);
+  std::vector<std::vector<std::int32_t>> further(at(count));
+  for (auto row = static_cast<std::int32_t>(count); row < vectors.size(); ++row)
+    further[at(nodes[at(row)])].push_back(row);
+  for (std::int32_t id = 0; id < count; ++id) {
+    const std::vector<std::int32_t>& rows = further[at(id)];
+    if (rows.empty()) continue;
+    for (const std::int32_t row : rows) {
+      add_scaled(to[id], from[row], weights.dense / static_cast<float>(rows.size()));
+    }
+    normalize(to[id]);
+    if (weights.sparse > 0) out.sparse[at(id)] = sparse_sum(vectors, id, rows, weights.sparse);
+  }
+  return out;
+}
 
 std::vector<std::int32_t> first_parents(const Hierarchy& hierarchy) {
   std::vector<std::int32_t> parents(at(hierarchy.size()), -1);
@@ -77,9 +79,10 @@ Tree::Tree(const std::vector<std::int32_t>& parents) : position(parents.size()) 
   for (std::size_t v = nodes.size(); --v > 0;) nodes[at(nodes[v].parent)].size += nodes[v].size;
 }
 
-TreeSpace::TreeSpace(Tree given, const NodeTexts& texts, const TextVectors& vectors)
+TreeSpace::TreeSpace(Tree given, const NodeTexts& texts, const TextVectors& vectors,
+                     FurtherWeights weights)
     : tree(std::move(given)),
-      nodes(node_vectors(tree, texts, vectors)),
+      nodes(by_position(tree, combined(vectors, texts.nodes, tree.size() - 1, weights))),
       index(nodes.sparse),
       routes(nodes.dense.clone()) {
   const Rows rows(routes);

@@ -39,10 +39,22 @@ struct Tree {
   std::vector<std::int32_t> position;  ///< of each id
 };
 
+/// The weights of a node's synonyms and definitions together, relative to its name. Tuned on
+/// WordNet.
+struct FurtherWeights {
+  float dense = 0.6F, sparse = 0.6F;
+};
+/// The first `count` rows of `vectors`, each combined with the later rows that have it as their
+/// node.
+[[nodiscard]] TextVectors combined(const TextVectors& vectors,
+                                   const std::vector<std::int32_t>& nodes, std::int64_t count,
+                                   FurtherWeights weights);
+
 /// Rows follow the tree's positions; those of the root are zero.
 struct TreeSpace {
   /// `vectors` are those of `texts`.
-  TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors);
+  TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors,
+            FurtherWeights weights = {});
 
   Tree tree;
   TextVectors nodes;  ///< each node's name, combined with its synonyms and definitions

@@ -20,22 +20,6 @@ namespace {
 constexpr std::int64_t kHashedDim = 384;
 constexpr std::size_t kLanes = 16;  // loops of a fixed length are vectorised
 
-// Lower-case words, without ASCII punctuation.
-std::vector<std::u32string> split_words(std::string_view text) {
-  std::vector<std::u32string> words(1);
-  for (const std::uint32_t code : decode_utf8(composed(text))) {
-    const bool separates =
-        code < 0x80 ? std::isalnum(static_cast<int>(code)) == 0 : is_white_space(code);
-    if (!separates) {
-      words.back() += char32_t{small_code_point(code)};
-    } else if (!words.back().empty()) {
-      words.emplace_back();
-    }
-  }
-  if (words.back().empty()) words.pop_back();
-  return words;
-}
-
 std::uint64_t hash_letters(std::u32string_view letters) {
   std::uint64_t hash = zspace::kBasis;
   for (const char32_t code : letters) hash = (hash ^ code) * zspace::kPrime;
@@ -88,6 +72,23 @@ void normalize_rows(Tensor& x) {
   for (std::int64_t i = 0; i < x.rows(); ++i) normalize(rows[i]);
 }
 
+// Gauss-Jordan elimination, which needs no pivoting for such a matrix.
+Tensor ridge_inverse(const Tensor& gram) {
+  const std::size_t n = at(gram.rows());
+  std::vector<double> a(gram.span().begin(), gram.span().end());
+  for (std::size_t i = 0; i < n; ++i) a[i * n + i] += 1;
+  for (std::size_t k = 0; k < n; ++k) {
+    const double pivot = std::exchange(a[k * n + k], 1.0);
+    for (std::size_t j = 0; j < n; ++j) a[k * n + j] /= pivot;
+    for (std::size_t i = 0; i < n; ++i) {
+      if (i == k) continue;
+      const double factor = std::exchange(a[i * n + k], 0.0);
+      for (std::size_t j = 0; j < n; ++j) a[i * n + j] -= factor * a[k * n + j];
+    }
+  }
+  return {gram.rows(), gram.rows(), std::span<const double>(a), kOnHost};
+}
+
 std::int64_t block_rows(std::int64_t nodes) {
   return std::clamp<std::int64_t>((std::int64_t{1} << 25) / nodes, 16, 256);
 }
@@ -113,6 +114,21 @@ void check_text(std::string_view op, std::string_view given, std::size_t index) 
   if (const auto byte = find_invalid_utf8(given)) {
     fail(Errc::invalid_value, op, text("text ", index, " is not valid UTF-8 at byte ", *byte));
   }
+}
+
+std::vector<std::u32string> split_words(std::string_view text) {
+  std::vector<std::u32string> words(1);
+  for (const std::uint32_t code : decode_utf8(composed(text))) {
+    const bool separates =
+        code < 0x80 ? std::isalnum(static_cast<int>(code)) == 0 : is_white_space(code);
+    if (!separates) {
+      words.back() += char32_t{small_code_point(code)};
+    } else if (!words.back().empty()) {
+      words.emplace_back();
+    }
+  }
+  if (words.back().empty()) words.pop_back();
+  return words;
 }
 
 Overlap overlap(const SparseVector& a, const SparseVector& b) {

@@ -13,6 +13,10 @@
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::semantic {
+inline float K(const char* n, float d) {
+  const char* e = std::getenv(n);
+  return e ? std::strtof(e, nullptr) : d;
+}  // KNOB
 
 /// Mutable row access to a host tensor that the caller owns.
 class Rows {
@@ -32,6 +36,8 @@ void add_scaled(std::span<float> to, std::span<const float> x, float factor = 1)
 /// Scales to unit length. A zero vector is unchanged.
 void normalize(std::span<float> x);
 void normalize_rows(Tensor& x);
+/// (gram + I)⁻¹, for ridge regression.
+[[nodiscard]] Tensor ridge_inverse(const Tensor& gram);
 /// How many queries to compare with `nodes` vectors in one product, so that memory stays linear.
 [[nodiscard]] std::int64_t block_rows(std::int64_t nodes);
 /// The positions of the k largest scores, best first. Ties go to the lower position.
@@ -39,6 +45,9 @@ void normalize_rows(Tensor& x);
                                                        std::size_t k);
 /// `invalid_value` unless text number `index` is UTF-8.
 void check_text(std::string_view op, std::string_view text, std::size_t index);
+
+/// Lower-case words, without ASCII punctuation.
+[[nodiscard]] std::vector<std::u32string> split_words(std::string_view text);
 
 /// Hashes of n-grams with their weights, sorted by hash.
 using SparseVector = std::vector<std::pair<std::uint32_t, float>>;

@@ -1,10 +1,10 @@
-#include "semantic/wordpiece.hpp"
-
+// BERT's tokenizer (Devlin et al. 2019): normalisation, words, then the longest known pieces.
 #include <algorithm>
 
 #include "base/capitals.hpp"
 #include "base/checksum.hpp"
 #include "semantic/resources.hpp"
+#include "semantic/tokenizer.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
@@ -13,36 +13,24 @@ namespace {
 
 constexpr std::size_t kLongestWord = 100;  // longer ones are unknown
 
-// A set of code points, as the sorted points at which membership changes.
-struct CodeSet {
-  std::vector<std::uint32_t> boundaries;
-  [[nodiscard]] bool contains(char32_t code) const {
-    return (std::ranges::upper_bound(boundaries, code) - boundaries.begin()) % 2 == 1;
-  }
-};
+class WordPiece final : public Tokenizer {
+ public:
+  WordPiece(const ModelFolder& folder, const Json& tokenizer);
+  [[nodiscard]] Ids tokenize(std::string_view text, std::size_t max_length) const override;
+  [[nodiscard]] std::int64_t largest_id() const override;
+  [[nodiscard]] std::uint64_t checksum() const override;
 
-// Written by tools/make_bert_characters.py.
-struct Characters {
-  CodeSet controls, ideographs, marks, punctuation;
-  std::unordered_map<char32_t, std::u32string> decompositions;  // without their marks
-};
+ private:
+  void read_vocabulary(const ModelFolder& folder, const Json& tokenizer);
+  [[nodiscard]] std::u32string normalized(std::u32string_view text) const;
+  void add_words(std::u32string_view text, std::size_t limit, Ids& ids) const;
+  void add_pieces(std::u32string_view word, Ids& ids) const;
 
-const Characters& characters() {
-  static const Characters tables = [] {
-    const Json json = Json::parse(resources::kCharacters);
-    Characters out;
-    json.at("controls").get_to(out.controls.boundaries);
-    json.at("ideographs").get_to(out.ideographs.boundaries);
-    json.at("marks").get_to(out.marks.boundaries);
-    json.at("punctuation").get_to(out.punctuation.boundaries);
-    for (const Json& row : json.at("decompositions")) {
-      const auto codes = row.get<std::vector<std::uint32_t>>();
-      out.decompositions[codes[0]].assign(codes.begin() + 1, codes.end());
-    }
-    return out;
-  }();
-  return tables;
-}
+  std::unordered_map<std::u32string, std::int64_t> vocabulary_;
+  std::vector<std::u32string> special_;  // special tokens, which are matched literally
+  std::int64_t first_ = 0, last_ = 0, unknown_ = 0;
+  bool lowercase_ = true, strip_accents_ = true, split_ideographs_ = true;
+};
 
 std::u32string code_points(std::string_view text) {
   const std::vector<std::uint32_t> codes = decode_utf8("encode", text);
@@ -70,15 +58,12 @@ bool setting(const Json* preferred, const Json* other, bool otherwise) {
   return otherwise;
 }
 
-}  // namespace
-
-WordPiece::WordPiece(const ModelFolder& folder) {
-  const Json tokenizer = folder.json("tokenizer.json");
+WordPiece::WordPiece(const ModelFolder& folder, const Json& tokenizer) {
   const Json config = folder.json("tokenizer_config.json");
   const std::string kind = config.value<std::string>("tokenizer_class", "BertTokenizer");
   folder.require_supported(kind.starts_with("BertTokenizer") ||
                                kind.starts_with("DistilBertTokenizer") || !tokenizer.empty(),
-                           "tokenizer", kind, "BERT's WordPiece");
+                           "tokenizer", kind, "WordPiece or Unigram");
   read_vocabulary(folder, tokenizer);
   const Json rules = tokenizer.empty() ? tokenizer : tokenizer.at("normalizer");
   folder.expect(rules, "clean_text", true);
@@ -124,7 +109,7 @@ void WordPiece::read_vocabulary(const ModelFolder& folder, const Json& tokenizer
                                         {"pre_tokenizer", "BertPreTokenizer"}}) {
     const Json& given = tokenizer.at(part);
     const auto type = given.value<std::string>("type", given.is_null() ? "none" : supported);
-    folder.require_supported(type == supported, "tokenizer", type, "BERT's WordPiece");
+    folder.require_supported(type == supported, "tokenizer", type, "BERT's WordPiece or Unigram");
   }
   folder.expect(tokenizer.at("model"), "continuing_subword_prefix", "##");
   folder.expect(tokenizer.at("model"), "max_input_chars_per_word", kLongestWord);
@@ -216,6 +201,32 @@ std::uint64_t WordPiece::checksum() const {
     sum += checksum_of(std::as_bytes(std::span(token)), static_cast<std::uint64_t>(id));
   }
   return sum;
+}
+
+}  // namespace
+
+const Characters& characters() {
+  static const Characters tables = [] {
+    const Json json = Json::parse(resources::kCharacters);
+    Characters out;
+    json.at("controls").get_to(out.controls.boundaries);
+    json.at("ideographs").get_to(out.ideographs.boundaries);
+    json.at("marks").get_to(out.marks.boundaries);
+    json.at("punctuation").get_to(out.punctuation.boundaries);
+    json.at("extenders").get_to(out.extenders.boundaries);
+    json.at("prefixes").get_to(out.prefixes.boundaries);
+    json.at("breaks").get_to(out.breaks.boundaries);
+    for (const Json& row : json.at("decompositions")) {
+      const auto codes = row.get<std::vector<std::uint32_t>>();
+      out.decompositions[codes[0]].assign(codes.begin() + 1, codes.end());
+    }
+    return out;
+  }();
+  return tables;
+}
+
+std::unique_ptr<Tokenizer> read_wordpiece(const ModelFolder& folder, const Json& tokenizer) {
+  return std::make_unique<WordPiece>(folder, tokenizer);
 }
 
 }  // namespace spiraltorch::semantic

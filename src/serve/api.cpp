@@ -211,13 +211,20 @@ std::vector<Json> classify(const Call& c, const Names& texts) {
 template <IndexUse use>
 std::vector<Json> rank_texts(const Call& c, const Names& texts) {
   const auto is_filled = [](const std::string& text) { return !io::stripped(text).empty(); };
-  Names filled;
-  std::ranges::copy_if(texts, std::back_inserter(filled), is_filled);
+  Names given = c.arguments.value("definitions", Names(texts.size())), filled, definitions;
+  if (c.arguments.contains("definition")) given = {c["definition"]};
+  if (given.size() != texts.size()) throw HttpError(400, "definitions: expected one for each text");
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    if (!is_filled(texts[i])) continue;
+    filled.push_back(texts[i]);
+    definitions.push_back(given[i]);
+  }
   const SemanticIndex* index = c.model.taxonomy->index(use);
   if (index == nullptr)
     throw HttpError(404, "this route needs a hierarchy whose names have letters");
-  const auto rankings = use == IndexUse::search ? index->search(filled, c.integer("k"))
-                                                : index->suggest_parents(filled, c.integer("k"));
+  const auto rankings = use == IndexUse::search
+                            ? index->search(filled, c.integer("k"))
+                            : index->suggest_parents(filled, c.integer("k"), definitions);
   std::vector<Json> results;
   std::size_t next = 0;
   for (const std::string& text : texts) {
@@ -254,6 +261,11 @@ std::vector<Route> api_routes(const ServerOptions& options) {
       "/search/batch", rank_texts<IndexUse::search>);
   add({"/suggest", "Suggest parents for a new node", kPost, {k_parameter(5, 64)}, ranking, {}},
       "/suggest/batch", rank_texts<IndexUse::parents>);
+  routes[routes.size() - 2].parameters.push_back(
+      {"definition", "What the text means", typed("string"), false});
+  routes.back().parameters.push_back(
+      {"definitions", "One for each text; an empty string for none",
+       with(array_of(typed("string")), "maxItems", options.max_batch), false});
   const Json prediction = object_of({{"node", nullable("string")},
                                      {"path", array_of(typed("string"))},
                                      {"labels", array_of(typed("string"))},

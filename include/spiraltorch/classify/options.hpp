@@ -18,8 +18,9 @@ struct PathClassifierOptions {
   std::int64_t dim = 64;                 ///< the dimension of a text's vector: 32, 64, … 1024
   std::optional<std::int64_t> epochs{};  ///< by default 5 (tree head: 15), more for few texts
   double lr = 0.2;                       ///< Adagrad's learning rate, which decays to 0
-  double dropout = 0.5;                  ///< fraction of a text's n-grams dropped in each pass
-  double soft = 0.1;                     ///< label smoothing towards siblings, with the flat head
+  /// The fraction of a text's n-grams dropped in each pass. The default rises for long texts.
+  double dropout = 0.5;
+  double soft = 0.1;  ///< label smoothing towards siblings, with the flat head
   /// "flat": one softmax; "tree": one for each parent; "auto": flat up to 5,000 classes.
   std::string head = "auto";
   /// Fraction of the texts held out for confidences and report. By default 5 %, but 1,000 texts if
@@ -60,6 +61,9 @@ struct PathFitOptions {
   /// For `fit`: stored with the classifier, so that tables are later read by name.
   PathColumnNames column_names{};
   TextRows unlabelled{};  ///< texts without labels, to which a classifier with an encoder adapts
+  /// Whether the inner nodes of `hierarchy` are classes too, described by their names, so that a
+  /// text can stop above the leaves. By default they are if there is an encoder and no example.
+  std::optional<bool> inner_nodes{};
 };
 
 /// Further inputs of a prediction, besides texts.

@@ -43,11 +43,21 @@ struct SPIRALTORCH_API HierarchyAudit {
   [[nodiscard]] std::vector<NodeMark> marks(const Hierarchy& hierarchy) const;
 };
 
+/// Settings of `SemanticIndex::match`.
+struct MatchOptions {
+  std::int64_t k = 1;     ///< the most counterparts of a node; 1 with `equivalent`
+  NodePairs confirmed{};  ///< are taken as given, and guide their relatives
+  /// Returns only equivalences, one to one, with their similarity. Other nodes get no counterpart.
+  bool equivalent = false;
+  std::optional<double> threshold{};  ///< the least similarity of equivalences, from 0 to 1
+};
+
 /// The result of `SemanticIndex::match`.
 struct SPIRALTORCH_API HierarchyMapping {
   Hierarchy source, target;
   std::vector<RankedNodes> matches;  ///< for each of the source's `nodes`
   std::vector<bool> confirmed;       ///< whether its match was given
+  bool equivalent = false;           ///< whether the matches are equivalences
 
   /// Writes one row per pair. `format` is "csv", "tsv" or "sssom"; by default it follows from the
   /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
@@ -95,22 +105,30 @@ class SPIRALTORCH_API SemanticIndex {
   /// text and for k < 1, here and below.
   [[nodiscard]] std::vector<RankedNodes> search(List<std::string> texts, std::int64_t k = 10) const;
   /// For each new name, up to k (at most 64) parents. The scores of all candidates sum to 1. The
-  /// empty name stands for the top level of a hierarchy with several roots.
+  /// empty name stands for the top level of a hierarchy with several roots. `definitions` has
+  /// one for each name, which may be blank. Without one, a name that is much longer than those of
+  /// the nodes is read as a name followed by its definition.
   [[nodiscard]] std::vector<RankedNodes> suggest_parents(List<std::string> names,
-                                                         std::int64_t k = 5) const;
+                                                         std::int64_t k = 5,
+                                                         List<std::string> definitions = {}) const;
   /// Up to k suspect nodes, and up to k likely duplicates.
   [[nodiscard]] HierarchyAudit audit(std::int64_t k = 20) const;
   /// For each node, up to k counterparts in another index of the same encoder. A node without an
   /// equal maps to a broader one. `confirmed` pairs are taken as given, and guide their relatives.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other, std::int64_t k = 1,
                                        const NodePairs& confirmed = {}) const;
+  /// The same, or with `{.equivalent = true}` only the pairs that mean the same.
+  [[nodiscard]] HierarchyMapping match(const SemanticIndex& other,
+                                       const MatchOptions& options) const;
 
   // Estimates of accuracy on this hierarchy; `invalid_value` where nothing can be held out.
 
   /// Searches the names alone for up to 1,000 synonyms and definitions.
   [[nodiscard]] RankingScores evaluate_search(std::uint64_t seed = 0) const;
-  /// Suggests parents for a fifth of the leaves, at most 1,000, each hidden in turn.
-  [[nodiscard]] RankingScores evaluate_suggestions(std::uint64_t seed = 0) const;
+  /// Suggests parents for a fifth of the leaves, at most 1,000, each hidden in turn. With
+  /// `definitions` the queries include the leaves' definitions.
+  [[nodiscard]] RankingScores evaluate_suggestions(std::uint64_t seed = 0,
+                                                   bool definitions = false) const;
   /// Moves as many leaves as 1% of the nodes.
   [[nodiscard]] AuditScores evaluate_audit(std::uint64_t seed = 0) const;
   /// Two-fold cross-validation of the confirmed pairs.

@@ -19,13 +19,14 @@ inline constexpr const char* kDefaultSentenceEncoder = "sentence-transformers/al
 /// Settings of `SentenceEncoder`.
 struct SentenceEncoderOptions {
   DeviceId device = default_device();  ///< where the model runs
-  /// A commit, tag or branch. By default "main", and a fixed commit for the default model.
+  /// A commit, tag or branch. By default "main", and a fixed commit for the default and the
+  /// multilingual model.
   std::optional<std::string> revision{};
   double curvature = -1.0;  ///< of `encode_z_space`
 };
 
 /// A pretrained sentence-transformers model (Reimers & Gurevych 2019): BERT or DistilBERT with a
-/// WordPiece vocabulary and mean or first-token pooling. Copies share the weights.
+/// WordPiece or Unigram tokenizer and mean or first-token pooling. Copies share the weights.
 ///
 /// @code
 ///   const SentenceEncoder encoder;
@@ -33,14 +34,21 @@ struct SentenceEncoderOptions {
 /// @endcode
 class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
  public:
-  /// Opens a folder, or the model of that name in Hugging Face's cache. `FileNotFound` says how to
-  /// download a missing one; `unsupported` for another architecture or tokenizer; `FormatError`.
+  /// Opens a folder, or the model of that name in Hugging Face's cache; "multilingual" stands for
+  /// paraphrase-multilingual-MiniLM-L12-v2. `FileNotFound` says how to download a missing one;
+  /// `unsupported` for another architecture or tokenizer; `FormatError`.
   explicit SentenceEncoder(const std::string& name_or_folder = kDefaultSentenceEncoder,
                            const SentenceEncoderOptions& options = {});
 
   /// One row per text, on the host; of length 1 if the model normalises. Texts are truncated to
   /// `max_length` tokens. `empty_input`; `invalid_value` for text that is not UTF-8.
   [[nodiscard]] Tensor encode(List<std::string> texts) const;
+  /// The same with the model's prompt for queries, such as E5's "query: ", if it has one.
+  [[nodiscard]] Tensor encode_query(List<std::string> texts) const;
+  /// The same with its prompt for documents.
+  [[nodiscard]] Tensor encode_document(List<std::string> texts) const;
+  /// A copy that ignores these two prompts, as 0.2.0 did. It may have another fingerprint.
+  [[nodiscard]] SentenceEncoder without_prompts() const;
   /// The ids of a text's tokens, including the first and last special token.
   [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
 
@@ -65,6 +73,7 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
  private:
   struct Model;
   std::shared_ptr<const Model> model_;
+  bool has_prompts_ = false;
 };
 
 /// Downloads the files of a model that match the patterns, and returns their folder.
