@@ -1,20 +1,33 @@
 #include "classify.hpp"
 
+#include <nanobind/stl/map.h>
 #include <nanobind/stl/optional.h>
 #include <nanobind/stl/pair.h>
 #include <nanobind/stl/string.h>
+#include <nanobind/stl/tuple.h>
 #include <nanobind/stl/vector.h>
 
+#include <optional>
 #include <spiraltorch/base/error.hpp>
+#include <spiraltorch/base/text.hpp>
 #include <spiraltorch/classify/classifier.hpp>
+#include <string>
+#include <tuple>
+#include <unordered_map>
+#include <vector>
 
 #include "aliases.hpp"
 #include "arrays.hpp"
-#include "classify_inputs.hpp"
+#include "bind.hpp"
+#include "cells.hpp"
+#include "objects.hpp"
 #include "semantic.hpp"
 
 using namespace nb::literals;
+using st::PathAnswer;
+using st::PathAnswers;
 using st::PathClassifier;
+using st::PathReport;
 
 namespace {
 
@@ -27,6 +40,118 @@ using GivenNames = Given<"str | collections.abc.Sequence[str]">;
 using GivenFeatures = Given<"spiraltorch.typing.TensorLike">;
 using MaybeText = std::optional<std::string>;
 using Class = nb::class_<PathClassifier>;
+
+[[noreturn]] void refuse_type(const char* op, const char* what, nb::handle got,
+                              const char* wanted) {
+  st::fail(st::Errc::dtype, op,
+           st::text(what, ": got ", nb::inst_name(got).c_str(), ", expected ", wanted));
+}
+
+// What has items in an order, and is no text.
+bool is_listing(nb::handle object) {
+  return !nb::isinstance<nb::str>(object) && !nb::isinstance<nb::bytes>(object) &&
+         !nb::isinstance<nb::dict>(object) && PyAnySet_Check(object.ptr()) == 0 &&
+         nb::hasattr(object, "__iter__");
+}
+
+// A missing value is the empty text, and True and False are "1" and "0".
+std::string cell_of(const char* op, const char* what, nb::handle value) {
+  using Kind = PyCell::Kind;
+  const PyCell cell(value);
+  if (cell.kind() == Kind::boolean) return nb::cast<bool>(value) ? "1" : "0";
+  if (cell.kind() == Kind::other_float || cell.kind() == Kind::other ||
+      (cell.kind() == Kind::integer && is_listing(value))) {
+    refuse_type(op, what, value, "a string, an integer or None");
+  }
+  if (cell.is_rounded()) {
+    st::fail(st::Errc::invalid_value, op,
+             st::text(what, ": got the float ", PyFloat_AsDouble(value.ptr()),
+                      ", too large to be exact, expected a string or an integer (pandas: read the "
+                      "column with dtype=str or 'Int64')"));
+  }
+  const auto bytes =
+      nb::steal<nb::bytes>(PyUnicode_AsEncodedString(cell.name().ptr(), "utf-8", "surrogatepass"));
+  if (!bytes.is_valid()) nb::raise_python_error();
+  return {bytes.c_str(), bytes.size()};
+}
+
+// The usual rows, which have no names.
+bool is_plain_row(nb::handle row) {
+  PyObject* o = row.ptr();
+  return PyUnicode_Check(o) != 0 || PyTuple_CheckExact(o) != 0 || PyList_CheckExact(o) != 0 ||
+         PyLong_Check(o) != 0 || PyFloat_Check(o) != 0 || row.is_none();
+}
+
+// A string, or the items of a row, as texts.
+std::vector<std::string> cells_of(const char* op, const char* what, nb::handle row) {
+  if (!is_listing(row)) return {cell_of(op, what, row)};
+  std::vector<std::string> out;
+  for (nb::handle cell : row) out.push_back(cell_of(op, what, cell));
+  return out;
+}
+
+/// Reads one argument of a classifier's call. Frames and rows with names go through
+/// spiraltorch._columns, which puts their columns in the order of the training.
+class InputReader {
+ public:
+  InputReader(const char* op, const char* what, const st::PathClassifier& classifier,
+              std::vector<std::string> st::PathColumnNames::*trained)
+      : op_(op), what_(what), classifier_(classifier), trained_(trained) {}
+
+  [[nodiscard]] std::vector<std::string> row(nb::handle given) {
+    if (is_plain_row(given)) return cells_of(op_, what_, given);
+    return cells_of(op_, what_, arranged("row", given));
+  }
+
+  [[nodiscard]] st::TextRows rows(nb::handle given) {
+    const nb::object all = arranged("rows", given);
+    if (!is_listing(all)) refuse_type(op_, what_, given, "a list with an item for each text");
+    st::TextRows out;
+    for (nb::handle one : all) {
+      if (PyErr_CheckSignals() != 0) nb::raise_python_error();
+      out.add_row();
+      for (const std::string& cell : row(one)) out.add_cell(cell);
+    }
+    return out;
+  }
+
+  [[nodiscard]] std::optional<st::Tensor> numbers(nb::handle given) {
+    if (given.is_none()) return {};
+    if (const st::Tensor* tensor = tensor_in(given)) return *tensor;
+    auto out = try_tensor_like(arranged("numbers", given));
+    if (!out) fail_type(op_, given, "features as a Tensor, an array or a data frame");
+    return out;
+  }
+
+  /// The names of the columns that were read, in order; empty if they had none.
+  [[nodiscard]] std::vector<std::string> names() const {
+    if (!matcher_.is_valid()) return {};
+    return cells_of(op_, what_, matcher_.attr("names"));
+  }
+
+ private:
+  [[nodiscard]] nb::object arranged(const char* method, nb::handle given) {
+    if (!matcher_.is_valid()) {
+      const st::PathColumnNames names = classifier_.column_names();
+      matcher_ = nb::module_::import_("spiraltorch._columns")
+                     .attr("ColumnMatcher")(op_, what_, names.*trained_);
+    }
+    return matcher_.attr(method)(given);
+  }
+
+  const char *op_, *what_;
+  st::PathClassifier classifier_;
+  std::vector<std::string> st::PathColumnNames::*trained_;
+  nb::object matcher_;  // created on first use
+};
+
+struct Inputs {
+  Inputs(const char* op, const st::PathClassifier& classifier)
+      : texts(op, "texts", classifier, &st::PathColumnNames::text),
+        labels(op, "labels", classifier, &st::PathColumnNames::label),
+        features(op, "features", classifier, &st::PathColumnNames::features) {}
+  InputReader texts, labels, features;
+};
 
 std::vector<std::string> column_names(const char* op, const char* what, nb::handle names) {
   return names.is_none() ? std::vector<std::string>() : cells_of(op, what, names);
@@ -413,10 +538,161 @@ void bind_storing(Class& c) {
       "__deepcopy__", [](const PathClassifier& self, GivenMemo) { return self; }, "memo"_a);
 }
 
+void bind_answer(nb::module_& m) {
+  using State = std::tuple<std::vector<std::string>, std::vector<double>, double, bool>;
+  using LabelledState = std::tuple<State, std::vector<std::string>, bool>;
+  nb::class_<PathAnswer>(m, "PathAnswer", "The predicted path of a text.")
+      .def_prop_ro(
+          "path",
+          [](const PathAnswer& a) {
+            return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.path)));
+          },
+          "The nodes from the top; empty if no level reaches the threshold.")
+      .def_prop_ro(
+          "labels",
+          [](const PathAnswer& a) {
+            return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.labels)));
+          },
+          "The labels of the path's nodes; a node without one has its id.")
+      .def_prop_ro(
+          "confidences",
+          [](const PathAnswer& a) {
+            return Result<"tuple[float, ...]">(nb::tuple(nb::cast(a.confidences)));
+          },
+          "For each level, the probability that the text belongs there or below.")
+      .def_ro("confidence", &PathAnswer::confidence,
+              "The confidence of the class if `complete`, else of the last level; 0 without one.")
+      .def_ro("complete", &PathAnswer::complete,
+              "Whether the path names a class, and the threshold did not shorten it.")
+      .def_ro("calibrated", &PathAnswer::calibrated,
+              "False if too few texts were held out; confidences then only rank the classes.")
+      .def("__repr__", &PathAnswer::repr)
+      .def("__getstate__",
+           [](const PathAnswer& a) {
+             return LabelledState({a.path, a.confidences, a.confidence, a.complete}, a.labels,
+                                  a.calibrated);
+           })
+      .def("__setstate__",
+           [](PathAnswer& self, const LabelledState& state) {
+             const auto& [path, confidences, confidence, complete] = std::get<0>(state);
+             new (&self) PathAnswer{path,     confidences,        confidence,
+                                    complete, std::get<1>(state), std::get<2>(state)};
+           })
+      .def("__setstate__", [](PathAnswer& self, const State& state) {  // older pickles
+        const auto& [path, confidences, confidence, complete] = state;
+        new (&self) PathAnswer{path, confidences, confidence, complete, path};
+      });
+}
+
+Result<"list[tuple[str, ...]]"> paths_of(const PathAnswers& answers) {
+  std::unordered_map<std::int64_t, nb::object> made;
+  nb::list out;
+  for (const std::int64_t node : answers.nodes()) {
+    nb::object& path = made[node];
+    if (!path.is_valid()) {
+      path = nb::tuple(nb::cast(answers[static_cast<std::int64_t>(out.size())].path));
+    }
+    out.append(path);
+  }
+  return {out};
+}
+
+void bind_answers(nb::module_& m) {
+  nb::class_<PathAnswers>(m, "PathAnswers", "The predictions for many texts.")
+      .def_prop_ro("paths", paths_of, "For each text its path.")
+      .def_prop_ro("confidences", &PathAnswers::confidences,
+                   "For each text its prediction's `confidence`.")
+      .def_prop_ro("nodes", &PathAnswers::nodes,
+                   "For each text a number of its path; the empty path has 0.")
+      .def(
+          "__getitem__",
+          [](const PathAnswers& all, std::int64_t row) {
+            return all[row < 0 && row >= -all.size() ? row + all.size() : row];
+          },
+          "row"_a)
+      .def("__iter__",
+           [](nb::handle_t<PathAnswers> self) {
+             return Result<"collections.abc.Iterator[PathAnswer]">(
+                 nb::steal(PySeqIter_New(self.ptr())));
+           })
+      .def("__len__", &PathAnswers::size)
+      .def("__repr__", &PathAnswers::repr);
+}
+
+void bind_scores(nb::class_<PathReport>& c) {
+  c.def_ro("accuracy", &PathReport::accuracy,
+           "The fraction of the texts whose whole path is correct.");
+  c.def_ro("distance", &PathReport::distance,
+           "The mean number of edges between prediction and label.");
+  c.def_ro("calibration_error", &PathReport::calibration_error,
+           "How far confidence and accuracy are apart, on average over ten ranges of confidence.");
+  c.def_ro("levels", &PathReport::levels, "Accuracy down to each level, of labels that reach it.");
+  c.def_ro("precision_at", &PathReport::precision_at,
+           "With several labels: precision at k = 1 to 10.");
+  c.def_ro("recall_at", &PathReport::recall_at, "With several labels: recall at k = 1 to 10.");
+  c.def_ro("f1", &PathReport::f1, "With several labels: the micro-averaged F1 at the threshold.");
+}
+
+void bind_path_report(nb::module_& m) {
+  auto c = nb::class_<PathReport>(
+      m, "PathReport", "How well a PathClassifier classifies texts whose labels are known.");
+  c.def_ro("learnt", &PathReport::learnt,
+           "The number of training texts; 0 in a report of `evaluate`.");
+  c.def_ro("tested", &PathReport::tested, "The number of evaluated texts.");
+  c.def_ro("skipped", &PathReport::skipped, "Rows without a label, or of weight 0.");
+  c.def_ro("classes", &PathReport::classes, "The number of the classifier's classes.");
+  c.def_ro("untested_classes", &PathReport::untested_classes, "Classes without a tested text.");
+  c.def_ro("single_text_classes", &PathReport::single_text_classes,
+           "Classes with one distinct text in this training, which is never held out.");
+  c.def_ro("single_text_share", &PathReport::single_text_share,
+           "Fraction of the training's texts in those classes.");
+  c.def_ro("from_names", &PathReport::from_names,
+           "Leaves trained on their names; not counted in `learnt`.");
+  c.def_ro("unknown_labels", &PathReport::unknown_labels,
+           "Tested texts whose label is no class; they count as errors.");
+  c.def_ro("weighted_training", &PathReport::weighted_training,
+           "Whether texts had unequal weights; the metrics are unweighted.");
+  bind_scores(c);
+  c.def_ro("labels", &PathReport::labels, "By id, the labels of the hierarchy's nodes.");
+  const auto add_list = [&c](const char* name, const char* about) {
+    c.def_prop_ro(
+        name,
+        [name](const PathReport& report) {
+          const nb::object all = nb::module_::import_("json").attr("loads")(report.json());
+          return Result<"list[dict[str, typing.Any]]">(nb::object(all[name]));
+        },
+        about);
+  };
+  add_list("sure",
+           "For several confidence thresholds (key `sure`): the fractions `answered` and "
+           "`complete`, and the accuracy `right`.");
+  add_list("confusions", "Classes most mixed up: `first`, `second`, `texts`.");
+  add_list("suspects",
+           "Suspected label errors: `row`, `text`, `label`, `answer`, `label_confidence`, "
+           "`confidence`.");
+  add_list(
+      "nodes",
+      "Each node's `path`, its `texts`, and the number that are correct down to it (`right`).");
+  c.def("text", &PathReport::text, "The report as text.");
+  c.def("json", &PathReport::json, "The report as JSON.");
+  c.def("svg", &PathReport::svg, "The tree, coloured by accuracy.");
+  c.def(
+      "save",
+      [](const PathReport& report, GivenPath path) {
+        const std::string file = path_of(path);
+        const Unlock unlock;
+        report.save(file);
+      },
+      "path"_a, "Writes `json()` or `svg()` to a name that ends so, else `text()`.");
+  c.def("__repr__", &PathReport::text);
+}
+
 }  // namespace
 
 void bind_classify(nb::module_& m) {
-  bind_classify_results(m);
+  bind_answer(m);
+  bind_answers(m);
+  bind_path_report(m);
   Class c(m, "PathClassifier",
           "A hierarchical text classifier: trains on labelled texts, and predicts a path in a "
           "taxonomy with a confidence for each level.");

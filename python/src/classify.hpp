@@ -4,4 +4,3 @@
 #include "bind.hpp"
 
 void bind_classify(nb::module_& m);
-void bind_classify_results(nb::module_& m);

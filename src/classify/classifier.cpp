@@ -4,7 +4,6 @@
 #include "base/long_call.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
-#include "classify/columns.hpp"
 #include "classify/scorer.hpp"
 #include "classify/training.hpp"
 #include "spiraltorch/base/error.hpp"

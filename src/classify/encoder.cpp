@@ -3,6 +3,13 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <memory>
+#include <utility>
+
+#include "base/long_call.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::classify {
 namespace {
@@ -12,6 +19,196 @@ constexpr float kTermsLength = 2.0F;
 constexpr float kLargestMeanSquare = 16.0F;
 constexpr float kBiasInput = 0.5F;
 constexpr double kMostDeviations = 8.0;
+
+constexpr std::size_t kLeastCounted = 4000000;
+constexpr std::size_t kMostWordBytes = 2000000;  // limit on a column's words with precomputed sums
+constexpr std::size_t kLongestSummedWord = 100;
+// N-grams that occur in one text only are retained if the total is at most this.
+constexpr std::size_t kFewNgrams = 100000;
+
+// Document frequencies in bounded memory. When it is full, the rarer half is dropped.
+class KeyCounts {
+ public:
+  explicit KeyCounts(std::size_t room) : room_(room) {}
+
+  void add_text(const Keys& keys) {
+    ++text_;
+    index_.prefetch(keys);
+    for (const Key key : keys) {
+      const std::uint32_t number = index_.add(key);
+      if (number == counts_.size()) counts_.push_back({0, 0});
+      Count& count = counts_[number];
+      count.texts += std::exchange(count.last, text_) != text_ ? 1U : 0U;
+    }
+    if (size() < room_) return;
+    const auto retained = frequent(1);
+    index_ = {};
+    counts_.clear();
+    for (const auto& [texts, key] : std::span(retained).first(room_ / 2)) {
+      index_.add(key);
+      counts_.push_back({texts, 0});
+    }
+  }
+
+  [[nodiscard]] std::size_t size() const { return counts_.size(); }
+  [[nodiscard]] bool has(Key key) const { return index_.find(key) != KeyIndex::kAbsent; }
+  [[nodiscard]] std::uint32_t texts(Key key) const {
+    return has(key) ? counts_[index_.find(key)].texts : 0;
+  }
+
+  // Counts and keys, the most frequent first.
+  [[nodiscard]] std::vector<std::pair<std::uint32_t, Key>> frequent(std::uint32_t least) const {
+    std::vector<std::pair<std::uint32_t, Key>> out;
+    for (std::size_t i = 0; i < size(); ++i) {
+      if (counts_[i].texts >= least) out.emplace_back(counts_[i].texts, index_.keys()[i]);
+    }
+    std::stable_sort(out.begin(), out.end(), [](auto a, auto b) { return a.first > b.first; });
+    return out;
+  }
+
+ private:
+  struct Count {
+    std::uint32_t texts, last;
+  };
+  std::size_t room_;
+  KeyIndex index_;
+  std::vector<Count> counts_;
+  std::uint32_t text_ = 0;
+};
+
+template <class F>
+void each_learnt(const Corpus& corpus, F&& f) {
+  LongCall call("count", static_cast<std::int64_t>(corpus.size() - corpus.held()));
+  Item item;
+  corpus.each(Corpus::Part::learnt, [&](std::span<const Record> records) {
+    for (const Record& record : records) {
+      check_interrupt();
+      record.unpack(item);
+      f(item, record.facts);
+      call.advance();
+    }
+  });
+}
+
+// Counts n-grams, and also appends recurring words to those that get precomputed sums.
+KeyCounts count_ngrams(const Corpus& corpus, std::size_t room, Vocabulary& vocabulary,
+                       KeyIndex& of_names) {
+  KeyCounts counts(room);
+  Words words;
+  Keys keys;
+  KeyIndex listed;
+  for (const Key key : std::span(vocabulary.index.keys()).subspan(vocabulary.ngrams)) {
+    listed.add(key);
+  }
+  each_learnt(corpus, [&](const Item& item, const Facts& facts) {
+    keys.clear();
+    for (std::size_t column = 0; column < item.cells.size(); ++column) {
+      std::string& list = vocabulary.words[column];
+      words.read(item.cells[column], column);
+      words.add_pairs(keys);
+      for (std::size_t i = 0; i < words.size(); ++i) {
+        words.add_parts(i, keys);
+        if (list.size() < kMostWordBytes && listed.find(words.sum_key(i)) == KeyIndex::kAbsent &&
+            counts.has(words.key(i))) {
+          const std::string word = words.spelling(i);
+          if (word.size() > kLongestSummedWord) continue;
+          listed.add(words.sum_key(i));
+          list.append(word).push_back(' ');
+        }
+      }
+    }
+    counts.add_text(keys);
+    if (facts.row >= 0) return;
+    for (const Key key : keys) of_names.add(key);
+  });
+  return counts;
+}
+
+// The candidate n-grams for the vocabulary, beginning with the model's.
+class Candidates {
+ public:
+  explicit Candidates(const Model& model) : texts_(static_cast<double>(model.texts)) {
+    const Vocabulary& v = model.vocabulary;
+    for (std::size_t i = 0; i < v.ngrams; ++i) add_weighted(v.index.keys()[i], v.weights[i]);
+  }
+
+  [[nodiscard]] std::size_t size() const { return all_.size(); }
+  [[nodiscard]] bool has(Key key) const { return index_.find(key) != KeyIndex::kAbsent; }
+
+  // A known n-gram keeps its weight.
+  void add(Key key, std::uint32_t texts, bool is_preferred) {
+    const auto weight = static_cast<float>(1.0 + std::log((texts_ + 1.0) / (texts + 1.0)));
+    float& rarity = add_weighted(key, weight).rarity;
+    rarity = is_preferred ? 0.0F : std::min(rarity, weight);
+  }
+
+  // The rarest n-gram comes last, and unknown ones get its weight.
+  void move_into(Vocabulary& v, std::size_t most) {
+    if (size() > most) {
+      std::ranges::stable_sort(all_, {}, &Ngram::rarity);
+      all_.resize(most);
+      std::ranges::stable_sort(all_, {}, &Ngram::weight);
+      index_ = {};
+      for (const Ngram& ngram : all_) index_.add(ngram.key);
+    }
+    v.index = std::move(index_);
+    v.weights.clear();
+    for (const Ngram& ngram : all_) v.weights.push_back(ngram.weight);
+    v.ngrams = size();
+  }
+
+ private:
+  struct Ngram {
+    Key key;
+    float weight, rarity;
+  };
+  Ngram& add_weighted(Key key, float weight) {
+    const std::uint32_t number = index_.add(key);
+    if (number == size()) all_.push_back({key, weight, weight});
+    return all_[number];
+  }
+
+  double texts_;
+  KeyIndex index_;
+  std::vector<Ngram> all_;
+};
+
+std::int64_t count_absent(const Vocabulary& v, std::span<const Key> keys) {
+  return std::count_if(keys.begin(), keys.end(),
+                       [&](Key key) { return v.index.find(key) == KeyIndex::kAbsent; });
+}
+
+Numbers word_sums(const Numbers& rows, std::size_t dim, Vocabulary& vocabulary) {
+  const Encoder encoder(vocabulary);
+  Numbers out;
+  Words word;
+  for (std::size_t column = 0; column < vocabulary.columns(); ++column) {
+    for (std::string_view rest = vocabulary.words[column]; !rest.empty();) {
+      check_interrupt();
+      const std::size_t bytes = std::min(rest.find(' '), rest.size() - 1) + 1;
+      word.read(rest.substr(0, bytes), column);
+      rest.remove_prefix(bytes);
+      if (word.size() != 1 || vocabulary.index.find(word.sum_key(0)) != KeyIndex::kAbsent) continue;
+      Keys keys;
+      std::vector<Term> terms;
+      word.add_parts(0, keys);
+      const float unknown = encoder.look_up(keys, terms);
+      vocabulary.index.add(word.sum_key(0));
+      vocabulary.weights.push_back(rescale(terms, unknown, 1.0F));
+      out.resize(out.size() + dim);
+      kernels().floats.sum(rows.data(), dim, terms, &out[out.size() - dim]);
+    }
+  }
+  return out;
+}
+
+StoredLayer stored(Layer layer, const Numbers& more) {
+  const auto rows =
+      std::make_shared<std::vector<Half, OnCacheLines<Half>>>(layer.rows.size() + more.size());
+  kernels().narrow(layer.rows, rows->data());
+  kernels().narrow(more, rows->data() + layer.rows.size());
+  return {*rows, std::move(layer.squares), rows};
+}
 
 }  // namespace
 
@@ -97,6 +294,64 @@ void Encoder::encode(const Item& item, std::vector<Term>& terms, Dropout dropout
     terms.push_back(
         {i, static_cast<float>(each * std::clamp(deviations, -kMostDeviations, kMostDeviations))});
   }
+}
+
+// Computes the features' means and deviations (Welford 1962).
+void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vocabulary) {
+  if (features == 0) return;
+  std::vector<double> means(features), squares(features);
+  double count = 0.0;
+  each_learnt(corpus, [&](const Item& item, const Facts&) {
+    if (!item.features.empty()) ++count;
+    for (std::size_t i = 0; i < item.features.size(); ++i) {
+      const double step = item.features[i] - means[i];
+      means[i] += step / count;
+      squares[i] += step * (item.features[i] - means[i]);
+    }
+  });
+  for (std::size_t i = 0; i < features; ++i) {
+    const double scale = squares[i] > 0.0 ? std::min(std::sqrt(count / squares[i]), 1e30) : 0.0;
+    vocabulary.feature_means.push_back(static_cast<float>(means[i]));
+    vocabulary.feature_scales.push_back(static_cast<float>(scale));
+  }
+}
+
+void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& model) {
+  Vocabulary& v = model.vocabulary;
+  KeyIndex of_names;
+  const KeyCounts counts = count_ngrams(corpus, std::max(kLeastCounted, 2 * most), v, of_names);
+  const Keys old(v.index.keys().begin(),
+                 v.index.keys().begin() + static_cast<std::ptrdiff_t>(v.ngrams));
+  Candidates candidates(model);
+  const bool keeps_single = counts.size() <= kFewNgrams;
+  for (const auto& [texts, key] : counts.frequent(keeps_single ? 1 : 2)) {
+    if (candidates.size() <= old.size() + most || candidates.has(key)) {
+      candidates.add(key, texts, false);
+    }
+  }
+  for (std::size_t i = 0; i < of_names.size(); ++i) {
+    const Key key = of_names.keys()[i];
+    candidates.add(key, std::max(counts.texts(key), 1U), i < most / 2);
+  }
+  const bool is_full = candidates.size() > most;
+  candidates.move_into(v, most);
+  if (op == nullptr) return;
+  if (is_full && !old.empty()) {
+    warn(text(op, ": the vocabulary is full (ngrams=", most, "): ", count_absent(v, old),
+              " rare n-grams were replaced by more frequent new ones, and rarer new ones are left "
+              "out; to keep all, train a new classifier with a larger ngrams"));
+  }
+  if (const std::int64_t lost = count_absent(v, of_names.keys()); lost > 0) {
+    warn(text(op, ": ngrams=", most, " has no room for ", lost,
+              " n-grams of the names of leaves without texts; raise it"));
+  }
+}
+
+void store_layers(Layers layers, Model& model) {
+  const Numbers sums = word_sums(layers.inputs.rows, model.dim, model.vocabulary);
+  model.inputs = stored(std::move(layers.inputs), sums);
+  model.outputs = stored(std::move(layers.outputs), {});
+  model.lay_panels();
 }
 
 }  // namespace spiraltorch::classify

@@ -1,11 +1,12 @@
-// Turns a text into weighted rows of the classifier's first layer.
+// The classifier's n-gram layer: its vocabulary, and texts as weighted rows of it.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
 
-#include "classify/model.hpp"
+#include "classify/corpus.hpp"
 
 namespace spiraltorch::classify {
 
@@ -43,5 +44,17 @@ float rescale(std::span<Term> terms, float unknown, float length);
 /// Turns the sum of an item's terms into its vector. The first coordinate becomes a constant, which
 /// gives each output a bias. The norm is bounded, for repetitive texts.
 void finish_vector(std::span<float> sum);
+
+/// Means and deviations of the features.
+void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vocabulary);
+
+/// Drops the sums of words, and adds the corpus's n-grams. Of more than `most`, old and new, the
+/// most frequent stay, and up to half as many of those of leaves' names. Without `op` it does not
+/// warn.
+void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& model);
+
+/// Stores the trained rows in the model in half precision, and precomputes for each known word the
+/// sum of its n-grams' rows. A text then needs one row for each word and each word pair.
+void store_layers(Layers layers, Model& model);
 
 }  // namespace spiraltorch::classify

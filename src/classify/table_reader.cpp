@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "base/shown.hpp"
-#include "classify/columns.hpp"
+#include "classify/model.hpp"
 #include "io/bytes.hpp"
 #include "io/encoding.hpp"
 #include "io/formats.hpp"
@@ -22,6 +25,79 @@
 
 namespace spiraltorch::classify {
 namespace {
+
+using ColumnList = std::vector<std::string>;
+
+bool has_column(const ColumnList& names, const std::string& name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+ColumnList expanded(const ColumnList& patterns, const ColumnList& header,
+                    const ColumnList& excluded) {
+  ColumnList out;
+  for (const std::string_view pattern : patterns) {
+    const std::size_t before = out.size();
+    for (const std::string& name : header) {
+      if (pattern.ends_with('*') && name.starts_with(pattern.substr(0, pattern.size() - 1)) &&
+          !has_column(excluded, name)) {
+        out.push_back(name);
+      }
+    }
+    if (out.size() == before) out.emplace_back(pattern);
+  }
+  return out;
+}
+
+// Puts each trained column of `given` at its trained position; the others fill the rest in their
+// order. An empty list becomes the trained one.
+void match_inputs(const ColumnList& trained, ColumnList& given) {
+  if (given.empty()) given = trained;
+  if (given.size() != trained.size()) return;
+  ColumnList rest = given;
+  std::vector<std::size_t> open;
+  for (std::size_t i = 0; i < trained.size(); ++i) {
+    const auto found = std::find(rest.begin(), rest.end(), trained[i]);
+    if (found == rest.end()) {
+      open.push_back(i);
+    } else {
+      given[i] = trained[i];
+      rest.erase(found);
+    }
+  }
+  for (std::size_t i = 0; i < open.size(); ++i) given[open[i]] = rest[i];
+}
+
+// Sorts the trained columns of `given` into their trained order. Labels may have more or fewer
+// levels than before.
+void match_levels(const ColumnList& trained, ColumnList& given) {
+  ColumnList known = given;
+  std::erase_if(known, [&](const std::string& name) { return !has_column(trained, name); });
+  std::stable_sort(known.begin(), known.end(), [&](const std::string& a, const std::string& b) {
+    return std::find(trained.begin(), trained.end(), a) <
+           std::find(trained.begin(), trained.end(), b);
+  });
+  auto next = known.begin();
+  for (std::string& name : given) {
+    if (has_column(trained, name)) name = *next++;
+  }
+}
+
+// The features with patterns such as "e*" expanded over `header`. A pattern skips the columns of
+// text, label and weight; if it covers the features of `model`, it selects exactly those.
+ColumnList expanded_features(const PathColumns& columns, const ColumnList& header,
+                             const Model* model) {
+  ColumnList excluded = columns.text;
+  excluded.insert(excluded.end(), columns.label.begin(), columns.label.end());
+  if (columns.weight) excluded.push_back(*columns.weight);
+  if (model == nullptr) return expanded(columns.features, header, excluded);
+  const ColumnList& trained = model->feature_columns;
+  const ColumnList all = expanded(columns.features, header, {});
+  if (all != columns.features && !trained.empty() && io::has_titles(all, trained)) return trained;
+  excluded.insert(excluded.end(), model->label_columns.begin(), model->label_columns.end());
+  ColumnList out = expanded(columns.features, header, excluded);
+  match_inputs(trained, out);
+  return out;
+}
 
 // Empty rows above the header are no rows of the table.
 bool next_with_value(io::Table& table) {

@@ -1,27 +1,42 @@
 #include "classify/training.hpp"
 
 #include <algorithm>
+#include <charconv>
+#include <chrono>
 #include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <filesystem>
+#include <optional>
 #include <set>
+#include <string>
+#include <system_error>
 #include <utility>
+#include <vector>
 
 #include "base/checksum.hpp"
+#include "base/json.hpp"
 #include "base/long_call.hpp"
 #include "base/process_limits.hpp"
+#include "base/shown.hpp"
+#include "base/small_letters.hpp"
+#include "base/stored_arrays.hpp"
 #include "classify/calibration.hpp"
-#include "classify/checkpoint.hpp"
 #include "classify/corpus.hpp"
-#include "classify/indicators.hpp"
-#include "classify/multilabel.hpp"
+#include "classify/encoder.hpp"
+#include "classify/model.hpp"
 #include "classify/sentences.hpp"
 #include "classify/step.hpp"
-#include "classify/vocabulary.hpp"
+#include "io/number.hpp"
+#include "io/table_head.hpp"
 #include "semantic/vectors.hpp"  //KNOB
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "system/file.hpp"
 
 namespace spiraltorch::classify {
 namespace {
@@ -31,6 +46,123 @@ constexpr std::size_t kFewTexts = 20000;  // below it, more than 5 % are held ou
 // Texts with more words are documents, of which a pass reads about half this many. Tuned on
 // Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
+
+constexpr std::size_t kInspectedRows = 1000;  // columns of ids may also begin with 0 and 1
+
+std::optional<bool> indicator_of(std::string_view cell) {
+  const std::string word = small_letters(std::string(io::trimmed(cell)));
+  if (word.empty() || word == "0" || word == "0.0" || word == "false") return false;
+  if (word == "1" || word == "1.0" || word == "true") return true;
+  return {};
+}
+
+// Labels that are given as an indicator matrix: a column of 0 and 1 for each label.
+
+/// A task's examples. If its first rows are an indicator matrix, each gets the labels of its ones.
+class IndicatorReader {
+ public:
+  explicit IndicatorReader(const Task& task) : task_(task) {
+    if (!buffer_indicators()) return;
+    if (task.options.multilabel) {
+      name_columns(buffered_[0].label.size());
+    } else {
+      warn(text(task.op,
+                ": the label columns hold only 0 and 1, and are read as levels; for an indicator "
+                "matrix, pass multilabel=True (--multilabel)"));
+    }
+  }
+
+  /// False at the end. The example's texts are valid until the next call.
+  bool next(Example& out) {
+    if (!buffered_.empty()) {
+      current_ = std::move(buffered_.front());
+      buffered_.pop_front();
+      out = {{{current_.cells.begin(), current_.cells.end()}, current_.features},
+             {current_.label.begin(), current_.label.end()},
+             current_.weight};
+    } else if (!has_more_ || !task_.next(out)) {
+      return false;
+    }
+    if (labels_.empty()) return true;
+    require(out.label.size() == labels_.size(), Errc::length_mismatch, task_.op,
+            "labels: the rows of the indicator matrix differ in length");
+    for (std::size_t i = 0; i < labels_.size(); ++i) {
+      const std::optional<bool> is_set = indicator_of(out.label[i]);
+      if (!is_set) {
+        fail(Errc::invalid_value, task_.op,
+             text("label of row ", row_, ": got '", shown(out.label[i]),
+                  "', expected 0 or 1, since the rows above are an indicator matrix"));
+      }
+      out.label[i] = *is_set ? std::string_view(labels_[i]) : std::string_view();
+    }
+    ++row_;
+    return true;
+  }
+
+  /// For each column of the matrix a cell that holds its label. Empty if there is no matrix.
+  [[nodiscard]] const std::vector<std::string>& labels() const { return labels_; }
+
+ private:
+  struct Row {
+    std::vector<std::string> cells, label;
+    std::vector<float> features;
+    double weight;
+  };
+  // Whether the first rows are an indicator matrix.
+  [[nodiscard]] bool buffer_indicators() {
+    bool has_values = false;
+    for (Example row; buffered_.size() < kInspectedRows;) {
+      has_more_ = task_.next(row);
+      if (!has_more_) break;
+      buffered_.push_back({{row.item.cells.begin(), row.item.cells.end()},
+                           {row.label.begin(), row.label.end()},
+                           row.item.features,
+                           row.weight});
+      if (row.label.size() < 2 || row.label.size() != buffered_[0].label.size()) return false;
+      for (const std::string_view cell : row.label) {
+        if (!indicator_of(cell)) return false;
+        has_values = has_values || !cell.empty();
+      }
+    }
+    return has_values;
+  }
+
+  // Columns without names have those of the training, or else their numbers.
+  void name_columns(std::size_t count) {
+    std::vector<std::string> names = task_.label_columns;
+    const Model* before = task_.before;
+    std::set<std::string_view> nodes;
+    if (before != nullptr) nodes.insert(before->tree.names.begin(), before->tree.names.end());
+    if (names.empty() && before != nullptr) names = before->label_columns;
+    if (names.empty() && !task_.fit.hierarchy) {
+      std::size_t known = 0;
+      while (names.size() < count)
+        known += nodes.count(names.emplace_back(std::to_string(names.size())));
+      if (before != nullptr && known < before->tree.classes()) names.clear();
+    }
+    // 0 and 1 may be ids: in the columns of the training, or if no row has one of them twice.
+    const auto has_repeats = [](const Row& row) {
+      return std::ranges::count(row.label, "0") > 1 || std::ranges::count(row.label, "1") > 1;
+    };
+    if (before != nullptr && nodes.contains("1") && (names.empty() || !nodes.contains(names[0])) &&
+        (std::ranges::none_of(buffered_, has_repeats) ||
+         (!names.empty() && std::ranges::count(before->label_columns, names[0]) > 0))) {
+      return;
+    }
+    require(
+        names.size() == count, Errc::invalid_value, task_.op,
+        text("labels: the ", count,
+             " columns of the indicator matrix need names: pass a data frame, or column_names"));
+    for (const std::string& name : names) labels_.push_back(Json::array({name}).dump());
+  }
+
+  const Task& task_;
+  std::deque<Row> buffered_;
+  Row current_{};
+  std::vector<std::string> labels_;
+  std::int64_t row_ = 0;
+  bool has_more_ = true;
+};
 
 // Validates the training rows and finds their nodes. After them, it yields the names of leaves
 // without texts.
@@ -181,6 +313,78 @@ class Intake {
   std::int64_t rows_ = 0, unlabelled_ = 0, first_unlabelled_ = 0;
   double mean_weight_ = 0.0;
   bool has_rows_ = true;
+};
+
+constexpr const char* kCheckpointFormat = "spiraltorch.filing-checkpoint/1";
+
+/// Saves the layers of a running training, if its options name a file. Everything else follows from
+/// the texts and options, whose hash is `identity`.
+class Checkpoint {
+ public:
+  Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity)
+      : op_(op), options_(options), identity_(identity) {}
+
+  /// Loads the layers from the file, or starts a new file. Returns the number of texts that were
+  /// already processed.
+  [[nodiscard]] std::size_t resume(Layers& layers) {
+    if (!options_.checkpoint) return 0;
+    const std::string& path = *options_.checkpoint;
+    // the state from which an update starts
+    for (const Layer* first : {&layers.inputs, &layers.outputs}) {
+      identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
+    }
+    std::error_code unknown;
+    if (!std::filesystem::exists(system::path_of(path), unknown)) {
+      save(layers, 0);  // so that an unwritable path fails before the training
+      return 0;
+    }
+    const StoredArrays stored{op_, path,
+                              "a checkpoint of these texts and options: remove it, or name another",
+                              map_safetensors(op_, path)};
+    stored.need(stored.note("format") == kCheckpointFormat, "another kind of file");
+    stored.need(stored.note("identity") == hex_digits(identity_), "another training");
+    stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);
+    stored.copy("input_squares", layers.inputs.squares.size(), layers.inputs.squares);
+    stored.copy("outputs", layers.outputs.rows.size(), layers.outputs.rows);
+    stored.copy("output_squares", layers.outputs.squares.size(), layers.outputs.squares);
+    const std::string digits = stored.note("looks");
+    std::size_t looks = 0;
+    stored.need(
+        std::from_chars(digits.data(), digits.data() + digits.size(), looks).ec == std::errc(),
+        "no progress");
+    return looks;
+  }
+
+  void save(const Layers& layers, std::size_t looks) {
+    if (!options_.checkpoint) return;
+    const NoInterrupt whole;
+    write_safetensors(
+        op_, *options_.checkpoint,
+        {entry_of("inputs", layers.inputs.rows), entry_of("input_squares", layers.inputs.squares),
+         entry_of("outputs", layers.outputs.rows),
+         entry_of("output_squares", layers.outputs.squares)},
+        {{"format", kCheckpointFormat},
+         {"identity", hex_digits(identity_)},
+         {"looks", text(looks)},
+         {kSafetensorsChecksum, ""}});
+    saved_ = std::chrono::steady_clock::now();
+  }
+
+  [[nodiscard]] bool is_due() const {
+    const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - saved_;
+    return options_.checkpoint && passed.count() >= options_.checkpoint_seconds;
+  }
+
+  void remove() const {
+    std::error_code stays;  // a file that remains is harmless: the same training resumes from it
+    if (options_.checkpoint) std::filesystem::remove(system::path_of(*options_.checkpoint), stays);
+  }
+
+ private:
+  const char* op_;
+  const PathFitOptions& options_;
+  std::uint64_t identity_;
+  std::chrono::steady_clock::time_point saved_ = std::chrono::steady_clock::now();
 };
 
 // An update holds out no text that was learnt before.
@@ -448,6 +652,12 @@ PathReport evaluate(const Task& task) {
   PathReport out = report_on(*task.before, tree, corpus, task);
   out.skipped = intake.skipped;
   return out;
+}
+
+void store_names(const PathColumnNames& names, Model& model) {
+  if (!names.text.empty()) model.text_columns = names.text;
+  if (!names.features.empty()) model.feature_columns = names.features;
+  if (!io::has_titles(model.label_columns, names.label)) model.label_columns = names.label;
 }
 
 void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,

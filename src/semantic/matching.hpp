@@ -3,6 +3,7 @@
 // Matches two trees by a hidden Markov model on the source, whose states are the target's nodes.
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -21,21 +22,12 @@ struct MatchSide {
   TreeSpace space;
 };
 
-/// The similarity of row i of `a` and row j of `b`, at most 1.
-[[nodiscard]] float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b,
-                                    std::int32_t j);
-
 /// For each source id, the target ids sorted by posterior probability. `confirmed` has the known
 /// match of each source position, or 0. If the sides are encoded and turn out to be in different
-/// languages, the source's vectors are moved to the target's language.
+/// languages, the source's vectors are moved to the target's language. With a `threshold`, it
+/// returns the equivalences that reach it instead, with their similarities.
 [[nodiscard]] std::vector<RankedIds> match_trees(MatchSide& source, const MatchSide& target,
                                                  const std::vector<std::int32_t>& confirmed,
-                                                 bool is_encoded);
-
-/// For each source id, at most one target id with its similarity. `ranked` is from `match_trees`.
-[[nodiscard]] std::vector<RankedIds> equivalences(const MatchSide& source, const MatchSide& target,
-                                                  const std::vector<RankedIds>& ranked,
-                                                  const std::vector<std::int32_t>& confirmed,
-                                                  double threshold);
+                                                 bool is_encoded, std::optional<double> threshold);
 
 }  // namespace spiraltorch::semantic

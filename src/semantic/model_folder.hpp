@@ -2,11 +2,15 @@
 
 // The files of a pretrained model: in a folder of the user's, or in Hugging Face's cache.
 
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/json.hpp"
+#include "semantic/model_folder.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 
 namespace spiraltorch::semantic {
@@ -43,5 +47,20 @@ class ModelFolder {
  private:
   std::string name_, revision_, path_;
 };
+
+class Tokenizer {
+ public:
+  using Ids = std::vector<std::int64_t>;
+  virtual ~Tokenizer() = default;
+
+  /// At most `max_length` (>= 2) ids, of which the first and the last are special tokens.
+  [[nodiscard]] virtual Ids tokenize(std::string_view text, std::size_t max_length) const = 0;
+  [[nodiscard]] virtual std::int64_t largest_id() const = 0;
+  [[nodiscard]] virtual std::uint64_t checksum() const = 0;
+};
+
+/// WordPiece or Unigram. `json` is the folder's tokenizer.json, or an empty object.
+[[nodiscard]] std::unique_ptr<Tokenizer> read_tokenizer(const ModelFolder& folder,
+                                                        const Json& json);
 
 }  // namespace spiraltorch::semantic

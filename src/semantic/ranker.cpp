@@ -1,20 +1,30 @@
 #include "semantic/ranker.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
+#include <numeric>
 
 #include "base/json.hpp"
+#include "base/long_call.hpp"
 #include "semantic/resources.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/word_stream.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/linear.hpp"
 #include "spiraltorch/ops/loss.hpp"
+#include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
+#include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
+// The shipped rankers were trained on exactly these features: after a change, run
+// tools/train_ranker.py.
 namespace spiraltorch::semantic {
 namespace {
+
+constexpr float kExcluded = -9;
+constexpr float kNgramShare = 0.3F;  // in the rough score, beside the dense similarity
 
 constexpr std::int64_t kHiddenUnits = 64;
 constexpr std::int64_t kBatch = 64;
@@ -32,6 +42,228 @@ Tensor tensor_of(const Json& json, std::int64_t rows) {
 }
 
 }  // namespace
+
+// One similarity of a query to all nodes, summed up for children and for subtrees.
+struct Channel {
+  std::span<float> at_node;
+  std::vector<float> best_child, child_sum;
+  std::vector<double> before, votes_before;  // prefix sums of it and of exp(20 similarity)
+
+  void summarize(const Tree& tree) {
+    const std::size_t n = at_node.size();
+    best_child.assign(n, 0);
+    child_sum.assign(n, 0);
+    before.resize(n + 1);
+    votes_before.resize(n + 1);
+    for (std::size_t v = 0; v < n; ++v) {
+      const float s = at_node[v];
+      const std::size_t parent = at(tree.nodes[v].parent);
+      best_child[parent] = std::max(best_child[parent], s);
+      child_sum[parent] += s;
+      before[v + 1] = before[v] + s;
+      votes_before[v + 1] = votes_before[v] + (s == 0 ? 1 : std::exp(20 * s));
+    }
+  }
+  [[nodiscard]] double votes(std::int32_t begin, std::int32_t end) const {
+    return (votes_before[at(end)] - votes_before[at(begin)]) / votes_before.back();
+  }
+};
+
+// One query at a time, with memory that is reused.
+class CandidateFinder::Query {
+ public:
+  explicit Query(const CandidateFinder& finder)
+      : finder_(finder), tree_(finder.space_.tree), ngrams_(at(tree_.size())), rough_(ngrams_) {}
+
+  void start(const TextVectors& queries, std::int64_t row, std::int32_t hidden,
+             std::span<float> dense, std::span<const float> fit) {
+    sparse_ = &queries.sparse[at(row)];
+    words_ = queries.words[at(row)];
+    hidden_ = hidden;
+    fit_ = fit;
+    std::ranges::fill(ngrams_, 0.0F);
+    finder_.space_.index.add_products(*sparse_, 1, ngrams_);
+    channels_[0].at_node = dense;
+    channels_[1].at_node = ngrams_;
+    for (Channel& channel : channels_) {
+      std::fill_n(channel.at_node.begin() + hidden, hidden_size(), 0.0F);
+      channel.summarize(tree_);
+    }
+  }
+
+  [[nodiscard]] Shortlists::Query shortlist() {
+    const auto& [dense, ngrams] = channels_;
+    Shortlists::Query out;
+    for (std::int32_t v = 0; v < tree_.size(); ++v) {
+      const std::size_t i = at(v);
+      const float name = dense.at_node[i] + kNgramShare * ngrams.at_node[i];
+      const float family =
+          dense.best_child[i] + kNgramShare * ngrams.best_child[i] + child_mean(dense, v);
+      rough_[i] = fit_[i] + name + (children(v) > 0 ? family : name);
+      if (name > out.twin_similarity && !tree_.in_subtree(v, hidden_)) {
+        out.twin = v;
+        out.twin_similarity = name;
+      }
+    }
+    out.twin_similarity /= 1 + kNgramShare;
+    std::fill_n(rough_.begin() + hidden_, hidden_size(), kExcluded);
+    if (tree_[0].children == 1) rough_[0] = kExcluded;  // the only root stays the only one
+    out.candidates = best_positions(rough_, kCandidates);
+    std::erase_if(out.candidates, [&](std::int32_t v) { return rough_[at(v)] == kExcluded; });
+    out.parent = tree_[hidden_].parent;
+    out.parent_added = hidden_ > 0 && std::ranges::count(out.candidates, out.parent) == 0;
+    if (out.parent_added) out.candidates.back() = out.parent;
+    return out;
+  }
+
+  void write_features(std::int32_t v, float* out) const {
+    const auto put = [&out](auto... values) { ((*out++ = static_cast<float>(values)), ...); };
+    const std::int32_t above = tree_[v].parent, end = v + tree_[v].size;
+    const int descendants = tree_[v].size - 1 - (tree_.in_subtree(v, hidden_) ? hidden_size() : 0);
+    for (const Channel& c : channels_) {
+      double path = 0, child_votes = 0;
+      for (std::int32_t u = v; u > 0; u = tree_[u].parent) path += c.at_node[at(u)];
+      tree_.each_child(v, [&](std::int32_t child) { child_votes += c.votes(child, child + 1); });
+      for (const std::int32_t u : {v, above})
+        put(c.at_node[at(u)], c.best_child[at(u)], child_mean(c, u));
+      put(path / std::max(tree_[v].depth, 1),
+          (c.before[at(end)] - c.before[at(v + 1)]) / std::max(descendants, 1));
+      for (const double votes : {c.votes(v, v + 1), child_votes, c.votes(v, end)}) {
+        put(std::log(votes + 1e-4));
+      }
+    }
+    put(family_cosine(v), fit_[at(v)]);
+    put(std::log1p(children(v)), children(v) == 0, std::log1p(descendants),
+        std::log1p(children(above)), static_cast<float>(tree_[v].depth) / finder_.mean_depth_,
+        v == 0);
+    const TextVectors& nodes = finder_.space_.nodes;
+    const Overlap shared = overlap(nodes.sparse[at(v)], *sparse_);
+    const Words& words = nodes.words[at(v)];
+    put(shared.of_first, shared.of_second, words.last == words_.last,
+        std::clamp(words_.count - words.count, -kMostWords, kMostWords));
+    std::ranges::copy(sibling_features(v), out);
+  }
+
+ private:
+  static constexpr std::int32_t kMostWords = 8;  // of a difference in length
+
+  [[nodiscard]] std::int32_t hidden_size() const { return hidden_ > 0 ? tree_[hidden_].size : 0; }
+  [[nodiscard]] std::int32_t children(std::int32_t v) const {
+    return tree_[v].children - (hidden_ > 0 && tree_[hidden_].parent == v ? 1 : 0);
+  }
+  [[nodiscard]] float child_mean(const Channel& channel, std::int32_t v) const {
+    return channel.child_sum[at(v)] / static_cast<float>(std::max(children(v), 1));
+  }
+
+  // The cosine between the query and the sum of a node's children.
+  [[nodiscard]] float family_cosine(std::int32_t v) const {
+    const std::span<const float> sum = Rows(finder_.families_)[v];
+    float squares = dot(sum, sum);
+    if (children(v) < tree_[v].children) {
+      const std::span<const float> own = Rows(finder_.space_.nodes.dense)[hidden_];
+      squares += dot(own, own) - 2 * dot(own, sum);
+    }
+    return channels_[0].child_sum[at(v)] / std::sqrt(std::max(squares, 1e-3F));
+  }
+
+  // How the query resembles the children that would be its siblings.
+  [[nodiscard]] std::array<float, 5> sibling_features(std::int32_t v) const {
+    float same_last = 0, same_first = 0, lengths = 0, best = -1, second = -1, worst = 1;
+    tree_.each_child(v, [&](std::int32_t child) {
+      if (child == hidden_) return;
+      const Words& words = finder_.space_.nodes.words[at(child)];
+      same_last += words.last == words_.last ? 1 : 0;
+      same_first += words.first == words_.first ? 1 : 0;
+      lengths += static_cast<float>(words.count);
+      const float s = channels_[0].at_node[at(child)];
+      second = std::max(second, std::min(best, s));
+      best = std::max(best, s);
+      worst = std::min(worst, s);
+    });
+    const auto n = static_cast<float>(children(v));
+    if (n == 0) return {};
+    const float length_difference = std::abs(lengths / n - static_cast<float>(words_.count));
+    return {same_last / (n + 1), same_first / (n + 1), n > 1 ? second : 0, worst,
+            std::min<float>(length_difference, kMostWords)};
+  }
+
+  const CandidateFinder& finder_;
+  const Tree& tree_;
+  std::vector<float> ngrams_, rough_;
+  std::array<Channel, 2> channels_{};
+  std::span<const float> fit_{};
+  const SparseVector* sparse_ = nullptr;
+  Words words_{};
+  std::int32_t hidden_ = 0;  // 0: none
+};
+
+CandidateFinder::CandidateFinder(TreeSpace space) : space_(std::move(space)) {
+  const Tree& tree = space_.tree;
+  const Tensor& vectors = space_.nodes.dense;
+  families_ = Tensor::zeros(vectors.rows(), vectors.cols(), kOnHost);
+  const Rows rows(vectors), sums(families_);
+  for (std::int32_t v = 1; v < tree.size(); ++v) {
+    add_scaled(sums[tree[v].parent], rows[v]);
+    mean_depth_ += static_cast<float>(tree[v].depth) / static_cast<float>(tree.size());
+  }
+  inverse_ = ridge_inverse(ops::matmul(vectors, vectors, true));
+  to_route_ = ops::matmul(inverse_, ops::matmul(families_, space_.routes, true));
+}
+
+float CandidateFinder::family_similarity(std::int32_t v) const {
+  const Rows rows(space_.nodes.dense), sums(families_);
+  const std::int32_t parent = space_.tree[v].parent;
+  std::vector<float> family(sums[parent].begin(), sums[parent].end());
+  add_scaled(family, rows[parent]);
+  add_scaled(family, rows[v], -1);
+  normalize(family);
+  return dot(family, rows[v]);
+}
+
+Shortlists CandidateFinder::shortlists(const TextVectors& queries,
+                                       std::span<const std::int32_t> hidden) const {
+  Tensor predicted = ops::matmul(queries.dense, to_route_);
+  if (!hidden.empty()) {  // leave each node out of the regression
+    const Tensor solved = ops::matmul(queries.dense, inverse_);
+    const Rows to(predicted), leverage(solved), nodes(space_.nodes.dense), routes(space_.routes);
+    for (std::int64_t i = 0; i < queries.size(); ++i) {
+      const std::int32_t v = hidden[at(i)];
+      add_scaled(to[i], routes[space_.tree[v].parent], -dot(leverage[i], nodes[v]));
+    }
+  }
+  normalize_rows(predicted);
+  const Tensor similarities = ops::matmul(queries.dense, space_.nodes.dense, false, true);
+  const Tensor fits = ops::matmul(predicted, space_.routes, false, true);
+  Shortlists out{std::vector<Shortlists::Query>(at(queries.size())),
+                 Tensor::zeros(queries.size(), kCandidates * kFeatures, kOnHost)};
+  const Rows dense(similarities), fit(fits), features(out.features);
+  parallel_for(queries.size(), 4, [&](std::int64_t begin, std::int64_t end) {
+    Query query(*this);
+    for (std::int64_t i = begin; i < end; ++i) {
+      query.start(queries, i, hidden.empty() ? 0 : hidden[at(i)], dense[i], fit[i]);
+      out.queries[at(i)] = query.shortlist();
+      float* next = features[i].data();
+      for (const std::int32_t v : out.queries[at(i)].candidates) {
+        query.write_features(v, std::exchange(next, next + kFeatures));
+      }
+    }
+  });
+  return out;
+}
+
+void CandidateFinder::each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
+                                 const std::function<void(const Shortlists&)>& take) const {
+  const LongCall call("rank parents", queries.size());
+  const std::int64_t block = block_rows(space_.tree.size());
+  for (std::int64_t first = 0; first < queries.size(); first += block) {
+    check_interrupt();
+    std::vector<std::int32_t> rows(at(std::min(block, queries.size() - first)));
+    std::iota(rows.begin(), rows.end(), static_cast<std::int32_t>(first));
+    take(shortlists(queries.select(rows),
+                    hidden.empty() ? hidden : hidden.subspan(at(first), rows.size())));
+    LongCall::step(std::ssize(rows));
+  }
+}
 
 // A parent that had to be added to the list would teach that outliers win.
 void RankerExamples::add(const CandidateFinder& finder, const TextVectors& queries,

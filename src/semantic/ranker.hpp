@@ -4,13 +4,56 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "semantic/candidates.hpp"
+#include "semantic/tree_space.hpp"
 
 namespace spiraltorch::semantic {
+
+// The candidate parents of a name, and the features by which the ranker orders them.
+
+inline constexpr std::int64_t kCandidates = 64;
+inline constexpr std::int64_t kFeatures = 39;
+
+/// The candidates of a block of queries.
+struct Shortlists {
+  struct Query {
+    /// Positions, sorted by a rough score; at most kCandidates.
+    std::vector<std::int32_t> candidates;
+    /// For a held-out node: whether its parent replaced the last candidate.
+    bool parent_added = false;
+    std::int32_t parent = 0;  ///< a held-out node's true parent
+    std::int32_t twin = 0;    ///< a held-out node's most similar node outside its path, or 0
+    float twin_similarity = 0;
+  };
+  std::vector<Query> queries;
+  Tensor features;  ///< (queries, kCandidates · kFeatures), padded with zeros
+};
+
+class CandidateFinder {
+ public:
+  explicit CandidateFinder(TreeSpace space);
+  [[nodiscard]] const TreeSpace& space() const noexcept { return space_; }
+
+  /// Calls `take` for each block of queries, in order. If `hidden` is not empty, query i stands
+  /// for the node at hidden[i], whose subtree is left out.
+  void each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
+                  const std::function<void(const Shortlists&)>& take) const;
+  /// The cosine between a node and the sum of its parent and siblings.
+  [[nodiscard]] float family_similarity(std::int32_t v) const;
+
+ private:
+  class Query;
+  [[nodiscard]] Shortlists shortlists(const TextVectors& queries,
+                                      std::span<const std::int32_t> hidden) const;
+  TreeSpace space_;
+  Tensor inverse_, to_route_;  // ridge regression from a node's vector to its parent's route
+  Tensor families_;            // the sum of each node's children
+  float mean_depth_ = 0;
+};
 
 /// Training examples: held-out leaves whose parent is among their candidates.
 struct RankerExamples {

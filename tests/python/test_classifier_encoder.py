@@ -324,3 +324,19 @@ def test_a_flat_list_of_classes(sentence_encoder):
     classifier, names = PathClassifier(encoder=sentence_encoder), ["sports", "politics", "cooking"]
     classifier.fit(names, names)
     assert leaves(classifier, ["football", "election", "pasta"]) == names
+
+
+@pytest.mark.parametrize("head", ["flat", "tree"])
+def test_a_zero_shot_prediction_may_be_an_inner_node(sentence_encoder, root, head):
+    shop = st.Hierarchy.read(root / "examples" / "shop.csv")
+    classifier = PathClassifier(encoder=sentence_encoder, head=head)
+    classifier.fit(hierarchy=shop)
+    phone = classifier.predict("android smartphone")
+    assert phone.labels == ("Shop", "Electronics", "Phones") and phone.complete
+    assert classifier.predict("oak dining table").labels[-1] == "Tables"
+    assert len(classifier.classes) == len(shop) - 1  # all but the root
+    classifier.fit(hierarchy=shop, inner_nodes=False)
+    assert len(classifier.classes) == len(shop.leaves())
+    for inner_nodes, classes in ((None, len(shop.leaves())), (True, len(shop) - 1)):
+        classifier.fit(["oak table"], ["Tables"], hierarchy=shop, inner_nodes=inner_nodes)
+        assert len(classifier.classes) == classes

@@ -84,3 +84,43 @@ def test_a_frame_of_several_rows_is_not_one_text():
         classifier.predict(frame)
     with pytest.raises(TypeError, match="features: got a mapping of sequences"):
         classifier.fit(frame, ["tool", "food"], features={"a": [1, 2], "b": [3, 4]})
+
+
+def test_held_out_texts_of_a_small_table_are_trained_on():
+    """Random words can only be classified if they were memorised."""
+    texts, labels = words(400), ["a", "b", "c", "d"] * 100
+    classifier = PathClassifier()
+    report = classifier.fit(texts, labels)
+    assert report.tested > 40 and report.accuracy < 0.5 and classifier.is_calibrated
+    assert classifier.evaluate(texts, labels).accuracy == 1
+
+
+def documents():
+    draw, vocabulary = random.Random(0), words(300)
+    topics = {"a": vocabulary[:200], "b": vocabulary[100:]}
+    labels = ["a", "b"] * 10
+    return [" ".join(draw.choices(topics[label], k=200)) for label in labels], labels
+
+
+def test_documents_get_more_dropout_unless_it_is_set():
+    texts, labels = documents()
+
+    def confidences(**options):
+        classifier = PathClassifier(**options)
+        classifier.fit(texts, labels)
+        return classifier.predict_many([text[:30] for text in texts]).confidences
+
+    assert confidences() == confidences(dropout=0.9, epochs=50) != confidences(epochs=50)
+
+
+def test_repeated_words_of_documents_count_less(tmp_path, root):
+    trained = PathClassifier(dim=32, ngrams=200)
+    trained.fit(*documents())
+    trained.save(tmp_path / "model")
+    a, b = words(300)[0], words(300)[-1]
+    for path in (tmp_path / "model", root / "tests/compat/classify/fourth-format.safetensors"):
+        classifier = PathClassifier.load(path)
+        assert classifier.evaluate(*documents()).accuracy == 1
+        # 5 to 8 occurrences of a word make 4 to 7 of its bigram.
+        five, seven, eight = (classifier.predict(f"{a} " * n + b).confidence for n in (5, 7, 8))
+        assert five == seven != eight

@@ -278,8 +278,8 @@ def test_unsupported_parts_are_named(tmp_path, folder):
         with pytest.raises(st.Unsupported, match=f"{name}\\)"):
             SentenceEncoder(tmp_path / name)
     tiny_model(tmp_path, folder / "vocab.txt")
-    (tmp_path / "tokenizer.json").write_text('{"model": {"type": "Unigram"}}')
-    with pytest.raises(st.Unsupported, match="tokenizer .*Unigram"):
+    (tmp_path / "tokenizer.json").write_text('{"model": {"type": "BPE"}}')
+    with pytest.raises(st.Unsupported, match="tokenizer .*BPE"):
         SentenceEncoder(tmp_path)
     with pytest.raises(FileNotFoundError, match="neither a folder nor a model name"):
         SentenceEncoder(tmp_path / "absent")

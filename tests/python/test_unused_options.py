@@ -214,6 +214,7 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--encoder": "./absent", "--unlabelled": "index.noun", "--label-separator": ",",
     "--host": "", "--token-file": "token.txt", "--max-body": "5", "--max-batch": "1",
     "--allow-origin": "https://a.example", "--allow-host": "a.example",
+    "--definition": "n7 n8",
     ("match", "--to"): "sssom",
     ("similar", "--method"): "path", ("similarity", "--method"): "path",
     ("embed", "--objective"): "papers", ("train", "--dim"): "32",

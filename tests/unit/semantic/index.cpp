@@ -54,3 +54,16 @@ TEST_CASE("a model that is not in the cache is not downloaded") {
   CHECK_THROWS_WITH_AS((void)SentenceEncoder("nobody/no-model"),
                        doctest::Contains("hf download nobody/no-model"), FileNotFound);
 }
+
+TEST_CASE("equivalences leave nodes unmatched, and definitions place new names") {
+  const SemanticIndex index(drinks("tea"));
+  const SemanticIndex other(Hierarchy::from_edges({{"Green teas", "Teas"}, {"Kettles", "Teas"}}));
+  const HierarchyMapping mapping = index.match(other, {.equivalent = true});
+  const auto found = [&](const char* node) {
+    return mapping.matches[static_cast<std::size_t>(index.hierarchy().index(node))];
+  };
+  CHECK(found("green tea").at(0).first == "Green teas");
+  CHECK(found("apple juice").empty());
+  CHECK(mapping.write_text("csv").ends_with(",,Kettles,Kettles,,\n"));
+  CHECK(index.suggest_parents({"xyz"}, 1, {"the juice of a fruit"})[0][0].first == "juice");
+}

@@ -1,0 +1,164 @@
+"""Matching, placement and classification on published benchmarks: bench_published.py FOLDER [PART …]
+
+Parts: ontologies, languages, expansion, intents, documents. Tables are tab-separated with a header.
+
+    conference/, materials/    NAME.owl.gz, and reference.tsv.gz (left, right, source, target)
+    products.tsv.gz            id, parent, and the name in each of LANGUAGES and English
+    science.tsv.gz, food.tsv.gz    child, parent, split, definition
+    banking77.tsv.gz           split (train5, train10, train, test), label, text
+    ohsumed/, 20ng/            train/CLASS/FILE and test/CLASS/FILE
+
+Needs scikit-learn. Times are CPU seconds on one thread.
+"""
+
+# mypy: disable-error-code="import-untyped,import-not-found"
+
+import argparse
+import json
+import tempfile
+import time
+import warnings
+from collections import defaultdict
+from pathlib import Path
+
+import numpy as np
+from bench_semantic import Rows, report, table
+from sklearn.feature_extraction.text import TfidfVectorizer
+from sklearn.pipeline import make_pipeline
+from sklearn.svm import LinearSVC
+
+import spiraltorch as st
+from spiraltorch.classify import PathClassifier
+from spiraltorch.semantic import HierarchyMapping, SemanticIndex, SentenceEncoder
+
+LANGUAGES = ("de", "fr", "es", "ja", "zh")
+Examples = tuple[list[str], list[str]]  # texts and labels
+
+
+def tree_of(rows: Rows) -> st.Hierarchy:
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "rows.json"
+        path.write_text(json.dumps(rows))
+        return st.Hierarchy.read(path).without_cycles()
+
+
+def first_pairs(mapping: HierarchyMapping) -> set[tuple[str, str]]:
+    return {(node, found[0][0]) for node, found in mapping.items() if found}
+
+
+def f1(cases: list[tuple[HierarchyMapping, set[tuple[str, str]]]]) -> str:
+    """Micro-averaged precision / recall / F1."""
+    right = sum(len(first_pairs(mapping) & truth) for mapping, truth in cases)
+    found = sum(len(first_pairs(mapping)) for mapping, _ in cases)
+    wanted = sum(len(truth) for _, truth in cases)
+    return f"{right / max(found, 1):.3f} / {right / wanted:.3f} / {2 * right / (found + wanted):.3f}"
+
+
+def ontologies(folder: Path) -> None:
+    for track in ("conference", "materials"):
+        truth = defaultdict(set)
+        for row in table(folder / track, "reference"):
+            truth[row["left"], row["right"]].add((row["source"], row["target"]))
+        cells = {}
+        for name, encoder in (("n-grams", None), ("encoder", SentenceEncoder())):
+            with warnings.catch_warnings(action="ignore"):
+                index = {
+                    side: SemanticIndex(folder / track / f"{side}.owl.gz", encoder)
+                    for side in {side for sides in truth for side in sides}
+                }
+            for mode, equivalent in (("closest", False), ("equivalent", True)):
+                cases = [
+                    (index[a].match(index[b], equivalent=equivalent), pairs)
+                    for (a, b), pairs in truth.items()
+                ]
+                cells[f"{name} {mode}"] = f1(cases)
+        report(track, cells)
+
+
+def translation(rows: Rows, language: str) -> st.Hierarchy:
+    """Sorted by name, so that the order of the nodes gives nothing away."""
+    named = [{"id": row["id"], "parent": row["parent"], "name": row[language]} for row in rows]
+    return tree_of(sorted(named, key=lambda row: row["name"]))
+
+
+def languages(folder: Path) -> None:
+    rows, encoder = table(folder, "products"), SentenceEncoder("multilingual")
+    english = SemanticIndex(translation(rows, "en"), encoder)
+    truth = {(row["id"], row["id"]) for row in rows}
+    for language in LANGUAGES:
+        index = SemanticIndex(translation(rows, language), encoder)
+        accuracy = len(first_pairs(index.match(english)) & truth) / len(truth)
+        equivalent = f1([(index.match(english, equivalent=True), truth)])
+        report(language, {"closest": f"{accuracy:.3f}", "equivalent": equivalent})
+
+
+def taxonomy(rows: Rows) -> st.Hierarchy:
+    return tree_of([{key: row[key] for key in ("child", "parent", "definition")} for row in rows])
+
+
+def expansion(folder: Path) -> None:
+    encoder = SentenceEncoder()
+    for name, draws in (("science", 10), ("food", 4)):
+        rows = table(folder, name)
+        train, test = ([row for row in rows if row["split"] == s] for s in ("train", "test"))
+        names, definitions = ([row[key] for row in test] for key in ("child", "definition"))
+        index = SemanticIndex(taxonomy(train), encoder)
+        joined = [f"{row['child']}: {row['definition']}" for row in test]
+        cells = {}
+        for key, found in {
+            "names": index.suggest_parents(names),
+            "definitions": index.suggest_parents(names, definitions=definitions),
+            "'name: definition'": index.suggest_parents(joined),
+        }.items():
+            right = [f[0][0] == row["parent"] for f, row in zip(found, test, strict=True)]
+            cells[key] = f"{np.mean(right):.3f}"
+        whole = SemanticIndex(taxonomy(rows), encoder)
+        for key, defined in (("redrawn, names", False), ("redrawn, definitions", True)):
+            scores = [whole.evaluate_suggestions(seed, definitions=defined) for seed in range(draws)]
+            cells[key] = f"{np.mean([score['top1'] for score in scores]):.3f}"
+        report(name, cells)
+
+
+def compare(title: str, train: Examples, test: Examples) -> None:
+    ours, svm = PathClassifier(), make_pipeline(TfidfVectorizer(sublinear_tf=True), LinearSVC())
+    cells = {}
+    for name, model in (("n-grams", ours), ("linear SVM", svm)):
+        start = time.process_time()
+        model.fit(*train)
+        seconds = time.process_time() - start
+        accuracy = ours.evaluate(*test).accuracy if model is ours else svm.score(*test)
+        cells[name] = f"{accuracy:.3f} in {seconds:.1f} s"
+    report(title, cells)
+
+
+def intents(folder: Path) -> None:
+    splits: dict[str, Examples] = defaultdict(lambda: ([], []))
+    for row in table(folder, "banking77"):
+        splits[row["split"]][0].append(row["text"])
+        splits[row["split"]][1].append(row["label"])
+    for split in ("train5", "train10", "train"):
+        compare(f"Banking77 {split}", splits[split], splits["test"])
+
+
+def documents(folder: Path) -> None:
+    def read(path: Path) -> Examples:
+        files = sorted(path.glob("*/*"))
+        return [file.read_text("latin1") for file in files], [file.parent.name for file in files]
+
+    for name in ("ohsumed", "20ng"):
+        compare(name, read(folder / name / "train"), read(folder / name / "test"))
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (ontologies, languages, expansion, intents, documents)}
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("folder", type=Path)
+    parser.add_argument("parts", nargs="*", default=list(parts))
+    options = parser.parse_args()
+    st.set_num_threads(1)
+    for name in options.parts:
+        parts[name](options.folder)
+
+
+if __name__ == "__main__":
+    main()
