@@ -49,8 +49,7 @@ void finish_vector(std::span<float> sum);
 void measure_features(const Corpus& corpus, std::size_t features, Vocabulary& vocabulary);
 
 /// Drops the sums of words, and adds the corpus's n-grams. Of more than `most`, old and new, the
-/// most frequent stay, and up to half as many of those of leaves' names. Without `op` it does not
-/// warn.
+/// most frequent stay, and up to half as many of those of leaves' names. A null `op` never warns.
 void add_ngrams(const char* op, const Corpus& corpus, std::size_t most, Model& model);
 
 /// Stores the trained rows in the model in half precision, and precomputes for each known word the

@@ -20,7 +20,7 @@ constexpr float kSentenceBias = 0.5F;
 constexpr float kPriorSquares = 0.3F;  // Adagrad's first steps must not undo a prototype
 constexpr float kUnlabelledWeight = 4, kAssignmentSharpness = 30;
 // General names resemble many texts, so an inner node must fit clearly better than a leaf.
-#define kInnerDiscount semantic::K("INNER", 0.85F)
+constexpr float kInnerDiscount = 0.85F;
 constexpr int kUnlabelledRounds = 3;
 constexpr std::size_t kEncodedTogether = 1024;
 

@@ -30,7 +30,6 @@
 #include "classify/step.hpp"
 #include "io/number.hpp"
 #include "io/table_head.hpp"
-#include "semantic/vectors.hpp"  //KNOB
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
@@ -413,8 +412,7 @@ Vocabulary first_vocabulary(const Task& task, const Intake& intake, const Corpus
     out.column_weights.push_back(static_cast<float>(weight / length));
   }
   out.words.resize(intake.columns);
-  out.is_sublinear =
-      !task.options.encoder && corpus.mean_words() > kDocumentWords * semantic::K("SUBL", 1);
+  out.is_sublinear = !task.options.encoder && corpus.mean_words() > kDocumentWords;
   measure_features(corpus, intake.features, out);
   return out;
 }

@@ -24,6 +24,7 @@ constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found 
 constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
 constexpr int kRounds = 3;
 constexpr std::size_t kLeastTranslations = 100;
+constexpr float kTranslationLift = 0.6F;  // translations are less similar than equal names
 
 using RankedPositions = RankedIds;  // the same, by positions in a tree
 
@@ -170,8 +171,7 @@ class MatchModel {
   // A target that is much more similar to another source node is taken.
   [[nodiscard]] State state(std::int32_t v, std::int32_t y) const {
     const float plain = similarity_(v, y), s = plain + lift_ * (1 - plain);
-    const float taken =
-        (1 - lift_) * (similarity_.best_of_target[at(y)] - plain) * (lift_ > 0 ? K("TAKEN", 1) : 1);
+    const float taken = (1 - lift_) * (similarity_.best_of_target[at(y)] - plain);
     return {y, std::exp(12 * (s - 0.3F)),
             std::exp(std::max(22 * (s - 0.3F - 1.3F * taken), -25.0F))};
   }
@@ -308,36 +308,26 @@ std::array<std::vector<std::int32_t>, 2> translations(const MatchSide& source,
   std::array<std::vector<std::int32_t>, 2> out;
   std::size_t alike = 0;
   for (const auto& [y, pair] : best) {
-    if (pair.first < K("TMIN", 0.3F)) continue;
+    if (pair.first < 0.3) continue;
     out[0].push_back(pair.second);
     out[1].push_back(y);
-    alike +=
-        overlap(source.vectors.sparse[at(pair.second)], target.vectors.sparse[at(y)]).product > 0.2F
-            ? 1U
-            : 0U;
+    const SparseVector& ngrams = source.vectors.sparse[at(pair.second)];
+    if (overlap(ngrams, target.vectors.sparse[at(y)]).product > 0.3F) ++alike;
   }
-  if (K("SAY", 0) > 0) std::fprintf(stderr, "pairs %zu alike %zu\n", out[0].size(), alike);  // KNOB
-  return out[0].size() >= kLeastTranslations && 2 * alike < out[0].size() ? out : decltype(out)();
+  return out[0].size() >= kLeastTranslations && 5 * alike < 3 * out[0].size() ? out
+                                                                              : decltype(out)();
 }
 
 // One-to-one equivalences of two hierarchies. As in LogMap (Jiménez-Ruiz & Cuenca Grau 2011) and
 // AML (Faria et al. 2013), names propose pairs, neighbours support them, and conflicts are removed.
 
 // Chosen on the sets of bench/bench_published.py. Evidence closes a fraction of the gap to 1.
-constexpr float kEqualNames =
-    0.95F;  // the highest similarity of names: context decides among namesakes
-#define kSameWords K("SAME", 0.9F)
-#define kAbbreviated K("ABBR", 0.7F)
-#define kWithoutCommonWords K("GEN", 0.4F)
-#define kOtherSubject K("SUBJ", 0.15F)
-#define kOtherNumber K("NUM", 0.3F)
-#define kOtherBranch K("BRANCH", 0.0F)
-#define kByModel K("WH", 0.3F)
-#define kByParent K("WP", 0.1F)
-#define kByChildren K("WC", 0.4F)
-#define kBySiblings K("WS", 0.2F)
-#define kByBoth K("HS", 0.4F)
-#define kLeastSupport K("LOW", 0.5F)
+constexpr float kEqualNames = 0.95F;  // below 1, so that context decides among namesakes
+constexpr float kSameWords = 0.9F, kAbbreviated = 0.8F, kWithoutCommonWords = 0.4F;
+constexpr float kByModel = 0.3F, kByParent = 0.1F, kByChildren = 0.4F;
+constexpr float kBySiblings = 0.2F, kByBoth = 0.4F;  // the second, if the model agrees
+constexpr float kOtherSubject = 0.25F, kOtherNumber = 0.3F, kOtherBranch = 0.15F;  // penalties
+constexpr float kLeastSupport = 0.5F;   // weaker pairs do not support others
 constexpr std::size_t kProposals = 16;  // for a node, by the tree model and by each spelling
 
 using Stems = std::vector<std::u32string>;
@@ -391,6 +381,11 @@ struct NameList {
   }
   [[nodiscard]] std::int32_t node_of(std::int32_t row) const {
     return side.space.tree.position[at(side.texts.nodes[at(row)])];
+  }
+  // As an instance "density" below its class "Density" does.
+  [[nodiscard]] bool repeats_parent(std::int32_t v) const {
+    const Tree& tree = side.space.tree;
+    return tree[v].parent > 0 && stems[at(tree[v].id)] == stems[at(tree[tree[v].parent].id)];
   }
   // Whether it names the domain rather than a node, as "conference" does in "conference chair".
   [[nodiscard]] bool is_common(const std::u32string& stem) const {
@@ -473,11 +468,11 @@ class Aligner {
 
   // For each source id its equivalent, if any. The scores do not depend on the threshold.
   std::vector<RankedIds> equivalences(double threshold) {
-    for (int round = 0; round < int(K("ROUNDS", 2)); ++round) {
-      select();
+    for (int round = 0; round < 2; ++round) {
+      select(kLeastSupport);
       add_support();
     }
-    select();
+    select(0);
     remove_inversions();
     std::vector<RankedIds> out(source_.position.size());
     for (const Pair& pair : chosen_) {
@@ -510,13 +505,13 @@ class Aligner {
         pair.names = std::max(pair.names, s - objection(ours.stems[at(a)], theirs.stems[at(b)]));
       }
     }
-    pair.names = kEqualNames * std::min(pair.names + (1 - pair.names) * pair.spelling, 1.0F) /
-                 K("DIV", 1.0F);
+    pair.names = kEqualNames * std::min(pair.names + (1 - pair.names) * pair.spelling, 1.0F);
+    if (ours.repeats_parent(pair.v) != theirs.repeats_parent(pair.y)) pair.names -= kOtherBranch;
     set_score(pair, pair.belief / 2);
   }
 
   // Greedy assignment. A pair loses the margin by which a better one has taken one of its nodes.
-  void select() {
+  void select(float least) {
     std::ranges::stable_sort(pairs_, std::greater{}, &Pair::score);
     chosen_.assign(at(source_.size()), {});
     partners_.assign(at(target_.size()), 0);
@@ -525,9 +520,8 @@ class Aligner {
       float &ours = best_of_source[at(pair.v)], &theirs = best_of_target[at(pair.y)];
       ours = std::max(ours, pair.score);
       theirs = std::max(theirs, pair.score);
-      if (pair.score < kLeastSupport || chosen_[at(pair.v)].y > 0 || partners_[at(pair.y)] > 0)
-        continue;
-      pair.score -= K("COMP", 1.0F) * (std::max(ours, theirs) - pair.score);
+      if (pair.score < least || chosen_[at(pair.v)].y > 0 || partners_[at(pair.y)] > 0) continue;
+      pair.score -= std::max(ours, theirs) - pair.score;
       chosen_[at(pair.v)] = pair;
       partners_[at(pair.y)] = pair.v;
     }
@@ -542,8 +536,7 @@ class Aligner {
 
   // Scores each pair by how well the chosen pairs join its parents, siblings and children.
   void add_support() {
-    std::map<std::pair<std::int32_t, std::int32_t>, std::int32_t>
-        children;  // chosen pairs, by their parents
+    std::map<std::pair<std::int32_t, std::int32_t>, int> children;  // pairs, by their parents
     for (const Pair& pair : chosen_) {
       if (pair.y > 0) ++children[{source_[pair.v].parent, target_[pair.y].parent}];
     }
@@ -564,8 +557,7 @@ class Aligner {
     }
   }
 
-  // If a node is below another one and its equivalent above the other's, the weaker pair is
-  // removed.
+  // Removes the weaker of two pairs if one is below the other on one side and above on the other.
   void remove_inversions() {
     for (Pair& pair : chosen_) {
       for (std::int32_t u = source_[pair.v].parent; u > 0 && pair.y > 0; u = source_[u].parent) {
@@ -591,18 +583,20 @@ std::vector<RankedIds> match_trees(MatchSide& source, const MatchSide& target,
                                    const std::vector<std::int32_t>& confirmed, bool is_encoded,
                                    std::optional<double> threshold) {
   std::vector<RankedIds> ranked = rankings(source.space, target.space, confirmed, 0);
-  const TextVectors original = source.vectors;
-  for (int round = 0; is_encoded && round < int(K("TR", 2)); ++round) {
+  const Tensor original = source.vectors.dense;
+  for (int round = 0; is_encoded && round < kRounds; ++round) {
     const auto [from, to] = translations(source, target, ranked);
     if (from.empty()) break;
-    const Tensor x = original.select(from).dense, errors = target.vectors.select(to).dense.sub(x);
+    source.vectors.dense = original;
+    const Tensor x = source.vectors.select(from).dense;
+    const Tensor errors = target.vectors.select(to).dense.sub(x);
     const Tensor offset = errors.mean(Axis::rows);
     const Tensor slope = ops::matmul(ridge_inverse(ops::matmul(x, x, true)),
                                      ops::matmul(x, errors.sub(offset), true));
-    source.vectors.dense = original.dense.add(ops::matmul(original.dense, slope)).add(offset);
+    source.vectors.dense = original.add(ops::matmul(original, slope)).add(offset);
     normalize_rows(source.vectors.dense);
     source.space = TreeSpace(source.space.tree, source.texts, source.vectors);
-    ranked = rankings(source.space, target.space, confirmed, K("LIFT", 0.3F));
+    ranked = rankings(source.space, target.space, confirmed, kTranslationLift);
   }
   return threshold ? Aligner(source, target, ranked, confirmed).equivalences(*threshold) : ranked;
 }

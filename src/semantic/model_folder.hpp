@@ -1,6 +1,6 @@
 #pragma once
 
-// The files of a pretrained model: in a folder of the user's, or in Hugging Face's cache.
+// A pretrained model's files, in a folder or in Hugging Face's cache, and its tokenizer.
 
 #include <cstdint>
 #include <memory>
@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "base/json.hpp"
-#include "semantic/model_folder.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 
 namespace spiraltorch::semantic {

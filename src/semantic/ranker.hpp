@@ -1,6 +1,7 @@
 #pragma once
 
-// Scores candidate parents: a linear function plus one hidden layer, under a softmax.
+// Finds the candidate parents of a name, and scores their features by a linear function plus one
+// hidden layer, under a softmax.
 
 #include <array>
 #include <cstdint>
@@ -12,8 +13,6 @@
 #include "semantic/tree_space.hpp"
 
 namespace spiraltorch::semantic {
-
-// The candidate parents of a name, and the features by which the ranker orders them.
 
 inline constexpr std::int64_t kCandidates = 64;
 inline constexpr std::int64_t kFeatures = 39;

@@ -39,9 +39,7 @@ constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similari
 constexpr float kSearchPath = 0.2F;          // share of the path, which tells namesakes apart
 constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-probability
 // The weight of definitions in queries and nodes, and in queries if the nodes have none.
-#define kDefined (semantic::FurtherWeights{semantic::K("DW", 1.2F), semantic::K("SW", 0)})
-#define kDefinedAlone (semantic::FurtherWeights{semantic::K("DW0", 0.5F), 0})
-
+constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 constexpr double kEquivalence = 0.75;    // the default threshold
 
@@ -282,8 +280,7 @@ struct SemanticIndex::State {
                                          defined ? kDefined : kDefinedAlone);
     for (semantic::Words& words :
          all.words) {  // to the ranker, a long name is a sign of a deep node
-      if (words.count > most_words + int(semantic::K("MORE", 1)))
-        words.count = usual_words + static_cast<int>(semantic::K("US", 0));
+      if (words.count > most_words + 1) words.count = usual_words;
     }
     const auto& by =
         (defined ? defined_ranker : ranker).get([&] { return refined_on(leaves(0), defined); });
@@ -392,8 +389,7 @@ std::vector<RankedNodes> SemanticIndex::suggest_parents(List<std::string> names,
     std::string name = names[i], definition = definitions.empty() ? "" : definitions[i];
     semantic::check_text(kOp, text(name, definition), i);
     if (io::stripped(name).empty()) fail(Errc::invalid_value, kOp, text("text ", i, " is blank"));
-    if (io::stripped(definition).empty() &&
-        semantic::words_of(name).count > s.most_words + int(semantic::K("MORE", 1)))
+    if (io::stripped(definition).empty() && semantic::words_of(name).count > s.most_words + 1)
       std::tie(name, definition) = name_and_definition(name);
     is_defined.push_back(!io::stripped(definition).empty());
     (is_defined.back() ? defined : plain).push_back(std::move(name));

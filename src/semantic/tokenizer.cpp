@@ -1,3 +1,4 @@
+// The WordPiece and Unigram tokenizers of sentence encoders.
 #include <algorithm>
 #include <cmath>
 #include <cstring>
@@ -446,7 +447,7 @@ class Unigram final : public Tokenizer {
     for (const std::uint32_t code : decode_utf8(map_.normalized(text))) {
       if (ids.size() >= limit) return;
       if (std::exchange(previous, code) == ' ' && code == ' ' && merges_spaces_) continue;
-      const bool is_dropped = drops_spaces_ && is_white_space(code);
+      const bool is_dropped = drops_spaces_ && is_white_space(code) && (code < 0x1C || code > 0x1F);
       const bool is_mark = code == ' ' || code == kWordMark;
       if (is_dropped || is_mark) add_pieces(std::exchange(word, {}), ids);
       if (is_dropped) continue;

@@ -13,10 +13,6 @@
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::semantic {
-inline float K(const char* n, float d) {
-  const char* e = std::getenv(n);
-  return e ? std::strtof(e, nullptr) : d;
-}  // KNOB
 
 /// Mutable row access to a host tensor that the caller owns.
 class Rows {

@@ -181,7 +181,7 @@ def test_prompts_for_queries_and_documents(tmp_path, name):
         found.append((index.search("chairs"), classifier.predict("face").confidence))
         assert SemanticIndex.load(tmp_path / "index").search("chairs") == found[-1][0]
         assert PathClassifier.load(tmp_path / "classifier").predict("face").confidence == found[-1][1]
-    assert found[0][0][0][1] < 0.999 < found[1][0][0][1] and found[0][1] != found[1][1]
+    assert found[0][0][0][1] < 0.99999 < found[1][0][0][1] and found[0][1] != found[1][1]
 
 
 @pytest.mark.usefixtures("sentence_encoder")
