@@ -1,5 +1,5 @@
 spiraltorch_sources(_core
-  "hierarchy.cpp hierarchy_edges.cpp hierarchy_write.cpp"
+  "hierarchy.cpp hierarchy_edges.cpp"
   "complex_tensor.cpp geometry.cpp optim.cpp rank.cpp rank_plan.cpp
   train_fit.cpp"
   "array_values.cpp arrays.cpp numbers.cpp operands.cpp embed.cpp errors.cpp index_tensor.cpp lorentz.cpp tensor_index.cpp"
@@ -11,7 +11,7 @@ spiraltorch_sources(_core
   "train_copies.cpp train_roundtable.cpp"
   "metrics.cpp train_predictions.cpp train_rows.cpp"
   "cells.cpp dataset_table.cpp table_rows.cpp"
-  train_table.cpp embed_construction.cpp embed_growth.cpp "hierarchy_queries.cpp node_arguments.cpp"
+  train_table.cpp embed_construction.cpp "hierarchy_queries.cpp node_arguments.cpp"
   nn_sequences.cpp "semantic.cpp serve.cpp"
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
   nn_ball.cpp

@@ -86,6 +86,7 @@ std::vector<T> listed(const std::optional<std::variant<T, std::vector<T>>>& give
   return given->index() == 0 ? std::vector<T>{std::get<0>(*given)} : std::get<1>(*given);
 }
 
+// Python's keywords, one each. NOLINTNEXTLINE(readability-function-size)
 Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair>>& columns,
                    std::optional<bool> header, const std::optional<std::string>& delimiter,
                    std::optional<std::string> encoding, bool reverse,
@@ -460,4 +461,26 @@ void bind_hierarchy(nb::module_& m) {
       .def("__setstate__", set_state, "state"_a)
       .def("__len__", &Hierarchy::len)
       .def("__repr__", &Hierarchy::repr);
+}
+
+using namespace nb::literals;
+using st::Hierarchy;
+
+void bind_hierarchy_write(nb::module_&) {
+  nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>())
+      .def(
+          "write",
+          [](const Hierarchy& h, GivenPath path, const std::optional<std::string>& format,
+             bool guard_formulas) {
+            const std::string file = path_of(path);
+            const Unlock unlock;
+            h.write(file, format, guard_formulas);
+          },
+          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
+          "A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml, "
+          ".nwk, .parquet or .feather. format, such as 'newick', for a path that ends otherwise. "
+          "JSON has objects in "
+          "objects for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
+          "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
+          "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.");
 }

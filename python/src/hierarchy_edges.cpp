@@ -2,7 +2,6 @@
 
 #include <nanobind/stl/string.h>
 
-#include <cmath>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>

@@ -2,7 +2,6 @@
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/ops/reduce.hpp>
 #include <spiraltorch/ops/statistics.hpp>
-#include <string>
 
 #include "arrays.hpp"
 #include "numpy_calls.hpp"

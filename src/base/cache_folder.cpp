@@ -1,6 +1,6 @@
 #include "base/cache_folder.hpp"
 
-#include "system/environment.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch {
 

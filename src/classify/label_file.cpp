@@ -9,7 +9,7 @@
 #include "classify/table_reader.hpp"
 #include "io/bytes.hpp"
 #include "io/columnar.hpp"
-#include "io/csv_quoting.hpp"
+#include "io/csv.hpp"
 #include "io/formats.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"

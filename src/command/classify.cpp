@@ -9,7 +9,6 @@
 #include "command/output.hpp"
 #include "command/progress.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -17,7 +16,7 @@
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "system/file.hpp"
-#include "system/terminal.hpp"
+#include "system/process.hpp"
 
 // `spiraltorch learn` and `spiraltorch predict`: texts find their place in a taxonomy.
 namespace spiraltorch::command {

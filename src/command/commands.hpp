@@ -1,10 +1,13 @@
+/// The functions that register the commands with the parser, one for each group.
 #pragma once
+
+#include <string>
+#include <vector>
 
 #include "command/encoder.hpp"
 #include "command/parser.hpp"
 #include "spiraltorch/classify/options.hpp"
 
-/// The functions that register the commands with the parser, one for each group.
 namespace spiraltorch::command {
 
 void add_training(Parser& parser);    // embed
@@ -35,5 +38,19 @@ inline void add_commands(Parser& parser) {
     add(parser);
   }
 }
+
+/// A completion of the word that is being typed, with its description.
+struct Candidate {
+  std::string text;
+  std::string explained{};
+};
+
+/// The completions of the last of the arguments. If there are none, the shell completes a file
+/// name.
+[[nodiscard]] std::vector<Candidate> complete(const CLI::App& program,
+                                              const std::vector<std::string>& words);
+
+/// Prints them as lines "text<tab>description", for the scripts in completion/.
+void print_candidates(const CLI::App& program, const std::vector<std::string>& words);
 
 }  // namespace spiraltorch::command

@@ -1,4 +1,3 @@
-#include "command/completion.hpp"
 
 #include <cstdlib>
 #include <memory>

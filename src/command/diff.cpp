@@ -6,7 +6,6 @@
 #include "command/files.hpp"
 #include "command/output.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/view/view.hpp"
 

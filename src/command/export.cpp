@@ -8,7 +8,6 @@
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/embed/vectors.hpp"

@@ -7,7 +7,6 @@
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"

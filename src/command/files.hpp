@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "io/file_head.hpp"
+#include "io/bytes.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
 /// Embeddings that commands read, and paths that they write to.

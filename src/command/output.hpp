@@ -1,13 +1,16 @@
+/// What a command writes: results on standard output, all else on standard error.
 #pragma once
 
 #include <cstddef>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/json.hpp"
 #include "base/number_text.hpp"
+#include "spiraltorch/embed/embedding.hpp"
 
-/// What a command writes: results on standard output, all else on standard error.
 namespace spiraltorch::command {
 
 /// Writes to standard output; ReaderGone, or a Failure where it cannot be written.
@@ -50,5 +53,17 @@ class Silence {
   std::unique_lock<std::mutex> alone_;
   int before_;
 };
+
+/// Prints a JSON value as one line on standard output.
+void print_json(const Json& value);
+template <class T>
+[[nodiscard]] Json or_null(const std::optional<T>& value) {
+  return value ? Json(*value) : Json();
+}
+
+[[nodiscard]] Json figures(const EmbeddingEvaluation& result);
+void print_figures(const EmbeddingEvaluation& result);
+[[nodiscard]] Json figures(const DistanceEvaluation& result);
+void print_figures(const DistanceEvaluation& result);
 
 }  // namespace spiraltorch::command

@@ -12,7 +12,7 @@
 #include "spiraltorch/base/progress_line.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "system/file.hpp"
-#include "system/terminal.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::command {
 namespace {

@@ -8,7 +8,6 @@
 #include "command/files.hpp"
 #include "command/output.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/table_head.hpp"

@@ -9,7 +9,6 @@
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "hierarchy/readers.hpp"
 #include "spiraltorch/base/text.hpp"

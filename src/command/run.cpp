@@ -6,7 +6,6 @@
 #include <string>
 
 #include "command/commands.hpp"
-#include "command/completion.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -7,7 +7,6 @@
 #include "command/output.hpp"
 #include "command/progress.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -14,7 +14,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/serve/server.hpp"
-#include "system/environment.hpp"
+#include "system/process.hpp"
 #include "system/signal.hpp"
 
 // `spiraltorch serve`: a `Server` that runs until SIGTERM or Ctrl-C.

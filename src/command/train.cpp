@@ -12,7 +12,6 @@
 #include "command/output.hpp"
 #include "command/progress.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "embed/goal.hpp"
 #include "embed/options_json.hpp"

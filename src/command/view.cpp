@@ -10,7 +10,6 @@
 #include "command/output.hpp"
 #include "command/progress.hpp"
 #include "command/reading.hpp"
-#include "command/results.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "view/data.hpp"

@@ -1,16 +1,306 @@
 #include "construct/construction.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "base/long_call.hpp"
-#include "construct/core.hpp"
-#include "construct/placement.hpp"
+#include "construct/cap_index.hpp"
+#include "construct/spanning_tree.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::construct {
 namespace {
+
+template <class T>
+class NodeCheck {
+ public:
+  NodeCheck(const T* points, const CapIndex& index, const SpanningTree& tree, float slack)
+      : points_(points), index_(index), tree_(tree), slack_(slack), x_(at(dim_)) {}
+
+  // Whether the row's node is exact.
+  bool run(std::int64_t row) {
+    node_ = index_.scaffold.rows[at(row)].node;
+    index_.caps.get_centre(row, x_.data());
+    holders_.clear();
+    const auto check = [&](std::int64_t cap) {
+      const std::int32_t other = index_.scaffold.rows[at(cap)].node;
+      if (other < 0 || other == node_ || !is_in_cap(point(node_), point(other), dim_)) return;
+      holders_.push_back(other);
+    };
+    check(0);
+    (void)index_.find(0, x_.data(), slack_, stack_, check);
+    tree_.ancestors(node_, ancestors_);
+    // On a path, the search meets the ancestors from the root down.
+    if (std::equal(holders_.rbegin(), holders_.rend(), ancestors_.begin(), ancestors_.end())) {
+      return true;
+    }
+    std::ranges::sort(holders_);
+    std::ranges::sort(ancestors_);
+    return holders_ == ancestors_;
+  }
+
+  // Of the last node, if it is not exact. Ties count as wrong, and missed ancestors as 0.
+  [[nodiscard]] double least_precision() const {
+    std::vector<std::pair<double, bool>> ranked;
+    for (const std::int32_t other : holders_) {
+      double apart = 0, square = 0;
+      for (std::int64_t k = 0; k < dim_; ++k) {
+        const double u = point(node_)[k], v = point(other)[k];
+        apart += (u - v) * (u - v);
+        square += v * v;
+      }
+      ranked.emplace_back(apart / (1 - square), std::ranges::binary_search(ancestors_, other));
+    }
+    std::ranges::sort(ranked);
+    double sum = 0, found = 0, seen = 0;
+    for (const auto& [order, is_ancestor] : ranked) {
+      ++seen;
+      if (is_ancestor) sum += ++found / seen;
+    }
+    return ancestors_.empty() ? 1 : sum / static_cast<double>(ancestors_.size());
+  }
+
+ private:
+  [[nodiscard]] const T* point(std::int32_t node) const { return points_ + node * dim_; }
+
+  const T* points_;
+  const CapIndex& index_;
+  const SpanningTree& tree_;
+  const std::int64_t dim_ = index_.caps.dim();
+  float slack_;
+  std::int32_t node_ = 0;
+  std::vector<float> x_;
+  std::vector<std::int32_t> holders_, ancestors_, stack_;
+};
+
+// The core of a graph with joins. A join must lie in the caps of several branches, which no rule
+// places, so directions and radii come from gradient descent (Adam; Kingma and Ba 2015) on a
+// hinge loss. Its negatives are not sampled: a range search lists all caps near a point.
+
+constexpr int kSteps = 300;
+constexpr float kRate = 0.3F;                   // of a step, in units of the cap's size
+constexpr float kTravelBetweenSearches = 3.5F;  // as a sum of the steps' rates
+constexpr float kFirstMargin = 0.15F;           // in ln(chord), falling geometrically
+constexpr float kLastMargin = 0.03F;
+constexpr float kSkin = 0.08F;  // beyond the margin: caps that may come near before the next search
+constexpr float kPush = 0.5F;   // the weight of an unrelated cap beside an ancestor's
+constexpr float kSmallestRadius = 0.007F;
+constexpr std::size_t kMostNegatives = 1024;
+constexpr std::int64_t kPointGrain = 256;
+constexpr std::size_t kMostShards = 8;
+
+using Points = std::vector<std::int32_t>;
+
+// A range of points with a gradient of its own, so that sums have a fixed order.
+struct Shard {
+  NodeRows negatives;
+  Aligned<float> memory;
+  float* by_direction = nullptr;
+  std::vector<float> by_radius;
+};
+
+class Core {
+ public:
+  Core(CapIndex& index, const SpanningTree& tree, double largest_radius)
+      : index_(index), largest_radius_(static_cast<float>(largest_radius)) {
+    list_points(tree);
+    const std::size_t count = rows_.size();
+    directions_ = memory_.at_least(std::ssize(rows_) * stride_);
+    moments_.resize(count * at(dim_ + 3));
+    areas_.resize(count);
+    insets_.resize(count);
+    radii_.resize(count);
+    scale_areas_.resize(count);
+    for (std::int32_t i = 0; i < std::ssize(rows_); ++i) {
+      index.caps.get_centre(rows_[at(i)], direction(i));
+      set_radius(i, static_cast<float>(radius_at(index.norms[at(rows_[at(i)])])));
+    }
+    shards_.resize(std::clamp<std::size_t>(count / 1024, 1, kMostShards));
+    for (Shard& shard : shards_) {
+      shard.by_direction = shard.memory.at_least(std::ssize(rows_) * stride_);
+      shard.by_radius.resize(count);
+    }
+  }
+
+  void fit() {
+    float travelled = kTravelBetweenSearches;
+    for (int step = 0; step < kSteps; ++step) {
+      check_interrupt();
+      const float done = static_cast<float>(step) / kSteps;
+      const float margin = kFirstMargin * std::pow(kLastMargin / kFirstMargin, done);
+      const float rate = kRate * std::min(1.0F, 2 * (1 - done));
+      const bool searches = travelled >= kTravelBetweenSearches;
+      travelled = searches ? rate : travelled + rate;
+      if (searches) update_index(std::exp(margin + kSkin), false);
+      parallel_blocks(std::ssize(rows_), std::ssize(rows_) / std::ssize(shards_) + 1,
+                      [&](std::int64_t shard, std::int64_t begin, std::int64_t end) {
+                        if (searches) find_negatives(shards_[at(shard)], begin, end);
+                        add_gradients(shards_[at(shard)], begin, end, margin);
+                      });
+      for (std::size_t i = 0; i < rows_.size(); ++i) scale_areas_[i] = areas_[at(step_scales_[i])];
+      const float correction = 1 - std::pow(0.99F, static_cast<float>(step + 1));
+      parallel_for(std::ssize(rows_), kPointGrain, [&](std::int64_t begin, std::int64_t end) {
+        for (auto i = static_cast<std::int32_t>(begin); i < end; ++i) {
+          take_step(i, rate * std::sqrt(correction));
+        }
+      });
+      LongCall::step(std::ssize(rows_) * (step + 1) / kSteps - std::ssize(rows_) * step / kSteps);
+    }
+    for (std::int32_t i = 0; i < std::ssize(rows_); ++i) {
+      if (!is_anchor(i)) index_.norms[at(rows_[at(i)])] = norm_at(radii_[at(i)]);
+    }
+    update_index(1, true);
+  }
+
+ private:
+  [[nodiscard]] float* direction(std::int64_t i) const { return directions_ + i * stride_; }
+  [[nodiscard]] bool is_anchor(std::int32_t i) const {
+    return scaffold_.rows[at(rows_[at(i)])].node == Scaffold::kAnchor;
+  }
+
+  void set_radius(std::int32_t i, float radius) {
+    const float growth = std::expm1(radius);
+    radii_[at(i)] = radius;
+    areas_[at(i)] = 4 / (growth + 2);
+    insets_[at(i)] = 2 / (growth * (growth + 2));
+  }
+
+  // A point weighs the root of the number of nodes that it stands for, shared among its ancestors.
+  void list_points(const SpanningTree& tree) {
+    Points point_of_node(at(tree.size()), -1), above;
+    point_of_row_.assign(scaffold_.rows.size(), -1);
+    for (std::int32_t row = 1; row < scaffold_.size(); ++row) {
+      const Scaffold::Row& own = scaffold_.rows[at(row)];
+      if (own.in_core) core_rows_.push_back(row);
+      if (!own.in_core) {
+        const std::int32_t anchor = point_of_row_[at(row)] = point_of_row_[at(own.parent)];
+        weights_[at(anchor)] += own.node >= 0 ? 1.0F : 0.0F;
+      } else if (own.node != Scaffold::kExtra) {
+        point_of_row_[at(row)] = static_cast<std::int32_t>(rows_.size());
+        if (own.node >= 0) point_of_node[at(own.node)] = point_of_row_[at(row)];
+        rows_.push_back(row);
+        weights_.push_back(own.node >= 0 ? 1.0F : 0.0F);
+      }
+    }
+    std::ranges::reverse(core_rows_);
+    for (std::int32_t i = 0; i < std::ssize(rows_); ++i) {
+      std::int32_t row = rows_[at(i)];
+      while (row > 0 && scaffold_.rows[at(row)].node < 0) row = scaffold_.rows[at(row)].parent;
+      above.clear();
+      if (row > 0) tree.ancestors(scaffold_.rows[at(row)].node, above);
+      if (row > 0 && is_anchor(i)) above.push_back(scaffold_.rows[at(row)].node);
+      weights_[at(i)] = std::sqrt(weights_[at(i)]) / static_cast<float>(above.size() + 1);
+      for (std::int32_t& node : above) node = point_of_node[at(node)];
+      std::erase(above, -1);  // a root at the origin
+      std::ranges::sort(above);
+      ancestors_.ids.insert(ancestors_.ids.end(), above.begin(), above.end());
+      ancestors_.offsets.push_back(std::ssize(ancestors_.ids));
+      step_scales_.push_back(row > 0 ? point_of_row_[at(row)] : i);
+    }
+  }
+
+  // An extra row takes the direction of its first child, and has no cap.
+  void update_index(float widening, bool with_anchors) {
+    Points caps;
+    for (const std::int32_t row : core_rows_) {
+      const std::int32_t i = point_of_row_[at(row)], parent = scaffold_.rows[at(row)].parent;
+      index_.caps.inner(row) = index_.caps.outer(row) = CapBlocks::kNever;
+      if (i >= 0) index_.caps.set_centre(row, direction(i));
+      if (i >= 0 && (with_anchors || !is_anchor(i))) {
+        index_.caps.inner(row) = widening * std::sqrt(areas_[at(i)]);
+        caps.push_back(row);
+      }
+      if (parent > 0 && point_of_row_[at(parent)] < 0) {
+        index_.caps.set_centre(parent, index_.caps.centre(row), kLanes);
+      }
+    }
+    index_.cover(caps);
+  }
+
+  void find_negatives(Shard& shard, std::int64_t begin, std::int64_t end) const {
+    NodeRows& out = shard.negatives;
+    out.offsets.assign(1, 0);
+    out.ids.clear();
+    Points stack, related_to = large_list<std::int32_t>(rows_.size(), -1);
+    for (auto i = static_cast<std::int32_t>(begin); i < end; ++i) {
+      check_interrupt();
+      related_to[at(i)] = i;
+      for (const std::int32_t ancestor : ancestors_.row(i)) related_to[at(ancestor)] = i;
+      const std::size_t most = out.ids.size() + kMostNegatives;
+      (void)index_.find(0, direction(i), 0, stack, [&](std::int64_t row) {
+        const std::int32_t cap = point_of_row_[at(row)];
+        if (related_to[at(cap)] != i && out.ids.size() < most) out.ids.push_back(cap);
+      });
+      out.offsets.push_back(std::ssize(out.ids));
+    }
+  }
+
+  void add_gradients(Shard& shard, std::int64_t begin, std::int64_t end, float margin) const {
+    const CoreGradient sums{
+        directions_, areas_.data(), insets_.data(), shard.by_direction, shard.by_radius.data(),
+        stride_,     margin};
+    const auto add = kernels().add_gradient;
+    for (auto i = static_cast<std::int32_t>(begin); i < end; ++i) {
+      add(sums, i, ancestors_.row(i), weights_[at(i)]);
+      add(sums, i, shard.negatives.row(static_cast<std::int32_t>(i - begin)),
+          -kPush * weights_[at(i)]);
+    }
+  }
+
+  // Adam, with one second moment for the direction and one for the radius. Clears the gradient.
+  void take_step(std::int32_t i, float rate) {
+    float* x = direction(i);
+    float* gradient = shards_[0].by_direction + i * stride_;
+    float radial = std::exchange(shards_[0].by_radius[at(i)], 0.0F);
+    for (Shard& shard : std::span(shards_).subspan(1)) {
+      float* part = shard.by_direction + i * stride_;
+      for (std::int64_t k = 0; k < dim_; ++k) gradient[k] += std::exchange(part[k], 0.0F);
+      radial += std::exchange(shard.by_radius[at(i)], 0.0F);
+    }
+    float* mean = &moments_[at(i * (dim_ + 3))];
+    float &radial_mean = mean[dim_], &square = mean[dim_ + 1], &radial_square = mean[dim_ + 2];
+    float along = 0, length = 0;
+    for (std::int64_t k = 0; k < dim_; ++k) along += gradient[k] * x[k];
+    for (std::int64_t k = 0; k < dim_; ++k) {  // the small terms keep moments from being subnormal
+      const float tangent = std::exchange(gradient[k], 0.0F) - along * x[k];
+      length += tangent * tangent;
+      mean[k] += 0.1F * (tangent + 1e-20F - mean[k]);
+    }
+    square += 0.01F * (length + 1e-12F - square);
+    const float turn = rate * std::sqrt(std::min(1.0F, scale_areas_[at(i)]) / square);
+    for (std::int64_t k = 0; k < dim_; ++k) x[k] -= turn * mean[k];
+    normalize({x, at(dim_)});
+    if (is_anchor(i)) return;
+    radial_mean += 0.1F * (radial + 1e-20F - radial_mean);
+    radial_square += 0.01F * (radial * radial + 1e-12F - radial_square);
+    const float radius = radii_[at(i)];
+    const float move = rate * std::min(radius, 1.0F) * radial_mean / std::sqrt(radial_square);
+    set_radius(i, std::clamp(radius - move, kSmallestRadius, largest_radius_));
+  }
+
+  CapIndex& index_;
+  const Scaffold& scaffold_ = index_.scaffold;
+  const std::int64_t dim_ = index_.caps.dim();
+  const std::int64_t stride_ = (dim_ + kLanes - 1) & -kLanes;
+  float largest_radius_;
+  Points core_rows_;     // extra ones included, children before parents
+  Points rows_;          // by point: the core's nodes and anchors
+  Points point_of_row_;  // of a hanging row its anchor
+  Points step_scales_;   // by point: the point whose cap is the unit of its steps
+  NodeRows ancestors_{{0}, {}};
+  Aligned<float> memory_;
+  float* directions_ = nullptr;
+  std::vector<float> weights_, radii_, areas_, insets_, moments_, scale_areas_;
+  std::vector<Shard> shards_;
+};
+
+// Moves the core's rows from where the index has them; anchors keep their norms. Afterwards the
+// index holds the core's caps, anchors included.
+void fit_core(CapIndex& index, const SpanningTree& tree, double largest_radius) {
+  Core(index, tree, largest_radius).fit();
+}
 
 // The root's level for each unit of its need predicts success.
 constexpr double kSafeRate = 0.8;
@@ -129,6 +419,36 @@ class Builder {
 };
 
 }  // namespace
+
+// A node at the origin is exact: no other cap holds it.
+template <class T>
+Certificate certify(const T* points, const CapIndex& index, const SpanningTree& tree,
+                    Precision precision) {
+  constexpr std::int64_t kBlock = 1024;
+  const float slack = precision.error(cap_size(std::ranges::max(index.norms))) + 2e-6F;
+  std::vector<std::pair<std::int64_t, double>> losses(at(index.scaffold.size() / kBlock + 1));
+  LongCall call("certify", index.scaffold.size());
+  parallel_blocks(index.scaffold.size(), kBlock,
+                  [&](std::int64_t block, std::int64_t begin, std::int64_t end) {
+                    NodeCheck<T> check(points, index, tree, slack);
+                    for (std::int64_t row = std::max<std::int64_t>(begin, 1); row < end; ++row) {
+                      if (index.scaffold.rows[at(row)].node < 0 || check.run(row)) continue;
+                      ++losses[at(block)].first;
+                      losses[at(block)].second += 1 - check.least_precision();
+                    }
+                    call.advance(end - begin);
+                  });
+  const auto ranked =
+      std::max<std::int64_t>(1, tree.size() - std::ranges::count(tree.parent(), -1));
+  Certificate out{.least_map = 1};
+  for (const auto& [count, loss] : losses) {
+    out.inexact += count;
+    out.least_map -= loss / static_cast<double>(ranked);
+  }
+  return out;
+}
+template Certificate certify(const float*, const CapIndex&, const SpanningTree&, Precision);
+template Certificate certify(const double*, const CapIndex&, const SpanningTree&, Precision);
 
 bool Construction::beats_training(std::int64_t nodes) const {
   return has_points() &&

@@ -1,15 +1,26 @@
+// Exact embeddings by construction: every node's cap holds its descendants and nothing else (see
+// caps.hpp). Trees are placed by rule, the core of a graph with joins by gradient descent, and the
+// result is certified. The points depend on the hierarchy, dim, dtype and seed, not on threads.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "construct/certificate.hpp"
+#include "construct/cap_index.hpp"
+#include "construct/spanning_tree.hpp"
 
-// Exact embeddings by construction: every node's cap holds its descendants and nothing else (see
-// caps.hpp). Trees are placed by rule, the core of a graph with joins by gradient descent, and the
-// result is certified. The points depend on the hierarchy, dim, dtype and seed, not on threads.
 namespace spiraltorch::construct {
+
+struct Certificate {
+  std::int64_t inexact = 0;  ///< nodes
+  double least_map = 0;      ///< a lower bound of the mean average precision
+};
+
+/// `points` has a row for each node.
+template <class T>
+[[nodiscard]] Certificate certify(const T* points, const CapIndex& index, const SpanningTree& tree,
+                                  Precision precision);
 
 struct Options {
   std::int64_t dim;
@@ -40,5 +51,19 @@ struct Construction {
 /// `order` has parents before children.
 [[nodiscard]] Construction construct(NodeRows parents, std::vector<std::int32_t> order,
                                      const Options& options, Effort effort);
+
+struct PlacementOptions {
+  Precision precision;
+  std::uint64_t seed;
+  /// Only the core's rows, and only against their ancestors and siblings: a start for `fit_core`.
+  /// Otherwise all rows outside the core.
+  bool is_core_start = false;
+  std::int64_t most_failures = 0;  ///< the budget of rows that cannot be placed
+};
+
+/// `levels` orders the rows, whose norms are set. Returns false where it stopped at the budget of
+/// failures, or because the caps are so crowded that the searches take too long.
+[[nodiscard]] bool place_caps(CapIndex& index, const std::vector<float>& levels,
+                              const PlacementOptions& options);
 
 }  // namespace spiraltorch::construct

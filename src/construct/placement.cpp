@@ -1,5 +1,3 @@
-#include "construct/placement.hpp"
-
 #include <algorithm>
 #include <atomic>
 #include <deque>
@@ -8,6 +6,7 @@
 
 #include "base/long_call.hpp"
 #include "construct/constraints.hpp"
+#include "construct/construction.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::construct {

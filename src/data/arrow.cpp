@@ -1,3 +1,5 @@
+#include "io/arrow.hpp"
+
 #include <atomic>
 #include <charconv>
 #include <cstdint>
@@ -7,7 +9,6 @@
 #include <vector>
 
 #include "data/rounding.hpp"
-#include "io/arrow_stream.hpp"
 #include "io/arrow_values.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"

@@ -1,6 +1,6 @@
 #include "spiraltorch/data/arrow_stream.hpp"
 
-#include "io/arrow_stream.hpp"
+#include "io/arrow.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 

@@ -1,7 +1,6 @@
 // Points of the ball as a picture.
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdint>
 #include <memory>

@@ -6,7 +6,7 @@
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
-#include "io/csv_quoting.hpp"
+#include "io/csv.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {

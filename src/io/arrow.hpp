@@ -7,12 +7,61 @@
 #include <string_view>
 #include <vector>
 
-#include "io/arrow_stream.hpp"
 #include "io/arrow_values.hpp"
 #include "io/table.hpp"
 #include "spiraltorch/base/arrow.hpp"
 
 namespace spiraltorch::io {
+
+/// Throws `invalid_value` if the stream has been released.
+void check_live(const char* op, const ArrowArrayStream* stream);
+/// The schema of record batches; FormatError for a stream of something else, `io` where it fails.
+[[nodiscard]] data::ArrowOwned<ArrowSchema> batch_schema(const char* op, ArrowArrayStream* stream);
+/// Fetches the next batch; false at the end. FormatError if it is not a struct array.
+[[nodiscard]] bool next_batch(const char* op, ArrowArrayStream* stream,
+                              data::ArrowOwned<ArrowArray>& batch);
+/// The validity bitmap of a batch's rows, or null if all are valid.
+[[nodiscard]] const unsigned char* valid_rows(const ArrowArray& batch);
+
+/// A cursor over the rows of all record batches of a stream, which it takes over.
+class ArrowRows {
+ public:
+  ArrowRows(const char* op, ArrowArrayStream* stream) : op_(op) {
+    check_live(op, stream);
+    stream_.take(stream);
+  }
+
+  [[nodiscard]] data::ArrowOwned<ArrowSchema> schema() { return batch_schema(op_, stream_.get()); }
+  /// Advances to the next row; false at the end. `bind` gets each new batch that has rows.
+  template <class Bind>
+  bool next(const Bind& bind) {
+    for (++in_batch_; in_batch_ >= batch_rows_; batch_rows_ = batch_->length) {
+      batch_rows_ = in_batch_ = 0;
+      if (stream_.released() || !next_batch(op_, stream_.get(), batch_)) {
+        stream_.reset();
+        return false;
+      }
+      if (batch_->length > 0) bind(*batch_);
+    }
+    ++number_;
+    return true;
+  }
+  /// The current row's index among all rows (-1 before the first), and within its batch.
+  [[nodiscard]] std::int64_t number() const noexcept { return number_; }
+  [[nodiscard]] std::int64_t in_batch() const noexcept { return in_batch_; }
+  /// Its index in the arrays of the batch's columns.
+  [[nodiscard]] std::int64_t element() const noexcept { return batch_->offset + in_batch_; }
+  [[nodiscard]] bool is_null() const {
+    const unsigned char* valid = valid_rows(*batch_);
+    return valid != nullptr && !data::arrow_bit(valid, element());
+  }
+
+ private:
+  const char* op_;
+  data::ArrowStreamOwned stream_;
+  data::ArrowOwned<ArrowArray> batch_;
+  std::int64_t batch_rows_ = 0, in_batch_ = 0, number_ = -1;
+};
 
 /// Strings, dictionary-encoded strings, numbers and booleans are given as text. A column of another
 /// type is an error once `only` selects it.

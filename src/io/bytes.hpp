@@ -108,4 +108,12 @@ inline constexpr std::string_view kStandardInput = "-";
 [[nodiscard]] std::unique_ptr<ByteSource> open_range(std::shared_ptr<const File> file,
                                                      std::uint64_t begin, std::uint64_t end);
 
+// Detects a file's kind from its first bytes.
+
+/// The start of a regular file; empty for anything else.
+[[nodiscard]] std::string first_bytes(const std::string& path);
+[[nodiscard]] bool is_safetensors(const std::string& path);
+/// Whether it is safetensors in any version of the format "spiraltorch.`name`".
+[[nodiscard]] bool has_format(const std::string& path, std::string_view name);
+
 }  // namespace spiraltorch::io

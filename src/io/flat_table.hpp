@@ -1,6 +1,6 @@
+// Tables of samples: records that are flattened to scalar cells, and files with one text on each
+// line.
 #pragma once
-
-// Flattens the records of a table of samples to scalar cells.
 
 #include <deque>
 #include <memory>
@@ -9,6 +9,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "io/bytes.hpp"
+#include "io/table.hpp"
 #include "io/table_head.hpp"
 
 namespace spiraltorch {
@@ -66,5 +68,14 @@ class FlatTable final : public Table {
   std::unordered_map<std::string, std::size_t> columns_;  // by name
   std::deque<std::string> nested_;                        // the storage of flattened values
 };
+
+/// Whether a text begins as fastText's training files do.
+[[nodiscard]] bool has_fasttext_labels(std::string_view head);
+
+/// Has the column "text". With `fasttext`, words that begin with "__label__" go to a column "label"
+/// instead, as a list if there are several.
+[[nodiscard]] std::unique_ptr<Table> open_text_lines(const char* op, const std::string& path,
+                                                     std::unique_ptr<ByteSource> text,
+                                                     bool fasttext);
 
 }  // namespace spiraltorch::io

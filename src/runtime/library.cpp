@@ -5,8 +5,8 @@
 
 #include "runtime/device_fit.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/environment.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 #include "system/shared_library.hpp"
 
 namespace spiraltorch {

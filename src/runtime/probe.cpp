@@ -18,8 +18,8 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/library.hpp"
-#include "system/environment.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -11,7 +11,7 @@
 #include "base/small_letters.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
-#include "io/csv_quoting.hpp"
+#include "io/csv.hpp"
 #include "io/formats.hpp"
 #include "io/graph/formats.hpp"
 #include "io/number.hpp"

@@ -11,8 +11,8 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/semantic/sentence_encoder.hpp"
-#include "system/environment.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch {
 namespace {

@@ -14,7 +14,7 @@
 #include "hierarchy/node_graph.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/packed_hierarchy.hpp"
-#include "io/file_head.hpp"
+#include "io/bytes.hpp"
 #include "io/table_head.hpp"
 #include "semantic/centred_encoder.hpp"
 #include "semantic/matching.hpp"

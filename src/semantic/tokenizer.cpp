@@ -1,6 +1,5 @@
 // The WordPiece and Unigram tokenizers of sentence encoders.
 #include <algorithm>
-#include <cmath>
 #include <cstring>
 #include <unordered_map>
 

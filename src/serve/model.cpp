@@ -6,7 +6,7 @@
 #include "base/capitals.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
-#include "io/file_head.hpp"
+#include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"

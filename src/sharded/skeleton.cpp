@@ -1,9 +1,8 @@
-#include "sharded/skeleton.hpp"
-
 #include <algorithm>
 #include <unordered_set>
 #include <utility>
 
+#include "sharded/state.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
 namespace spiraltorch::distributed {

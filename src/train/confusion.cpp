@@ -2,7 +2,6 @@
 #include "spiraltorch/train/confusion.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <map>
 #include <unordered_map>

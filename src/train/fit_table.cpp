@@ -3,7 +3,6 @@
 #include "spiraltorch/train/fit_table.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <numeric>
 #include <utility>

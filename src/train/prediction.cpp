@@ -2,7 +2,6 @@
 #include "spiraltorch/train/prediction.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <numeric>
 

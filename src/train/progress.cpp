@@ -7,7 +7,7 @@
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/train/fit.hpp"
 #include "system/file.hpp"
-#include "system/terminal.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch {
 namespace {

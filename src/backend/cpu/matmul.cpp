@@ -14,7 +14,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
-#include "system/environment.hpp"
+#include "system/process.hpp"
 #include "system/shared_library.hpp"
 
 namespace spiraltorch::cpu {

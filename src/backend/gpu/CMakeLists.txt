@@ -28,10 +28,9 @@ target_sources(spiraltorch PRIVATE
   search.cpp
   shader_text.cpp
   softmax.cpp
-  sort_pairs.cpp
   task.cpp)
 spiraltorch_apart(attention.cpp data.cpp embed.cpp gather.cpp lorentz.cpp loss.cpp mlr.cpp norm.cpp optim.cpp
-  rank_range.cpp reduce.cpp search.cpp softmax.cpp sort_pairs.cpp)
+  rank_range.cpp reduce.cpp search.cpp softmax.cpp)
 
 # Each wgsl/<name>.wgsl becomes the constant spiraltorch::gpu::wgsl::<name>.
 file(GLOB shaders CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/wgsl/*.wgsl)

@@ -1,3 +1,6 @@
+// Training and exact evaluation of hierarchy embeddings. What does not depend on the table, the
+// candidates and their order by row, is found for many batches at once; a batch is then two
+// dispatches: its items' terms, and a step of each row they touch.
 #include "runtime/calls/embed.hpp"
 
 #include <algorithm>
@@ -7,7 +10,6 @@
 #include <vector>
 
 #include "backend/gpu/kernels.hpp"
-#include "backend/gpu/sort_pairs.hpp"
 #include "backend/gpu/task.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "runtime/calls/embed_draws.hpp"
@@ -15,11 +17,36 @@
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
 
-// Training and exact evaluation of hierarchy embeddings. What does not depend on the table, the
-// candidates and their order by row, is found for many batches at once; a batch is then two
-// dispatches: its items' terms, and a step of each row they touch.
 namespace spiraltorch::gpu {
 namespace {
+
+const Shader kTile{"sort_pairs_tile", {wgsl::sort_pairs_params, wgsl::sort_pairs_tile}};
+const Shader kStep{"sort_pairs_step", {wgsl::sort_pairs_params, wgsl::sort_pairs_step}};
+constexpr std::uint64_t kThreads = 256;
+constexpr std::uint64_t kTilePairs = 2048;
+
+// Sorts pairs of u32 (key, value) by key, then value, within each of `blocks` runs of `block`
+// pairs, a power of two from 2.
+void sort_pairs(Device& device, const Scratch& pairs, std::uint64_t block, std::uint64_t blocks) {
+  const std::uint64_t count = block * blocks;
+  const std::uint64_t tile = std::min(block, kTilePairs);
+  const auto merge_tiles = [&](std::uint64_t first, std::uint64_t last) {
+    Task task(device, kTile,
+              {{"WG", static_cast<std::int64_t>(std::min(kThreads, tile / 2))},
+               {"TILE", static_cast<std::int64_t>(tile)}});
+    task.bind(pairs).u(count / tile).u(count).u(block - 1).u(first).u(last).u(0);
+    task.run(count / tile);
+  };
+  merge_tiles(2, tile);
+  for (std::uint64_t run = 2 * tile; run <= block; run *= 2) {
+    for (std::uint64_t stride = run / 2; stride >= tile; stride /= 2) {
+      const std::uint64_t groups = (count / 2 + kThreads - 1) / kThreads;
+      Task task(device, kStep, {{"WG", kThreads}});
+      task.bind(pairs).u(groups).u(count).u(block - 1).u(run).u(run).u(stride).run(groups);
+    }
+    merge_tiles(run, run);
+  }
+}
 
 const Shader kDraw{"embed_draw", {wgsl::philox_words, wgsl::embed_draw}};
 const Shader kSegments{"embed_segments", {wgsl::embed_segments}};

@@ -19,7 +19,6 @@
 #include "spiraltorch/base/device_caps.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/environment.hpp"
 #include "system/process.hpp"
 
 namespace spiraltorch::rtc {

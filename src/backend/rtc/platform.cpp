@@ -6,7 +6,7 @@
 
 #include "base/per_process.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/environment.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::rtc {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "backend/rtc/blas.hpp"
 #include "spiraltorch/runtime/library.hpp"
-#include "system/environment.hpp"
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::rtc {
 namespace {

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "backend/rtc/functions.hpp"
-#include "backend/rtc/wgsl_tokens.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 

@@ -7,7 +7,7 @@
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "data/table/column_profile.hpp"
-#include "data/table/titles.hpp"
+#include "data/table/rows.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -9,7 +9,7 @@
 #include "base/shown.hpp"
 #include "data/table/batch.hpp"
 #include "data/table/encoding.hpp"
-#include "data/table/titles.hpp"
+#include "data/table/rows.hpp"
 #include "io/bytes.hpp"
 #include "io/delimiter.hpp"
 #include "io/number.hpp"

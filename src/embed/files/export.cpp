@@ -10,7 +10,7 @@
 #include "embed/files/write_records.hpp"
 #include "embed/state.hpp"
 #include "io/columnar.hpp"
-#include "io/csv_quoting.hpp"
+#include "io/csv.hpp"
 #include "io/formats.hpp"
 #include "io/number.hpp"
 #include "io/word_list.hpp"

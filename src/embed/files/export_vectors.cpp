@@ -14,7 +14,7 @@
 #include "base/shown.hpp"
 #include "embed/ball.hpp"
 #include "embed/files/write_records.hpp"
-#include "io/csv_quoting.hpp"
+#include "io/csv.hpp"
 #include "search/space.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"

@@ -2,22 +2,27 @@
 // relinked nodes among the fixed others, optionally refine, and publish the new state.
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <cstring>
 #include <numeric>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "base/checks.hpp"
 #include "base/index.hpp"
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
+#include "embed/grow/fixed_points.hpp"
 #include "embed/grow/growing_table.hpp"
 #include "embed/grow/insertion.hpp"
-#include "embed/grow/precision.hpp"
 #include "embed/method.hpp"
+#include "embed/query/point_table.hpp"
 #include "embed/train/schedule.hpp"
+#include "embed/train/training.hpp"
 #include "embed/train/training_lock.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_graph.hpp"
@@ -25,11 +30,71 @@
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch {
 namespace {
+
+// The acceptance test of refinement: the average precision of a table on a fixed sample of nodes.
+// `extend` discards a pass that lowers it.
+
+/// Scores a table by what its embedding was trained for: the average precision of ancestors, of
+/// parents, or of both with the goal "parent". A large hierarchy is scored on a fixed sample.
+class Precision {
+ public:
+  /// `nodes` are those whose points are about to move.
+  Precision(const Hierarchy& hierarchy, const NodeRows& links, const EmbeddingOptions& options,
+            const std::vector<std::int32_t>& nodes);
+  [[nodiscard]] double score(const EmbeddingTable& table) const;
+
+ private:
+  bool flat_;
+  std::vector<NodeRows> relations_;
+};
+
+constexpr std::int64_t kMaxSampled = 2048;  // sampled from the moving nodes, and from all nodes
+
+// Marks an evenly spaced sample of at most kMaxSampled nodes.
+void mark_sample(const std::vector<std::int32_t>& nodes, std::vector<char>& chosen) {
+  const std::int64_t step = (std::ssize(nodes) + kMaxSampled - 1) / kMaxSampled;
+  for (std::int64_t i = 0; i < std::ssize(nodes); i += step) chosen[at(nodes[at(i)])] = 1;
+}
+
+NodeRows select_rows(const NodeRows& links, const std::vector<char>& chosen) {
+  NodeRows out{{0}, {}};
+  for (std::int32_t node = 0; std::cmp_less(node, chosen.size()); ++node) {
+    const auto row = links.row(node);
+    if (chosen[at(node)] != 0) out.ids.insert(out.ids.end(), row.begin(), row.end());
+    out.offsets.push_back(std::ssize(out.ids));
+  }
+  return out;
+}
+
+Precision::Precision(const Hierarchy& hierarchy, const NodeRows& links,
+                     const EmbeddingOptions& options, const std::vector<std::int32_t>& nodes)
+    : flat_(options.manifold == "euclidean") {
+  std::vector<std::int32_t> all(links.offsets.size() - 1);
+  std::iota(all.begin(), all.end(), 0);
+  std::vector<char> chosen(all.size(), 0);
+  mark_sample(nodes, chosen);
+  mark_sample(all, chosen);
+  relations_.push_back(select_rows(links, chosen));
+  if (!puts_parents_first(options)) return;
+  relations_.push_back(select_rows(TrainingLinks("extend", hierarchy, false).links, chosen));
+}
+
+double Precision::score(const EmbeddingTable& table) const {
+  const PointTable points(table.narrow.to({}), table.wide, 1.0, flat_);
+  double sum = 0.0;
+  for (const NodeRows& links : relations_) {
+    if (links.ids.empty()) continue;
+    const std::vector<double> each = precisions_of(points, links);
+    sum = std::accumulate(each.begin(), each.end(), sum);
+  }
+  return sum;
+}
 
 using Ids = std::vector<std::int64_t>;
 
@@ -153,7 +218,7 @@ std::vector<std::int32_t> improve(grow::GrowingTable& rows,
 // The table after the last pass that helped. Moves rely on an estimate of other nodes' losses,
 // which fails if most ranks are bad.
 EmbeddingTable refine_table(grow::GrowingTable& rows, const std::vector<std::int32_t>& nodes,
-                            std::int64_t passes, const grow::Precision& precision) {
+                            std::int64_t passes, const Precision& precision) {
   EmbeddingTable best = rows.table();
   double most = precision.score(best);
   for (std::int64_t pass = 0; pass < passes && !improve(rows, nodes).empty(); ++pass) {
@@ -351,7 +416,7 @@ struct Extension {
     const auto nodes = options.refine == "all" ? order : find_families(whole, order, new_nodes);
     if (puts_parents_first(model)) rows.set_parents(rows_of_parents(whole));
     next.table = refine_table(rows, nodes, options.epochs.value_or(kPassesOverOthers),
-                              grow::Precision(whole, links, model, nodes));
+                              Precision(whole, links, model, nodes));
   }
 
   // A leaf that gets children needs a larger cap, and the descendants of a new node a place in its

@@ -1,4 +1,3 @@
-#include "hierarchy/read/layout_detector.hpp"
 
 #include <algorithm>
 #include <array>

@@ -1,14 +1,15 @@
+/// The rules of layout detection. A rule is a pure function of the evidence: it returns a layout,
+/// returns nothing to let the next rule try, or throws a FormatError for an ambiguous table.
+/// layout_detector.cpp lists the rules in their order. A new layout is one function and one row
+/// there.
 #pragma once
 
 #include <optional>
 #include <vector>
 
 #include "hierarchy/read/evidence.hpp"
+#include "hierarchy/read/table_layout.hpp"
 
-/// The rules of layout detection. A rule is a pure function of the evidence: it returns a layout,
-/// returns nothing to let the next rule try, or throws a FormatError for an ambiguous table.
-/// layout_detector.cpp lists the rules in their order. A new layout is one function and one row
-/// there.
 namespace spiraltorch::read {
 
 using Match = std::optional<TableLayout>;
@@ -136,5 +137,12 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
   for (const std::size_t c : columns) out.levels.push_back({c, {}});
   return out;
 }
+
+/// FormatError for a table without a layout, or with several.
+[[nodiscard]] TableLayout detect_layout(io::TableHead& sample, const ReadOptions& options);
+
+/// A layout with only the column titles and the first data record filled in.
+[[nodiscard]] TableLayout detect_titles(const io::TableHead& sample,
+                                        const std::optional<bool>& header);
 
 }  // namespace spiraltorch::read

@@ -9,7 +9,7 @@
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/column_stats.hpp"
 #include "hierarchy/read/header.hpp"
-#include "hierarchy/read/layout_detector.hpp"
+#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"

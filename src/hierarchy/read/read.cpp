@@ -2,7 +2,6 @@
 #include "base/shown.hpp"
 #include "hierarchy/read/graph_rows.hpp"
 #include "hierarchy/read/json_records.hpp"
-#include "hierarchy/read/layout_detector.hpp"
 #include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"

@@ -11,7 +11,7 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/header.hpp"
-#include "hierarchy/read/layout_detector.hpp"
+#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "io/bytes.hpp"
-#include "io/characters.hpp"
+#include "io/lines.hpp"
 
 namespace spiraltorch::io {
 

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "io/graph/drawn_table.hpp"
 #include "io/graph/formats.hpp"
+#include "io/graph/graph_table.hpp"
 #include "io/graph/json_detection.hpp"
 #include "io/word_list.hpp"
 #include "io/xml.hpp"

@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
-#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "io/graph/drawn_table.hpp"
 #include "io/graph/formats.hpp"
+#include "io/graph/graph_table.hpp"
 #include "io/graph/json_detection.hpp"
 #include "io/graph/json_tree_dialect.hpp"
 #include "io/json_tokenizer.hpp"

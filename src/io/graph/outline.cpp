@@ -13,7 +13,7 @@
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/graph/outline_line.hpp"
-#include "io/graph/paths_lines.hpp"
+#include "io/graph/paths_dialect.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -5,11 +5,24 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "io/graph/graph_table.hpp"
-#include "io/graph/paths_lines.hpp"
 
 namespace spiraltorch::io {
+
+using TextLines = std::vector<std::string_view>;
+
+/// The lines of `head`, without blank lines and table rulings.
+[[nodiscard]] TextLines first_lines(std::string_view head);
+
+/// Removes comments: "# a comment", and "#comment" if it lacks the separator `joint`.
+void drop_remarks(TextLines& lines, std::string_view joint);
+[[nodiscard]] bool is_remark(std::string_view line, std::string_view joint) noexcept;
+
+/// Whether the lines form a table: they have tabs, or equally many commas, semicolons or bars,
+/// other than the separator `joint`.
+[[nodiscard]] bool have_cells(const TextLines& lines, std::string_view joint = {});
 
 /// The dialect of a file of paths.
 struct PathDialect {

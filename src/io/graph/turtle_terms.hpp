@@ -9,7 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "io/characters.hpp"
+#include "io/lines.hpp"
 #include "io/table.hpp"
 
 namespace spiraltorch::io {

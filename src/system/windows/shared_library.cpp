@@ -5,9 +5,9 @@
 #include <bit>
 #include <filesystem>
 
-#include "system/environment.hpp"
 #include "system/file.hpp"
 #include "system/known_library.hpp"
+#include "system/process.hpp"
 #include "system/windows/parts.hpp"
 
 namespace spiraltorch::system {

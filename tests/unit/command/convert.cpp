@@ -1,7 +1,6 @@
 #include <doctest/doctest.h>
 
 #include "command/commands.hpp"
-#include "command/completion.hpp"
 #include "spiraltorch/command/run.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 #include "temporary.hpp"

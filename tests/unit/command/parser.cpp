@@ -3,7 +3,6 @@
 #include <doctest/doctest.h>
 
 #include "command/commands.hpp"
-#include "command/completion.hpp"
 
 using namespace spiraltorch::command;
 

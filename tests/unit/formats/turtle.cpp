@@ -1,7 +1,7 @@
 #include "formats.hpp"
 #include "io/formats.hpp"
 #include "io/graph/formats.hpp"
-#include "io/graph/rdf_names.hpp"
+#include "io/graph/rdf_words.hpp"
 
 using formats::edges;
 using formats::Edges;

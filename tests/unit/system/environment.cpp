@@ -1,11 +1,10 @@
-#include "system/environment.hpp"
-
 #include <doctest/doctest.h>
 
 #include <cstdlib>
 #include <string>
 
 #include "system/file.hpp"
+#include "system/process.hpp"
 
 using namespace spiraltorch;
 

@@ -14,7 +14,6 @@
 #include "system/mapped_file.hpp"
 #include "system/process.hpp"
 #include "system/shared_library.hpp"
-#include "system/terminal.hpp"
 
 using namespace spiraltorch;
 

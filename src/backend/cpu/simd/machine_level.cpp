@@ -4,7 +4,6 @@
 #if defined(__x86_64__)
 #include <cpuid.h>
 
-#include <cstdint>
 #endif
 
 namespace spiraltorch::cpu {

@@ -1,2 +1,2 @@
 target_sources(spiraltorch
-  PRIVATE construction.cpp paths.cpp refinement.cpp training.cpp)
+  PRIVATE construction.cpp paths.cpp training.cpp)
