@@ -71,6 +71,8 @@ void fall_back_to_cpu(OpId op, const KernelArgs& args, DeviceId device) {
   ++fallbacks.counts[to_text(device)];
 }
 
+}  // namespace
+
 std::uint64_t host_detours(DeviceId device) {
   Fallbacks& fallbacks = PerProcess<Fallbacks>::get();
   const std::lock_guard lock(fallbacks.mutex);
@@ -78,7 +80,6 @@ std::uint64_t host_detours(DeviceId device) {
   return found == fallbacks.counts.end() ? 0 : found->second;
 }
 
-}  // namespace
 
 #include "builtin_backends.inc"
 

@@ -21,7 +21,7 @@ namespace spiraltorch::gpu {
 namespace {
 
 const Shader kTile{"sort_pairs_tile", {wgsl::sort_pairs_params, wgsl::sort_pairs_tile}};
-const Shader kStep{"sort_pairs_step", {wgsl::sort_pairs_params, wgsl::sort_pairs_step}};
+const Shader kMerge{"sort_pairs_step", {wgsl::sort_pairs_params, wgsl::sort_pairs_step}};
 constexpr std::uint64_t kThreads = 256;
 constexpr std::uint64_t kTilePairs = 2048;
 
@@ -41,7 +41,7 @@ void sort_pairs(Device& device, const Scratch& pairs, std::uint64_t block, std::
   for (std::uint64_t run = 2 * tile; run <= block; run *= 2) {
     for (std::uint64_t stride = run / 2; stride >= tile; stride /= 2) {
       const std::uint64_t groups = (count / 2 + kThreads - 1) / kThreads;
-      Task task(device, kStep, {{"WG", kThreads}});
+      Task task(device, kMerge, {{"WG", kThreads}});
       task.bind(pairs).u(groups).u(count).u(block - 1).u(run).u(run).u(stride).run(groups);
     }
     merge_tiles(run, run);
@@ -58,7 +58,6 @@ const Shader kFill{"fill", {wgsl::fill}};
 const Shader kInverses{"embed_inverses", {wgsl::pair, wgsl::embed_points, wgsl::embed_inverses}};
 const Shader kRanks{"embed_ranks", {wgsl::pair, wgsl::embed_points, wgsl::embed_ranks}};
 
-constexpr std::uint64_t kThreads = 256;
 constexpr std::uint64_t kFewThreads = 64;
 constexpr std::uint64_t kChunk = 480;  // hits ranked at once
 // Workgroup memory of wgsl/embed_ranks.wgsl: adapters have 16 KiB at least, and none checks it.
