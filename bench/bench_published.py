@@ -51,7 +51,9 @@ def f1(cases: list[tuple[HierarchyMapping, set[tuple[str, str]]]]) -> str:
     right = sum(len(first_pairs(mapping) & truth) for mapping, truth in cases)
     found = sum(len(first_pairs(mapping)) for mapping, _ in cases)
     wanted = sum(len(truth) for _, truth in cases)
-    return f"{right / max(found, 1):.3f} / {right / wanted:.3f} / {2 * right / (found + wanted):.3f}"
+    return (
+        f"{right / max(found, 1):.3f} / {right / wanted:.3f} / {2 * right / (found + wanted):.3f}"
+    )
 
 
 def ontologies(folder: Path) -> None:
@@ -114,7 +116,9 @@ def expansion(folder: Path) -> None:
             cells[key] = f"{np.mean(right):.3f}"
         whole = SemanticIndex(taxonomy(rows), encoder)
         for key, defined in (("redrawn, names", False), ("redrawn, definitions", True)):
-            scores = [whole.evaluate_suggestions(seed, definitions=defined) for seed in range(draws)]
+            scores = [
+                whole.evaluate_suggestions(seed, definitions=defined) for seed in range(draws)
+            ]
             cells[key] = f"{np.mean([score['top1'] for score in scores]):.3f}"
         report(name, cells)
 

@@ -5571,7 +5571,7 @@ class ShardedEmbedding:
 
 class SentenceEncoder(TextEncoder):
     """
-    A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece vocabulary. It takes a folder, or a name that is downloaded once through huggingface_hub.
+    A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece or Unigram tokenizer. It takes a folder, or a name such as 'multilingual' that is downloaded once through huggingface_hub.
     """
 
     def __init__(self, name_or_folder: spiraltorch.typing.AnyPath = 'sentence-transformers/all-MiniLM-L6-v2', *, device: str | None = None, revision: str | None = None, curvature: float = -1.0) -> None: ...
@@ -5580,6 +5580,17 @@ class SentenceEncoder(TextEncoder):
         """
         One row per text, on the CPU. Texts are truncated to `max_length` tokens.
         """
+
+    def encode_query(self, texts: Iterable[str] | str) -> Tensor:
+        """
+        `encode` with the model's prompt for queries, such as E5's 'query: ', if it has one.
+        """
+
+    def encode_document(self, texts: Iterable[str] | str) -> Tensor:
+        """`encode` with the model's prompt for documents, if it has one."""
+
+    def without_prompts(self) -> SentenceEncoder:
+        """A copy that ignores these two prompts, as 0.2.0 did."""
 
     def tokenize(self, text: str) -> list[int]:
         """
@@ -5646,9 +5657,9 @@ class SemanticIndex:
         Up to k pairs of node and similarity for a text, or a list of those for several texts.
         """
 
-    def suggest_parents(self, names: Iterable[str] | str, k: int = 5) -> Any:
+    def suggest_parents(self, names: Iterable[str] | str, k: int = 5, *, definitions: Iterable[str | None] | str | None | None = None) -> Any:
         """
-        Up to k pairs of parent and score for a new name, or a list of those for several names. The parent None is the top level.
+        Up to k pairs of parent and score for a new name, or a list of those for several names. The parent None is the top level. `definitions` has a text or None for each name.
         """
 
     def audit(self, k: int = 20, *, view: spiraltorch.typing.AnyPath | None = None) -> spiraltorch.semantic.Audit:
@@ -5656,9 +5667,9 @@ class SemanticIndex:
         Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is the path of an HTML page that marks them.
         """
 
-    def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None) -> HierarchyMapping:
+    def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None, *, equivalent: bool = False, threshold: float | None = None) -> HierarchyMapping:
         """
-        For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, pairs, or a file or DataFrame with the columns source and target) are taken as given and guide their relatives. Scores are not probabilities.
+        For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, pairs, or a file or DataFrame with the columns source and target) are taken as given and guide their relatives. Scores are not probabilities. `equivalent` returns only pairs that mean the same, one to one, whose similarity reaches `threshold` (0.75); other nodes get an empty list.
         """
 
     def evaluate_search(self, seed: int = 0) -> dict[str, Any]:
@@ -5666,8 +5677,10 @@ class SemanticIndex:
         The accuracy of searching the names alone for synonyms and definitions.
         """
 
-    def evaluate_suggestions(self, seed: int = 0) -> dict[str, Any]:
-        """The accuracy of `suggest_parents` on held-out leaves."""
+    def evaluate_suggestions(self, seed: int = 0, *, definitions: bool = False) -> dict[str, Any]:
+        """
+        The accuracy of `suggest_parents` on held-out leaves, with or without their definitions.
+        """
 
     def evaluate_audit(self, seed: int = 0) -> dict[str, Any]:
         """
@@ -5891,7 +5904,7 @@ class PathClassifier:
         - `dim`: the dimension of the text vectors: 32, 64, … 1024.
         - `epochs`: by default 5, with the tree head 15, and more for few texts.
         - `lr`: Adagrad's initial learning rate, which decays to 0.
-        - `dropout`: the n-gram dropout probability.
+        - `dropout`: the n-gram dropout probability. For documents the default rises, unless `epochs` is given.
         - `soft`: label smoothing towards sibling classes, with the flat head.
         - `head`: 'flat' is one softmax, 'tree' one for each parent, 'auto' flat up to 5,000 classes.
         - `hold`: the fraction of the texts held out for calibration and the report; by default about 5 %.
@@ -5941,7 +5954,7 @@ class PathClassifier:
 
     def __repr__(self) -> str: ...
 
-    def fit(self, texts: Iterable[str | int | None | Sequence[str | int | None]] | None = None, labels: Iterable[Any] | None = None, *, weights: spiraltorch.typing.Numbers | None = None, features: spiraltorch.typing.TensorLike | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None) -> PathReport:
+    def fit(self, texts: Iterable[str | int | None | Sequence[str | int | None]] | None = None, labels: Iterable[Any] | None = None, *, weights: spiraltorch.typing.Numbers | None = None, features: spiraltorch.typing.TensorLike | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None) -> PathReport:
         """
         Trains the classifier, and returns a report on held-out texts. A failure leaves it unchanged.
 
@@ -5953,6 +5966,7 @@ class PathClassifier:
         - `checkpoint`: a checkpoint file; if it exists, the training resumes from it.
         - `suspects`: the maximum number of suspected label errors in the report.
         - `unlabelled`: texts without labels, to which a classifier with an encoder adapts.
+        - `inner_nodes`: whether the inner nodes of `hierarchy` are classes too; by default with an encoder and no examples.
         """
 
     def evaluate_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, suspects: int = 20) -> PathReport:
@@ -5960,7 +5974,7 @@ class PathClassifier:
         `evaluate` on a table, whose columns are by default those of the training.
         """
 
-    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None) -> PathReport:
+    def fit_file(self, path: spiraltorch.typing.AnyPath, text: str | Sequence[str] | None = None, label: str | Sequence[str] | None = None, *, features: str | Sequence[str] | None = None, weight: str | None = None, delimiter: str | None = None, encoding: str | None = None, part: str | None = None, hierarchy: Hierarchy | None = None, update: bool = False, checkpoint: spiraltorch.typing.AnyPath | None = None, checkpoint_seconds: float = 30.0, suspects: int = 20, unlabelled: Iterable[str | int | None | Sequence[str | int | None]] | None = None, inner_nodes: bool | None = None) -> PathReport:
         """
         `fit` from a table with a header, which may be larger than memory. `text`, `label`, `features` and `weight` name its columns. A file in fastText's format needs none.
         """

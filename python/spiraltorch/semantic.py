@@ -37,7 +37,9 @@ class Audit(NamedTuple):
 
 def _filled(cells: Iterable[object]) -> list[object]:
     """The cells with "" for missing values: None, NaN and pandas' NA. The core calls this."""
-    return ["" if not isinstance(c, str) and str(c) in ("None", "nan", "<NA>") else c for c in cells]
+    return [
+        "" if not isinstance(c, str) and str(c) in ("None", "nan", "<NA>") else c for c in cells
+    ]
 
 
 def _best_ranked(pairs: Iterable[tuple[str, str]], ranks: Iterable[float]) -> list[tuple[str, str]]:

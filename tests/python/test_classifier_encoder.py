@@ -44,7 +44,7 @@ def leaves(classifier, texts):
 @pytest.mark.parametrize("head", ["flat", "tree"])
 def test_names_and_definitions_suffice(taxonomy, sentence_encoder, head):
     classifier = PathClassifier(encoder=sentence_encoder, head=head)
-    report = classifier.fit(hierarchy=taxonomy)
+    report = classifier.fit(hierarchy=taxonomy, inner_nodes=False)
     assert (report.learnt, report.from_names, report.classes) == (0, 4, 4)
     assert leaves(classifier, TEXTS) == list(TEXTS.values())
     assert not classifier.is_calibrated and not classifier.predict("pears").calibrated

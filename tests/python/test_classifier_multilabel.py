@@ -82,7 +82,7 @@ def test_evaluation_counts_labels_on_texts_that_have_none():
 @HEADS
 @pytest.mark.parametrize(("count", "tags"), [(60, TAGS), (600, TAGS), (600, TAGS[:2])])
 def test_empty_and_off_topic_texts_get_no_label(head, count, tags):
-    classifier = fitted(*tagged(count, tags, 1, 2), head=head)
+    classifier = fitted(*tagged(count, tags, 1, 2, seed=2), head=head)
     others = ["", " ", "the violin concerto", "quantum chromodynamics", "東京"]
     assert predicted(classifier, others) == [set()] * len(others)
     assert all(predicted(classifier, tagged(100, tags, 1, 2, seed=1)[0]))

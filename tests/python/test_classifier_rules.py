@@ -313,6 +313,7 @@ def test_an_option_for_files_has_an_effect_or_warns(tmp_path, suffix):
         "guard_formulas": True,
         "text": ["formula", "brand"],
         "unlabelled": ["aaa"],
+        "inner_nodes": True,
         "lines": True,
     }
 

@@ -48,7 +48,7 @@ def test_a_loaded_classifier_does_not_depend_on_its_file(tmp_path):
 def test_an_update_of_a_full_vocabulary_replaces_rare_ngrams(head):
     texts = [f"tool{i % 10} {word}" for i, word in enumerate(words(500))]
     labels = [f"class{i % 10}" for i in range(500)]
-    classifier = PathClassifier(ngrams=3000, head=head, epochs=10)
+    classifier = PathClassifier(ngrams=3000, head=head, epochs=10, random_state=1)
     classifier.fit(texts, labels)
     with pytest.warns(RuntimeWarning, match=r"vocabulary is full \(ngrams=3000\)"):
         classifier.fit(
@@ -64,7 +64,7 @@ def test_a_leaf_without_texts_keeps_the_ngrams_of_its_name(rows, ngrams):
     leaves, noise = ["緑茶", "чай", "καφές"], iter(words(3 * rows))
     tree = st.Hierarchy.from_edges([(name, "all") for name in [*"abcdefghij", *leaves]])
     texts = [f"kind{i % 10} {next(noise)} {next(noise)} {next(noise)}" for i in range(rows)]
-    classifier = PathClassifier(ngrams=ngrams)
+    classifier = PathClassifier(ngrams=ngrams, epochs=20)
     classifier.fit(texts, list("abcdefghij") * (rows // 10), hierarchy=tree)
     assert [path[-1] for path in classifier.predict_many(leaves).paths] == leaves
 
@@ -117,10 +117,12 @@ def test_repeated_words_of_documents_count_less(tmp_path, root):
     trained = PathClassifier(dim=32, ngrams=200)
     trained.fit(*documents())
     trained.save(tmp_path / "model")
-    a, b = words(300)[0], words(300)[-1]
     for path in (tmp_path / "model", root / "tests/compat/classify/fourth-format.safetensors"):
         classifier = PathClassifier.load(path)
         assert classifier.evaluate(*documents()).accuracy == 1
         # 5 to 8 occurrences of a word make 4 to 7 of its bigram.
-        five, seven, eight = (classifier.predict(f"{a} " * n + b).confidence for n in (5, 7, 8))
+        five, seven, eight = (
+            classifier.predict_many([f"{word} " * n + "?" for word in words(150)[130:]]).confidences
+            for n in (5, 7, 8)
+        )
         assert five == seven != eight

@@ -29,7 +29,9 @@ def test_nodes_without_an_equivalent_get_none():
     assert pairs(OURS, THEIRS) == {"Chairs": "chair", "Tables": "table", "Furniture": "furniture"}
     scores = {node: found[0][1] for node, found in mapping.items() if found}
     for least in scores.values():
-        assert set(pairs(OURS, THEIRS, threshold=least)) == {n for n in scores if scores[n] >= least}
+        assert set(pairs(OURS, THEIRS, threshold=least)) == {
+            n for n in scores if scores[n] >= least
+        }
     assert list(pairs([*OURS, ("Chair", "Furniture")], THEIRS).values()).count("chair") == 1
 
 
@@ -59,7 +61,10 @@ def test_parents_decide_between_namesakes(root, tmp_path):
 
 
 def test_pairs_that_invert_the_hierarchy_are_not_both_kept():
-    ours, theirs = [("paper", "document"), ("document", "x")], [("document", "paper"), ("paper", "y")]
+    ours, theirs = (
+        [("paper", "document"), ("document", "x")],
+        [("document", "paper"), ("paper", "y")],
+    )
     assert len(pairs(ours, theirs)) == 1
     assert pairs(ours, theirs, confirmed={"paper": "paper"}) == {"paper": "paper"}
 
@@ -138,7 +143,14 @@ def test_definitions_in_the_command_and_the_server(tmp_path):
     Hierarchy.from_edges(DRINKS).write(tree := tmp_path / "drinks.csv")
     (tmp_path / "new.txt").write_text(f"xyz\t{JUICE}\n")
     done = run(
-        "suggest", str(tree), "--definition", TEA, "xyz", "--from", str(tmp_path / "new.txt"), "--json"
+        "suggest",
+        str(tree),
+        "--definition",
+        TEA,
+        "xyz",
+        "--from",
+        str(tmp_path / "new.txt"),
+        "--json",
     )
     results = [json.loads(line)["results"][0]["name"] for line in done.out.splitlines()]
     assert results == ["tea", "juice"]

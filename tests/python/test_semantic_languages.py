@@ -26,7 +26,13 @@ STRESS = [
     "👩\u200d🔬 👍🏽 ™\ufe0f 1\ufe0f\u20e3", "a\r\nb\n\u0301\tc", "\u0600e\u0301 ª\u0301", "  a  b ", "",
     "a <mask>b</s> <unk>🦜<s", "▁a▁▁b", "\0a\u200b\u0301", "Ｃａｆé ﬁ", "ab " * 100,
 ]  # fmt: skip
-GERMAN = ["Tiere und Tierbedarf", "Zubehör für Haustiere", "Lebende Tiere", "Vogelkäfige", "Hundefutter"]
+GERMAN = [
+    "Tiere und Tierbedarf",
+    "Zubehör für Haustiere",
+    "Lebende Tiere",
+    "Vogelkäfige",
+    "Hundefutter",
+]
 SHOP = [("chairs", "furniture"), ("tables", "furniture"), ("phones", "devices")]
 
 
@@ -57,7 +63,9 @@ def unigram_model(path, splits=True, size=0, **options):
     replacements = {key: unicodedata.normalize("NFKC", key) for key in keys}
     replacements |= {"\n": " ", "\r": " ", "\u200b": " ", "\u0323": ""}
     r, letters = random.Random(0), "▁abcefioé\u0301カキ\u3099\u1112\u1161TMC"
-    words = sorted({*letters, *("".join(r.choices(letters, k=r.randint(2, 3))) for _ in range(900))})
+    words = sorted(
+        {*letters, *("".join(r.choices(letters, k=r.randint(2, 3))) for _ in range(900))}
+    )
     words += [f"t{i}" for i in range(size)]
     special = ["<s>", "<pad>", "</s>", "<unk>", "<mask>"]
     pieces = [(s, 0.0) for s in special] + [(word, -r.randrange(16, 160) / 16) for word in words]
@@ -180,12 +188,16 @@ def test_prompts_for_queries_and_documents(tmp_path, name):
         classifier.save(tmp_path / "classifier")
         found.append((index.search("chairs"), classifier.predict("face").confidence))
         assert SemanticIndex.load(tmp_path / "index").search("chairs") == found[-1][0]
-        assert PathClassifier.load(tmp_path / "classifier").predict("face").confidence == found[-1][1]
+        assert (
+            PathClassifier.load(tmp_path / "classifier").predict("face").confidence == found[-1][1]
+        )
     assert found[0][0][0][1] < 0.99999 < found[1][0][0][1] and found[0][1] != found[1][1]
 
 
 @pytest.mark.usefixtures("sentence_encoder")
-@pytest.mark.parametrize("texts", [GERMAN, ["ペット用品", "鳥かごのアクセサリー", "犬用フード"] * 3])
+@pytest.mark.parametrize(
+    "texts", [GERMAN, ["ペット用品", "鳥かごのアクセサリー", "犬用フード"] * 3]
+)
 def test_the_english_encoder_warns_once(recwarn, texts):
     encoder = SentenceEncoder()
     encoder.encode("crème brûlée")
