@@ -1,4 +1,4 @@
-"""Matching, placement and classification on published benchmarks: bench_published.py FOLDER [PART …]
+"""Published benchmarks of matching, placement and classes: bench_published.py FOLDER [PART …]
 
 Parts: ontologies, languages, expansion, intents, documents. Tables are tab-separated with a header.
 

@@ -1,7 +1,6 @@
 // The classifier's n-gram layer: its vocabulary, and texts as weighted rows of it.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>

@@ -1,7 +1,6 @@
 #pragma once
 
-// Finds the candidate parents of a name, and scores their features by a linear function plus one
-// hidden layer, under a softmax.
+// Finds candidate parents, and scores them by a linear function plus a hidden layer.
 
 #include <array>
 #include <cstdint>

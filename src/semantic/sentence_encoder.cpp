@@ -361,7 +361,7 @@ std::string named_prompt(const semantic::ModelFolder& folder, List<const char*> 
 // Technical English also splits into many tokens, but rarely has foreign letters or function words.
 bool is_plainly_foreign(List<std::string> texts, std::size_t tokens) {
   constexpr std::string_view kForeign =
-      "und der die das ist mit von ich nicht de du des le la les et "
+      "und der die das dem mit von ich nicht de du des le la les et "
       "pour une est el los las y para con que del di il che en een het voor dan yang";
   std::size_t words = 0, bytes = 0, marked = 0;
   for (const std::string& one : texts) {

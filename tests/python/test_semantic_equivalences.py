@@ -99,7 +99,7 @@ def test_files_of_equivalences(tmp_path, monkeypatch):
 IRI = "http://www.geneontology.org/formats/oboInOwl#hasRelatedSynonym"
 BELOW = "http://www.w3.org/2000/01/rdf-schema#subClassOf"
 RELATED = {
-    "a.obo": '[Term]\nid: sofa\nis_a: seat\nsynonym: "couch" RELATED []\nsynonym: "divan" NARROW []\n',
+    "a.obo": '[Term]\nid: sofa\nis_a: seat\nsynonym: "couch" RELATED\nsynonym: "divan" NARROW\n',
     "old.obo": '[Term]\nid: sofa\nis_a: seat\nrelated_synonym: "couch" []\n',
     "a.ttl": f'<urn:sofa> <{BELOW}> <urn:seat> ; <{IRI}> "couch" .',
     "a.jsonld": json.dumps({"@id": "urn:sofa", BELOW: {"@id": "urn:seat"}, IRI: "couch"}),

@@ -22,9 +22,11 @@ from spiraltorch.classify import PathClassifier
 from spiraltorch.semantic import SemanticIndex, SentenceEncoder
 
 STRESS = [
-    "ｶﾞｷﾞ ﾊﾟｿｺﾝ", "\u1112\u1161\u11ab\u1100\u1173\u11af", "ㅎㅏㄴ", "e\u0301\u0323\u0302 a\u0301\u0301",
-    "👩\u200d🔬 👍🏽 ™\ufe0f 1\ufe0f\u20e3", "a\r\nb\n\u0301\tc", "\u0600e\u0301 ª\u0301", "  a  b ", "",
-    "a <mask>b</s> <unk>🦜<s", "▁a▁▁b", "\0a\u200b\u0301", "Ｃａｆé ﬁ", "ab " * 100,
+    "ｶﾞｷﾞ ﾊﾟｿｺﾝ", "\u1112\u1161\u11ab\u1100\u1173\u11af",
+    "ㅎㅏㄴ", "e\u0301\u0323\u0302 a\u0301\u0301",
+    "👩\u200d🔬 👍🏽 ™\ufe0f 1\ufe0f\u20e3", "a\r\nb\n\u0301\tc", "\u0600e\u0301 ª\u0301",
+    "  a  b ", "", "a <mask>b</s> <unk>🦜<s", "▁a▁▁b", "\0a\u200b\u0301", "Ｃａｆé ﬁ",
+    "ab " * 100,
 ]  # fmt: skip
 GERMAN = [
     "Tiere und Tierbedarf",

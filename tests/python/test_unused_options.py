@@ -227,6 +227,7 @@ SILENT = {
     "--checkpoint-every": "the last checkpoint is the result",
     "--checkpoint": "it is removed at the end",
     "--add": "the new hierarchy has all former nodes",
+    "--no-inner-nodes": "it is the default with a table",
     "--separator": "the classifier stores it to join the paths that it predicts",
     "--cycles": "the hierarchies have no cycle",
     "--quiet": "it hides progress and notes, not results",
