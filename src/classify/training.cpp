@@ -590,7 +590,8 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model
     add_ngrams(task.op, corpus, static_cast<std::size_t>(task.options.ngrams), model);
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
-  store_layers(descend(task, model, corpus, none), model);
+  store_layers(descend({"refit", task.options, task.fit, task.before, {}}, model, corpus, none),
+               model);
   model.learnt_lots = corpus.learnt_lots(model.held_share);
 }
 

@@ -38,7 +38,7 @@ constexpr std::size_t kMostExamples = 4000;  // leaves that refine the ranker
 constexpr float kSearchNgrams = 0.2F;        // share of n-grams in the similarity of two texts
 constexpr float kSearchPath = 0.2F;          // share of the path, which tells namesakes apart
 constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-probability
-// The weight of definitions in queries and nodes, and in queries if the nodes have none.
+// The weight of definitions in queries and nodes, and in encoded queries if the nodes have none.
 constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 constexpr double kEquivalence = 0.75;    // the default threshold
@@ -277,7 +277,7 @@ struct SemanticIndex::State {
     const bool defined = !definitions.empty() && names < vectors.size();
     TextVectors all = semantic::combined(queries("suggest_parents", std::move(given), 1), owners,
                                          std::ssize(owners) - std::ssize(definitions),
-                                         defined ? kDefined : kDefinedAlone);
+                                         defined || !encoder ? kDefined : kDefinedAlone);
     for (semantic::Words& words :
          all.words) {  // to the ranker, a long name is a sign of a deep node
       if (words.count > most_words + 1) words.count = usual_words;
