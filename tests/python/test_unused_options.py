@@ -229,6 +229,7 @@ SILENT = {
     "--checkpoint-every": "the last checkpoint is the result",
     "--checkpoint": "it is removed at the end",
     "--add": "the new hierarchy has all former nodes",
+    "--no-inner-nodes": "it is the default with a table",
     "--separator": "the classifier stores it to join the paths that it predicts",
     "--no-label": "the tables have no labels",
     "--cycles": "the hierarchies have no cycle",
