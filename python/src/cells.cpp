@@ -37,7 +37,7 @@ PyCell::PyCell(nb::handle value) : value_(value) {
     kind_ = Kind::boolean;
   } else if (is_integer(value)) {
     kind_ = Kind::integer;
-  } else if (value.is_none()) {
+  } else if (value.is_none()) {  // NOLINT(bugprone-branch-clone): before the slower tests
     kind_ = Kind::missing;
   } else if (const std::string type = PyFloat_Check(value.ptr()) ? "float" : class_name(value);
              precision_of(type) > 0) {

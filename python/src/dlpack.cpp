@@ -182,6 +182,7 @@ nb::object bridge_call(const nb::callable& function, const nb::list& capsules, s
   return out;
 }
 
+// Flat arguments are the quickest to pass. NOLINTNEXTLINE(readability-function-size)
 bool bridge_select(std::intptr_t input, int type, std::int64_t rows, std::int64_t cols,
                    std::int64_t k, bool largest, bool sorted, std::intptr_t values,
                    std::intptr_t indices, int gpu, std::intptr_t stream, nb::handle empty) {

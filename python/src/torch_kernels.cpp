@@ -88,6 +88,7 @@ void torch_forward(const TorchGpu& gpu, std::string_view name, std::optional<dou
   st::detail::geometry_forward({name, curvature, rim, in}, out);
 }
 
+// Flat arguments are the quickest to pass. NOLINTNEXTLINE(readability-function-size)
 void torch_backward(const TorchGpu& gpu, std::string_view name, std::optional<double> rim,
                     double curvature, nb::handle operands, nb::handle arriving,
                     const nb::list& gradients) {
@@ -103,6 +104,7 @@ void torch_backward(const TorchGpu& gpu, std::string_view name, std::optional<do
 }
 
 // Without a count of steps the rule is SGD, and `beta1` its momentum.
+// Flat arguments are the quickest to pass. NOLINTNEXTLINE(readability-function-size)
 void torch_step(const TorchGpu& gpu, double rim, double curvature, nb::handle gradient,
                 nb::handle changed, double lr, double decay, double beta1, bool nesterov,
                 double beta2, double eps, double count, bool decoupled) {
