@@ -128,7 +128,7 @@ int accept4(int socket, void* address, void* size, int flags) {
 }"""
 
 
-@pytest.mark.skipif(sys.platform != "linux" or not shutil.which("cc"), reason="LD_PRELOAD, cc")
+@pytest.mark.skipif(sys.platform != "linux" or not shutil.which("cc"), reason="needs Linux and cc")
 def test_errors_of_accept_are_logged_and_survived(tmp_path):
     compile_it = ["cc", "-shared", "-fPIC", "-xc", "-", "-o", tmp_path / "accept.so", "-ldl"]
     subprocess.run(compile_it, input=FAILING_ACCEPT, text=True, check=True)

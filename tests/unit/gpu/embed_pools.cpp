@@ -217,7 +217,7 @@ TEST_CASE("embed_pools: a GPU finds held-out links as well as the CPU") {
   CHECK(found.mean_rank == fetched.evaluate_links(train, test).mean_rank);
 }
 
-TEST_CASE("embed_pools: a GPU stops, saves and goes on to the same bits") {
+TEST_CASE("embed_pools: training on a GPU resumes from a checkpoint deterministically") {
   if (!has_pools()) return;
   const Hierarchy some = dogs();
   const EmbeddingOptions options{
