@@ -1,19 +1,10 @@
-#include <algorithm>
 #include <atomic>
-#include <cstddef>
-#include <cstdint>
 #include <cstdlib>
-#include <map>
-#include <memory>
-#include <mutex>
-#include <span>
 #include <string>
-#include <vector>
 
-#include "base/per_process.hpp"
-#include "runtime/calls/matmul.hpp"
+#include "runtime/cpu_fallback.hpp"
 #include "runtime/device_fit.hpp"
-#include "spiraltorch/base/device.hpp"
+#include "runtime/empty_operands.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -21,136 +12,9 @@
 #include "spiraltorch/runtime/kernel.hpp"
 
 namespace spiraltorch {
-namespace {
-
-// The fallback for an operation that has no kernel on a GPU: its operands are copied to the host,
-// the CPU kernel runs, and the results are copied back.
-
-struct Fallbacks {
-  std::mutex mutex;
-  std::map<std::string, std::uint64_t> counts;  // by the device's name
-  bool survives_fork() { return is_free_after_fork(mutex); }
-};
-
-// Buffers and their copies in the host's memory. Operands that share a buffer share its copy.
-class HostCopies {
- public:
-  Buffer& copy_of(const Buffer& buffer) {
-    std::shared_ptr<Buffer>& copy = copies_[&buffer];
-    if (copy == nullptr) {
-      copy = Buffer::allocate(DeviceId{}, buffer.bytes());
-      download(buffer, 0, copy->native(), buffer.bytes());
-    }
-    return *copy;
-  }
-  std::vector<KernelOperand> copy_of(std::span<const KernelOperand> operands) {
-    std::vector<KernelOperand> out(operands.begin(), operands.end());
-    for (KernelOperand& x : out) x.buffer = &copy_of(*x.buffer);
-    return out;
-  }
-
- private:
-  std::map<const Buffer*, std::shared_ptr<Buffer>> copies_;
-};
-
-// Runs the fallback and counts it in `host_detours`. It warns once per operation and device. If
-// the kernel throws, the operands on the device are unchanged.
-void fall_back_to_cpu(OpId op, const KernelArgs& args, DeviceId device) {
-  warn_once(text(op_info(op).name, " has no kernel on '", to_text(device),
-                 "': computing on the CPU instead, with copies there and back at each call"));
-  HostCopies copies;
-  const std::vector<KernelOperand> in = copies.copy_of(args.in);
-  const std::vector<KernelOperand> out =
-      copies.copy_of(args.out);  // a kernel may write a part alone
-  launch(op, {.in = in, .out = out, .scalars = args.scalars, .ints = args.ints});
-  for (const KernelOperand& x : args.out) {
-    upload(*x.buffer, 0, copies.copy_of(*x.buffer).native(), x.buffer->bytes());
-  }
-  Fallbacks& fallbacks = PerProcess<Fallbacks>::get();
-  const std::lock_guard lock(fallbacks.mutex);
-  ++fallbacks.counts[to_text(device)];
-}
-
-}  // namespace
-
-std::uint64_t host_detours(DeviceId device) {
-  Fallbacks& fallbacks = PerProcess<Fallbacks>::get();
-  const std::lock_guard lock(fallbacks.mutex);
-  const auto found = fallbacks.counts.find(to_text(device));
-  return found == fallbacks.counts.end() ? 0 : found->second;
-}
-
-
 #include "builtin_backends.inc"
 
 namespace {
-
-// Handles operands without elements before dispatch, so that no arithmetic kernel sees one and the
-// result is the same on every device.
-bool has_empty_operand(OpId op, const KernelArgs& args) {
-  // These kernels treat an empty operand as absent, or check it themselves.
-  if (op >= OpId::embed_train && op != OpId::rank_grad) return false;
-  const auto is_empty = [](const KernelOperand& x) { return x.rows == 0 || x.cols == 0; };
-  return std::any_of(args.in.begin(), args.in.end(), is_empty) ||
-         std::any_of(args.out.begin(), args.out.end(), is_empty);
-}
-
-template <class T>
-void write(const KernelOperand& out, T value) {
-  upload(*out.buffer, 0, &value, sizeof value);
-}
-
-void write_zeros(const KernelOperand& out) {
-  const std::vector<std::byte> zeros(static_cast<std::size_t>(out.size()) * size_of(out.type));
-  upload(*out.buffer, 0, zeros.data(), zeros.size());
-}
-
-bool is_sum(OpId op) {
-  switch (op) {
-    case OpId::sum:
-    case OpId::norm:
-    case OpId::squared_norm:
-    case OpId::weighted_sum:
-    case OpId::ball_dist:
-    case OpId::ball_dist_matrix:
-      return true;
-    default:
-      return op_info(op).name.ends_with("_grad");
-  }
-}
-
-[[noreturn]] void refuse(OpId op, const KernelArgs& args) {
-  Shape shape;
-  for (const KernelOperand& x : args.in) {
-    if (x.size() == 0) shape = {x.rows, x.cols};
-  }
-  fail(Errc::invalid_shape, op_info(op).name,
-       text("the operand of shape ", to_text(shape), " is empty: it needs at least one element"));
-}
-
-// Writes the result for empty operands: sums, norms, products and gradients are 0. Throws
-// `invalid_shape` if it is undefined, as the maximum of no elements is.
-void settle_empty(OpId op, const KernelArgs& args) {
-  if (op == OpId::slice_assign) return;  // nothing to write
-  for (const KernelOperand& out : args.out) {
-    if (out.size() == 0) continue;
-    if (op == OpId::all_close) {
-      write(out, std::int32_t{1});
-    } else if (op == OpId::first_non_finite) {
-      write(out, std::int64_t{-1});
-    } else if (is_sum(op)) {
-      write_zeros(out);
-    } else if (op == OpId::scatter_add_rows) {
-      const KernelOperand& x = args.in[0];  // to which no row is added
-      const auto bytes = static_cast<std::size_t>(out.size()) * size_of(out.type);
-      if (x.buffer != out.buffer) copy_bytes(*x.buffer, 0, *out.buffer, 0, bytes);
-    } else if (op == OpId::matmul) {
-      if (!read_call<MatmulCall>(args).accumulate) write_zeros(out);
-    } else {
-      refuse(op, args);
-    }
-  }
-}
 
 std::atomic<bool>& strict_slot() {
   static std::atomic<bool> strict{[] {

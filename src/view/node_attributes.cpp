@@ -19,7 +19,7 @@
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/read/column_roles.hpp"
-#include "hierarchy/read/layout_detector.hpp"
+#include "hierarchy/read/layout_rules.hpp"
 #include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "io/decimal.hpp"
