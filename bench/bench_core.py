@@ -15,6 +15,11 @@ import subprocess
 import sys
 import time
 
+# Squares, and the sentence encoder's products for one query and for a batch.
+PRODUCTS = [(2**n,) * 3 for n in range(6, 13)] + [
+    (m, k, n) for m in (8, 576) for k, n in ((384, 384), (384, 1152), (384, 1536), (1536, 384))
+]
+
 
 def parse():
     p = argparse.ArgumentParser(description=__doc__)
@@ -73,8 +78,8 @@ def bench(threads):
         torch.set_num_threads(threads)
     print(f"-- {threads} thread(s); peers: {[m.__name__ for m in (np, torch, geoopt) if m]}")
 
-    for n in (64, 128, 256, 512, 1024, 2048):
-        a, b = st.Tensor.rand(n, n, seed=1), st.Tensor.rand(n, n, seed=2)
+    for m, k, n in PRODUCTS:
+        a, b = st.Tensor.rand(m, k, seed=1), st.Tensor.rand(k, n, seed=2)
         calls = {"spiraltorch": lambda a=a, b=b: a @ b}
         if np:
             na, nb = np.asarray(a), np.asarray(b)
@@ -82,7 +87,7 @@ def bench(threads):
         if torch:
             ta, tb = torch.from_dlpack(a), torch.from_dlpack(b)
             calls["torch"] = lambda ta=ta, tb=tb: ta @ tb
-        compete(f"matmul {n}", "GFLOP/s", 2e-9 * n**3, calls)
+        compete(f"matmul {m}x{k}x{n}", "GFLOP/s", 2e-9 * m * k * n, calls)
 
     a, b = st.Tensor.rand(1000, 10000, seed=1), st.Tensor.rand(1000, 10000, seed=2)
     calls = {"spiraltorch": lambda: a + b}

@@ -18,6 +18,7 @@ import tempfile
 import time
 from collections import defaultdict
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -180,24 +181,30 @@ def speed(folder: Path, encoder: SentenceEncoder) -> None:
     names = sorted({row["name"] for row in table(folder, "google")})[::2]
     theirs = np.zeros((len(names), 384), "f")
 
-    def with_onnx() -> None:
+    def with_onnx(names: list[str], batch_size: int) -> None:
         by_length = defaultdict(list)
         for row, name in enumerate(names):
             ids = tokenizer.encode(name).ids
             by_length[len(ids)].append((row, ids))
         for group in by_length.values():
-            for first in range(0, len(group), 64):
-                rows, batch = map(np.array, zip(*group[first : first + 64], strict=True))
+            for first in range(0, len(group), batch_size):
+                rows, batch = map(np.array, zip(*group[first : first + batch_size], strict=True))
                 inputs = {"attention_mask": batch * 0 + 1, "token_type_ids": batch * 0}
                 theirs[rows] = session.run(None, {"input_ids": batch, **inputs})[0].mean(1)
-        theirs[:] /= np.linalg.norm(theirs, axis=1, keepdims=True)
+
+    def with_ours(names: list[str], batch_size: int) -> None:
+        for texts in [names] if batch_size > 1 else [[name] for name in names]:
+            encoder.encode(texts)
 
     st.set_num_threads(1)
-    times = [(cpu_seconds(with_onnx), cpu_seconds(lambda: encoder.encode(names))) for _ in range(3)]
-    onnx, ours = len(names) / np.min(times, axis=0)
+    for kind, batch_size, some in (("single", 1, names[::10]), ("batched", 64, names)):
+        runs = [partial(run, some, batch_size) for run in (with_onnx, with_ours)]
+        onnx, ours = len(some) / np.min([list(map(cpu_seconds, runs)) for _ in range(3)], axis=0)
+        cells = {"ONNX Runtime": f"{onnx:.0f}", "ours": f"{ours:.0f}", "ratio": f"{ours / onnx:.2f}"}
+        report(f"{kind} names a CPU second", cells)
+    theirs /= np.linalg.norm(theirs, axis=1, keepdims=True)
     difference = np.abs(encoder.encode(names).numpy() - theirs).max()
-    cells = {"ONNX Runtime": f"{onnx:.0f}", "ours": f"{ours:.0f}", "ratio": f"{ours / onnx:.2f}"}
-    report("names a CPU second", cells | {"largest difference": f"{difference:.1e}"})
+    report("vectors", {"largest difference": f"{difference:.1e}"})
 
 
 def scale(folder: Path, encoder: SentenceEncoder) -> None:

@@ -59,9 +59,24 @@ Tensor run(LorentzOp op, double kappa, Operands operands) {
   return run_rows(op, kappa, rows, geometry::common_rows(name, operands).rows);
 }
 
-// By x (r,c) and y (s,c) of the distances of all pairs, a row of the shorter one at a time.
+// By y, on the CPU, whose kernel sums over the rows of x.
+Tensor gradient_by_second(const Tensor& x, const Tensor& y, const Tensor& g, double kappa) {
+  Tensor out = Tensor::empty(y.rows(), y.cols(), y.device());
+  const std::array in{operand_of(x), operand_of(y), operand_of(g)};
+  const KernelOperand result = operand_of(out);
+  launch(OpId::lorentz_dist_matrix,
+         {.in = in, .out = {&result, 1}, .scalars = {&kappa, 1}, .ints = {}});
+  return out;
+}
+
+// By x (r,c) and y (s,c) of the distances of all pairs; on a GPU a row of the shorter one at a
+// time.
 Gradients dist_matrix_gradients(const Tensor& x, const Tensor& y, const Tensor& g, double kappa,
                                 bool by_x, bool by_y) {
+  if (x.device() == DeviceId{} && g.size() > 0) {
+    return {by_x ? std::optional(gradient_by_second(y, x, ops::transpose(g), kappa)) : std::nullopt,
+            by_y ? std::optional(gradient_by_second(x, y, g, kappa)) : std::nullopt};
+  }
   if (x.rows() > y.rows()) {
     const Gradients both = dist_matrix_gradients(y, x, ops::transpose(g), kappa, by_y, by_x);
     return {both[1], both[0]};

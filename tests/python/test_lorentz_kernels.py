@@ -119,6 +119,28 @@ def test_distance_matrices_of_every_shape(rows, columns):
         assert got == pytest.approx([sum(c) for c in zip(*terms, strict=True)], abs=1e-4)
 
 
+@pytest.mark.parametrize("radius", [1e-6, 1, 12, 25])
+@pytest.mark.parametrize("space", [5, 27])
+def test_gradients_of_distances_between_close_and_collinear_points(radius, space):
+    rng = random.Random(space)
+    x = exact.random_point(rng, radius, space)
+    close = [exact.float32(a * (1 + 1e-6 * rng.gauss(0, 1))) for a in x]
+    others = [close, [2 * a for a in x], [-a for a in x], [0.0] * len(x)]
+    for y in others:
+        right = [[float(exact.value("dist", [x, y])[0])], *exact.gradients("dist", [x, y], [1.0])]
+        for name in ("dist", "dist_matrix"):
+            assert max(map(error, results(name, [[x, y]], [[1.0]])[0], right)) < 3e-7
+
+
+def test_gradients_of_distances_beyond_the_margin():
+    """Two points at the largest radius are 80 + 2 log sin(angle / 2) apart."""
+    x, y = [0, 5e20, 0], [0, 0, 1e19]
+    for name in ("dist", "dist_matrix"):
+        ((_, by_x, by_y),) = results(name, [[x, y]], [[1.0]])
+        assert by_x == pytest.approx([0, 0, -1 / 5e20], rel=1e-6, abs=1e-30)
+        assert by_y == pytest.approx([0, -1 / 1e19, 0], rel=1e-6, abs=1e-30)
+
+
 @pytest.mark.parametrize("level", ["avx2", "sse4", "baseline"])
 def test_narrower_instruction_sets(level):
     program = (

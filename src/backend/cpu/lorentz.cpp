@@ -43,22 +43,25 @@ void ball_to_lorentz(const KernelArgs& args) {
   run_lorentz(kFromPoincare, read_call<BallSpace>(args), args);
 }
 
-// A row of one matrix at a time against many of the other: of y, unless those fill no block.
+// The distances of all pairs, or with the gradient by them as third operand the gradient by y.
 void lorentz_dist_matrix(const KernelArgs& args) {
-  const KernelOperand& x = args.in[0];
-  const KernelOperand& y = args.in[1];
-  const bool by_columns = y.rows < std::min<std::int64_t>(x.rows, 64);
-  parallel_for(x.rows, by_columns ? 256 : 1, [&](std::int64_t begin, std::int64_t end) {
-    LorentzJob job{.info = lorentz_info(LorentzOp::dist), .kappa = args.scalars[0], .cols = x.cols};
-    job.stride[by_columns ? 0 : 1] = x.cols;
-    job.spread = by_columns ? y.rows : 1;
-    for (std::int64_t k = 0; k < (by_columns ? y.rows : end - begin); ++k) {
-      check_interrupt();
-      const std::int64_t i = by_columns ? begin : begin + k, j = by_columns ? k : 0;
-      job.in = {data<const float>(x) + i * x.cols, data<const float>(y) + j * y.cols};
-      job.out = {data<float>(args.out[0]) + i * y.rows + j};
-      lorentz_table().run(job, 0, by_columns ? end - begin : y.rows);
-    }
+  const bool has_g = args.in.size() > 2;
+  const bool is_swapped = !has_g && args.in[1].rows < args.in[0].rows;  // y's rows fill the lanes
+  const KernelOperand& x = args.in[is_swapped ? 1 : 0];
+  const KernelOperand& y = args.in[is_swapped ? 0 : 1];
+  const KernelOperand& matrix = has_g ? args.in[2] : args.out[0];
+  const LorentzPairs job{.kappa = args.scalars[0],
+                         .x = data<const float>(x),
+                         .y = data<const float>(y),
+                         .x_rows = x.rows,
+                         .cols = x.cols,
+                         .x_step = is_swapped ? matrix.col_stride : matrix.row_stride,
+                         .y_step = is_swapped ? matrix.row_stride : matrix.col_stride,
+                         .g = has_g ? data<const float>(matrix) : nullptr,
+                         .out = data<float>(args.out[0])};
+  const std::int64_t grain = std::max<std::int64_t>(16, 131072 / (x.rows * (x.cols + 32)));
+  parallel_for(y.rows, grain, [&](std::int64_t begin, std::int64_t end) {
+    lorentz_table().pairs(job, begin, end);
   });
 }
 

@@ -1,6 +1,7 @@
 #include "backend/cpu/matmul.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <limits>
 #include <numeric>
@@ -63,7 +64,7 @@ constexpr std::int64_t kPlainWork = 96 * 96 * 96;  // below this packing costs m
 constexpr std::int64_t kPlainDepth = 256;
 constexpr std::int64_t kThreadWork = 1 << 21;   // multiplications worth waking a thread
 constexpr std::int64_t kStripWork = 1 << 20;    // the same where no thread waits for another
-constexpr std::int64_t kStripFloats = 1 << 16;  // of b: 256 KB
+constexpr std::int64_t kStripFloats = 3 << 14;  // of b: 192 KB
 constexpr std::int64_t kStripRows = 2048;       // of a task
 
 // Packing space.
@@ -115,6 +116,11 @@ MicroTile tile_at(const Product& p, std::int64_t i, std::int64_t j, std::int64_t
 }
 
 std::int64_t round_up(std::int64_t x, std::int64_t step) { return (x + step - 1) / step * step; }
+
+// Rows of the next tile when so many are left: two tiles of 4 are faster than those of 6 and 2.
+std::int64_t next_rows(std::int64_t left, std::int64_t mr) {
+  return left >= 2 * mr ? mr : left > mr ? (left + 1) / 2 : left;
+}
 
 // Terms per pass, about equally many each. They depend on k alone, so that every result element is
 // summed in the same order whatever the threads.
@@ -232,24 +238,28 @@ void multiply_strip(const Product& p, std::int64_t i0, std::int64_t i1, std::int
                     std::int64_t cols) {
   const GemmTable& table = gemm_table();
   const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
-  const bool is_far = p.m * p.k > kStripFloats;
+  const std::int64_t stride = p.a.row_stride;
+  const bool copies = stride % 1024 == 0;  // such rows share the sets of the first-level cache
   for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
     check_interrupt();
-    float* packed = own_scratch().get(round_up(cols, nr) * most);
+    float* own = own_scratch().get((mr + round_up(cols, nr)) * most);
+    float* packed = own + mr * most;
     const std::int64_t depth = std::min(most, p.k - k0);
     table.pack_b(
         {p.b.data + k0 * p.b.row_stride + j0 * p.b.col_stride, p.b.row_stride, p.b.col_stride},
         depth, cols, packed);
-    for (std::int64_t i = i0; i < i1; i += mr) {
-      for (std::int64_t j = 0, ahead = i + mr; j < cols; j += nr) {
-        MicroTile tile = tile_at(p, i, j0 + j, std::min(mr, i1 - i), nr, k0, depth);
-        tile.a = p.a.data + i * p.a.row_stride + k0;
-        tile.a_row_stride = p.a.row_stride;
+    for (std::int64_t i = i0, rows = 0; i < i1; i += rows) {
+      rows = next_rows(i1 - i, mr);
+      const float* a = p.a.data + i * stride + k0;
+      for (std::int64_t r = 0; copies && r < rows; ++r)
+        std::copy_n(a + r * stride, depth, own + r * most);
+      for (std::int64_t j = 0, ahead = rows; j < cols; j += nr, ++ahead) {
+        MicroTile tile = tile_at(p, i, j0 + j, rows, nr, k0, depth);
+        tile.a = copies ? own : a;
+        tile.a_row_stride = copies ? most : stride;
         tile.b = packed + j * depth;
-        if (is_far && ahead < std::min(i1, i + 2 * mr)) {  // one of the next rows with each tile
-          const float* row = p.a.data + ahead++ * p.a.row_stride + k0;
-          for (std::int64_t k = 0; k < depth; k += 16) __builtin_prefetch(row + k);
-        }
+        // Each tile prefetches one of the next rows.
+        tile.ahead = ahead < std::min(i1 - i, rows + mr) ? a + ahead * stride : tile.a;
         table.tile(tile);
       }
     }
@@ -275,10 +285,47 @@ void multiply_strips(const Product& p) {
   });
 }
 
+// Rows [i0, i1) times a range of columns of a b that is packed already. The rows stay
+// in the second-level cache, and the tiles of a panel prefetch the next one from memory.
+void multiply_panels(const Product& p, const GemmTable& table, std::int64_t i0, std::int64_t i1,
+                     std::array<std::int64_t, 2> cols) {
+  const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
+  const std::int64_t tiles = (i1 - i0 + mr - 1) / mr, share = (nr + tiles - 1) / tiles;
+  for (std::int64_t k0 = 0; k0 < p.k; k0 += most) {
+    const std::int64_t depth = std::min(most, p.k - k0);
+    for (std::int64_t j = cols[0]; j < cols[1]; j += nr) {
+      const float* b = p.b.data + k0 * round_up(p.n, nr) + j * depth;
+      for (std::int64_t i = i0, rows = 0, ahead = nr; i < i1; i += rows, ahead += share) {
+        rows = next_rows(i1 - i, mr);
+        MicroTile tile = tile_at(p, i, j, rows, nr, k0, depth);
+        tile.a = p.a.data + i * p.a.row_stride + k0;
+        tile.a_row_stride = p.a.row_stride;
+        tile.b = b;
+        tile.ahead = b + std::min(ahead, 2 * nr - share) * depth;
+        tile.ahead_stride = share;
+        table.tile(tile);
+      }
+    }
+  }
+}
+
+void multiply_prepacked(const Product& p, const GemmTable& table) {
+  const std::int64_t mr = table.tile_rows, nr = table.tile_cols;
+  const std::int64_t across = (p.n + nr - 1) / nr, down = (p.m + mr - 1) / mr;  // tiles
+  const auto parts = std::clamp<std::int64_t>(p.m * p.n * p.k / kStripWork, 1, thread_count());
+  const std::int64_t blocks = (p.m + kBlockRows - 1) / kBlockRows;
+  parallel_blocks(blocks * parts, 1, [&](std::int64_t task, std::int64_t, std::int64_t) {
+    const std::int64_t part = task % parts, block = task / parts;
+    multiply_panels(p, table, down * block / blocks * mr,
+                    std::min(p.m, down * (block + 1) / blocks * mr),
+                    {across * part / parts * nr, across * (part + 1) / parts * nr});
+  });
+}
+
 void multiply_any(const Product& p) {
   const std::int64_t work = p.m * p.n * p.k;
   const bool plain_b = p.b.col_stride == 1;
-  if (work <= kPlainWork || (plain_b && p.m <= 2 * gemm_table().tile_rows)) {
+  if (work <= kPlainWork || (plain_b && p.m <= 2)) {
     return multiply_plain(p);
   }
   // Rows that lie a power of two apart share a set of the first-level cache, which holds eight.
@@ -340,6 +387,19 @@ void matmul(const KernelArgs& args) {
 }
 
 }  // namespace
+
+PackedMatrix::PackedMatrix(const MatrixView& b, std::int64_t k, std::int64_t n)
+    : table_(gemm_table()), panels_(k * round_up(n, table_.tile_cols)), k_(k), n_(n) {
+  for (std::int64_t k0 = 0, most = depth_of(k); k0 < k; k0 += most) {
+    table_.pack_b({b.data + k0 * b.row_stride, b.row_stride, b.col_stride}, std::min(most, k - k0),
+                  n, panels_.get() + k0 * round_up(n, table_.tile_cols));
+  }
+}
+
+void PackedMatrix::multiply(const float* a, std::int64_t m, const float* bias, float* c) const {
+  const Product p{view_of(a, k_, false), {panels_.get(), 0, 0}, c, m, n_, k_, false, bias};
+  multiply_prepacked(p, table_);
+}
 
 void multiply(const Product& p) {
   if (const Sgemm sgemm = external_sgemm()) {

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <thread>
 
+#include "backend/cpu/matmul.hpp"
 #include "check_error.hpp"
 #include "kernel_test.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -84,6 +85,29 @@ TEST_CASE("a product wider than one block of columns") {
 TEST_CASE("products of several strips, passes and parts of rows") {
   check_product(29, 301, 901, false, false, true);
   check_product(4201, 19, 31, false, true, false);
+  check_product(20, 50, 1024, false, false, false);  // rows that are copied
+}
+
+TEST_CASE("a matrix that is packed once gives the products of the plain one") {
+  for (const std::int64_t m : {1, 8, 13, 301}) {
+    for (const auto& shape : {std::pair{5, 3}, {384, 96}, {901, 71}}) {
+      const std::int64_t k = shape.first, n = shape.second;
+      const Matrix a = random_matrix(m, k, 1), b = random_matrix(n, k, 2);
+      const Matrix bias = random_matrix(1, n, 3);
+      const cpu::MatrixView view = cpu::view_of(b.values.data(), k, true);
+      std::vector<float> c(static_cast<std::size_t>(m * n));
+      every_level(
+          [&] {
+            cpu::PackedMatrix(view, k, n).multiply(a.values.data(), m, bias.values.data(), c.data());
+            return c;
+          },
+          [&](const std::vector<float>& got) {
+            const cpu::MatrixView left = cpu::view_of(a.values.data(), k, false);
+            cpu::multiply({left, view, c.data(), m, n, k, false, bias.values.data()});
+            CHECK(got == c);
+          });
+    }
+  }
 }
 
 TEST_CASE("who looks for interruptions during a product may multiply larger matrices") {

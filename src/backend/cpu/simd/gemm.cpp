@@ -23,6 +23,7 @@ using V = hn::Vec<D>;
 
 constexpr std::int64_t kLanes = hn::MaxLanes(D());
 constexpr std::int64_t kNr = 2 * kLanes;
+constexpr std::int64_t kPackedRows = 8;  // rows of b that `pack_b` reads side by side
 // 2·MR accumulators, two vectors of b and one of a must fit the registers: 16 of them, AVX-512 32.
 #if HWY_TARGET == HWY_AVX3
 constexpr std::int64_t kMr = 12;
@@ -130,9 +131,12 @@ void tile_of(const MicroTile& t) {
   for (std::int64_t i = 0; i < kThirds; ++i) a[i] = t.a + 3 * i * stride;
   const float* b = t.b;
   for (std::int64_t i = 0; i < rows; ++i) __builtin_prefetch(t.c + i * t.c_stride + t.cols - 1);
-  for (std::int64_t k = t.k; k > 0; --k) {
+  const float* ahead = t.ahead == nullptr ? b + 8 * kNr : t.ahead;
+  const std::int64_t ahead_stride = t.ahead == nullptr ? t.b_k_stride : t.ahead_stride;
+  HWY_UNROLL(4)
+  for (std::int64_t k = t.k; k > 0; --k, ahead += ahead_stride) {
     V right[vectors];
-    __builtin_prefetch(b + 8 * kNr);
+    __builtin_prefetch(ahead);
     HWY_UNROLL(2)
     for (std::int64_t v = 0; v < vectors; ++v) right[v] = hn::LoadU(d, b + v * kLanes);
     HWY_UNROLL(12)
@@ -245,22 +249,28 @@ HWY_INLINE void pack_edge(const float* from, std::int64_t valid, std::int64_t ro
 
 void pack_b(const MatrixView& b, std::int64_t k, std::int64_t cols, float* out) {
   const D d;
-  for (std::int64_t p = 0; p < cols; p += kNr, out += k * kNr) {
-    const std::int64_t valid = std::min(kNr, cols - p);
-    const float* from = b.data + p * b.col_stride;
-    if (b.col_stride != 1) {
-      pack_lines<kNr>(from, b.col_stride, valid, k, out);
-    } else if (valid == kNr) {
-      for (std::int64_t kk = 0; kk < k; ++kk) {
-        hn::StoreU(hn::LoadU(d, from + kk * b.row_stride), d, out + kk * kNr);
-        hn::StoreU(hn::LoadU(d, from + kk * b.row_stride + kLanes), d, out + kk * kNr + kLanes);
-      }
-    } else {
-      for (std::int64_t kk = 0; kk < k; ++kk) {
-        pack_edge(from + kk * b.row_stride, valid, (k - 1 - kk) * b.row_stride + valid,
-                  out + kk * kNr);
+  if (b.col_stride != 1) {
+    for (std::int64_t p = 0; p < cols; p += kNr) {
+      pack_lines<kNr>(b.data + p * b.col_stride, b.col_stride, std::min(kNr, cols - p), k,
+                      out + p * k);
+    }
+    return;
+  }
+  const std::int64_t whole = cols / kNr * kNr, stride = b.row_stride;
+  for (std::int64_t k0 = 0; k0 < k; k0 += kPackedRows) {
+    const std::int64_t end = std::min(k, k0 + kPackedRows);
+    for (std::int64_t p = 0; p < whole; p += kNr) {
+      for (std::int64_t kk = k0; kk < end; ++kk) {
+        const float* from = b.data + kk * stride + p;
+        __builtin_prefetch(from + kPackedRows * stride);
+        hn::StoreU(hn::LoadU(d, from), d, out + p * k + kk * kNr);
+        hn::StoreU(hn::LoadU(d, from + kLanes), d, out + p * k + kk * kNr + kLanes);
       }
     }
+  }
+  for (std::int64_t kk = 0; whole < cols && kk < k; ++kk) {
+    pack_edge(b.data + kk * stride + whole, cols - whole, (k - 1 - kk) * stride + cols - whole,
+              out + whole * k + kk * kNr);
   }
 }
 

@@ -30,6 +30,8 @@ struct MicroTile {
   bool accumulate;
   const float* bias = nullptr;  ///< cols of them, or none
   bool relu = false;
+  const float* ahead = nullptr;  ///< what to prefetch instead of b, `ahead_stride` floats per term
+  std::int64_t ahead_stride = 1;
 };
 
 struct GemmTable {

@@ -182,12 +182,6 @@ inline Gradients logmap_gradients(const PlaneInput& in) {
       by_other(in, narrowed(there, line.at_y, shrink, -whole * shrink), shrink));
 }
 
-inline Gradients distance_gradients(const PlaneInput& in, bool squared) {
-  const Segment line = segment_of(in);
-  const W g = squared ? 2.0 * in.g_time * line.arc().n : in.g_time;
-  return gradients_of(by_point(in.x, scaled(line.at_x, -g)), by_other(in, scaled(line.at_y, g)));
-}
-
 inline Mix transport(const PlaneInput& in) {
   const Flat there = turned(vector_of(in), frames_apart(in.x, in.y, in.ray));
   const W time = there.along * in.y.sinh;
@@ -353,10 +347,8 @@ inline Gradients gradients(const LorentzJob& job, const PlaneInput& in) {
       return to_poincare_gradients(in);
     case LorentzOp::to_poincare_tangent:
       return to_poincare_tangent_gradients(in);
-    case LorentzOp::from_poincare_tangent:
-      return from_poincare_tangent_gradients(in, ball_point(in, job.rim));
     default:
-      return distance_gradients(in, job.info.op == LorentzOp::squared_dist);
+      return from_poincare_tangent_gradients(in, ball_point(in, job.rim));
   }
 }
 

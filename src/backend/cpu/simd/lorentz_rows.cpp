@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <cmath>
+#include <numeric>
+#include <vector>
 
 #include "backend/cpu/simd/level.hpp"
 #include "backend/cpu/simd/targets.hpp"
+#include "spiraltorch/base/interrupt.hpp"
 
 #undef HWY_TARGET_INCLUDE
 #define HWY_TARGET_INCLUDE "backend/cpu/simd/lorentz_rows.cpp"
@@ -242,21 +245,19 @@ class Plane {
   std::array<Flat, kMostRows> parts_;    // each row's coordinates in the plane
 };
 
-// Distances alone take a third of the plane's roots and divisions:
+// Two points, for κ = 1 and after clipping, as y = a + c·x and y − x = a + gap·x. Their distance
+// takes a third of the plane's roots and divisions:
 // cosh d − 1 = x₀y₀ − (1 + ⟨x,y⟩) = (|y − x|² + |x ∧ y|²)/(x₀y₀ + (1 + ⟨x,y⟩)).
-void find_distances(const LorentzJob& job, double unit, std::int64_t rows, Block& block) {
-  for (std::int64_t i = 0; i < rows; i += kWideLanes) {
+struct Pair {
+  HWY_INLINE Pair(double kappa, const Block& block, std::int64_t i) {
     const W p = load_wide(block.pivot[0].data() + i), q = load_wide(block.pivot[1].data() + i);
-    const W per_p = 1.0 / p;
-    // With y = a + c·x and y − x = a + gap·x.
-    W c = q / p, gap = (q - p) * per_p;
-    W xx = job.kappa * load(block.with_x[0], i), xa = job.kappa * per_p * load(block.with_x[1], i);
-    W aa = job.kappa * per_p * per_p * load(block.with_second[1], i);
-    W yy = aa + c * (xa + xa + c * xx);
-    const W scale = nan_where_not_finite(set(unit), xx + aa);
-    const Mask is_outside = hn::Max(xx, yy) > set(kMargin * kMargin);
-    if (!hn::AllFalse(Wide(), is_outside)) {
-      const W of_x = margin_factor(hn::Sqrt(xx)), of_y = margin_factor(hn::Sqrt(yy));
+    per_p = 1.0 / p, c = q / p, gap = (q - p) * per_p;
+    xx = kappa * load(block.with_x[0], i), xa = kappa * per_p * load(block.with_x[1], i);
+    aa = kappa * per_p * per_p * load(block.with_second[1], i);
+    yy = aa + c * (xa + xa + c * xx);
+    one = nan_where_not_finite(set(1.0), xx + aa);
+    if (!hn::AllFalse(Wide(), hn::Max(xx, yy) > set(kMargin * kMargin))) {
+      of_x = margin_factor(hn::Sqrt(xx)), of_y = margin_factor(hn::Sqrt(yy));
       c = c * of_y / of_x;
       gap = pick(of_x == of_y, gap, c - set(1.0));
       xx = xx * of_x * of_x;
@@ -264,11 +265,56 @@ void find_distances(const LorentzJob& job, double unit, std::int64_t rows, Block
       aa = aa * of_y * of_y;
       yy = yy * of_y * of_y;
     }
-    const W times = hn::Sqrt((1.0 + xx) * (1.0 + yy)), rest = 1.0 + xa + c * xx;
+    times = hn::Sqrt((1.0 + xx) * (1.0 + yy));
+    const W rest = 1.0 + xa + c * xx;
     const W apart = aa + gap * (xa + xa + gap * xx) + (xx * aa - xa * xa);
-    const W grown = pick(rest < zero(), times - rest, apart / (times + rest));
-    const W d = hn::Log1p(Wide(), grown + hn::Sqrt(grown * (2.0 + grown)));
-    store(scale * (job.info.op == LorentzOp::dist ? d : d * d), block.time[0], i);
+    grown = pick(rest < zero(), times - rest, apart / (times + rest));
+    sinh = hn::Sqrt(grown * (2.0 + grown));
+  }
+
+  [[nodiscard]] HWY_INLINE W distance() const { return one * hn::Log1p(Wide(), grown + sinh); }
+
+  // The gradients of g·d are g(e·x − a)/sinh d by x and g(a − e·x)·x₀/(y₀ sinh d) by y, where
+  // e = y₀/x₀ − c. That difference cancels for c > 0, but y₀² − c²x₀² does not.
+  HWY_INLINE void store_gradients(W g, Block& block, std::int64_t i) const {
+    const W squares = aa + 2.0 * c * xa - gap * (1.0 + c), x_time = 1.0 + xx;
+    const Mask cancels = c > zero();
+    const W e =
+        pick(cancels, squares, times - c * x_time) / pick(cancels, times + c * x_time, x_time);
+    const W by_x = one * g * inverse_of(sinh), by_y = by_x * x_time / times;
+    W x_along = e, y_along = e, y_across = set(1.0);
+    if (!hn::AllTrue(Wide(), hn::Min(of_x, of_y) == set(1.0))) {
+      // A clipped point has no gradient along its ray.
+      const W radial = pick(of_y == set(1.0), zero(), (aa + c * xa - e * (xa + c * xx)) / yy);
+      x_along = pick(of_x == set(1.0), e, xa / xx);
+      y_along = e + radial * c, y_across = 1.0 - radial;
+    }
+    store(by_x * x_along * of_x * of_x, block.on[0][0], i);
+    store(-by_x * per_p * of_x * of_y, block.on[0][1], i);
+    store(-by_y * y_along * of_x * of_y, block.on[1][0], i);
+    store(by_y * y_across * per_p * of_y * of_y, block.on[1][1], i);
+  }
+
+  W per_p = zero(), c = zero(), gap = zero();
+  W xx = zero(), xa = zero(), aa = zero(), yy = zero();
+  W one = zero();                      // NaN for rows that are not finite
+  W of_x = set(1.0), of_y = set(1.0);  // the factors that clipped the points
+  W times = zero();                    // x₀y₀
+  W grown = zero(), sinh = zero();     // cosh d − 1 and sinh d
+};
+
+// Distances or their squares, or the coefficients of their gradients.
+void find_distances(double kappa, bool squared, bool gradients, std::int64_t rows, Block& block) {
+  const double root = std::sqrt(kappa);
+  for (std::int64_t i = 0; i < rows; i += kWideLanes) {
+    const Pair pair(kappa, block, i);
+    if (gradients) {
+      const W slope = squared ? 2.0 * pair.distance() : set(root);
+      pair.store_gradients(slope * load(block.g_time, i), block, i);
+    } else {
+      const W d = pair.distance();
+      store(squared ? 1 / kappa * (d * d) : 1 / root * d, block.time[0], i);
+    }
   }
 }
 
@@ -276,12 +322,12 @@ template <std::size_t R>
 void find_coefficients(const LorentzJob& job, std::int64_t rows, Block& block) {
   const LorentzOp op = job.info.op;
   const double root = std::sqrt(job.kappa);
-  const double unit = op == LorentzOp::conformal_factor ? 1.0
-                      : op == LorentzOp::squared_dist   ? 1 / job.kappa
-                                                        : 1 / root;
+  const double unit = op == LorentzOp::conformal_factor ? 1.0 : 1 / root;
   const bool has_v = op == LorentzOp::parallel_transport;
   const bool has_row = job.info.result != LorentzResult::number;
-  if (R == 2 && !has_row && job.g == nullptr) return find_distances(job, unit, rows, block);
+  if (R == 2 && !has_row) {
+    return find_distances(job.kappa, op == LorentzOp::squared_dist, job.g != nullptr, rows, block);
+  }
   for (std::int64_t i = 0; i < rows; i += kWideLanes) {
     const Plane<R> plane(block, i);
     const PlaneInput in = plane.input(job, root, block);
@@ -338,7 +384,6 @@ Layout layout_of(const LorentzJob& job) {
                       lorentz_result_cols(info, layout.space)};
   if (job.g == nullptr) {
     layout.out[0] = result;
-    layout.out[0].stride *= job.spread;
     return layout;
   }
   if (result.time == 1) layout.g_time = {job.g, job.g_stride};
@@ -401,11 +446,89 @@ void run(const LorentzJob& job, std::int64_t begin, std::int64_t end) {
   run_blocks<R, false>(job, layout, begin, end);
 }
 
+// One row x against a transposed block of rows y, whose columns are `height` apart.
+struct RowAndBlock {
+  const double* x;
+  const float* panel;
+  std::int64_t space, rows, height;
+
+  [[nodiscard]] HWY_INLINE W reduced(W p, W q, std::int64_t k, std::int64_t j) const {
+    return hn::NegMulAdd(q, set(x[k]), p * load_wide(panel + k * height + j));
+  }
+
+  void multiply(Block& block) const {
+    const double* pivot = std::max_element(
+        x, x + space, [](double a, double b) { return std::abs(a) < std::abs(b); });
+    const double squares = std::inner_product(x, x + space, x, 0.0);
+    block.with_x[0].fill(squares);
+    block.pivot[0].fill(squares == 0 ? 1.0F : static_cast<float>(*pivot));
+    block.pivot[1].fill(0.0F);
+    if (squares != 0) std::copy_n(panel + (pivot - x) * height, height, block.pivot[1].data());
+    for (std::int64_t j = 0; j < rows; j += kWideLanes) {
+      const W p = set(block.pivot[0][0]), q = load_wide(block.pivot[1].data() + j);
+      W xa = zero(), aa = zero();
+      for (std::int64_t k = 0; k < space; ++k) {
+        const W a = reduced(p, q, k, j);
+        xa = hn::MulAdd(set(x[k]), a, xa);
+        aa = hn::MulAdd(a, a, aa);
+      }
+      store(xa, block.with_x[1], j);
+      store(aa, block.with_second[1], j);
+    }
+  }
+
+  // Adds the gradients by y to sums that lie as the panel does.
+  void add_gradients(const Block& block, double* sums) const {
+    const RowAndBlock self = *this;  // stores could alias the members
+    for (std::int64_t j = 0; j < self.rows; j += kWideLanes) {
+      const W p = set(block.pivot[0][0]), q = load_wide(block.pivot[1].data() + j);
+      const W on_x = load(block.on[1][0], j), on_a = load(block.on[1][1], j);
+      for (std::int64_t k = 0; k < self.space; ++k) {
+        double* sum = sums + k * self.height + j;
+        const W along = hn::MulAdd(on_x, set(self.x[k]), hn::LoadU(Wide(), sum));
+        hn::StoreU(hn::MulAdd(on_a, self.reduced(p, q, k, j), along), Wide(), sum);
+      }
+    }
+  }
+};
+
+void run_pairs(const LorentzPairs& job, std::int64_t begin, std::int64_t end) {
+  const std::int64_t space = job.cols - 1, height = kMostBlockRows;
+  const auto size = static_cast<std::size_t>(space * height);
+  std::vector<float> panel(size);
+  std::vector<double> x;
+  Block block{};
+  for (std::int64_t first = begin; first < end; first += height) {
+    const std::int64_t rows = std::min(height, end - first);
+    load_block(job.y + first * job.cols + 1, job.cols, rows, space, panel.data(), height);
+    std::vector<double> sums(job.g == nullptr ? 0 : size);
+    for (std::int64_t i = 0; i < job.x_rows; ++i) {
+      if (i % 1024 == 0) check_interrupt();
+      x.assign(job.x + i * job.cols + 1, job.x + (i + 1) * job.cols);
+      const RowAndBlock pairs{x.data(), panel.data(), space, rows, height};
+      const std::int64_t at = i * job.x_step + first * job.y_step;
+      if (job.g != nullptr) gather({job.g + at, job.y_step}, 0, rows, block.g_time.data());
+      pairs.multiply(block);
+      find_distances(job.kappa, false, job.g != nullptr, rows, block);
+      if (job.g != nullptr) pairs.add_gradients(block, sums.data());
+      for (std::int64_t j = 0; job.g == nullptr && j < rows; ++j) {
+        job.out[at + j * job.y_step] = static_cast<float>(block.time[0].data()[j]);
+      }
+    }
+    for (std::int64_t j = 0; job.g != nullptr && j < rows; ++j) {
+      float* to = job.out + (first + j) * job.cols;
+      to[0] = 0;
+      for (std::int64_t k = 0; k < space; ++k)
+        to[k + 1] = static_cast<float>(sums.data()[k * height + j]);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE::lorentz
 
 namespace spiraltorch::cpu::HWY_NAMESPACE {
-const LorentzTable kLorentzRows{lorentz::run<>};
+const LorentzTable kLorentzRows{lorentz::run<>, lorentz::run_pairs};
 }  // namespace spiraltorch::cpu::HWY_NAMESPACE
 HWY_AFTER_NAMESPACE();
 

@@ -27,12 +27,25 @@ struct LorentzJob {
   const float* g = nullptr;     ///< the gradient by the result, or null to compute the result
   std::int64_t g_stride = 0;    ///< of its rows
   std::array<float*, 3> out{};  ///< the result, or the gradients by the operands that are wanted
-  std::int64_t spread = 1;      ///< the output's row step between two results
+};
+
+/// All pairs of rows of x and y. The distance of pair (i, j), or the gradient by it, is element
+/// i·x_step + j·y_step of its matrix.
+struct LorentzPairs {
+  double kappa;
+  const float* x;
+  const float* y;
+  std::int64_t x_rows, cols;
+  std::int64_t x_step, y_step;
+  const float* g;  ///< null to compute the distances
+  float* out;      ///< the distances, or the gradient by y
 };
 
 struct LorentzTable {
   /// Computes rows [begin, end).
   void (*run)(const LorentzJob& job, std::int64_t begin, std::int64_t end);
+  /// Computes the pairs with rows [begin, end) of y.
+  void (*pairs)(const LorentzPairs& job, std::int64_t begin, std::int64_t end);
 };
 
 [[nodiscard]] const LorentzTable& lorentz_table();
