@@ -168,14 +168,14 @@ CHANGES = [
         "a checkpoint leaves the generator as it is",
     ),
     Change(
-        "src/train/ranks/buckets.cpp",
+        "src/train/ranks/replica.cpp",
         "gradient.scale(share),",
         "gradient.scale(1.0 / group_.ranks()),",
         "unit_dist.openmpi",
         "ranks count alike, whatever their batches' sizes",
     ),
     Change(
-        "src/train/ranks/buckets.cpp",
+        "src/train/ranks/replica.cpp",
         "ops::index_add(flat, above, -chosen)",
         "flat.scale(0.0)",
         "unit_dist.openmpi",

@@ -328,7 +328,7 @@ def test_the_commands_do_what_the_class_does(model: PathClassifier, table: str) 
     for command, code, says in (
         (f"learn {table} --out shop.csv", 1, "for two files"),
         (f"learn {table} --out n --update m --dim 32", 2, "cannot be used with --update"),
-        ("label m shop.csv --text Name --out n", 1, "did you mean 'name'"),
+        ("label m shop.csv --text names --out n", 1, "did you mean 'name'"),
         ("label m shop.csv --out shop.csv", 1, "another file"),
     ):
         done = run(command)

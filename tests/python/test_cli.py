@@ -75,8 +75,9 @@ def test_embed_reports(trained, mammals):
     given = {"dim": 3, "epochs": 6, "burn_in": 1, "lr": None, "seed": 0, "init": "tree"}
     assert given.items() <= report["options"].items()
     # What was read, and what came of it: so short a run shows no progress.
-    read, result = done.stderr.splitlines()
-    assert read.endswith("mammals.tsv: " + Hierarchy.read(mammals).summary())
+    read, *details, result = done.stderr.splitlines()
+    assert Hierarchy.read(mammals).summary().startswith(read.partition("mammals.tsv: ")[2])
+    assert "1,182 nodes" in read and "--columns" in details[-1]
     assert report["hierarchy"] == Hierarchy.read(mammals).report()
     assert result.startswith("1182 nodes in 3 dimensions, 7 epochs, ") and result.endswith(str(out))
     whole = HierarchyEmbedding(dim=3, epochs=6, burn_in=1)

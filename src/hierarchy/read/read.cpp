@@ -217,6 +217,9 @@ HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest,
 }
 
 Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOptions& options) {
+  if (options.level_labels.size() > options.columns.size()) {
+    table.fail_file("each of the levels' labels needs its column of codes: name these by columns");
+  }
   if (auto* graph = dynamic_cast<io::GraphTable*>(&table)) {
     if (options.definition || options.no_label) {
       table.fail_file(text(options.definition ? "definition" : "an empty label",
