@@ -12,9 +12,7 @@ template <class T>
 [[nodiscard]] T either_keyword(const char* familiar_name, const std::optional<T>& familiar,
                                const char* released_name, T released) {
   if (familiar && released != T{} && released != *familiar) {
-    throw nb::type_error(
-        st::text(familiar_name, " and ", released_name, " are the same option: give only one")
-            .c_str());
+    raise_type_error(familiar_name, " and ", released_name, " are the same option: give only one");
   }
   return familiar.value_or(released);
 }

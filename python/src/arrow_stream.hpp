@@ -8,9 +8,7 @@
 /// without one.
 [[nodiscard]] inline ArrowArrayStream export_arrow_stream(const char* op, nb::handle source) {
   if (!nb::hasattr(source, "__arrow_c_stream__")) {
-    const std::string message =
-        std::string("[") + op + "] source: expected an object with __arrow_c_stream__";
-    throw nb::type_error(message.c_str());
+    raise_type_error("[", op, "] source: expected an object with __arrow_c_stream__");
   }
   const nb::object capsule = source.attr("__arrow_c_stream__")();
   auto* stream =

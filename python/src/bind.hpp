@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <spiraltorch/base/text.hpp>
 #include <thread>
 
 #include "signatures.hpp"
@@ -154,4 +155,22 @@ template <class Answer>
 auto unlocked(const Answer& answer) {
   const Unlock unlock;
   return answer();
+}
+
+/// Raises a TypeError whose message joins the parts, as `text` does.
+template <class... Parts>
+[[noreturn]] void raise_type_error(const Parts&... parts) {
+  throw nb::type_error(st::text(parts...).c_str());
+}
+
+/// Takes the new reference that a function of Python's C API returned, or raises its error.
+inline nb::object owned(PyObject* result) {
+  if (result == nullptr) nb::raise_python_error();
+  return nb::steal(result);
+}
+
+/// A class that is bound already, for adding methods to it.
+template <class T>
+nb::class_<T> class_of() {
+  return nb::borrow<nb::class_<T>>(nb::type<T>());
 }

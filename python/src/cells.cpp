@@ -23,8 +23,7 @@ bool is_integer(nb::handle value) {
 // NaT and Decimal("NaN") differ from themselves.
 bool is_missing_object(nb::handle value, std::string_view type) {
   if (type == "NAType" || type == "MaskedConstant") return true;
-  const nb::object differs = nb::steal(PyObject_RichCompare(value.ptr(), value.ptr(), Py_NE));
-  if (!differs.is_valid()) nb::raise_python_error();
+  const nb::object differs = owned(PyObject_RichCompare(value.ptr(), value.ptr(), Py_NE));
   return !differs.is(Py_False) && class_name(differs).starts_with("bool") && nb::bool_(differs);
 }
 
@@ -54,9 +53,7 @@ nb::str PyCell::name() const {
   if (kind_ == Kind::missing) return nb::str("");
   if (kind_ == Kind::text) return nb::borrow<nb::str>(value_);
   if (kind_ != Kind::integer && kind_ != Kind::whole_float) return nb::str(value_);
-  const nb::object whole = nb::steal(PyNumber_Long(value_.ptr()));
-  if (!whole.is_valid()) nb::raise_python_error();
-  return nb::str(whole);
+  return nb::str(owned(PyNumber_Long(value_.ptr())));
 }
 
 void bind_cells(nb::module_& m) {

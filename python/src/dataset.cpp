@@ -105,10 +105,9 @@ Sample sample_of(const char* op, nb::handle object) {
   bool fits = size == 2 || size == 3;
   for (std::size_t i = 0; fits && i < size; ++i) fits = is_array_like(object[i]);
   if (!fits) {
-    throw nb::type_error(st::text("[", op, "] sample: got ", nb::type_name(object.type()).c_str(),
-                                  ", expected a pair (input, target) of tensors, or with a weight "
-                                  "as third")
-                             .c_str());
+    raise_type_error("[", op, "] sample: got ", nb::type_name(object.type()).c_str(),
+                     ", expected a pair (input, target) of tensors, or with a weight "
+                     "as third");
   }
   Sample out{*try_tensor_like(object[0]), *try_tensor_like(object[1])};
   if (size == 3) out.weight = try_tensor_like(object[2]);

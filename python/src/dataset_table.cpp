@@ -59,9 +59,8 @@ std::map<std::string, ColumnKind> kinds_of(const std::map<std::string, std::stri
 }
 
 [[noreturn]] void refuse_points(nb::handle given, const char* expected) {
-  throw nb::type_error(st::text("[from_table] points: got a ", nb::type_name(given.type()).c_str(),
-                                ", expected ", expected)
-                           .c_str());
+  raise_type_error("[from_table] points: got a ", nb::type_name(given.type()).c_str(),
+                   ", expected ", expected);
 }
 
 // An embedding, or a pair of names and a tensor.
@@ -98,7 +97,7 @@ std::vector<std::string> texts_of(const char* what, nb::handle given) {
   std::vector<std::string> out;
   for (nb::handle one : given) {
     if (!PyUnicode_Check(one.ptr())) {
-      throw nb::type_error(st::text("[from_table] ", what, ": expected strings").c_str());
+      raise_type_error("[from_table] ", what, ": expected strings");
     }
     out.push_back(nb::cast<std::string>(one));
   }

@@ -155,7 +155,7 @@ void bind_training(nb::module_& m) {
                      .def("__repr__", &Traffic::repr);
   bind_state(traffic, &Traffic::bytes_sent, &Traffic::bytes_saved, &Traffic::buckets,
              &Traffic::overlapped_buckets);
-  nb::borrow<nb::class_<st::ModuleTrainer>>(nb::type<st::ModuleTrainer>())
+  class_of<st::ModuleTrainer>()
       .def(
           "distribute",
           [](st::ModuleTrainer& self, const Communicator& comm, std::int64_t bucket_bytes,

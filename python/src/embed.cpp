@@ -35,9 +35,8 @@ st::ProgressCallback progress_of(nb::handle progress) {
     });
   }
   if (given && PyCallable_Check(callback.ptr()) == 0) {
-    throw nb::type_error(st::text("progress: got ", nb::type_name(callback.type()).c_str(),
-                                  ", expected True, False, None or a callable")
-                             .c_str());
+    raise_type_error("progress: got ", nb::type_name(callback.type()).c_str(),
+                     ", expected True, False, None or a callable");
   }
   const auto end = end_of(callback);
   return [kept = keep_alive(callback), given, end, phases](const st::EmbeddingProgress& p) {

@@ -35,7 +35,7 @@ nb::type_slots embedding_slots();
 
 /// Plain results are pickled and copied as a tuple of their parts.
 template <class T, class... Parts>
-void bind_state(nb::class_<T>& c, Parts T::*... parts) {
+void bind_state(nb::class_<T> c, Parts T::*... parts) {
   using State = std::tuple<Parts...>;
   c.def("__getstate__", [parts...](const T& x) { return State(x.*parts...); });
   c.def("__setstate__", [](T& x, const State& state) {

@@ -30,15 +30,15 @@ st::HierarchyEmbedding embed_in_one_call(const st::Hierarchy& hierarchy, std::in
 
 void bind_embed_construction(nb::module_& m) {
   const st::EmbeddingOptions usual;
-  nb::borrow<nb::class_<st::Hierarchy>>(nb::type<st::Hierarchy>())
-      .def("embed", embed_in_one_call, "dim"_a = usual.dim, nb::kw_only(), "method"_a = "auto",
-           "progress"_a = nb::none(), "options"_a,
-           nb::sig("def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | "
-                   "collections.abc.Callable[[EmbeddingProgress], bool | None] | None = None, "
-                   "**options: typing.Any) -> HierarchyEmbedding"),
-           "Returns a fitted HierarchyEmbedding; `options` are those of its constructor. With "
-           "method='auto' the points are exact by construction. They are trained instead if an "
-           "option of the training is given, or, with a warning, if training scores higher.");
+  class_of<st::Hierarchy>().def(
+      "embed", embed_in_one_call, "dim"_a = usual.dim, nb::kw_only(), "method"_a = "auto",
+      "progress"_a = nb::none(), "options"_a,
+      nb::sig("def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | "
+              "collections.abc.Callable[[EmbeddingProgress], bool | None] | None = None, "
+              "**options: typing.Any) -> HierarchyEmbedding"),
+      "Returns a fitted HierarchyEmbedding; `options` are those of its constructor. With "
+      "method='auto' the points are exact by construction. They are trained instead if an "
+      "option of the training is given, or, with a warning, if training scores higher.");
   m.def(
       "smallest_exact_dim",
       [](const st::Hierarchy& hierarchy, std::string dtype, std::uint64_t seed) {

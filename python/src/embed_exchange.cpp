@@ -31,8 +31,7 @@ int get_buffer(PyObject* self, Py_buffer* view, int flags) {
 
 // NumPy takes an object whose buffer fails for a sequence, and finds nothing in it.
 nb::object array_of(nb::handle self, const nb::args&, const nb::kwargs& options) {
-  const nb::object view = nb::steal(PyMemoryView_FromObject(self.ptr()));
-  if (!view.is_valid()) nb::raise_python_error();
+  const nb::object view = owned(PyMemoryView_FromObject(self.ptr()));
   return nb::module_::import_("numpy").attr("array")(view, **options);
 }
 

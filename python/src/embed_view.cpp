@@ -143,7 +143,7 @@ void bind_embed_view(nb::class_<HierarchyEmbedding>& c) {
 }
 
 void bind_hierarchy_view(nb::module_&) {
-  auto c = nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>());
+  auto c = class_of<Hierarchy>();
   bind_views<Hierarchy, Text>(c,
                               "Writes the hierarchy as a disk, one HTML file, without an "
                               "embedding; see HierarchyEmbedding.view.",

@@ -159,11 +159,9 @@ std::shared_ptr<const Metric> metric_from(nb::handle object) {
   }
   const bool is_class = PyType_Check(object.ptr()) != 0;
   if (is_class || PyCallable_Check(object.ptr()) == 0) {
-    throw nb::type_error(st::text("[metrics] metric: got a ", class_name(object),
-                                  ", expected a name, a Metric",
-                                  is_class ? " (an object of the class, not the class itself)" : "",
-                                  " or a callable of (prediction, target)")
-                             .c_str());
+    raise_type_error("[metrics] metric: got a ", class_name(object), ", expected a name, a Metric",
+                     is_class ? " (an object of the class, not the class itself)" : "",
+                     " or a callable of (prediction, target)");
   }
   const std::string name = nb::hasattr(object, "__name__")
                                ? nb::cast<std::string>(object.attr("__name__"))

@@ -42,8 +42,7 @@ class PyModule final : public Module {
   Tensor forward(const Tensor& input) override {
     const Lock lock;
     const nb::object out = nb_trampoline.base().attr("forward")(input);
-    Tensor* tensor = nullptr;
-    if (nb::try_cast(out, tensor, false) && tensor != nullptr) return *tensor;
+    if (const Tensor* tensor = tensor_in(out)) return *tensor;
     throw nb::type_error("[forward] result: expected a Tensor");
   }
 

@@ -83,7 +83,7 @@ std::vector<ModulePtr> layers_of(const char* op, nb::handle layers) {
   std::vector<ModulePtr> out;
   for (nb::handle layer : layers) {
     if (!nb::isinstance<Module>(layer)) {
-      throw nb::type_error(st::text("[", op, "] layers: expected a sequence of modules").c_str());
+      raise_type_error("[", op, "] layers: expected a sequence of modules");
     }
     out.push_back(nb::cast<ModulePtr>(layer));
   }

@@ -15,8 +15,7 @@
 #include "objects.hpp"
 
 std::string path_of(nb::handle path) {
-  const nb::object name = nb::steal(PyOS_FSPath(path.ptr()));
-  if (!name.is_valid()) nb::raise_python_error();
+  const nb::object name = owned(PyOS_FSPath(path.ptr()));
   const nb::object bytes =
       nb::steal(PyUnicode_Check(name.ptr()) != 0 ? PyUnicode_EncodeFSDefault(name.ptr())
                                                  : Py_NewRef(name.ptr()));

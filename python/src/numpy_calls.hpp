@@ -43,8 +43,7 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   c.def(
       "__array__",
       [](nb::handle self, nb::handle type, nb::handle copy) {
-        const nb::object memory = nb::steal(PyMemoryView_FromObject(self.ptr()));
-        if (!memory.is_valid()) nb::raise_python_error();
+        const nb::object memory = owned(PyMemoryView_FromObject(self.ptr()));
         const nb::module_ numpy = nb::module_::import_("numpy");
         if (copy.is_none()) return numpy.attr("asarray")(memory, type);  // NumPy 1 takes no None
         return numpy.attr("array")(memory, type, nb::arg("copy") = copy);

@@ -19,8 +19,7 @@
 
 [[noreturn]] inline void fail_type(const char* op, nb::handle object, const char* expected,
                                    const char* what = "argument") {
-  throw nb::type_error(
-      st::text("[", op, "] ", what, ": got ", class_name(object), ", expected ", expected).c_str());
+  raise_type_error("[", op, "] ", what, ": got ", class_name(object), ", expected ", expected);
 }
 
 /// Whether it is a sequence other than a string, bytes or a dict.

@@ -94,7 +94,7 @@ template <class T>
 T as(nb::handle value, const std::string& key) {
   T out{};
   if (!nb::try_cast(value, out)) {
-    throw nb::type_error(st::text("[param_groups] ", key, ": got a value of another type").c_str());
+    raise_type_error("[param_groups] ", key, ": got a value of another type");
   }
   return out;
 }

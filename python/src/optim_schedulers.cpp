@@ -76,7 +76,7 @@ T entry(const nb::dict& state, const char* key) {
   }
   T out{};
   if (!nb::try_cast(state[key], out)) {
-    throw nb::type_error(st::text("[load_state_dict] ", key, " has the wrong type").c_str());
+    raise_type_error("[load_state_dict] ", key, " has the wrong type");
   }
   return out;
 }

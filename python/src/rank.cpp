@@ -18,9 +18,7 @@ namespace {
 
 // A tensor of float32, or an array; other tensors are `dtype`, other objects a TypeError.
 Tensor tensor_of(const char* op, nb::handle object) {
-  Tensor* tensor = nullptr;
-  if (nb::try_cast(object, tensor, false) && tensor != nullptr) return *tensor;
-  PyErr_Clear();
+  if (const Tensor* tensor = tensor_in(object)) return *tensor;
   if (nb::isinstance<st::IndexTensor>(object) || nb::isinstance<st::ComplexTensor>(object)) {
     st::fail(st::Errc::dtype, op,
              st::text("tensor: got ", class_name(object), ", expected a float32 Tensor"));
@@ -155,8 +153,7 @@ void bind_selection(nb::module_& m) {
 }  // namespace
 
 std::uint64_t word(const char* op, const char* what, nb::handle object) {
-  const nb::object number = nb::steal(PyNumber_Index(object.ptr()));
-  if (!number.is_valid()) nb::raise_python_error();
+  const nb::object number = owned(PyNumber_Index(object.ptr()));
   const std::uint64_t value = PyLong_AsUnsignedLongLong(number.ptr());
   if (PyErr_Occurred() == nullptr) return value;
   PyErr_Clear();
@@ -173,8 +170,7 @@ std::optional<char> character(const char* op, const char* what,
 
 std::int64_t integer(const char* op, const char* what, nb::handle object) {
   if (PyIndex_Check(object.ptr()) == 0) fail_type(op, object, "an integer", what);
-  const nb::object number = nb::steal(PyNumber_Index(object.ptr()));
-  if (!number.is_valid()) nb::raise_python_error();
+  const nb::object number = owned(PyNumber_Index(object.ptr()));
   int overflow = 0;
   const long long value = PyLong_AsLongLongAndOverflow(number.ptr(), &overflow);
   if (overflow != 0) {

@@ -194,9 +194,8 @@ st::PlanOverrides overrides_of(nb::kwargs changes) {
     } else if (name == "channel_stride") {
       out.channel_stride = integer("replace", "channel_stride", value);
     } else {
-      throw nb::type_error(st::text("[replace] argument: got '", name,
-                                    "', expected algorithm, workgroup or channel_stride")
-                               .c_str());
+      raise_type_error("[replace] argument: got '", name,
+                       "', expected algorithm, workgroup or channel_stride");
     }
   }
   return out;

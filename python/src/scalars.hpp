@@ -4,9 +4,7 @@
 
 /// A number, or a tensor as it is given.
 [[nodiscard]] inline st::Scalars scalars_as_given(const char* op, nb::handle t) {
-  st::Tensor* tensor = nullptr;
-  if (nb::try_cast(t, tensor, false) && tensor != nullptr) return *tensor;
-  PyErr_Clear();
+  if (const st::Tensor* tensor = tensor_in(t)) return *tensor;
   if (!is_array_like(t)) return number(op, t);
   return *try_tensor_like(t);
 }

@@ -151,9 +151,8 @@ ColumnBatch of_records(const char* op, nb::handle rows) {
   std::size_t count = 0;
   for (nb::handle row : rows) {
     if (!PyDict_Check(row.ptr())) {
-      throw nb::type_error(st::text("[", op, "] rows: got ", nb::type_name(row.type()).c_str(),
-                                    " in row ", count, ", expected a dict")
-                               .c_str());
+      raise_type_error("[", op, "] rows: got ", nb::type_name(row.type()).c_str(), " in row ",
+                       count, ", expected a dict");
     }
     for (auto [key, value] : nb::borrow<nb::dict>(row)) {
       if (!positions.contains(key)) {
@@ -213,8 +212,7 @@ PyRows rows_of(const char* op, nb::handle object) {
     return of_columns(op, object.attr("columns"), object);
   }
   if (PyList_Check(object.ptr()) || PyTuple_Check(object.ptr())) return of_records(op, object);
-  throw nb::type_error(st::text("[", op, "] rows: got ", nb::type_name(object.type()).c_str(),
-                                ", expected a path, a data frame, a dict of columns or a list of "
-                                "dicts")
-                           .c_str());
+  raise_type_error("[", op, "] rows: got ", nb::type_name(object.type()).c_str(),
+                   ", expected a path, a data frame, a dict of columns or a list of "
+                   "dicts");
 }

@@ -205,8 +205,7 @@ void bind_functions(nb::class_<Tensor>& c) {
         [name, f](const Tensor& t, GivenOperand other) {
           const auto operand = try_any_operand(other, t);
           if (!operand) {
-            throw nb::type_error(
-                st::text("[", name, "] other: expected a Tensor, an array or a number").c_str());
+            raise_type_error("[", name, "] other: expected a Tensor, an array or a number");
           }
           const Unlock unlock;
           return (t.*f)(*operand);
@@ -373,9 +372,7 @@ void bind_inplace(nb::class_<Tensor>& c) {
   c.def(
       "add_row_inplace",
       [](Tensor& t, GivenNumbers bias) {
-        Tensor* row = nullptr;
-        if (nb::try_cast(bias, row, false) && row != nullptr) return t.add_row_inplace(*row);
-        PyErr_Clear();
+        if (const Tensor* row = tensor_in(bias)) return t.add_row_inplace(*row);
         const auto values = numbers("add_row_inplace", bias);
         t.add_row_inplace(std::span<const double>(values));
       },

@@ -32,7 +32,7 @@ AxisIndex read_axis(nb::handle key, const char* axis, std::int64_t length) {
         false};
   }
   if (PyIndex_Check(key.ptr()) == 0) {
-    throw nb::type_error(st::text("[index] ", axis, ": expected a number or a slice").c_str());
+    raise_type_error("[index] ", axis, ": expected a number or a slice");
   }
   const Py_ssize_t i = PyNumber_AsSsize_t(key.ptr(), PyExc_IndexError);
   if (i == -1 && PyErr_Occurred() != nullptr) nb::raise_python_error();
@@ -189,8 +189,7 @@ void set(Tensor& t,
 IndexTensor rows_of(const char* op, nb::handle object, const Tensor& table) {
   if (nb::isinstance<IndexTensor>(object)) return nb::cast<const IndexTensor&>(object);
   if (PySequence_Check(object.ptr()) == 0 || PyUnicode_Check(object.ptr())) {
-    throw nb::type_error(
-        st::text("[", op, "] rows: expected an IndexTensor or a sequence of integers").c_str());
+    raise_type_error("[", op, "] rows: expected an IndexTensor or a sequence of integers");
   }
   std::vector<std::int64_t> values;
   bool narrow = true;

@@ -25,7 +25,7 @@ st::Axis axis_of(nb::handle axis) {
 st::Axis axis_in(const char* op, nb::handle axis, nb::handle dim) {
   if (dim.is_none()) return axis_of(axis);
   if (axis.is_none()) return axis_of(dim);
-  throw nb::type_error(st::text("[", op, "] axis: got dim as well, expected one of them").c_str());
+  raise_type_error("[", op, "] axis: got dim as well, expected one of them");
 }
 
 template <class Result>

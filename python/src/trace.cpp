@@ -35,9 +35,8 @@ Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor
   if (PyCallable_Check(module.ptr()) == 0 && is_array_like(module)) {
     const auto kernel = try_tensor_like(module);
     if (!output) return trace.via(*kernel);
-    const std::string message = st::text("[via] source: got ", *output,
-                                         ", expected a Tensor; a column is output=", *output);
-    throw nb::type_error(message.c_str());
+    raise_type_error("[via] source: got ", *output,
+                     ", expected a Tensor; a column is output=", *output);
   }
   if (PyCallable_Check(module.ptr()) == 0) {
     throw nb::type_error("[via] module: expected a Tensor, a Module or a function of a Tensor");

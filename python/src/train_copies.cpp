@@ -21,11 +21,6 @@ using st::StopReason;
 // What trainings say of themselves is copied and pickled as its figures.
 namespace {
 
-template <class T>
-nb::class_<T> class_of() {
-  return nb::borrow<nb::class_<T>>(nb::type<T>());
-}
-
 using Entry = std::pair<EpochStats, std::optional<EvalStats>>;
 using HistoryState = std::tuple<std::vector<Entry>, std::optional<std::int64_t>, std::string>;
 
@@ -54,18 +49,15 @@ void set_history_state(History& self, const HistoryState& state) {
 }  // namespace
 
 void bind_train_copies() {
-  auto energy = class_of<BandEnergy>();
-  bind_state(energy, &BandEnergy::above, &BandEnergy::here, &BandEnergy::beneath);
-  auto epoch = class_of<EpochStats>();
-  bind_state(epoch, &EpochStats::batches, &EpochStats::samples, &EpochStats::total_loss,
-             &EpochStats::average_loss, &EpochStats::mean_loss, &EpochStats::grad_norm,
-             &EpochStats::band_energy, &EpochStats::learning_rate, &EpochStats::seconds,
-             &EpochStats::samples_per_second, &EpochStats::metrics);
-  auto evaluation = class_of<EvalStats>();
-  bind_state(evaluation, &EvalStats::batches, &EvalStats::samples, &EvalStats::average_loss,
-             &EvalStats::mean_loss, &EvalStats::seconds, &EvalStats::metrics);
-  auto stopping = class_of<EarlyStopping>();
-  bind_state(stopping, &EarlyStopping::patience, &EarlyStopping::min_delta,
+  bind_state(class_of<BandEnergy>(), &BandEnergy::above, &BandEnergy::here, &BandEnergy::beneath);
+  bind_state(class_of<EpochStats>(), &EpochStats::batches, &EpochStats::samples,
+             &EpochStats::total_loss, &EpochStats::average_loss, &EpochStats::mean_loss,
+             &EpochStats::grad_norm, &EpochStats::band_energy, &EpochStats::learning_rate,
+             &EpochStats::seconds, &EpochStats::samples_per_second, &EpochStats::metrics);
+  bind_state(class_of<EvalStats>(), &EvalStats::batches, &EvalStats::samples,
+             &EvalStats::average_loss, &EvalStats::mean_loss, &EvalStats::seconds,
+             &EvalStats::metrics);
+  bind_state(class_of<EarlyStopping>(), &EarlyStopping::patience, &EarlyStopping::min_delta,
              &EarlyStopping::restore_best, &EarlyStopping::monitor);
   class_of<History>().def("__getstate__", history_state).def("__setstate__", set_history_state);
   class_of<st::nn::Module>().def(

@@ -64,9 +64,8 @@ class PyCallback final : public st::Callback {
       }
     }
     if (any) return;
-    throw nb::type_error(st::text("[fit] callbacks: got a ", nb::type_name(object.type()).c_str(),
-                                  ", expected an object with on_epoch_end or another hook")
-                             .c_str());
+    raise_type_error("[fit] callbacks: got a ", nb::type_name(object.type()).c_str(),
+                     ", expected an object with on_epoch_end or another hook");
   }
   void on_fit_start(FitState& state) override { call("on_fit_start", state); }
   void on_epoch_start(FitState& state) override { call("on_epoch_start", state); }
@@ -139,9 +138,7 @@ Entries entries_of(const History& history) {
 }
 
 nb::object entry_of(const History& h, nb::handle key) {
-  nb::object entry = nb::steal(PyObject_GetItem(entries_of(h).ptr(), key.ptr()));
-  if (!entry.is_valid()) nb::raise_python_error();
-  return entry;
+  return owned(PyObject_GetItem(entries_of(h).ptr(), key.ptr()));
 }
 
 void bind_history(nb::module_& m) {

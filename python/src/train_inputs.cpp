@@ -42,7 +42,7 @@ Tensor number_in(const nb::object& out) {
   const Tensor* tensor = tensor_in(out);
   if (tensor != nullptr && tensor->size() == 1) return *tensor;
   const std::string got = tensor != nullptr ? st::to_text(tensor->shape()) : type_of(out);
-  throw nb::type_error(st::text("[loss] result: got ", got, ", expected a (1, 1) Tensor").c_str());
+  raise_type_error("[loss] result: got ", got, ", expected a (1, 1) Tensor");
 }
 
 void check_takes_weights(const Held& function) {
@@ -88,9 +88,8 @@ st::Batch batch_of(nb::handle object) {
         nb::isinstance<Tensor>(part) || (pair && is_array_like(part)) || (i == 2 && part.is_none());
   }
   if (!fits) {
-    throw nb::type_error(st::text("[train] batch: got ", type_of(object),
-                                  ", expected tensors (input, target) or (input, target, weight)")
-                             .c_str());
+    raise_type_error("[train] batch: got ", type_of(object),
+                     ", expected tensors (input, target) or (input, target, weight)");
   }
   const auto part = [&](int i) { return samples_in("train", nb::object(object[i])); };
   st::Batch batch{part(0), part(1)};
@@ -139,9 +138,8 @@ st::EpochSource epoch_source_of(nb::handle object) {
   if (nb::isinstance<PyDataLoader>(object)) return nb::cast<const PyDataLoader&>(object).loader;
   if (PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr &&
       !nb::hasattr(object, "__getitem__")) {
-    throw nb::type_error(st::text("[train] batches: got ", type_of(object),
-                                  ", expected a DataLoader or an iterable of (input, target)")
-                             .c_str());
+    raise_type_error("[train] batches: got ", type_of(object),
+                     ", expected a DataLoader or an iterable of (input, target)");
   }
   return st::EpochSource([iterable = Held(object)] { return start_pass(iterable); });
 }
@@ -155,12 +153,10 @@ std::shared_ptr<const st::nn::Loss> loss_of(nb::handle object) {
       PyType_IsSubtype(reinterpret_cast<PyTypeObject*>(object.ptr()),
                        reinterpret_cast<PyTypeObject*>(nb::type<st::nn::Loss>().ptr()))) {
     const std::string name = nb::cast<std::string>(object.attr("__name__"));
-    throw nb::type_error(
-        st::text("[train] loss: got the class ", name, ", expected a loss, ", name, "()").c_str());
+    raise_type_error("[train] loss: got the class ", name, ", expected a loss, ", name, "()");
   }
   if (PyCallable_Check(object.ptr()) == 0) {
-    throw nb::type_error(
-        st::text("[train] loss: got ", type_of(object), ", expected a Loss or a callable").c_str());
+    raise_type_error("[train] loss: got ", type_of(object), ", expected a Loss or a callable");
   }
   return function_loss(object);
 }

@@ -110,15 +110,14 @@ void bind_predict(nb::module_& m) {
                          [&module](const auto& source) { return st::predict(module, source); });
       },
       "module"_a, "rows"_a, kPredict);
-  nb::borrow<nb::class_<ModuleTrainer>>(nb::type<ModuleTrainer>())
-      .def(
-          "predict",
-          [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
-            const TrainerUse use(self, "predict");
-            return predicted(module, rows,
-                             [&](const auto& source) { return self.predict(module, source); });
-          },
-          "module"_a, "rows"_a, kPredict);
+  class_of<ModuleTrainer>().def(
+      "predict",
+      [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
+        const TrainerUse use(self, "predict");
+        return predicted(module, rows,
+                         [&](const auto& source) { return self.predict(module, source); });
+      },
+      "module"_a, "rows"_a, kPredict);
 }
 
 bool has_names(nb::handle targets) {
@@ -227,7 +226,7 @@ void bind_curve(nb::module_& m) {
       .def("__str__", &LearningCurve::text)
       .def("__repr__", &LearningCurve::text);
   m.def("learning_curve", st::learning_curve, "history"_a, "The learning curve of a fit.");
-  nb::borrow<nb::class_<st::History>>(nb::type<st::History>())
+  class_of<st::History>()
       .def("curve", st::learning_curve, "The learning curve: str() for a terminal, view() a file.")
       .def("_repr_svg_", [](const st::History& h) { return st::learning_curve(h).svg(); });
 }

@@ -52,9 +52,8 @@ st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
       return {};
     }
     if (const Tensor* input = input_in(item)) return st::Batch{*input, Tensor(1, 1)};
-    throw nb::type_error(st::text("[predict] batch: got a ", nb::type_name(item.type()).c_str(),
-                                  ", expected a Tensor or a tuple that begins with one")
-                             .c_str());
+    raise_type_error("[predict] batch: got a ", nb::type_name(item.type()).c_str(),
+                     ", expected a Tensor or a tuple that begins with one");
   };
 }
 
@@ -86,9 +85,8 @@ std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
   }
   if (PyUnicode_Check(object.ptr()) != 0 || PyDict_Check(object.ptr()) != 0 ||
       PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr) {
-    throw nb::type_error(st::text("[predict] rows: got a ", nb::type_name(object.type()).c_str(),
-                                  ", expected a Tensor, an array, a DataLoader or batches")
-                             .c_str());
+    raise_type_error("[predict] rows: got a ", nb::type_name(object.type()).c_str(),
+                     ", expected a Tensor, an array, a DataLoader or batches");
   }
   const auto iterable = std::static_pointer_cast<nb::object>(keep_alive(nb::borrow(object)));
   return st::EpochSource([iterable] { return pass_over(iterable); });

@@ -15,7 +15,7 @@ namespace {
 // UTF-8 of a str; lone surrogates are invalid Unicode, not a codec's error.
 std::string utf8(const char* op, nb::handle text) {
   if (!PyUnicode_Check(text.ptr())) {
-    throw nb::type_error(st::text("[", op, "] text: expected a str").c_str());
+    raise_type_error("[", op, "] text: expected a str");
   }
   return utf8_bytes(op, "text", text);
 }
@@ -107,7 +107,7 @@ Tensor encode_stream(const st::LanguageWaveEncoder& encoder,
 
 std::vector<std::string> texts_of(const char* op, nb::handle texts) {
   if (PySequence_Check(texts.ptr()) == 0 || PyUnicode_Check(texts.ptr())) {
-    throw nb::type_error(st::text("[", op, "] texts: expected a sequence of str").c_str());
+    raise_type_error("[", op, "] texts: expected a sequence of str");
   }
   std::vector<std::string> out;
   for (nb::handle text : texts) out.push_back(utf8(op, text));
