@@ -16,14 +16,14 @@
 
 /// Keeps a Python-owned object alive from any thread.
 template <class Owner>
-[[nodiscard]] std::shared_ptr<void> keep_alive(Owner owner) {
-  return {new Owner(std::move(owner)), [](void* p) {
+[[nodiscard]] std::shared_ptr<Owner> keep_alive(Owner owner) {
+  return {new Owner(std::move(owner)), [](Owner* p) {
             if (Py_IsInitialized() == 0) {  // the process is ending: leave it, which is no leak
               if (nb::is_alive()) nb::set_leak_warnings(false);
               return;
             }
             const Lock lock;
-            delete static_cast<Owner*>(p);
+            delete p;
           }};
 }
 

@@ -43,7 +43,7 @@ st::ProgressCallback progress_of(nb::handle progress) {
     const Lock lock;
     if (PyErr_CheckSignals() != 0) nb::raise_python_error();
     if (!given) return true;
-    const nb::object go_on = (*static_cast<const nb::object*>(kept.get()))(p);
+    const nb::object go_on = (*kept)(p);
     return go_on.is_none() || static_cast<bool>(nb::bool_(go_on));
   };
 }

@@ -168,7 +168,7 @@ std::shared_ptr<const Metric> metric_from(nb::handle object) {
                                : class_name(object);
   const bool higher = !nb::hasattr(object, "higher_is_better") ||
                       static_cast<bool>(nb::bool_(object.attr("higher_is_better")));
-  const auto function = std::static_pointer_cast<nb::object>(keep_alive(nb::borrow(object)));
+  const auto function = keep_alive(nb::borrow(object));
   return st::metric_of(
       name,
       [function](const Tensor& prediction, const Tensor& target) {

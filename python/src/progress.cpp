@@ -14,12 +14,12 @@ namespace {
 
 // What a `with` block asks for. Threads that end keep no reference of it.
 struct Report {
-  std::shared_ptr<void> function;
+  std::shared_ptr<nb::object> function;
   st::TimeSpan every;
 
   void operator()(const CallProgress& progress) const {
     const Lock lock;
-    (*static_cast<const nb::object*>(function.get()))(progress);
+    (*function)(progress);
   }
 };
 

@@ -41,9 +41,8 @@ Trace& via_module(Trace& trace, Given<"Module | collections.abc.Callable[[Tensor
   if (PyCallable_Check(module.ptr()) == 0) {
     throw nb::type_error("[via] module: expected a Tensor, a Module or a function of a Tensor");
   }
-  const std::shared_ptr<void> kept = keep_alive(nb::borrow(module));
-  return trace.via(
-      [kept](const Tensor& x) { return call(*static_cast<nb::object*>(kept.get()), x); }, output);
+  const auto kept = keep_alive(nb::borrow(module));
+  return trace.via([kept](const Tensor& x) { return call(*kept, x); }, output);
 }
 
 void view(const DifferentialResonance& r, GivenPath path,

@@ -193,7 +193,7 @@ st::Progress fit_progress_of(nb::handle progress) {
     if (bar.is_none()) return standard_error();
     return [kept = keep_alive(bar), end = end_of(bar)](const ProgressEvent& event) {
       const Lock lock;
-      (*static_cast<const nb::object*>(kept.get()))(event);
+      (*kept)(event);
     };
   }
   if (progress.is(nb::handle(Py_False)) || progress.is_none()) return {};

@@ -15,23 +15,14 @@ using st::Tensor;
 namespace {
 
 // A Python object that C++ threads hold and call with the interpreter lock taken.
-class Held {
- public:
-  explicit Held(nb::handle object)
-      : object_(std::static_pointer_cast<nb::object>(keep_alive(nb::borrow<nb::object>(object)))) {}
-  [[nodiscard]] const nb::object& get() const { return *object_; }
-  [[nodiscard]] bool is_alone() const { return object_.use_count() == 1; }
-
- private:
-  std::shared_ptr<nb::object> object_;
-};
+using Held = std::shared_ptr<nb::object>;
 
 // A schedule's weights that a Python function gives.
 struct CalledWeights {
   Held function;
   st::BandWeights operator()(const st::BandEnergy& energy) const {
     const Lock lock;
-    const auto list = numbers("roundtable", function.get()(energy), 3);
+    const auto list = numbers("roundtable", (*function)(energy), 3);
     return {list[0], list[1], list[2]};
   }
 };
@@ -48,7 +39,7 @@ Tensor number_in(const nb::object& out) {
 void check_takes_weights(const Held& function) {
   const auto inspect = nb::module_::import_("inspect");
   try {
-    (void)inspect.attr("signature")(function.get()).attr("bind")("prediction", "target", "weight");
+    (void)inspect.attr("signature")(*function).attr("bind")("prediction", "target", "weight");
   } catch (nb::python_error& error) {
     if (error.matches(PyExc_TypeError)) {
       throw nb::type_error(
@@ -61,10 +52,10 @@ void check_takes_weights(const Held& function) {
 
 // A loss written in Python. It gets the weights of batches that have them as a third argument.
 std::shared_ptr<const st::nn::Loss> function_loss(nb::handle object) {
-  const Held function(object);
+  const Held function = keep_alive(nb::borrow(object));
   const auto call = [function](const auto&... tensors) {
     const Lock lock;
-    return number_in(function.get()(tensors...));
+    return number_in((*function)(tensors...));
   };
   const auto weighted = [function, call, known = false](const Tensor& prediction,
                                                         const Tensor& target,
@@ -100,11 +91,11 @@ st::Batch batch_of(nb::handle object) {
 st::NextBatch start_pass(const Held& iterable) {
   const Lock lock;
   const Interruptible::Awaiting first;
-  const Held iterator(nb::iter(iterable.get()));
+  const auto iterator = keep_alive(nb::iter(*iterable));
   return [iterator]() -> std::optional<st::Batch> {
     const Lock held;
     const Interruptible::Awaiting awaiting;
-    const nb::object next = nb::steal(PyIter_Next(iterator.get().ptr()));
+    const nb::object next = nb::steal(PyIter_Next(iterator->ptr()));
     if (next.is_valid()) return batch_of(next);
     if (PyErr_Occurred() != nullptr) nb::raise_python_error();
     return {};
@@ -118,13 +109,13 @@ std::variant<st::BandWeights, st::BandWeighting> band_weights_of(nb::handle obje
     const auto list = numbers("roundtable", object, 3);
     return st::BandWeights{list[0], list[1], list[2]};
   }
-  return CalledWeights{Held(object)};
+  return CalledWeights{keep_alive(nb::borrow(object))};
 }
 
 PyObject* function_of(const st::RoundtableSchedule& schedule) {
   const auto* weighting = std::get_if<st::BandWeighting>(&schedule.options().weights);
   const auto* called = weighting == nullptr ? nullptr : weighting->target<CalledWeights>();
-  return called != nullptr && called->function.is_alone() ? called->function.get().ptr() : nullptr;
+  return called != nullptr && called->function.use_count() == 1 ? called->function->ptr() : nullptr;
 }
 
 st::BandBy band_by_of(const std::string& by) {
@@ -141,7 +132,8 @@ st::EpochSource epoch_source_of(nb::handle object) {
     raise_type_error("[train] batches: got ", type_of(object),
                      ", expected a DataLoader or an iterable of (input, target)");
   }
-  return st::EpochSource([iterable = Held(object)] { return start_pass(iterable); });
+  return st::EpochSource(
+      [iterable = keep_alive(nb::borrow(object))] { return start_pass(iterable); });
 }
 
 std::shared_ptr<const st::nn::Loss> loss_of(nb::handle object) {

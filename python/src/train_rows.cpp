@@ -43,7 +43,7 @@ const Tensor* input_in(nb::handle item) {
 
 st::NextBatch pass_over(const std::shared_ptr<nb::object>& iterable) {
   const Lock lock;
-  const auto iterator = std::static_pointer_cast<nb::object>(keep_alive(nb::iter(*iterable)));
+  const auto iterator = keep_alive(nb::iter(*iterable));
   return [iterator]() -> std::optional<st::Batch> {
     const Lock held;
     const nb::object item = nb::steal(PyIter_Next(iterator->ptr()));
@@ -88,6 +88,6 @@ std::variant<Tensor, st::EpochSource> rows_to_predict(nb::handle object) {
     raise_type_error("[predict] rows: got a ", nb::type_name(object.type()).c_str(),
                      ", expected a Tensor, an array, a DataLoader or batches");
   }
-  const auto iterable = std::static_pointer_cast<nb::object>(keep_alive(nb::borrow(object)));
+  const auto iterable = keep_alive(nb::borrow(object));
   return st::EpochSource([iterable] { return pass_over(iterable); });
 }
