@@ -30,6 +30,13 @@ inline int refuse_buffer(Py_buffer* view, const char* why) {
   return -1;
 }
 
+/// Calls `get` with the object, unless `__new__` alone made it and so it holds no T.
+template <class T, auto get>
+int get_constructed_buffer(PyObject* self, Py_buffer* view, int flags) {
+  if (!nb::inst_ready(self)) return refuse_buffer(view, "the object was never constructed");
+  return get(*nb::inst_ptr<T>(self), self, view, flags);
+}
+
 /// Fills `view` with as much as a consumer asks for ("Buffer request types" of Python's C API);
 /// returns what bf_getbuffer returns.
 template <class Handle>
@@ -57,14 +64,6 @@ int export_buffer(PyObject* self, Py_buffer* view, int flags, Handle handle,
   view->internal = exported.release();
   view->obj = Py_NewRef(self);
   return 0;
-}
-
-/// The object behind a buffer slot; null with a BufferError where none was ever constructed.
-template <class T>
-const T* constructed(PyObject* self, Py_buffer* view) {
-  if (nb::inst_ready(self)) return nb::inst_ptr<T>(self);
-  refuse_buffer(view, "the object was never constructed");
-  return nullptr;
 }
 
 /// Python's int and float would read such an object's buffer as text.
@@ -103,8 +102,8 @@ inline AnyDict interface_of(const st::Buffer& buffer, st::Shape shape, const cha
 }
 
 /// The slots of a class that exports by `get`, which passes a `Handle` to export_buffer.
-template <class Handle, int (*get)(PyObject*, Py_buffer*, int)>
+template <class T, class Handle, auto get>
 inline PyType_Slot buffer_slots[] = {
-    {Py_bf_getbuffer, reinterpret_cast<void*>(get)},
+    {Py_bf_getbuffer, reinterpret_cast<void*>(get_constructed_buffer<T, get>)},
     {Py_bf_releasebuffer, reinterpret_cast<void*>(release_buffer<Handle>)},
     {0, nullptr}};

@@ -162,10 +162,7 @@ ComplexTensor from_array(Given<"complex | spiraltorch.typing.ComplexNumbers"> gi
   return ComplexTensor(count, cols, values);
 }
 
-int get_buffer(PyObject* self, Py_buffer* view, int flags) {
-  const auto* found = constructed<ComplexTensor>(self, view);
-  if (found == nullptr) return -1;
-  const ComplexTensor& z = *found;
+int get_buffer(const ComplexTensor& z, PyObject* self, Py_buffer* view, int flags) {
   void* data = st::host_view(*z.storage().buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
   static char format[] = "Zf";
@@ -206,34 +203,25 @@ std::string operator_signature(const char* name) {
 }
 
 void bind_arithmetic(nb::class_<ComplexTensor>& c) {
-  const auto def = [&c](const char* name,
-                        ComplexTensor (*f)(const ComplexTensor&, const ComplexTensor&),
-                        const char* reflected) {
+  using Operation = ComplexTensor (ComplexTensor::*)(const ComplexTensor&) const;
+  // With `is_right`, the object is the right operand.
+  const auto def = [&c](const char* name, Operation f, const char* reflected, bool is_right) {
+    const auto apply = [f, is_right](const ComplexTensor& a, const ComplexTensor& b) {
+      return is_right ? (b.*f)(a) : (a.*f)(b);
+    };
     c.def(
         name,
-        [f, reflected](const ComplexTensor& a, nb::handle b) {
-          return or_of_frame(binary(a, b, f), a, b, reflected);
+        [apply, reflected](const ComplexTensor& a, nb::handle b) {
+          return or_of_frame(binary(a, b, apply), a, b, reflected);
         },
         nb::is_operator(), nb::sig(operator_signature(name).c_str()));
   };
-  def(
-      "__add__", [](const ComplexTensor& a, const ComplexTensor& b) { return a.add(b); },
-      "__radd__");
-  def(
-      "__radd__", [](const ComplexTensor& a, const ComplexTensor& b) { return b.add(a); },
-      "__add__");
-  def(
-      "__sub__", [](const ComplexTensor& a, const ComplexTensor& b) { return a.sub(b); },
-      "__rsub__");
-  def(
-      "__rsub__", [](const ComplexTensor& a, const ComplexTensor& b) { return b.sub(a); },
-      "__sub__");
-  def(
-      "__mul__", [](const ComplexTensor& a, const ComplexTensor& b) { return a.mul(b); },
-      "__rmul__");
-  def(
-      "__rmul__", [](const ComplexTensor& a, const ComplexTensor& b) { return b.mul(a); },
-      "__mul__");
+  def("__add__", &ComplexTensor::add, "__radd__", false);
+  def("__radd__", &ComplexTensor::add, "__add__", true);
+  def("__sub__", &ComplexTensor::sub, "__rsub__", false);
+  def("__rsub__", &ComplexTensor::sub, "__sub__", true);
+  def("__mul__", &ComplexTensor::mul, "__rmul__", false);
+  def("__rmul__", &ComplexTensor::mul, "__mul__", true);
   c.def(
       "__truediv__",
       [](const ComplexTensor& a, nb::handle b) {
@@ -249,9 +237,7 @@ void bind_arithmetic(nb::class_<ComplexTensor>& c) {
             a, b, "__truediv__");
       },
       nb::is_operator(), nb::sig(operator_signature("__rtruediv__").c_str()));
-  def(
-      "__matmul__", [](const ComplexTensor& a, const ComplexTensor& b) { return a.matmul(b); },
-      "__rmatmul__");
+  def("__matmul__", &ComplexTensor::matmul, "__rmatmul__", false);
   c.def(
       "div", [](const ComplexTensor& a, GivenOther b) -> Result<"ComplexTensor"> {
         const nb::object out = divide(a, b);
@@ -275,20 +261,15 @@ void bind_arithmetic(nb::class_<ComplexTensor>& c) {
 
 void bind_complex_tensor(nb::module_& m) {
   auto c = nb::class_<ComplexTensor>(
-      m, "ComplexTensor", nb::type_slots(buffer_slots<ComplexTensor, get_buffer>),
+      m, "ComplexTensor", nb::type_slots(buffer_slots<ComplexTensor, ComplexTensor, get_buffer>),
       "A two-dimensional, row-major complex64 matrix; not differentiable.");
   c.def("__init__", construct, "rows"_a, "cols"_a, "data"_a = nb::none(), nb::kw_only(),
         "device"_a = nb::none(), "Zeros, or rows·cols complex numbers or (re, im) pairs.");
   c.def_static("from_tensor", &ComplexTensor::from_tensor, "tensor"_a,
                "From re, im interleaved: (r, 2c) to (r, c).");
-  c.def_prop_ro("rows", &ComplexTensor::rows, "Number of rows.");
-  c.def_prop_ro("cols", &ComplexTensor::cols, "Number of columns.");
   c.def_prop_ro(
       "device", [](const ComplexTensor& z) { return st::to_text(z.device()); },
       "Where the tensor lives.");
-  c.def(
-      "shape", [](const ComplexTensor& z) { return std::pair(z.rows(), z.cols()); },
-      "(rows, cols).");
   c.def(
       "data",
       [](const ComplexTensor& t) {
@@ -313,11 +294,9 @@ void bind_complex_tensor(nb::module_& m) {
   c.def("abs", &ComplexTensor::abs, "Moduli.");
   c.def("angle", &ComplexTensor::angle, "Arguments.");
   c.def("to_tensor", &ComplexTensor::to_tensor, "(r, 2c) with re, im interleaved.");
-  c.def("__len__", &ComplexTensor::rows);
   def_row_iterator(c);
   def_precedence_over_frames(c);
   refuse_numbers(c);
-  c.def("__repr__", &ComplexTensor::repr);
   c.def("__getitem__", get, "key"_a,
         nb::sig("def __getitem__(self, key: int | slice | tuple[int | slice, int | slice]) -> "
                 "ComplexTensor | complex"));

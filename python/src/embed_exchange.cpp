@@ -12,10 +12,8 @@ namespace {
 using Values = std::shared_ptr<std::vector<double>>;
 
 // Each consumer gets a copy of its own.
-int get_buffer(PyObject* self, Py_buffer* view, int flags) {
-  const auto* found = constructed<HierarchyEmbedding>(self, view);
-  if (found == nullptr) return -1;
-  const HierarchyEmbedding e(*found);  // as it is now
+int get_buffer(const HierarchyEmbedding& embedding, PyObject* self, Py_buffer* view, int flags) {
+  const HierarchyEmbedding e(embedding);  // as it is now
   if (!e.is_fitted()) return refuse_buffer(view, "the embedding has no vectors: fit it first");
   try {
     const auto values = std::make_shared<std::vector<double>>(e.coordinates());
@@ -56,7 +54,9 @@ nb::object twin_of(nb::handle self, const nb::object& attributes) {
 
 }  // namespace
 
-nb::type_slots embedding_slots() { return nb::type_slots(buffer_slots<Values, get_buffer>); }
+nb::type_slots embedding_slots() {
+  return nb::type_slots(buffer_slots<HierarchyEmbedding, Values, get_buffer>);
+}
 
 void bind_embed_exchange(nb::class_<HierarchyEmbedding>& c) {
   c.def("__array__", array_of,

@@ -18,10 +18,7 @@ namespace {
 
 bool is_narrow(const IndexTensor& t) { return t.type() == st::ElementType::i32; }
 
-int get_buffer(PyObject* self, Py_buffer* view, int flags) {
-  const auto* found = constructed<IndexTensor>(self, view);
-  if (found == nullptr) return -1;
-  const IndexTensor& t = *found;
+int get_buffer(const IndexTensor& t, PyObject* self, Py_buffer* view, int flags) {
   if ((flags & PyBUF_WRITABLE) != 0) return refuse_buffer(view, "indices are read-only");
   void* data = st::host_view(*t.buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
@@ -56,15 +53,11 @@ void bind_index_tensor(nb::module_& m) {
   nb::class_<IndexTensor> c(m, "IndexTensor",
                             "A two-dimensional, row-major matrix of integers: columns found by "
                             "rank selection, counts.",
-                            nb::type_slots(buffer_slots<IndexTensor, get_buffer>));
-  c.def_prop_ro("rows", &IndexTensor::rows, "Number of rows.");
-  c.def_prop_ro("cols", &IndexTensor::cols, "Number of columns.");
+                            nb::type_slots(buffer_slots<IndexTensor, IndexTensor, get_buffer>));
   c.def_prop_ro(
       "device", [](const IndexTensor& t) { return st::to_text(t.device()); },
       "Where the elements live.");
   c.def_prop_ro("dtype", &IndexTensor::dtype, "int32 or int64.");
-  c.def(
-      "shape", [](const IndexTensor& t) { return std::pair(t.rows(), t.cols()); }, "(rows, cols).");
   c.def(
       "data",
       [](const IndexTensor& t) {
@@ -83,7 +76,6 @@ void bind_index_tensor(nb::module_& m) {
   c.def("__int__", &IndexTensor::item);
   c.def("__index__", &IndexTensor::item);
   c.def("__float__", [](const IndexTensor& t) { return static_cast<double>(t.item()); });
-  c.def("__len__", &IndexTensor::rows);
   c.def("__iter__",
         [](const IndexTensor& t) -> nb::typed<nb::iterator, nb::typed<nb::list, std::int64_t>> {
           const std::vector<std::int64_t> values = t.data();
@@ -96,7 +88,6 @@ void bind_index_tensor(nb::module_& m) {
         return t.to(st::resolve_device("to", device));
       },
       "device"_a, "The same tensor on a device.");
-  c.def("__repr__", &IndexTensor::repr);
   def_dlpack(c);
   c.def_prop_ro("__array_interface__", array_interface);
   def_array(c, "IntArray",

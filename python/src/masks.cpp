@@ -21,14 +21,12 @@ using st::Tensor;
 
 namespace {
 
-int get_buffer(PyObject* self, Py_buffer* view, int flags) {
-  const Mask* mask = constructed<Mask>(self, view);
-  if (mask == nullptr) return -1;
+int get_buffer(const Mask& mask, PyObject* self, Py_buffer* view, int flags) {
   if ((flags & PyBUF_WRITABLE) != 0) return refuse_buffer(view, "masks are read-only");
   static char format[] = "?";
-  return export_buffer(self, view, flags, *mask,
-                       {const_cast<std::uint8_t*>(mask->span().data()), mask->rows(), mask->cols(),
-                        1, format, true});
+  return export_buffer(
+      self, view, flags, mask,
+      {const_cast<std::uint8_t*>(mask.span().data()), mask.rows(), mask.cols(), 1, format, true});
 }
 
 nb::typed<nb::list, nb::typed<nb::list, bool>> lists_of(const Mask& mask) {
@@ -55,14 +53,10 @@ void set_mask_state(Mask& self, const MaskState& state) {
 }
 
 void bind_mask(nb::module_& m) {
-  nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, get_buffer>),
+  nb::class_<Mask> c(m, "Mask", nb::type_slots(buffer_slots<Mask, Mask, get_buffer>),
                      "A two-dimensional matrix of truth values: what a comparison of tensors "
                      "finds.\n\n"
                      ">>> x = Tensor(1, 3, [1.0, -2.0, 3.0])\n>>> x[x > 0].tolist()\n[[1.0, 3.0]]");
-  c.def_prop_ro("rows", &Mask::rows, "Number of rows.");
-  c.def_prop_ro("cols", &Mask::cols, "Number of columns.");
-  c.def(
-      "shape", [](const Mask& x) { return std::pair(x.rows(), x.cols()); }, "(rows, cols).");
   c.def_prop_ro(
       "dtype",
       [](const Mask&) -> Result<"spiraltorch.typing.BoolType"> { return numpy_type("bool"); },
@@ -83,7 +77,6 @@ void bind_mask(nb::module_& m) {
         return x.at(key.first, key.second);
       },
       "key"_a);
-  c.def("__len__", &Mask::rows);
   c.def("__iter__", [](const Mask& x) -> nb::typed<nb::iterator, nb::typed<nb::list, bool>> {
     return nb::iter(lists_of(x));
   });
@@ -103,7 +96,6 @@ void bind_mask(nb::module_& m) {
   def("__and__", &Mask::operator&);
   def("__or__", &Mask::operator|);
   def("__xor__", &Mask::operator^);
-  c.def("__repr__", &Mask::repr);
 }
 
 void bind_comparisons(nb::class_<Tensor>& c) {

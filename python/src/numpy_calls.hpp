@@ -27,6 +27,12 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   const auto signature = [array](const char* call) {
     return st::text("def ", call, " -> spiraltorch.typing.", array);
   };
+  c.def_prop_ro("rows", &Class::rows, "Number of rows.");
+  c.def_prop_ro("cols", &Class::cols, "Number of columns.");
+  c.def(
+      "shape", [](const Class& x) { return std::pair(x.rows(), x.cols()); }, "(rows, cols).");
+  c.def("__len__", &Class::rows);
+  c.def("__repr__", &Class::repr);
   c.def_prop_ro(
       "ndim", [](const Class&) { return 2; }, "Two.");
   c.def(

@@ -141,12 +141,8 @@ void bind_constructors(nb::class_<Tensor>& c) {
 }
 
 void bind_facts(nb::class_<Tensor>& c) {
-  c.def_prop_ro("rows", &Tensor::rows, "Number of rows.");
-  c.def_prop_ro("cols", &Tensor::cols, "Number of columns.");
   c.def_prop_ro(
       "device", [](const Tensor& t) { return st::to_text(t.device()); }, "Where the tensor lives.");
-  c.def(
-      "shape", [](const Tensor& t) { return std::pair(t.rows(), t.cols()); }, "(rows, cols).");
   c.def(
       "data",
       [](const Tensor& t) {
@@ -166,9 +162,7 @@ void bind_facts(nb::class_<Tensor>& c) {
   c.def("__float__", &Tensor::item);
   c.def("__int__", [](const Tensor& t) { return nb::int_(nb::float_(t.item())); });
   c.def("__bool__", [](const Tensor& t) { return t.item() != 0.0; });
-  c.def("__len__", &Tensor::rows);
   def_row_iterator(c);
-  c.def("__repr__", &Tensor::repr);
   c.def("sum_axis0", &Tensor::sum_axis0, "Column sums as a list.");
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,

@@ -29,10 +29,7 @@ struct Export {
   std::optional<st::detail::OutsideWriter> writer;
 };
 
-int get_buffer(PyObject* self, Py_buffer* view, int flags) {
-  const Tensor* found = constructed<Tensor>(self, view);
-  if (found == nullptr) return -1;
-  const Tensor& t = *found;
+int get_buffer(const Tensor& t, PyObject* self, Py_buffer* view, int flags) {
   void* data = st::host_view(*t.buffer());
   if (data == nullptr) return refuse_buffer(view, "the tensor does not live in host memory");
   const bool frozen = is_frozen(t);
@@ -75,7 +72,7 @@ void set_state(NewTensor self, const State& state) {
 
 }  // namespace
 
-nb::type_slots tensor_slots() { return nb::type_slots(buffer_slots<Export, get_buffer>); }
+nb::type_slots tensor_slots() { return nb::type_slots(buffer_slots<Tensor, Export, get_buffer>); }
 
 void bind_tensor_exchange(nb::class_<Tensor>& c) {
   def_dlpack(c);
