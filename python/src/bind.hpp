@@ -46,7 +46,6 @@ void bind_hierarchy_view(nb::module_& m);   // and those that show it
 void bind_rank(nb::module_& m);
 void bind_sot(nb::module_& m);
 void bind_dataset(nb::module_& m);
-void bind_dataset_arrow(nb::module_& m);
 void bind_nn(nb::module_& m);
 void bind_nn_layers(nb::module_& m);
 void bind_nn_ball(nb::module_& m);
@@ -173,4 +172,19 @@ inline nb::object owned(PyObject* result) {
 template <class T>
 nb::class_<T> class_of() {
   return nb::borrow<nb::class_<T>>(nb::type<T>());
+}
+
+/// The value that an option's word stands for; `invalid_value` for any other word.
+template <class T>
+T parse_option(const char* op, const char* name, const std::string& given,
+               std::initializer_list<std::pair<const char*, T>> words) {
+  std::string all;
+  for (const auto& word : words) {
+    if (given == word.first) return word.second;
+    all += st::text(all.empty()                ? "'"
+                    : &word + 1 == words.end() ? " or '"
+                                               : ", '",
+                    word.first, "'");
+  }
+  st::fail(st::Errc::invalid_value, op, st::text(name, ": got '", given, "', expected ", all));
 }

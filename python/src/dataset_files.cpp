@@ -23,12 +23,8 @@ Column column_of(const char* op, const char* what, nb::handle object) {
 }
 
 BadRows bad_rows_of(const char* op, const std::string& given) {
-  if (given == "skip") return BadRows::skip;
-  if (given != "raise") {
-    st::fail(st::Errc::invalid_value, op,
-             st::text("bad_rows: got '", given, "', expected 'raise' or 'skip'"));
-  }
-  return BadRows::raise;
+  return parse_option<BadRows>(op, "bad_rows", given,
+                               {{"raise", BadRows::raise}, {"skip", BadRows::skip}});
 }
 
 PyDataLoader from_csv(GivenPath path, GivenColumns inputs, GivenColumns targets,
@@ -54,11 +50,9 @@ std::optional<std::vector<Tensor>> targets_of(nb::handle targets) {
   if (targets.is_none()) return {};
   std::vector<Tensor> out;
   for (nb::handle item : nb::cast<nb::iterable>(targets)) {
-    if (nb::isinstance<Tensor>(item)) {
-      out.push_back(nb::cast<Tensor>(item));
-    } else {
-      out.push_back(Tensor::full(1, 1, number("from_text", item)));
-    }
+    const bool is_tensor = nb::isinstance<Tensor>(item);
+    out.push_back(is_tensor ? nb::cast<Tensor>(item)
+                            : Tensor::full(1, 1, number("from_text", item)));
   }
   return out;
 }
@@ -162,9 +156,6 @@ void bind_dataset_files(nb::module_& m) {
         "width"_a = nb::none(),
         "Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless "
         "given. The width is the encoder's own, else twice the longest text's.");
-}
-
-void bind_dataset_arrow(nb::module_& m) {
   m.def("from_arrow", from_arrow, "source"_a, "inputs"_a, "targets"_a,
         "Columns of any object with __arrow_c_stream__, by name or index: numbers, bool, "
         "fixed-size lists. A new stream each epoch, of unknown length.");

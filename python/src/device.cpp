@@ -18,14 +18,13 @@ AnyDict describe_device(const std::optional<std::string>& device) {
 }
 
 nb::typed<nb::list, AnyDict> devices() {
-  const auto found = [] {
-    const Unlock unlock;
+  const auto found = unlocked([] {
     std::vector<st::DeviceCaps> all;
     for (const st::DeviceId device : st::available_devices()) {
       all.push_back(st::describe_device(device));
     }
     return all;
-  }();
+  });
   nb::list out;
   for (const st::DeviceCaps& caps : found) out.append(caps_dict(caps));
   return out;

@@ -33,18 +33,14 @@ void bind_collectives(nb::class_<Communicator>& c) {
   c.def(
       "all_reduce",
       [](const Communicator& self, st::Tensor& tensor, const std::string& op) {
-        const Unlock unlock;
         self.all_reduce(tensor, op);
       },
-      "tensor"_a, "op"_a = "sum",
+      "tensor"_a, "op"_a = "sum", Unlocked(),
       "In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.");
   c.def(
       "broadcast",
-      [](const Communicator& self, st::Tensor& tensor, int root) {
-        const Unlock unlock;
-        self.broadcast(tensor, root);
-      },
-      "tensor"_a, "root"_a = 0, "In place: the tensor of rank `root`.");
+      [](const Communicator& self, st::Tensor& tensor, int root) { self.broadcast(tensor, root); },
+      "tensor"_a, "root"_a = 0, Unlocked(), "In place: the tensor of rank `root`.");
   c.def("all_gather", &Communicator::all_gather, "tensor"_a, Unlocked(),
         "All ranks' tensors below each other, in the order of the ranks.");
   c.def("reduce_scatter", &Communicator::reduce_scatter, "tensor"_a, "op"_a = "sum", Unlocked(),

@@ -28,7 +28,6 @@ NB_MODULE(_core, m) {
   bind_optim(m);
   bind_sot(m);
   bind_dataset(m);
-  bind_dataset_arrow(m);
   bind_dataset_files(m);
   bind_dataset_table(m);
   bind_cells(m);

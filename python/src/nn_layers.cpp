@@ -18,18 +18,16 @@ using st::nn::ModulePtr;
 namespace {
 
 st::nn::Init init_of(const std::string& init) {
-  if (init == "kaiming") return st::nn::Init::kaiming;
-  if (init == "xavier") return st::nn::Init::xavier;
-  if (init == "zeros") return st::nn::Init::zeros;
-  st::fail(st::Errc::invalid_value, "Linear",
-           st::text("init: got '", init, "', expected 'kaiming', 'xavier' or 'zeros'"));
+  return parse_option<st::nn::Init>("Linear", "init", init,
+                                    {{"kaiming", st::nn::Init::kaiming},
+                                     {"xavier", st::nn::Init::xavier},
+                                     {"zeros", st::nn::Init::zeros}});
 }
 
 st::nn::GeluKind gelu_of(const std::string& approximate) {
-  if (approximate == "none") return st::nn::GeluKind::exact;
-  if (approximate == "tanh") return st::nn::GeluKind::tanh;
-  st::fail(st::Errc::invalid_value, "Gelu",
-           st::text("approximate: got '", approximate, "', expected 'none' or 'tanh'"));
+  return parse_option<st::nn::GeluKind>(
+      "Gelu", "approximate", approximate,
+      {{"none", st::nn::GeluKind::exact}, {"tanh", st::nn::GeluKind::tanh}});
 }
 
 void bind_linear(nb::module_& m) {

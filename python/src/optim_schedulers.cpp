@@ -16,10 +16,8 @@ using Target = std::shared_ptr<Optimizer>;
 namespace {
 
 Interval interval_of(const std::string& name) {
-  if (name == "epoch") return Interval::epoch;
-  if (name == "step") return Interval::step;
-  st::fail(st::Errc::invalid_value, "interval",
-           st::text("interval: got '", name, "', expected 'epoch' or 'step'"));
+  return parse_option<Interval>("interval", "interval", name,
+                                {{"epoch", Interval::epoch}, {"step", Interval::step}});
 }
 
 // A loader's batches an epoch, or their number; nothing is 0.

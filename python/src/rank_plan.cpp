@@ -98,70 +98,60 @@ void bind_mapping(nb::class_<PyRankPlan>& c) {
       "key"_a, "default"_a = nb::none(), "The key's value, or the default.");
 }
 
+/// A member of the plan's fields, of its problem or of its choice as an attribute.
+template <class Part, class T>
+void def_field(nb::class_<PyRankPlan>& c, const char* name, T Part::*member, const char* doc) {
+  const auto get = [member](const PyRankPlan& p) {
+    return std::get<const Part&>(std::tie(fields(p), fields(p).problem, fields(p).choice)).*member;
+  };
+  c.def_prop_ro(name, get, doc);
+}
+
 void bind_attributes(nb::class_<PyRankPlan>& c) {
   using P = const PyRankPlan&;
   c.def_prop_ro("kind", kind, "topk, midk or bottomk.");
-  c.def_prop_ro(
-      "rows", [](P p) { return fields(p).problem.rows; }, "Rows.");
-  c.def_prop_ro(
-      "cols", [](P p) { return fields(p).problem.cols; }, "Columns.");
-  c.def_prop_ro(
-      "k", [](P p) { return fields(p).problem.k; }, "Elements wanted of each row.");
+  def_field(c, "rows", &st::RankProblem::rows, "Rows.");
+  def_field(c, "cols", &st::RankProblem::cols, "Columns.");
+  def_field(c, "k", &st::RankProblem::k, "Elements wanted of each row.");
   c.def_prop_ro("choice", choice, "What is launched, a read-only mapping.");
-  c.def_prop_ro(
-      "use_2ce", [](P p) { return fields(p).choice.use_2ce; }, "More than one launch.");
-  c.def_prop_ro(
-      "workgroup", [](P p) { return fields(p).choice.workgroup; },
-      "Threads of the launch that reads the input.");
-  c.def_prop_ro(
-      "kl", [](P p) { return fields(p).choice.kl; }, "Items held per lane.");
-  c.def_prop_ro(
-      "channel_stride", [](P p) { return fields(p).choice.channel_stride; },
-      "Columns of a piece of a split row; 0: not split.");
-  c.def_prop_ro(
-      "merge_kind", [](P p) { return fields(p).choice.merge_kind; },
-      "0 sort or none, 1 workgroup or core, 2 warp, 3 radix.");
-  c.def_prop_ro(
-      "merge_detail", [](P p) { return fields(p).choice.merge_detail; },
-      "0 none, 1 one queue, 2 lists, 3 tile sort, 4 warp queue, 6 and 7 radix.");
-  c.def_prop_ro(
-      "tile", [](P p) { return fields(p).choice.tile; }, "Columns read per sweep.");
-  c.def_prop_ro(
-      "compaction_tile", [](P p) { return fields(p).choice.compaction_tile; },
-      "Columns per tile of the ordered compaction; 0: none.");
-  c.def_prop_ro(
-      "k_effective", [](P p) { return fields(p).k_effective; }, "min(k, cols).");
+  def_field(c, "use_2ce", &st::RankChoice::use_2ce, "More than one launch.");
+  def_field(c, "workgroup", &st::RankChoice::workgroup,
+            "Threads of the launch that reads the input.");
+  def_field(c, "kl", &st::RankChoice::kl, "Items held per lane.");
+  def_field(c, "channel_stride", &st::RankChoice::channel_stride,
+            "Columns of a piece of a split row; 0: not split.");
+  def_field(c, "merge_kind", &st::RankChoice::merge_kind,
+            "0 sort or none, 1 workgroup or core, 2 warp, 3 radix.");
+  def_field(c, "merge_detail", &st::RankChoice::merge_detail,
+            "0 none, 1 one queue, 2 lists, 3 tile sort, 4 warp queue, 6 and 7 radix.");
+  def_field(c, "tile", &st::RankChoice::tile, "Columns read per sweep.");
+  def_field(c, "compaction_tile", &st::RankChoice::compaction_tile,
+            "Columns per tile of the ordered compaction; 0: none.");
+  def_field(c, "k_effective", &st::RankPlanFields::k_effective, "min(k, cols).");
   c.def_prop_ro(
       "device", [](P p) { return st::to_text(fields(p).device); }, "The device it is for.");
-  c.def_prop_ro(
-      "requested_device", [](P p) { return fields(p).requested_device; },
-      "The requested device, as it was spelled.");
+  def_field(c, "requested_device", &st::RankPlanFields::requested_device,
+            "The requested device, as it was spelled.");
   c.def_prop_ro(
       "backend", [](P p) { return std::string(st::backend_name(fields(p).device.type)); },
       "cpu, wgpu, cuda or hip.");
-  c.def_prop_ro(
-      "simulated", [](P p) { return fields(p).simulated; },
-      "Made from a template: to read, never to execute.");
+  def_field(c, "simulated", &st::RankPlanFields::simulated,
+            "Made from a template: to read, never to execute.");
   c.def_prop_ro(
       "algorithm", [](P p) { return std::string(to_text(fields(p).algorithm)); },
       "How it selects.");
   c.def_prop_ro(
       "sort_stage", [](P p) { return std::string(to_text(fields(p).sort_stage)); },
       "How survivors are sorted.");
-  c.def_prop_ro(
-      "subgroup", [](P p) { return fields(p).subgroup; }, "Whether subgroup operations are used.");
+  def_field(c, "subgroup", &st::RankPlanFields::subgroup, "Whether subgroup operations are used.");
   c.def_prop_ro(
       "grid", [](P p) { return grid_of(fields(p).grid); },
       "Grid of the launch that reads the input; CPU: tasks first.");
-  c.def_prop_ro(
-      "block", [](P p) { return fields(p).block; }, "Its threads.");
-  c.def_prop_ro(
-      "shared_bytes", [](P p) { return fields(p).shared_bytes; }, "Its workgroup memory.");
-  c.def_prop_ro(
-      "passes", [](P p) { return fields(p).passes; }, "How often the input is read at most.");
-  c.def_prop_ro(
-      "workspace_bytes", [](P p) { return fields(p).workspace_bytes; },
-      "All scratch, allocated before the first launch.");
+  def_field(c, "block", &st::RankPlanFields::block, "Its threads.");
+  def_field(c, "shared_bytes", &st::RankPlanFields::shared_bytes, "Its workgroup memory.");
+  def_field(c, "passes", &st::RankPlanFields::passes, "How often the input is read at most.");
+  def_field(c, "workspace_bytes", &st::RankPlanFields::workspace_bytes,
+            "All scratch, allocated before the first launch.");
   c.def_prop_ro(
       "provenance", [](P p) { return std::string(to_text(fields(p).provenance)); },
       "rule, tuned or override.");
@@ -174,12 +164,10 @@ void bind_attributes(nb::class_<PyRankPlan>& c) {
         return nb::tuple(out);
       },
       "(algorithm, reason) of each earlier choice that cannot serve.");
-  c.def_prop_ro(
-      "fingerprint", [](P p) { return fields(p).fingerprint; },
-      "Of the capabilities it was made for.");
-  c.def_prop_ro(
-      "planner_version", [](P p) { return fields(p).planner_version; },
-      "Raised when stored plans and tuning tables no longer mean what they did.");
+  def_field(c, "fingerprint", &st::RankPlanFields::fingerprint,
+            "Of the capabilities it was made for.");
+  def_field(c, "planner_version", &st::RankPlanFields::planner_version,
+            "Raised when stored plans and tuning tables no longer mean what they did.");
 }
 
 st::PlanOverrides overrides_of(nb::kwargs changes) {

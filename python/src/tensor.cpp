@@ -425,6 +425,5 @@ void bind_tensor(nb::module_& m) {
   bind_tensor_reductions(c);
   bind_masks(m, c);
   bind_tensor_index(c);
-  bind_tensor_gather(c);
   bind_tensor_exchange(c);
 }

@@ -216,9 +216,6 @@ void bind_tensor_index(nb::class_<Tensor>& c) {
         nb::sig("def __getitem__(self, key: spiraltorch.typing.Key | tuple[spiraltorch.typing.Key, "
                 "spiraltorch.typing.Key]) -> Tensor | float"));
   c.def("__setitem__", set, "key"_a, "value"_a);
-}
-
-void bind_tensor_gather(nb::class_<Tensor>& c) {
   c.def(
       "index_select",
       [](const Tensor& t, Given<"spiraltorch.typing.Indices"> rows) {

@@ -6,7 +6,6 @@
 
 /// The parts of Tensor's binding that stand in files of their own.
 void bind_tensor_index(nb::class_<st::Tensor>& c);
-void bind_tensor_gather(nb::class_<st::Tensor>& c);
 void bind_tensor_exchange(nb::class_<st::Tensor>& c);
 void bind_tensor_reductions(nb::class_<st::Tensor>& c);
 /// Mask, and the functions that make one or take one.

@@ -31,12 +31,10 @@ HistoryState history_state(const History& history) {
 }
 
 StopReason reason_of(const std::string& text) {
-  for (const StopReason reason :
-       std::array{StopReason::completed, StopReason::early, StopReason::callback}) {
-    if (st::to_text(reason) == text) return reason;
-  }
-  st::fail(st::Errc::invalid_value, "History",
-           st::text("stopped: got '", text, "', expected 'completed', 'early' or 'callback'"));
+  return parse_option<StopReason>("History", "stopped", text,
+                                  {{"completed", StopReason::completed},
+                                   {"early", StopReason::early},
+                                   {"callback", StopReason::callback}});
 }
 
 void set_history_state(History& self, const HistoryState& state) {

@@ -119,10 +119,8 @@ PyObject* function_of(const st::RoundtableSchedule& schedule) {
 }
 
 st::BandBy band_by_of(const std::string& by) {
-  if (by == "entry") return st::BandBy::entry;
-  if (by == "row") return st::BandBy::row;
-  st::fail(st::Errc::invalid_value, "roundtable",
-           st::text("by: got '", by, "', expected 'entry' or 'row'"));
+  return parse_option<st::BandBy>("roundtable", "by", by,
+                                  {{"entry", st::BandBy::entry}, {"row", st::BandBy::row}});
 }
 
 st::EpochSource epoch_source_of(nb::handle object) {

@@ -32,10 +32,9 @@ constexpr const char* kPredict =
     "dicts.";
 
 st::Scores scores_of(const std::string& name) {
-  if (name == "logits") return st::Scores::logits;
-  if (name == "probabilities") return st::Scores::probabilities;
-  st::fail(st::Errc::invalid_value, "Prediction",
-           st::text("scores: got '", name, "', expected 'logits' or 'probabilities'"));
+  return parse_option<st::Scores>(
+      "Prediction", "scores", name,
+      {{"logits", st::Scores::logits}, {"probabilities", st::Scores::probabilities}});
 }
 
 // (label, probability) pairs; without names the class' number is the label.

@@ -43,10 +43,8 @@ void bind_topos(nb::module_& m) {
 }
 
 st::CanopyMode canopy_mode(const std::string& mode) {
-  if (mode == "mean") return st::CanopyMode::mean;
-  if (mode == "gyro") return st::CanopyMode::gyro;
-  st::fail(st::Errc::invalid_value, "canopy",
-           st::text("mode: got '", mode, "', expected 'mean' or 'gyro'"));
+  return parse_option<st::CanopyMode>(
+      "canopy", "mode", mode, {{"mean", st::CanopyMode::mean}, {"gyro", st::CanopyMode::gyro}});
 }
 
 // Biomes and tapes change, so their methods keep the interpreter's lock: threads take turns.
@@ -60,8 +58,7 @@ void bind_biome(nb::module_& m) {
       .def(
           "canopy",
           [](const st::TensorBiome& b, const std::string& mode) {
-            const auto kind = canopy_mode(mode);
-            return b.canopy(kind);
+            return b.canopy(canopy_mode(mode));
           },
           "mode"_a = "mean", "Weighted mean, or with 'gyro' row by row the gyromidpoint.")
       .def("stack", &st::TensorBiome::stack, "All tensors below each other.")
@@ -82,19 +79,9 @@ void bind_biome(nb::module_& m) {
 Tensor encode_stream(const st::LanguageWaveEncoder& encoder,
                      Given<"collections.abc.Iterable[str]"> chunks, std::int64_t window,
                      std::int64_t hop, std::optional<std::int64_t> dim) {
-  if (PyUnicode_Check(chunks.ptr())) {
-    const std::string whole = utf8("encode_stream", chunks);
-    bool given = false;
-    return encoder.encode_stream(
-        [&]() -> std::optional<std::string> {
-          if (given) return {};
-          given = true;
-          return whole;
-        },
-        window, hop, dim);
-  }
+  const bool is_whole = PyUnicode_Check(chunks.ptr()) != 0;
   const nb::iterator end = nb::iterator::sentinel();
-  nb::iterator next = nb::iter(chunks);
+  nb::iterator next = is_whole ? nb::iter(nb::make_tuple(chunks)) : nb::iter(chunks);
   return encoder.encode_stream(
       [&]() -> std::optional<std::string> {
         if (next == end) return {};
@@ -351,19 +338,17 @@ void bind_barycenter(nb::module_& m) {
         const auto list = tensors_of(densities);
         const auto given = optional_numbers("barycenter", weights);
         const auto kind = st::parse_barycenter_mode(mode);
-        std::optional<st::ZSpaceBarycenter> out;
-        {
-          const Unlock unlock;
-          out = st::z_space_barycenter(list, given,
-                                       {.entropy_weight = entropy_weight,
-                                        .beta_j = beta_j,
-                                        .coupling = std::move(coupling),
-                                        .mode = kind,
-                                        .positions = std::move(positions),
-                                        .reweight = reweight});
-        }
-        AnyDict result = as_dict(*out);
-        if (reweight) result["weights"] = out->weights;
+        const auto out = unlocked([&] {
+          return st::z_space_barycenter(list, given,
+                                        {.entropy_weight = entropy_weight,
+                                         .beta_j = beta_j,
+                                         .coupling = std::move(coupling),
+                                         .mode = kind,
+                                         .positions = std::move(positions),
+                                         .reweight = reweight});
+        });
+        AnyDict result = as_dict(out);
+        if (reweight) result["weights"] = out.weights;
         return result;
       },
       "densities"_a, "weights"_a = nb::none(), "entropy_weight"_a = 0.0, "beta_j"_a = 0.0,
