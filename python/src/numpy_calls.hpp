@@ -20,8 +20,8 @@
   }
 }
 
-/// `ndim`, `numpy()` and `__array__` of a matrix with a buffer. pandas looks for the last, and else
-/// takes rows for single values. `array` is the result's name in spiraltorch.typing.
+/// The shape, `numpy()` and `__array__` of a matrix with a buffer. pandas looks for the last, and
+/// else takes rows for single values. `array` is the result's name in spiraltorch.typing.
 template <class Class>
 void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   const auto signature = [array](const char* call) {

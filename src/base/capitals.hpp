@@ -85,9 +85,8 @@ inline constexpr Capitals kCapitals[]{
 
 /// The lowercase form of a code point; others are returned unchanged.
 [[nodiscard]] constexpr std::uint32_t small_code_point(std::uint32_t code) noexcept {
-  const auto* row =
-      std::lower_bound(std::begin(kCapitals), std::end(kCapitals), code,
-                       [](const Capitals& capitals, std::uint32_t c) { return capitals.last < c; });
+  const auto* row = std::ranges::lower_bound(
+      kCapitals, code, [](const Capitals& capitals, std::uint32_t c) { return capitals.last < c; });
   if (row == std::end(kCapitals) || code < row->first || (code - row->first) % row->step != 0) {
     return code;
   }

@@ -45,8 +45,7 @@ HierarchyEmbedding HierarchyEmbedding::from_points(std::vector<std::string> name
   HierarchyEmbedding out({.dim = dim, .manifold = space.manifold, .curvature = space.curvature});
   std::vector<double> unit = out.space().placed(kOp, points);
   std::vector<float> narrow(unit.size());
-  std::transform(unit.begin(), unit.end(), narrow.begin(),
-                 [](double x) { return static_cast<float>(x); });
+  std::ranges::transform(unit, narrow.begin(), [](double x) { return static_cast<float>(x); });
   if (std::equal(unit.begin(), unit.end(), narrow.begin())) {
     unit.clear();
   } else {  // float32 would move them

@@ -270,9 +270,8 @@ std::optional<CodePage> code_page(std::string_view name) {
     out[byte] = std::string_view(&kLatin[2 * byte], byte < 128 ? 1 : 2);
   }
   if (name == "latin1" || name == "iso88591" || name == "l1") return out;
-  const Row* row = std::find_if(std::begin(kRows), std::end(kRows), [name](const Row& r) {
-    return r.name == name || r.other_name == name;
-  });
+  const Row* row = std::ranges::find_if(
+      kRows, [name](const Row& r) { return r.name == name || r.other_name == name; });
   if (row == std::end(kRows)) return {};
   std::size_t byte = row->name.starts_with("iso") ? 0xA0 : 0x80;
   for (std::string_view left = row->characters; !left.empty(); ++byte) {

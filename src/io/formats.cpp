@@ -192,9 +192,8 @@ constexpr std::array kFormats{
     Format{"csv", "a table of text", ".csv .tsv .txt .tab .dmp", true, nullptr, open_csv}};
 
 const Format* by_name(const char* op, std::string_view name) {
-  const auto* found = std::find_if(kFormats.begin(), kFormats.end(), [name](const Format& f) {
-    return f.open != nullptr && f.name == name;
-  });
+  const auto* found = std::ranges::find_if(
+      kFormats, [name](const Format& f) { return f.open != nullptr && f.name == name; });
   if (found != kFormats.end()) return found;
   std::string known;
   for (const Format& f : kFormats) {

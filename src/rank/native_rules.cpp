@@ -89,9 +89,8 @@ bool has_native_kernels(const DeviceCaps& caps) {
   const std::string first = "sm_80";  // with reductions within a warp
   const bool is_recent =
       caps.arch.starts_with("sm_") && (caps.arch.size() > first.size() || caps.arch >= first);
-  const bool is_off =
-      std::any_of(caps.libraries.begin(), caps.libraries.end(),
-                  [](const LibraryStatus& l) { return l.name == kNativeKernels && !l.usable; });
+  const bool is_off = std::ranges::any_of(
+      caps.libraries, [](const LibraryStatus& l) { return l.name == kNativeKernels && !l.usable; });
   return caps.device.type == DeviceType::cuda && is_recent && !is_off && caps.subgroup &&
          caps.lane_width == kNativeLanes && caps.max_workgroup == kNativeThreads &&
          caps.shared_bytes >= kStaticShared;

@@ -104,8 +104,7 @@ StoredTree tree_in(const SafetensorsFile& file, const std::string& path) {
     all.at("root").get_to(tree->root);
     all.at("curvature").get_to(space.curvature);
     all.at("radius").get_to(space.radius);
-    const auto model =
-        std::find(kModels.begin(), kModels.end(), all.at("model").get<std::string>());
+    const auto model = std::ranges::find(kModels, all.at("model").get<std::string>());
     if (model == kModels.end() || !(space.radius > 0)) stored.refuse("another space");
     space.model = static_cast<Model>(model - kModels.begin());
     space.dim = tree->dim;

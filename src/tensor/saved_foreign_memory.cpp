@@ -49,9 +49,8 @@ bool overlaps_saved_memory(const Tensor& x) {
   const auto own = range_of(x);
   Ranges& ranges = PerProcess<Ranges>::get();
   const std::lock_guard lock(ranges.mutex);
-  return std::any_of(ranges.all.begin(), ranges.all.end(), [&own](const auto& r) {
-    return r.first < own.second && own.first < r.second;
-  });
+  return std::ranges::any_of(
+      ranges.all, [&own](const auto& r) { return r.first < own.second && own.first < r.second; });
 }
 
 }  // namespace spiraltorch::detail

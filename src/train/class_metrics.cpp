@@ -253,8 +253,7 @@ class Auc final : public ClassMetric {
                                               std::vector<std::size_t>& order) const {
     const auto score = [&](std::size_t row) { return scores_[row * columns + column]; };
     std::iota(order.begin(), order.end(), std::size_t{0});
-    std::sort(order.begin(), order.end(),
-              [&](std::size_t a, std::size_t b) { return score(a) > score(b); });
+    std::ranges::sort(order, [&](std::size_t a, std::size_t b) { return score(a) > score(b); });
     double area = 0.0;
     double above = 0.0;  // weight of the positive rows with a higher score
     double others = 0.0;

@@ -85,8 +85,7 @@ bool has_finite(const std::vector<double>& values) {
 
 // The series with this name. A new one is padded with NaN for the earlier epochs.
 Series& series_named(std::vector<Series>& all, const std::string& name, std::size_t epochs) {
-  const auto found =
-      std::find_if(all.begin(), all.end(), [&name](const Series& s) { return s.name == name; });
+  const auto found = std::ranges::find_if(all, [&name](const Series& s) { return s.name == name; });
   if (found != all.end()) return *found;
   all.push_back({name, std::vector<double>(epochs, kGap), std::vector<double>(epochs, kGap)});
   return all.back();

@@ -170,8 +170,7 @@ std::string Prediction::repr() const {
   const std::int64_t seen = std::min(rows(), kMostShownRows);
   const Prediction first(outputs_.slice({0, seen}, {}), names_, scores_);
   const auto numbers = first.outputs_.data();
-  const bool finite =
-      std::all_of(numbers.begin(), numbers.end(), [](float v) { return std::isfinite(v); });
+  const bool finite = std::ranges::all_of(numbers, [](float v) { return std::isfinite(v); });
   std::vector<std::vector<std::string>> cells;
   if (finite && (!names_.empty() || outputs_.cols() > 1)) {
     cells.push_back({"row", names_.empty() ? "class" : "label", "probability"});

@@ -31,8 +31,7 @@ TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<dou
     return;
   }
   if (balanced) {  // balanced class weights do not change the mean weight
-    const auto present =
-        std::count_if(weights.begin(), weights.end(), [](auto w) { return w > 0; });
+    const auto present = std::ranges::count_if(weights, [](auto w) { return w > 0; });
     const double each = mean_weight_ * static_cast<double>(rows) / static_cast<double>(present);
     for (const double weight : weights) class_weights_.push_back(weight > 0 ? each / weight : 1.0);
   }

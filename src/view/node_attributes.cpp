@@ -281,8 +281,7 @@ Json view_cells(const ViewOptions& options, const std::vector<std::string>& name
        {"colour", &requested.colour},
        {"size", &requested.size}}};
   Json out = Json::object();
-  if (std::none_of(uses.begin(), uses.end(),
-                   [](const auto& use) { return use.second->has_value(); })) {
+  if (std::ranges::none_of(uses, [](const auto& use) { return use.second->has_value(); })) {
     if (!options.table.empty() || options.rows != nullptr) {
       warn("[view] table is ignored without a column to show: link, image, text, colour or size");
     }

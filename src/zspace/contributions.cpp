@@ -50,9 +50,7 @@ struct Piece {
   Numbers shares{};                // of each input
   Numbers errors{};                // squares; 1 is what may remain
   double gap = 0.0;                // between shares and change; 1 is what may remain
-  [[nodiscard]] double worst() const {
-    return std::max(gap, *std::max_element(errors.begin(), errors.end()));
-  }
+  [[nodiscard]] double worst() const { return std::max(gap, *std::ranges::max_element(errors)); }
 };
 
 struct Spot {
@@ -307,9 +305,8 @@ class Integral {
   }
 
   void check_recorded() const {
-    const bool changes = std::any_of(groups_.begin(), groups_.end(), [](const Group& g) {
-      return std::any_of(g.pieces.begin(), g.pieces.end(),
-                         [](const Piece& p) { return p.gap > 0.0; });
+    const bool changes = std::ranges::any_of(groups_, [](const Group& g) {
+      return std::ranges::any_of(g.pieces, [](const Piece& p) { return p.gap > 0.0; });
     });
     require(outputs_.has_gradient() || !changes, Errc::graph, "resonate",
             "model: got an output that changes without a gradient, expected one made from its "

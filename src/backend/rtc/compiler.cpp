@@ -125,8 +125,7 @@ std::string Compiler::key() const {
 // The target architecture's name; empty if the compiler is too new for the GPU.
 std::string Compiler::target(const std::string& arch) const {
   const int wanted = number_of(arch);
-  if (known_.empty() || std::find(known_.begin(), known_.end(), wanted) != known_.end())
-    return arch;
+  if (known_.empty() || std::ranges::find(known_, wanted) != known_.end()) return arch;
   int best = 0;
   for (const int known : known_) {
     if (known < wanted) best = std::max(best, known);

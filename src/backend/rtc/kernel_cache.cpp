@@ -53,8 +53,7 @@ void evict_oldest(const fs::path& in, std::uint64_t max_bytes) {
     files.push_back({used > soon ? fs::file_time_type::min() : used, bytes, entry.path()});
     all += bytes;
   }
-  std::sort(files.begin(), files.end(),
-            [](const File& a, const File& b) { return a.used < b.used; });
+  std::ranges::sort(files, [](const File& a, const File& b) { return a.used < b.used; });
   for (const File& file : files) {
     if (all <= max_bytes) return;
     fs::remove(file.path, ignored);

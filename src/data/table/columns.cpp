@@ -347,8 +347,7 @@ FoundColumn Finder::weight(std::size_t place) const {
 void check_names(const NamedRows& rows, const TableChoices& choices) {
   std::unordered_set<std::string_view> seen;
   for (const std::string& name : rows.names()) {
-    const bool skipped =
-        std::find(choices.skip.begin(), choices.skip.end(), name) != choices.skip.end();
+    const bool skipped = std::ranges::find(choices.skip, name) != choices.skip.end();
     if (seen.insert(name).second || skipped) continue;
     rows.refuse(text("got two columns '", shown(name),
                      "', expected a name of its own for each: skip=[\"", shown(name),

@@ -65,9 +65,8 @@ int month_of(std::string_view word) {
       "january", "february", "march",     "april",   "may",      "june",
       "july",    "august",   "september", "october", "november", "december"};
   if (word.size() < 3) return 0;
-  const auto* found = std::find_if(kMonths.begin(), kMonths.end(), [word](std::string_view month) {
-    return month.starts_with(word);
-  });
+  const auto* found = std::ranges::find_if(
+      kMonths, [word](std::string_view month) { return month.starts_with(word); });
   return found == kMonths.end() ? 0 : static_cast<int>(found - kMonths.begin()) + 1;
 }
 

@@ -148,8 +148,7 @@ std::optional<std::size_t> index_of_learnt(const NamedRows& rows, const std::str
   const auto& names = rows.names();
   auto found = std::find(names.begin(), names.end(), name);
   if (found == names.end()) {
-    found = std::find_if(names.begin(), names.end(),
-                         [&](const std::string& one) { return is_like(one, name); });
+    found = std::ranges::find_if(names, [&](const std::string& one) { return is_like(one, name); });
   }
   if (found != names.end()) return static_cast<std::size_t>(found - names.begin());
   if (rows.sparse()) return names.size();  // sparse rows omit columns of zeros

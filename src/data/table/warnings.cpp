@@ -86,9 +86,7 @@ void warn_of_left_out(const dataset::Table::State& state, const std::string& fir
 
 void warn_of_unused_choices(const dataset::Table::State& state, const NamedRows& rows) {
   const dataset::TableChoices& choices = state.choices;
-  const auto input = [&state](const auto& has) {
-    return std::any_of(state.inputs.begin(), state.inputs.end(), has);
-  };
+  const auto input = [&state](const auto& has) { return std::ranges::any_of(state.inputs, has); };
   const auto any = [&](const auto& has) {
     return input(has) || has(state.target) || (state.weight && has(*state.weight));
   };

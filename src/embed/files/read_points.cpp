@@ -71,8 +71,7 @@ NamedRows read_tensors(const SafetensorsFile& file, const std::string& path) {
     constexpr std::array<std::string_view, 4> kUsual{"vectors", "embeddings", "weight", "points"};
     return std::ranges::find(kUsual, e->name) != kUsual.end();
   };
-  const auto found =
-      tables.size() == 1 ? tables.begin() : std::find_if(tables.begin(), tables.end(), is_usual);
+  const auto found = tables.size() == 1 ? tables.begin() : std::ranges::find_if(tables, is_usual);
   if (found == tables.end()) {
     fail(Errc::io, kRead,
          text("file '", path, "': got ", tables.empty() ? "no matrix" : "the matrices ",

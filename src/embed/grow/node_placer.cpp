@@ -412,10 +412,9 @@ double NodePlacer::cost_to_others(std::span<const std::int32_t> nodes) const {
 double NodePlacer::cost_to_descendants() const {
   double sum = 0.0;
   for (const Descendant& descendant : descendants_) {
-    const auto before = static_cast<double>(std::lower_bound(descendant.negatives.begin(),
-                                                             descendant.negatives.end(),
-                                                             orders_[at(descendant.node)]) -
-                                            descendant.negatives.begin());
+    const auto before = static_cast<double>(
+        std::ranges::lower_bound(descendant.negatives, orders_[at(descendant.node)]) -
+        descendant.negatives.begin());
     sum += before / (descendant.ancestors + before) / descendant.ancestors;
   }
   return sum * descendant_weight_;
@@ -504,10 +503,9 @@ double NodePlacer::parents_cost_to_others(std::span<const std::int32_t> nodes) c
 double NodePlacer::parents_cost_to_children() const {
   double sum = 0.0;
   for (const Descendant& descendant : descendants_) {
-    const auto before = static_cast<double>(std::lower_bound(descendant.competitors.begin(),
-                                                             descendant.competitors.end(),
-                                                             orders_[at(descendant.node)]) -
-                                            descendant.competitors.begin());
+    const auto before = static_cast<double>(
+        std::ranges::lower_bound(descendant.competitors, orders_[at(descendant.node)]) -
+        descendant.competitors.begin());
     if (before == 0.0) continue;
     const auto parents =
         static_cast<double>(parents_->size(static_cast<std::int32_t>(descendant.node)));

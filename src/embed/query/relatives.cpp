@@ -208,9 +208,8 @@ Relatives::Rows Relatives::parents(std::int64_t node, std::int64_t k) const {
   const double radius = radius_of(node);
   for (double most = far_ * radius; more > 0; most *= 1.3) {
     std::vector<Candidate> near = find_inner(node, most);
-    std::erase_if(near, [&](const Candidate& one) {
-      return std::find(out.begin(), out.end(), one.row) != out.end();
-    });
+    std::erase_if(
+        near, [&](const Candidate& one) { return std::ranges::find(out, one.row) != out.end(); });
     for (Candidate& one : near) {
       one.distance = parent_score(one.distance, radius_of(one.row), radius, rule_.pull);
     }
@@ -275,9 +274,8 @@ std::int64_t Relatives::lowest_common_ancestor(const Rows& nodes) const {
       common = std::move(mine);
       continue;
     }
-    std::erase_if(common, [&](std::int64_t row) {
-      return std::find(mine.begin(), mine.end(), row) == mine.end();
-    });
+    std::erase_if(common,
+                  [&](std::int64_t row) { return std::ranges::find(mine, row) == mine.end(); });
   }
   std::int64_t lowest = PredictionCache::kNone;
   double least = std::numeric_limits<double>::infinity();

@@ -360,8 +360,7 @@ bool all_joined(const TextLines& lines, bool angles) {
 
 // Whether separators occur only after the arrows: "mammal -> dog,cat".
 bool have_lists(const TextLines& lines) {
-  return all_joined(lines, false) &&
-         std::all_of(lines.begin(), lines.end(), [](std::string_view line) {
+  return all_joined(lines, false) && std::ranges::all_of(lines, [](std::string_view line) {
            const std::size_t first = line.find_first_of("\t,;|");
            return first == std::string_view::npos || ((line[first] == ',' || line[first] == ';') &&
                                                       first > next_arrow(line, false)->begin);
@@ -446,8 +445,7 @@ bool arrows_lead_to_lists(std::string_view head, char sign) {
     return std::any_of(names.begin(), names.end(),
                        [&tails](std::string_view name) { return tails.contains(name); });
   };
-  return !lists.empty() &&
-         (2 * listing >= lines.size() || std::any_of(lists.begin(), lists.end(), names_tail));
+  return !lists.empty() && (2 * listing >= lines.size() || std::ranges::any_of(lists, names_tail));
 }
 
 // The separator of the names after an arrow or a colon; 0 if there is only one name.

@@ -82,8 +82,7 @@ void GraphTable::remove_node(std::string_view node) { (void)add(Record::removed,
 
 void GraphTable::leave_out(std::string_view what, std::int64_t count) {
   auto& others = skipped_.others;
-  const auto found =
-      std::find_if(others.begin(), others.end(), [&](const auto& o) { return o.first == what; });
+  const auto found = std::ranges::find_if(others, [&](const auto& o) { return o.first == what; });
   if (found != others.end()) {
     found->second += count;
   } else {

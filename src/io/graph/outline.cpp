@@ -140,9 +140,8 @@ bool count_up(const OutlineLines& lines) {
   OutlineLines open;
   bool any = false;
   for (const OutlineLine& line : lines) {
-    const auto deeper = std::find_if(open.begin(), open.end(), [&](const OutlineLine& other) {
-      return indent(other) >= indent(line);
-    });
+    const auto deeper = std::ranges::find_if(
+        open, [&](const OutlineLine& other) { return indent(other) >= indent(line); });
     const bool first = deeper == open.end() || indent(*deeper) > indent(line);
     const bool begins = line.ordinal <= 1 || line.roman == 1;
     if (first ? !begins : !goes_on(*deeper, line)) return false;
@@ -246,15 +245,13 @@ std::optional<OutlineDialect> indented_dialect(TextLines lines) {
   if (lines.empty() || have_cells(texts) || is_aligned(lines) || are_linked(lines)) return {};
   dialect.tab = tab_width(lines);
   OutlineLines read = read_outline(lines, dialect);
-  const bool rises = std::any_of(read.begin(), read.end(), [&](const OutlineLine& line) {
-    return line.depth < read[0].depth;
-  });
+  const bool rises = std::ranges::any_of(
+      read, [&](const OutlineLine& line) { return line.depth < read[0].depth; });
   if (!goes_deeper(read) || (rises && have_equal_words(lines))) return {};
   dialect.keys = outline_has_keys(read);
   find_marks(lines, dialect);
   read = read_outline(lines, dialect);
-  const auto listed =
-      std::count_if(read.begin(), read.end(), [](const auto& l) { return l.listed; });
+  const auto listed = std::ranges::count_if(read, [](const auto& l) { return l.listed; });
   dialect.listed = read[0].listed && 2 * static_cast<std::size_t>(listed) >= read.size();
   return dialect;
 }

@@ -167,8 +167,7 @@ bool is_path_title(string_view title) {
   constexpr std::array<string_view, 14> kWords{
       "category", "categories", "name",     "names",     "url",  "urls", "file",
       "files",    "filename",   "location", "kategorie", "pfad", "type", "categoria"};
-  return names_paths(title) ||
-         std::find(kWords.begin(), kWords.end(), last_word(title)) != kWords.end();
+  return names_paths(title) || std::ranges::find(kWords, last_word(title)) != kWords.end();
 }
 
 bool has_path_title(const TextLines& lines, string_view separator) {
@@ -217,8 +216,7 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
   const PathShape s = path_shape(lines, dialect);
   if (proof == PathProof::branches) {
     if (s.joined == 0 || pairs_of_paths(lines, dialect.separator)) return false;
-    if (std::all_of(lines.begin(), lines.end(), is_absolute) || are_files(lines, dialect))
-      return true;
+    if (std::ranges::all_of(lines, is_absolute) || are_files(lines, dialect)) return true;
     if (s.lines == 1) return s.longest > 2;
   }
   const bool grows = proof == PathProof::itself && s.shared == s.joined;
@@ -368,9 +366,8 @@ std::optional<PathDialect> path_dialect(string_view head) {
   for (const PathSeparator& candidate : kPathSeparators) {
     TextLines lines = all;
     drop_remarks(lines, candidate.text);
-    const auto joined = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
-      return is_joined(line, candidate.text);
-    });
+    const auto joined = std::ranges::count_if(
+        lines, [&](string_view line) { return is_joined(line, candidate.text); });
     const bool few = 2 * static_cast<std::size_t>(joined) < lines.size();
     if (joined == 0 || (few && candidate.proof == PathProof::cells)) continue;
     PathDialect dialect{.separator = candidate.text};
@@ -395,9 +392,8 @@ std::optional<PathDialect> declared_path_dialect(string_view head) {
   for (const PathSeparator& candidate : kPathSeparators) {
     TextLines lines = first_lines(head);
     drop_remarks(lines, candidate.text);
-    const auto joined = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
-      return is_joined(line, candidate.text);
-    });
+    const auto joined = std::ranges::count_if(
+        lines, [&](string_view line) { return is_joined(line, candidate.text); });
     if (joined <= most) continue;
     most = joined;
     out = {.separator = candidate.text, .titled = has_path_title(lines, candidate.text)};

@@ -219,8 +219,7 @@ void RdfGraph::name_relations() {
   const auto key = [](const RdfEdge& edge) {
     return std::tuple(edge.child, edge.parent, edge.relation);
   };
-  std::sort(edges_.begin(), edges_.end(),
-            [&](const RdfEdge& a, const RdfEdge& b) { return key(a) < key(b); });
+  std::ranges::sort(edges_, [&](const RdfEdge& a, const RdfEdge& b) { return key(a) < key(b); });
   const auto same = [&](const RdfEdge& a, const RdfEdge& b) { return key(a) == key(b); };
   edges_.erase(std::unique(edges_.begin(), edges_.end(), same), edges_.end());
 }

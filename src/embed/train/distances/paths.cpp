@@ -163,8 +163,7 @@ void PathLengths::build_tree() {
   const std::size_t count = at(vertices());
   std::vector<double> a(count), b(count);
   const auto farthest = [](const std::vector<double>& lengths) {
-    return static_cast<std::int32_t>(std::max_element(lengths.begin(), lengths.end()) -
-                                     lengths.begin());
+    return static_cast<std::int32_t>(std::ranges::max_element(lengths) - lengths.begin());
   };
   run_dijkstra(0, a, nullptr, nullptr);
   run_dijkstra(farthest(a), b, nullptr, nullptr);
