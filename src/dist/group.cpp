@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "base/index.hpp"
 #include "dist/control.hpp"
 #include "dist/wait.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -239,7 +240,7 @@ void Group::await_start() {
 
 void Group::reduce(const Words& values, std::size_t count, Fold fold) {
   if (count == 0) return;
-  const auto all = static_cast<std::size_t>(ranks());
+  const auto all = at(ranks());
   transfer({values}, 8 * count * (all - 1) / all,
            [&] { transport_->reduce(*values, count, fold); });
 }
@@ -247,7 +248,7 @@ void Group::reduce(const Words& values, std::size_t count, Fold fold) {
 void Group::reduce_scatter(const Words& from, const Words& to, std::size_t each, Fold fold) {
   if (each == 0) return;
   if (!transport_) return copy_bytes(*from, 0, *to, 0, 4 * each);
-  transfer({from, to}, 4 * each * static_cast<std::size_t>(ranks() - 1),
+  transfer({from, to}, 4 * each * at(ranks() - 1),
            [&] { transport_->reduce_scatter(*from, *to, each, fold); });
 }
 
@@ -260,8 +261,7 @@ void Group::broadcast(const Words& values, std::size_t count, int root) {
 void Group::gather(const Words& from, const Words& to, std::size_t each) {
   if (each == 0) return;
   if (!transport_) return copy_bytes(*from, 0, *to, 0, 4 * each);
-  transfer({from, to}, 4 * each * static_cast<std::size_t>(ranks() - 1),
-           [&] { transport_->gather(*from, *to, each); });
+  transfer({from, to}, 4 * each * at(ranks() - 1), [&] { transport_->gather(*from, *to, each); });
 }
 
 Group::Words Group::words_of(const void* bytes, std::size_t size) const {
@@ -315,7 +315,7 @@ void Group::exchange(Packets& out, Packets& in) {
     (void)in[r].add<std::byte>(heard[r].take<std::uint64_t>());
   }
   send_and_receive(out, in);
-  std::swap(out[static_cast<std::size_t>(rank())], in[static_cast<std::size_t>(rank())]);
+  std::swap(out[at(rank())], in[at(rank())]);
   for (Packet& packet : out) packet.clear();
 }
 
@@ -328,7 +328,7 @@ void Group::send_and_receive(const Packets& out, Packets& in) {
   for (const bool is_sent : {false, true}) {
     for (int step = 1; step < ranks(); ++step) {
       const int other = (rank() + step) % ranks();
-      const Packet& packet = (is_sent ? out : in)[static_cast<std::size_t>(other)];
+      const Packet& packet = (is_sent ? out : in)[at(other)];
       if (packet.size() == 0) continue;
       const std::size_t size = packet.size();
       buffers.push_back(
@@ -341,8 +341,7 @@ void Group::send_and_receive(const Packets& out, Packets& in) {
   }
   transfer(buffers, sent, [&] { transport_->exchange(parcels); });
   for (const Parcel& p : parcels) {
-    if (on_gpu && !p.is_sent)
-      download(*p.buffer, 0, in[static_cast<std::size_t>(p.rank)].data(), p.size);
+    if (on_gpu && !p.is_sent) download(*p.buffer, 0, in[at(p.rank)].data(), p.size);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/index.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -67,10 +68,10 @@ class Counted final : public ClassMetric {
 
  protected:
   void take(const ClassRows& rows) override {
-    tallies_.resize(static_cast<std::size_t>(classes()));
+    tallies_.resize(at(classes()));
     for (std::int64_t i = 0; i < rows.count; ++i) {
-      Tally& truth = tallies_[static_cast<std::size_t>(rows.truth[static_cast<std::size_t>(i)])];
-      Tally& said = tallies_[static_cast<std::size_t>(rows.said(i))];
+      Tally& truth = tallies_[at(rows.truth[at(i)])];
+      Tally& said = tallies_[at(rows.said(i))];
       const double weight = rows.weight(i);
       truth.truth += weight;
       said.said += weight;
@@ -160,7 +161,7 @@ class LogLoss final : public ClassMetric {
   // -Σ t·log softmax(z); one column z is the logits (0, z).
   static double loss_of(const ClassRows& rows, std::int64_t i) {
     const float* z = rows.scores.get() + i * rows.cols;
-    const std::int64_t truth = rows.truth[static_cast<std::size_t>(i)];
+    const std::int64_t truth = rows.truth[at(i)];
     if (rows.cols == 1) return log_of_sum(0.0, truth == 1 ? -double{*z} : double{*z});
     double sum = -std::numeric_limits<double>::infinity();
     for (std::int64_t j = 0; j < rows.cols; ++j) sum = log_of_sum(sum, z[j]);
@@ -191,8 +192,7 @@ class Auc final : public ClassMetric {
     double count = 0.0;
     for (std::int64_t c = 0; c < columns; ++c) {
       check_interrupt();
-      const auto area = area_of(static_cast<std::size_t>(c), static_cast<std::size_t>(columns),
-                                columns == 1 ? 1 : c, order);
+      const auto area = area_of(at(c), at(columns), columns == 1 ? 1 : c, order);
       if (!area) continue;
       sum += *area;
       count += 1.0;
@@ -234,13 +234,12 @@ class Auc final : public ClassMetric {
       return;
     }
     // behind[j]: log Σ e^z over the classes from j on.
-    std::vector<double> behind(static_cast<std::size_t>(cols) + 1,
-                               -std::numeric_limits<double>::infinity());
-    for (auto j = static_cast<std::size_t>(cols); j-- > 0;) {
+    std::vector<double> behind(at(cols) + 1, -std::numeric_limits<double>::infinity());
+    for (auto j = at(cols); j-- > 0;) {
       behind[j] = log_of_sum(behind[j + 1], z[j]);
     }
     double before = -std::numeric_limits<double>::infinity();
-    for (std::size_t j = 0; j < static_cast<std::size_t>(cols); ++j) {
+    for (std::size_t j = 0; j < at(cols); ++j) {
       scores_.push_back(without_noise(z[j] - log_of_sum(before, behind[j + 1])));
       before = log_of_sum(before, z[j]);
     }
@@ -281,7 +280,7 @@ class Auc final : public ClassMetric {
 }  // namespace
 
 double ClassRows::weight(std::int64_t row) const {
-  return weights.empty() ? 1.0 : double{weights[static_cast<std::size_t>(row)]};
+  return weights.empty() ? 1.0 : double{weights[at(row)]};
 }
 
 std::int64_t ClassRows::said(std::int64_t row) const {

@@ -7,6 +7,7 @@
 
 #include "base/checks.hpp"
 #include "base/columns.hpp"
+#include "base/index.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -64,8 +65,7 @@ std::int64_t Prediction::count_classes(std::string_view op) const {
 }
 
 std::string Prediction::label_of(std::int64_t number) const {
-  return names_.empty() ? to_text(static_cast<long long>(number))
-                        : names_[static_cast<std::size_t>(number)];
+  return names_.empty() ? to_text(static_cast<long long>(number)) : names_[at(number)];
 }
 
 std::vector<std::int64_t> Prediction::classes() const {
@@ -78,11 +78,10 @@ std::vector<std::int64_t> Prediction::classes() const {
   }
   const auto scores = outputs_.host();
   const float half = scores_ == Scores::logits ? 0.0F : 0.5F;
-  std::vector<std::int64_t> out(static_cast<std::size_t>(rows()));
+  std::vector<std::int64_t> out(at(rows()));
   for (std::int64_t i = 0; i < rows(); ++i) {
     const float* row = scores.get() + i * cols;
-    out[static_cast<std::size_t>(i)] =
-        cols == 1 ? static_cast<std::int64_t>(*row >= half) : train::largest(row, cols);
+    out[at(i)] = cols == 1 ? static_cast<std::int64_t>(*row >= half) : train::largest(row, cols);
   }
   return out;
 }
@@ -93,7 +92,7 @@ std::vector<std::string> Prediction::labels() const {
          text("the classes have no names (", kNamesRemedy, "; classes are numbers)"));
   }
   std::vector<std::string> out;
-  out.reserve(static_cast<std::size_t>(rows()));
+  out.reserve(at(rows()));
   for (const std::int64_t number : classes()) out.push_back(label_of(number));
   return out;
 }
@@ -120,7 +119,7 @@ Tensor Prediction::probabilities() const {
   const std::int64_t count = count_classes("probabilities");
   check_scores("probabilities");
   std::vector<float> out;
-  out.reserve(static_cast<std::size_t>(rows() * count));
+  out.reserve(at(rows() * count));
   for (std::int64_t i = 0; i < rows(); ++i) {
     check_interrupt();
     for (const double share : shares(i)) out.push_back(static_cast<float>(share));
@@ -132,19 +131,19 @@ std::vector<std::vector<Choice>> Prediction::top(std::int64_t count) const {
   const std::int64_t all = count_classes("top");
   check_count("top", "count", count, 1);
   check_scores("top");
-  std::vector<std::int64_t> order(static_cast<std::size_t>(all));
-  const auto most = static_cast<std::size_t>(std::min(count, all));
-  std::vector<std::vector<Choice>> out(static_cast<std::size_t>(rows()));
+  std::vector<std::int64_t> order(at(all));
+  const auto most = at(std::min(count, all));
+  std::vector<std::vector<Choice>> out(at(rows()));
   for (std::int64_t i = 0; i < rows(); ++i) {
     check_interrupt();
     const std::vector<double> share = shares(i);
-    const auto of = [&share](std::int64_t c) { return share[static_cast<std::size_t>(c)]; };
+    const auto of = [&share](std::int64_t c) { return share[at(c)]; };
     std::iota(order.begin(), order.end(), std::int64_t{0});
     std::partial_sort(
         order.begin(), order.begin() + static_cast<std::ptrdiff_t>(most), order.end(),
         [&of](std::int64_t a, std::int64_t b) { return of(a) != of(b) ? of(a) > of(b) : a < b; });
     for (std::size_t k = 0; k < most; ++k) {
-      out[static_cast<std::size_t>(i)].push_back({order[k], label_of(order[k]), of(order[k])});
+      out[at(i)].push_back({order[k], label_of(order[k]), of(order[k])});
     }
   }
   return out;
@@ -183,8 +182,8 @@ std::string Prediction::repr() const {
     return table_of(*this, cells, 2);
   }
   cells.push_back({"row", outputs_.cols() == 1 ? "value" : "outputs"});
-  const auto cols = static_cast<std::size_t>(outputs_.cols());
-  for (std::size_t i = 0; i < static_cast<std::size_t>(seen); ++i) {
+  const auto cols = at(outputs_.cols());
+  for (std::size_t i = 0; i < at(seen); ++i) {
     cells.push_back({to_text(static_cast<long long>(i))});
     for (std::size_t j = 0; j < std::min<std::size_t>(cols, 5); ++j) {
       cells.back().push_back(short_number(numbers[i * cols + j]));

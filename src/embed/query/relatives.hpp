@@ -6,6 +6,7 @@
 #include <limits>
 #include <vector>
 
+#include "base/index.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
 #include "spiraltorch/embed/embedding.hpp"
@@ -76,9 +77,7 @@ class Relatives {
   [[nodiscard]] std::int64_t lowest_common_ancestor(const Rows& nodes) const;
 
  private:
-  [[nodiscard]] double radius_of(std::int64_t node) const {
-    return cache_.radii[static_cast<std::size_t>(node)];
-  }
+  [[nodiscard]] double radius_of(std::int64_t node) const { return cache_.radii[at(node)]; }
   [[nodiscard]] double distance(std::int64_t a, std::int64_t b) const {
     return points_.distance(a, b) / unit_;
   }

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/index.hpp"
 #include "base/per_thread.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
@@ -43,9 +44,8 @@ inline void add_row(const T* __restrict from, std::int64_t count, T* __restrict 
 
 template <class Run, class Work>
 void for_each_run(std::span<Run> runs, Work work) {
-  parallel_blocks(std::ssize(runs), 1, [&](std::int64_t i, std::int64_t, std::int64_t) {
-    work(runs[static_cast<std::size_t>(i)]);
-  });
+  parallel_blocks(std::ssize(runs), 1,
+                  [&](std::int64_t i, std::int64_t, std::int64_t) { work(runs[at(i)]); });
 }
 
 }  // namespace
@@ -88,7 +88,7 @@ double DistributedEngine<T>::find_forces(const T* table, const Epoch& epoch, con
     send_requests(runs);
     if (whole == nullptr) send_points();
     for (std::size_t r = 0; r < totals_.size(); ++r) {
-      (void)outgoing_[r].add<T>(totals_[r] * static_cast<std::size_t>(own.dim));
+      (void)outgoing_[r].add<T>(totals_[r] * at(own.dim));
     }
     for_each_run(runs, [&](Run& run) { compute(run, epoch, whole); });
     group_.exchange(outgoing_, incoming_);
@@ -121,8 +121,7 @@ template <class T>
 void DistributedEngine<T>::draw(Run& run, const Epoch& epoch) const {
   const std::int64_t end = std::min(run.first + kRun, plan_.tiles());
   std::size_t capacity = 0;
-  for (std::int64_t tile = run.first; tile < end; ++tile)
-    capacity += static_cast<std::size_t>(plan_.capacity(tile));
+  for (std::int64_t tile = run.first; tile < end; ++tile) capacity += at(plan_.capacity(tile));
   run.positions.resize(capacity);
   run.layers.resize(capacity);
   run.weights.resize(capacity);
@@ -171,7 +170,7 @@ void DistributedEngine<T>::send_points() {
     Packet request = received_[r];
     (void)request.take_list<std::uint32_t>();
     const auto positions = request.take_list<std::uint32_t>();
-    T* out = outgoing_[r].add<T>(positions.size() * static_cast<std::size_t>(own.dim + 1));
+    T* out = outgoing_[r].add<T>(positions.size() * at(own.dim + 1));
     parallel_for(std::ssize(positions), 2048, [=](std::int64_t begin, std::int64_t end) {
       T* to = out + begin * (own.dim + 1);
       for (auto i = static_cast<std::size_t>(begin); std::cmp_less(i, end);

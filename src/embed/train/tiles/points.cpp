@@ -125,10 +125,8 @@ void Points<T>::load(const T* table, const Epoch& epoch) const {
   parallel_for(points_.count, kRowsOfThread, [&](std::int64_t begin, std::int64_t end) {
     if (!reaches_.empty()) std::fill(sums_[begin], sums_[end], T(0));
     for (std::int64_t position = begin; position < end; ++position) {
-      __builtin_prefetch(
-          table +
-          rows_[static_cast<std::size_t>(std::min(position + kPrefetchDistance, end - 1))] * dim);
-      const T* from = table + rows_[static_cast<std::size_t>(position)] * dim;
+      __builtin_prefetch(table + rows_[at(std::min(position + kPrefetchDistance, end - 1))] * dim);
+      const T* from = table + rows_[at(position)] * dim;
       T* x = points_[position];
       double square = 0;
       for (std::int64_t j = 0; j < dim; ++j) {
@@ -146,7 +144,7 @@ void Points<T>::move(T* table, const Epoch& epoch, std::int64_t begin, std::int6
   const double gap = std::max<double>(epoch.gap, kLeastAlpha<T>);
   const auto take_step = epoch.objective.euclidean ? euclidean_step<T> : step<T>;
   for (std::int64_t position = begin; position < end; ++position) {
-    const auto i = static_cast<std::size_t>(position);
+    const auto i = at(position);
     const double reach = reach_of(i, epoch);
     take_step(points_[position], sums_[position], points_.dim, {rate, reach, gap, epoch.damping},
               table + rows_[i] * points_.dim);

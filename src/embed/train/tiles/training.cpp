@@ -56,25 +56,22 @@ class Replica {
     engine_.move(table, epoch);
     const std::int64_t dim = whole_.all().dim;
     moved_.clear();
-    for (const std::int32_t row : rows_)
-      moved_.put(table + row * dim, static_cast<std::size_t>(dim));
+    for (const std::int32_t row : rows_) moved_.put(table + row * dim, at(dim));
     Packets all = group_.gather(moved_);
     std::int64_t position = 0;
     for (const std::int32_t row : preorder_) {
       const std::uint32_t owner = partition_.owner(position++);
       if (owner != partition_.rank)
-        std::copy_n(all[owner].take<T>(static_cast<std::size_t>(dim)), dim, table + row * dim);
+        std::copy_n(all[owner].take<T>(at(dim)), dim, table + row * dim);
     }
     return loss;
   }
 
  private:
   [[nodiscard]] std::vector<std::int32_t> own_rows() const {
-    std::vector<std::int32_t> out(
-        static_cast<std::size_t>(partition_.count(std::ssize(preorder_))));
+    std::vector<std::int32_t> out(at(partition_.count(std::ssize(preorder_))));
     std::int64_t local = 0;
-    for (std::int32_t& row : out)
-      row = preorder_[static_cast<std::size_t>(partition_.position(local++))];
+    for (std::int32_t& row : out) row = preorder_[at(partition_.position(local++))];
     return out;
   }
 
