@@ -4,7 +4,6 @@
 // decides which kinds it accepts.
 
 #include <cstdint>
-#include <string>
 
 #include "bind.hpp"
 

@@ -1,8 +1,6 @@
 // Bindings shared by the classes that draw themselves as SVG.
 #pragma once
 
-#include <string>
-
 #include "arrays.hpp"
 #include "bind.hpp"
 

@@ -3,7 +3,6 @@
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/runtime/backend.hpp>
-#include <spiraltorch/tensor/autograd.hpp>
 #include <spiraltorch/tensor/detail.hpp>
 #include <string>
 #include <utility>

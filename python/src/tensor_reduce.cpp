@@ -3,7 +3,6 @@
 #include <spiraltorch/ops/reduce.hpp>
 #include <spiraltorch/ops/statistics.hpp>
 
-#include "arrays.hpp"
 #include "numpy_calls.hpp"
 #include "tensor_parts.hpp"
 

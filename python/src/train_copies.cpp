@@ -1,4 +1,3 @@
-#include <array>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>

@@ -2,7 +2,6 @@
 
 #include <memory>
 #include <spiraltorch/base/error.hpp>
-#include <spiraltorch/base/text.hpp>
 
 #include "arrays.hpp"
 #include "data_loader.hpp"

@@ -1,7 +1,6 @@
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
 #include <spiraltorch/train/fit_table.hpp>
-#include <spiraltorch/train/learning_curve.hpp>
 #include <string>
 
 #include "aliases.hpp"

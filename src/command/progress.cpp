@@ -6,7 +6,6 @@
 #include <string>
 
 #include "command/interrupt.hpp"
-#include "command/outcome.hpp"
 #include "command/output.hpp"
 #include "embed/goal.hpp"
 #include "spiraltorch/base/progress_line.hpp"

@@ -8,7 +8,6 @@
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
-#include "command/progress.hpp"
 #include "command/reading.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/index.hpp"
 #include "spiraltorch/base/philox.hpp"
 
 namespace spiraltorch::construct {

@@ -3,7 +3,6 @@
 // Arithmetic on single points of the unit Poincaré ball (curvature −1) in double: norms, geodesic
 // directions and Möbius translations, on spans of coordinates.
 
-#include <algorithm>
 #include <cmath>
 #include <span>
 

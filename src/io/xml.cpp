@@ -6,7 +6,6 @@
 #include <new>
 #include <utility>
 
-#include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "io/encoding.hpp"
 #include "spiraltorch/base/format_error.hpp"

@@ -2,7 +2,6 @@
 // steps on the device. The optimiser's step count is updated afterwards.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 
 // The SIMD part of a search: a best-first traversal in float32. It may return too many candidates,

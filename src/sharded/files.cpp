@@ -8,7 +8,6 @@
 #include <set>
 #include <sstream>
 
-#include "base/checksum.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"

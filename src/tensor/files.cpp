@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "base/stream_path.hpp"
-#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"

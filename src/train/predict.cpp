@@ -14,7 +14,6 @@
 #include "spiraltorch/nn/activation.hpp"
 #include "spiraltorch/nn/sequence.hpp"
 #include "spiraltorch/nn/sequential.hpp"
-#include "spiraltorch/train/outputs.hpp"
 #include "spiraltorch/train/prediction.hpp"
 #include "spiraltorch/train/trainer.hpp"
 #include "train/batch.hpp"

@@ -3,8 +3,6 @@
 // The JSON that a view's page reads: labels, edges, coordinates and node attributes, of an
 // embedding or of a hierarchy alone. Arrays of numbers are encoded in base64.
 
-#include <string>
-
 #include "base/json.hpp"
 #include "spiraltorch/view/view.hpp"
 

@@ -4,7 +4,6 @@
 
 #include "backend/gpu/pool.hpp"
 #include "backend/wgpu/stream.hpp"
-#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // Double-buffered downloads: the GPU fills one staging buffer while the host empties the other.

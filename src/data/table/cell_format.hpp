@@ -1,7 +1,6 @@
 // The rules for parsing the cells of a column, and for recognising missing values.
 #pragma once
 
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>

@@ -6,7 +6,6 @@
 #include "base/shown.hpp"
 #include "data/table/source.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {

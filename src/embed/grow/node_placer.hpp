@@ -3,7 +3,6 @@
 // Out-of-sample placement: multi-start gradient descent on a ranking loss finds the point of one
 // node, and a random search on the lost average precision improves it.
 
-#include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>

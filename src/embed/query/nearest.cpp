@@ -6,7 +6,6 @@
 #include "base/json.hpp"
 #include "search/index_state.hpp"
 #include "search/segmented_tree.hpp"
-#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 

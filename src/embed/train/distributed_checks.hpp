@@ -3,7 +3,6 @@
 // Checks before several ranks train one replicated embedding: that all have the same options,
 // hierarchy and points, and that the mode can be divided among them.
 
-#include <memory>
 #include <string>
 #include <string_view>
 

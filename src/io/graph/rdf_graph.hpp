@@ -1,7 +1,6 @@
 // Builds a hierarchy from RDF triples.
 #pragma once
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>

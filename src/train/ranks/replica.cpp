@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/checksum.hpp"
-#include "base/type.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"

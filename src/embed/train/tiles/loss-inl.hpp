@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 
 #include "embed/train/tiles/kernels.hpp"
 #include "embed/train/tiles/pairs-inl.hpp"
