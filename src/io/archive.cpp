@@ -173,8 +173,6 @@ std::unique_ptr<ByteSource> TarArchive::open(std::size_t file) const {
   return open_range(bytes_.file, entry.begin, entry.begin + entry.size);
 }
 
-constexpr std::size_t kArchiveHead = std::size_t{1} << 16;
-
 std::string_view last_part(std::string_view name) {
   return name.substr(std::min(name.find_last_of('/') + 1, name.size()));
 }
@@ -234,7 +232,7 @@ std::shared_ptr<const File> at_hand(const ArchiveBytes& errors, std::unique_ptr<
   std::uint64_t most = kMostOfPipe;
   if (is_regular(errors.path)) {
     auto file = std::make_shared<const File>(errors.op, errors.path);
-    const std::string_view head = bytes.ahead(kArchiveHead);
+    const std::string_view head = bytes.ahead(kHead);
     std::string own(head.size(), '\0');
     if (file->read(0, own.data(), own.size()) == head.size() && own == head) return file;
     most = most_unpacked(file->size());
@@ -260,7 +258,7 @@ std::unique_ptr<Table> open_archived(const Archive& archive, std::size_t file,
   const std::string path = archive.path_of(file);
   auto bytes = std::make_unique<Lookahead>(unpacked(op, path, archive.open(file)));
   const std::string inner(without_packing(path));
-  const std::string_view head = bytes->ahead(kArchiveHead);
+  const std::string_view head = bytes->ahead(kHead);
   bool nested = is_packed(inner, head);
   for (const Format& f : formats()) {
     if (f.open == open_archive && options.format == f.name) options.format.reset();

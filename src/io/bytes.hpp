@@ -13,6 +13,8 @@ namespace spiraltorch::io {
 
 /// The size of the chunks in which bytes are read and decompressed.
 inline constexpr std::size_t kPiece = std::size_t{1} << 18;
+/// Bytes that are examined to detect a format, a dialect or the line ending.
+inline constexpr std::size_t kHead = std::size_t{1} << 16;
 /// The byte-order mark of UTF-8.
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 

@@ -9,8 +9,6 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kLayoutHead = std::size_t{1} << 16;  // bytes examined to detect the layout
-
 // The character that a line "sep=;" names, or 0.
 char named_separator(std::string_view line) {
   if (line.size() > 2 && line.front() == '"' && line.back() == '"') {
@@ -89,7 +87,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
 
 // The first lines to come, without a byte-order mark.
 std::string_view CsvTable::head() {
-  std::string_view out = lines_.ahead_lines(kLayoutHead);
+  std::string_view out = lines_.ahead_lines(kHead);
   if (lines_.number() == 0 && out.starts_with(kByteOrderMark)) {
     out.remove_prefix(kByteOrderMark.size());
   }
@@ -147,7 +145,7 @@ bool CsvTable::is_empty_row(std::string_view line) {
   if (of_samples_ && has_cells) return true;
   const bool single = of_samples_ && layout_.width == 1;
   // Empty lines at the end of a file are more often an editor's than missing values.
-  if (single && lines_.ahead(kLayoutHead).find_first_not_of(" \t\r\n") != kNone) return true;
+  if (single && lines_.ahead(kHead).find_first_not_of(" \t\r\n") != kNone) return true;
   if (single && !lines_.at_end()) return true;
   if (begun_ && (has_cells || single)) count_like_row();
   return false;
@@ -231,8 +229,7 @@ std::size_t CsvTable::opening_quote(std::size_t begin) {
   const std::size_t quote = line.find(quote_, begin);
   if (quote == begin && delimiter != '\t' && delimiter != '\0') return quote;
   Quoted text = quoted_text(line, quote + 1, delimiter, quote_);
-  if (text.open && quote == begin)
-    text = quoted_text(lines_.ahead(kLayoutHead), 0, delimiter, quote_);
+  if (text.open && quote == begin) text = quoted_text(lines_.ahead(kHead), 0, delimiter, quote_);
   return text.end == kNone ? kNone : quote;
 }
 

@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
+#include "io/number.hpp"
+
 namespace spiraltorch::io {
 namespace {
 
 constexpr std::size_t kRecords = 200;  // the sample size
 using Records = std::vector<std::string_view>;
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 /// The first lines, and how they are split into records.
 struct Head {

@@ -25,11 +25,8 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::size_t kFormatHead = std::size_t{1} << 16;  // bytes examined to detect the format
-
 std::unique_ptr<Table> open_csv(Opening o) {
-  const LineRules rules{.longest = o.options.longest, .code = o.options.code};
-  return std::make_unique<CsvTable>(LineReader(o.op, o.path, std::move(o.bytes), rules), o.options);
+  return std::make_unique<CsvTable>(o.lines(), o.options);
 }
 
 std::unique_ptr<Table> open_json(Opening o) {
@@ -205,9 +202,9 @@ const Format* by_name(const char* op, std::string_view name) {
 // The first format that matches `head`, which is raw bytes or, with `is_text`, decoded text.
 const Format* by_content(std::string_view head, bool is_text, bool graphs) {
   if (is_text && head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
-  if (is_text && head.size() >= kFormatHead) {
+  if (is_text && head.size() >= kHead) {
     const std::size_t last = head.find_last_of("\r\n");
-    const bool long_line = last == std::string_view::npos || last < kFormatHead / 2;
+    const bool long_line = last == std::string_view::npos || last < kHead / 2;
     if (!long_line) head = head.substr(0, last + 1);
   }
   const auto* found = std::find_if(kFormats.begin(), kFormats.end(), [&](const Format& f) {
@@ -257,7 +254,7 @@ std::string suffix_of(std::string_view path) {
 bool has_parts(std::string_view head) { return head.starts_with(kZip) || is_tar(head); }
 
 const Format& json_format(const char* op, std::string_view head, const TableOptions& options) {
-  const Format* found = by_content(head.substr(0, kFormatHead), true, options.graphs);
+  const Format* found = by_content(head.substr(0, kHead), true, options.graphs);
   if (found == nullptr || !found->name.starts_with("json")) found = by_name(op, "json");
   if (!options.keys.children.empty()) found = by_name(op, "jsontree");
   check_options(op, *found, options);
@@ -277,7 +274,7 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
   const bool is_vague = named == &kFormats.back() || is_listed(".tree .tre", suffix);
   const Format* format = options.format ? by_name(op, *options.format) : is_vague ? nullptr : named;
   auto bytes = std::make_unique<Lookahead>(unpacked(op, path, std::move(from)));
-  const std::string_view head = bytes->ahead(kFormatHead);
+  const std::string_view head = bytes->ahead(kHead);
   const Format* found = by_content(head, false, options.graphs);
   // A text may begin as XML does: "<s> <p> <o> ."
   if (format != nullptr && format->text && !declares_xml(head) && is_xml(head)) found = nullptr;
@@ -291,11 +288,10 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
     bytes = std::make_unique<Lookahead>(
         decoded(op, path, std::move(bytes), options.encoding, options.code));
     const bool is_named_json = !options.format && format != nullptr && format->name == "json";
-    if (format == nullptr) format = by_content(bytes->ahead(kFormatHead), true, options.graphs);
+    if (format == nullptr) format = by_content(bytes->ahead(kHead), true, options.graphs);
     const bool has_children =
         !options.keys.children.empty() && format != nullptr && format->name.starts_with("json");
-    if (is_named_json || has_children)
-      format = &json_format(op, bytes->ahead(kFormatHead), options);
+    if (is_named_json || has_children) format = &json_format(op, bytes->ahead(kHead), options);
     if (format == nullptr) format = named != nullptr ? named : &kFormats.back();
     check_format(op, path, *format, options.code);
   }

@@ -13,8 +13,6 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kEndsHead = std::size_t{1} << 16;  // bytes examined to detect the line ending
-
 // Whether a text is ASCII without NULs, eight bytes at a time: subtracting 1 sets a byte's high bit
 // only if it was 0 or above 0x80.
 bool is_simple(std::string_view text) noexcept {
@@ -80,7 +78,7 @@ std::string_view LineReader::ahead_lines(std::size_t bytes) {
 
 char LineReader::end() {
   if (rules_.end == 0) {
-    const std::string_view head = ahead(kEndsHead);
+    const std::string_view head = ahead(kHead);
     // Classic Mac OS ends lines with CR. Concatenated files may mix endings, so the majority
     // decides.
     std::size_t feeds = 0, returns = 0;

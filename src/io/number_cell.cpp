@@ -21,8 +21,6 @@ constexpr std::array kCurrencies{"US$"sv, "$"sv, "€"sv,   "£"sv,   "¥"sv,   
 constexpr std::array kBlanks{"\xC2\xA0"sv, "\xE2\x80\x89"sv, "\xE2\x80\xAF"sv};
 constexpr std::size_t kLongest = 64;  // the longest formatted number, in bytes
 
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
-
 bool take_front(std::string_view& text, std::string_view mark) {
   if (!text.starts_with(mark)) return false;
   text = io::trimmed(text.substr(mark.size()));
@@ -69,7 +67,7 @@ bool join_thousands(std::string_view text, char decimal, std::string& out) {
     out.append(digits.substr(0, first));
     for (digits.remove_prefix(first); !digits.empty(); digits.remove_prefix(4)) {
       if (digits.size() < 4 || digits[0] != mark) return false;
-      if (!std::all_of(digits.begin() + 1, digits.begin() + 4, is_digit)) return false;
+      if (!std::all_of(digits.begin() + 1, digits.begin() + 4, io::is_digit)) return false;
       out.append(digits.substr(1, 3));
     }
   } else {
@@ -93,7 +91,7 @@ std::optional<double> read_number(std::string_view text, char decimal) {
   if (text.empty() || text.size() > kLongest) return {};
   const std::optional<double> simple = io::number_of(text, decimal);
   if (simple) return finite(simple);
-  if (std::none_of(text.begin(), text.end(), is_digit)) return {};
+  if (std::none_of(text.begin(), text.end(), io::is_digit)) return {};
   const std::string written = plain(text);
   text = io::trimmed(written);
   const bool loss = text.starts_with('(') && text.ends_with(')');
@@ -121,7 +119,7 @@ bool may_have_thousands(std::string_view text) noexcept {
 std::optional<std::string_view> plain_integer(std::string_view text) noexcept {
   if (text.ends_with(".0") || text.ends_with(",0")) text.remove_suffix(2);
   const std::string_view digits = text.substr(text.starts_with('-') ? 1 : 0);
-  if (digits.empty() || !std::all_of(digits.begin(), digits.end(), is_digit)) return {};
+  if (digits.empty() || !std::all_of(digits.begin(), digits.end(), io::is_digit)) return {};
   if (digits.size() > 1 && digits[0] == '0') return {};
   return text;
 }

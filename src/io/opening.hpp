@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "io/bytes.hpp"
+#include "io/lines.hpp"
 #include "io/table.hpp"
 
 namespace spiraltorch::io {
@@ -18,6 +19,11 @@ struct Opening {
   std::unique_ptr<ByteSource> bytes;
   const TableOptions& options;
   std::string_view title;  ///< the format's name for messages: "an outline"
+
+  /// Hands the bytes to a reader of lines.
+  [[nodiscard]] LineReader lines() {
+    return {op, path, std::move(bytes), {.longest = options.longest, .code = options.code}};
+  }
 };
 
 /// The table in a zip or tar archive: that of the file that `TableOptions::part` names, else of the

@@ -16,6 +16,7 @@
 #include "io/graph/paths_dialect.hpp"
 #include "io/lines.hpp"
 #include "io/number.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -66,26 +67,19 @@ constexpr string_view kShafts = "-=.";
 
 string_view mermaid_word(string_view line) { return line.substr(0, line.find_first_of(" \t;")); }
 
-template <std::size_t kCount>
-bool is_mermaid_word(string_view word, const std::array<string_view, kCount>& words) {
-  return std::find(words.begin(), words.end(), word) != words.end();
-}
-
 // The direction in "graph TD", "flowchart LR" or a bare "graph"; empty for another line.
 string_view flow_direction(string_view line) {
-  constexpr std::array<string_view, 5> kDirections{"TD", "TB", "BT", "LR", "RL"};
   const string_view word = mermaid_word(line);
   if (word != "graph" && word != "flowchart" && word != "flowchart-elk") return {};
   const string_view direction = mermaid_word(trimmed(line.substr(word.size())));
-  if (word.size() == line.size()) return kDirections[0];
-  return is_mermaid_word(direction, kDirections) ? direction : string_view{};
+  if (word.size() == line.size()) return "TD";
+  return is_listed("TD TB BT LR RL", direction) ? direction : string_view{};
 }
 
 bool is_mermaid_layout(string_view line) {
-  constexpr std::array<string_view, 10> kWords{"subgraph",  "end",       "classDef", "class",
-                                               "style",     "linkStyle", "click",    "direction",
-                                               "accTitle:", "accDescr:"};
-  return is_mermaid_word(mermaid_word(line), kWords);
+  constexpr string_view kWords =
+      "subgraph end classDef class style linkStyle click direction accTitle: accDescr:";
+  return is_listed(kWords, mermaid_word(line));
 }
 
 // The position of the first link ("--", "==", "-.", "<--"), or the text's end.
@@ -263,7 +257,6 @@ bool MermaidLines::join(const Group& from, const Group& to, string_view text) {
   return true;
 }
 
-constexpr std::size_t kArrowsHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
 // counts as an arrow if the lines are not paths
 constexpr std::string_view kAngle = " > ";
 
@@ -482,11 +475,10 @@ class ArrowTable final : public GraphTable {
  public:
   explicit ArrowTable(Opening opening)
       : GraphTable(opening),
-        lines_(opening.op, opening.path, std::move(opening.bytes),
-               {.longest = opening.options.longest, .code = opening.options.code}),
-        dialect_(arrow_dialect(lines_.ahead_lines(kArrowsHead))),
-        list_sign_(list_sign(dialect_, lines_.ahead_lines(kArrowsHead))),
-        joint_(remark_joint(lines_.ahead_lines(kArrowsHead))) {}
+        lines_(opening.lines()),
+        dialect_(arrow_dialect(lines_.ahead_lines(kHead))),
+        list_sign_(list_sign(dialect_, lines_.ahead_lines(kHead))),
+        joint_(remark_joint(lines_.ahead_lines(kHead))) {}
 
   [[nodiscard]] Ends ends() const noexcept override { return Ends::drawn; }
 

@@ -10,18 +10,15 @@
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "io/number.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::io {
 namespace {
 
-bool is_dot_digit(int byte) { return byte >= '0' && byte <= '9'; }
-
-bool is_dot_letter(int byte) {
-  return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') || byte == '_' ||
-         byte >= 0x80;
-}
+bool is_dot_letter(int byte) { return is_letter(byte) || byte == '_' || byte >= 0x80; }
 
 // Decodes an entity's name: "#233", "#xE9" or "amp".
 std::optional<std::uint32_t> dot_entity(std::string_view name) {
@@ -62,8 +59,7 @@ std::size_t add_dot_character(std::string_view text, std::string& out) {
 bool parts_dot_lines(std::string_view tag) {
   if (tag.starts_with('/')) tag.remove_prefix(1);
   const std::string name = small_letters(tag.substr(0, tag.find_first_of(" \t\r\n/")));
-  constexpr std::array<std::string_view, 6> kParts{"br", "td", "tr", "table", "hr", "vr"};
-  return std::find(kParts.begin(), kParts.end(), name) != kParts.end();
+  return is_listed("br td tr table hr vr", name);
 }
 
 }  // namespace
@@ -118,7 +114,7 @@ void DotTokens::next() {
   } else if (bytes_.take("--")) {
     kind_ = Kind::line;
     text_ = "--";
-  } else if (is_dot_digit(byte) || byte == '.' || byte == '-') {
+  } else if (is_digit(byte) || byte == '.' || byte == '-') {
     read_number();
   } else if (is_dot_letter(byte)) {
     read_word();
@@ -137,7 +133,7 @@ void DotTokens::next() {
 
 void DotTokens::read_word() {
   kind_ = Kind::word;
-  while (is_dot_letter(bytes_.peek()) || is_dot_digit(bytes_.peek())) {
+  while (is_dot_letter(bytes_.peek()) || is_digit(bytes_.peek())) {
     text_ += static_cast<char>(bytes_.take());
     if (text_.size() > longest_) return refuse("a word without end", "a shorter one");
   }
@@ -147,20 +143,20 @@ void DotTokens::read_word() {
 void DotTokens::read_number() {
   kind_ = Kind::word;
   bool point = false, digit = false;
-  while (is_dot_digit(bytes_.peek()) || (bytes_.peek() == '.' && !point) ||
+  while (is_digit(bytes_.peek()) || (bytes_.peek() == '.' && !point) ||
          (bytes_.peek() == '-' && text_.empty())) {
     point = point || bytes_.peek() == '.';
-    digit = digit || is_dot_digit(bytes_.peek());
+    digit = digit || is_digit(bytes_.peek());
     text_ += static_cast<char>(bytes_.take());
     if (text_.size() > longest_) return refuse("a number without end", "a shorter one");
   }
   // DOT has no exponents, but programs write weights such as 1e-04.
   if (digit && bytes_.peek() == 'e' && (bytes_.peek(1) == '-' || bytes_.peek(1) == '+') &&
-      is_dot_digit(bytes_.peek(2))) {
+      is_digit(bytes_.peek(2))) {
     text_ += static_cast<char>(bytes_.take());
     do {
       text_ += static_cast<char>(bytes_.take());
-    } while (is_dot_digit(bytes_.peek()) && text_.size() < longest_);
+    } while (is_digit(bytes_.peek()) && text_.size() < longest_);
   }
   if (digit && !is_dot_letter(bytes_.peek()) && bytes_.peek() != '.') return;
   if (bytes_.peek() != Characters::kEnd) text_ += static_cast<char>(bytes_.peek());

@@ -108,7 +108,6 @@ void DrawnTable::nest_node(std::string_view node, std::string_view outer) {
 }
 
 bool DrawnTable::read() {
-  constexpr std::size_t kBatchRecords = 1000;
   if (!is_parsed_) {
     is_parsed_ = !parse_next();
     return true;

@@ -59,6 +59,9 @@ class GraphTable : public Table {
   [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
 
  protected:
+  /// How many records a `read` adds at most from what was parsed before.
+  static constexpr std::size_t kBatchRecords = 1000;
+
   explicit GraphTable(const Opening& opening);
 
   /// Parses more input and adds its records, possibly none. Returns false at the end.

@@ -191,8 +191,7 @@ class JsonGraphTable final : public DrawnTable {
 };
 
 bool JsonGraphTable::parse_next() {
-  constexpr int kAtOnce = 1000;
-  for (int i = 0; i < kAtOnce; ++i) {
+  for (std::size_t i = 0; i < kBatchRecords; ++i) {
     const Kind kind = json_.next();
     if (kind == Kind::finish) return add_numbered();
     set_line(json_.line());
@@ -353,12 +352,11 @@ void JsonGraphTable::find_places() {
 }
 
 bool JsonGraphTable::add_numbered() {
-  constexpr std::size_t kAtOnce = 1000;
   if (!places_) find_places();
   const auto name = [this](std::int64_t n) {
     return *places_ ? ids_[static_cast<std::size_t>(n)] : spiraltorch::text(n);
   };
-  for (std::size_t i = 0; i < kAtOnce && next_ < numbered_.size(); ++i, ++next_) {
+  for (std::size_t i = 0; i < kBatchRecords && next_ < numbered_.size(); ++i, ++next_) {
     const Numbered& edge = numbered_[next_];
     draw_edge(name(edge.from), name(edge.to), directed_, edge.relation, edge.weight);
   }
@@ -411,7 +409,6 @@ bool is_json_graph(std::string_view head) {
 }
 
 std::unique_ptr<Table> open_json_graph(Opening o) {
-  constexpr std::size_t kHead = std::size_t{1} << 16;
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   const Json beginning = json_beginning(bytes->ahead(kHead).substr(0, kHead));
   o.bytes = std::move(bytes);

@@ -223,7 +223,6 @@ void JsonTreeTable::take_name_key() {
 bool is_json_tree(std::string_view head) { return json_tree_dialect(head).has_value(); }
 
 std::unique_ptr<Table> open_json_tree(Opening o) {
-  constexpr std::size_t kHead = std::size_t{1} << 16;
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   const std::string_view head = bytes->ahead(kHead);
   JsonTreeDialect dialect =

@@ -130,7 +130,6 @@ void NestedTable::add_record(std::size_t i) {
 }
 
 bool NestedTable::read() {
-  constexpr std::size_t kBatchRecords = 1000;
   if (!is_parsed_) {
     read_nodes();
     check_names();

@@ -287,8 +287,7 @@ void OboTable::tell(const Edge& edge) {
 
 // Yields the deferred edges in batches after the last stanza. False when none is left.
 bool OboTable::emit_numbered() {
-  constexpr std::size_t kAtATime = 1000;
-  for (std::size_t i = 0; i < kAtATime && !numbered_.empty(); ++i) {
+  for (std::size_t i = 0; i < kBatchRecords && !numbered_.empty(); ++i) {
     Edge& edge = numbered_.back();
     const auto name = relation_names_.find(edge.relation);
     if (name != relation_names_.end()) edge.relation = name->second;

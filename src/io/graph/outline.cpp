@@ -279,16 +279,12 @@ std::optional<OutlineDialect> outline_dialect(string_view head) {
   return indented_dialect(lines);
 }
 
-constexpr std::size_t kOutlineHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
-using OutlineKind = OutlineDialect::Kind;
-
 class OutlineTable final : public GraphTable {
  public:
   explicit OutlineTable(Opening opening)
       : GraphTable(opening),
-        lines_(opening.op, opening.path, std::move(opening.bytes),
-               {.longest = opening.options.longest, .code = opening.options.code}),
-        dialect_(outline_dialect(lines_.ahead_lines(kOutlineHead)).value_or(OutlineDialect{})) {}
+        lines_(opening.lines()),
+        dialect_(outline_dialect(lines_.ahead_lines(kHead)).value_or(OutlineDialect{})) {}
 
   [[nodiscard]] Names node_names() const noexcept override {
     return dialect_.kind == OutlineKind::numbered ? Names::keys : Names::paths;

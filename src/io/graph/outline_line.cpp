@@ -13,9 +13,6 @@ using std::string_view;
 constexpr string_view kNoBreakSpace = "\xC2\xA0";
 constexpr std::size_t kBelowHeadings = std::size_t{1} << 40;  // more than any heading's level
 
-bool is_mark_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool is_mark_digit(char c) { return c >= '0' && c <= '9'; }
-
 // The size in bytes of a leading space, including no-break and ideographic spaces.
 std::size_t blank_size(string_view line) {
   for (const string_view blank : {string_view(" "), kNoBreakSpace, string_view("\u3000")}) {
@@ -101,13 +98,13 @@ bool take_ordinal(string_view& line, OutlineLine& out, bool lettered) {
   const string_view mark = rest.substr(0, rest.find_first_of(".) \t"));
   rest.remove_prefix(mark.size());
   if (mark.empty() || mark.size() > kLongest || rest.size() < 3) return false;
-  const bool digits = std::all_of(mark.begin(), mark.end(), is_mark_digit);
+  const bool digits = std::all_of(mark.begin(), mark.end(), is_digit);
   const bool ends = rest[0] == ')' || (rest[0] == '.' && !opened && (digits || lettered));
   if (!ends || (rest[1] != ' ' && rest[1] != '\t')) return false;
   std::size_t ordinal = 0;
   for (const char c : mark) ordinal = 10 * ordinal + static_cast<std::size_t>(digits ? c - '0' : 0);
   std::size_t roman = digits ? 0 : roman_number(mark);
-  if (mark.size() == 1 && is_mark_letter(mark[0])) {
+  if (mark.size() == 1 && is_letter(mark[0])) {
     ordinal = static_cast<std::size_t>((mark[0] | 0x20) - 'a') + 1;
   }
   if (ordinal == 0) ordinal = roman;
@@ -213,10 +210,10 @@ void read_numbered(OutlineLine& out, string_view line) {
   if (id.ends_with('.') || id.ends_with(')')) id.remove_suffix(1);
   bool before = false;  // whether the previous character is a letter or a digit
   for (const char c : id) {
-    if (c == '.' ? !before : !is_mark_digit(c) && !is_mark_letter(c)) return;
+    if (c == '.' ? !before : !is_digit(c) && !is_letter(c)) return;
     before = c != '.';
   }
-  const bool numbered = id.size() == 1 || std::any_of(id.begin(), id.end(), is_mark_digit);
+  const bool numbered = id.size() == 1 || std::any_of(id.begin(), id.end(), is_digit);
   if (!before || !numbered || out.name.empty()) return;
   out.id = id;
   out.kind = OutlineLine::Kind::name;
@@ -229,7 +226,7 @@ bool is_drawn(string_view text) {
 // Whether a line is the summary that `tree` prints last.
 bool is_tree_summary(string_view line) {
   const bool counts =
-      !line.empty() && is_mark_digit(line[0]) && line.find(" director") != string_view::npos;
+      !line.empty() && is_digit(line[0]) && line.find(" director") != string_view::npos;
   return counts || line.starts_with("Folder PATH listing") ||
          line.starts_with("Volume serial number is ");
 }

@@ -3,6 +3,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/index.hpp"
 #include "base/shown.hpp"
 #include "io/delimiter.hpp"
 #include "io/graph/formats.hpp"
@@ -15,10 +16,7 @@
 namespace spiraltorch::io {
 namespace {
 
-constexpr std::size_t kPathsHead = std::size_t{1} << 16;  // bytes examined to detect the dialect
-constexpr std::size_t kDeepestPath = 256;                 // the most names in a path
-
-std::size_t path_index(std::int32_t node) { return static_cast<std::size_t>(node); }
+constexpr std::size_t kDeepestPath = 256;  // the most names in a path
 
 /// Nodes are identified by their paths. If lines have ids, a parent's may come after its children,
 /// so the nodes are yielded at the end.
@@ -72,8 +70,8 @@ class PathTable final : public GraphTable {
 bool PathTable::read() {
   const auto record = next_();
   if (!record) {
-    if (path_index(told_) == nodes_.size()) return false;
-    const Node& node = nodes_[path_index(told_)];
+    if (at(told_) == nodes_.size()) return false;
+    const Node& node = nodes_[at(told_)];
     add_child(key(told_), node.parent < 0 ? "" : key(node.parent), node.text);
     ++told_;
     return true;
@@ -114,12 +112,12 @@ void PathTable::read_path(const NumberedPath& numbered) {
   if (last < 0) return;
   if (dialect_.ids) take_id(last, numbered.id);
   has_record_.resize(known_.size());
-  skipped_.repeated_paths += has_record_[path_index(last)] ? 1 : 0;
-  has_record_[path_index(last)] = true;
+  skipped_.repeated_paths += has_record_[at(last)] ? 1 : 0;
+  has_record_[at(last)] = true;
 }
 
 void PathTable::take_id(std::int32_t node, std::string_view id) {
-  std::string& own = nodes_[path_index(node)].id;
+  std::string& own = nodes_[at(node)].id;
   if (own.empty()) {
     own = id;
   } else if (!id.empty() && own != id) {
@@ -144,12 +142,12 @@ std::int32_t PathTable::node(std::int32_t parent, std::string_view text) {
 
 // A node's id, or its path if it has none.
 std::string PathTable::key(std::int32_t node) const {
-  if (!nodes_[path_index(node)].id.empty()) return nodes_[path_index(node)].id;
+  if (!nodes_[at(node)].id.empty()) return nodes_[at(node)].id;
   std::vector<std::int32_t> path;
-  for (std::int32_t up = node; up >= 0; up = nodes_[path_index(up)].parent) path.push_back(up);
+  for (std::int32_t up = node; up >= 0; up = nodes_[at(up)].parent) path.push_back(up);
   std::string out;
   for (; !path.empty(); path.pop_back()) {
-    out.append(out.empty() ? "" : dialect_.separator).append(nodes_[path_index(path.back())].text);
+    out.append(out.empty() ? "" : dialect_.separator).append(nodes_[at(path.back())].text);
   }
   return out;
 }
@@ -163,10 +161,8 @@ std::unique_ptr<GraphTable> open_path_cells(const Opening& opening, PathSource s
 }
 
 std::unique_ptr<Table> open_paths(Opening opening) {
-  const auto lines = std::make_shared<LineReader>(
-      opening.op, opening.path, std::move(opening.bytes),
-      LineRules{.longest = opening.options.longest, .code = opening.options.code});
-  const std::string_view head = lines->ahead_lines(kPathsHead);
+  const auto lines = std::make_shared<LineReader>(opening.lines());
+  const std::string_view head = lines->ahead_lines(kHead);
   auto dialect = path_dialect(head);
   if (!dialect) dialect = declared_path_dialect(head);
   const auto next = [lines]() -> std::optional<PathRecord> {

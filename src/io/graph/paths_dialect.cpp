@@ -9,6 +9,7 @@
 
 #include "io/delimiter.hpp"
 #include "io/number.hpp"
+#include "io/word_list.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -78,14 +79,11 @@ constexpr std::array kPathSeparators{PathSeparator{" > ", PathProof::itself},
                                      PathSeparator{"\xC2\xBB", PathProof::branches},
                                      PathSeparator{"\xE2\x80\xBA", PathProof::branches}};
 
-bool is_path_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-bool is_path_digit(char c) { return c >= '0' && c <= '9'; }
-
 // The length of a rank prefix such as "g__", "D_5__" or "__"; 0 if there is none.
 std::size_t rank_length(string_view name) {
   constexpr std::size_t kMost = 3;
   const std::size_t at = name.find("__");
-  return at == kNone || at > kMost || (at > 0 && !is_path_letter(name[0])) ? 0 : at + 2;
+  return at == kNone || at > kMost || (at > 0 && !is_letter(name[0])) ? 0 : at + 2;
 }
 
 bool have_ranks(const TextLines& lines, const PathDialect& dialect) {
@@ -106,7 +104,7 @@ string_view without_share(string_view name) {
   const std::size_t open = name.rfind('(');
   if (open == kNone || open == 0 || name[open - 1] == ' ' || !name.ends_with(')')) return name;
   const string_view share = name.substr(open + 1, name.size() - open - 2);
-  const bool digits = !share.empty() && std::all_of(share.begin(), share.end(), is_path_digit);
+  const bool digits = !share.empty() && std::all_of(share.begin(), share.end(), is_digit);
   return digits ? name.substr(0, open) : name;
 }
 
@@ -122,7 +120,7 @@ bool have_shares(const TextLines& lines, const PathDialect& dialect) {
 // Whether a line begins like a file path or a URL: "/usr/bin", "./a", "C:\a",
 // "https://example.org/a".
 bool is_absolute(string_view line) {
-  const bool drive = line.size() > 2 && is_path_letter(line[0]) && line[1] == ':' &&
+  const bool drive = line.size() > 2 && is_letter(line[0]) && line[1] == ':' &&
                      (line[2] == '\\' || line[2] == '/');
   return drive || line.starts_with('/') || line.starts_with("./") || line.starts_with("~/") ||
          line.starts_with("\\\\") || line.substr(0, line.find('/') + 2).ends_with("://");
@@ -153,7 +151,7 @@ bool pairs_of_paths(const TextLines& lines, string_view separator) {
 std::string last_word(string_view title) {
   std::string word;
   for (const char c : title) {
-    if (is_path_letter(c)) {
+    if (is_letter(c)) {
       word += static_cast<char>(c | 0x20);
     } else {
       word.clear();
@@ -164,10 +162,8 @@ std::string last_word(string_view title) {
 
 // Whether a title is a usual one for a single column of paths.
 bool is_path_title(string_view title) {
-  constexpr std::array<string_view, 14> kWords{
-      "category", "categories", "name",     "names",     "url",  "urls", "file",
-      "files",    "filename",   "location", "kategorie", "pfad", "type", "categoria"};
-  return names_paths(title) || std::ranges::find(kWords, last_word(title)) != kWords.end();
+  constexpr string_view kWords = "categories name names url urls file files filename location pfad";
+  return names_paths(title) || names_category(title) || is_listed(kWords, last_word(title));
 }
 
 bool has_path_title(const TextLines& lines, string_view separator) {
@@ -205,9 +201,9 @@ bool are_files(const TextLines& lines, const PathDialect& dialect) {
   constexpr std::size_t kLongest = 5;
   const auto files = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
     const string_view suffix = line.substr(std::min(line.rfind('.'), line.size() - 1) + 1);
-    return !suffix.empty() && suffix.size() <= kLongest && is_path_letter(suffix[0]) &&
+    return !suffix.empty() && suffix.size() <= kLongest && is_letter(suffix[0]) &&
            std::all_of(suffix.begin(), suffix.end(),
-                       [](char c) { return is_path_letter(c) || is_path_digit(c); });
+                       [](char c) { return is_letter(c) || is_digit(c); });
   });
   return 2 * static_cast<std::size_t>(files) >= lines.size();
 }
@@ -270,15 +266,13 @@ bool joins_paths_alone(string_view separator) noexcept {
 }
 
 bool names_paths(string_view title) {
-  constexpr std::array<string_view, 9> kWords{"path",       "paths",       "taxonomy",
-                                              "taxon",      "lineage",     "hierarchy",
-                                              "breadcrumb", "breadcrumbs", "classification"};
-  return std::find(kWords.begin(), kWords.end(), last_word(title)) != kWords.end();
+  constexpr string_view kWords =
+      "path paths taxonomy taxon lineage hierarchy breadcrumb breadcrumbs classification";
+  return is_listed(kWords, last_word(title));
 }
 
 bool names_category(string_view title) {
-  constexpr std::array<string_view, 4> kWords{"category", "type", "kategorie", "categoria"};
-  return std::find(kWords.begin(), kWords.end(), last_word(title)) != kWords.end();
+  return is_listed("category type kategorie categoria", last_word(title));
 }
 
 string_view without_quotes(string_view line) noexcept {
@@ -292,7 +286,7 @@ string_view without_quotes(string_view line) noexcept {
 
 bool is_path_id(string_view id) noexcept {
   return id.find_first_of(" \t") == kNone &&
-         (std::any_of(id.begin(), id.end(), is_path_digit) || id.find("://") != kNone);
+         (std::any_of(id.begin(), id.end(), is_digit) || id.find("://") != kNone);
 }
 
 NumberedPath numbered_path(string_view line) noexcept {

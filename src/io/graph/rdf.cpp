@@ -20,7 +20,6 @@ void RdfTable::triple(std::string_view subject, std::string_view predicate,
 std::string RdfTable::new_blank() { return spiraltorch::text(kRdfBlank, "[", blanks_++); }
 
 bool RdfTable::read() {
-  constexpr std::size_t kAtATime = 1000;  // records per batch
   if (!parsed_) {
     parsed_ = !parse();
     if (!parsed_) return true;
@@ -35,7 +34,7 @@ bool RdfTable::read() {
     graph_.settle();
     for (const auto& [what, count] : graph_.left_out()) leave_out(what, count);
   }
-  for (std::size_t i = 0; i < kAtATime; ++i) {
+  for (std::size_t i = 0; i < kBatchRecords; ++i) {
     if (things_ < graph_.things().size()) {
       emit_thing(things_++);
     } else if (edges_ < graph_.edges().size()) {

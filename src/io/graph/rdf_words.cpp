@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "io/number.hpp"
+
 namespace spiraltorch::io {
 namespace {
 
@@ -12,8 +14,7 @@ std::string_view address_scheme(std::string_view address) {
   if (end == std::string_view::npos || end == 0 || address[end] != ':') return {};
   const std::string_view scheme = address.substr(0, end);
   const bool named = std::all_of(scheme.begin(), scheme.end(), [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '+' ||
-           c == '-' || c == '.';
+    return is_letter(c) || is_digit(c) || c == '+' || c == '-' || c == '.';
   });
   return named ? scheme : std::string_view{};
 }

@@ -4,6 +4,7 @@
 
 #include "base/shown.hpp"
 #include "io/graph/rdf_words.hpp"
+#include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
@@ -13,11 +14,8 @@ namespace {
 constexpr int kTurtleEnd = Characters::kEnd;
 constexpr std::string_view kTurtleBlank = " \t\r\n";
 
-bool is_turtle_digit(int c) { return c >= '0' && c <= '9'; }
-
 bool is_turtle_name(int c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_turtle_digit(c) || c == '_' ||
-         c == '-' || c == ':' || c == '%' || c >= 0x80;
+  return is_letter(c) || is_digit(c) || c == '_' || c == '-' || c == ':' || c == '%' || c >= 0x80;
 }
 
 int small_turtle_letter(int c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; }
@@ -123,8 +121,7 @@ void TurtleTerms::read(TurtleTerm& term) {
     read_address(term.text);
   } else if (c == '"' || c == '\'') {
     read_literal(term);
-  } else if (is_turtle_digit(c) || c == '+' || c == '-' ||
-             (c == '.' && is_turtle_digit(text_.peek(1)))) {
+  } else if (is_digit(c) || c == '+' || c == '-' || (c == '.' && is_digit(text_.peek(1)))) {
     term.literal = true;
     read_number(term.text);
   } else if (is_turtle_name(c)) {
@@ -229,7 +226,7 @@ std::uint32_t TurtleTerms::read_code(std::size_t digits) {
     for (std::size_t i = 0; i < digits; ++i) {
       const int c = small_turtle_letter(text_.take());
       const bool letter = c >= 'a' && c <= 'f';
-      if (!letter && !is_turtle_digit(c)) table_.refuse("an escape \\u", "hexadecimal digits");
+      if (!letter && !is_digit(c)) table_.refuse("an escape \\u", "hexadecimal digits");
       code = code * 16 + static_cast<std::uint32_t>(letter ? c - 'a' + 10 : c - '0');
     }
     return code;
@@ -249,9 +246,8 @@ void TurtleTerms::read_number(std::string& out) {
   for (;;) {
     const int c = text_.peek();
     const int next = c == '.' ? small_turtle_letter(text_.peek(1)) : kTurtleEnd;
-    const bool point = is_turtle_digit(next) || next == 'e';
-    if (!is_turtle_digit(c) && small_turtle_letter(c) != 'e' && c != '+' && c != '-' && !point)
-      return;
+    const bool point = is_digit(next) || next == 'e';
+    if (!is_digit(c) && small_turtle_letter(c) != 'e' && c != '+' && c != '-' && !point) return;
     out.push_back(static_cast<char>(text_.take()));
   }
 }

@@ -240,7 +240,6 @@ void XmlTreeTable::tell_names(const Open& element) {
 bool is_xml_tree(std::string_view head) { return xml_tree_dialect(head).has_value(); }
 
 std::unique_ptr<Table> open_xml_tree(Opening o) {
-  constexpr std::size_t kHead = std::size_t{1} << 16;
   auto bytes = std::make_unique<Lookahead>(std::move(o.bytes));
   auto dialect = xml_tree_dialect(bytes->ahead(kHead).substr(0, kHead));
   if (!dialect) {
