@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "base/shown.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -33,6 +34,16 @@ void check_finite(std::string_view op, std::string_view name, double value) {
 void check_positive(std::string_view op, std::string_view name, double value) {
   check_finite(op, name, value);
   if (value <= 0) fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected > 0"));
+}
+
+void check_word(std::string_view op, std::string_view name, std::string_view value,
+                std::initializer_list<std::string_view> words) {
+  std::string all;
+  for (const std::string_view& word : words) {
+    if (word == value) return;
+    all += text(all.empty() ? "'" : &word + 1 == words.end() ? " or '" : ", '", word, "'");
+  }
+  fail(Errc::invalid_value, op, text(name, ": got '", shown(value), "', expected ", all));
 }
 
 }  // namespace spiraltorch

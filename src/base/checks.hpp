@@ -4,6 +4,7 @@
 // with the message "NAME: got VALUE, expected RANGE".
 
 #include <cstdint>
+#include <initializer_list>
 #include <string_view>
 
 namespace spiraltorch {
@@ -17,5 +18,8 @@ void check_range(std::string_view op, std::string_view name, double value, doubl
                  double most);
 void check_finite(std::string_view op, std::string_view name, double value);
 void check_positive(std::string_view op, std::string_view name, double value);
+/// The value must be one of the words, which the message lists.
+void check_word(std::string_view op, std::string_view name, std::string_view value,
+                std::initializer_list<std::string_view> words);
 
 }  // namespace spiraltorch

@@ -5,6 +5,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/columns.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
@@ -145,9 +146,7 @@ void check_model(int ranks, const Workload& w, const Cluster& c) {
     fail(Errc::invalid_value, "cost",
          text(name, ": got ", value, ", expected a number from 1e-30 to 1e30"));
   }
-  if (w.dtype == "float32" || w.dtype == "float64") return;
-  fail(Errc::invalid_value, "cost",
-       text("dtype: got '", shown(w.dtype), "', expected 'float32' or 'float64'"));
+  check_word("cost", "dtype", w.dtype, {"float32", "float64"});
 }
 
 // In the largest unit that it fills.

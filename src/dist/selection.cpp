@@ -7,6 +7,7 @@
 #include <limits>
 #include <numeric>
 
+#include "base/checks.hpp"
 #include "base/shown.hpp"
 #include "dist/group.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -237,10 +238,7 @@ RankResult over_shards(const char* op, Select select, const std::optional<Tensor
     require(local.has_value(), Errc::empty_input, op, "local is required: pass this rank's rows");
     return select(*local, k, {.sorted = o.sorted, .nan = o.nan});
   }
-  if (o.shard != "cols") {
-    fail(Errc::invalid_value, op,
-         text("shard: got '", shown(o.shard), "', expected 'cols' or 'rows'"));
-  }
+  check_word(op, "shard", o.shard, {"cols", "rows"});
   Shard shard{op, select, k, o.nan == NanPolicy::raise ? NanPolicy::last : o.nan};
   Group& group = *o.comm.group();
   Packets candidates;

@@ -80,10 +80,9 @@ std::optional<int> launched(const char* Variables::*which) {
 
 std::string mpi_flavor() {
   std::string given = text_in("SPIRALTORCH_MPI");
-  if (given == "openmpi" || given == "mpich") return given;
   if (!given.empty()) {
-    fail(Errc::invalid_value, "init",
-         text("SPIRALTORCH_MPI: got '", shown(given), "', expected 'openmpi' or 'mpich'"));
+    check_word("init", "SPIRALTORCH_MPI", given, {"openmpi", "mpich"});
+    return given;
   }
   if (!text_in("TORCHELASTIC_RUN_ID").empty()) return {};
   if (number_in("OMPI_COMM_WORLD_SIZE")) return "openmpi";
@@ -373,10 +372,7 @@ std::string backend_for(const std::string& requested, DeviceId device) {
 }
 
 void check_options(const InitOptions& o) {
-  if (o.backend != "auto" && o.backend != "nccl" && o.backend != "rccl" && o.backend != "mpi") {
-    fail(Errc::invalid_value, "init",
-         text("backend: got '", shown(o.backend), "', expected 'auto', 'nccl', 'rccl' or 'mpi'"));
-  }
+  check_word("init", "backend", o.backend, {"auto", "nccl", "rccl", "mpi"});
   if (!(o.timeout > 0))
     fail(Errc::invalid_value, "init", text("timeout: got ", o.timeout, ", expected seconds > 0"));
 }

@@ -31,10 +31,7 @@ Space space_of(const PointRows& points, const IndexOptions& options) {
               " to ", -kMinKappa));
   }
   const bool ball = options.manifold == "poincare";
-  if (!ball && options.manifold != "lorentz") {
-    fail(Errc::invalid_value, kOp,
-         text("manifold: got '", shown(options.manifold), "', expected 'poincare' or 'lorentz'"));
-  }
+  check_word(kOp, "manifold", options.manifold, {"poincare", "lorentz"});
   require(points.rows > 0, Errc::empty_input, kOp, "points must not be empty");
   const std::int64_t dim = points.cols() - (ball ? 0 : 1);
   if (dim < 1) {

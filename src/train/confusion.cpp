@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/columns.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
@@ -267,10 +268,7 @@ std::vector<double> ConfusionMatrix::precision() const { return shares_of(sums(f
 std::vector<double> ConfusionMatrix::recall() const { return shares_of(sums(true)); }
 
 std::vector<Confusion> ConfusionMatrix::most_confused(std::int64_t count) const {
-  if (count < 0) {
-    fail(Errc::invalid_value, "most_confused",
-         spiraltorch::text("count: got ", count, ", expected >= 0"));
-  }
+  check_count("most_confused", "count", count, 0);
   std::vector<Confusion> out;
   for (const Confusion& c : cells_) {
     if (c.truth != c.said) out.push_back(c);

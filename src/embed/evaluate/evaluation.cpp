@@ -6,6 +6,7 @@
 #include <numeric>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "embed/device_copy.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
@@ -311,10 +312,7 @@ EmbeddingEvaluation HierarchyEmbedding::evaluate(const Hierarchy& hierarchy,
                                                  const std::string& relation) const {
   const State now = finite("evaluate");
   check_sample(sample);
-  if (relation != "ancestors" && relation != "parents") {
-    fail(Errc::invalid_value, "evaluate",
-         text("relation: got '", relation, "', expected 'ancestors' or 'parents'"));
-  }
+  check_word("evaluate", "relation", relation, {"ancestors", "parents"});
   return evaluated(places(now, false), *now->nodes, hierarchy, sample, seed,
                    relation == "parents" ? Ranked::parents : Ranked::ancestors);
 }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <unordered_set>
 
+#include "base/checks.hpp"
 #include "base/shown.hpp"
 #include "embed/files/write_records.hpp"
 #include "embed/state.hpp"
@@ -114,10 +115,7 @@ void check_table_cells(const std::vector<std::string>& cells, char delimiter) {
 }
 
 std::string table_format(const std::string& path, const std::optional<std::string>& format) {
-  if (format && !io::is_listed("csv tsv parquet feather", *format)) {
-    fail(Errc::invalid_value, "export_table",
-         text("format: got '", shown(*format), "', expected 'csv', 'tsv', 'parquet' or 'feather'"));
-  }
+  if (format) check_word("export_table", "format", *format, {"csv", "tsv", "parquet", "feather"});
   const std::string suffix = io::suffix_of(path);
   if (format || suffix == ".parquet") return format.value_or("parquet");
   if (io::is_listed(".feather .arrow", suffix)) return "feather";

@@ -8,6 +8,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
@@ -280,11 +281,7 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
                            const std::string& engine) {
   const auto format = std::find_if(kRecordFormats.begin(), kRecordFormats.end(),
                                    [&](const RecordFormat& f) { return f.engine == engine; });
-  if (format == kRecordFormats.end() && engine != "numpy" && engine != "faiss") {
-    fail(Errc::invalid_value, kOp,
-         text("engine: got '", shown(engine),
-              "', expected 'faiss', 'qdrant', 'milvus', 'pgvector' or 'numpy'"));
-  }
+  check_word(kOp, "engine", engine, {"faiss", "qdrant", "milvus", "pgvector", "numpy"});
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddingOptions& options = now.options();
   const UnitPoints unit{now.unit_coordinates(), options.dim};
