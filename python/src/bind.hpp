@@ -26,6 +26,13 @@ namespace nb = nanobind;
 namespace st = spiraltorch;
 using namespace nb::literals;
 
+/// A class that derives from it can be neither copied nor moved.
+struct NonCopyable {
+  NonCopyable() = default;
+  NonCopyable(const NonCopyable&) = delete;
+  NonCopyable& operator=(const NonCopyable&) = delete;
+};
+
 // One function a topic, called in module.cpp.
 void bind_errors(nb::module_& m);
 void bind_runtime(nb::module_& m);
@@ -83,12 +90,10 @@ auto or_sleep(F&& take_lock) noexcept {
 
 /// Whether this thread has given up the interpreter's lock for a while. Python's own answer is not
 /// part of what all its versions share.
-class Free {
+class Free : NonCopyable {
  public:
   explicit Free(bool now) : before_(now_) { now_ = now; }
   ~Free() { now_ = before_; }
-  Free(const Free&) = delete;
-  Free& operator=(const Free&) = delete;
   [[nodiscard]] static bool now() noexcept { return now_; }
 
  private:
@@ -97,14 +102,12 @@ class Free {
 };
 
 /// While it lives, other Python threads run, and what is computed looks for signals as Ctrl-C.
-class Unlock {
+class Unlock : NonCopyable {
  public:
   Unlock() : watch_(watch_call()), state_(PyEval_SaveThread()) {}
   ~Unlock() {
     or_sleep([this] { PyEval_RestoreThread(state_); });
   }
-  Unlock(const Unlock&) = delete;
-  Unlock& operator=(const Unlock&) = delete;
 
  private:
   std::shared_ptr<void> watch_;
@@ -113,12 +116,10 @@ class Unlock {
 };
 
 /// While it lives, this thread may touch Python objects.
-class Lock {
+class Lock : NonCopyable {
  public:
   Lock() : state_(or_sleep(PyGILState_Ensure)) {}
   ~Lock() { PyGILState_Release(state_); }
-  Lock(const Lock&) = delete;
-  Lock& operator=(const Lock&) = delete;
 
  private:
   PyGILState_STATE state_;

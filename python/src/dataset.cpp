@@ -21,14 +21,12 @@ using st::Tensor;
 namespace {
 
 // One epoch as Python holds it. Its end joins the producer with the interpreter lock released.
-class PyDataIterator {
+class PyDataIterator : NonCopyable {
  public:
   PyDataIterator(st::DataIterator batches, std::vector<CalledObject> functions)
       : batches_(std::move(batches)), functions_(std::move(functions)) {
     live().insert(this);
   }
-  PyDataIterator(const PyDataIterator&) = delete;
-  PyDataIterator& operator=(const PyDataIterator&) = delete;
   ~PyDataIterator() {
     live().erase(this);
     const Unlock unlock;

@@ -22,7 +22,7 @@ using Marks = std::optional<
 using GivenNodes = Given<"spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream">;
 
 // A view's options as Python has them; a data frame is a table too.
-struct Shown {
+struct Shown : NonCopyable {
   st::ViewOptions options{};
   std::optional<ArrowArrayStream> rows{};
 
@@ -58,8 +58,6 @@ struct Shown {
   ~Shown() {
     if (rows && rows->release != nullptr) rows->release(&*rows);  // an error came first
   }
-  Shown(const Shown&) = delete;
-  Shown& operator=(const Shown&) = delete;
 };
 
 // `First` are the types of the arguments before the table, and `first` their names.

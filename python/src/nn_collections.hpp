@@ -15,12 +15,10 @@ void check_collections(const st::nn::Module& module, const st::nn::NamedParamete
 
 /// While it exists, `check_collections` on this thread accepts the parameters that this optimiser
 /// holds. The optimiser may be null.
-class TrainedBy {
+class TrainedBy : NonCopyable {
  public:
   explicit TrainedBy(const st::optim::Optimizer* optimizer);
   ~TrainedBy();
-  TrainedBy(const TrainedBy&) = delete;
-  TrainedBy& operator=(const TrainedBy&) = delete;
 
  private:
   std::set<std::uintptr_t> before_;

@@ -38,14 +38,12 @@ Watched& watched() {
 
 // C++ wants its scopes to end in the order they began, which Python's blocks need not do. So each
 // watched call has one of its own.
-struct Watch {
+struct Watch : NonCopyable {
   explicit Watch(const std::shared_ptr<const Report>& report)
       : scope([report](const CallProgress& progress) { (*report)(progress); }, report->every) {
     watched().now = true;
   }
   ~Watch() { watched().now = false; }
-  Watch(const Watch&) = delete;
-  Watch& operator=(const Watch&) = delete;
   st::ProgressScope scope;
 };
 

@@ -43,21 +43,17 @@ class TrainerUse {
 
 /// While it lives, Ctrl-C sets a flag that trainers look at after each batch, so that a batch in
 /// Python code is not cut either. One within another, in a callback say, ends both.
-class Interruptible {
+class Interruptible : NonCopyable {
  public:
   Interruptible(st::ModuleTrainer& trainer, const char* op);
   ~Interruptible();
-  Interruptible(const Interruptible&) = delete;
-  Interruptible& operator=(const Interruptible&) = delete;
 
   /// While it lives, Python code gives a batch, for which one may wait long: Ctrl-C ends it at
   /// once, also one that came just before.
-  class Awaiting {
+  class Awaiting : NonCopyable {
    public:
     Awaiting();
     ~Awaiting();
-    Awaiting(const Awaiting&) = delete;
-    Awaiting& operator=(const Awaiting&) = delete;
 
    private:
     bool first_ = false;  // of the main thread

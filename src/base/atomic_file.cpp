@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/interruptions.hpp"
+#include "base/non_copyable.hpp"
 #include "base/partial_files.hpp"
 #include "base/stream_path.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -39,7 +40,7 @@ fs::path behind_links(fs::path path) {
 // An open file that is closed, and a temporary one that is removed, whatever happens. What cannot
 // be replaced is written to: a pipe, a device, an open file of this process, a file that is mounted
 // by itself or whose folder takes no other.
-class Target {
+class Target : NonCopyable {
  public:
   Target(std::string_view op, const std::string& path)
       : op_(op), path_(path), place_(behind_links(system::path_of(path))) {
@@ -82,8 +83,6 @@ class Target {
     std::error_code ignored;
     if (!done_) fs::remove(name_, ignored);
   }
-  Target(const Target&) = delete;
-  Target& operator=(const Target&) = delete;
 
   /// Whether what is there is lost once writing begins, as far as it is a regular file.
   [[nodiscard]] bool overwrites() const noexcept { return is_regular_ && done_; }

@@ -6,17 +6,16 @@
 #include <atomic>
 #include <memory>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch {
 
 /// A value that its first use computes. Threads share it without a lock: those that race must
 /// compute the same, and all of them get the first result.
 template <class T>
-class Lazy {
+class Lazy : NonCopyable {
  public:
-  Lazy() = default;
   ~Lazy() { delete value_.load(); }
-  Lazy(const Lazy&) = delete;
-  Lazy& operator=(const Lazy&) = delete;
 
   /// The cached value, or null.
   [[nodiscard]] const T* find() const noexcept { return value_.load(std::memory_order_acquire); }

@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch {
 
 /// Registers a long call of this thread, so that a ProgressScope can report its progress. `name`
 /// must outlive it.
-class LongCall {
+class LongCall : NonCopyable {
  public:
   /// The unit of progress: `bytes` that any reader reports, or the call's `own` steps.
   enum class Counts : std::uint8_t { own, bytes };
@@ -20,8 +22,6 @@ class LongCall {
   /// A resumed call, of which `done` units were completed earlier.
   LongCall(std::string_view name, std::int64_t done, std::int64_t total) noexcept;
   ~LongCall();
-  LongCall(const LongCall&) = delete;
-  LongCall& operator=(const LongCall&) = delete;
 
   /// The innermost long call of this thread, or null.
   [[nodiscard]] static LongCall* current() noexcept;

@@ -7,6 +7,7 @@
 #include <memory>
 #include <mutex>
 
+#include "base/non_copyable.hpp"
 #include "system/process.hpp"
 
 namespace spiraltorch {
@@ -40,12 +41,10 @@ class PerProcess {
 [[nodiscard]] std::uint32_t process_number();
 
 /// A mutex that is unlocked in a forked child. The data that it guards may then be half updated.
-class ForkMutex {
+class ForkMutex : NonCopyable {
  public:
   ForkMutex() : state_(new State) {}
   ~ForkMutex() { delete state_.load(); }
-  ForkMutex(const ForkMutex&) = delete;
-  ForkMutex& operator=(const ForkMutex&) = delete;
   void lock() { current().mutex.lock(); }
   [[nodiscard]] bool try_lock_for(std::chrono::milliseconds time) {
     // Waits on the system clock, because GCC 12's ThreadSanitizer does not know the steady one.

@@ -5,17 +5,17 @@
 #include <string>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch {
 
 /// Registers a stream under a placeholder path for its lifetime. `read_safetensors`, `write_file`
 /// and `io::open_file` on this thread then use the stream for that path.
-class StreamPath {
+class StreamPath : NonCopyable {
  public:
   explicit StreamPath(std::istream& in) noexcept;
   explicit StreamPath(std::ostream& out) noexcept;
   ~StreamPath();
-  StreamPath(const StreamPath&) = delete;
-  StreamPath& operator=(const StreamPath&) = delete;
 
   // NOLINTNEXTLINE(google-explicit-constructor)
   [[nodiscard]] operator const std::string&() const noexcept { return name(); }

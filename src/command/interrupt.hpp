@@ -3,6 +3,7 @@
 #include <functional>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 
 /// Ctrl-C while a command runs.
@@ -11,12 +12,10 @@ namespace spiraltorch::command {
 /// Handles SIGINT and SIGPIPE while commands run, and restores the former handlers afterwards. In
 /// the command's own process Ctrl-C exits at once with code 130. In a host process, such as
 /// Python's, computations throw Interrupted instead.
-class Interrupts {
+class Interrupts : NonCopyable {
  public:
   explicit Interrupts(bool own_process);
   ~Interrupts();
-  Interrupts(const Interrupts&) = delete;
-  Interrupts& operator=(const Interrupts&) = delete;
 
  private:
   bool own_process_;
@@ -25,33 +24,27 @@ class Interrupts {
 
 /// While it exists, Ctrl-C throws Interrupted instead of ending the process, so that files are
 /// complete or unchanged.
-class Patience {
+class Patience : NonCopyable {
  public:
   Patience();
   ~Patience();
-  Patience(const Patience&) = delete;
-  Patience& operator=(const Patience&) = delete;
 };
 
 /// While it exists, Ctrl-C interrupts this thread only when `ready` returns true.
-class InterruptedWhen {
+class InterruptedWhen : NonCopyable {
  public:
   explicit InterruptedWhen(std::function<bool()> ready);
   ~InterruptedWhen();
-  InterruptedWhen(const InterruptedWhen&) = delete;
-  InterruptedWhen& operator=(const InterruptedWhen&) = delete;
 
  private:
   std::function<bool()> ready_;
 };
 
 /// While it exists, the message after Ctrl-C says that nothing was saved.
-class Unsaved {
+class Unsaved : NonCopyable {
  public:
   Unsaved();
   ~Unsaved();
-  Unsaved(const Unsaved&) = delete;
-  Unsaved& operator=(const Unsaved&) = delete;
 };
 
 /// Whether Ctrl-C was pressed during this thread's command without ending the process.

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/json.hpp"
+#include "base/non_copyable.hpp"
 #include "base/number_text.hpp"
 #include "spiraltorch/embed/embedding.hpp"
 
@@ -21,12 +22,10 @@ bool alert(std::string_view text);
 bool note(std::string_view text);
 
 /// While it lives, this thread's notes are left out if `is_quiet`.
-class Quiet {
+class Quiet : NonCopyable {
  public:
   explicit Quiet(bool is_quiet);
   ~Quiet();
-  Quiet(const Quiet&) = delete;
-  Quiet& operator=(const Quiet&) = delete;
 };
 
 /// One line "spiraltorch: …" on standard error, whatever the message holds.
@@ -42,12 +41,10 @@ void complain(std::string_view message);
 [[nodiscard]] std::size_t line_width(int descriptor);
 
 /// While it lives, what libraries write to standard error is dropped.
-class Silence {
+class Silence : NonCopyable {
  public:
   Silence();
   ~Silence();
-  Silence(const Silence&) = delete;
-  Silence& operator=(const Silence&) = delete;
 
  private:
   std::unique_lock<std::mutex> alone_;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "base/non_copyable.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
 #include "embed/goal.hpp"
@@ -16,12 +17,9 @@
 namespace spiraltorch::command {
 namespace {
 
-class Display {
+class Display : NonCopyable {
  public:
-  Display() = default;
   ~Display() { note(line_.close()); }
-  Display(const Display&) = delete;
-  Display& operator=(const Display&) = delete;
 
   // False where nobody reads it.
   bool show(const EmbeddingProgress& p) {

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "base/non_copyable.hpp"
 #include "command/commands.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
@@ -16,7 +17,7 @@ namespace {
 
 // Warnings of the library as lines like the others, until the last command ends. Each is printed
 // once, though a command may train several times.
-class Warnings {
+class Warnings : NonCopyable {
  public:
   Warnings() {
     const std::lock_guard lock(mutex);
@@ -28,8 +29,6 @@ class Warnings {
     const std::lock_guard lock(mutex);
     if (--running == 0) set_warning_handler(former);
   }
-  Warnings(const Warnings&) = delete;
-  Warnings& operator=(const Warnings&) = delete;
 
  private:
   static std::set<std::string>& printed() {

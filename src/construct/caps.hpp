@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/aligned.hpp"
+#include "base/non_copyable.hpp"
 #include "construct/kernels.hpp"
 
 // The geometry of the construction. A point v of the unit ball is no farther from u than the
@@ -77,16 +78,13 @@ void for_each_lane(std::uint32_t mask, std::int64_t first, const F& visit) {
 }
 
 /// Directions with two thresholds each, in the blocks that `Kernels::compare` reads.
-class CapBlocks {
+class CapBlocks : NonCopyable {
  public:
   static constexpr float kNever = -9;  ///< a threshold that no chord is below, whatever the slack
   static constexpr float kAlways = 9;
 
   CapBlocks(std::int64_t dim, std::int64_t capacity)
       : dim_(dim), data_(memory_.at_least((capacity / kLanes + 1) * kLanes * (dim + 2))) {}
-  CapBlocks(const CapBlocks&) = delete;
-  CapBlocks& operator=(const CapBlocks&) = delete;
-  ~CapBlocks() = default;
 
   [[nodiscard]] std::int64_t dim() const { return dim_; }
   /// Coordinate k is at `centre(i)[k * kLanes]`.

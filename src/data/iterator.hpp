@@ -6,6 +6,7 @@
 #include <optional>
 #include <thread>
 
+#include "base/non_copyable.hpp"
 #include "base/per_process.hpp"
 #include "data/batches.hpp"
 
@@ -13,12 +14,10 @@ namespace spiraltorch {
 namespace data {
 
 /// One thread that makes batches ahead of the consumer into a queue of `depth`.
-class Prefetcher {
+class Prefetcher : NonCopyable {
  public:
   Prefetcher(std::unique_ptr<BatchMaker> maker, std::int64_t depth);
   ~Prefetcher();
-  Prefetcher(const Prefetcher&) = delete;
-  Prefetcher& operator=(const Prefetcher&) = delete;
   [[nodiscard]] std::optional<Batch> next();
   void close() noexcept;
 

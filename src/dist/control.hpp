@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "dist/line.hpp"
 
 namespace spiraltorch::distributed {
@@ -16,13 +17,11 @@ namespace spiraltorch::distributed {
 /// Detects whether the other ranks are alive, which neither MPI nor NCCL reports. A thread of each
 /// rank sends its state to rank 0 five times a second, and rank 0 replies with the group's. No
 /// tensor data travel here.
-class Control {
+class Control : NonCopyable {
  public:
   /// `lines` are those of a Rendezvous.
   Control(int rank, std::vector<Line> lines);
   ~Control();
-  Control(const Control&) = delete;
-  Control& operator=(const Control&) = delete;
 
   /// This rank begins its next transfer.
   void count() noexcept { ++begun_; }

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "dist/transport.hpp"
 #include "runtime/packet.hpp"
 #include "runtime/peers.hpp"
@@ -31,13 +32,11 @@ struct Membership {
 ///
 /// All that ranks do together stands in `together`. Transfers within it are not compared, so every
 /// rank makes the same ones. A transfer that fails throws DeviceError, and so does each later one.
-class Group {
+class Group : NonCopyable {
  public:
   /// A single rank needs no transport.
   Group(Membership member, std::unique_ptr<Control> control, std::unique_ptr<Transport> transport);
   ~Group();
-  Group(const Group&) = delete;
-  Group& operator=(const Group&) = delete;
 
   [[nodiscard]] const Membership& member() const noexcept { return member_; }
   [[nodiscard]] int rank() const noexcept { return member_.seat.rank; }

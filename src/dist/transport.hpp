@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
 #include "dist/mpi/plugin.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 
@@ -23,12 +24,9 @@ struct Parcel {
 /// A library that moves data between ranks. No call waits for another rank: a call begins one
 /// operation, as the constructor does, and `is_done` tells of its end. Buffers lie in `memory`.
 /// Counts are those of words of 32 bits. What the library refuses is a DeviceError.
-class Transport {
+class Transport : NonCopyable {
  public:
-  Transport() = default;
   virtual ~Transport() = default;
-  Transport(const Transport&) = delete;
-  Transport& operator=(const Transport&) = delete;
 
   [[nodiscard]] virtual std::string_view name() const = 0;
   [[nodiscard]] virtual DeviceId memory() const = 0;

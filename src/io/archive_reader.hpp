@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
 
@@ -37,11 +38,9 @@ struct ArchiveBytes {
 };
 
 /// The files of an archive in their stored order, without folders.
-class Archive {
+class Archive : NonCopyable {
  public:
   virtual ~Archive() = default;
-  Archive(const Archive&) = delete;
-  Archive& operator=(const Archive&) = delete;
 
   [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
   /// Names of the links in a tar archive, which have no bytes of their own.

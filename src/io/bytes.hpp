@@ -9,6 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch::io {
 
 /// The size of the chunks in which bytes are read and decompressed.
@@ -19,12 +21,9 @@ inline constexpr std::size_t kHead = std::size_t{1} << 16;
 inline constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 /// A stream of bytes, read in chunks.
-class ByteSource {
+class ByteSource : NonCopyable {
  public:
-  ByteSource() = default;
   virtual ~ByteSource() = default;
-  ByteSource(const ByteSource&) = delete;
-  ByteSource& operator=(const ByteSource&) = delete;
   /// The next chunk, valid until the next call. It is empty at the end, and only there.
   virtual std::string_view next() = 0;
 };
@@ -74,15 +73,13 @@ class Lookahead final : public ByteSource {
 };
 
 /// A file that is read by offset, from several threads at once.
-class File {
+class File : NonCopyable {
  public:
   /// `io` where it cannot be opened, or is no regular file. `op` is a literal.
   File(const char* op, std::string path);
   /// Copies `from` into an anonymous temporary file.
   File(const char* op, ByteSource& from);
   ~File();
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
 
   /// Up to `bytes` bytes; fewer only at the end.
   std::size_t read(std::uint64_t offset, char* to, std::size_t bytes) const;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/non_copyable.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -97,12 +98,9 @@ using namespace std::string_view_literals;
 constexpr std::size_t kUtfHead = 4;
 
 // Appends UTF-8 for as much of `in` as possible. It stops before a truncated or invalid sequence.
-class Decoder {
+class Decoder : NonCopyable {
  public:
-  Decoder() = default;
   virtual ~Decoder() = default;
-  Decoder(const Decoder&) = delete;
-  Decoder& operator=(const Decoder&) = delete;
   virtual std::size_t decode(std::string_view in, std::string& out) = 0;
 };
 

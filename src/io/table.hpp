@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "io/delimiter.hpp"
 #include "spiraltorch/base/error.hpp"
 
@@ -59,12 +60,9 @@ struct Skipped {
 /// A stream of records, whatever the file's format. A CSV table yields all its records, and the
 /// caller decides whether the first is a header. If the format names its columns (`names`), cell i
 /// of every record belongs to name i.
-class Table {
+class Table : NonCopyable {
  public:
-  Table() = default;
   virtual ~Table();
-  Table(const Table&) = delete;
-  Table& operator=(const Table&) = delete;
 
   /// Advances to the next record; false at the end. FormatError for malformed input.
   virtual bool next() = 0;

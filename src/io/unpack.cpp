@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -31,12 +32,9 @@ struct Step {
   std::string_view fault{};
 };
 
-class Method {
+class Method : NonCopyable {
  public:
-  Method() = default;
   virtual ~Method() = default;
-  Method(const Method&) = delete;
-  Method& operator=(const Method&) = delete;
   virtual Step step(std::string_view in, std::span<char> out, bool last) = 0;
 };
 

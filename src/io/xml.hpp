@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
 #include "io/bytes.hpp"
 #include "io/table.hpp"
 
@@ -58,7 +59,7 @@ class XmlEvents {
 
 /// Parses a document in chunks. Internal entities are expanded up to expat's amplification limit,
 /// and external ones are never opened.
-class XmlReader {
+class XmlReader : NonCopyable {
  public:
   /// The limit on the nesting of elements.
   static constexpr std::int64_t kDeepest = 10'000;
@@ -68,8 +69,6 @@ class XmlReader {
   XmlReader(const char* op, std::string path, std::unique_ptr<ByteSource> bytes,
             const TableOptions& options, XmlEvents& events);
   ~XmlReader();
-  XmlReader(const XmlReader&) = delete;
-  XmlReader& operator=(const XmlReader&) = delete;
 
   /// Parses the next chunk; false at the end. FormatError for XML that is not well-formed, a tag
   /// longer than `TableOptions::longest`, or nesting deeper than `kDeepest`.

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "base/per_process.hpp"
 #include "base/process_limits.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -89,14 +90,10 @@ void wait_for_change(std::atomic<T>& value, T old) {
 // claim. Errors are kept, never thrown on a worker; the first one closes what is not yet claimed.
 // The caller's InterruptScope is asked on the caller alone: workers wake it where it waits for
 // them.
-class Pool {
+class Pool : NonCopyable {
   struct Closed {};  // ends a task whose results nobody wants
 
  public:
-  Pool() = default;
-  Pool(const Pool&) = delete;
-  Pool& operator=(const Pool&) = delete;
-
   // Ends the workers; the next run starts new ones.
   void stop() {
     stop_.store(true);

@@ -4,13 +4,14 @@
 #include <functional>
 #include <utility>
 
+#include "base/non_copyable.hpp"
 #include "runtime/packet.hpp"
 
 namespace spiraltorch {
 
 /// While it lives, several processes launch the same kernel on equal operands. A kernel that
 /// supports it computes one part, and gathers the others' results.
-class Peers {
+class Peers : NonCopyable {
  public:
   using Gather = std::function<Packets(const Packet& own)>;
 
@@ -20,8 +21,6 @@ class Peers {
         gather(std::move(from_all)),
         outer_(std::exchange(slot(), this)) {}
   ~Peers() { slot() = outer_; }
-  Peers(const Peers&) = delete;
-  Peers& operator=(const Peers&) = delete;
 
   /// Takes this thread's peers, or null. Only the first kernel gets them, since an interrupt
   /// handler may launch another.

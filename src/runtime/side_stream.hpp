@@ -5,17 +5,15 @@
 #include <functional>
 #include <memory>
 
+#include "base/non_copyable.hpp"
 #include "runtime/offer.hpp"
 #include "spiraltorch/runtime/buffer.hpp"
 
 namespace spiraltorch {
 
-class SideStream {
+class SideStream : NonCopyable {
  public:
-  SideStream() = default;
   virtual ~SideStream() = default;
-  SideStream(const SideStream&) = delete;
-  SideStream& operator=(const SideStream&) = delete;
 
   /// Makes later work on this stream wait for all that is queued on the main stream.
   virtual void follow() = 0;

@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "search/segmented_tree.hpp"
 #include "search/space.hpp"
 #include "spiraltorch/base/safetensors.hpp"
@@ -17,12 +18,9 @@
 namespace spiraltorch::search {
 
 /// The names of an index's initial points.
-class RowNames {
+class RowNames : NonCopyable {
  public:
-  RowNames() = default;
   virtual ~RowNames() = default;
-  RowNames(const RowNames&) = delete;
-  RowNames& operator=(const RowNames&) = delete;
   /// The row of a name, or −1.
   [[nodiscard]] virtual std::int64_t find(std::string_view name) const = 0;
   /// The names in the order of rows.

@@ -6,6 +6,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -24,10 +25,7 @@ struct GraphEdge {
   std::shared_ptr<TensorImpl> leaf;
 };
 
-struct GraphNode {
-  GraphNode() = default;
-  GraphNode(const GraphNode&) = delete;
-  GraphNode& operator=(const GraphNode&) = delete;
+struct GraphNode : NonCopyable {
   ~GraphNode() { release(); }
 
   // Passes of several threads may go through one node: each reads it between `enter`, which fails
@@ -143,7 +141,7 @@ void accumulate(std::optional<Tensor>& sum, Tensor part) {
 }
 
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
-class Pass {
+class Pass : NonCopyable {
  public:
   explicit Pass(GraphNode* root) {
     try {
@@ -154,8 +152,6 @@ class Pass {
     }
   }
   ~Pass() { leave(frees_); }
-  Pass(const Pass&) = delete;
-  Pass& operator=(const Pass&) = delete;
 
   void run(Tensor gradient) {
     at_node_.resize(order_.size());

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/long_call.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/one_thread.hpp"
@@ -24,7 +25,7 @@ struct Evaluation {
 };
 
 // Keeps a module in evaluation mode while it lives, also if several threads evaluate it.
-class Evaluated {
+class Evaluated : NonCopyable {
  public:
   explicit Evaluated(nn::Module& module) : module_(&module) {
     const auto turn = door().take_turn();
@@ -40,8 +41,6 @@ class Evaluated {
     }
   }
   ~Evaluated() { leave(); }
-  Evaluated(const Evaluated&) = delete;
-  Evaluated& operator=(const Evaluated&) = delete;
   /// Restores the flags. It throws what an overridden `train` throws.
   void put_back() {
     const auto turn = door().take_turn();

@@ -5,6 +5,7 @@
 #include <memory>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/nn/module.hpp"
 #include "spiraltorch/tensor/tensor.hpp"
@@ -35,13 +36,11 @@ class RandomStream {
 [[nodiscard]] nn::ModulePtr stream_dropout(double p, std::shared_ptr<RandomStream> random);
 
 /// A new model that draws from a stream of its own while this object lives.
-class SeededTableModel {
+class SeededTableModel : NonCopyable {
  public:
   SeededTableModel(const dataset::TableEncoding& encoding, const TableModelOptions& options,
                    std::uint64_t seed)
       : model_(new TableModel(encoding, options, std::make_shared<RandomStream>(seed))) {}
-  SeededTableModel(const SeededTableModel&) = delete;
-  SeededTableModel& operator=(const SeededTableModel&) = delete;
   ~SeededTableModel() { model_->seeded_.reset(); }
 
   [[nodiscard]] const std::shared_ptr<TableModel>& model() const noexcept { return model_; }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -27,11 +28,9 @@ Tensor checked_result(std::string_view label, const Tensor& x,
 
 thread_local int running_traces = 0;
 
-struct Tracing {
+struct Tracing : NonCopyable {
   Tracing() { ++running_traces; }
   ~Tracing() { --running_traces; }
-  Tracing(const Tracing&) = delete;
-  Tracing& operator=(const Tracing&) = delete;
 };
 
 // Writes only to what has changed: a live graph may have read the others.

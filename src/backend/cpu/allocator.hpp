@@ -3,6 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch::cpu {
 
 /// Memory aligned to 64 bytes. Blocks of a MiB and more are kept for reuse after release (up to a
@@ -17,13 +19,11 @@ std::size_t trim();
 [[nodiscard]] std::size_t whole_memory();
 
 /// Memory of one call.
-class Temporary {
+class Temporary : NonCopyable {
  public:
   explicit Temporary(std::int64_t floats)
       : bytes_(static_cast<std::size_t>(floats) * sizeof(float)), data_(allocate(bytes_)) {}
   ~Temporary() { release(data_, bytes_); }
-  Temporary(const Temporary&) = delete;
-  Temporary& operator=(const Temporary&) = delete;
   [[nodiscard]] float* get() const { return static_cast<float*>(data_); }
 
  private:

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "backend/cpu/simd/select.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/rank/call.hpp"
 #include "spiraltorch/rank/cpu_layout.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -21,7 +22,7 @@
 namespace spiraltorch::cpu {
 
 /// Subnormal numbers count as what they are while this lives, whatever the caller's mode.
-class GradualUnderflow {
+class GradualUnderflow : NonCopyable {
  public:
 #if defined(__SSE__)
   GradualUnderflow() : saved_(_mm_getcsr()) { _mm_setcsr(saved_ & ~0x8040U); }
@@ -34,8 +35,6 @@ class GradualUnderflow {
   ~GradualUnderflow() {}
 #endif
  public:
-  GradualUnderflow(const GradualUnderflow&) = delete;
-  GradualUnderflow& operator=(const GradualUnderflow&) = delete;
 };
 
 /// Runs launches on the pool, each task once, and records them. A worker is a slot of scratch: no

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/device.hpp"
 
 namespace spiraltorch::gpu {
@@ -74,12 +75,8 @@ struct Binding {
 
 /// One GPU with its memory and its in-order queue. It is opened on first use and stays open until
 /// the process ends. Calls from several threads are serialised.
-class Device {
+class Device : NonCopyable {
  public:
-  Device() = default;
-  Device(const Device&) = delete;
-  Device& operator=(const Device&) = delete;
-
   /// The device of a type that was registered with `serve`; throws `device` if it cannot be used.
   [[nodiscard]] static Device& get(DeviceId id, std::string_view op);
   using Find = Device& (*)(int index, std::string_view op);
@@ -106,7 +103,6 @@ class Device {
   void pretend(const Limits& limits) noexcept { limits_ = limits; }
 
  protected:
-  ~Device() = default;
   Limits limits_;
 };
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "backend/gpu/device.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
@@ -44,13 +45,11 @@ inline void set_kernel(KernelTable& table, OpId op, Kernel kernel) {
 
 /// Temporary device memory. The queue runs in order, so it may be given back while work on it is
 /// pending.
-class Scratch {
+class Scratch : NonCopyable {
  public:
   Scratch(Device& device, std::uint64_t bytes)
       : device_(device), block_(device.allocate(bytes)), bytes_(bytes) {}
   ~Scratch() { device_.release(block_); }
-  Scratch(const Scratch&) = delete;
-  Scratch& operator=(const Scratch&) = delete;
   [[nodiscard]] Block& block() const noexcept { return *block_; }
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
 

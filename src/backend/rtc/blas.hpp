@@ -6,6 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch::rtc {
 
 /// c = a·b of column-major matrices without gaps, as BLAS names them: c is (m, n).
@@ -28,12 +30,9 @@ struct Gemm {
 };
 
 /// A vendor's matrix products. Callers hold the device's lock, with its context current.
-class Blas {
+class Blas : NonCopyable {
  public:
-  Blas() = default;
   virtual ~Blas() = default;
-  Blas(const Blas&) = delete;
-  Blas& operator=(const Blas&) = delete;
 
   struct Outcome {
     bool is_enqueued = false;

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "backend/rtc/calls.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/device_caps.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -18,12 +19,9 @@ namespace spiraltorch::rtc {
 
 /// CUDA or HIP on this machine: the driver, opened at run time. What the two do not have in common
 /// stands in one file each.
-class Platform {
+class Platform : NonCopyable {
  public:
-  Platform() = default;
   virtual ~Platform() = default;
-  Platform(const Platform&) = delete;
-  Platform& operator=(const Platform&) = delete;
 
   /// Opens the driver on first use, and caches it. Without one it returns null and the reason. A
   /// child that is forked afterwards cannot use the driver.
@@ -60,7 +58,7 @@ class Platform {
 };
 
 /// Makes a device's context current for its lifetime.
-class InContext {
+class InContext : NonCopyable {
  public:
   InContext(const Platform& platform, void* context) noexcept
       : platform_(platform), failed_(platform.enter(context, &former_)) {}
@@ -69,8 +67,6 @@ class InContext {
   }
   /// The driver's error code; 0 for success.
   [[nodiscard]] int failed() const noexcept { return failed_; }
-  InContext(const InContext&) = delete;
-  InContext& operator=(const InContext&) = delete;
 
  private:
   const Platform& platform_;

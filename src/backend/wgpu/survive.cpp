@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "backend/wgpu/native.hpp"
+#include "base/non_copyable.hpp"
 
 // A Rust panic ends in abort(), and POSIX lets a SIGABRT handler jump out of it. These panics come
 // after the library's functions have returned, so no lock is held.
@@ -81,7 +82,7 @@ void on_abort(int) {
   is_passed_on = false;
 }
 
-class Guard {
+class Guard : NonCopyable {
  public:
   explicit Guard(sigjmp_buf& back) {
     way_back = &back;
@@ -105,8 +106,6 @@ class Guard {
     // a handler that was set meanwhile stays
     if (found.sa_handler != on_abort) sigaction(SIGABRT, &found, nullptr);
   }
-  Guard(const Guard&) = delete;
-  Guard& operator=(const Guard&) = delete;
 };
 
 // A panic unwinds only if it finds an exception handler.

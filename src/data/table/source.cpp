@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/non_copyable.hpp"
+
 namespace spiraltorch::table {
 namespace {
 
@@ -47,11 +49,9 @@ class TableSource final : public SampleSource {
   }
 
  private:
-  struct Records {
+  struct Records : NonCopyable {
     Records(const RecordStore& store, const Rows& numbers)
         : count(std::ssize(numbers)), size(store.record()), first(store.gather(numbers, held)) {}
-    Records(const Records&) = delete;
-    Records& operator=(const Records&) = delete;
     [[nodiscard]] const char* at(std::int64_t i) const {
       return first + static_cast<std::size_t>(i) * size;
     }

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "embed/train/schedule.hpp"
 #include "embed/wide_points.hpp"
 #include "spiraltorch/embed/embedding.hpp"
@@ -30,12 +31,9 @@ struct EmbeddingTable {
 /// What `HierarchyEmbedding` runs, whatever the goal: starting points, then one call an epoch. Only
 /// the table and the number of an epoch go from one epoch to the next, so that a training stops,
 /// is saved and goes on anywhere. Equal tables and numbers give equal bits.
-class EpochTraining {
+class EpochTraining : NonCopyable {
  public:
-  EpochTraining() = default;
   virtual ~EpochTraining() = default;
-  EpochTraining(const EpochTraining&) = delete;
-  EpochTraining& operator=(const EpochTraining&) = delete;
 
   [[nodiscard]] virtual DeviceId device() const = 0;  ///< where the table lies
   [[nodiscard]] virtual std::int64_t epochs() const = 0;

@@ -6,21 +6,20 @@
 #include <atomic>
 #include <string_view>
 
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch {
 
 /// Allows one change of an embedding at a time, since a second would start from a half-finished
 /// one.
-class TrainingLock {
+class TrainingLock : NonCopyable {
  public:
   TrainingLock(std::atomic<bool>& taken, std::string_view op) : taken_(taken) {
     require(!taken_.exchange(true), Errc::invalid_value, op,
             "the embedding is being trained: wait for that, or fit a copy");
   }
   ~TrainingLock() { taken_.store(false); }
-  TrainingLock(const TrainingLock&) = delete;
-  TrainingLock& operator=(const TrainingLock&) = delete;
 
  private:
   std::atomic<bool>& taken_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/json.hpp"
+#include "base/non_copyable.hpp"
 #include "base/shown.hpp"
 #include "io/formats.hpp"
 #include "io/graph/formats.hpp"
@@ -23,11 +24,9 @@ namespace {
 // Aliases may expand to so many bytes, or to ten times the file if that is more.
 constexpr std::size_t kMostAliasBytes = std::size_t{1} << 26;
 
-struct YamlEvent : yaml_event_t {
+struct YamlEvent : yaml_event_t, NonCopyable {
   YamlEvent() : yaml_event_t{} {}
   ~YamlEvent() { yaml_event_delete(this); }
-  YamlEvent(const YamlEvent&) = delete;
-  YamlEvent& operator=(const YamlEvent&) = delete;
 
   [[nodiscard]] std::string_view scalar() const {
     return {reinterpret_cast<const char*>(data.scalar.value), data.scalar.length};
@@ -40,7 +39,7 @@ struct YamlEvent : yaml_event_t {
   }
 };
 
-class YamlConverter {
+class YamlConverter : NonCopyable {
  public:
   YamlConverter(const char* op, const std::string& path, Errc code, std::string_view yaml)
       : op_(op), path_(path), code_(code), budget_(std::max(kMostAliasBytes, 10 * yaml.size())) {
@@ -49,8 +48,6 @@ class YamlConverter {
                                  yaml.size());
   }
   ~YamlConverter() { yaml_parser_delete(&parser_); }
-  YamlConverter(const YamlConverter&) = delete;
-  YamlConverter& operator=(const YamlConverter&) = delete;
 
   /// Several documents become a list.
   std::string convert() {

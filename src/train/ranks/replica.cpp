@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
@@ -29,15 +30,13 @@ Tensor piece_of(const Tensor& flat, std::size_t offset, const Tensor& like) {
 }
 
 // While it lives, ranks with equal seeds draw different dropout masks.
-class OwnRandomNumbers {
+class OwnRandomNumbers : NonCopyable {
  public:
   explicit OwnRandomNumbers(int rank)
       : salt_(static_cast<std::uint64_t>(rank) * 0x9E3779B97F4A7C15U) {
     turn();
   }
   ~OwnRandomNumbers() { turn(); }
-  OwnRandomNumbers(const OwnRandomNumbers&) = delete;
-  OwnRandomNumbers& operator=(const OwnRandomNumbers&) = delete;
 
  private:
   void turn() const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/aligned.hpp"
+#include "base/non_copyable.hpp"
 #include "embed/train/schedule.hpp"
 #include "embed/train/tiles/kernels.hpp"
 #include "embed/train/tiles/plan.hpp"
@@ -19,11 +20,9 @@ namespace spiraltorch::tiles {
 /// takes one step. Forces are summed in a fixed order, so the result is deterministic for any
 /// number of threads.
 template <class T>
-class Engine {
+class Engine : NonCopyable {
  public:
   Engine(const TrainingLinks& links, std::int64_t dim, std::int64_t draws);
-  Engine(const Engine&) = delete;
-  Engine& operator=(const Engine&) = delete;
 
   /// Changes a (nodes, dim) table in place; returns the sum of ℓ over all pairs.
   [[nodiscard]] double run(T* table, const Epoch& epoch);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/aligned.hpp"
+#include "base/non_copyable.hpp"
 #include "embed/train/tiles/kernels.hpp"
 #include "embed/train/tiles/partition.hpp"
 
@@ -32,14 +33,12 @@ struct Epoch {
 
 /// A table's rows by position, as kernels read them, and the sums of their forces.
 template <class T>
-class Points {
+class Points : NonCopyable {
  public:
   /// `rows` says where the table has each position of `partition`. Points that are to move
   /// need `sizes`, those of all positions' subtrees.
   Points(std::span<const std::int32_t> rows, std::int64_t dim,
          std::span<const std::int32_t> sizes = {}, Partition partition = {});
-  Points(const Points&) = delete;
-  Points& operator=(const Points&) = delete;
 
   /// All points, padded to a whole tile.
   [[nodiscard]] const Rows<T>& all() const noexcept { return points_; }
