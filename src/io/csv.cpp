@@ -170,12 +170,6 @@ bool CsvTable::is_blank() const noexcept {
   return std::all_of(cells_.begin(), cells_.end(), blank);
 }
 
-std::string_view CsvTable::blanks() const noexcept { return of_numbers_ ? " \t" : " "; }
-
-std::size_t CsvTable::first_cell(std::string_view line) const noexcept {
-  return layout_.runs ? line.find_first_not_of(blanks()) : 0;
-}
-
 std::size_t CsvTable::cell_end(std::string_view line, std::size_t begin) const noexcept {
   if (layout_.runs) return std::min(line.find_first_of(blanks(), begin), line.size());
   const std::size_t end = layout_.delimiter == '\0' ? kNone : line.find(layout_.delimiter, begin);

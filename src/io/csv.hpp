@@ -46,8 +46,10 @@ class CsvTable final : public Table {
   void split(std::string_view line);
   void split_quoted();
   /// The characters that separate cells when runs of delimiters count as one.
-  [[nodiscard]] std::string_view blanks() const noexcept;
-  [[nodiscard]] std::size_t first_cell(std::string_view line) const noexcept;
+  [[nodiscard]] std::string_view blanks() const noexcept { return of_numbers_ ? " \t" : " "; }
+  [[nodiscard]] std::size_t first_cell(std::string_view line) const noexcept {
+    return layout_.runs ? line.find_first_not_of(blanks()) : 0;
+  }
   [[nodiscard]] std::size_t cell_end(std::string_view line, std::size_t begin) const noexcept;
   [[nodiscard]] std::size_t next_cell(std::string_view line, std::size_t end) const noexcept;
   [[nodiscard]] std::size_t opening_quote(std::size_t begin);

@@ -170,10 +170,6 @@ void LineReader::check_text(std::size_t from) const {
               " of the file, expected UTF-8 text"));
 }
 
-std::string LineReader::place() const {
-  return text(path_, path_.empty() ? "" : ", ", "line ", number_);
-}
-
 std::string LineReader::where() const { return text(place(), ", '", shown(line_), "'"); }
 
 void LineReader::refuse(std::string_view message) const {

@@ -54,7 +54,9 @@ class LineReader {
   /// has a NUL.
   void check_text(std::size_t from = 0) const;
   /// "edges.csv, line 7": for messages.
-  [[nodiscard]] std::string place() const;
+  [[nodiscard]] std::string place() const {
+    return text(path_, path_.empty() ? "" : ", ", "line ", number_);
+  }
   /// Like `place`, followed by the beginning of the line.
   [[nodiscard]] std::string where() const;
   [[noreturn]] void refuse(std::string_view message) const;

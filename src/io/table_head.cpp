@@ -83,12 +83,6 @@ bool TableHead::next() {
   return true;
 }
 
-Place TableHead::place() const noexcept { return at_ == 0 ? Place{} : rows_[at_ - 1].place; }
-
-std::string_view TableHead::record() const noexcept {
-  return at_ == 0 ? std::string_view{} : line(at_ - 1);
-}
-
 Cell TableHead::cell(std::size_t row, std::size_t column) const noexcept {
   const Row& stored = rows_[row];
   if (column >= stored.cells.size()) return kAbsent;

@@ -49,8 +49,12 @@ class TableHead final : public Table {
   }
   [[nodiscard]] std::string_view format() const noexcept override { return format_; }
   [[nodiscard]] char delimiter() const noexcept override { return delimiter_; }
-  [[nodiscard]] Place place() const noexcept override;
-  [[nodiscard]] std::string_view record() const noexcept override;
+  [[nodiscard]] Place place() const noexcept override {
+    return at_ == 0 ? Place{} : rows_[at_ - 1].place;
+  }
+  [[nodiscard]] std::string_view record() const noexcept override {
+    return at_ == 0 ? std::string_view{} : line(at_ - 1);
+  }
 
   [[nodiscard]] std::size_t rows() const noexcept { return rows_.size(); }
   /// Whether the table has no further records.

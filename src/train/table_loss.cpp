@@ -38,19 +38,6 @@ TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<dou
   inner_ = std::make_unique<nn::CrossEntropy>(class_weights_);
 }
 
-Tensor TableLoss::forward(const Tensor& prediction, const Tensor& target) const {
-  return inner_->forward(scaled(prediction), scaled(target));
-}
-
-nn::LossResult TableLoss::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
-  return rescaled(inner_->value_and_gradient(scaled(prediction), scaled(target)), target, nullptr);
-}
-
-nn::LossResult TableLoss::weighted(const Tensor& prediction, const Tensor& target,
-                                   const Tensor& weight) const {
-  return rescaled(inner_->weighted(scaled(prediction), scaled(target), weight), target, &weight);
-}
-
 nn::LossResult TableLoss::rescaled(nn::LossResult result, const Tensor& target,
                                    const Tensor* weight) const {
   double factor = unit_;

@@ -27,11 +27,18 @@ class TableLoss final : public nn::Loss {
   TableLoss(const dataset::EncodedTarget& target, const std::vector<double>& weights,
             std::int64_t rows, bool balanced);
 
-  [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;
+  [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override {
+    return inner_->forward(scaled(prediction), scaled(target));
+  }
   [[nodiscard]] nn::LossResult value_and_gradient(const Tensor& prediction,
-                                                  const Tensor& target) const override;
+                                                  const Tensor& target) const override {
+    return rescaled(inner_->value_and_gradient(scaled(prediction), scaled(target)), target,
+                    nullptr);
+  }
   [[nodiscard]] nn::LossResult weighted(const Tensor& prediction, const Tensor& target,
-                                        const Tensor& weight) const override;
+                                        const Tensor& weight) const override {
+    return rescaled(inner_->weighted(scaled(prediction), scaled(target), weight), target, &weight);
+  }
   [[nodiscard]] std::string repr() const override { return "TableLoss(" + inner_->repr() + ")"; }
   [[nodiscard]] const std::vector<double>& class_weights() const { return class_weights_; }
 

@@ -68,8 +68,6 @@ double TransportPlan::step() {
   return most;
 }
 
-void TransportPlan::start(const std::vector<Numbers>& potentials) { potentials_ = potentials; }
-
 std::vector<TransportPlan::Numbers> TransportPlan::potentials() const {
   std::vector<Numbers> out = potentials_;
   for (Numbers& potential : out) {

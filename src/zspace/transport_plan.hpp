@@ -19,7 +19,7 @@ class TransportPlan {
   TransportPlan(const SoftCosts& costs, const std::vector<Numbers>& masses, const Numbers& factors);
 
   /// Set the initial potentials, and get those of the solution, in units of the cost.
-  void start(const std::vector<Numbers>& potentials);
+  void start(const std::vector<Numbers>& potentials) { potentials_ = potentials; }
   [[nodiscard]] std::vector<Numbers> potentials() const;
   /// Solves with ε-scaling, from `first` down to `last`, until the unmatched mass is below
   /// `enough`.

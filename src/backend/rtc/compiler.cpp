@@ -114,8 +114,6 @@ Compiler::Compiler(DeviceType type, Library library) : type_(type), library_(std
   if (list(known_.data()) != 0) known_.clear();
 }
 
-std::string Compiler::version() const { return text(major_, '.', minor_); }
-
 std::string Compiler::key() const {
   std::string out = text(type_ == DeviceType::hip ? "hipRTC " : "NVRTC ", version());
   for (const char* option : options_) out.append(" ").append(option);

@@ -25,7 +25,7 @@ class Compiler {
                                             std::string& reason);
 
   /// "13.0".
-  [[nodiscard]] std::string version() const;
+  [[nodiscard]] std::string version() const { return text(major_, '.', minor_); }
   /// The version and options, as part of a cached kernel's key.
   [[nodiscard]] std::string key() const;
 

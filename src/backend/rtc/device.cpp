@@ -196,8 +196,6 @@ void* Device::stream() const noexcept {
   return scope == nullptr ? nullptr : scope->stream();
 }
 
-void Device::wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream())); }
-
 // Work may still use what goes.
 void Device::shed(std::uint64_t most) {
   for (void* memory : pool_->shed(most, 0)) platform_.calls().release(memory);

@@ -108,7 +108,7 @@ class Device final : public gpu::Device {
   void give_back(std::unique_ptr<Borrowed> block) noexcept;
   void return_finished();   ///< without its lock: hands borrowed blocks back to their owners
   void reclaim_exported();  ///< within its lock: waits for all streams, and reuses the blocks
-  void wait(std::string_view op);
+  void wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream())); }
   void shed(std::uint64_t most);
   /// Throws if a driver call returned an error. If the stream has failed too, the device is marked
   /// as lost.

@@ -72,14 +72,6 @@ std::string words_of(const DriverFailure& failure) {
               ')');
 }
 
-DriverFailure Platform::failure(std::string_view call, int code, DeviceId device) const {
-  return {std::string(name_of(call)), code, error_name(code), device};
-}
-
-std::string Platform::failed(std::string_view call, int code) const {
-  return words_of(failure(call, code, {}));
-}
-
 void Platform::load() {
   const auto take = [this](std::string_view call, auto& function) {
     function = reinterpret_cast<std::remove_reference_t<decltype(function)>>(find(call));

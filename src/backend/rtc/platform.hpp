@@ -32,9 +32,13 @@ class Platform : NonCopyable {
   /// The name of a function as the vendor has it, for messages.
   [[nodiscard]] virtual std::string_view name_of(std::string_view call) const noexcept = 0;
   /// Describes a failed call: its name, its error code and the device.
-  [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const;
+  [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const {
+    return {std::string(name_of(call)), code, error_name(code), device};
+  }
   /// The same as a message.
-  [[nodiscard]] std::string failed(std::string_view call, int code) const;
+  [[nodiscard]] std::string failed(std::string_view call, int code) const {
+    return words_of(failure(call, code, {}));
+  }
   [[nodiscard]] virtual DeviceCaps describe(int index) const = 0;
 
   /// The device's context: opened once, made the thread's for each use. 0 means success.

@@ -43,10 +43,6 @@ void Feeder::set(std::atomic<bool>& flag) {
   changed_.notify_one();
 }
 
-void Feeder::wake() {
-  if (!is_wanted_.load()) set(is_wanted_);
-}
-
 void Feeder::run(const std::function<void()>& look) {
   int quiet = kQuietLooks;
   while (!is_stopped_.load()) {

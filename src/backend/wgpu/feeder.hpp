@@ -15,7 +15,9 @@ class Feeder {
  public:
   /// Calls `look` at short intervals between `wake` and `rest`, and `at_exit` last. Neither throws.
   void start(std::function<void()> look, std::function<void()> at_exit);
-  void wake();
+  void wake() {
+    if (!is_wanted_.load()) set(is_wanted_);
+  }
   void rest() noexcept { is_wanted_.store(false); }
   /// Enables or disables `start`, for tests that count submissions.
   static void allow(bool allowed) noexcept;

@@ -49,10 +49,6 @@ RangeIndex::RangeIndex(const Points& points, std::size_t dim)
   for (std::int32_t root = 0; root < kTrees; ++root) fill(root, by_tree[at(root)]);
 }
 
-std::span<const double> RangeIndex::row(std::int32_t node) const {
-  return points_.rows.subspan(at(node) * dim_, dim_);
-}
-
 std::int32_t RangeIndex::root_for(std::int32_t node) const {
   return std::clamp(std::ilogb(points_.inverse_gaps[at(node)]) / 3, 0, kTrees - 1);
 }
@@ -242,11 +238,6 @@ void FixedPoints::orders(const Point& from, const Tiles& tiles, std::vector<doub
     for (std::size_t i = 0; i < kTile; ++i) sums[i] = sums[i] * tiles.inverses[begin + i] / gap;
     std::ranges::copy(sums, out.begin() + static_cast<std::ptrdiff_t>(begin));
   }
-}
-
-// Euclidean space gets no index, since most nodes would count as near.
-void FixedPoints::build_index() {
-  if (!flat_) index_.emplace(RangeIndex::Points{rows_, inverse_, reaches_, is_placed_}, at(dim_));
 }
 
 void FixedPoints::find_within(const Point& from, double limit, double reaches,

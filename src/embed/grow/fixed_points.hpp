@@ -51,7 +51,9 @@ class RangeIndex {
     std::vector<std::int32_t> nodes{};  // the nodes of a leaf box
   };
 
-  [[nodiscard]] std::span<const double> row(std::int32_t node) const;
+  [[nodiscard]] std::span<const double> row(std::int32_t node) const {
+    return points_.rows.subspan(at(node) * dim_, dim_);
+  }
   [[nodiscard]] std::int32_t root_for(std::int32_t node) const;
   std::int32_t add_box(std::int32_t parent);
   void enclose(std::int32_t box, std::int32_t node);
@@ -112,7 +114,10 @@ class FixedPoints {
                    std::vector<std::int32_t>& nodes, std::vector<double>& orders) const;
   /// Builds a spatial index, so that `find_within` no longer scans all nodes. Its results are
   /// unchanged.
-  void build_index();
+  // Euclidean space gets no index, since most nodes would count as near.
+  void build_index() {
+    if (!flat_) index_.emplace(RangeIndex::Points{rows_, inverse_, reaches_, is_placed_}, at(dim_));
+  }
   /// The order between a point and a node, bit-identical to that of `find_within`.
   [[nodiscard]] double order_from(const Point& from, std::int64_t node) const;
   [[nodiscard]] double order(std::int64_t a, std::int64_t b) const;

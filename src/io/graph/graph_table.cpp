@@ -48,10 +48,6 @@ void GraphTable::put(StoredRecord& record, Column column, std::string_view text)
   record.texts[column] = text;
 }
 
-void GraphTable::add_node(std::string_view node, std::string_view label) {
-  put(add(Record::node, node), kLabel, label);
-}
-
 void GraphTable::add_edge(std::string_view node, std::string_view parent, std::string_view relation,
                           std::string_view weight) {
   StoredRecord& reported = add(Record::edge, node);
@@ -65,20 +61,6 @@ void GraphTable::add_child(std::string_view node, std::string_view parent, std::
   put(reported, kParent, parent);
   put(reported, kLabel, label);
 }
-
-void GraphTable::add_label(std::string_view node, std::string_view label) {
-  put(add(Record::label, node), kLabel, label);
-}
-
-void GraphTable::add_synonym(std::string_view node, std::string_view synonym, Record kind) {
-  put(add(kind, node), kLabel, synonym);
-}
-
-void GraphTable::add_definition(std::string_view node, std::string_view definition) {
-  if (!definition.empty()) put(add(Record::definition, node), kLabel, definition);
-}
-
-void GraphTable::remove_node(std::string_view node) { (void)add(Record::removed, node); }
 
 void GraphTable::leave_out(std::string_view what, std::int64_t count) {
   auto& others = skipped_.others;
@@ -101,10 +83,6 @@ void DrawnTable::draw_edge(std::string_view from, std::string_view to, bool dire
   if (!directed) ++undirected_;
   nested_.clear();
   add_edge(from, to, relation, weight);
-}
-
-void DrawnTable::nest_node(std::string_view node, std::string_view outer) {
-  if (edges_ == 0) nested_.emplace_back(node, outer);
 }
 
 bool DrawnTable::read() {

@@ -68,15 +68,23 @@ class GraphTable : public Table {
   virtual bool read() = 0;
 
   // Adds a record. Callers strip white space. Text that is not UTF-8 or has a NUL is an error.
-  void add_node(std::string_view node, std::string_view label = {});
+  void add_node(std::string_view node, std::string_view label = {}) {
+    put(add(Record::node, node), kLabel, label);
+  }
   void add_edge(std::string_view node, std::string_view parent, std::string_view relation = {},
                 std::string_view weight = {});
   /// Adds an edge and the child's label in one record. Parents must be added first.
   void add_child(std::string_view node, std::string_view parent, std::string_view label);
-  void add_label(std::string_view node, std::string_view label);
-  void add_synonym(std::string_view node, std::string_view synonym, Record kind = Record::synonym);
-  void add_definition(std::string_view node, std::string_view definition);
-  void remove_node(std::string_view node);
+  void add_label(std::string_view node, std::string_view label) {
+    put(add(Record::label, node), kLabel, label);
+  }
+  void add_synonym(std::string_view node, std::string_view synonym, Record kind = Record::synonym) {
+    put(add(kind, node), kLabel, synonym);
+  }
+  void add_definition(std::string_view node, std::string_view definition) {
+    if (!definition.empty()) put(add(Record::definition, node), kLabel, definition);
+  }
+  void remove_node(std::string_view node) { (void)add(Record::removed, node); }
 
   /// Counts skipped content for the report, such as "obsolete terms".
   void leave_out(std::string_view what, std::int64_t count = 1);
@@ -116,7 +124,9 @@ class DrawnTable : public GraphTable {
   void draw_edge(std::string_view from, std::string_view to, bool directed,
                  std::string_view relation = {}, std::string_view weight = {});
   /// Records that `node` is nested in `outer`. The caller adds the node itself.
-  void nest_node(std::string_view node, std::string_view outer);
+  void nest_node(std::string_view node, std::string_view outer) {
+    if (edges_ == 0) nested_.emplace_back(node, outer);
+  }
 
  private:
   bool read() final;

@@ -30,14 +30,6 @@ void NestedTable::set_text(Text& of, std::string_view text, std::size_t rank) {
   texts_ += text;
 }
 
-void NestedTable::set_id(std::int32_t node, std::string_view text, std::size_t rank) {
-  set_text(nodes_[static_cast<std::size_t>(node)].id, text, rank);
-}
-
-void NestedTable::set_name(std::int32_t node, std::string_view text, std::size_t rank) {
-  set_text(nodes_[static_cast<std::size_t>(node)].name, text, rank);
-}
-
 // Whether a node repeats its parent, as a block with a single category does. Both are merged.
 bool NestedTable::same_as_parent(const Node& node) const {
   return node.parent != kNoNode &&

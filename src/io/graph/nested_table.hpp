@@ -33,8 +33,12 @@ class NestedTable : public GraphTable {
   /// Removes the last node, which must have no children.
   void drop_node() { nodes_.pop_back(); }
   /// Offers an id or a name for a node. The lowest rank wins, and the first among equal ranks.
-  void set_id(std::int32_t node, std::string_view text, std::size_t rank);
-  void set_name(std::int32_t node, std::string_view text, std::size_t rank);
+  void set_id(std::int32_t node, std::string_view text, std::size_t rank) {
+    set_text(nodes_[static_cast<std::size_t>(node)].id, text, rank);
+  }
+  void set_name(std::int32_t node, std::string_view text, std::size_t rank) {
+    set_text(nodes_[static_cast<std::size_t>(node)].name, text, rank);
+  }
 
   /// Whether the children of an unnamed node move up to its parent. Otherwise it is an error.
   bool skips_unnamed_ = false;

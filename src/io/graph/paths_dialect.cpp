@@ -318,12 +318,6 @@ void split_path(string_view path, const PathDialect& dialect, TextLines& names) 
   }
 }
 
-bool PathShape::rises() const noexcept { return joined > 1 && firsts == joined && lasts < firsts; }
-
-bool PathShape::chained() const noexcept {
-  return longest == 2 ? again > 0 && 2 * again >= firsts : 2 * again > firsts;
-}
-
 PathShape path_shape(const TextLines& lines, const PathDialect& dialect) {
   std::unordered_map<string_view, std::size_t> begins;
   std::unordered_set<string_view> firsts, lasts, below;

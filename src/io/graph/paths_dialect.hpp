@@ -87,9 +87,13 @@ struct PathShape {
   bool first_shared = false;  ///< the first line begins with the same name as another one
 
   /// Whether paths end with the root, as in "dog > mammal", "cat > mammal".
-  [[nodiscard]] bool rises() const noexcept;
+  [[nodiscard]] bool rises() const noexcept {
+    return joined > 1 && firsts == joined && lasts < firsts;
+  }
   /// Whether lines begin where others end, which makes them edges of a graph, not paths.
-  [[nodiscard]] bool chained() const noexcept;
+  [[nodiscard]] bool chained() const noexcept {
+    return longest == 2 ? again > 0 && 2 * again >= firsts : 2 * again > firsts;
+  }
 };
 [[nodiscard]] PathShape path_shape(const TextLines& lines, const PathDialect& dialect);
 

@@ -53,14 +53,6 @@ void TurtleTerms::refuse_next(std::string_view expected) {
                 expected);
 }
 
-void TurtleTerms::take_part(std::string_view stops, std::string& out) {
-  if (!text_.take_until(stops, out, longest_)) refuse_long();
-}
-
-void TurtleTerms::refuse_long() const {
-  table_.refuse(text("a term of more than ", longest_, " bytes"), "a shorter one");
-}
-
 bool TurtleTerms::take_word(std::string_view word) {
   (void)peek();
   for (std::size_t i = 0; i < word.size(); ++i) {

@@ -54,8 +54,12 @@ class TurtleTerms {
   void read_number(std::string& out);
   void read_name(std::string& out);
   void expand(std::string& name);
-  void take_part(std::string_view stops, std::string& out);
-  [[noreturn]] void refuse_long() const;
+  void take_part(std::string_view stops, std::string& out) {
+    if (!text_.take_until(stops, out, longest_)) refuse_long();
+  }
+  [[noreturn]] void refuse_long() const {
+    table_.refuse(text("a term of more than ", longest_, " bytes"), "a shorter one");
+  }
 
   const Table& table_;
   Characters text_;

@@ -150,10 +150,6 @@ Buckets::Buckets(distributed::Group& group, Distribution& kept,
   }
 }
 
-std::span<Buckets::Entry> Buckets::entries_of(const Bucket& bucket) {
-  return std::span(entries_).subspan(bucket.first, bucket.end - bucket.first);
-}
-
 void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bool compresses) {
   const NoGrad guard;
   share_ = share;

@@ -53,7 +53,9 @@ class Buckets {
   [[nodiscard]] Tensor pack(const Bucket& bucket);
   [[nodiscard]] std::function<void()> transfer_of(Bucket& bucket);
   void deliver(Bucket& bucket);
-  [[nodiscard]] std::span<Entry> entries_of(const Bucket& bucket);
+  [[nodiscard]] std::span<Entry> entries_of(const Bucket& bucket) {
+    return std::span(entries_).subspan(bucket.first, bucket.end - bucket.first);
+  }
 
   distributed::Group& group_;
   Distribution& kept_;

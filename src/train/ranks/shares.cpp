@@ -19,10 +19,6 @@ Share::Share(distributed::Group& group, const EpochSource& source, bool shard,
       name_(name),
       is_sharded_(shard && !(source.loader() && data::is_shard(*source.loader()))) {}
 
-std::int64_t Share::steps_of(std::int64_t batches) const {
-  return is_sharded_ ? (batches + group_.ranks() - 1) / group_.ranks() : batches;
-}
-
 NextBatch Share::pass(std::int64_t epoch, std::int64_t done, const Advise& advise) const {
   const auto& loader = source_.loader();
   group_.agree(!is_sharded_ ? "batches of its own"

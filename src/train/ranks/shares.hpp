@@ -39,7 +39,9 @@ class Share {
                 const std::function<Outcome(const Tensor&, const Batch&)>& measure,
                 bool with_inputs, const VisitOutcome& visit, const Advise& advise) const;
   /// The number of steps that this many batches of the source take.
-  [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const;
+  [[nodiscard]] std::int64_t steps_of(std::int64_t batches) const {
+    return is_sharded_ ? (batches + group_.ranks() - 1) / group_.ranks() : batches;
+  }
   /// Whether the ranks take turns at one source. Otherwise each brings its own batches.
   [[nodiscard]] bool is_sharded() const noexcept { return is_sharded_; }
 
