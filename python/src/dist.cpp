@@ -29,27 +29,6 @@ void leave(const Communicator& self, const nb::args& raised) {
   self.close();
 }
 
-void bind_collectives(nb::class_<Communicator>& c) {
-  c.def(
-      "all_reduce",
-      [](const Communicator& self, st::Tensor& tensor, const std::string& op) {
-        self.all_reduce(tensor, op);
-      },
-      "tensor"_a, "op"_a = "sum", Unlocked(),
-      "In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.");
-  c.def(
-      "broadcast",
-      [](const Communicator& self, st::Tensor& tensor, int root) { self.broadcast(tensor, root); },
-      "tensor"_a, "root"_a = 0, Unlocked(), "In place: the tensor of rank `root`.");
-  c.def("all_gather", &Communicator::all_gather, "tensor"_a, Unlocked(),
-        "All ranks' tensors below each other, in the order of the ranks.");
-  c.def("reduce_scatter", &Communicator::reduce_scatter, "tensor"_a, "op"_a = "sum", Unlocked(),
-        "This rank's block of the rows that `all_reduce` would give.");
-  c.def("barrier", &Communicator::barrier, Unlocked(), "Returns once every rank has called it.");
-  c.def("split", &Communicator::split, "color"_a, Unlocked(),
-        "A new group of the ranks that give the same color >= 0, in their order here.");
-}
-
 void bind_communicator(nb::module_& m) {
   nb::class_<Communicator> c(
       m, "Communicator",
@@ -68,7 +47,24 @@ void bind_communicator(nb::module_& m) {
       "Where this rank should keep its model.");
   c.def_prop_ro("bytes_sent", &Communicator::bytes_sent,
                 "What this rank has sent so far; collectives are counted as rings send them.");
-  bind_collectives(c);
+  c.def(
+      "all_reduce",
+      [](const Communicator& self, st::Tensor& tensor, const std::string& op) {
+        self.all_reduce(tensor, op);
+      },
+      "tensor"_a, "op"_a = "sum", Unlocked(),
+      "In place: the 'sum', 'mean', 'max' or 'min' over all ranks, the same bytes on each.");
+  c.def(
+      "broadcast",
+      [](const Communicator& self, st::Tensor& tensor, int root) { self.broadcast(tensor, root); },
+      "tensor"_a, "root"_a = 0, Unlocked(), "In place: the tensor of rank `root`.");
+  c.def("all_gather", &Communicator::all_gather, "tensor"_a, Unlocked(),
+        "All ranks' tensors below each other, in the order of the ranks.");
+  c.def("reduce_scatter", &Communicator::reduce_scatter, "tensor"_a, "op"_a = "sum", Unlocked(),
+        "This rank's block of the rows that `all_reduce` would give.");
+  c.def("barrier", &Communicator::barrier, Unlocked(), "Returns once every rank has called it.");
+  c.def("split", &Communicator::split, "color"_a, Unlocked(),
+        "A new group of the ranks that give the same color >= 0, in their order here.");
   c.def("abort", &Communicator::abort, "reason"_a = "by the program",
         "Makes every rank's present or next call raise.");
   c.def("close", &Communicator::close,

@@ -32,40 +32,6 @@ void def_selection(nb::module_& m, const char* name, const char* first_line) {
       "sorted"_a = true, "nan"_a = "last", help.c_str());
 }
 
-void bind_sharded_queries(nb::module_& m) {
-  def_selection<st::distributed::topk>(m, "topk",
-                                       "The k largest elements of each row of a matrix in shards.");
-  def_selection<st::distributed::midk>(m, "midk",
-                                       "The k central elements of each row of a matrix in shards.");
-  def_selection<st::distributed::bottomk>(
-      m, "bottomk", "The k smallest elements of each row of a matrix in shards.");
-  m.def(
-      "sharded_nearest",
-      [](const st::search::Index* local, GivenPoints points, std::int64_t k,
-         const GivenCommunicator& comm) {
-        const auto requested = points_of("nearest", points);
-        const Unlock unlock;
-        const auto found = st::distributed::nearest(local, requested, k, or_current(comm));
-        return std::pair(found.rows, found.distances);
-      },
-      "local"_a.none(), "points"_a, "k"_a = 10, nb::kw_only(), "comm"_a = nb::none(),
-      "Rows and distances of the k nearest of each point among the indexes of all ranks.\n\n"
-      "Ranks hold consecutive rows, or None. All give the same points, and get the bytes of one "
-      "index.");
-  m.def(
-      "sharded_evaluate",
-      [](const st::HierarchyEmbedding& embedding, const st::Hierarchy& hierarchy,
-         std::optional<std::int64_t> sample, std::uint64_t seed, const std::string& relation,
-         const GivenCommunicator& comm) {
-        return st::distributed::evaluate(embedding, hierarchy, sample, seed, relation,
-                                         or_current(comm));
-      },
-      "embedding"_a, "hierarchy"_a, "sample"_a = nb::none(), "seed"_a = 0, nb::kw_only(),
-      "relation"_a = "ancestors", "comm"_a = nb::none(), Unlocked(),
-      "`embedding.evaluate` where every rank holds the whole embedding, and ranks a part of the "
-      "nodes.");
-}
-
 using GivenShards =
     Given<"spiraltorch.typing.AnyPath | collections.abc.Sequence[spiraltorch.typing.AnyPath]">;
 
@@ -198,7 +164,37 @@ void bind_sharded_embedding(nb::module_& m) {
 }  // namespace
 
 void bind_dist_shards(nb::module_& m) {
-  bind_sharded_queries(m);
+  def_selection<st::distributed::topk>(m, "topk",
+                                       "The k largest elements of each row of a matrix in shards.");
+  def_selection<st::distributed::midk>(m, "midk",
+                                       "The k central elements of each row of a matrix in shards.");
+  def_selection<st::distributed::bottomk>(
+      m, "bottomk", "The k smallest elements of each row of a matrix in shards.");
+  m.def(
+      "sharded_nearest",
+      [](const st::search::Index* local, GivenPoints points, std::int64_t k,
+         const GivenCommunicator& comm) {
+        const auto requested = points_of("nearest", points);
+        const Unlock unlock;
+        const auto found = st::distributed::nearest(local, requested, k, or_current(comm));
+        return std::pair(found.rows, found.distances);
+      },
+      "local"_a.none(), "points"_a, "k"_a = 10, nb::kw_only(), "comm"_a = nb::none(),
+      "Rows and distances of the k nearest of each point among the indexes of all ranks.\n\n"
+      "Ranks hold consecutive rows, or None. All give the same points, and get the bytes of one "
+      "index.");
+  m.def(
+      "sharded_evaluate",
+      [](const st::HierarchyEmbedding& embedding, const st::Hierarchy& hierarchy,
+         std::optional<std::int64_t> sample, std::uint64_t seed, const std::string& relation,
+         const GivenCommunicator& comm) {
+        return st::distributed::evaluate(embedding, hierarchy, sample, seed, relation,
+                                         or_current(comm));
+      },
+      "embedding"_a, "hierarchy"_a, "sample"_a = nb::none(), "seed"_a = 0, nb::kw_only(),
+      "relation"_a = "ancestors", "comm"_a = nb::none(), Unlocked(),
+      "`embedding.evaluate` where every rank holds the whole embedding, and ranks a part of the "
+      "nodes.");
   bind_sharded_hierarchy(m);
   bind_sharded_embedding(m);
 }

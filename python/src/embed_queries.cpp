@@ -86,7 +86,22 @@ void bind_neighbours(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
       "names"_a, "k"_a = 10, "The same for several nodes: row numbers and distances.");
 }
 
-void bind_pairs(nb::class_<HierarchyEmbedding>& c) {
+AnyResult to_pandas(const HierarchyEmbedding& e) {
+  const HierarchyEmbedding now(e);
+  const nb::object self = nb::cast(now), pandas = nb::module_::import_("pandas");
+  const nb::object ids = pandas.attr("Index")(now.names(), "name"_a = "id"),
+                   labels = self.attr("labels");
+  nb::object frame = pandas.attr("DataFrame")(self.attr("numpy")(), ids).attr("add_prefix")("x");
+  if (!labels.equal(self.attr("names"))) frame.attr("insert")(0, "label", labels);
+  return frame;
+}
+
+}  // namespace
+
+void bind_embed_queries(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
+  bind_evaluation(c);
+  bind_embed_report(m, c);
+  bind_neighbours(m, c);
   c.def(
       "distance",
       [](const HierarchyEmbedding& e, GivenNodeList a, GivenNodeList b) -> AnyResult {
@@ -114,19 +129,7 @@ void bind_pairs(nb::class_<HierarchyEmbedding>& c) {
       "child"_a, "parent"_a, "alpha"_a = 1000.0,
       "-(1 + alpha (|parent| - |child|)) d(child, parent): the larger, the more likely that parent "
       "is above child.");
-}
-
-AnyResult to_pandas(const HierarchyEmbedding& e) {
-  const HierarchyEmbedding now(e);
-  const nb::object self = nb::cast(now), pandas = nb::module_::import_("pandas");
-  const nb::object ids = pandas.attr("Index")(now.names(), "name"_a = "id"),
-                   labels = self.attr("labels");
-  nb::object frame = pandas.attr("DataFrame")(self.attr("numpy")(), ids).attr("add_prefix")("x");
-  if (!labels.equal(self.attr("names"))) frame.attr("insert")(0, "label", labels);
-  return frame;
-}
-
-void bind_exports(nb::class_<HierarchyEmbedding>& c) {
+  bind_embed_predictions(m, c);
   c.def(
       "transform",
       [](const HierarchyEmbedding& e, GivenNodeList names) {
@@ -150,15 +153,4 @@ void bind_exports(nb::class_<HierarchyEmbedding>& c) {
       },
       "path"_a, "space"_a = nb::none(),
       "word2vec's text format; `space` replaces white space in names, an error without it.");
-}
-
-}  // namespace
-
-void bind_embed_queries(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
-  bind_evaluation(c);
-  bind_embed_report(m, c);
-  bind_neighbours(m, c);
-  bind_pairs(c);
-  bind_embed_predictions(m, c);
-  bind_exports(c);
 }

@@ -6,36 +6,6 @@
 using st::Lorentz;
 using st::Tensor;
 
-namespace {
-
-void bind_maps(nb::class_<Lorentz>& c) {
-  c.def("project", &Lorentz::project, "x"_a, Unlocked(),
-        "X with its time recomputed; beyond radius 40/√κ scaled back.");
-  c.def("lift", &Lorentz::lift, "t"_a, Unlocked(), "A column of zeros before t.");
-  c.def("drop", &Lorentz::drop, "t"_a, Unlocked(), "t without its time column.");
-  c.def("from_poincare", &Lorentz::from_poincare, "p"_a, Unlocked(),
-        "Points of the ball, as points of the hyperboloid.");
-  c.def("to_poincare", &Lorentz::to_poincare, "x"_a, Unlocked(), "Its inverse.");
-  c.def("from_poincare_tangent", &Lorentz::from_poincare_tangent, "p"_a, "w"_a, Unlocked(),
-        "Tangent vectors w at points p of the ball, carried to the hyperboloid.");
-  c.def("to_poincare_tangent", &Lorentz::to_poincare_tangent, "x"_a, "v"_a, Unlocked(),
-        "Tangent vectors v at x, carried to the ball.");
-}
-
-void bind_gyro(nb::class_<Lorentz>& c) {
-  c.def("mobius_add", &Lorentz::mobius_add, "x"_a, "y"_a, Unlocked(),
-        "x ⊕ y of the ball's points.");
-  c.def("mobius_matvec", &Lorentz::mobius_matvec, "m"_a, "x"_a, Unlocked(),
-        "exp_0(log_0(x)·m) of the ball's points, m of shape (c, q).");
-  c.def("gyration", &Lorentz::gyration, "a"_a, "b"_a, "v"_a, Unlocked(),
-        "The rotation gyr[a, b]v of the ball's points.");
-
-  c.def("conformal_factor", &Lorentz::conformal_factor, "x"_a, Unlocked(),
-        "(r, 1): 1 + √κx₀, that of the ball's point.");
-}
-
-}  // namespace
-
 void bind_lorentz(nb::module_& m) {
   auto c = nb::class_<Lorentz>(
       m, "Lorentz",
@@ -52,6 +22,24 @@ void bind_lorentz(nb::module_& m) {
   def_model(c, {"t ⊗ x of the ball's points; t a number or an (r, 1) tensor.",
                 "(1, c + 1) normalised centroid.",
                 "(1, c + 1) minimiser of the weighted squared distances."});
-  bind_maps(c);
-  bind_gyro(c);
+  c.def("project", &Lorentz::project, "x"_a, Unlocked(),
+        "X with its time recomputed; beyond radius 40/√κ scaled back.");
+  c.def("lift", &Lorentz::lift, "t"_a, Unlocked(), "A column of zeros before t.");
+  c.def("drop", &Lorentz::drop, "t"_a, Unlocked(), "t without its time column.");
+  c.def("from_poincare", &Lorentz::from_poincare, "p"_a, Unlocked(),
+        "Points of the ball, as points of the hyperboloid.");
+  c.def("to_poincare", &Lorentz::to_poincare, "x"_a, Unlocked(), "Its inverse.");
+  c.def("from_poincare_tangent", &Lorentz::from_poincare_tangent, "p"_a, "w"_a, Unlocked(),
+        "Tangent vectors w at points p of the ball, carried to the hyperboloid.");
+  c.def("to_poincare_tangent", &Lorentz::to_poincare_tangent, "x"_a, "v"_a, Unlocked(),
+        "Tangent vectors v at x, carried to the ball.");
+  c.def("mobius_add", &Lorentz::mobius_add, "x"_a, "y"_a, Unlocked(),
+        "x ⊕ y of the ball's points.");
+  c.def("mobius_matvec", &Lorentz::mobius_matvec, "m"_a, "x"_a, Unlocked(),
+        "exp_0(log_0(x)·m) of the ball's points, m of shape (c, q).");
+  c.def("gyration", &Lorentz::gyration, "a"_a, "b"_a, "v"_a, Unlocked(),
+        "The rotation gyr[a, b]v of the ball's points.");
+
+  c.def("conformal_factor", &Lorentz::conformal_factor, "x"_a, Unlocked(),
+        "(r, 1): 1 + √κx₀, that of the ball's point.");
 }

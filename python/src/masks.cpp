@@ -98,24 +98,6 @@ void bind_mask(nb::module_& m) {
   def("__xor__", &Mask::operator^);
 }
 
-void bind_comparisons(nb::class_<Tensor>& c) {
-  const auto def = [&c](const char* name, Mask (*f)(const Tensor&, const Tensor&),
-                        const char* doc) {
-    c.def(
-        name,
-        [name, f](const Tensor& t, GivenOperand other) {
-          const auto operand = try_any_operand(other, t);
-          if (!operand) fail_type(name, other, "a Tensor, an array or a number");
-          const Unlock unlock;
-          return f(t, *operand);
-        },
-        "other"_a, doc);
-  };
-  def("eq", st::ops::equal,
-      "Where elements are equal. == checks whether two names are one tensor.");
-  def("ne", st::ops::not_equal, "Where elements differ.");
-}
-
 // Python's, or NumPy's.
 std::optional<bool> truth_in(nb::handle item) {
   if (PyBool_Check(item.ptr()) != 0) return item.is(nb::handle(Py_True));
@@ -222,7 +204,21 @@ std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::in
 
 void bind_masks(nb::module_& m, nb::class_<Tensor>& c) {
   bind_mask(m);
-  bind_comparisons(c);
+  const auto def = [&c](const char* name, Mask (*f)(const Tensor&, const Tensor&),
+                        const char* doc) {
+    c.def(
+        name,
+        [name, f](const Tensor& t, GivenOperand other) {
+          const auto operand = try_any_operand(other, t);
+          if (!operand) fail_type(name, other, "a Tensor, an array or a number");
+          const Unlock unlock;
+          return f(t, *operand);
+        },
+        "other"_a, doc);
+  };
+  def("eq", st::ops::equal,
+      "Where elements are equal. == checks whether two names are one tensor.");
+  def("ne", st::ops::not_equal, "Where elements differ.");
   m.def(
       "where",
       [](Given<"Mask | spiraltorch.typing.ListLike[bool]"> mask, GivenOperand a, GivenOperand b) {

@@ -122,13 +122,6 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
       });
 }
 
-void bind_lists(nb::module_& m) {
-  bind_list<st::nn::Sequential>(m, "Sequential", "layers", "Layers one after the other.");
-  bind_list<st::nn::ModuleList>(
-      m, "ModuleList", "modules",
-      "Modules in a list, so that the module that owns it trains and saves them.");
-}
-
 void bind_activations(nb::module_& m) {
   nb::class_<st::nn::Relu, Module>(m, "Relu", nb::is_final(), "max(x, 0).").def(nb::init<>());
   nb::class_<st::nn::Tanh, Module>(m, "Tanh", nb::is_final(), "Elementwise hyperbolic tangent.")
@@ -291,7 +284,10 @@ void bind_hyperbolic(nb::module_& m) {
 
 void bind_nn_layers(nb::module_& m) {
   bind_linear(m);
-  bind_lists(m);
+  bind_list<st::nn::Sequential>(m, "Sequential", "layers", "Layers one after the other.");
+  bind_list<st::nn::ModuleList>(
+      m, "ModuleList", "modules",
+      "Modules in a list, so that the module that owns it trains and saves them.");
   bind_activations(m);
   bind_regularisers(m);
   bind_embeddings(m);

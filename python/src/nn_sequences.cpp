@@ -16,33 +16,6 @@ nb::class_<Layer, Module> sequence_layer(nb::module_& m, const char* name, const
   return c;
 }
 
-void bind_transformer(nb::module_& m) {
-  using st::nn::TransformerBlock;
-  sequence_layer<st::nn::MultiheadAttention>(
-      m, "MultiheadAttention", "Self-attention between an input and an output projection.")
-      .def(nb::init<std::int64_t, std::int64_t, bool>(), "dim"_a, "heads"_a, nb::kw_only(),
-           "causal"_a = false);
-  sequence_layer<TransformerBlock>(
-      m, "TransformerBlock",
-      "Self-attention and a feed-forward network of 4·dim units by default, each with a residual "
-      "connection and a LayerNorm, as in PyTorch's TransformerEncoderLayer.")
-      .def(
-          "__init__",
-          [](TransformerBlock* self, std::int64_t dim, std::int64_t heads,
-             std::optional<std::int64_t> hidden, double dropout, const std::string& activation,
-             double eps, bool norm_first, bool causal) {
-            construct_layer(
-                self, dim, heads,
-                st::nn::TransformerOptions{hidden, dropout, activation, eps, norm_first, causal});
-          },
-          "dim"_a, "heads"_a, "dim_feedforward"_a = nb::none(), nb::kw_only(), "dropout"_a = 0.0,
-          "activation"_a = "relu", "layer_norm_eps"_a = 1e-5, "norm_first"_a = false,
-          "causal"_a = false);
-  sequence_layer<st::nn::Residual>(m, "Residual", "x + module(x).")
-      .def(nb::init<const ModulePtr&>(), "module"_a)
-      .def_prop_ro("module", &st::nn::Residual::module);
-}
-
 void bind_packed(nb::module_& m) {
   using st::nn::Packed;
   nb::class_<Packed, Module>(
@@ -80,7 +53,30 @@ void bind_nn_sequences(nb::module_& m) {
       "softmax(q·kᵀ/√d)·v within each sequence and head, of (tokens, D) tensors. lengths lists the "
       "sequences' numbers of rows, or is one number for all. By default they are those of a "
       "surrounding nn.Packed, or else all rows are one sequence.");
-  bind_transformer(m);
+  using st::nn::TransformerBlock;
+  sequence_layer<st::nn::MultiheadAttention>(
+      m, "MultiheadAttention", "Self-attention between an input and an output projection.")
+      .def(nb::init<std::int64_t, std::int64_t, bool>(), "dim"_a, "heads"_a, nb::kw_only(),
+           "causal"_a = false);
+  sequence_layer<TransformerBlock>(
+      m, "TransformerBlock",
+      "Self-attention and a feed-forward network of 4·dim units by default, each with a residual "
+      "connection and a LayerNorm, as in PyTorch's TransformerEncoderLayer.")
+      .def(
+          "__init__",
+          [](TransformerBlock* self, std::int64_t dim, std::int64_t heads,
+             std::optional<std::int64_t> hidden, double dropout, const std::string& activation,
+             double eps, bool norm_first, bool causal) {
+            construct_layer(
+                self, dim, heads,
+                st::nn::TransformerOptions{hidden, dropout, activation, eps, norm_first, causal});
+          },
+          "dim"_a, "heads"_a, "dim_feedforward"_a = nb::none(), nb::kw_only(), "dropout"_a = 0.0,
+          "activation"_a = "relu", "layer_norm_eps"_a = 1e-5, "norm_first"_a = false,
+          "causal"_a = false);
+  sequence_layer<st::nn::Residual>(m, "Residual", "x + module(x).")
+      .def(nb::init<const ModulePtr&>(), "module"_a)
+      .def_prop_ro("module", &st::nn::Residual::module);
   bind_packed(m);
   sequence_layer<st::nn::LearnedPositions>(m, "LearnedPositions",
                                            "Adds a trained vector for each position in a sequence.")

@@ -99,57 +99,6 @@ void bind_results(nb::module_& m) {
   r.def("__repr__", &st::RankResult::repr);
 }
 
-void bind_selection(nb::module_& m) {
-  def_select<st::topk>(m, "topk",
-                       "The k largest elements of each row, largest first, equal ones lowest "
-                       "column first.\n\n"
-                       ">>> values, indices = topk(Tensor(1, 3, [1.0, 3.0, 2.0]), 2)\n"
-                       ">>> indices.tolist()\n[[1, 2]]");
-  def_select<st::midk>(m, "midk",
-                       "The k central elements of each row in ascending order: of m elements, "
-                       "ranks (m - k)//2 and on. k = 1 is the (lower) median.");
-  def_select<st::bottomk>(m, "bottomk", "The k smallest elements of each row, smallest first.");
-  m.def(
-      "rank",
-      [](const PyRankPlan& plan, GivenTensor tensor, bool sorted, const std::string& nan) {
-        const Tensor x = tensor_of("rank", tensor);
-        const st::NanPolicy policy = st::parse_nan_policy("rank", nan);
-        const Unlock unlock;
-        return st::rank(plan.plan, x, sorted, policy);
-      },
-      "plan"_a, "tensor"_a, nb::kw_only(), "sorted"_a = true, "nan"_a = "last",
-      "Executes a plan; kind and k are the plan's.");
-  m.def(
-      "compact_range",
-      [](GivenTensor tensor, GivenNumber low,
-         GivenNumber high) -> nb::typed<nb::tuple, Tensor, st::IndexTensor, st::IndexTensor> {
-        const Tensor x = tensor_of("compact_range", tensor);
-        const double lo = number("compact_range", low);
-        const double hi = number("compact_range", high);
-        st::CompactResult out = unlocked([&] { return st::compact_range(x, lo, hi); });
-        return nb::make_tuple(std::move(out.values), std::move(out.indices), std::move(out.counts));
-      },
-      "tensor"_a, "low"_a, "high"_a,
-      "(values, indices, counts) of the elements with low <= x <= high: row 0's, then row 1's, in "
-      "ascending column order; counts is (rows, 1). NaN is never selected.");
-  m.def(
-      "band_split",
-      [](GivenTensor gradient, GivenInteger above, GivenInteger beneath,
-         double tolerance) -> Result<"tuple[str, tuple[float, float, float]]"> {
-        const Tensor g = tensor_of("band_split", gradient);
-        const std::int64_t a = integer("band_split", "above", above);
-        const std::int64_t b = integer("band_split", "beneath", beneath);
-        const st::BandSplit split = unlocked([&] { return st::band_split(g, a, b, tolerance); });
-        std::string bands;
-        for (const st::Band band : split.bands) bands += "AHB"[static_cast<std::size_t>(band)];
-        return nb::make_tuple(bands, nb::make_tuple(split.sums[0], split.sums[1], split.sums[2]));
-      },
-      "gradient"_a, "above"_a, "beneath"_a, "tolerance"_a = 0.0,
-      "Splits a gradient by |g|: a string of A (the first `above`), B (the last `beneath`) and H "
-      "(the rest, and every |g| <= tolerance), one letter an element, and the sums of |g| of A, H "
-      "and B.");
-}
-
 }  // namespace
 
 std::uint64_t word(const char* op, const char* what, nb::handle object) {
@@ -203,5 +152,52 @@ void bind_rank(nb::module_& m) {
   bind_rank_plan(m);
   bind_index_tensor(m);
   bind_results(m);
-  bind_selection(m);
+  def_select<st::topk>(m, "topk",
+                       "The k largest elements of each row, largest first, equal ones lowest "
+                       "column first.\n\n"
+                       ">>> values, indices = topk(Tensor(1, 3, [1.0, 3.0, 2.0]), 2)\n"
+                       ">>> indices.tolist()\n[[1, 2]]");
+  def_select<st::midk>(m, "midk",
+                       "The k central elements of each row in ascending order: of m elements, "
+                       "ranks (m - k)//2 and on. k = 1 is the (lower) median.");
+  def_select<st::bottomk>(m, "bottomk", "The k smallest elements of each row, smallest first.");
+  m.def(
+      "rank",
+      [](const PyRankPlan& plan, GivenTensor tensor, bool sorted, const std::string& nan) {
+        const Tensor x = tensor_of("rank", tensor);
+        const st::NanPolicy policy = st::parse_nan_policy("rank", nan);
+        const Unlock unlock;
+        return st::rank(plan.plan, x, sorted, policy);
+      },
+      "plan"_a, "tensor"_a, nb::kw_only(), "sorted"_a = true, "nan"_a = "last",
+      "Executes a plan; kind and k are the plan's.");
+  m.def(
+      "compact_range",
+      [](GivenTensor tensor, GivenNumber low,
+         GivenNumber high) -> nb::typed<nb::tuple, Tensor, st::IndexTensor, st::IndexTensor> {
+        const Tensor x = tensor_of("compact_range", tensor);
+        const double lo = number("compact_range", low);
+        const double hi = number("compact_range", high);
+        st::CompactResult out = unlocked([&] { return st::compact_range(x, lo, hi); });
+        return nb::make_tuple(std::move(out.values), std::move(out.indices), std::move(out.counts));
+      },
+      "tensor"_a, "low"_a, "high"_a,
+      "(values, indices, counts) of the elements with low <= x <= high: row 0's, then row 1's, in "
+      "ascending column order; counts is (rows, 1). NaN is never selected.");
+  m.def(
+      "band_split",
+      [](GivenTensor gradient, GivenInteger above, GivenInteger beneath,
+         double tolerance) -> Result<"tuple[str, tuple[float, float, float]]"> {
+        const Tensor g = tensor_of("band_split", gradient);
+        const std::int64_t a = integer("band_split", "above", above);
+        const std::int64_t b = integer("band_split", "beneath", beneath);
+        const st::BandSplit split = unlocked([&] { return st::band_split(g, a, b, tolerance); });
+        std::string bands;
+        for (const st::Band band : split.bands) bands += "AHB"[static_cast<std::size_t>(band)];
+        return nb::make_tuple(bands, nb::make_tuple(split.sums[0], split.sums[1], split.sums[2]));
+      },
+      "gradient"_a, "above"_a, "beneath"_a, "tolerance"_a = 0.0,
+      "Splits a gradient by |g|: a string of A (the first `above`), B (the last `beneath`) and H "
+      "(the rest, and every |g| <= tolerance), one letter an element, and the sums of |g| of A, H "
+      "and B.");
 }

@@ -68,36 +68,6 @@ Result<"tuple[int, int, int]"> grid_of(const std::array<std::int64_t, 3>& grid) 
   return nb::tuple(nb::cast(grid));
 }
 
-void bind_mapping(nb::class_<PyRankPlan>& c) {
-  c.def("__getitem__", get_item, nb::sig("def __getitem__(self, key: str, /) -> typing.Any"));
-  c.def("__contains__", is_key, nb::sig("def __contains__(self, key: object, /) -> bool"));
-  c.def("__len__", [](const PyRankPlan&) { return 5; });
-  c.def("__iter__", [](const PyRankPlan&) -> NameIterator { return nb::iter(keys()); });
-  c.def(
-      "keys", [](const PyRankPlan&) { return keys(); }, "kind, rows, cols, k, choice.");
-  c.def(
-      "values",
-      [](const PyRankPlan& p) -> nb::typed<nb::list, nb::any> {
-        nb::list out;
-        for (const char* key : kKeys) out.append(item(p, key));
-        return out;
-      },
-      "The keys' values.");
-  c.def(
-      "items", [](const PyRankPlan& p) -> Result<"list[tuple[str, typing.Any]]"> {
-        nb::list out;
-        for (const char* key : kKeys) out.append(nb::make_tuple(nb::str(key), item(p, key)));
-        return out;
-      },
-      "Pairs of key and value.");
-  c.def(
-      "get",
-      [](const PyRankPlan& p, GivenText key, AnyResult fallback) {
-        return is_key(p, key) ? get_item(p, key) : fallback;
-      },
-      "key"_a, "default"_a = nb::none(), "The key's value, or the default.");
-}
-
 /// A member of the plan's fields, of its problem or of its choice as an attribute.
 template <class Part, class T>
 void def_field(nb::class_<PyRankPlan>& c, const char* name, T Part::*member, const char* doc) {
@@ -277,7 +247,33 @@ void bind_rank_plan(nb::module_& m) {
       "and more as attributes.\n\n"
       "    >>> plan(\"topk\", 8, 65536, 1024)[\"choice\"][\"workgroup\"] > 0\n    True");
   bind_attributes(c);
-  bind_mapping(c);
+  c.def("__getitem__", get_item, nb::sig("def __getitem__(self, key: str, /) -> typing.Any"));
+  c.def("__contains__", is_key, nb::sig("def __contains__(self, key: object, /) -> bool"));
+  c.def("__len__", [](const PyRankPlan&) { return 5; });
+  c.def("__iter__", [](const PyRankPlan&) -> NameIterator { return nb::iter(keys()); });
+  c.def(
+      "keys", [](const PyRankPlan&) { return keys(); }, "kind, rows, cols, k, choice.");
+  c.def(
+      "values",
+      [](const PyRankPlan& p) -> nb::typed<nb::list, nb::any> {
+        nb::list out;
+        for (const char* key : kKeys) out.append(item(p, key));
+        return out;
+      },
+      "The keys' values.");
+  c.def(
+      "items", [](const PyRankPlan& p) -> Result<"list[tuple[str, typing.Any]]"> {
+        nb::list out;
+        for (const char* key : kKeys) out.append(nb::make_tuple(nb::str(key), item(p, key)));
+        return out;
+      },
+      "Pairs of key and value.");
+  c.def(
+      "get",
+      [](const PyRankPlan& p, GivenText key, AnyResult fallback) {
+        return is_key(p, key) ? get_item(p, key) : fallback;
+      },
+      "key"_a, "default"_a = nb::none(), "The key's value, or the default.");
   bind_methods(c);
   nb::module_::import_("collections.abc").attr("Mapping").attr("register")(c);
   const auto planned = [](GivenText kind, GivenInteger rows, GivenInteger cols, GivenInteger k,

@@ -99,7 +99,10 @@ void bind_step(nb::module_& m) {
       .def("as_dict", summary_dict, "All values.");
 }
 
-void bind_plan_values(nb::class_<SoT3DPlan>& c) {
+void bind_plan(nb::module_& m) {
+  nb::class_<SoT3DPlan> c(m, "SoT3DPlan",
+                          "A spiral of golden-angle steps in nested blocks of Fibonacci, "
+                          "tribonacci and tetranacci lengths.");
   c.def_prop_ro("total_steps", &SoT3DPlan::total_steps);
   c.def_prop_ro("base_radius", [](const SoT3DPlan& p) { return p.options().base_radius; });
   c.def_prop_ro("radial_growth", [](const SoT3DPlan& p) { return p.options().radial_growth; });
@@ -111,13 +114,6 @@ void bind_plan_values(nb::class_<SoT3DPlan>& c) {
   c.def("__len__", &SoT3DPlan::total_steps);
   c.def("__bool__", [](const SoT3DPlan&) { return true; });
   c.def("__repr__", &SoT3DPlan::repr);
-}
-
-void bind_plan(nb::module_& m) {
-  nb::class_<SoT3DPlan> c(m, "SoT3DPlan",
-                          "A spiral of golden-angle steps in nested blocks of Fibonacci, "
-                          "tribonacci and tetranacci lengths.");
-  bind_plan_values(c);
   def_drawing(c, "An SVG image of the spiral from above, and of its height by step.");
   c.def("steps", &SoT3DPlan::steps, "All steps.");
   c.def(

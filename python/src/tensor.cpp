@@ -360,42 +360,6 @@ void bind_operators(nb::class_<Tensor>& c) {
       "exponent"_a, nb::is_operator());
 }
 
-void bind_inplace(nb::class_<Tensor>& c) {
-  c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
-        "self += scale·other.");
-  c.def(
-      "add_row_inplace",
-      [](Tensor& t, GivenNumbers bias) {
-        if (const Tensor* row = tensor_in(bias)) return t.add_row_inplace(*row);
-        const auto values = numbers("add_row_inplace", bias);
-        t.add_row_inplace(std::span<const double>(values));
-      },
-      "bias"_a, "Every row += bias, a (1, cols) tensor or a sequence.");
-  c.def("copy_", &Tensor::copy_, "other"_a, Unlocked(), "Copies the elements of another tensor.");
-  c.def("fill_", &Tensor::fill_, "value"_a, Unlocked(), "One value everywhere, in place.");
-}
-
-void bind_gradients(nb::class_<Tensor>& c) {
-  c.def_prop_rw(
-      "requires_grad", &Tensor::requires_grad, [](Tensor& t, bool flag) { t.requires_grad_(flag); },
-      nb::for_setter("flag"_a), "Whether operations on this tensor are recorded.");
-  c.def(
-      "requires_grad_",
-      [](Tensor& t, bool flag) {
-        t.requires_grad_(flag);
-        return t;
-      },
-      "flag"_a = true, "Sets requires_grad; returns the tensor.");
-  c.def_prop_ro("is_leaf", &Tensor::is_leaf, "Whether no recorded operation made this tensor.");
-  c.def_prop_rw(
-      "grad", &Tensor::grad, [](Tensor& t, std::optional<Tensor> g) { t.set_grad(std::move(g)); },
-      nb::for_setter(nb::arg("grad").none()), "Gradient accumulated by backward, or None.");
-  c.def("zero_grad", &Tensor::zero_grad, "Sets grad to None.");
-  c.def("backward", &Tensor::backward, "gradient"_a = nb::none(), "retain_graph"_a = false,
-        Unlocked(),
-        "Adds the gradient of this tensor into grad of every tracked leaf it came from.");
-}
-
 }  // namespace
 
 // The number of _element.py as a tensor: its derivative by tensor i is slope i.
@@ -420,8 +384,36 @@ void bind_tensor(nb::module_& m) {
   bind_facts(c);
   bind_functions(c);
   bind_operators(c);
-  bind_inplace(c);
-  bind_gradients(c);
+  c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
+        "self += scale·other.");
+  c.def(
+      "add_row_inplace",
+      [](Tensor& t, GivenNumbers bias) {
+        if (const Tensor* row = tensor_in(bias)) return t.add_row_inplace(*row);
+        const auto values = numbers("add_row_inplace", bias);
+        t.add_row_inplace(std::span<const double>(values));
+      },
+      "bias"_a, "Every row += bias, a (1, cols) tensor or a sequence.");
+  c.def("copy_", &Tensor::copy_, "other"_a, Unlocked(), "Copies the elements of another tensor.");
+  c.def("fill_", &Tensor::fill_, "value"_a, Unlocked(), "One value everywhere, in place.");
+  c.def_prop_rw(
+      "requires_grad", &Tensor::requires_grad, [](Tensor& t, bool flag) { t.requires_grad_(flag); },
+      nb::for_setter("flag"_a), "Whether operations on this tensor are recorded.");
+  c.def(
+      "requires_grad_",
+      [](Tensor& t, bool flag) {
+        t.requires_grad_(flag);
+        return t;
+      },
+      "flag"_a = true, "Sets requires_grad; returns the tensor.");
+  c.def_prop_ro("is_leaf", &Tensor::is_leaf, "Whether no recorded operation made this tensor.");
+  c.def_prop_rw(
+      "grad", &Tensor::grad, [](Tensor& t, std::optional<Tensor> g) { t.set_grad(std::move(g)); },
+      nb::for_setter(nb::arg("grad").none()), "Gradient accumulated by backward, or None.");
+  c.def("zero_grad", &Tensor::zero_grad, "Sets grad to None.");
+  c.def("backward", &Tensor::backward, "gradient"_a = nb::none(), "retain_graph"_a = false,
+        Unlocked(),
+        "Adds the gradient of this tensor into grad of every tracked leaf it came from.");
   bind_tensor_reductions(c);
   bind_masks(m, c);
   bind_tensor_index(c);

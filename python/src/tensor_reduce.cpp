@@ -40,16 +40,15 @@ void def_reduction(nb::class_<Tensor>& c, const char* name, Result (*f)(const Te
       "axis"_a = nb::none(), nb::kw_only(), "dim"_a = nb::none(), doc);
 }
 
-void bind_sums(nb::class_<Tensor>& c) {
+}  // namespace
+
+void bind_tensor_reductions(nb::class_<Tensor>& c) {
   def_reduction(c, "sum", st::ops::sum, "Sum over all, over rows (axis 0) or columns (axis 1).");
   def_reduction(c, "mean", st::ops::mean, "Mean over all, over rows (axis 0) or columns (axis 1).");
   def_reduction(c, "max", st::ops::max, "Largest element, NaN if there is one.");
   def_reduction(c, "min", st::ops::min, "Smallest element, NaN if there is one.");
   def_reduction(c, "norm", st::ops::norm, "Euclidean norm over all, over rows or columns.");
   for (const char* name : {"sum", "mean", "max", "min"}) def_numpy_call(c, name, true);
-}
-
-void bind_spreads(nb::class_<Tensor>& c) {
   const auto def = [&c](const char* name, Tensor (*f)(const Tensor&, st::Axis, double),
                         const char* doc) {
     c.def(
@@ -66,20 +65,9 @@ void bind_spreads(nb::class_<Tensor>& c) {
       "Variance over all, over rows (axis 0) or columns (axis 1): of n elements the squares' sum "
       "is divided by n - ddof. PyTorch's is that with ddof=1.");
   def("std", st::ops::stddev, "The standard deviation: the square root of var.");
-}
-
-void bind_extremes(nb::class_<Tensor>& c) {
   def_reduction(c, "argmax", st::ops::argmax,
                 "The position of the largest element: its flattened index, its row in each column "
                 "(axis 0) or its column in each row (axis 1). Of equal ones the first.");
   def_reduction(c, "argmin", st::ops::argmin, "The position of the smallest element; see argmax.");
   for (const char* name : {"argmax", "argmin"}) def_numpy_call(c, name);
-}
-
-}  // namespace
-
-void bind_tensor_reductions(nb::class_<Tensor>& c) {
-  bind_sums(c);
-  bind_spreads(c);
-  bind_extremes(c);
 }

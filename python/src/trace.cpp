@@ -57,7 +57,27 @@ void view(const DifferentialResonance& r, GivenPath path,
   r.view(file, options);
 }
 
-void bind_path(nb::class_<DifferentialResonance>& c) {
+void bind_resonance(nb::module_& m) {
+  nb::class_<DifferentialResonance> c(
+      m, "DifferentialResonance",
+      "The values of a trace, along one path: the flow is the path, the functor the model, then "
+      "the barycenter's energies and the tower of levels. contributions() attributes the model's "
+      "output to its inputs.");
+  c.def("homotopy_flow", &DifferentialResonance::homotopy_flow,
+        "(r, c), path: the seed moved along the deformations' geodesics.");
+  c.def("commutator", &DifferentialResonance::commutator,
+        "(r, c), path: how far the first two deformations are from commuting.");
+  c.def("functor_value", &DifferentialResonance::functor_value,
+        "(r, q), model: its output for the source, by default the seed.");
+  c.def("functor_linearisation", &DifferentialResonance::functor_linearisation,
+        "(r, q), model: derivative along the last direction; with modules (r, 1), of the explained "
+        "outputs.");
+  c.def("recursive_objective", &DifferentialResonance::recursive_objective,
+        "(1, 5), barycenter energies: objectives of its stages.");
+  c.def("infinity_projection", &DifferentialResonance::infinity_projection,
+        "(r, c), tower: mean of its levels.");
+  c.def("infinity_energy", &DifferentialResonance::infinity_energy,
+        "(1, L), tower: |curvature| times squared norm of each level.");
   c.def(
       "path_points", &DifferentialResonance::path_points,
       "(n*r, c): the path's n points, one below the other; between two of them it runs straight.");
@@ -83,30 +103,6 @@ void bind_path(nb::class_<DifferentialResonance>& c) {
         "title"_a = nb::none(), "row"_a = 0,
         "Draws the contributions and the output along the path as an SVG file: a heat map if the "
         "seed's row is an image of this shape, else bars with the columns' names.");
-}
-
-void bind_resonance(nb::module_& m) {
-  nb::class_<DifferentialResonance> c(
-      m, "DifferentialResonance",
-      "The values of a trace, along one path: the flow is the path, the functor the model, then "
-      "the barycenter's energies and the tower of levels. contributions() attributes the model's "
-      "output to its inputs.");
-  c.def("homotopy_flow", &DifferentialResonance::homotopy_flow,
-        "(r, c), path: the seed moved along the deformations' geodesics.");
-  c.def("commutator", &DifferentialResonance::commutator,
-        "(r, c), path: how far the first two deformations are from commuting.");
-  c.def("functor_value", &DifferentialResonance::functor_value,
-        "(r, q), model: its output for the source, by default the seed.");
-  c.def("functor_linearisation", &DifferentialResonance::functor_linearisation,
-        "(r, q), model: derivative along the last direction; with modules (r, 1), of the explained "
-        "outputs.");
-  c.def("recursive_objective", &DifferentialResonance::recursive_objective,
-        "(1, 5), barycenter energies: objectives of its stages.");
-  c.def("infinity_projection", &DifferentialResonance::infinity_projection,
-        "(r, c), tower: mean of its levels.");
-  c.def("infinity_energy", &DifferentialResonance::infinity_energy,
-        "(1, L), tower: |curvature| times squared norm of each level.");
-  bind_path(c);
   c.def(
       "as_dict",
       [](const DifferentialResonance& r) -> nb::typed<nb::dict, nb::str, Tensor> {

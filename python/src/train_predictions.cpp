@@ -101,24 +101,6 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
   return std::visit(predict, source);
 }
 
-void bind_predict(nb::module_& m) {
-  m.def(
-      "predict",
-      [](const st::nn::ModulePtr& module, GivenRows rows) {
-        return predicted(module, rows,
-                         [&module](const auto& source) { return st::predict(module, source); });
-      },
-      "module"_a, "rows"_a, kPredict);
-  class_of<ModuleTrainer>().def(
-      "predict",
-      [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
-        const TrainerUse use(self, "predict");
-        return predicted(module, rows,
-                         [&](const auto& source) { return self.predict(module, source); });
-      },
-      "module"_a, "rows"_a, kPredict);
-}
-
 bool has_names(nb::handle targets) {
   if (nb::isinstance<Tensor>(targets) || !nb::hasattr(targets, "__len__")) return false;
   if (nb::len(targets) == 0) return false;
@@ -234,7 +216,21 @@ void bind_curve(nb::module_& m) {
 
 void bind_train_predictions(nb::module_& m) {
   bind_prediction(m);
-  bind_predict(m);
+  m.def(
+      "predict",
+      [](const st::nn::ModulePtr& module, GivenRows rows) {
+        return predicted(module, rows,
+                         [&module](const auto& source) { return st::predict(module, source); });
+      },
+      "module"_a, "rows"_a, kPredict);
+  class_of<ModuleTrainer>().def(
+      "predict",
+      [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
+        const TrainerUse use(self, "predict");
+        return predicted(module, rows,
+                         [&](const auto& source) { return self.predict(module, source); });
+      },
+      "module"_a, "rows"_a, kPredict);
   bind_confusion(m);
   bind_curve(m);
 }
