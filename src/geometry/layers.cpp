@@ -3,6 +3,7 @@
 #include <array>
 
 #include "geometry/gradient.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
@@ -46,10 +47,8 @@ Tensor hyperplane_logits(const PoincareBall& ball, const Tensor& x, const Tensor
   }
   check_same_shape("hyperplane_logits", "offsets", offsets.shape(), {1, normals.cols()});
   const BallSpace space = space_of(ball);
-  Tensor out = Tensor::empty(x.rows(), normals.cols(), x.device());
-  const std::array in{operand_of(x), operand_of(normals), operand_of(offsets)};
-  const KernelOperand result = operand_of(out);
-  launch(OpId::poincare_mlr, in, {&result, 1}, space);
+  Tensor out = ops::run_new(OpId::poincare_mlr, {x.rows(), normals.cols()}, x.device(),
+                            {operand_of(x), operand_of(normals), operand_of(offsets)}, space);
   const std::vector<Tensor> operands{x, normals, offsets};
   return record(std::move(out), "hyperplane_logits", operands, operands,
                 [space](const BackwardContext& c) {

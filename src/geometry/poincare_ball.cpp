@@ -5,6 +5,7 @@
 
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -89,10 +90,7 @@ WeightColumn weight_column(std::string_view op, const Weights& weights, const Te
 
 template <class Call>
 Tensor run_mean(OpId op, const Tensor& x, const Tensor& w, const Call& call) {
-  Tensor out = Tensor::empty(1, x.cols(), x.device());
-  const std::array in{operand_of(x), operand_of(w)};
-  const KernelOperand result = operand_of(out);
-  launch(op, in, {&result, 1}, call);
+  Tensor out = ops::run_new(op, {1, x.cols()}, x.device(), {operand_of(x), operand_of(w)}, call);
   return out;
 }
 

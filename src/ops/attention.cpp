@@ -102,17 +102,14 @@ Tensor ops::attention(const Tensor& qkv, const AttentionOptions& options) {
   const AttentionCall call{options.heads, options.causal, sequences.longest()};
   const Tensor out = Tensor::empty(qkv.rows(), dim, qkv.device());
   const Tensor log_sums = Tensor::empty(options.heads, qkv.rows(), qkv.device());
-  using detail::operand_of;
   launch(OpId::attention, std::array{operand_of(qkv), offsets.operand()},
          std::array{operand_of(out), operand_of(log_sums)}, call);
   const auto backward = [offsets, call](const BackwardContext& c) {
     const Tensor& x = c.saved[0];
-    const Tensor gradient = Tensor::empty(x.rows(), x.cols(), x.device());
-    run(OpId::attention_grad,
-        {operand_of(x), offsets.operand(), operand_of(c.saved[1]), operand_of(c.saved[2]),
-         operand_of(c.gradient)},
-        operand_of(gradient), call);
-    return std::vector<std::optional<Tensor>>{gradient};
+    return Gradients{run_new(OpId::attention_grad, x.shape(), x.device(),
+                             {operand_of(x), offsets.operand(), operand_of(c.saved[1]),
+                              operand_of(c.saved[2]), operand_of(c.gradient)},
+                             call)};
   };
   return record(out, "attention", {qkv}, {qkv, out, log_sums}, backward);
 }

@@ -14,8 +14,6 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 template <class Holds>
 Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Holds holds) {
   check_same_device(op, {&a, &b});
@@ -41,10 +39,8 @@ Mask compared(std::string_view op, const Tensor& a, const Tensor& b, Holds holds
 
 // x where `chosen` is 1, and 0 elsewhere, whatever x is there: the gradient of relu does that.
 Tensor kept(const Tensor& chosen, const Tensor& x, Shape shape) {
-  Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
-  run(OpId::relu_grad, {detail::operand_of(chosen, shape), detail::operand_of(x, shape)},
-      detail::operand_of(out));
-  return out;
+  return run_new(OpId::relu_grad, shape, x.device(),
+                 {operand_of(chosen, shape), operand_of(x, shape)});
 }
 
 Tensor selected_columns(const Tensor& x, const IndexTensor& cols) {
@@ -86,8 +82,7 @@ Tensor where(const Mask& mask, const Tensor& a, const Tensor& b) {
   const Tensor no = (~mask).to_tensor(a.device());
   const Tensor first = kept(yes, a, shape);
   const Tensor second = kept(no, b, shape);
-  Tensor out = Tensor::empty(shape.rows, shape.cols, a.device());
-  run(OpId::add, {detail::operand_of(first), detail::operand_of(second)}, detail::operand_of(out));
+  Tensor out = run_new(OpId::add, shape, a.device(), {operand_of(first), operand_of(second)});
   return record(std::move(out), "where", {a, b}, {yes, no},
                 [sa = a.shape(), sb = b.shape(), shape](const BackwardContext& c) {
                   Gradients parts(2);

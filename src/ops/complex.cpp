@@ -15,10 +15,8 @@ namespace spiraltorch {
 namespace {
 
 Tensor plane(const Tensor& interleaved, std::int64_t part) {
-  Tensor out = Tensor::empty(interleaved.rows(), interleaved.cols() / 2, interleaved.device());
-  ops::run(OpId::complex_plane, {detail::operand_of(interleaved)}, detail::operand_of(out), {},
-           {part});
-  return out;
+  return ops::run_new(OpId::complex_plane, {interleaved.rows(), interleaved.cols() / 2},
+                      interleaved.device(), {detail::operand_of(interleaved)}, {}, {part});
 }
 
 // Complex numbers carry no gradients.
@@ -43,10 +41,8 @@ std::complex<float> quotient(std::complex<double> a, std::complex<double> b) {
 ComplexTensor ComplexTensor::from_parts(const Tensor& re, const Tensor& im) {
   check_same_shape("ComplexTensor", "imaginary part", im.shape(), re.shape());
   check_constant({&re, &im});
-  Tensor out = Tensor::empty(re.rows(), 2 * re.cols(), re.device());
-  ops::run(OpId::complex_join, {detail::operand_of(re), detail::operand_of(im)},
-           detail::operand_of(out));
-  return adopt(std::move(out));
+  return adopt(ops::run_new(OpId::complex_join, {re.rows(), 2 * re.cols()}, re.device(),
+                            {detail::operand_of(re), detail::operand_of(im)}));
 }
 
 ComplexTensor ComplexTensor::from_tensor(const Tensor& interleaved) {

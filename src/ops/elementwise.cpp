@@ -12,15 +12,11 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 Tensor run_binary(OpId op, const Tensor& a, const Tensor& b) {
   const std::string_view name = op_info(op).name;
   check_same_device(name, {&a, &b});
   const Shape shape = broadcast_shape(name, a.shape(), b.shape());
-  Tensor out = Tensor::empty(shape.rows, shape.cols, a.device());
-  run(op, {detail::operand_of(a, shape), detail::operand_of(b, shape)}, detail::operand_of(out));
-  return out;
+  return run_new(op, shape, a.device(), {operand_of(a, shape), operand_of(b, shape)});
 }
 
 // y = op(x) with gradient f(context), where the context holds the saved x or y.
@@ -41,11 +37,7 @@ Tensor by_kernel(const BackwardContext& c) {
 
 }  // namespace
 
-Tensor zeros(Shape shape, DeviceId device) {
-  Tensor out = Tensor::empty(shape.rows, shape.cols, device);
-  run(OpId::fill, {}, detail::operand_of(out), {0.0});
-  return out;
-}
+Tensor zeros(Shape shape, DeviceId device) { return run_new(OpId::fill, shape, device, {}, {0.0}); }
 
 Tensor sum_to_shape(const Tensor& gradient, Shape shape) {
   Tensor out = gradient;

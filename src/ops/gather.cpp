@@ -13,8 +13,6 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 // The indices as (1,m), each in [0, length).
 KernelOperand checked(std::string_view op, const IndexTensor& rows, std::int64_t length) {
   const auto [low, high] = rows.bounds();
@@ -43,17 +41,15 @@ void check_rows(std::string_view op, const Tensor& x, const IndexTensor& rows) {
 
 Tensor gather(const Tensor& x, const IndexTensor& rows) {
   const KernelOperand numbers = checked("index_select", rows, x.rows());
-  Tensor out = Tensor::empty(rows.size(), x.cols(), x.device());
-  run(OpId::gather_rows, {detail::operand_of(x), numbers}, detail::operand_of(out));
-  return out;
+  return run_new(OpId::gather_rows, {rows.size(), x.cols()}, x.device(), {operand_of(x), numbers});
 }
 
 // The gradient of a selection: zeros to which the rows are added in place.
 Tensor spread(const Tensor& gradient, const IndexTensor& rows, Shape shape) {
   const KernelOperand numbers = checked("index_select", rows, shape.rows);
   Tensor out = zeros(shape, gradient.device());
-  const KernelOperand table = detail::operand_of(out);
-  run(OpId::scatter_add_rows, {table, detail::operand_of(gradient), numbers}, table);
+  const KernelOperand table = operand_of(out);
+  run(OpId::scatter_add_rows, {table, operand_of(gradient), numbers}, table);
   return out;
 }
 
@@ -84,9 +80,8 @@ Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source)
   }
   if (rows.size() == 0) return clone(x);
   const KernelOperand numbers = checked("index_add", rows, x.rows());
-  Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
-  run(OpId::scatter_add_rows, {detail::operand_of(x), detail::operand_of(source), numbers},
-      detail::operand_of(out));
+  Tensor out = run_new(OpId::scatter_add_rows, x.shape(), x.device(),
+                       {operand_of(x), operand_of(source), numbers});
   return record(std::move(out), "index_add", {x, source}, {}, [rows](const BackwardContext& c) {
     Gradients gradients(2);
     if (c.needed[0]) gradients[0] = c.gradient;

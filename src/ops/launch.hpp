@@ -3,7 +3,9 @@
 #include <array>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
+#include <vector>
 
 #include "runtime/calls/call.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
@@ -11,6 +13,9 @@
 #include "spiraltorch/tensor/tensor.hpp"
 
 namespace spiraltorch::ops {
+
+using detail::operand_of;
+using Gradients = std::vector<std::optional<Tensor>>;
 
 /// Launches with tensor operands and small parameter lists.
 inline void run(OpId op, std::initializer_list<KernelOperand> in, const KernelOperand& out,
@@ -29,20 +34,35 @@ void run(OpId op, std::initializer_list<KernelOperand> in, const KernelOperand& 
   launch(op, {in.begin(), in.size()}, {&out, 1}, call);
 }
 
+/// Launches into a new tensor.
+[[nodiscard]] inline Tensor run_new(OpId op, Shape shape, DeviceId device,
+                                    std::initializer_list<KernelOperand> in,
+                                    std::initializer_list<double> scalars = {},
+                                    std::initializer_list<std::int64_t> ints = {}) {
+  Tensor out = Tensor::empty(shape.rows, shape.cols, device);
+  run(op, in, operand_of(out), scalars, ints);
+  return out;
+}
+
+/// The same with a call's numbers by name.
+template <class Call>
+[[nodiscard]] Tensor run_new(OpId op, Shape shape, DeviceId device,
+                             std::initializer_list<KernelOperand> in, const Call& call) {
+  Tensor out = Tensor::empty(shape.rows, shape.cols, device);
+  run(op, in, operand_of(out), call);
+  return out;
+}
+
 /// A result in the operand's shape: y = op(x).
 [[nodiscard]] inline Tensor run_like(OpId op, const Tensor& x,
                                      std::initializer_list<double> scalars = {}) {
-  Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
-  run(op, {detail::operand_of(x)}, detail::operand_of(out), scalars);
-  return out;
+  return run_new(op, x.shape(), x.device(), {operand_of(x)}, scalars);
 }
 
 /// The same from two operands of x's shape (gradient kernels).
 [[nodiscard]] inline Tensor run_like(OpId op, const Tensor& x, const Tensor& y,
                                      std::initializer_list<double> scalars = {}) {
-  Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
-  run(op, {detail::operand_of(x), detail::operand_of(y)}, detail::operand_of(out), scalars);
-  return out;
+  return run_new(op, x.shape(), x.device(), {operand_of(x), operand_of(y)}, scalars);
 }
 
 /// Zeros in the shape of some tensor, which may have an axis of 0.

@@ -10,8 +10,6 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 void check(const Tensor& x, const Tensor& w, const Tensor* b) {
   check_same_device("linear", {&x, &w});
   if (x.cols() != w.rows()) {
@@ -35,11 +33,11 @@ Gradients gradients(const BackwardContext& c, bool cut) {
   for (std::size_t i = 0; i < c.needed.size(); ++i) {
     if (!c.needed[i]) continue;
     out[i] = Tensor::empty(shapes[i].rows, shapes[i].cols, x.device());
-    results[count++] = detail::operand_of(*out[i]);
+    results[count++] = operand_of(*out[i]);
     wanted |= std::int64_t{1} << i;
   }
-  const std::array in{detail::operand_of(x), detail::operand_of(w), detail::operand_of(c.gradient),
-                      detail::operand_of(c.saved.back())};
+  const std::array in{operand_of(x), operand_of(w), operand_of(c.gradient),
+                      operand_of(c.saved.back())};
   launch(OpId::linear_grad, {.in = {in.data(), cut ? in.size() : in.size() - 1},
                              .out = {results.data(), count},
                              .scalars = {},
@@ -53,9 +51,8 @@ Tensor linear(const Tensor& x, const Tensor& w, const Tensor* b, bool relu) {
   check(x, w, b);
   Tensor out = Tensor::empty(x.rows(), w.cols(), x.device());
   const std::int64_t cut = relu ? 1 : 0;
-  const std::array in{detail::operand_of(x), detail::operand_of(w),
-                      detail::operand_of(b == nullptr ? w : *b)};
-  const KernelOperand result = detail::operand_of(out);
+  const std::array in{operand_of(x), operand_of(w), operand_of(b == nullptr ? w : *b)};
+  const KernelOperand result = operand_of(out);
   launch(OpId::linear, {.in = {in.data(), b == nullptr ? in.size() - 1 : in.size()},
                         .out = {&result, 1},
                         .scalars = {},

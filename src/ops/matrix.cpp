@@ -11,14 +11,10 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 Tensor run_matmul(const Tensor& a, const Tensor& b, bool ta, bool tb) {
   const Shape out_shape{ta ? a.cols() : a.rows(), tb ? b.rows() : b.cols()};
-  Tensor out = Tensor::empty(out_shape.rows, out_shape.cols, a.device());
-  run(OpId::matmul, {detail::operand_of(a), detail::operand_of(b)}, detail::operand_of(out),
-      MatmulCall{.trans_a = ta, .trans_b = tb});
-  return out;
+  return run_new(OpId::matmul, out_shape, a.device(), {operand_of(a), operand_of(b)},
+                 MatmulCall{.trans_a = ta, .trans_b = tb});
 }
 
 // The gradient of a selection: zeros with the selected part written in.
@@ -39,15 +35,12 @@ Tensor copy_storage(const Tensor& x, Shape shape) {
 }  // namespace
 
 Tensor select(const Tensor& x, const Range& rows, const Range& cols) {
-  Tensor out = Tensor::empty(rows.length, cols.length, x.device());
-  run(OpId::slice, {detail::operand_of(x)}, detail::operand_of(out),
-      SliceCall{rows.start, rows.step, cols.start, cols.step});
-  return out;
+  return run_new(OpId::slice, {rows.length, cols.length}, x.device(), {operand_of(x)},
+                 SliceCall{rows.start, rows.step, cols.start, cols.step});
 }
 
 void put(const Tensor& x, const Tensor& to, const Range& rows, const Range& cols) {
-  run(OpId::slice_assign, {detail::operand_of(x, {rows.length, cols.length})},
-      detail::operand_of(to),
+  run(OpId::slice_assign, {operand_of(x, {rows.length, cols.length})}, operand_of(to),
       SliceAssignCall{.row0 = rows.start,
                       .row_step = rows.step,
                       .rows = rows.length,
@@ -113,8 +106,7 @@ Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose
 }
 
 Tensor transpose(const Tensor& x) {
-  Tensor out = Tensor::empty(x.cols(), x.rows(), x.device());
-  run(OpId::transpose, {detail::operand_of(x)}, detail::operand_of(out));
+  Tensor out = run_new(OpId::transpose, {x.cols(), x.rows()}, x.device(), {operand_of(x)});
   return record(std::move(out), "transpose", {x}, {},
                 [](const BackwardContext& c) { return Gradients{transpose(c.gradient)}; });
 }

@@ -9,8 +9,6 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 // One launch for what is wanted of x, w and b.
 Gradients gradients(const BackwardContext& c, double eps) {
   const Tensor& x = c.saved[0];
@@ -22,11 +20,10 @@ Gradients gradients(const BackwardContext& c, double eps) {
   for (std::size_t i = 0; i < c.needed.size(); ++i) {
     if (!c.needed[i]) continue;
     out[i] = Tensor::empty(i == 0 ? x.rows() : 1, x.cols(), x.device());
-    results[count++] = detail::operand_of(*out[i]);
+    results[count++] = operand_of(*out[i]);
     wanted |= std::int64_t{1} << i;
   }
-  const std::array in{detail::operand_of(x), detail::operand_of(c.gradient),
-                      detail::operand_of(c.saved.back())};
+  const std::array in{operand_of(x), operand_of(c.gradient), operand_of(c.saved.back())};
   launch(OpId::layer_norm_grad, {in.data(), affine ? in.size() : in.size() - 1},
          {results.data(), count}, LayerNormGradCall{.eps = eps, .wanted = wanted});
   return out;
@@ -37,18 +34,18 @@ Gradients gradients(const BackwardContext& c, double eps) {
 Tensor layer_norm(const Tensor& x, const Tensor* w, const Tensor* b, double eps) {
   std::vector<Tensor> inputs{x};
   std::vector<Tensor> saved{x};
-  std::vector<KernelOperand> in{detail::operand_of(x)};
+  std::vector<KernelOperand> in{operand_of(x)};
   if (w != nullptr && b != nullptr) {
     for (const Tensor* row : {w, b}) {
       check_same_device("layer_norm", {&x, row});
       check_same_shape("layer_norm", row == w ? "weight" : "bias", row->shape(), {1, x.cols()});
       inputs.push_back(*row);
-      in.push_back(detail::operand_of(*row));
+      in.push_back(operand_of(*row));
     }
     saved.push_back(*w);
   }
   Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
-  const KernelOperand result = detail::operand_of(out);
+  const KernelOperand result = operand_of(out);
   launch(OpId::layer_norm, {.in = in, .out = {&result, 1}, .scalars = {&eps, 1}, .ints = {}});
   return record(std::move(out), "layer_norm", inputs, saved,
                 [eps](const BackwardContext& c) { return gradients(c, eps); });

@@ -74,10 +74,8 @@ void check_first_nan(std::string_view op, const Tensor& x, std::int64_t at) {
 Tensor recorded(std::string_view op, const Tensor& x, Tensor values, const IndexTensor& indices) {
   if (!is_recorded({&x})) return values;
   return record(std::move(values), op, {x}, {}, [shape = x.shape(), indices](auto& context) {
-    Tensor out = Tensor::empty(shape.rows, shape.cols, context.gradient.device());
-    ops::run(OpId::rank_grad, {detail::operand_of(context.gradient), indices.operand()},
-             detail::operand_of(out));
-    return std::vector<std::optional<Tensor>>{out};
+    return ops::Gradients{ops::run_new(OpId::rank_grad, shape, context.gradient.device(),
+                                       {detail::operand_of(context.gradient), indices.operand()})};
   });
 }
 

@@ -116,10 +116,9 @@ BandMap band_map(const Tensor& gradient, std::int64_t above, std::int64_t beneat
 
 Tensor band_scale(const Tensor& gradient, const BandMap& map,
                   const std::array<double, 3>& weights) {
-  Tensor out = Tensor::empty(gradient.rows(), gradient.cols(), gradient.device());
-  ops::run(OpId::band_scale, {detail::operand_of(gradient), map.bands.operand()},
-           detail::operand_of(out), BandScaleCall{weights[0], weights[1], weights[2]});
-  return out;
+  return ops::run_new(OpId::band_scale, gradient.shape(), gradient.device(),
+                      {detail::operand_of(gradient), map.bands.operand()},
+                      BandScaleCall{weights[0], weights[1], weights[2]});
 }
 
 BandSplit band_split(const Tensor& gradient, std::int64_t above, std::int64_t beneath,

@@ -9,19 +9,14 @@
 namespace spiraltorch::ops {
 namespace {
 
-using Gradients = std::vector<std::optional<Tensor>>;
-
 Shape reduced_shape(Shape shape, Axis axis) {
   if (axis == Axis::all) return {1, 1};
   return axis == Axis::rows ? Shape{1, shape.cols} : Shape{shape.rows, 1};
 }
 
 Tensor run_reduce(OpId op, const Tensor& x, Axis axis, std::initializer_list<double> scalars = {}) {
-  const Shape shape = reduced_shape(x.shape(), axis);
-  Tensor out = Tensor::empty(shape.rows, shape.cols, x.device());
-  run(op, {detail::operand_of(x)}, detail::operand_of(out), scalars,
-      {static_cast<std::int64_t>(axis)});
-  return out;
+  return run_new(op, reduced_shape(x.shape(), axis), x.device(), {operand_of(x)}, scalars,
+                 {static_cast<std::int64_t>(axis)});
 }
 
 Tensor divided(const Tensor& x, double count) {
@@ -38,12 +33,10 @@ Tensor extremum(OpId op, const Tensor& x, Axis axis) {
   if (!is_recorded({&x})) return out;
   const Tensor y = out;
   return record(std::move(out), op_info(op).name, {x}, {x, y}, [axis](const BackwardContext& c) {
-    Tensor result = Tensor::empty(c.saved[0].rows(), c.saved[0].cols(), c.gradient.device());
-    run(OpId::extremum_grad,
-        {detail::operand_of(c.saved[0]), detail::operand_of(c.saved[1]),
-         detail::operand_of(c.gradient)},
-        detail::operand_of(result), {}, {static_cast<std::int64_t>(axis)});
-    return Gradients{result};
+    return Gradients{
+        run_new(OpId::extremum_grad, c.saved[0].shape(), c.gradient.device(),
+                {operand_of(c.saved[0]), operand_of(c.saved[1]), operand_of(c.gradient)}, {},
+                {static_cast<std::int64_t>(axis)})};
   });
 }
 
@@ -99,12 +92,9 @@ Tensor norm(const Tensor& x, Axis axis) {
   const Tensor y = out;
   return record(std::move(out), "norm", {x}, {x, y}, [](const BackwardContext& c) {
     const Tensor& input = c.saved[0];
-    Tensor result = Tensor::empty(input.rows(), input.cols(), input.device());
-    run(OpId::norm_grad,
-        {detail::operand_of(input), detail::operand_of(c.saved[1], input.shape()),
-         detail::operand_of(c.gradient, input.shape())},
-        detail::operand_of(result));
-    return Gradients{result};
+    return Gradients{run_new(OpId::norm_grad, input.shape(), input.device(),
+                             {operand_of(input), operand_of(c.saved[1], input.shape()),
+                              operand_of(c.gradient, input.shape())})};
   });
 }
 
@@ -121,28 +111,27 @@ Tensor weighted_sum(const Tensor& x, List<double> weights) {
   require(!is_recorded({&x}), Errc::unsupported, "weighted_sum",
           "operand: got a tracked tensor, expected a constant: not differentiable");
   Tensor out = Tensor::empty(1, x.cols(), x.device());
-  const KernelOperand in = detail::operand_of(x);
-  const KernelOperand result = detail::operand_of(out);
+  const KernelOperand in = operand_of(x);
+  const KernelOperand result = operand_of(out);
   launch(OpId::weighted_sum, {.in = {&in, 1}, .out = {&result, 1}, .scalars = weights, .ints = {}});
   return out;
 }
 
 double squared_norm(const Tensor& x) {
-  return read_scalar<double>(OpId::squared_norm, {detail::operand_of(x)}, ElementType::f64,
-                             x.device());
+  return read_scalar<double>(OpId::squared_norm, {operand_of(x)}, ElementType::f64, x.device());
 }
 
 bool allclose(const Tensor& a, const Tensor& b, double rtol, double atol, bool equal_nan) {
   check_same_device("allclose", {&a, &b});
   check_same_shape("allclose", "other", b.shape(), a.shape());
-  return read_scalar<std::int32_t>(OpId::all_close, {detail::operand_of(a), detail::operand_of(b)},
+  return read_scalar<std::int32_t>(OpId::all_close, {operand_of(a), operand_of(b)},
                                    ElementType::i32, a.device(), {rtol, atol},
                                    {equal_nan ? 1 : 0}) != 0;
 }
 
 std::int64_t first_non_finite(const Tensor& x, bool nan_only) {
-  return read_scalar<std::int64_t>(OpId::first_non_finite, {detail::operand_of(x)},
-                                   ElementType::i64, x.device(), {}, {nan_only ? 1 : 0});
+  return read_scalar<std::int64_t>(OpId::first_non_finite, {operand_of(x)}, ElementType::i64,
+                                   x.device(), {}, {nan_only ? 1 : 0});
 }
 
 }  // namespace spiraltorch::ops
