@@ -36,6 +36,12 @@ void check_positive(std::string_view op, std::string_view name, double value) {
   if (value <= 0) fail(Errc::invalid_value, op, text(name, ": got ", value, ", expected > 0"));
 }
 
+void check_row_count(std::string_view op, std::string_view name, Shape shape, std::int64_t rows) {
+  if (shape.rows == rows) return;
+  fail(Errc::shape_mismatch, op,
+       text(name, ": got ", to_text(shape), ", expected ", rows, " rows"));
+}
+
 void check_word(std::string_view op, std::string_view name, std::string_view value,
                 std::initializer_list<std::string_view> words) {
   std::string all;

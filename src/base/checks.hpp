@@ -7,6 +7,8 @@
 #include <initializer_list>
 #include <string_view>
 
+#include "spiraltorch/base/shape.hpp"
+
 namespace spiraltorch {
 
 void check_count(std::string_view op, std::string_view name, std::int64_t value,
@@ -18,6 +20,10 @@ void check_range(std::string_view op, std::string_view name, double value, doubl
                  double most);
 void check_finite(std::string_view op, std::string_view name, double value);
 void check_positive(std::string_view op, std::string_view name, double value);
+/// The left factor of a product has `rows` columns, so this one needs as many rows
+/// (`shape_mismatch`).
+void check_row_count(std::string_view op, std::string_view name, Shape shape, std::int64_t rows);
+
 /// The value must be one of the words, which the message lists.
 void check_word(std::string_view op, std::string_view name, std::string_view value,
                 std::initializer_list<std::string_view> words);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/columns.hpp"
+#include "base/strings.hpp"
 #include "command/output.hpp"
 #include "command/parser.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -54,8 +55,7 @@ std::string row(std::string_view name, std::string_view explained, std::size_t i
 }
 
 std::string joined_names(const CLI::Option& option) {
-  std::string out;
-  for (const std::string& name : names_of(option)) out += (out.empty() ? "" : ", ") + name;
+  std::string out = join(names_of(option), ", ");
   if (!is_flag(option)) out += ' ' + option.get_type_name();
   return out;
 }

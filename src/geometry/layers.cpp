@@ -2,10 +2,9 @@
 
 #include <array>
 
+#include "base/checks.hpp"
 #include "geometry/gradient.hpp"
 #include "ops/launch.hpp"
-#include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -41,10 +40,7 @@ Gradients layer_gradients(OpId op, const BackwardContext& c, const BallSpace& ba
 Tensor hyperplane_logits(const PoincareBall& ball, const Tensor& x, const Tensor& normals,
                          const Tensor& offsets) {
   check_same_device("hyperplane_logits", {&x, &normals, &offsets});
-  if (normals.rows() != x.cols()) {
-    fail(Errc::shape_mismatch, "hyperplane_logits",
-         text("normals: got ", to_text(normals.shape()), ", expected ", x.cols(), " rows"));
-  }
+  check_row_count("hyperplane_logits", "normals", normals.shape(), x.cols());
   check_same_shape("hyperplane_logits", "offsets", offsets.shape(), {1, normals.cols()});
   const BallSpace space = space_of(ball);
   Tensor out = ops::run_new(OpId::poincare_mlr, {x.rows(), normals.cols()}, x.device(),
@@ -58,10 +54,7 @@ Tensor hyperplane_logits(const PoincareBall& ball, const Tensor& x, const Tensor
 
 Tensor mobius_affine(const PoincareBall& ball, const Tensor& x, const Tensor& m, const Tensor* b) {
   check_same_device("mobius_affine", {&x, &m});
-  if (m.rows() != x.cols()) {
-    fail(Errc::shape_mismatch, "mobius_affine",
-         text("matrix: got ", to_text(m.shape()), ", expected ", x.cols(), " rows"));
-  }
+  check_row_count("mobius_affine", "matrix", m.shape(), x.cols());
   std::vector<Tensor> operands{x, m};
   if (b != nullptr) {
     check_same_device("mobius_affine", {&x, b});

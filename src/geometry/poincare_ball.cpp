@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/checks.hpp"
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
 #include "ops/launch.hpp"
@@ -175,10 +176,7 @@ Tensor PoincareBall::to_lorentz(const Tensor& x) const {
 }
 
 Tensor PoincareBall::mobius_matvec(const Tensor& m, const Tensor& x) const {
-  if (m.rows() != x.cols()) {
-    fail(Errc::shape_mismatch, "mobius_matvec",
-         text("matrix: got ", to_text(m.shape()), ", expected ", x.cols(), " rows"));
-  }
+  check_row_count("mobius_matvec", "matrix", m.shape(), x.cols());
   return expmap0(ops::matmul(logmap0(x), m));
 }
 

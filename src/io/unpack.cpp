@@ -42,9 +42,8 @@ class Gzip final : public Method {
  public:
   Gzip() {
     constexpr int kGzipOnly = 16 + MAX_WBITS;
-    if (inflateInit2(&state_, kGzipOnly) != Z_OK) {
-      fail(Errc::out_of_memory, "read", "gzip: out of memory");
-    }
+    require(inflateInit2(&state_, kGzipOnly) == Z_OK, Errc::out_of_memory, "read",
+            "gzip: out of memory");
   }
   ~Gzip() override { (void)inflateEnd(&state_); }
 

@@ -73,11 +73,7 @@ Tensor index_select(const Tensor& x, const IndexTensor& rows) {
 Tensor index_add(const Tensor& x, const IndexTensor& rows, const Tensor& source) {
   check_same_device("index_add", {&x, &source});
   check_rows("index_add", x, rows);
-  const Shape wanted{rows.size(), x.cols()};
-  if (source.shape() != wanted) {
-    fail(Errc::shape_mismatch, "index_add",
-         text("source: got ", to_text(source.shape()), ", expected ", to_text(wanted)));
-  }
+  check_same_shape("index_add", "source", source.shape(), {rows.size(), x.cols()});
   if (rows.size() == 0) return clone(x);
   const KernelOperand numbers = checked("index_add", rows, x.rows());
   Tensor out = run_new(OpId::scatter_add_rows, x.shape(), x.device(),

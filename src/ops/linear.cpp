@@ -2,9 +2,8 @@
 
 #include <array>
 
+#include "base/checks.hpp"
 #include "ops/launch.hpp"
-#include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::ops {
@@ -12,10 +11,7 @@ namespace {
 
 void check(const Tensor& x, const Tensor& w, const Tensor* b) {
   check_same_device("linear", {&x, &w});
-  if (x.cols() != w.rows()) {
-    fail(Errc::shape_mismatch, "linear",
-         text("weight: got ", to_text(w.shape()), ", expected ", x.cols(), " rows"));
-  }
+  check_row_count("linear", "weight", w.shape(), x.cols());
   if (b == nullptr) return;
   check_same_device("linear", {&x, b});
   check_same_shape("linear", "bias", b->shape(), {1, w.cols()});

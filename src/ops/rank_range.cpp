@@ -4,6 +4,7 @@
 #include <cmath>
 #include <numeric>
 
+#include "base/checks.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/rank.hpp"
@@ -89,12 +90,8 @@ CompactResult compact_range(const Tensor& x, double low, double high) {
 
 BandMap band_map(const Tensor& gradient, std::int64_t above, std::int64_t beneath,
                  double tolerance) {
-  const auto check = [](std::string_view what, std::int64_t count) {
-    if (count >= 0) return;
-    fail(Errc::invalid_value, "band_split", text(what, ": got ", count, ", expected >= 0"));
-  };
-  check("above", above);
-  check("beneath", beneath);
+  check_count("band_split", "above", above, 0);
+  check_count("band_split", "beneath", beneath, 0);
   require(!std::isnan(tolerance), Errc::invalid_value, "band_split",
           "tolerance: got NaN, expected a number");
   if (const std::int64_t at = ops::first_non_finite(gradient); at >= 0) {

@@ -6,24 +6,18 @@
 #include <string_view>
 #include <utility>
 
-#include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/text.hpp"
+#include "base/checks.hpp"
 #include "spiraltorch/ops/rank.hpp"
 
 namespace spiraltorch {
 namespace {
-
-void check_count(std::string_view op, std::int64_t k, std::size_t size) {
-  if (k >= 0 && std::cmp_less_equal(k, size)) return;
-  fail(Errc::invalid_value, op, text("k: got ", k, ", expected 0 to ", size));
-}
 
 using Rank = RankResult (*)(const Tensor&, std::int64_t, const RankOptions&);
 
 // Floats are a row of a tensor as they lie there, which is only read.
 std::vector<Selected> select(std::string_view op, Rank rank, std::span<const float> numbers,
                              std::int64_t k) {
-  check_count(op, k, numbers.size());
+  check_count(op, "k", k, 0, std::ssize(numbers));
   std::vector<Selected> out;
   if (k == 0) return out;
   const auto row = Tensor::adopt(const_cast<float*>(numbers.data()), 1, std::ssize(numbers), {});

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/checks.hpp"
 #include "rank/native_layout.hpp"
 #include "rank/rules.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -15,13 +16,9 @@ namespace {
 constexpr std::int64_t kMost = 4294967295;
 
 void check_problem(std::string_view op, const RankProblem& q) {
-  const auto check = [&](std::string_view what, std::int64_t value) {
-    if (value >= 0 && value <= kMost) return;
-    fail(Errc::invalid_value, op, text(what, ": got ", value, ", expected 0 to 4294967295"));
-  };
-  check("rows", q.rows);
-  check("cols", q.cols);
-  check("k", q.k);
+  check_count(op, "rows", q.rows, 0, kMost);
+  check_count(op, "cols", q.cols, 0, kMost);
+  check_count(op, "k", q.k, 0, kMost);
 }
 
 bool is_empty(const RankProblem& q) { return q.rows == 0 || q.cols == 0 || q.k == 0; }

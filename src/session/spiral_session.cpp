@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -20,20 +21,12 @@ constexpr const char* kName = "SpiralSession";
 
 void check_options(const SessionOptions& o) {
   check_curvature(kName, o.curvature);
-  const auto finite = [](std::string_view what, double value) {
-    if (std::isfinite(value)) return;
-    fail(Errc::non_finite, kName, text(what, ": got ", value, ", expected a finite number"));
-  };
-  finite("hyper_learning_rate", o.hyper_learning_rate);
-  finite("fallback_learning_rate", o.fallback_learning_rate);
-  finite("entropy_weight", o.entropy_weight);
-  finite("beta_j", o.beta_j);
-  const auto positive = [](std::string_view what, double value) {
-    if (value > 0) return;
-    fail(Errc::invalid_value, kName, text(what, ": got ", value, ", expected > 0"));
-  };
-  positive("hyper_learning_rate", o.hyper_learning_rate);
-  positive("fallback_learning_rate", o.fallback_learning_rate);
+  check_finite(kName, "hyper_learning_rate", o.hyper_learning_rate);
+  check_finite(kName, "fallback_learning_rate", o.fallback_learning_rate);
+  check_finite(kName, "entropy_weight", o.entropy_weight);
+  check_finite(kName, "beta_j", o.beta_j);
+  check_positive(kName, "hyper_learning_rate", o.hyper_learning_rate);
+  check_positive(kName, "fallback_learning_rate", o.fallback_learning_rate);
   if (o.coupling) {
     const Shape shape = o.coupling->shape();
     check_same_shape(kName, "coupling", shape, {shape.rows, shape.rows});

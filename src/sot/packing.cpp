@@ -4,17 +4,11 @@
 #include <numeric>
 #include <utility>
 
-#include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/text.hpp"
+#include "base/checks.hpp"
 #include "spiraltorch/sot/plan.hpp"
 
 namespace spiraltorch {
 namespace {
-
-void check_length(std::string_view op, std::int64_t n) {
-  if (n >= 0) return;
-  fail(Errc::invalid_value, op, text("length: got ", n, ", expected >= 0"));
-}
 
 // a + b where that is at most n, else n.
 std::int64_t sum_up_to(std::int64_t n, std::int64_t a, std::int64_t b) {
@@ -54,7 +48,7 @@ double golden_angle() noexcept { return std::numbers::pi * (3.0 - std::sqrt(5.0)
 double golden_ratio() noexcept { return std::numbers::phi; }
 
 std::vector<std::int64_t> fibonacci_pacing(std::int64_t n) {
-  check_length("fibonacci_pacing", n);
+  check_count("fibonacci_pacing", "length", n, 0);
   std::vector<std::int64_t> out;
   std::int64_t ideal = 1;
   std::int64_t next = 1;
@@ -66,12 +60,12 @@ std::vector<std::int64_t> fibonacci_pacing(std::int64_t n) {
 }
 
 std::vector<std::int64_t> pack_tribonacci_chunks(std::int64_t n) {
-  check_length("pack_tribonacci_chunks", n);
+  check_count("pack_tribonacci_chunks", "length", n, 0);
   return pack(n, members_up_to(n, {1, 2, 4}, 3));
 }
 
 std::vector<std::int64_t> pack_tetranacci_chunks(std::int64_t n) {
-  check_length("pack_tetranacci_chunks", n);
+  check_count("pack_tetranacci_chunks", "length", n, 0);
   return pack(n, members_up_to(n, {1, 2, 4, 8}, 4));
 }
 

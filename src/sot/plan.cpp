@@ -4,6 +4,7 @@
 #include <limits>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/zspace/differential_trace.hpp"
@@ -59,10 +60,7 @@ void check_radius(std::int64_t step, double radius) {
 }
 
 void check_options(std::int64_t steps, const SpiralOptions& o) {
-  if (steps < 0 || steps >= (std::int64_t{1} << 31)) {
-    fail(Errc::invalid_value, kName,
-         text("total_steps: got ", steps, ", expected 0 to 2147483647"));
-  }
+  check_count(kName, "total_steps", steps, 0, (std::int64_t{1} << 31) - 1);
   const auto check = [](std::string_view what, double value, bool ok, std::string_view expected) {
     if (ok && std::isfinite(value)) return;
     fail(Errc::invalid_value, kName, text(what, ": got ", value, ", expected ", expected));

@@ -8,6 +8,7 @@
 
 #include "base/checks.hpp"
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/near_names.hpp"
@@ -126,11 +127,10 @@ std::vector<std::string> metric_names() { return {kMetrics.begin(), kMetrics.end
 std::unique_ptr<Metric> metric_named(std::string_view name) {
   if (auto found = train::class_metric(name)) return found;
   if (auto found = train::number_metric(name)) return found;
-  std::string all;
-  for (const std::string_view known : kMetrics) all += text(all.empty() ? "" : ", ", known);
   const std::vector<std::string> names = metric_names();
   fail(Errc::invalid_value, "metric_named",
-       text("name: got '", shown(name), "', expected one of ", all, meant_by(name, names)));
+       text("name: got '", shown(name), "', expected one of ", join(names, ", "),
+            meant_by(name, names)));
 }
 
 std::unique_ptr<Metric> metric_of(std::string name, Measure measure, bool higher_is_better) {

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
@@ -20,13 +21,9 @@ void check_weights(const BandWeights& weights) {
 }
 
 RoundtableOptions checked(RoundtableOptions options) {
-  const auto count = [](std::string_view what, std::int64_t k) {
-    if (k >= 0) return;
-    fail(Errc::invalid_value, "RoundtableSchedule", text(what, ": got ", k, ", expected >= 0"));
-  };
-  count("top_k", options.top_k);
-  count("mid_k", options.mid_k);
-  count("bottom_k", options.bottom_k);
+  check_count("RoundtableSchedule", "top_k", options.top_k, 0);
+  check_count("RoundtableSchedule", "mid_k", options.mid_k, 0);
+  check_count("RoundtableSchedule", "bottom_k", options.bottom_k, 0);
   if (!(options.here_tolerance >= 0) || !std::isfinite(options.here_tolerance)) {
     fail(Errc::invalid_value, "RoundtableSchedule",
          text("here_tolerance: got ", options.here_tolerance, ", expected a finite number >= 0"));

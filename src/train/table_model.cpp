@@ -251,11 +251,9 @@ std::string train::advice_on_encoding(std::string_view op, const nn::Module& mod
 
 TableEncoding table_encoding_of(const nn::Module& module) {
   const auto found = module.metadata().find(kTable);
-  if (found == module.metadata().end()) {
-    fail(Errc::unsupported, "predict",
-         "the module was not trained with a loader of from_table, so it takes a Tensor, not a "
-         "table");
-  }
+  require(found != module.metadata().end(), Errc::unsupported, "predict",
+          "the module was not trained with a loader of from_table, so it takes a Tensor, not a "
+          "table");
   return TableEncoding::from_json(found->second);
 }
 

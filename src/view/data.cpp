@@ -43,10 +43,8 @@ std::string floats_of(const Numbers& numbers) {
 // Points of the unit ball; for what lies elsewhere there is no disk.
 std::vector<double> unit_points(const HierarchyEmbedding& embedding) {
   const EmbeddingOptions& o = embedding.options();
-  if (o.manifold == "euclidean") {
-    fail(Errc::unsupported, "view",
-         "manifold: got 'euclidean', expected a hyperbolic embedding ('poincare' or 'lorentz')");
-  }
+  require(o.manifold != "euclidean", Errc::unsupported, "view",
+          "manifold: got 'euclidean', expected a hyperbolic embedding ('poincare' or 'lorentz')");
   (void)EmbeddingState::of(embedding, "view");  // refuses coordinates that are not finite
   return embedding.unit_coordinates();
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/non_copyable.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
@@ -79,10 +80,7 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via(const Tensor& kernel,
   const Tensor* before = model_.empty() ? nullptr : std::get_if<Tensor>(&model_.back());
   if (before != nullptr || model_.empty()) {  // what a module gives is known when it is asked
     const std::int64_t inner = before != nullptr ? before->cols() : seed_.cols();
-    if (kernel.rows() != inner) {
-      fail(Errc::shape_mismatch, "via",
-           text("kernel: got ", to_text(kernel.shape()), ", expected ", inner, " rows"));
-    }
+    check_row_count("via", "kernel", kernel.shape(), inner);
   }
   check_same_device("via", {&seed_, &kernel});
   zspace::check_finite("via", "kernel", kernel);
@@ -221,10 +219,7 @@ Tensor SpiralDifferentialTrace::answer(const Tensor& x) const {
       out = std::get<Function>(part)(out);
       continue;
     }
-    if (kernel->rows() != out.cols()) {
-      fail(Errc::shape_mismatch, "resonate",
-           text("kernel: got ", to_text(kernel->shape()), ", expected ", out.cols(), " rows"));
-    }
+    check_row_count("resonate", "kernel", kernel->shape(), out.cols());
     out = out.matmul(*kernel);
   }
   return out;

@@ -144,9 +144,7 @@ NgramEncoder NgramEncoder::from_frequencies(std::int64_t dim, double curvature,
   require(frequencies.texts >= 0, Errc::invalid_value, kNgramEncoder,
           "texts: got a negative number, expected 0 or more");
   for (const auto& [hash, texts] : frequencies.counts) {
-    if (texts >= 1 && texts <= frequencies.texts) continue;
-    fail(Errc::invalid_value, kNgramEncoder,
-         text("counts: got ", texts, ", expected 1 to ", frequencies.texts));
+    check_count(kNgramEncoder, "counts", texts, 1, frequencies.texts);
   }
   if (frequencies.texts > 0) out.rarity_ = std::make_shared<const Rarity>(frequencies);
   return out;

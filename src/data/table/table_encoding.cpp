@@ -237,15 +237,11 @@ Tensor encode_rows(const std::shared_ptr<const TableEncoding::State>& encoding,
                        [&](const LearntColumn& column) { return is_like(column.name, name); });
   });
   NamedRows rows(kEncode, path, std::move(opened), kMostColumns);
-  if (rows.seen() == 0) {
-    fail(Errc::empty_input, kEncode, "rows must not be empty");
-  }
+  require(rows.seen() > 0, Errc::empty_input, kEncode, "rows must not be empty");
   std::vector<Field> fields = find_fields(rows, *encoding);
   Packer packer(rows, fields, -1);
   const RecordStore records(kEncode, packer);
-  if (records.rows() == 0) {
-    fail(Errc::empty_input, kEncode, "rows must not be empty");
-  }
+  require(records.rows() > 0, Errc::empty_input, kEncode, "rows must not be empty");
   const Encoder encoder(encoding, fields);
   rows.warn_of_skipped();
   warn_of_decimals(fields);

@@ -138,10 +138,8 @@ class TotalProgress {
 SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& model,
                            const std::vector<ComparedSetting>& settings, std::int64_t sample,
                            std::uint64_t seed, const ProgressCallback& progress) {
-  if (!compares_settings(model)) {
-    fail(Errc::unsupported, kCompare,
-         "goal: got 'distances', expected another: settings are compared by ranks of ancestors");
-  }
+  require(compares_settings(model), Errc::unsupported, kCompare,
+          "goal: got 'distances', expected another: settings are compared by ranks of ancestors");
   const distributed::Scope alone;              // a single rank may request a report
   std::vector<HierarchyEmbedding> embeddings;  // constructed first, so that all options are checked
   embeddings.reserve(settings.size());

@@ -117,10 +117,8 @@ void check_refinement(const ExtendOptions& options) {
 
 // Whether the loss uses all ancestors, or only parents.
 bool uses_closure(std::string_view op, const EmbeddingOptions& options) {
-  if (options.goal == "distances") {
-    fail(Errc::unsupported, op,
-         "an embedding with the goal 'distances' cannot grow: fit it to the new hierarchy");
-  }
+  require(options.goal != "distances", Errc::unsupported, op,
+          "an embedding with the goal 'distances' cannot grow: fit it to the new hierarchy");
   return options.closure;
 }
 
