@@ -17,8 +17,6 @@ namespace {
 
 enum Wanted : std::uint8_t { want_x = 1, want_w = 2, want_b = 4 };
 
-std::int64_t row_grain(std::int64_t cols) { return std::max<std::int64_t>(1, 8192 / (cols + 8)); }
-
 // b as a point: in double, in the ball.
 struct Point {
   std::vector<double> row;
@@ -146,7 +144,7 @@ void poincare_linear_grad(const KernelArgs& args) {
   row_gradients(job, g, by_t.data(), out.b == nullptr ? nullptr : by_b.data());
   if (out.b != nullptr) {
     clamp_gradient(b.row.data(), b.factor, t.cols, by_b.data());
-    std::transform(by_b.begin(), by_b.end(), out.b, [](double v) { return static_cast<float>(v); });
+    store_floats(by_b, out.b);
   }
   if (out.x != nullptr || out.w != nullptr) product_gradients(args, ball, by_t.data(), out);
 }

@@ -10,9 +10,6 @@
 namespace spiraltorch::cpu {
 namespace {
 
-// About 10 ns an element and some for a row's functions: this many rows are worth a thread.
-std::int64_t row_grain(std::int64_t cols) { return std::max<std::int64_t>(1, 8192 / (cols + 8)); }
-
 // Rows [begin, end) of a job.
 BallJob part_of(const BallJob& job, std::int64_t begin, std::int64_t end, std::int64_t out_cols) {
   BallJob part = job;
@@ -125,15 +122,13 @@ void dist_matrix(const KernelArgs& args) {
 
 void gyromidpoint(const KernelArgs& args) {
   const auto point = weighted_gyromidpoint(rows_of(args, read_call<BallSpace>(args)));
-  std::transform(point.begin(), point.end(), data<float>(args.out[0]),
-                 [](double v) { return static_cast<float>(v); });
+  store_floats(point, data<float>(args.out[0]));
 }
 
 void frechet(const KernelArgs& args) {
   const auto call = read_call<BallFrechetMeanCall>(args);
   const auto point = frechet_mean(rows_of(args, call.ball), call.tol, call.max_iter);
-  std::transform(point.begin(), point.end(), data<float>(args.out[0]),
-                 [](double v) { return static_cast<float>(v); });
+  store_floats(point, data<float>(args.out[0]));
 }
 
 }  // namespace

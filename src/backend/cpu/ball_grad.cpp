@@ -339,8 +339,7 @@ void in_float64(const KernelArgs& args, const BallGradCall& call) {
   const Plan plan = plan_of(call.op, call.squared);
   const auto found = inputs_of<double>(args, plan, call.wanted);
   const KernelOperand& g = args.in.back();
-  const auto grain = std::max<std::int64_t>(1, 8192 / (found.second + 32));
-  parallel_for(g.rows, grain, [&](std::int64_t begin, std::int64_t end) {
+  parallel_for(g.rows, row_grain(found.second, 32), [&](std::int64_t begin, std::int64_t end) {
     RowGradient<double> rows(plan, found.second, call.ball);
     for (std::int64_t i = begin; i < end; ++i) {
       if (call.wanted == 0) {
@@ -362,8 +361,7 @@ void ball_grad(const KernelArgs& args) {
   const auto& inputs = found.first;
   const std::int64_t cols = found.second;
   const auto fast = fast_op(call.op);
-  const auto grain = std::max<std::int64_t>(1, 8192 / (cols + (fast ? 8 : 32)));
-  parallel_for(g.rows, grain, [&](std::int64_t begin, std::int64_t end) {
+  parallel_for(g.rows, row_grain(cols, fast ? 8 : 32), [&](std::int64_t begin, std::int64_t end) {
     std::vector<std::uint8_t> left;
     if (fast) {
       left = run_fast(*fast, call, inputs, g, cols, begin, end);

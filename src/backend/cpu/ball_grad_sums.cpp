@@ -15,10 +15,6 @@ namespace {
 
 using Vector = std::vector<double>;
 
-void store(const Vector& from, float* to) {
-  std::transform(from.begin(), from.end(), to, [](double v) { return static_cast<float>(v); });
-}
-
 void dist_matrix_grad(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
   const KernelOperand& y = args.in[1];
@@ -40,7 +36,7 @@ void dist_matrix_grad(const KernelArgs& args) {
         stage.pull_back(nullptr, std::isnan(other) ? other : weight, into);
       }
       clamp_gradient(a.data(), factor, x.cols, gradient.data());
-      store(gradient, data<float>(args.out[0]) + i * x.cols);
+      store_floats(gradient, data<float>(args.out[0]) + i * x.cols);
     }
   });
 }
@@ -69,8 +65,7 @@ Vector sums_gradient(Vector sums, const float* g, const BallSpace& ball) {
 void gyromidpoint_grad(const KernelArgs& args) {
   const WeightedRows p = rows_of(args, read_call<BallSpace>(args));
   const Vector g = sums_gradient(gyromidpoint_sums(p), data<const float>(args.in[3]), p.ball);
-  const auto grain = std::max<std::int64_t>(1, 8192 / (p.cols + 32));
-  parallel_for(p.rows, grain, [&](std::int64_t begin, std::int64_t end) {
+  parallel_for(p.rows, row_grain(p.cols, 32), [&](std::int64_t begin, std::int64_t end) {
     Stage stage(p.cols);
     Vector a(static_cast<std::size_t>(p.cols));
     Vector gradient(a.size());
@@ -81,7 +76,7 @@ void gyromidpoint_grad(const KernelArgs& args) {
       StageGradients into{.a = gradient.data()};
       stage.pull_back(g.data(), g.back(), into);
       clamp_gradient(a.data(), factor, p.cols, gradient.data());
-      store(gradient, data<float>(args.out[0]) + i * p.cols);
+      store_floats(gradient, data<float>(args.out[0]) + i * p.cols);
       data<float>(args.out[1])[i] = static_cast<float>(into.t);
     }
   });
@@ -190,8 +185,7 @@ void frechet_mean_grad(const KernelArgs& args) {
     flow = std::move(after);
   }
   const Vector a = solve(std::move(flow.hessian), Vector(g, g + p.cols));
-  const auto grain = std::max<std::int64_t>(1, 8192 / (p.cols + 32));
-  parallel_for(p.rows, grain, [&](std::int64_t begin, std::int64_t end) {
+  parallel_for(p.rows, row_grain(p.cols, 32), [&](std::int64_t begin, std::int64_t end) {
     LogAt log(p, m);
     Vector gradient(a.size());
     for (std::int64_t i = begin; i < end; ++i) {

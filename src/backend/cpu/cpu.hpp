@@ -1,6 +1,9 @@
 // What the CPU back end's files share. Each topic registers its kernels in the table.
 #pragma once
 
+#include <algorithm>
+#include <span>
+
 #include "spiraltorch/runtime/backend.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
@@ -46,6 +49,16 @@ void ball_to_lorentz_grad(const KernelArgs& args);
 
 /// Work below this many elements is not worth waking a thread (about 50 µs of it).
 inline constexpr std::int64_t kParallelGrain = 32768;
+
+/// Rows for one thread at least, where a row costs `overhead` elements beside its own.
+[[nodiscard]] inline std::int64_t row_grain(std::int64_t cols, std::int64_t overhead = 8) {
+  return std::max<std::int64_t>(1, 8192 / (cols + overhead));
+}
+
+/// Rounds sums in double to a kernel's result.
+inline void store_floats(std::span<const double> from, float* to) {
+  std::ranges::transform(from, to, [](double v) { return static_cast<float>(v); });
+}
 
 /// The kernel of OpId::embed_ranks; tables of float32 or float64.
 void embed_ranks(const KernelArgs& args);

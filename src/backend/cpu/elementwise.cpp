@@ -60,13 +60,16 @@ void run_binary(RunKernel kernel, const KernelArgs& args, const float* params) {
                });
 }
 
+std::array<float, 2> params_of(const KernelArgs& args) {
+  std::array<float, 2> params{};
+  store_floats(args.scalars.first(std::min(params.size(), args.scalars.size())), params.data());
+  return params;
+}
+
 template <BinaryOp op>
 void binary(const KernelArgs& args) {
-  std::array<float, 2> params{};
-  for (std::size_t i = 0; i < std::min<std::size_t>(2, args.scalars.size()); ++i) {
-    params[i] = static_cast<float>(args.scalars[i]);
-  }
-  run_binary(elementwise_table().binary[static_cast<std::size_t>(op)], args, params.data());
+  run_binary(elementwise_table().binary[static_cast<std::size_t>(op)], args,
+             params_of(args).data());
 }
 
 void run_unary(UnaryOp op, const KernelArgs& args, const float* params) {
@@ -80,11 +83,7 @@ void run_unary(UnaryOp op, const KernelArgs& args, const float* params) {
 
 template <UnaryOp op>
 void unary(const KernelArgs& args) {
-  std::array<float, 2> params{};
-  for (std::size_t i = 0; i < std::min<std::size_t>(2, args.scalars.size()); ++i) {
-    params[i] = static_cast<float>(args.scalars[i]);
-  }
-  run_unary(op, args, params.data());
+  run_unary(op, args, params_of(args).data());
 }
 
 // Rare operations element by element, through strides.

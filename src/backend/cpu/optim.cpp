@@ -15,8 +15,6 @@ namespace {
 constexpr std::int64_t kNormBlock = 32768;  // elements of one partial sum
 constexpr std::int64_t kListBlock = 64;     // rows brought together at once
 
-std::int64_t row_grain(std::int64_t cols) { return std::max<std::int64_t>(1, 8192 / (cols + 8)); }
-
 float* state(const KernelArgs& args, std::size_t k) {
   return k < args.out.size() ? data<float>(args.out[k]) : nullptr;
 }

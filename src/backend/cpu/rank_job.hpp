@@ -34,7 +34,6 @@ class GradualUnderflow : NonCopyable {
   GradualUnderflow() {}
   ~GradualUnderflow() {}
 #endif
- public:
 };
 
 /// Runs launches on the pool, each task once, and records them. A worker is a slot of scratch: no

@@ -170,8 +170,7 @@ void weighted_sum(const KernelArgs& args) {
                                                   args.scalars[static_cast<std::size_t>(i)],
                                                   sums.data(), end - begin);
                  }
-                 std::transform(sums.begin(), sums.end(), out + begin,
-                                [](double v) { return static_cast<float>(v); });
+                 store_floats(sums, out + begin);
                });
 }
 
@@ -238,7 +237,7 @@ void first_non_finite(const KernelArgs& args) {
 void sum_columns(const KernelOperand& x, const float* data, float* out) {
   std::vector<double> wide(static_cast<std::size_t>(x.cols));
   reduce_columns(Kind::sum, x, data, wide.data());
-  std::transform(wide.begin(), wide.end(), out, [](double v) { return static_cast<float>(v); });
+  store_floats(wide, out);
 }
 
 void register_reduce(KernelTable& table) {
