@@ -19,13 +19,6 @@ namespace {
 
 constexpr double kYear = 365.2425 * kDay;  // of the Gregorian calendar, on average
 
-template <class T>
-T load(const char* from) {
-  T out;
-  std::memcpy(&out, from, sizeof out);
-  return out;
-}
-
 float* put_cycle(double turns, bool missing, float* to) {
   const double angle = 2.0 * std::numbers::pi * (turns - std::floor(turns));
   *to++ = missing ? 0.0F : static_cast<float>(std::sin(angle));

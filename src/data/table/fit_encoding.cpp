@@ -3,7 +3,6 @@
 // vocabulary of their frequent values.
 #include <algorithm>
 #include <cmath>
-#include <cstring>
 #include <numeric>
 
 #include "data/table/encoding.hpp"
@@ -89,13 +88,11 @@ struct ColumnStatistics {
 
 void accumulate(const Field& field, const char* record, bool sampled, ColumnStatistics& out) {
   if (field.format.kind == ColumnKind::category) {
-    std::int32_t name = 0;
-    std::memcpy(&name, record + field.offset, sizeof name);
+    const auto name = load<std::int32_t>(record + field.offset);
     if (name >= 0) ++out.counts[static_cast<std::size_t>(name)];
     if (name == -1) ++out.missing_values;
   } else if (field.format.kind == ColumnKind::number || field.format.kind == ColumnKind::date) {
-    double value = 0.0;
-    std::memcpy(&value, record + field.offset, sizeof value);
+    const auto value = load<double>(record + field.offset);
     if (std::isnan(value)) {
       ++out.missing_values;
       return;
@@ -179,10 +176,8 @@ std::pair<double, double> moments(const RecordStore& records, const Field& field
                                   const Field* weight, const std::vector<std::int64_t>* rows) {
   Moments out;
   TrainingRows{records, rows}.for_each([&](std::int64_t, const char* record) {
-    double value = 0.0, mass = 1.0;
-    std::memcpy(&value, record + field.offset, sizeof value);
-    if (weight != nullptr) std::memcpy(&mass, record + weight->offset, sizeof mass);
-    if (mass > 0.0) out.add(value, mass);
+    const double mass = weight == nullptr ? 1.0 : load<double>(record + weight->offset);
+    if (mass > 0.0) out.add(load<double>(record + field.offset), mass);
   });
   const double deviation = out.deviation();
   return {out.mean(), deviation > 0.0 ? deviation : 1.0};

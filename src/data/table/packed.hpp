@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -71,6 +72,14 @@ struct Field {
 
 /// The number of input columns for a text column.
 inline constexpr std::int64_t kTextWidth = 256;
+
+/// A value of a record, which is not aligned.
+template <class T>
+[[nodiscard]] T load(const char* from) {
+  T out;
+  std::memcpy(&out, from, sizeof out);
+  return out;
+}
 
 /// Turns rows into records, a piece at a time.
 class Packer final : public io::ByteSource {

@@ -1,6 +1,5 @@
 #include "data/table/source.hpp"
 
-#include <cstring>
 #include <span>
 #include <string>
 #include <utility>
@@ -37,8 +36,9 @@ class TableSource final : public SampleSource {
     }
     Batch out{std::move(input), target(records)};
     if (state_->weight) {
-      out.weight = column(
-          records, [&](const char* record) { return number_at(record, state_->weight->offset); });
+      out.weight = column(records, [&](const char* record) {
+        return load<double>(record + state_->weight->offset);
+      });
     }
     return out;
   }
@@ -67,11 +67,6 @@ class TableSource final : public SampleSource {
     for (std::int64_t& number : out) number = (*rows_)[static_cast<std::size_t>(number)];
     return out;
   }
-  static double number_at(const char* record, std::size_t offset) {
-    double out = 0.0;
-    std::memcpy(&out, record + offset, sizeof out);
-    return out;
-  }
   template <class F>
   [[nodiscard]] static Tensor column(const Records& records, F&& f) {
     Tensor out = Tensor::empty(records.count, 1);
@@ -82,9 +77,8 @@ class TableSource final : public SampleSource {
   [[nodiscard]] Tensor target(const Records& records) const {
     const std::size_t offset = state_->target.offset;
     return column(records, [&](const char* record) {
-      if (state_->classes.empty()) return number_at(record, offset);
-      std::int32_t name = 0;
-      std::memcpy(&name, record + offset, sizeof name);
+      if (state_->classes.empty()) return load<double>(record + offset);
+      const auto name = load<std::int32_t>(record + offset);
       return static_cast<double>(state_->class_of[static_cast<std::size_t>(name)]);
     });
   }
