@@ -41,6 +41,17 @@ struct Memo {
     return found == plans.end() ? nullptr : found->second;
   }
 
+  // The entry of `name`. A missing one is made outside the lock.
+  template <class Value, class Make>
+  Value cached(std::map<std::string, Value>& all, const std::string& name, Make make) {
+    std::unique_lock held(lock);
+    if (const auto found = all.find(name); found != all.end()) return found->second;
+    held.unlock();
+    Value made = make();
+    held.lock();
+    return all.emplace(name, std::move(made)).first->second;
+  }
+
   // Returns the plan of another thread that was first.
   SharedPlan add(Key key, SharedPlan made) {
     const std::scoped_lock held(lock);
@@ -90,15 +101,7 @@ std::shared_ptr<const TuningTable> read_table(const std::string& path, const std
 DeviceCaps ranking::caps_of(DeviceId device) {
   if (device.is_cpu()) return find_backend(device.type)->driver->describe(device.index);
   Memo& m = memo();
-  const std::string name = to_text(device);
-  {
-    const std::scoped_lock lock(m.lock);
-    const auto found = m.devices.find(name);
-    if (found != m.devices.end()) return found->second;
-  }
-  DeviceCaps caps = describe_device(device);
-  const std::scoped_lock lock(m.lock);
-  return m.devices.emplace(name, std::move(caps)).first->second;
+  return m.cached(m.devices, to_text(device), [&] { return describe_device(device); });
 }
 
 RankPlan replace(const RankPlan& plan, const PlanOverrides& overrides) {
@@ -113,15 +116,10 @@ std::string tuning_path(const DeviceCaps& caps) {
 std::shared_ptr<const TuningTable> tuning_table(const DeviceCaps& caps) {
   const std::string print = fingerprint(caps);
   Memo& m = memo();
-  {
-    const std::scoped_lock lock(m.lock);
-    const auto found = m.tables.find(print);
-    if (found != m.tables.end()) return found->second;
-  }
-  const std::string path = tuning_path(caps);
-  auto table = path.empty() ? nullptr : read_table(path, print);
-  const std::scoped_lock lock(m.lock);
-  return m.tables.emplace(print, std::move(table)).first->second;
+  return m.cached(m.tables, print, [&] {
+    const std::string path = tuning_path(caps);
+    return path.empty() ? nullptr : read_table(path, print);
+  });
 }
 
 void forget_plans() {

@@ -28,13 +28,18 @@ constexpr std::size_t kBars = 10;
 constexpr double kNames = 212.0;  // the width of bars' names
 constexpr double kBarsWidth = 340.0;
 
+double largest_of(const Numbers& values) {
+  double out = 0.0;
+  for (const double v : values) out = std::max(out, std::abs(v));
+  return out;
+}
+
 // Numbers of one size with equally many decimals: three digits of the largest, and as many more as
 // show a difference, if floats have them. Very small and large ones are written with powers of ten.
 class Digits {
  public:
   explicit Digits(const Numbers& values, double difference = 0.0) {
-    double largest = 0.0;
-    for (const double v : values) largest = std::max(largest, std::abs(v));
+    const double largest = largest_of(values);
     if (largest == 0.0) return;
     const int size = static_cast<int>(std::floor(std::log10(largest)));
     has_powers_ = size < -4 || size > 6;
@@ -80,12 +85,6 @@ std::string plain(double value) {
 
 double cell_size(Shape shape) {
   return kPanel / static_cast<double>(std::max(shape.rows, shape.cols));
-}
-
-double largest_of(const Numbers& values) {
-  double out = 0.0;
-  for (const double v : values) out = std::max(out, std::abs(v));
-  return out;
 }
 
 bool begins_letter(char c) { return (static_cast<unsigned char>(c) & 0xC0) != 0x80; }
