@@ -36,8 +36,7 @@ std::optional<ComplexTensor> try_complex(nb::handle object, st::DeviceId device)
   PyErr_Clear();
   if (const st::Tensor* x = tensor_in(object)) {
     return ComplexTensor::from_parts(
-        *x,
-        st::Tensor::zeros(x->rows(), x->cols(), {.requires_grad = false, .device = x->device()}));
+        *x, st::Tensor::zeros(x->rows(), x->cols(), {.device = x->device()}));
   }
   const auto value = try_number(object);
   if (!value) return {};

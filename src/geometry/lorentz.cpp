@@ -130,8 +130,7 @@ Tensor Lorentz::from_poincare_tangent(const Tensor& p, const Tensor& w) const {
 Tensor Lorentz::from_poincare(const Tensor& p) const { return ball().to_lorentz(p); }
 
 Tensor Lorentz::lift(const Tensor& t) const {
-  const std::array parts{Tensor::zeros(t.rows(), 1, {.requires_grad = false, .device = t.device()}),
-                         t};
+  const std::array parts{Tensor::zeros(t.rows(), 1, {.device = t.device()}), t};
   return Tensor::cat_cols(parts);
 }
 

@@ -84,8 +84,7 @@ WeightColumn weight_column(std::string_view op, const Weights& weights, const Te
   const double largest = values.empty() ? 0.0 : *std::ranges::max_element(values);
   require(largest > 0, Errc::invalid_value, op, "weights: got all 0, expected a positive sum");
   for (double& w : values) w /= largest;
-  return {Tensor(x.rows(), 1, std::span<const double>(values),
-                 {.requires_grad = false, .device = x.device()}),
+  return {Tensor(x.rows(), 1, std::span<const double>(values), {.device = x.device()}),
           1.0 / largest};
 }
 

@@ -92,8 +92,7 @@ Tensor WrappedNormal::sample(std::optional<std::int64_t> rows,
          text("rows: got ", count, ", expected ",
               own == 1 ? "at least 1" : text(own, ", one a mean")));
   }
-  const Tensor normal =
-      Tensor::randn(count, mean_.cols(), seed, {.requires_grad = false, .device = mean_.device()});
+  const Tensor normal = Tensor::randn(count, mean_.cols(), seed, {.device = mean_.device()});
   const Tensor vector = ops::scale(ops::mul(normal, scale_), 0.5);
   return ball_.expmap(mean_, ball_.parallel_transport(origin_of(mean_), mean_, vector));
 }

@@ -174,8 +174,7 @@ Tensor PoincareBatchNorm::forward(const Tensor& input) {
   const Tensor variance =
       training() ? ops::mean(ball_.dist(mean, input, true)) : running_variance();
   if (training() && !is_tracing()) follow(mean, variance);
-  const Tensor eps =
-      Tensor::full(1, 1, options_.eps, {.requires_grad = false, .device = input.device()});
+  const Tensor eps = Tensor::full(1, 1, options_.eps, {.device = input.device()});
   const Tensor factor = ops::div(weight_, ops::sqrt(ops::add(variance, eps)));
   const Tensor vectors = ball_.parallel_transport(mean, bias_, ball_.logmap(mean, input));
   return ball_.expmap(bias_, ops::mul(vectors, factor));

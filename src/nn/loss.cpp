@@ -124,9 +124,8 @@ LossResult Loss::value_and_gradient(const Tensor& prediction, const Tensor& targ
   value.backward();
   // A penalty on the weights alone leaves the prediction without a gradient.
   const auto gradient = leaf.grad();
-  return {value.detach(), gradient ? *gradient
-                                   : Tensor(leaf.rows(), leaf.cols(),
-                                            {.requires_grad = false, .device = leaf.device()})};
+  return {value.detach(),
+          gradient ? *gradient : Tensor(leaf.rows(), leaf.cols(), {.device = leaf.device()})};
 }
 
 Tensor Loss::backward(const Tensor& prediction, const Tensor& target) const {
@@ -303,9 +302,8 @@ FunctionLoss::FunctionLoss(Function function, Weighted weighted, std::string nam
 
 Tensor FunctionLoss::forward(const Tensor& prediction, const Tensor& target) const {
   if (function_ != nullptr) return checked(function_(prediction, target));
-  return checked(weighted_(
-      prediction, target,
-      Tensor::ones(prediction.rows(), 1, {.requires_grad = false, .device = prediction.device()})));
+  return checked(weighted_(prediction, target,
+                           Tensor::ones(prediction.rows(), 1, {.device = prediction.device()})));
 }
 
 LossResult FunctionLoss::weighted(const Tensor& prediction, const Tensor& target,

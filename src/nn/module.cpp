@@ -102,9 +102,7 @@ Tensor Module::backward(const Tensor& input, const Tensor& grad_output) {
   check_same_shape("backward", "grad_output", grad_output.shape(), output.shape());
   if (output.requires_grad()) output.backward(grad_output.detach());
   const auto gradient = leaf.grad();
-  return gradient ? *gradient
-                  : Tensor(input.rows(), input.cols(),
-                           {.requires_grad = false, .device = input.device()});
+  return gradient ? *gradient : Tensor(input.rows(), input.cols(), {.device = input.device()});
 }
 
 std::string Module::repr() const {

@@ -28,10 +28,7 @@ Tensor dropout_mask(Shape shape, double p, DeviceId device) {
       mask[j] = (words[j - i] >> 8) >= threshold ? scale : 0.0F;
     }
   }
-  return {shape.rows,
-          shape.cols,
-          std::span<const float>(mask),
-          {.requires_grad = false, .device = device}};
+  return {shape.rows, shape.cols, std::span<const float>(mask), {.device = device}};
 }
 
 }  // namespace

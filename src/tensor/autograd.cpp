@@ -499,9 +499,8 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
     }
   }
   const NoGrad guard;
-  const Tensor start = gradient
-                           ? gradient->detach()
-                           : Tensor::full(1, 1, 1.0, {.requires_grad = false, .device = device()});
+  const Tensor start =
+      gradient ? gradient->detach() : Tensor::full(1, 1, 1.0, {.device = device()});
   if (impl()->node == nullptr) {
     const detail::FoundGradient found{impl(), start, {}};
     return detail::add_to_leaves({&found, 1});

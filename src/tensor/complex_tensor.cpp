@@ -36,8 +36,7 @@ ComplexTensor::ComplexTensor(std::int64_t rows, std::int64_t cols, DeviceId devi
 
 ComplexTensor::ComplexTensor(std::int64_t rows, std::int64_t cols,
                              std::span<const std::complex<float>> data, DeviceId device)
-    : values_(rows, 2 * cols, floats(rows, cols, data),
-              {.requires_grad = false, .device = device}) {}
+    : values_(rows, 2 * cols, floats(rows, cols, data), {.device = device}) {}
 
 ComplexTensor ComplexTensor::adopt(Tensor interleaved) {
   if (interleaved.cols() % 2 != 0) {

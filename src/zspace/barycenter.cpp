@@ -198,10 +198,7 @@ Numbers logarithms(const Numbers& p) {
 }
 
 Tensor as_tensor(const Numbers& p, Shape shape, DeviceId device) {
-  return {shape.rows,
-          shape.cols,
-          std::span<const double>(p),
-          {.requires_grad = false, .device = device}};
+  return {shape.rows, shape.cols, std::span<const double>(p), {.device = device}};
 }
 
 // Straight from the weighted mean to the minimiser.

@@ -218,10 +218,7 @@ class Integral {
   }
 
   [[nodiscard]] Tensor tensor(const Numbers& x) const {
-    return {first_.rows(),
-            first_.cols(),
-            std::span<const double>(x),
-            {.requires_grad = false, .device = first_.device()}};
+    return {first_.rows(), first_.cols(), std::span<const double>(x), {.device = first_.device()}};
   }
 
   // Each group at a place of its own: that of `place` in its piece of this number. An input that is

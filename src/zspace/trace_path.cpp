@@ -33,10 +33,7 @@ std::vector<double> positions_of(std::vector<double> radii, std::size_t parts) {
 }
 
 Tensor matrix(const std::vector<double>& numbers, std::int64_t rows, DeviceId device) {
-  return {rows,
-          std::ssize(numbers) / rows,
-          std::span<const double>(numbers),
-          {.requires_grad = false, .device = device}};
+  return {rows, std::ssize(numbers) / rows, std::span<const double>(numbers), {.device = device}};
 }
 
 }  // namespace
