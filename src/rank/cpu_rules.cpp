@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/checks.hpp"
 #include "rank/rules.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -43,11 +44,6 @@ std::int64_t split_columns(RankAlgorithm algorithm, const RankProblem& q, std::i
   return ceil_div(ceil_div(q.cols, pieces), 64) * 64;
 }
 
-void check_override(std::string_view what, std::int64_t got, std::int64_t low, std::int64_t high) {
-  if (got >= low && got <= high) return;
-  fail(Errc::invalid_value, "replace", text(what, ": got ", got, ", expected ", low, " to ", high));
-}
-
 }  // namespace
 
 void fill_cpu(RankPlanFields& p, const DeviceCaps& caps, const PlanOverrides& o) {
@@ -55,13 +51,13 @@ void fill_cpu(RankPlanFields& p, const DeviceCaps& caps, const PlanOverrides& o)
   RankChoice& c = p.choice;
   const bool small = q.rows < ceil_div(kInlineElements, q.cols);
   const std::int64_t workers = small ? 1 : caps.max_workgroup;
-  if (o.workgroup) check_override("workgroup", *o.workgroup, 1, caps.max_workgroup);
+  if (o.workgroup) check_count("replace", "workgroup", *o.workgroup, 1, caps.max_workgroup);
   const std::int64_t threads = o.workgroup.value_or(workers);
   c.channel_stride = split_columns(p.algorithm, q, threads);
   if (o.channel_stride) {
     const bool may_split = p.algorithm != RankAlgorithm::quickselect;
     const std::int64_t least = *o.channel_stride > 0 ? ceil_div(q.cols, kRankMostPieces) : 0;
-    check_override("channel_stride", *o.channel_stride, least, may_split ? q.cols - 1 : 0);
+    check_count("replace", "channel_stride", *o.channel_stride, least, may_split ? q.cols - 1 : 0);
     c.channel_stride = *o.channel_stride;
   }
   const bool split = c.channel_stride > 0;

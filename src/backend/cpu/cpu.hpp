@@ -50,7 +50,8 @@ void ball_to_lorentz_grad(const KernelArgs& args);
 /// Work below this many elements is not worth waking a thread (about 50 µs of it).
 inline constexpr std::int64_t kParallelGrain = 32768;
 
-/// Rows for one thread at least, where a row costs `overhead` elements beside its own.
+/// About 10 ns an element, and `overhead` elements' time for a row's functions: this many rows are
+/// worth a thread.
 [[nodiscard]] inline std::int64_t row_grain(std::int64_t cols, std::int64_t overhead = 8) {
   return std::max<std::int64_t>(1, 8192 / (cols + overhead));
 }
