@@ -85,8 +85,7 @@ inline constexpr Capitals kCapitals[]{
 
 /// The lowercase form of a code point; others are returned unchanged.
 [[nodiscard]] constexpr std::uint32_t small_code_point(std::uint32_t code) noexcept {
-  const auto* row = std::ranges::lower_bound(
-      kCapitals, code, [](const Capitals& capitals, std::uint32_t c) { return capitals.last < c; });
+  const auto* row = std::ranges::lower_bound(kCapitals, code, {}, &Capitals::last);
   if (row == std::end(kCapitals) || code < row->first || (code - row->first) % row->step != 0) {
     return code;
   }

@@ -160,15 +160,15 @@ ZipArchive::Directory ZipArchive::find_directory() const {
 
 // Reads the first entry of `directory`, and returns its length.
 std::size_t ZipArchive::take_entry(std::string_view directory) {
-  constexpr std::size_t kHead = 46;
+  constexpr std::size_t kFixedBytes = 46;
   constexpr std::uint64_t kWide = 0xFFFFFFFF;
   constexpr unsigned kWideField = 1, kEncrypted = 1;
   const auto number = [&](std::size_t at, std::size_t bytes) {
     return zip_number(directory, at, bytes);
   };
-  const bool whole = directory.starts_with("PK\x01\x02") && directory.size() >= kHead;
+  const bool whole = directory.starts_with("PK\x01\x02") && directory.size() >= kFixedBytes;
   const std::size_t name = whole ? number(28, 2) : 0, more = whole ? number(30, 2) : 0;
-  const std::size_t size = kHead + name + more + (whole ? number(32, 2) : 0);
+  const std::size_t size = kFixedBytes + name + more + (whole ? number(32, 2) : 0);
   if (!whole || size > directory.size()) {
     bytes_.refuse("damaged data in the directory", "a record for each file");
   }
@@ -179,7 +179,7 @@ std::size_t ZipArchive::take_entry(std::string_view directory) {
               .size = number(24, 4),
               .header = number(42, 4)};
   // The ZIP64 extra field holds, in this order, the numbers that do not fit 32 bits.
-  for (std::string_view rest = directory.substr(kHead + name, more); rest.size() >= 4;) {
+  for (std::string_view rest = directory.substr(kFixedBytes + name, more); rest.size() >= 4;) {
     std::string_view field = rest.substr(4, zip_number(rest, 2, 2));
     const bool wide = zip_number(rest, 0, 2) == kWideField;
     rest.remove_prefix(4 + field.size());
@@ -189,7 +189,7 @@ std::size_t ZipArchive::take_entry(std::string_view directory) {
       field.remove_prefix(8);
     }
   }
-  std::string own = zip_name(directory.substr(kHead, name));
+  std::string own = zip_name(directory.substr(kFixedBytes, name));
   std::replace(own.begin(), own.end(), '\\', '/');
   if (!own.empty() && own.back() != '/') {
     names_.push_back(std::move(own));
@@ -217,12 +217,12 @@ void ZipArchive::check(std::size_t file) const {
 }
 
 std::unique_ptr<ByteSource> ZipArchive::open(std::size_t file) const {
-  constexpr std::size_t kHead = 30;
+  constexpr std::size_t kFixedBytes = 30;
   check(file);
   const Entry& entry = entries_[file];
-  const std::string header = bytes_.read(entry.header, kHead);
+  const std::string header = bytes_.read(entry.header, kFixedBytes);
   const std::uint64_t begin =
-      entry.header + kHead + zip_number(header, 26, 2) + zip_number(header, 28, 2);
+      entry.header + kFixedBytes + zip_number(header, 26, 2) + zip_number(header, 28, 2);
   const std::uint64_t size = bytes_.file->size();
   if (!header.starts_with(kBeginning) || begin > size || entry.packed > size - begin) {
     bytes_.refuse(text("no data of '", names_[file], "' where its directory says"), "them there");
