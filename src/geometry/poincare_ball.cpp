@@ -6,7 +6,6 @@
 #include "base/checks.hpp"
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
-#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -84,13 +83,17 @@ WeightColumn weight_column(std::string_view op, const Weights& weights, const Te
   const double largest = values.empty() ? 0.0 : *std::ranges::max_element(values);
   require(largest > 0, Errc::invalid_value, op, "weights: got all 0, expected a positive sum");
   for (double& w : values) w /= largest;
-  return {Tensor(x.rows(), 1, std::span<const double>(values), {.device = x.device()}),
+  return {Tensor(x.rows(), 1, std::span<const double>(values),
+                 {.requires_grad = false, .device = x.device()}),
           1.0 / largest};
 }
 
 template <class Call>
 Tensor run_mean(OpId op, const Tensor& x, const Tensor& w, const Call& call) {
-  Tensor out = ops::run_new(op, {1, x.cols()}, x.device(), {operand_of(x), operand_of(w)}, call);
+  Tensor out = Tensor::empty(1, x.cols(), x.device());
+  const std::array in{operand_of(x), operand_of(w)};
+  const KernelOperand result = operand_of(out);
+  launch(op, in, {&result, 1}, call);
   return out;
 }
 
