@@ -238,19 +238,8 @@ class Tensor:
         """Tensors beside each other."""
 
     @property
-    def rows(self) -> int:
-        """Number of rows."""
-
-    @property
-    def cols(self) -> int:
-        """Number of columns."""
-
-    @property
     def device(self) -> str:
         """Where the tensor lives."""
-
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
 
     def data(self) -> list[float]:
         """Flat row-major list."""
@@ -267,11 +256,7 @@ class Tensor:
 
     def __bool__(self) -> bool: ...
 
-    def __len__(self) -> int: ...
-
     def __iter__(self) -> Iterator[Tensor]: ...
-
-    def __repr__(self) -> str: ...
 
     def sum_axis0(self) -> list[float]:
         """Column sums as a list."""
@@ -540,6 +525,21 @@ class Tensor:
         """float32, as NumPy has it."""
 
     @property
+    def rows(self) -> int:
+        """Number of rows."""
+
+    @property
+    def cols(self) -> int:
+        """Number of columns."""
+
+    def shape(self) -> tuple[int, int]:
+        """(rows, cols)."""
+
+    def __len__(self) -> int: ...
+
+    def __repr__(self) -> str: ...
+
+    @property
     def ndim(self) -> int:
         """Two."""
 
@@ -579,17 +579,6 @@ class Mask:
     """
 
     @property
-    def rows(self) -> int:
-        """Number of rows."""
-
-    @property
-    def cols(self) -> int:
-        """Number of columns."""
-
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
-
-    @property
     def dtype(self) -> spiraltorch.typing.BoolType:
         """The NumPy dtype bool."""
 
@@ -624,6 +613,21 @@ class Mask:
         """List of rows."""
 
     @property
+    def rows(self) -> int:
+        """Number of rows."""
+
+    @property
+    def cols(self) -> int:
+        """Number of columns."""
+
+    def shape(self) -> tuple[int, int]:
+        """(rows, cols)."""
+
+    def __len__(self) -> int: ...
+
+    def __repr__(self) -> str: ...
+
+    @property
     def ndim(self) -> int:
         """Two."""
 
@@ -636,8 +640,6 @@ class Mask:
         """1 for true and 0 for false."""
 
     def __getitem__(self, key: tuple[int, int]) -> bool: ...
-
-    def __len__(self) -> int: ...
 
     def __iter__(self) -> Iterator[list[bool]]: ...
 
@@ -663,8 +665,6 @@ class Mask:
 
     def __xor__(self, other: Mask, /) -> Mask: ...
 
-    def __repr__(self) -> str: ...
-
 def where(mask: Mask | spiraltorch.typing.ListLike[bool], a: spiraltorch.typing.TensorLike | float, b: spiraltorch.typing.TensorLike | float) -> Tensor:
     """
     a where the mask is true, else b, with their gradients. A one-dimensional mask selects rows.
@@ -681,19 +681,8 @@ class ComplexTensor:
         """From re, im interleaved: (r, 2c) to (r, c)."""
 
     @property
-    def rows(self) -> int:
-        """Number of rows."""
-
-    @property
-    def cols(self) -> int:
-        """Number of columns."""
-
-    @property
     def device(self) -> str:
         """Where the tensor lives."""
-
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
 
     def data(self) -> list[complex]:
         """Flat row-major list of complex numbers."""
@@ -725,11 +714,7 @@ class ComplexTensor:
     def to_tensor(self) -> Tensor:
         """(r, 2c) with re, im interleaved."""
 
-    def __len__(self) -> int: ...
-
     def __iter__(self) -> Iterator[ComplexTensor]: ...
-
-    def __repr__(self) -> str: ...
 
     @overload
     def __getitem__(self, key: tuple[int, int]) -> complex: ...
@@ -787,6 +772,21 @@ class ComplexTensor:
     @property
     def dtype(self) -> spiraltorch.typing.ComplexType:
         """complex64, as NumPy has it."""
+
+    @property
+    def rows(self) -> int:
+        """Number of rows."""
+
+    @property
+    def cols(self) -> int:
+        """Number of columns."""
+
+    def shape(self) -> tuple[int, int]:
+        """(rows, cols)."""
+
+    def __len__(self) -> int: ...
+
+    def __repr__(self) -> str: ...
 
     @property
     def ndim(self) -> int:
@@ -1680,23 +1680,12 @@ class IndexTensor:
     """
 
     @property
-    def rows(self) -> int:
-        """Number of rows."""
-
-    @property
-    def cols(self) -> int:
-        """Number of columns."""
-
-    @property
     def device(self) -> str:
         """Where the elements live."""
 
     @property
     def dtype(self) -> str:
         """int32 or int64."""
-
-    def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
 
     def data(self) -> list[int]:
         """Flat row-major list."""
@@ -1713,8 +1702,6 @@ class IndexTensor:
 
     def __float__(self) -> float: ...
 
-    def __len__(self) -> int: ...
-
     def __iter__(self) -> Iterator[list[int]]: ...
 
     def __getitem__(self, key: tuple[int, int]) -> int: ...
@@ -1722,14 +1709,27 @@ class IndexTensor:
     def to(self, device: str) -> IndexTensor:
         """The same tensor on a device."""
 
-    def __repr__(self) -> str: ...
-
     def __dlpack__(self, **options: Any) -> Any: ...
 
     def __dlpack_device__(self) -> tuple[int, int]: ...
 
     @property
     def __array_interface__(self) -> dict[str, Any]: ...
+
+    @property
+    def rows(self) -> int:
+        """Number of rows."""
+
+    @property
+    def cols(self) -> int:
+        """Number of columns."""
+
+    def shape(self) -> tuple[int, int]:
+        """(rows, cols)."""
+
+    def __len__(self) -> int: ...
+
+    def __repr__(self) -> str: ...
 
     @property
     def ndim(self) -> int:
@@ -2936,11 +2936,6 @@ def from_tensors(inputs: spiraltorch.typing.TensorLike, targets: spiraltorch.typ
     A loader whose sample i is row i of each. weights, a column of numbers >= 0: how much each row counts in the loss.
     """
 
-def from_arrow(source: spiraltorch.typing.SupportsArrowStream, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:
-    """
-    Columns of any object with __arrow_c_stream__, by name or index: numbers, bool, fixed-size lists. A new stream each epoch, of unknown length.
-    """
-
 def from_csv(path: spiraltorch.typing.AnyPath, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns, delimiter: str | None = None, header: bool = True, decimal: str | None = None, encoding: str | None = None, *, weights: str | int | None = None, bad_rows: str = 'raise') -> DataLoader:
     """
     Numbers in the columns of a table, by name or index. Options that are None are detected. weights names a column of sample weights; bad_rows="skip" leaves out rows that are not numbers, and a warning counts them.
@@ -2957,6 +2952,11 @@ def from_npy(inputs: spiraltorch.typing.AnyPath, targets: spiraltorch.typing.Any
 def from_text(texts: spiraltorch.typing.AnyPath | Iterable[str], encoder: TextEncoder, targets: Iterable[Tensor | float] | None = None, width: int | None = None) -> DataLoader:
     """
     Texts, or the lines of a file, encoded by encode_z_space; the target is the input unless given. The width is the encoder's own, else twice the longest text's.
+    """
+
+def from_arrow(source: spiraltorch.typing.SupportsArrowStream, inputs: spiraltorch.typing.Columns, targets: spiraltorch.typing.Columns) -> DataLoader:
+    """
+    Columns of any object with __arrow_c_stream__, by name or index: numbers, bool, fixed-size lists. A new stream each epoch, of unknown length.
     """
 
 class EncodedColumn:
