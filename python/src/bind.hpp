@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <spiraltorch/base/text.hpp>
 #include <thread>
 
 #include "signatures.hpp"
@@ -24,6 +25,13 @@ namespace spiraltorch {}
 namespace nb = nanobind;
 namespace st = spiraltorch;
 using namespace nb::literals;
+
+/// A class that derives from it can be neither copied nor moved.
+struct NonCopyable {
+  NonCopyable() = default;
+  NonCopyable(const NonCopyable&) = delete;
+  NonCopyable& operator=(const NonCopyable&) = delete;
+};
 
 // One function a topic, called in module.cpp.
 void bind_errors(nb::module_& m);
@@ -45,7 +53,6 @@ void bind_hierarchy_view(nb::module_& m);   // and those that show it
 void bind_rank(nb::module_& m);
 void bind_sot(nb::module_& m);
 void bind_dataset(nb::module_& m);
-void bind_dataset_arrow(nb::module_& m);
 void bind_nn(nb::module_& m);
 void bind_nn_layers(nb::module_& m);
 void bind_nn_ball(nb::module_& m);
@@ -83,12 +90,10 @@ auto or_sleep(F&& take_lock) noexcept {
 
 /// Whether this thread has given up the interpreter's lock for a while. Python's own answer is not
 /// part of what all its versions share.
-class Free {
+class Free : NonCopyable {
  public:
   explicit Free(bool now) : before_(now_) { now_ = now; }
   ~Free() { now_ = before_; }
-  Free(const Free&) = delete;
-  Free& operator=(const Free&) = delete;
   [[nodiscard]] static bool now() noexcept { return now_; }
 
  private:
@@ -97,14 +102,12 @@ class Free {
 };
 
 /// While it lives, other Python threads run, and what is computed looks for signals as Ctrl-C.
-class Unlock {
+class Unlock : NonCopyable {
  public:
   Unlock() : watch_(watch_call()), state_(PyEval_SaveThread()) {}
   ~Unlock() {
     or_sleep([this] { PyEval_RestoreThread(state_); });
   }
-  Unlock(const Unlock&) = delete;
-  Unlock& operator=(const Unlock&) = delete;
 
  private:
   std::shared_ptr<void> watch_;
@@ -113,12 +116,10 @@ class Unlock {
 };
 
 /// While it lives, this thread may touch Python objects.
-class Lock {
+class Lock : NonCopyable {
  public:
   Lock() : state_(or_sleep(PyGILState_Ensure)) {}
   ~Lock() { PyGILState_Release(state_); }
-  Lock(const Lock&) = delete;
-  Lock& operator=(const Lock&) = delete;
 
  private:
   PyGILState_STATE state_;
@@ -154,4 +155,37 @@ template <class Answer>
 auto unlocked(const Answer& answer) {
   const Unlock unlock;
   return answer();
+}
+
+/// Raises a TypeError whose message joins the parts, as `text` does.
+template <class... Parts>
+[[noreturn]] void raise_type_error(const Parts&... parts) {
+  throw nb::type_error(st::text(parts...).c_str());
+}
+
+/// Takes the new reference that a function of Python's C API returned, or raises its error.
+inline nb::object owned(PyObject* result) {
+  if (result == nullptr) nb::raise_python_error();
+  return nb::steal(result);
+}
+
+/// A class that is bound already, for adding methods to it.
+template <class T>
+nb::class_<T> class_of() {
+  return nb::borrow<nb::class_<T>>(nb::type<T>());
+}
+
+/// The value that an option's word stands for; `invalid_value` for any other word.
+template <class T>
+T parse_option(const char* op, const char* name, const std::string& given,
+               std::initializer_list<std::pair<const char*, T>> words) {
+  std::string all;
+  for (const auto& word : words) {
+    if (given == word.first) return word.second;
+    all += st::text(all.empty()                ? "'"
+                    : &word + 1 == words.end() ? " or '"
+                                               : ", '",
+                    word.first, "'");
+  }
+  st::fail(st::Errc::invalid_value, op, st::text(name, ": got '", given, "', expected ", all));
 }

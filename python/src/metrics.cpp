@@ -159,18 +159,16 @@ std::shared_ptr<const Metric> metric_from(nb::handle object) {
   }
   const bool is_class = PyType_Check(object.ptr()) != 0;
   if (is_class || PyCallable_Check(object.ptr()) == 0) {
-    throw nb::type_error(st::text("[metrics] metric: got a ", class_name(object),
-                                  ", expected a name, a Metric",
-                                  is_class ? " (an object of the class, not the class itself)" : "",
-                                  " or a callable of (prediction, target)")
-                             .c_str());
+    raise_type_error("[metrics] metric: got a ", class_name(object), ", expected a name, a Metric",
+                     is_class ? " (an object of the class, not the class itself)" : "",
+                     " or a callable of (prediction, target)");
   }
   const std::string name = nb::hasattr(object, "__name__")
                                ? nb::cast<std::string>(object.attr("__name__"))
                                : class_name(object);
   const bool higher = !nb::hasattr(object, "higher_is_better") ||
                       static_cast<bool>(nb::bool_(object.attr("higher_is_better")));
-  const auto function = std::static_pointer_cast<nb::object>(keep_alive(nb::borrow(object)));
+  const auto function = keep_alive(nb::borrow(object));
   return st::metric_of(
       name,
       [function](const Tensor& prediction, const Tensor& target) {

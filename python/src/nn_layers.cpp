@@ -18,18 +18,16 @@ using st::nn::ModulePtr;
 namespace {
 
 st::nn::Init init_of(const std::string& init) {
-  if (init == "kaiming") return st::nn::Init::kaiming;
-  if (init == "xavier") return st::nn::Init::xavier;
-  if (init == "zeros") return st::nn::Init::zeros;
-  st::fail(st::Errc::invalid_value, "Linear",
-           st::text("init: got '", init, "', expected 'kaiming', 'xavier' or 'zeros'"));
+  return parse_option<st::nn::Init>("Linear", "init", init,
+                                    {{"kaiming", st::nn::Init::kaiming},
+                                     {"xavier", st::nn::Init::xavier},
+                                     {"zeros", st::nn::Init::zeros}});
 }
 
 st::nn::GeluKind gelu_of(const std::string& approximate) {
-  if (approximate == "none") return st::nn::GeluKind::exact;
-  if (approximate == "tanh") return st::nn::GeluKind::tanh;
-  st::fail(st::Errc::invalid_value, "Gelu",
-           st::text("approximate: got '", approximate, "', expected 'none' or 'tanh'"));
+  return parse_option<st::nn::GeluKind>(
+      "Gelu", "approximate", approximate,
+      {{"none", st::nn::GeluKind::exact}, {"tanh", st::nn::GeluKind::tanh}});
 }
 
 void bind_linear(nb::module_& m) {
@@ -83,7 +81,7 @@ std::vector<ModulePtr> layers_of(const char* op, nb::handle layers) {
   std::vector<ModulePtr> out;
   for (nb::handle layer : layers) {
     if (!nb::isinstance<Module>(layer)) {
-      throw nb::type_error(st::text("[", op, "] layers: expected a sequence of modules").c_str());
+      raise_type_error("[", op, "] layers: expected a sequence of modules");
     }
     out.push_back(nb::cast<ModulePtr>(layer));
   }
@@ -122,13 +120,6 @@ void bind_list(nb::module_& m, const char* name, const char* parameter, const ch
       .def("__iter__", [](const List& list) -> nb::typed<nb::iterator, Module> {
         return nb::iter(nb::cast(modules_in(list)));
       });
-}
-
-void bind_lists(nb::module_& m) {
-  bind_list<st::nn::Sequential>(m, "Sequential", "layers", "Layers one after the other.");
-  bind_list<st::nn::ModuleList>(
-      m, "ModuleList", "modules",
-      "Modules in a list, so that the module that owns it trains and saves them.");
 }
 
 void bind_activations(nb::module_& m) {
@@ -293,7 +284,10 @@ void bind_hyperbolic(nb::module_& m) {
 
 void bind_nn_layers(nb::module_& m) {
   bind_linear(m);
-  bind_lists(m);
+  bind_list<st::nn::Sequential>(m, "Sequential", "layers", "Layers one after the other.");
+  bind_list<st::nn::ModuleList>(
+      m, "ModuleList", "modules",
+      "Modules in a list, so that the module that owns it trains and saves them.");
   bind_activations(m);
   bind_regularisers(m);
   bind_embeddings(m);

@@ -20,13 +20,19 @@
   }
 }
 
-/// `ndim`, `numpy()` and `__array__` of a matrix with a buffer. pandas looks for the last, and else
-/// takes rows for single values. `array` is the result's name in spiraltorch.typing.
+/// The shape, `numpy()` and `__array__` of a matrix with a buffer. pandas looks for the last, and
+/// else takes rows for single values. `array` is the result's name in spiraltorch.typing.
 template <class Class>
 void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   const auto signature = [array](const char* call) {
     return st::text("def ", call, " -> spiraltorch.typing.", array);
   };
+  c.def_prop_ro("rows", &Class::rows, "Number of rows.");
+  c.def_prop_ro("cols", &Class::cols, "Number of columns.");
+  c.def(
+      "shape", [](const Class& x) { return std::pair(x.rows(), x.cols()); }, "(rows, cols).");
+  c.def("__len__", &Class::rows);
+  c.def("__repr__", &Class::repr);
   c.def_prop_ro(
       "ndim", [](const Class&) { return 2; }, "Two.");
   c.def(
@@ -43,8 +49,7 @@ void def_array(nb::class_<Class>& c, const char* array, const char* doc) {
   c.def(
       "__array__",
       [](nb::handle self, nb::handle type, nb::handle copy) {
-        const nb::object memory = nb::steal(PyMemoryView_FromObject(self.ptr()));
-        if (!memory.is_valid()) nb::raise_python_error();
+        const nb::object memory = owned(PyMemoryView_FromObject(self.ptr()));
         const nb::module_ numpy = nb::module_::import_("numpy");
         if (copy.is_none()) return numpy.attr("asarray")(memory, type);  // NumPy 1 takes no None
         return numpy.attr("array")(memory, type, nb::arg("copy") = copy);

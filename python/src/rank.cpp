@@ -18,9 +18,7 @@ namespace {
 
 // A tensor of float32, or an array; other tensors are `dtype`, other objects a TypeError.
 Tensor tensor_of(const char* op, nb::handle object) {
-  Tensor* tensor = nullptr;
-  if (nb::try_cast(object, tensor, false) && tensor != nullptr) return *tensor;
-  PyErr_Clear();
+  if (const Tensor* tensor = tensor_in(object)) return *tensor;
   if (nb::isinstance<st::IndexTensor>(object) || nb::isinstance<st::ComplexTensor>(object)) {
     st::fail(st::Errc::dtype, op,
              st::text("tensor: got ", class_name(object), ", expected a float32 Tensor"));
@@ -101,7 +99,59 @@ void bind_results(nb::module_& m) {
   r.def("__repr__", &st::RankResult::repr);
 }
 
-void bind_selection(nb::module_& m) {
+}  // namespace
+
+std::uint64_t word(const char* op, const char* what, nb::handle object) {
+  const nb::object number = owned(PyNumber_Index(object.ptr()));
+  const std::uint64_t value = PyLong_AsUnsignedLongLong(number.ptr());
+  if (PyErr_Occurred() == nullptr) return value;
+  PyErr_Clear();
+  st::fail(st::Errc::invalid_value, op,
+           st::text(what, ": got ", nb::str(number).c_str(), ", expected 0 <= ", what, " < 2**64"));
+}
+
+std::optional<char> character(const char* op, const char* what,
+                              const std::optional<std::string>& given) {
+  if (!given) return {};
+  if (given->size() == 1) return (*given)[0];
+  st::fail(st::Errc::invalid_value, op, st::text(what, " must be one ASCII character"));
+}
+
+std::int64_t integer(const char* op, const char* what, nb::handle object) {
+  if (PyIndex_Check(object.ptr()) == 0) fail_type(op, object, "an integer", what);
+  const nb::object number = owned(PyNumber_Index(object.ptr()));
+  int overflow = 0;
+  const long long value = PyLong_AsLongLongAndOverflow(number.ptr(), &overflow);
+  if (overflow != 0) {
+    st::fail(st::Errc::invalid_value, op,
+             st::text(what, ": got ", nb::str(number).c_str(), ", expected 0 to 4294967295"));
+  }
+  return value;
+}
+
+std::int64_t row_number(const char* op, nb::handle object, std::int64_t position,
+                        std::int64_t rows) {
+  constexpr std::int64_t kBetweenSignals = 65536;
+  if (position % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) nb::raise_python_error();
+  const std::int64_t value = integer(op, "rows", object);
+  if (value >= 0 && value < rows) return value;
+  st::fail(st::Errc::out_of_range, op,
+           st::text("rows, position ", position, ": got ", value, ", expected a value in [0, ",
+                    rows, ")"));
+}
+
+PyRankPlan make_plan(nb::handle kind, nb::handle rows, nb::handle cols, nb::handle k,
+                     const std::string& device) {
+  const st::RankProblem problem{kind_of("plan", kind), integer("plan", "rows", rows),
+                                integer("plan", "cols", cols), integer("plan", "k", k)};
+  const Unlock unlock;
+  return {st::plan_for(problem, device)};
+}
+
+void bind_rank(nb::module_& m) {
+  bind_rank_plan(m);
+  bind_index_tensor(m);
+  bind_results(m);
   def_select<st::topk>(m, "topk",
                        "The k largest elements of each row, largest first, equal ones lowest "
                        "column first.\n\n"
@@ -150,62 +200,4 @@ void bind_selection(nb::module_& m) {
       "Splits a gradient by |g|: a string of A (the first `above`), B (the last `beneath`) and H "
       "(the rest, and every |g| <= tolerance), one letter an element, and the sums of |g| of A, H "
       "and B.");
-}
-
-}  // namespace
-
-std::uint64_t word(const char* op, const char* what, nb::handle object) {
-  const nb::object number = nb::steal(PyNumber_Index(object.ptr()));
-  if (!number.is_valid()) nb::raise_python_error();
-  const std::uint64_t value = PyLong_AsUnsignedLongLong(number.ptr());
-  if (PyErr_Occurred() == nullptr) return value;
-  PyErr_Clear();
-  st::fail(st::Errc::invalid_value, op,
-           st::text(what, ": got ", nb::str(number).c_str(), ", expected 0 <= ", what, " < 2**64"));
-}
-
-std::optional<char> character(const char* op, const char* what,
-                              const std::optional<std::string>& given) {
-  if (!given) return {};
-  if (given->size() == 1) return (*given)[0];
-  st::fail(st::Errc::invalid_value, op, st::text(what, " must be one ASCII character"));
-}
-
-std::int64_t integer(const char* op, const char* what, nb::handle object) {
-  if (PyIndex_Check(object.ptr()) == 0) fail_type(op, object, "an integer", what);
-  const nb::object number = nb::steal(PyNumber_Index(object.ptr()));
-  if (!number.is_valid()) nb::raise_python_error();
-  int overflow = 0;
-  const long long value = PyLong_AsLongLongAndOverflow(number.ptr(), &overflow);
-  if (overflow != 0) {
-    st::fail(st::Errc::invalid_value, op,
-             st::text(what, ": got ", nb::str(number).c_str(), ", expected 0 to 4294967295"));
-  }
-  return value;
-}
-
-std::int64_t row_number(const char* op, nb::handle object, std::int64_t position,
-                        std::int64_t rows) {
-  constexpr std::int64_t kBetweenSignals = 65536;
-  if (position % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) nb::raise_python_error();
-  const std::int64_t value = integer(op, "rows", object);
-  if (value >= 0 && value < rows) return value;
-  st::fail(st::Errc::out_of_range, op,
-           st::text("rows, position ", position, ": got ", value, ", expected a value in [0, ",
-                    rows, ")"));
-}
-
-PyRankPlan make_plan(nb::handle kind, nb::handle rows, nb::handle cols, nb::handle k,
-                     const std::string& device) {
-  const st::RankProblem problem{kind_of("plan", kind), integer("plan", "rows", rows),
-                                integer("plan", "cols", cols), integer("plan", "k", k)};
-  const Unlock unlock;
-  return {st::plan_for(problem, device)};
-}
-
-void bind_rank(nb::module_& m) {
-  bind_rank_plan(m);
-  bind_index_tensor(m);
-  bind_results(m);
-  bind_selection(m);
 }

@@ -1,4 +1,3 @@
-#include <array>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
@@ -21,11 +20,6 @@ using st::StopReason;
 // What trainings say of themselves is copied and pickled as its figures.
 namespace {
 
-template <class T>
-nb::class_<T> class_of() {
-  return nb::borrow<nb::class_<T>>(nb::type<T>());
-}
-
 using Entry = std::pair<EpochStats, std::optional<EvalStats>>;
 using HistoryState = std::tuple<std::vector<Entry>, std::optional<std::int64_t>, std::string>;
 
@@ -36,12 +30,10 @@ HistoryState history_state(const History& history) {
 }
 
 StopReason reason_of(const std::string& text) {
-  for (const StopReason reason :
-       std::array{StopReason::completed, StopReason::early, StopReason::callback}) {
-    if (st::to_text(reason) == text) return reason;
-  }
-  st::fail(st::Errc::invalid_value, "History",
-           st::text("stopped: got '", text, "', expected 'completed', 'early' or 'callback'"));
+  return parse_option<StopReason>("History", "stopped", text,
+                                  {{"completed", StopReason::completed},
+                                   {"early", StopReason::early},
+                                   {"callback", StopReason::callback}});
 }
 
 void set_history_state(History& self, const HistoryState& state) {
@@ -54,18 +46,15 @@ void set_history_state(History& self, const HistoryState& state) {
 }  // namespace
 
 void bind_train_copies() {
-  auto energy = class_of<BandEnergy>();
-  bind_state(energy, &BandEnergy::above, &BandEnergy::here, &BandEnergy::beneath);
-  auto epoch = class_of<EpochStats>();
-  bind_state(epoch, &EpochStats::batches, &EpochStats::samples, &EpochStats::total_loss,
-             &EpochStats::average_loss, &EpochStats::mean_loss, &EpochStats::grad_norm,
-             &EpochStats::band_energy, &EpochStats::learning_rate, &EpochStats::seconds,
-             &EpochStats::samples_per_second, &EpochStats::metrics);
-  auto evaluation = class_of<EvalStats>();
-  bind_state(evaluation, &EvalStats::batches, &EvalStats::samples, &EvalStats::average_loss,
-             &EvalStats::mean_loss, &EvalStats::seconds, &EvalStats::metrics);
-  auto stopping = class_of<EarlyStopping>();
-  bind_state(stopping, &EarlyStopping::patience, &EarlyStopping::min_delta,
+  bind_state(class_of<BandEnergy>(), &BandEnergy::above, &BandEnergy::here, &BandEnergy::beneath);
+  bind_state(class_of<EpochStats>(), &EpochStats::batches, &EpochStats::samples,
+             &EpochStats::total_loss, &EpochStats::average_loss, &EpochStats::mean_loss,
+             &EpochStats::grad_norm, &EpochStats::band_energy, &EpochStats::learning_rate,
+             &EpochStats::seconds, &EpochStats::samples_per_second, &EpochStats::metrics);
+  bind_state(class_of<EvalStats>(), &EvalStats::batches, &EvalStats::samples,
+             &EvalStats::average_loss, &EvalStats::mean_loss, &EvalStats::seconds,
+             &EvalStats::metrics);
+  bind_state(class_of<EarlyStopping>(), &EarlyStopping::patience, &EarlyStopping::min_delta,
              &EarlyStopping::restore_best, &EarlyStopping::monitor);
   class_of<History>().def("__getstate__", history_state).def("__setstate__", set_history_state);
   class_of<st::nn::Module>().def(

@@ -15,23 +15,14 @@ using st::Tensor;
 namespace {
 
 // A Python object that C++ threads hold and call with the interpreter lock taken.
-class Held {
- public:
-  explicit Held(nb::handle object)
-      : object_(std::static_pointer_cast<nb::object>(keep_alive(nb::borrow<nb::object>(object)))) {}
-  [[nodiscard]] const nb::object& get() const { return *object_; }
-  [[nodiscard]] bool is_alone() const { return object_.use_count() == 1; }
-
- private:
-  std::shared_ptr<nb::object> object_;
-};
+using Held = std::shared_ptr<nb::object>;
 
 // A schedule's weights that a Python function gives.
 struct CalledWeights {
   Held function;
   st::BandWeights operator()(const st::BandEnergy& energy) const {
     const Lock lock;
-    const auto list = numbers("roundtable", function.get()(energy), 3);
+    const auto list = numbers("roundtable", (*function)(energy), 3);
     return {list[0], list[1], list[2]};
   }
 };
@@ -42,13 +33,13 @@ Tensor number_in(const nb::object& out) {
   const Tensor* tensor = tensor_in(out);
   if (tensor != nullptr && tensor->size() == 1) return *tensor;
   const std::string got = tensor != nullptr ? st::to_text(tensor->shape()) : type_of(out);
-  throw nb::type_error(st::text("[loss] result: got ", got, ", expected a (1, 1) Tensor").c_str());
+  raise_type_error("[loss] result: got ", got, ", expected a (1, 1) Tensor");
 }
 
 void check_takes_weights(const Held& function) {
   const auto inspect = nb::module_::import_("inspect");
   try {
-    (void)inspect.attr("signature")(function.get()).attr("bind")("prediction", "target", "weight");
+    (void)inspect.attr("signature")(*function).attr("bind")("prediction", "target", "weight");
   } catch (nb::python_error& error) {
     if (error.matches(PyExc_TypeError)) {
       throw nb::type_error(
@@ -61,10 +52,10 @@ void check_takes_weights(const Held& function) {
 
 // A loss written in Python. It gets the weights of batches that have them as a third argument.
 std::shared_ptr<const st::nn::Loss> function_loss(nb::handle object) {
-  const Held function(object);
+  const Held function = keep_alive(nb::borrow(object));
   const auto call = [function](const auto&... tensors) {
     const Lock lock;
-    return number_in(function.get()(tensors...));
+    return number_in((*function)(tensors...));
   };
   const auto weighted = [function, call, known = false](const Tensor& prediction,
                                                         const Tensor& target,
@@ -88,9 +79,8 @@ st::Batch batch_of(nb::handle object) {
         nb::isinstance<Tensor>(part) || (pair && is_array_like(part)) || (i == 2 && part.is_none());
   }
   if (!fits) {
-    throw nb::type_error(st::text("[train] batch: got ", type_of(object),
-                                  ", expected tensors (input, target) or (input, target, weight)")
-                             .c_str());
+    raise_type_error("[train] batch: got ", type_of(object),
+                     ", expected tensors (input, target) or (input, target, weight)");
   }
   const auto part = [&](int i) { return samples_in("train", nb::object(object[i])); };
   st::Batch batch{part(0), part(1)};
@@ -101,11 +91,11 @@ st::Batch batch_of(nb::handle object) {
 st::NextBatch start_pass(const Held& iterable) {
   const Lock lock;
   const Interruptible::Awaiting first;
-  const Held iterator(nb::iter(iterable.get()));
+  const auto iterator = keep_alive(nb::iter(*iterable));
   return [iterator]() -> std::optional<st::Batch> {
     const Lock held;
     const Interruptible::Awaiting awaiting;
-    const nb::object next = nb::steal(PyIter_Next(iterator.get().ptr()));
+    const nb::object next = nb::steal(PyIter_Next(iterator->ptr()));
     if (next.is_valid()) return batch_of(next);
     if (PyErr_Occurred() != nullptr) nb::raise_python_error();
     return {};
@@ -119,31 +109,29 @@ std::variant<st::BandWeights, st::BandWeighting> band_weights_of(nb::handle obje
     const auto list = numbers("roundtable", object, 3);
     return st::BandWeights{list[0], list[1], list[2]};
   }
-  return CalledWeights{Held(object)};
+  return CalledWeights{keep_alive(nb::borrow(object))};
 }
 
 PyObject* function_of(const st::RoundtableSchedule& schedule) {
   const auto* weighting = std::get_if<st::BandWeighting>(&schedule.options().weights);
   const auto* called = weighting == nullptr ? nullptr : weighting->target<CalledWeights>();
-  return called != nullptr && called->function.is_alone() ? called->function.get().ptr() : nullptr;
+  return called != nullptr && called->function.use_count() == 1 ? called->function->ptr() : nullptr;
 }
 
 st::BandBy band_by_of(const std::string& by) {
-  if (by == "entry") return st::BandBy::entry;
-  if (by == "row") return st::BandBy::row;
-  st::fail(st::Errc::invalid_value, "roundtable",
-           st::text("by: got '", by, "', expected 'entry' or 'row'"));
+  return parse_option<st::BandBy>("roundtable", "by", by,
+                                  {{"entry", st::BandBy::entry}, {"row", st::BandBy::row}});
 }
 
 st::EpochSource epoch_source_of(nb::handle object) {
   if (nb::isinstance<PyDataLoader>(object)) return nb::cast<const PyDataLoader&>(object).loader;
   if (PyType_GetSlot(Py_TYPE(object.ptr()), Py_tp_iter) == nullptr &&
       !nb::hasattr(object, "__getitem__")) {
-    throw nb::type_error(st::text("[train] batches: got ", type_of(object),
-                                  ", expected a DataLoader or an iterable of (input, target)")
-                             .c_str());
+    raise_type_error("[train] batches: got ", type_of(object),
+                     ", expected a DataLoader or an iterable of (input, target)");
   }
-  return st::EpochSource([iterable = Held(object)] { return start_pass(iterable); });
+  return st::EpochSource(
+      [iterable = keep_alive(nb::borrow(object))] { return start_pass(iterable); });
 }
 
 std::shared_ptr<const st::nn::Loss> loss_of(nb::handle object) {
@@ -155,12 +143,10 @@ std::shared_ptr<const st::nn::Loss> loss_of(nb::handle object) {
       PyType_IsSubtype(reinterpret_cast<PyTypeObject*>(object.ptr()),
                        reinterpret_cast<PyTypeObject*>(nb::type<st::nn::Loss>().ptr()))) {
     const std::string name = nb::cast<std::string>(object.attr("__name__"));
-    throw nb::type_error(
-        st::text("[train] loss: got the class ", name, ", expected a loss, ", name, "()").c_str());
+    raise_type_error("[train] loss: got the class ", name, ", expected a loss, ", name, "()");
   }
   if (PyCallable_Check(object.ptr()) == 0) {
-    throw nb::type_error(
-        st::text("[train] loss: got ", type_of(object), ", expected a Loss or a callable").c_str());
+    raise_type_error("[train] loss: got ", type_of(object), ", expected a Loss or a callable");
   }
   return function_loss(object);
 }

@@ -32,10 +32,9 @@ constexpr const char* kPredict =
     "dicts.";
 
 st::Scores scores_of(const std::string& name) {
-  if (name == "logits") return st::Scores::logits;
-  if (name == "probabilities") return st::Scores::probabilities;
-  st::fail(st::Errc::invalid_value, "Prediction",
-           st::text("scores: got '", name, "', expected 'logits' or 'probabilities'"));
+  return parse_option<st::Scores>(
+      "Prediction", "scores", name,
+      {{"logits", st::Scores::logits}, {"probabilities", st::Scores::probabilities}});
 }
 
 // (label, probability) pairs; without names the class' number is the label.
@@ -100,25 +99,6 @@ Prediction predicted(const st::nn::ModulePtr& module, nb::handle rows, Predict&&
   const auto source = encoded ? std::move(*encoded) : rows_to_predict(rows);
   const Unlock unlock;
   return std::visit(predict, source);
-}
-
-void bind_predict(nb::module_& m) {
-  m.def(
-      "predict",
-      [](const st::nn::ModulePtr& module, GivenRows rows) {
-        return predicted(module, rows,
-                         [&module](const auto& source) { return st::predict(module, source); });
-      },
-      "module"_a, "rows"_a, kPredict);
-  nb::borrow<nb::class_<ModuleTrainer>>(nb::type<ModuleTrainer>())
-      .def(
-          "predict",
-          [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
-            const TrainerUse use(self, "predict");
-            return predicted(module, rows,
-                             [&](const auto& source) { return self.predict(module, source); });
-          },
-          "module"_a, "rows"_a, kPredict);
 }
 
 bool has_names(nb::handle targets) {
@@ -227,7 +207,7 @@ void bind_curve(nb::module_& m) {
       .def("__str__", &LearningCurve::text)
       .def("__repr__", &LearningCurve::text);
   m.def("learning_curve", st::learning_curve, "history"_a, "The learning curve of a fit.");
-  nb::borrow<nb::class_<st::History>>(nb::type<st::History>())
+  class_of<st::History>()
       .def("curve", st::learning_curve, "The learning curve: str() for a terminal, view() a file.")
       .def("_repr_svg_", [](const st::History& h) { return st::learning_curve(h).svg(); });
 }
@@ -236,7 +216,21 @@ void bind_curve(nb::module_& m) {
 
 void bind_train_predictions(nb::module_& m) {
   bind_prediction(m);
-  bind_predict(m);
+  m.def(
+      "predict",
+      [](const st::nn::ModulePtr& module, GivenRows rows) {
+        return predicted(module, rows,
+                         [&module](const auto& source) { return st::predict(module, source); });
+      },
+      "module"_a, "rows"_a, kPredict);
+  class_of<ModuleTrainer>().def(
+      "predict",
+      [](ModuleTrainer& self, const st::nn::ModulePtr& module, GivenRows rows) {
+        const TrainerUse use(self, "predict");
+        return predicted(module, rows,
+                         [&](const auto& source) { return self.predict(module, source); });
+      },
+      "module"_a, "rows"_a, kPredict);
   bind_confusion(m);
   bind_curve(m);
 }
