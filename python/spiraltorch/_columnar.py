@@ -1,9 +1,9 @@
-"""Reads and writes Parquet and Feather for the library, through pyarrow or else Polars."""
+"""Parquet and Feather for the library, through pyarrow or else Polars, and its data frames."""
 
 from __future__ import annotations
 
 import csv
-import importlib
+import importlib.util
 import io
 import json
 import os
@@ -80,22 +80,21 @@ def read(path: bytes, data: bytes) -> tuple[Any, list[int]]:
     return library.RecordBatchReader.from_batches(schema, map(flat, batches)), nested
 
 
-def encode(form: str, text: bytes, numbers: list[int], source: bytes) -> bytes:
+def encode(form: str, text: bytes, numbers: list[int], source: bytes, integers: list[int], booleans: list[int]) -> bytes:
     """A CSV table as a "parquet" or "feather" file. Its first columns are those of `source`."""
     library, out = _library(), io.BytesIO()
     names = next(csv.reader(io.TextIOWrapper(io.BytesIO(text), "utf-8", newline="")))
+    types = dict.fromkeys(names, "string")
+    for kind, columns in (("float64", numbers), ("int64", integers), ("boolean", booleans)):
+        types.update({names[i]: kind for i in columns})
     if library.__name__ == "polars":
-        types = {
-            name: library.Float64 if i in numbers else library.String
-            for i, name in enumerate(names)
-        }
+        types = {name: getattr(library, kind.title()) for name, kind in types.items()}
         frame = library.read_csv(io.BytesIO(text), schema=types)
         if source:
             frame = frame.with_columns(_polars_frame(library, source, b""))
         (frame.write_parquet if form == "parquet" else frame.write_ipc)(out)
         return out.getvalue()
     reader = importlib.import_module("pyarrow.csv")
-    types = {name: "float64" if i in numbers else "string" for i, name in enumerate(names)}
     table = reader.read_csv(
         library.BufferReader(text),
         reader.ReadOptions(block_size=1 << 27),  # holds the longest record that is read
@@ -109,3 +108,23 @@ def encode(form: str, text: bytes, numbers: list[int], source: bytes) -> bytes:
     writer = importlib.import_module(f"pyarrow.{form}")
     (writer.write_table if form == "parquet" else writer.write_feather)(table, out)
     return out.getvalue()
+
+
+def has_pyarrow() -> bool:
+    return importlib.util.find_spec("pyarrow") is not None
+
+
+def arrow_array(kind: str, data: bytes, offsets: bytes) -> Any:
+    """A batch of a column: doubles, or texts with their offsets. NaN and "" are missing values."""
+    pa, np = _library(), importlib.import_module("numpy")
+    if kind != "large_string":
+        return pa.array(np.frombuffer(data), from_pandas=True).cast(kind)
+    is_valid = np.diff(np.frombuffer(offsets, np.int64)) > 0
+    buffers = map(pa.py_buffer, (offsets, data, np.packbits(is_valid, bitorder="little")))
+    return pa.LargeStringArray.from_buffers(len(is_valid), *buffers)
+
+
+def data_frame(chunks: dict[str, list[Any]], index: Any) -> Any:
+    pa = _library()
+    frame = pa.table({name: pa.chunked_array(c) for name, c in chunks.items()}).to_pandas()
+    return frame if index is None else frame.set_axis(index)

@@ -33,12 +33,9 @@ _COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock)
 _REASONS = {
     "Communicator": "it belongs to this process: each rank gets its own from dist.init()",
     "DataIterator": "an epoch that is under way can't leave its process: iterate the loader there",
-    "HierarchyMapping": "store dict(mapping), or mapping.write(path)",
     "Hypergrad": "a tape belongs to a parameter: attach a new one to the copy",
     "ModuleTrainer": "trainer.checkpoint(path) saves a training run, and resume(path) continues it",
-    "PathAnswers": "store list(predictions), or its paths and confidences",
     "PathReport": "keep its text, report.json()",
-    "SemanticIndex": "index.save(path) stores it, and SemanticIndex.load(path) reads it",
     "ShardedEmbedding": "embedding.save(folder) stores it, and gather() gives one to pickle",
     "ShardedHierarchy": "its ranks hold it together: read its files again",
     "TableFit": "pickle its model, and keep its report's text",
@@ -215,17 +212,33 @@ def _reduce_scheduler(self: Any) -> tuple[Any, ...]:
     return _make_scheduler, (type(self).__name__, *_arguments(self), state)
 
 
-def _make_table_model(content: bytes, parts: list[Any] | None = None) -> TableModel:
-    """A model from the bytes of its file. `parts` has each module's mode and own parameters, which
-    a copied optimiser shares; pickles of earlier releases lack it."""
-    import os
+def _file_bytes(thing: Any) -> bytes:
+    """The content of the file that an object's `save` writes."""
+    import pathlib
     import tempfile
 
     with tempfile.TemporaryDirectory() as folder:
-        path = os.path.join(folder, "model")
-        with open(path, "wb") as file:
-            file.write(content)
-        model: Any = _core.TableModel.open(path)
+        thing.save(path := pathlib.Path(folder, "pickle"))
+        return path.read_bytes()
+
+
+def _from_file_bytes(name: str, method: str, content: bytes) -> Any:
+    import pathlib
+    import tempfile
+
+    with tempfile.TemporaryDirectory() as folder:
+        (path := pathlib.Path(folder, "pickle")).write_bytes(content)
+        return getattr(getattr(_core, name), method)(path)
+
+
+def _reduce_semantic_index(self: _core.SemanticIndex) -> tuple[Any, ...]:
+    return _from_file_bytes, ("SemanticIndex", "load", _file_bytes(self))
+
+
+def _make_table_model(content: bytes, parts: list[Any] | None = None) -> TableModel:
+    """A model from the bytes of its file. `parts` has each module's mode and own parameters, which
+    a copied optimiser shares; pickles of earlier releases lack it."""
+    model = _from_file_bytes("TableModel", "open", content)
     if parts is not None:
         for module, (training, parameters) in zip(model.modules(), parts, strict=True):
             module.train(training)
@@ -241,16 +254,8 @@ def _layer_parameters(module: Module) -> dict[str, Parameter]:
 
 
 def _reduce_table_model(self: TableModel) -> tuple[Any, ...]:
-    import os
-    import tempfile
-
-    with tempfile.TemporaryDirectory() as folder:
-        path = os.path.join(folder, "model")
-        self.save(path)
-        with open(path, "rb") as file:
-            content = file.read()
     parts = [(module.training, _layer_parameters(module)) for module in self.modules()]
-    return _make_table_model, (content, parts)
+    return _make_table_model, (_file_bytes(self), parts)
 
 
 def _copy_table_model(self: TableModel) -> TableModel:
@@ -323,6 +328,8 @@ def install() -> None:
     core.Loss.__reduce__ = _reduce_by_text
     core.TableModel.__reduce__ = _reduce_table_model
     core.TableModel.__copy__ = _copy_table_model
+    core.SemanticIndex.__reduce__ = _reduce_semantic_index
+    core.SemanticIndex.__copy__ = core.SemanticIndex.__deepcopy__ = lambda self, memo=None: self
     core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
     core.SentenceEncoder.__reduce__ = _reduce_by_state
     core.SoT3DPlan.__reduce__ = _reduce_plan

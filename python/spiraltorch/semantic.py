@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import importlib
 from collections.abc import Iterable
 from numbers import Real
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from ._core import HierarchyMapping, SemanticIndex, SentenceEncoder
 
@@ -34,6 +35,20 @@ class Audit(NamedTuple):
     suspects: list[Suspect]
     duplicates: list[Duplicate]
 
+    def to_columns(self) -> dict[str, list[Any]]:
+        """The table of `to_pandas` as a dict of lists, with None for missing values."""
+        rows: list[Any] = [("suspect", *suspect[:3], None, suspect.score) for suspect in self.suspects]
+        rows += [("duplicate", a, None, None, b, score) for a, b, score in self.duplicates]
+        out = {"kind": [row[0] for row in rows]}
+        for i, name in enumerate(("node", "parent", "better_parent", "duplicate"), 1):
+            out[name] = [row[i] and str(row[i]) for row in rows]
+            out[f"{name}_label"] = [getattr(row[i], "label", row[i]) for row in rows]
+        return {**out, "score": [row[-1] for row in rows]}
+
+    def to_pandas(self) -> Any:
+        """A data frame with a row for each suspect node, then for each pair of duplicates."""
+        return importlib.import_module("pandas").DataFrame(self.to_columns())
+
 
 def _filled(cells: Iterable[object]) -> list[object]:
     """The cells with "" for missing values: None, NaN and pandas' NA. The core calls this."""
@@ -55,8 +70,6 @@ def _best_ranked(pairs: Iterable[tuple[str, str]], ranks: Iterable[float]) -> li
 
 def _download(name: str, revision: str, patterns: list[str]) -> tuple[str, str]:
     """The folder of a model's files, or else why there is none. The core calls this."""
-    import importlib
-
     try:
         hub = importlib.import_module("huggingface_hub")
     except ImportError:

@@ -22,10 +22,10 @@
 #include "cells.hpp"
 #include "objects.hpp"
 #include "semantic.hpp"
+#include "tables.hpp"
 
 using namespace nb::literals;
 using st::PathAnswer;
-using st::PathAnswers;
 using st::PathClassifier;
 using st::PathReport;
 
@@ -40,6 +40,10 @@ using GivenNames = Given<"str | collections.abc.Sequence[str]">;
 using GivenFeatures = Given<"spiraltorch.typing.TensorLike">;
 using MaybeText = std::optional<std::string>;
 using Class = nb::class_<PathClassifier>;
+
+struct PathAnswers : st::PathAnswers {
+  nb::object index;  ///< of the pandas object that held the texts, or None
+};
 
 [[noreturn]] void refuse_type(const char* op, const char* what, nb::handle got,
                               const char* wanted) {
@@ -405,9 +409,10 @@ void bind_prediction(Class& c) {
         Inputs in("predict_many", self);
         const auto rows = in.texts.rows(texts);
         const auto features = in.features.numbers(numbers);
-        return asked(self, [&](auto& copy) {
+        const st::PathAnswers all = asked(self, [&](auto& copy) {
           return copy.predict_many(rows, {threshold_of(threshold, sure), features});
         });
+        return PathAnswers{all, nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
       },
       "texts"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0,
       "features"_a = nb::none(), "`predict` for many texts, on all threads.");
@@ -614,6 +619,13 @@ void bind_answers(nb::module_& m) {
            [](nb::handle_t<PathAnswers> self) {
              return Result<"collections.abc.Iterator[PathAnswer]">(
                  nb::steal(PySeqIter_New(self.ptr())));
+           })
+      .def("to_pandas", [](const PathAnswers& all) { return frame_of(all.table(), all.index); },
+           "A data frame with the columns that `label_file` adds, and the index of the texts.")
+      .def("to_columns", [](const PathAnswers& all) { return columns_of(all.table()); }, kColumnsDoc)
+      .def("__getstate__", [](const PathAnswers& all) -> AnyTuple { return nb::make_tuple(all.json(), all.index); })
+      .def("__setstate__", [](PathAnswers& self, const AnyTuple& state) {
+             new (&self) PathAnswers{st::PathAnswers::from_json(nb::cast<std::string_view>(state[0])), state[1]};
            })
       .def("__len__", &PathAnswers::size)
       .def("__repr__", &PathAnswers::repr);

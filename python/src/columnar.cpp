@@ -1,12 +1,11 @@
-
-
+#include <cmath>
 #include <spiraltorch/base/columnar.hpp>
 #include <stdexcept>
 
 #include "arrow_stream.hpp"
-#include "bind.hpp"
+#include "tables.hpp"
 
-// The library's codec of Parquet and Feather: spiraltorch/_columnar.py.
+// The library's side of spiraltorch/_columnar.py: Parquet, Feather and data frames.
 namespace {
 
 template <class F>
@@ -35,12 +34,75 @@ std::vector<std::size_t> read_columnar(const std::string& path, std::string_view
 std::string encode_columnar(const st::ColumnarTable& table) {
   return with_columnar_module([&](const nb::module_& columnar) {
     const auto file = nb::cast<nb::bytes>(columnar.attr("encode")(
-        table.format, bytes_object(table.csv), table.numbers, bytes_object(table.source)));
+        table.format, bytes_object(table.csv), table.numbers, bytes_object(table.source), table.integers, table.booleans));
     return std::string(file.c_str(), file.size());
   });
 }
 
+using Cell = st::ResultTable::Cell;
+
+// A batch of a column in Arrow's memory layout. All numbers are doubles, with NaN where missing.
+struct ColumnBatch {
+  std::string data;
+  std::vector<std::int64_t> offsets{0};
+
+  void add(const Cell& cell, st::ResultTable::Type type) {
+    if (type == st::ResultTable::Type::text) {
+      offsets.push_back(std::ssize(data += std::get<std::string_view>(cell)));
+      return;
+    }
+    const double number = std::visit([](auto value) -> double {
+      if constexpr (std::is_arithmetic_v<decltype(value)>) return static_cast<double>(value);
+      return NAN;
+    }, cell);
+    data.append(reinterpret_cast<const char*>(&number), sizeof number);
+  }
+};
+
 }  // namespace
+
+ColumnDict columns_of(const st::ResultTable& table) {
+  nb::dict out;
+  std::vector<nb::list> lists(table.columns.size());
+  for (std::size_t i = 0; i < lists.size(); ++i) out[table.columns[i].name.c_str()] = lists[i];
+  table.for_each_row([&](const st::ResultTable::Row& row) {
+    if (PyErr_CheckSignals() != 0) nb::raise_python_error();
+    for (std::size_t i = 0; i < row.size(); ++i)
+      lists[i].append(row[i] == Cell() ? nb::none() : nb::cast(row[i]));
+  });
+  return {out};
+}
+
+AnyResult frame_of(const st::ResultTable& table, nb::handle index) {
+  constexpr std::size_t kBatchRows = 1 << 15;
+  constexpr std::array kArrowTypes{"large_string", "int64", "float64", "bool"};
+  const nb::module_ columnar = nb::module_::import_("spiraltorch._columnar");
+  const nb::object frame = nb::module_::import_("pandas").attr("DataFrame");
+  if (!nb::cast<bool>(columnar.attr("has_pyarrow")())) return {frame(columns_of(table), index)};
+  std::vector<ColumnBatch> batch(table.columns.size());
+  nb::dict chunks;
+  for (const auto& column : table.columns) chunks[column.name.c_str()] = nb::list();
+  const auto flush = [&] {
+    for (std::size_t i = 0; i < batch.size(); ++i) {
+      auto& [data, offsets] = batch[i];
+      chunks[table.columns[i].name.c_str()].attr("append")(columnar.attr("arrow_array")(
+          kArrowTypes[static_cast<std::size_t>(table.columns[i].type)], bytes_object(data),
+          nb::bytes(offsets.data(), offsets.size() * sizeof offsets[0])));
+      data.clear();
+      offsets.resize(1);
+    }
+  };
+  unlocked([&] {
+    table.for_each_row([&, rows = std::size_t{0}](const st::ResultTable::Row& row) mutable {
+      for (std::size_t i = 0; i < row.size(); ++i) batch[i].add(row[i], table.columns[i].type);
+      if (++rows % kBatchRows != 0) return;
+      const Lock lock;
+      flush();
+    });
+  });
+  flush();
+  return {columnar.attr("data_frame")(chunks, index)};
+}
 
 void install_columnar_codec() {
   static constexpr st::ColumnarCodec kCodec{read_columnar, encode_columnar};

@@ -18,6 +18,7 @@
 #include "arrow_stream.hpp"
 #include "hierarchy_edges.hpp"
 #include "rank.hpp"
+#include "tables.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -471,16 +472,22 @@ void bind_hierarchy_write(nb::module_&) {
       .def(
           "write",
           [](const Hierarchy& h, GivenPath path, const std::optional<std::string>& format,
-             bool guard_formulas) {
-            const std::string file = path_of(path);
-            const Unlock unlock;
-            h.write(file, format, guard_formulas);
+             bool guard_formulas, const std::string& layout, const std::optional<std::string>& base_iri,
+             const std::optional<std::string>& language) {
+            unlocked([&, file = path_of(path)] { h.write(file, format, {layout, guard_formulas, base_iri, language}); });
           },
-          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
-          "A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml, "
-          ".nwk, .parquet or .feather. format, such as 'newick', for a path that ends otherwise. "
-          "JSON has objects in "
-          "objects for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
+          "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, nb::kw_only(),
+          "layout"_a = "edges", "base_iri"_a = nb::none(), "language"_a = nb::none(),
+          "Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, "
+          ".graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. "
+          "JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
+          "SKOS puts `base_iri` before names that are no IRIs, and tags texts with `language`. "
           "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
-          "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.");
+          "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.")
+      .def("to_pandas", [](const Hierarchy& h, std::string_view layout) { return frame_of(unlocked([&] { return h.table(layout); })); },
+          "layout"_a = "edges",
+          "A data frame of 'edges'; of 'levels' or 'paths', with a row for each path from a root; "
+          "or of the 'closure': ancestor, descendant and distance, with each node itself at 0.")
+      .def("to_columns", [](const Hierarchy& h, std::string_view layout) { return columns_of(unlocked([&] { return h.table(layout); })); },
+          "layout"_a = "edges", kColumnsDoc);
 }

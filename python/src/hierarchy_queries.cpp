@@ -15,6 +15,7 @@
 #include "arrays.hpp"
 #include "embed.hpp"
 #include "node_arguments.hpp"
+#include "tables.hpp"
 
 using namespace nb::literals;
 using st::Hierarchy;
@@ -270,6 +271,7 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
       "For each removed node that was obsoleted or merged, the nodes that replace it.");
   bind_forms(c);
   c.def("to_json", &Diff::json, Unlocked(), "`to_dict` as JSON.");
+  def_table(c, "A data frame with the rows and columns of `to_csv`.");
   c.def("to_csv", &Diff::csv, "guard_formulas"_a = false, Unlocked(),
         "CSV text with a row for each change. guard_formulas is as for `Hierarchy.write`.");
   c.def(

@@ -1,6 +1,6 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/classify)
 target_sources(spiraltorch
-  PRIVATE calibration.cpp classifier.cpp corpus.cpp dense.cpp encoder.cpp label_file.cpp
+  PRIVATE answers.cpp calibration.cpp classifier.cpp corpus.cpp dense.cpp encoder.cpp label_file.cpp
           labels.cpp model_file.cpp sentences.cpp report.cpp scorer.cpp table_reader.cpp texts.cpp training.cpp
           words.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include

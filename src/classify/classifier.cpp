@@ -4,18 +4,13 @@
 #include "base/long_call.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
-#include "classify/scorer.hpp"
+#include "classify/answers.hpp"
 #include "classify/training.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch::classify {
-
-struct Answers {
-  std::shared_ptr<const Model> model;
-  std::vector<NodeScore> guesses;
-};
 
 namespace {
 
@@ -165,25 +160,27 @@ std::string PathAnswer::repr() const {
   return join(levels, " > ");
 }
 
-std::int64_t PathAnswers::size() const noexcept { return all_ ? std::ssize(all_->guesses) : 0; }
+std::int64_t PathAnswers::size() const noexcept { return all_ ? std::ssize(all_->predictions) : 0; }
 
 PathAnswer PathAnswers::operator[](std::int64_t row) const {
   if (row < 0 || row >= size()) {
     fail(Errc::out_of_range, "PathAnswers",
          text("row: got ", row, ", expected a value in [0, ", size(), ")"));
   }
-  return classify::answer_of(*all_->model, all_->guesses[static_cast<std::size_t>(row)]);
+  const classify::NodeScore& p = all_->predictions[static_cast<std::size_t>(row)];
+  const classify::Answers::Path& path = all_->paths.at(p.node);
+  return {path.ids, {p.levels.begin(), p.levels.end()}, p.confidence, p.complete, path.labels, all_->calibrated};
 }
 
 std::vector<std::int64_t> PathAnswers::nodes() const {
   std::vector<std::int64_t> out(static_cast<std::size_t>(size()));
-  for (std::size_t i = 0; i < out.size(); ++i) out[i] = all_->guesses[i].node;
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = all_->predictions[i].node;
   return out;
 }
 
 std::vector<double> PathAnswers::confidences() const {
   std::vector<double> out(static_cast<std::size_t>(size()));
-  for (std::size_t i = 0; i < out.size(); ++i) out[i] = all_->guesses[i].confidence;
+  for (std::size_t i = 0; i < out.size(); ++i) out[i] = all_->predictions[i].confidence;
   return out;
 }
 
@@ -236,12 +233,19 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
   const classify::Model& m = model(kOp);
   const double least = question.threshold.value_or(question.sure);
   check_range(kOp, "threshold", least, 0.0, 1.0);
-  classify::Answers all{model_, std::vector<classify::NodeScore>(texts.size())};
+  classify::Answers all = classify::Answers::of(m, options_);
+  all.predictions.resize(texts.size());
+  all.label_sets.resize(m.multilabel ? texts.size() : 0);
   classify::score_texts(kOp, m, texts, question.features,
                         [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
-                          all.guesses[row] = scorer.best(position);
-                          all.guesses[row].stop_at(m.tree, least);
+                          all.predictions[row] = scorer.best(position);
+                          all.predictions[row].stop_at(m.tree, least);
+                          if (m.multilabel) all.label_sets[row] = classify::label_set(m, scorer, position, question.threshold, question.sure);
                         });
+  for (const auto& best : all.predictions) all.add_path(m.tree, best.node, options_.separator);
+  for (const auto& nodes : all.label_sets) {
+    for (const classify::Node node : nodes) all.add_path(m.tree, node, options_.separator);
+  }
   PathAnswers out;
   out.all_ = std::make_shared<const classify::Answers>(std::move(all));
   return out;

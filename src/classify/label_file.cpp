@@ -5,7 +5,7 @@
 
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
-#include "classify/scorer.hpp"
+#include "classify/answers.hpp"
 #include "classify/table_reader.hpp"
 #include "io/bytes.hpp"
 #include "io/columnar.hpp"
@@ -31,16 +31,20 @@ std::string_view columnar_format(const std::string& path) {
   return suffix == ".feather" || suffix == ".arrow" ? "feather" : "";
 }
 
+void put_label_text(std::string& line, std::string_view cell) {
+  const auto needs_quotes = [](unsigned char c) { return c == ',' || c == ';' || c == '"' || c < ' '; };
+  if (std::ranges::any_of(cell, needs_quotes)) return io::put_quoted(line, cell);
+  line += cell;
+}
+
 class Labeller {
  public:
   Labeller(const Model& model, const PathClassifierOptions& trained,
            const PathLabelOptions& options, char delimiter)
       : model_(model),
-        label_separator_(trained.label_separator.empty() ? std::string_view("; ")
-                                                         : trained.label_separator),
+        answers_(Answers::of(model, trained)),
         options_(options),
-        delimiter_(delimiter),
-        depth_(*std::max_element(model.tree.depths.begin(), model.tree.depths.end())),
+        style_{delimiter, options.guard_formulas, put_label_text, [](double x) { return fixed(x, 4); }},
         top_(std::min(static_cast<std::size_t>(options.top), model.tree.classes())) {
     check_range(kLabelFile, "threshold", options.threshold.value_or(options.sure), 0.0, 1.0);
     check_count(kLabelFile, "top", options.top, 0, 100);
@@ -51,11 +55,7 @@ class Labeller {
     if (!options.columns.label.empty() || options.columns.weight) {
       warn("label_file: the columns of label and weight have no effect in prediction");
     }
-    for (Node node = 0; node < model.tree.size(); ++node) {
-      paths_.push_back(model.tree.path_text(node, trained.separator, false));
-      if (!model.tree.labels.empty())
-        labelled_paths_.push_back(model.tree.path_text(node, trained.separator, true));
-    }
+    for (Node node = 0; node < model.tree.size(); ++node) answers_.add_path(model.tree, node, trained.separator);
   }
 
   std::int64_t run(const std::string& path, const std::function<void(std::string_view)>& put) {
@@ -81,7 +81,7 @@ class Labeller {
     std::string csv;
     (void)run(path, [&csv](std::string_view piece) { csv += piece; });
     ColumnarTable table{format, csv};
-    for (std::size_t i = 0; i <= depth_ + top_; ++i) table.numbers.push_back(width_ + 2 * i + 1);
+    for (std::size_t i = 0; i <= answers_.depth + top_; ++i) table.numbers.push_back(width_ + 2 * i + 1);
     if (!columnar_format(path).empty() && io::is_regular(path)) table.source = path;
     const std::string bytes = io::encode_columnar(kLabelFile, table);
     write_file(kLabelFile, out, std::array{std::as_bytes(std::span(bytes))});
@@ -111,44 +111,19 @@ class Labeller {
     return true;
   }
 
-  void add(std::string& line, std::string_view cell) const {
-    std::string guarded;
-    if (options_.guard_formulas)
-      cell = guarded = io::without_formula(io::without_inner_formulas(cell));
-    const auto needs_quotes = [](char c) {
-      return c == ',' || c == ';' || c == '"' || static_cast<unsigned char>(c) < ' ';
-    };
-    if (std::any_of(cell.begin(), cell.end(), needs_quotes)) {
-      io::put_quoted(line, cell);
-    } else {
-      line += cell;
-    }
-    line += delimiter_;
-  }
-
-  void add(std::string& line, std::string_view name, float confidence) const {
-    add(line, name);
-    if (!name.empty()) line += fixed(confidence, 4);
-    line += delimiter_;
-  }
-
   [[nodiscard]] std::string header(const std::vector<std::string>& given) const {
-    std::vector<std::string> own{"path", "confidence"};
-    for (std::size_t i = 1; i <= depth_ + top_; ++i) {
-      const std::string name = i <= depth_ ? text("level_", i) : text("choice_", i - depth_);
-      own.insert(own.end(), {name, name + "_confidence"});
-    }
-    if (options_.why > 0) own.emplace_back("why");
-    if (!model_.tree.labels.empty()) own.emplace_back("path_labels");
-    if (model_.multilabel) own.emplace_back("labels");
-    if (marks_calibration()) own.emplace_back("calibrated");
+    std::vector<ResultTable::Column> further;
+    for (std::size_t i = 1; i <= top_; ++i)
+      further.insert(further.end(), {{text("choice_", i)}, {text("choice_", i, "_confidence")}});
+    if (options_.why > 0) further.push_back({"why"});
+    std::vector<std::string> own;
+    for (const ResultTable::Column& column : answers_.columns(further)) own.push_back(column.name);
     while (std::find_first_of(own.begin(), own.end(), given.begin(), given.end()) != own.end()) {
       for (std::string& name : own) name.insert(0, "new_");
     }
     own.insert(own.begin(), given.begin(), given.end());
     std::string line;
-    for (const std::string& name : own) add(line, name);
-    line.back() = '\n';
+    io::put_row(line, {own.begin(), own.end()}, style_);
     return line;
   }
 
@@ -158,22 +133,14 @@ class Labeller {
   }
 
   [[nodiscard]] std::string line_of(std::size_t row, Scorer& scorer, std::size_t position) const {
-    std::string line;
-    std::vector<std::string_view> cells;
-    records_.cells(row, cells);
-    cells.resize(width_);
-    for (const std::string_view cell : cells) add(line, cell);
-    NodeScore prediction = scorer.best(position);
-    prediction.stop_at(model_.tree, options_.threshold.value_or(options_.sure));
-    const std::vector<std::string> path = model_.tree.path(prediction.node);
-    add(line, paths_[prediction.node], prediction.confidence);
-    for (std::size_t i = 0; i < path.size(); ++i) add(line, path[i], prediction.levels[i]);
-    line.append(2 * (depth_ - path.size()), delimiter_);
+    NodeScore best = scorer.best(position);
+    best.stop_at(model_.tree, options_.threshold.value_or(options_.sure));
+    ResultTable::Row further;
     if (top_ > 0) {
-      for (const NodeScore& choice : scorer.top(position, top_)) {
-        add(line, paths_[choice.node], choice.confidence);
-      }
+      for (const NodeScore& choice : scorer.top(position, top_))
+        further.insert(further.end(), {answers_.paths.at(choice.node).id_text, double{choice.confidence}});
     }
+    std::string why;
     if (options_.why > 0) {
       Item item;
       fill(row, item);
@@ -181,29 +148,17 @@ class Labeller {
       for (const auto& [word, loss] : deciding_words(model_, item)) {
         if (loss > 0.0 && std::ssize(words) < options_.why) words.push_back(word);
       }
-      add(line, join(words, " "));
+      further.emplace_back(why = join(words, " "));
     }
-    if (!model_.tree.labels.empty()) add(line, labelled_paths_[prediction.node]);
-    if (model_.multilabel) add(line, label_list(scorer, position));
-    if (marks_calibration()) add(line, "false");
-    line.back() = '\n';
+    std::string line;
+    std::vector<std::string_view> cells;
+    records_.cells(row, cells);
+    cells.resize(width_);
+    io::put_row(line, {cells.begin(), cells.end()}, style_);
+    line.back() = style_.delimiter;
+    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold, options_.sure), further,
+                       [&](const ResultTable::Row& own) { io::put_row(line, own, style_); });
     return line;
-  }
-
-  // The tables of single-label n-gram models keep their released columns.
-  [[nodiscard]] bool marks_calibration() const {
-    return model_.calibrated_by == 0 && (model_.encoder || model_.multilabel);
-  }
-
-  [[nodiscard]] std::string label_list(Scorer& scorer, std::size_t position) const {
-    const double threshold =
-        options_.threshold.value_or(options_.sure > 0 ? options_.sure : model_.threshold);
-    std::vector<std::string> labels;
-    for (const NodeScore& prediction :
-         chosen_labels(model_, scorer.top(position, kMostLabels), threshold)) {
-      labels.push_back(paths_[prediction.node]);
-    }
-    return join(labels, label_separator_);
   }
 
   [[nodiscard]] std::string labelled() const {
@@ -217,11 +172,10 @@ class Labeller {
   }
 
   const Model& model_;
-  std::string_view label_separator_;
-  std::vector<std::string> paths_, labelled_paths_;  // by node
+  Answers answers_;
   const PathLabelOptions& options_;
-  char delimiter_;
-  std::size_t depth_, top_, width_ = 0;
+  io::CsvStyle style_;
+  std::size_t top_, width_ = 0;
   std::int64_t rows_ = 0;
   TextRows records_, texts_;
   std::vector<std::vector<float>> features_;

@@ -8,6 +8,7 @@
 #include "command/output.hpp"
 #include "command/reading.hpp"
 #include "command/values.hpp"
+#include "hierarchy/write/formats.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // `spiraltorch convert`: a hierarchy in another form.
@@ -15,12 +16,12 @@ namespace spiraltorch::command {
 namespace {
 
 constexpr const char* kForms =
-    "{csv,tsv,json,jsontree,jsongraph,dot,graphml,newick,parquet,feather}";
+    "{csv,tsv,json,jsontree,jsongraph,dot,graphml,newick,skos,parquet,feather}";
 
 struct ConvertArguments {
   std::string in, out;
   std::optional<std::string> to{};
-  bool guard_formulas = false;
+  WriteOptions options{};
   bool json = false;
   Reading reading{};
 };
@@ -31,15 +32,15 @@ int convert(const ConvertArguments& a) {
     throw Usage("--json cannot be used when the hierarchy is written to standard output");
   if (piped && !a.to)
     throw Usage(text("--to is required for standard output: choose one of ", kForms));
-  Hierarchy::check_form(a.out, a.to, a.guard_formulas);  // before the work, not after it
+  write::check_options(a.out, a.to, a.options);  // before the work, not after it
   const Hierarchy hierarchy = read_hierarchy(a.in, a.reading);
   if (piped) {
-    print(hierarchy.write_text(*a.to, a.guard_formulas));
+    write::prepare_content(hierarchy, a.out, a.to, a.options)(print);
     return kDone;
   }
   {
     const Patience until_written;
-    hierarchy.write(a.out, a.to, a.guard_formulas);
+    hierarchy.write(a.out, a.to, a.options);
   }
   const std::size_t edges = hierarchy.edges().size();
   if (a.json) {
@@ -60,7 +61,7 @@ void add_convert(Parser& parser) {
   const auto a = std::make_shared<ConvertArguments>();
   CLI::App& c = parser.add(
       "convert", "convert a hierarchy to another file format",
-      {"convert taxonomy.obo taxonomy.csv", "convert staff.csv staff.json --columns name,manager",
+      {"convert taxonomy.obo taxonomy.csv --to-layout levels", "convert staff.csv staff.json --columns name,manager",
        "convert tree.nwk - --to dot | dot -Tsvg > tree.svg"},
       [a] { return convert(*a); });
   FileArguments& files = parser.files();
@@ -71,7 +72,10 @@ void add_convert(Parser& parser) {
                      a->out, word))
       ->required();
   option(c, "--to", kForms, "the output format, whatever the extension", a->to, word);
-  c.add_flag("--guard-formulas", a->guard_formulas,
+  option(c, "--to-layout", "{edges,levels,paths,closure}", "the rows and columns of a table", a->options.layout, word);
+  option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri, word);
+  option(c, "--to-language", "TAG", "skos: the language of the texts (en by default)", a->options.language, word);
+  c.add_flag("--guard-formulas", a->options.guard_formulas,
              "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
   c.add_flag("--json", a->json, "print the results as JSON");
   add_reading(parser, c, a->reading);

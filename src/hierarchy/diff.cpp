@@ -3,6 +3,7 @@
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
@@ -164,28 +165,31 @@ std::string HierarchyDiff::json() const {
   return out.dump({.spaced = true});
 }
 
-std::string HierarchyDiff::csv(bool guard_formulas) const {
+ResultTable HierarchyDiff::table() const {
   std::vector<std::string> keys{"name",     "label",     "path",     "parents",
                                 "old_name", "old_label", "old_path", "old_parents"};
   if (!edited.empty())
     keys.insert(keys.end(), {"definition", "synonyms", "old_definition", "old_synonyms"});
   if (std::ranges::any_of(changes, [&](const auto& one) { return !replacements(one).empty(); }))
     keys.emplace_back("replaced_by");
-  std::string out = "change";
-  for (const std::string& key : keys) out += ',' + key;
-  for (const NodeChange& change : changes) {
-    out += '\n' + change.kind;
-    const Json record = change_record(*this, change);
-    for (const std::string& key : keys) {
-      const Json value = record.contains(key) ? record[key] : Json();
-      std::string cell = value.is_string() ? value.string() : "";
-      for (std::size_t i = 0; i < value.size(); ++i) cell += (i > 0 ? "|" : "") + value[i].string();
-      if (guard_formulas) cell = io::without_formula(io::without_inner_formulas(cell));
-      out += ',';
-      if (!cell.empty()) io::put_quoted(out, cell);
+  std::vector<ResultTable::Column> columns{{"change"}};
+  for (const std::string& key : keys) columns.push_back({key});
+  return {columns, [diff = *this, keys](const ResultTable::Visitor& visit) {
+    for (const NodeChange& change : diff.changes) {
+      std::vector<std::string> cells{change.kind};
+      const Json record = change_record(diff, change);
+      for (const std::string& key : keys) {
+        const Json value = record.contains(key) ? record[key] : Json();
+        cells.push_back(value.is_array() ? join(value.get<std::vector<std::string>>(), "|")
+                        : value.is_null() ? "" : value.string());
+      }
+      visit({cells.begin(), cells.end()});
     }
-  }
-  return out + '\n';
+  }};
+}
+
+std::string HierarchyDiff::csv(bool guard_formulas) const {
+  return io::csv_text(table(), {.guard_formulas = guard_formulas});
 }
 
 }  // namespace spiraltorch

@@ -280,4 +280,41 @@ std::string without_inner_formulas(std::string_view text) {
   return out;
 }
 
+void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& style) {
+  for (const ResultTable::Cell& cell : row) {
+    if (const auto* integer = std::get_if<std::int64_t>(&cell)) {
+      out += std::to_string(*integer);
+    } else if (const auto* number = std::get_if<double>(&cell)) {
+      out += style.number_text(*number);
+    } else if (const auto* truth = std::get_if<bool>(&cell)) {
+      out += *truth ? "true" : "false";
+    } else if (const auto given = std::get<std::string_view>(cell); !given.empty()) {
+      style.put_text(out,
+                     style.guard_formulas ? without_formula(without_inner_formulas(given)) : given);
+    }
+    out += style.delimiter;
+  }
+  out.back() = '\n';
+}
+
+void write_csv(const ResultTable& table, const CsvStyle& style, const PutText& put) {
+  constexpr std::size_t kPiece = 1 << 18;  // bytes
+  std::string out;
+  for (const auto& column : table.columns) (out += column.name) += style.delimiter;
+  out.back() = '\n';
+  table.for_each_row([&](const ResultTable::Row& row) {
+    put_row(out, row, style);
+    if (out.size() < kPiece) return;
+    put(out);
+    out.clear();
+  });
+  put(out);
+}
+
+std::string csv_text(const ResultTable& table, const CsvStyle& style) {
+  std::string out;
+  write_csv(table, style, [&out](std::string_view piece) { out += piece; });
+  return out;
+}
+
 }  // namespace spiraltorch::io

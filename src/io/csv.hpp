@@ -9,6 +9,8 @@
 #include "io/delimiter.hpp"
 #include "io/lines.hpp"
 #include "io/table.hpp"
+#include "spiraltorch/base/result_table.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
 
@@ -82,5 +84,19 @@ void put_quoted(std::string& out, std::string_view cell);
 /// Escapes formulas after each ';' too. Spreadsheets that separate cells by ';' ignore the quotes
 /// around a cell that is not the first of its line.
 [[nodiscard]] std::string without_inner_formulas(std::string_view text);
+
+struct CsvStyle {
+  char delimiter = ',';
+  bool guard_formulas = false;
+  /// Appends a text that is not empty, in quotes where the file's readers need them.
+  void (*put_text)(std::string& out, std::string_view cell) = put_quoted;
+  std::string (*number_text)(double) = to_text;
+};
+using PutText = std::function<void(std::string_view)>;
+
+void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& style);
+/// Passes the header and the rows to `put`, in pieces of a bounded size.
+void write_csv(const ResultTable& table, const CsvStyle& style, const PutText& put);
+[[nodiscard]] std::string csv_text(const ResultTable& table, const CsvStyle& style);
 
 }  // namespace spiraltorch::io

@@ -11,6 +11,7 @@
 #include "base/small_letters.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/write/formats.hpp"
 #include "io/csv.hpp"
 #include "io/formats.hpp"
 #include "io/graph/formats.hpp"
@@ -39,20 +40,7 @@ constexpr std::array<BuiltIn, 4> kBuiltIn{{{"owl", "http://www.w3.org/2002/07/ow
                                            {"rdfs", "http://www.w3.org/2000/01/rdf-schema#"},
                                            {"skos", "http://www.w3.org/2004/02/skos/core#"}}};
 
-bool is_plain(char c) {
-  return (small_letter(c) >= 'a' && small_letter(c) <= 'z') || read::is_digit(c) || c == '_' ||
-         c == '-' || c == '.';
-}
-
-// Percent-encodes all but plain characters and those in `allowed`.
-std::string escaped(std::string_view text, std::string_view allowed = {}) {
-  std::string out;
-  for (const char c : text) {
-    const bool stays = is_plain(c) || allowed.find(c) != allowed.npos;
-    out += stays ? std::string(1, c) : '%' + hex_digits(static_cast<unsigned char>(c), 2);
-  }
-  return out;
-}
+using write::percent_encoded;
 
 // SSSOM names nodes by compact URIs: `prefix:local` stands for `base` followed by `local`.
 struct Curie {
@@ -65,7 +53,7 @@ struct Curie {
 Curie curie_of(const std::string& name, const char* side) {
   const std::size_t colon = name.find(':');
   if (name.find("://") != name.npos && name.find(' ') == name.npos) {
-    const std::string uri = escaped(name, kUriSigns);
+    const std::string uri = percent_encoded(name, kUriSigns);
     const std::string base = uri.substr(0, uri.find_last_of("#/", uri.size() - 2) + 1);
     const auto known = std::ranges::find(kBuiltIn, base, &BuiltIn::second);
     return {known != kBuiltIn.end() ? known->first : "ns" + hex_digits(checksum_of(base), 10), base,
@@ -73,32 +61,56 @@ Curie curie_of(const std::string& name, const char* side) {
   }
   const std::string prefix = name.substr(0, colon), local = name.substr(colon + 1);
   if (colon != name.npos && name[0] >= 'A' && name[0] <= 'Z' && read::is_digit(name.back()) &&
-      std::ranges::all_of(prefix + local, is_plain)) {
+      percent_encoded(prefix + local) == prefix + local) {
     return {prefix, text("http://purl.obolibrary.org/obo/", prefix, '_'), local};
   }
-  return {side, text(kSssomBase, "unknown_prefix/", side, '/'), escaped(name)};
+  return {side, text(kSssomBase, "unknown_prefix/", side, '/'), percent_encoded(name)};
 }
 
-void put_row(std::string& out, List<std::string> cells, char delimiter, bool guard) {
-  for (const std::string& given : cells) {
-    std::string cell = guard ? io::without_formula(io::without_inner_formulas(given)) : given;
-    if (delimiter == '\t') {  // few readers of TSV allow these, even in quotes
-      std::ranges::replace_if(
-          cell, [](char c) { return c == '\t' || c == '\r' || c == '\n'; }, ' ');
+void put_csv_text(std::string& out, std::string_view cell) {
+  if (cell.find_first_of(",;\t\"\r\n#") != cell.npos) return io::put_quoted(out, cell);
+  out += cell;
+}
+
+// Few readers of TSV allow tabs and line breaks, even in quotes.
+void put_tsv_text(std::string& out, std::string_view given) {
+  std::string cell(given);
+  std::ranges::replace_if(
+      cell, [](char c) { return c == '\t' || c == '\r' || c == '\n'; }, ' ');
+  if (cell.find_first_of("\"#") != cell.npos) return io::put_quoted(out, cell);
+  out += cell;
+}
+
+double rounded_score(double score) { return std::round(score * 1e6) / 1e6; }
+
+void check_lengths(const HierarchyMapping& mapping) {
+  require(std::ssize(mapping.matches) == mapping.source.size() &&
+              mapping.confirmed.size() == mapping.matches.size(),
+          Errc::length_mismatch, "write",
+          "matches and confirmed need one entry for each node of the source");
+}
+
+void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& visit) {
+  const Hierarchy &source = mapping.source, &target = mapping.target;
+  const ResultTable::Cell none;
+  std::vector<bool> is_matched(at(target.size()));
+  for (std::int32_t i = 0; i < source.size(); ++i) {
+    const std::string &node = source.nodes()[at(i)], &label = source.label(i);
+    if (mapping.equivalent && mapping.matches[at(i)].empty())
+      visit({node, label, none, none, none, none});
+    std::int64_t rank = 0;
+    for (const auto& [name, score] : mapping.matches[at(i)]) {
+      is_matched[at(target.index(name))] = true;
+      visit({node, label, name, target.label(target.index(name)), ++rank, rounded_score(score)});
     }
-    if (cell.find_first_of(delimiter == ',' ? ",;\t\"\r\n#" : "\"#") == cell.npos) {
-      out += cell;
-    } else {
-      io::put_quoted(out, cell);
-    }
-    out += delimiter;
   }
-  out.back() = '\n';
+  for (std::int32_t j = 0; mapping.equivalent && j < target.size(); ++j) {
+    if (!is_matched[at(j)]) visit({none, none, target.nodes()[at(j)], target.label(j), none, none});
+  }
 }
-
-std::string score_text(double score) { return to_text(std::round(score * 1e6) / 1e6); }
 
 std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
+  check_lengths(mapping);
   const Hierarchy &source = mapping.source, &target = mapping.target;
   const std::vector<std::int32_t> parents = semantic::first_parents(source);
   std::map<std::string, std::string> bases;  // by prefix
@@ -109,7 +121,7 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
   // SSSOM has no column for ranks, but one for further keys and values.
   const bool is_ranked = std::ranges::any_of(mapping.matches, [](auto& m) { return m.size() > 1; });
   if (is_ranked) cells.emplace_back("other");
-  put_row(rows, cells, '\t', false);
+  io::put_row(rows, {cells.begin(), cells.end()}, {'\t', false, put_tsv_text});
   for (std::int32_t i = 0; i < source.size(); ++i) {
     const RankedNodes& above =
         parents[at(i)] < 0 ? RankedNodes() : mapping.matches[at(parents[at(i)])];
@@ -131,9 +143,9 @@ std::string sssom_text(const HierarchyMapping& mapping, bool guard) {
                object.id(),
                target.label(j),
                is_confirmed ? "semapv:ManualMappingCuration" : "semapv:CompositeMatching",
-               score_text(score)};
+               to_text(rounded_score(score))};
       if (is_ranked) cells.push_back(text("rank=", rank));
-      put_row(rows, cells, '\t', guard);
+      io::put_row(rows, {cells.begin(), cells.end()}, {'\t', guard, put_tsv_text});
     }
   }
   std::string head = "#curie_map:\n";
@@ -182,7 +194,7 @@ std::string expanded(const Prefixes& prefixes, const std::string& curie) {
 
 // One spelling of an IRI, however it is percent-encoded.
 std::string comparable(std::string_view iri) {
-  std::string out = escaped(iri, kUriSigns);
+  std::string out = percent_encoded(iri, kUriSigns);
   for (std::size_t i = out.find('%'); i != out.npos; i = out.find('%', i + 1))
     out.replace(i + 1, 2, small_letters(out.substr(i + 1, 2)));
   return out;
@@ -259,42 +271,24 @@ std::string HierarchyMapping::format_of(const std::string& path,
                      "': use the extension .csv, .tsv or .sssom.tsv"));
 }
 
+ResultTable HierarchyMapping::table() const {
+  using enum ResultTable::Type;
+  check_lengths(*this);
+  return {{{"source"}, {"source_label"}, {"target"}, {"target_label"}, {"rank", integer}, {"score", number}},
+          std::bind_front(visit_pairs, *this)};
+}
+
 std::string HierarchyMapping::write_text(const std::string& format, bool guard_formulas) const {
-  require(std::ssize(matches) == source.size() && confirmed.size() == matches.size(),
-          Errc::length_mismatch, "write",
-          "matches and confirmed need one entry for each node of the source");
   if (format_of("", format) == "sssom") return sssom_text(*this, guard_formulas);
-  const char delimiter = format == "csv" ? ',' : '\t';
+  if (format == "csv") return io::csv_text(table(), {',', guard_formulas, put_csv_text});
   const auto breaks_tsv = [](const std::string& name) {
     return name.find_first_of("\t\r\n") != name.npos;
   };
-  require(delimiter == ',' || !(std::ranges::any_of(source.nodes(), breaks_tsv) ||
-                                std::ranges::any_of(target.nodes(), breaks_tsv)),
+  require(std::ranges::none_of(source.nodes(), breaks_tsv) &&
+              std::ranges::none_of(target.nodes(), breaks_tsv),
           Errc::invalid_value, "write",
           "a node's name has a tab or a line break: write CSV instead");
-  std::string out;
-  put_row(out, {"source", "source_label", "target", "target_label", "rank", "score"}, delimiter,
-          false);
-  std::vector<bool> is_matched(at(target.size()));
-  for (std::int32_t i = 0; i < source.size(); ++i) {
-    if (equivalent && matches[at(i)].empty())
-      put_row(out, {source.nodes()[at(i)], source.label(i), "", "", "", ""}, delimiter,
-              guard_formulas);
-    std::int64_t rank = 0;
-    for (const auto& [name, score] : matches[at(i)]) {
-      is_matched[at(target.index(name))] = true;
-      put_row(out,
-              {source.nodes()[at(i)], source.label(i), name, target.label(target.index(name)),
-               text(++rank), score_text(score)},
-              delimiter, guard_formulas);
-    }
-  }
-  for (std::int32_t j = 0; equivalent && j < target.size(); ++j) {
-    if (!is_matched[at(j)])
-      put_row(out, {"", "", target.nodes()[at(j)], target.label(j), "", ""}, delimiter,
-              guard_formulas);
-  }
-  return out;
+  return io::csv_text(table(), {'\t', guard_formulas, put_tsv_text});
 }
 
 void HierarchyMapping::write(const std::string& path, const std::optional<std::string>& format,

@@ -15,9 +15,10 @@ namespace spiraltorch {
 struct ColumnarTable {
   std::string_view format;             ///< "parquet" or "feather"
   std::string_view csv;                ///< with a header; an empty cell is null
-  std::vector<std::size_t> numbers{};  ///< the columns of numbers; all others are text
+  std::vector<std::size_t> numbers{};  ///< the columns of floating-point numbers
   /// A Parquet or Feather file whose columns are the table's first ones, and keep their types.
   std::string source{};
+  std::vector<std::size_t> integers{}, booleans{};  ///< further columns that are not text
 };
 
 /// Reads and writes Parquet and Feather, for which the library has no code of its own. The Python

@@ -49,6 +49,12 @@ class SPIRALTORCH_API PathAnswers {
   [[nodiscard]] std::vector<std::int64_t> nodes() const;
   /// For each text its prediction's `confidence`.
   [[nodiscard]] std::vector<double> confidences() const;
+  /// A row for each text, with the columns that `PathClassifier::label_file` adds.
+  [[nodiscard]] ResultTable table() const;
+  /// The predictions as JSON, without the classifier.
+  [[nodiscard]] std::string json() const;
+  /// Reads what `json` returned; `invalid_value` for another text.
+  [[nodiscard]] static PathAnswers from_json(std::string_view json);
   /// The text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 

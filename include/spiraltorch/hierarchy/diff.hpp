@@ -46,7 +46,8 @@ struct SPIRALTORCH_API HierarchyDiff {
   /// new, and a replaced one has replaced_by.
   [[nodiscard]] std::string json() const;
   /// A row for each change: its kind, then these keys. '|' separates the items of a list.
-  /// `guard_formulas` is as for `Hierarchy::write`.
+  [[nodiscard]] ResultTable table() const;
+  /// `table` as text. `guard_formulas` is as for `Hierarchy::write`.
   [[nodiscard]] std::string csv(bool guard_formulas = false) const;
 };
 

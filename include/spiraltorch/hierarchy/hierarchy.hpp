@@ -16,6 +16,7 @@
 
 #include "spiraltorch/base/api.hpp"
 #include "spiraltorch/base/list.hpp"
+#include "spiraltorch/base/result_table.hpp"
 #include "spiraltorch/hierarchy/read_options.hpp"
 
 struct ArrowArrayStream;
@@ -119,6 +120,14 @@ struct SimilarOptions {
   std::string method = "wu_palmer";                 ///< see `Hierarchy::similarity`
   bool leaves = false;                              ///< only nodes without children
   std::optional<std::vector<std::string>> among{};  ///< only these nodes
+};
+
+/// Options of `Hierarchy::write`.
+struct WriteOptions {
+  std::string layout = "edges";  ///< of a table: see `Hierarchy::table`
+  bool guard_formulas = false;
+  std::optional<std::string> base_iri{};  ///< SKOS: precedes the names that are no IRIs
+  std::optional<std::string> language{};  ///< SKOS: the language tag of all texts; by default "en"
 };
 
 /// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.
@@ -333,13 +342,18 @@ class SPIRALTORCH_API Hierarchy {
   /// A file for other programs, which `read` reads too. The name's suffix tells the form, or
   /// `format`: "csv" and "tsv", rows of id, label, parent and weight; "json", objects in objects
   /// for one tree without weights ("jsontree"), else lists of nodes and edges ("jsongraph"); "dot";
-  /// "graphml"; "newick", trees alone. The file is replaced whole or not at all: `io`, and
+  /// "graphml"; "newick", trees alone; "skos", in Turtle. The file is replaced whole or not at all: `io`, and
   /// `invalid_value` for what the form cannot hold. `guard_formulas`, for csv and tsv: a single
   /// quote before names and labels that spreadsheets would run, such as "=1+1"; `read` and other
-  /// programs take it for a part of the name. Synonyms and definitions are left out, with a
-  /// warning.
+  /// programs take it for a part of the name. A warning names what is left out.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
+  void write(const std::string& path, const std::optional<std::string>& format,
+             const WriteOptions& options) const;
+  /// The hierarchy as rows: "edges"; "levels" and "paths", with a row for each path from a root; or
+  /// "closure", with each node's ancestors and itself. docs/data-frames.md has columns and limits.
+  /// All but "edges" refuse a cycle (`invalid_value`) and too many rows (`out_of_memory`).
+  [[nodiscard]] ResultTable table(std::string_view layout = "edges") const;
   /// `invalid_value` where `write` knows no form for the path or of that name.
   static void check_form(const std::string& path, const std::optional<std::string>& format = {},
                          bool guard_formulas = false);

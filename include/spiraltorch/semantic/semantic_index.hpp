@@ -59,7 +59,10 @@ struct SPIRALTORCH_API HierarchyMapping {
   std::vector<bool> confirmed;       ///< whether its match was given
   bool equivalent = false;           ///< whether the matches are equivalences
 
-  /// Writes one row per pair. `format` is "csv", "tsv" or "sssom"; by default it follows from the
+  /// One row per pair: source, source_label, target, target_label, rank and score. With
+  /// `equivalent`, the unmatched nodes of both sides have rows too.
+  [[nodiscard]] ResultTable table() const;
+  /// Writes these rows. `format` is "csv", "tsv" or "sssom"; by default it follows from the
   /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;

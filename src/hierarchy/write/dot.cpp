@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/index.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -51,8 +52,6 @@ std::string format_dot_number(double number) {
 constexpr std::string_view kBegin =
     "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
     "<graphml xmlns=\"http://graphml.graphdrawing.org/xmlns\">\n";
-constexpr std::string_view kLabelKey =
-    "<key id=\"label\" for=\"node\" attr.name=\"label\" attr.type=\"string\"/>\n";
 constexpr std::string_view kWeightKey =
     "<key id=\"weight\" for=\"edge\" attr.name=\"weight\" attr.type=\"double\"/>\n";
 constexpr std::string_view kRelationKey =
@@ -98,21 +97,25 @@ std::string dot_text(const Hierarchy& h) {
 
 // Edges point from child to parent, as in `to_networkx`, and carry that relation.
 std::string graphml_text(const Hierarchy& h) {
-  const bool labelled = h.has_labels(), weighted = is_weighted(h);
+  const bool weighted = is_weighted(h);
+  NodeNotes notes = notes_of(h);
+  for (std::int32_t i = 0; h.has_labels() && i < h.size(); ++i) notes["label"][i] = {h.label(i)};
   std::string out(kBegin);
-  if (labelled) out += kLabelKey;
+  for (const auto& [key, texts] : notes)
+    out += text("<key id=\"", key, "\" for=\"node\" attr.name=\"", key, "\" attr.type=\"string\"/>\n");
   if (weighted) out += kWeightKey;
   out += kRelationKey;
   out += "<graph edgedefault=\"directed\">\n";
   for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
     check_interrupt();
     put_xml(out += "<node id=\"", h.nodes()[static_cast<std::size_t>(i)]);
-    if (labelled) {
-      put_xml(out += "\"><data key=\"label\">", h.label(i));
-      out += "</data></node>\n";
-    } else {
-      out += "\"/>\n";
+    out += notes.empty() ? "\"/>\n" : "\">";
+    for (const auto& [key, texts] : notes) {
+      if (!texts.contains(i)) continue;
+      put_xml(out += text("<data key=\"", key, "\">"), join(texts.at(i), "|"));
+      out += "</data>";
     }
+    if (!notes.empty()) out += "</node>\n";
   }
   for (const Edge& e : h.edges()) {
     check_interrupt();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "hierarchy/ancestors.hpp"
+#include "io/csv.hpp"
 
 /// The formats that hierarchies are written in: one function each, which returns the whole text.
 /// Names and labels come without surrounding white space and NULs; anything else that a format
@@ -15,8 +17,23 @@ namespace spiraltorch::write {
 
 inline constexpr const char* kWrite = "write";  // the operation that errors name
 
-/// CSV or TSV. `guard_formulas` puts a single quote before what spreadsheets would run.
-[[nodiscard]] std::string delimited_text(const Hierarchy& h, char delimiter, bool guard_formulas);
+/// `Hierarchy::check_form` for all options.
+void check_options(const std::string& path, const std::optional<std::string>& format,
+                   const WriteOptions& options);
+/// Makes all checks, and returns a function that passes the file's content on in pieces.
+[[nodiscard]] std::function<void(const io::PutText&)> prepare_content(
+    const Hierarchy& h, const std::string& path, const std::optional<std::string>& format,
+    const WriteOptions& options);
+
+/// A hierarchy's definitions and synonyms by node, under the keys that files give them.
+using NodeNotes = std::map<std::string_view, std::map<std::int32_t, std::vector<std::string>>>;
+[[nodiscard]] NodeNotes notes_of(const Hierarchy& h);
+
+/// Throws `invalid_value` for a layout that `Hierarchy::table` does not know.
+void check_layout(std::string_view layout);
+[[nodiscard]] std::string skos_text(const Hierarchy& h, const WriteOptions& options);
+/// Encodes all bytes but letters, digits, "_-." and those in `allowed`.
+[[nodiscard]] std::string percent_encoded(std::string_view text, std::string_view allowed = {});
 /// Nested objects if they can represent the hierarchy, else lists of nodes and edges.
 [[nodiscard]] std::string json_text(const Hierarchy& h);
 [[nodiscard]] std::string json_tree_text(const Hierarchy& h);

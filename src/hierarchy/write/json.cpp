@@ -1,6 +1,7 @@
 #include "base/json.hpp"
 
 #include "base/index.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -29,9 +30,16 @@ void put_member(std::string& out, std::string_view name, std::string_view value)
   append_json(out, value);
 }
 
+void put_notes(std::string& out, const NodeNotes& notes, std::int32_t node) {
+  for (const auto& [key, texts] : notes) {
+    if (texts.contains(node)) put_member(out += ',', key, join(texts.at(node), "|"));
+  }
+}
+
 // Programs look for an "id" or for a "name", so each node has both.
 std::string format_nested_objects(const Hierarchy& h) {
   const NodeRows children = rows_of_children(h);
+  const NodeNotes notes = notes_of(h);
   std::string out;
   walk_tree(
       children, h.index(h.roots()[0]),
@@ -39,6 +47,7 @@ std::string format_nested_objects(const Hierarchy& h) {
         out += first ? "{" : ",\n{";
         put_member(out, "id", h.nodes()[at(node)]);
         put_member(out += ',', "name", h.label(node));
+        put_notes(out, notes, node);
         if (children.size(node) > 0) out += ",\"children\":[\n";
       },
       [&](std::int32_t node) { out += children.size(node) > 0 ? "]}" : "}"; });
@@ -64,11 +73,13 @@ std::string json_tree_text(const Hierarchy& h) {
 std::string json_graph_text(const Hierarchy& h) {
   std::string out = "{\"directed\":true,\"multigraph\":false,\"graph\":{},\n\"nodes\":[";
   const bool labelled = h.has_labels(), weighted = is_weighted(h);
+  const NodeNotes notes = notes_of(h);
   for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
     check_interrupt();
     out += i == 0 ? "\n{" : ",\n{";
     put_member(out, "id", h.nodes()[at(i)]);
     if (labelled) put_member(out += ',', "label", h.label(i));
+    put_notes(out, notes, i);
     out += '}';
   }
   out += "],\n\"edges\":[";

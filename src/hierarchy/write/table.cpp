@@ -1,89 +1,213 @@
+// `Hierarchy::table`: the rows of each layout, for files and data frames alike.
 #include <algorithm>
+#include <deque>
 #include <utility>
 #include <vector>
 
-#include "base/index.hpp"
-#include "hierarchy/read/column_roles.hpp"
+#include "base/shown.hpp"
+#include "base/strings.hpp"
+#include "hierarchy/node_lookup.hpp"
 #include "hierarchy/write/formats.hpp"
-#include "io/csv.hpp"
 #include "spiraltorch/base/error.hpp"
-#include "spiraltorch/base/interrupt.hpp"
-#include "spiraltorch/base/text.hpp"
 
-// Writes a hierarchy as CSV or TSV, with one row for each edge and each root. The columns are id,
-// label, parent and weight; label and weight appear only if needed.
-namespace spiraltorch::write {
+namespace spiraltorch {
+namespace write {
 namespace {
 
-// Quotes a cell that has any common delimiter, begins like a comment, or has no letter or digit.
-void put_cell(std::string& out, std::string_view text) {
-  const bool plain = text.find_first_of(",;|\t\"\r\n") == std::string_view::npos &&
-                     text.find_first_of("#(") != 0 && read::has_letter_or_digit(text);
-  if (plain) {
-    out += text;
-    return;
-  }
-  io::put_quoted(out, text);
+using Row = ResultTable::Row;
+using Visitor = ResultTable::Visitor;
+using ColumnType = ResultTable::Type;
+
+constexpr std::string_view kPathSeparator = " > ";
+
+// A row for each edge and each root. Columns besides id and parent appear only if needed.
+ResultTable edge_table(const Hierarchy& h) {
+  constexpr std::int32_t kNone = -1;
+  std::vector<Edge> edges = h.edges();
+  for (const std::int32_t root : h.indices(h.roots())) edges.push_back({root, kNone});
+  // A labelled row comes first, and a name is not repeated as its label, so that readers detect the
+  // label column.
+  const auto labelled = std::ranges::find_if(
+      edges, [&h](const Edge& e) { return h.label(e.child) != h.nodes()[at(e.child)]; });
+  const bool has_labels = labelled != edges.end(), has_weights = is_weighted(h);
+  if (has_labels) std::rotate(edges.begin(), labelled, labelled + 1);
+  const NodeNotes notes = notes_of(h);
+  ResultTable out{{{"id"}, {"parent"}}, {}};
+  if (has_labels) out.columns.insert(out.columns.begin() + 1, {"label"});
+  if (has_weights) out.columns.push_back({"weight", ColumnType::number});
+  for (const auto& [key, texts] : notes) out.columns.push_back({std::string(key)});
+  out.for_each_row = [=](const Visitor& visit) {
+    Row row;
+    for (const auto& [child, parent, weight] : edges) {
+      check_interrupt();
+      const std::string_view name = h.nodes()[at(child)], label = h.label(child);
+      row = {name, parent == kNone ? std::string_view() : h.nodes()[at(parent)]};
+      if (has_labels) row.emplace(row.begin() + 1, label == name ? std::string_view() : label);
+      if (has_weights) row.emplace_back(weight);
+      std::vector<std::string> lists;
+      for (const auto& [key, texts] : notes)
+        lists.push_back(texts.contains(child) ? join(texts.at(child), "|") : "");
+      row.insert(row.end(), lists.begin(), lists.end());
+      visit(row);
+    }
+  };
+  return out;
 }
 
-// Rejects names that readers would change: a quoted carriage return becomes a line feed, and a tab
-// ends a cell.
-void check_cells(const Hierarchy& h) {
-  for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
+void check_table_size(double size, std::string_view what) {
+  if (size <= static_cast<double>(kMostPairs)) return;
+  fail(Errc::out_of_memory, "table",
+       text("the table would have more than ", kMostPairs, " ", what,
+            ": use the layout 'edges', or a subtree"));
+}
+
+// The paths from the roots to all nodes.
+struct RootPaths {
+  RootPaths(const Hierarchy& given, bool joined) : h(given), are_joined(joined), children(rows_of_children(h)) {
+    const NodeRows parents = rows_of_parents(h);
+    const NodeIds order = topological_order("table", h, parents);
+    for (const std::int64_t depth : longest_paths(order, parents))
+      levels = std::max(levels, at(depth) + 1);
+    std::vector<double> counts(order.size());  // of each node's paths
+    double rows = 0;
+    for (const std::int32_t node : order) {
+      if (parents.size(node) == 0) roots.push_back(node);
+      counts[at(node)] = parents.size(node) == 0 ? 1 : 0;
+      for (const std::int32_t parent : parents.row(node)) counts[at(node)] += counts[at(parent)];
+      rows += counts[at(node)];
+    }
+    check_table_size(rows * static_cast<double>(levels), "cells (paths times levels)");
+    // Readers look at the first rows, where isolated nodes would hide the layout.
+    std::ranges::stable_partition(roots, [&](auto root) { return children.size(root) > 0; });
+    steps.resize(order.size());
+    for (std::int32_t node = 0; node < h.size(); ++node) set_step(node, short_label(h, node));
+    if (!h.has_labels() && !has_other_steps) return;  // names are unique
+    distinguish(roots);
+    for (const std::int32_t node : order) distinguish(children.row(node));
+  }
+
+  // In a joined path, a label's '>' must not look like a separator.
+  void set_step(std::int32_t node, std::string_view step) {
+    if (are_joined && (step.ends_with('>') || step.find("> ") != step.npos)) {
+      std::string& own = other_steps.emplace_back(step);
+      for (auto i = own.find('>'); i != own.npos; i = own.find('>', i)) own.replace(i, 1, "›");
+      step = own;
+    }
+    steps[at(node)] = step;
+    has_other_steps = has_other_steps || step.data() != h.label(node).data();
+  }
+
+  // Siblings with the same label get their ids added, so that a path identifies one node.
+  void distinguish(std::span<const std::int32_t> siblings) {
+    if (siblings.size() < 2) return;
+    std::vector<std::pair<std::string_view, std::int32_t>> sorted;
+    sorted.reserve(siblings.size());
+    for (const std::int32_t node : siblings) sorted.emplace_back(steps[at(node)], node);
+    std::ranges::sort(sorted);
+    for (std::size_t i = 1; i < sorted.size(); ++i) {
+      if (sorted[i - 1].first != sorted[i].first) continue;
+      for (const std::int32_t node : {sorted[i - 1].second, sorted[i].second}) {
+        const std::string step = text(short_label(h, node), " (", h.nodes()[at(node)], ')');
+        set_step(node, other_steps.emplace_back(step));
+      }
+    }
+  }
+
+  Hierarchy h;
+  bool are_joined;
+  NodeRows children;
+  NodeIds roots;
+  std::size_t levels = 0;
+  std::vector<std::string_view> steps;  ///< by node: how paths show it
+  std::deque<std::string> other_steps;  ///< storage
+  bool has_other_steps = false;         ///< whether a step differs from its node's label
+};
+
+// The layouts "levels" and, if `are_joined`, "paths". Rows are in depth-first order.
+ResultTable path_table(const Hierarchy& h, bool are_joined) {
+  const auto paths = std::make_shared<const RootPaths>(h, are_joined);
+  std::vector<ResultTable::Column> columns{{"id"}};
+  if (paths->has_other_steps) columns.push_back({"label"});
+  const std::size_t first = columns.size();
+  if (are_joined) {
+    columns.push_back({"path"});
+  } else {
+    for (std::size_t i = 1; i <= paths->levels; ++i) columns.push_back({text("level_", i)});
+    columns.insert(columns.end(), {{"depth", ColumnType::integer}, {"is_leaf", ColumnType::boolean}});
+  }
+  return {columns, [=, width = columns.size()](const Visitor& visit) {
+    Row row(width);
+    std::string path;  // with a separator before each step
+    std::size_t depth = 0;
+    const auto enter = [&](std::int32_t node, bool) {
+      check_interrupt();
+      row[0] = paths->h.nodes()[at(node)];
+      if (paths->has_other_steps) row[1] = paths->h.label(node);
+      if (are_joined) {
+        path.append(kPathSeparator).append(paths->steps[at(node)]);
+        row[first] = std::string_view(path).substr(kPathSeparator.size());
+      } else {
+        row[first + depth] = paths->steps[at(node)];
+        row[width - 2] = static_cast<std::int64_t>(depth++);
+        row[width - 1] = paths->children.size(node) == 0;
+      }
+      visit(row);
+    };
+    const auto leave = [&](std::int32_t node) {
+      if (are_joined) path.resize(path.size() - kPathSeparator.size() - paths->steps[at(node)].size());
+      else row[first + --depth] = {};
+    };
+    for (const std::int32_t root : paths->roots) walk_tree(paths->children, root, enter, leave);
+  }};
+}
+
+// Calls `visit(ancestor, node, shortest distance)`, by a breadth-first search from each node.
+template <class Visit>
+void for_each_ancestor(const NodeRows& parents, Visit visit) {
+  NodeIds reached_from(parents.offsets.size() - 1, -1);
+  std::vector<std::pair<std::int32_t, std::int64_t>> queue;
+  for (std::int32_t node = 0; node < std::ssize(reached_from); ++node) {
     check_interrupt();
-    for (const std::string* one : {&h.nodes()[at(i)], &h.label(i)}) {
-      if (one->find_first_of("\t\r") == std::string::npos) continue;
-      refuse_name(*one, "one without tabs and carriage returns, or another format, such as json");
+    queue = {{node, 0}};
+    for (std::size_t i = 0; i < queue.size(); ++i) {
+      const auto [ancestor, distance] = queue[i];
+      visit(ancestor, node, distance);
+      for (const std::int32_t next : parents.row(ancestor)) {
+        if (std::exchange(reached_from[at(next)], node) != node) queue.emplace_back(next, distance + 1);
+      }
     }
   }
 }
 
-std::string table_text(const Hierarchy& h, char delimiter, bool guard) {
-  const auto put = [guard](std::string& out, const std::string& text) {
-    put_cell(out, guard ? io::without_formula(io::without_inner_formulas(text)) : text);
-  };
-  const auto name = [&h](std::int32_t node) -> const std::string& { return h.nodes()[at(node)]; };
-  const auto has_label = [&](const Edge& e) { return h.label(e.child) != name(e.child); };
-  constexpr std::int32_t kNone = -1;
-  std::vector<Edge> rows = h.edges();
-  std::vector<bool> has_parent(h.nodes().size(), false);
-  for (const Edge& e : h.edges()) has_parent[at(e.child)] = true;
-  for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
-    check_interrupt();
-    if (!has_parent[at(i)]) rows.push_back({i, kNone});
-  }
-  // A labelled row comes first, and a name is not repeated as its label, so that readers detect the
-  // label column.
-  const auto labelled = std::find_if(rows.begin(), rows.end(), has_label);
-  const bool labels = labelled != rows.end(), weights = is_weighted(h);
-  if (labels) std::rotate(rows.begin(), labelled, labelled + 1);
-
-  std::string out = "id";
-  if (labels) (out += delimiter) += "label";
-  (out += delimiter) += "parent";
-  if (weights) (out += delimiter) += "weight";
-  out += '\n';
-  for (const Edge& row : rows) {
-    check_interrupt();
-    put(out, name(row.child));
-    if (labels) out += delimiter;
-    if (has_label(row)) put(out, h.label(row.child));
-    out += delimiter;
-    if (row.parent != kNone) put(out, name(row.parent));
-    if (weights) (out += delimiter) += to_text(row.weight);
-    out += '\n';
-  }
-  return out;
+ResultTable closure_table(const Hierarchy& h) {
+  const NodeRows parents = rows_of_parents(h);
+  (void)topological_order("table", h, parents);  // refuses a cycle
+  double rows = 0;
+  for_each_ancestor(parents, [&rows](auto...) { check_table_size(++rows, "rows"); });
+  return {{{"ancestor"}, {"descendant"}, {"distance", ColumnType::integer}},
+          [h, parents](const Visitor& visit) {
+    const std::vector<std::string>& names = h.nodes();
+    Row row;
+    for_each_ancestor(parents, [&](std::int32_t ancestor, std::int32_t node, std::int64_t distance) {
+      visit(row = {names[at(ancestor)], names[at(node)], distance});
+    });
+  }};
 }
 
 }  // namespace
 
-std::string delimited_text(const Hierarchy& h, char delimiter, bool guard_formulas) {
-  check_cells(h);
-  std::string out = table_text(h, delimiter, guard_formulas);
-  const auto fault = guard_formulas ? std::nullopt : find_table_fault(h, out, true);
-  if (fault) fail(Errc::invalid_value, kWrite, *fault);
-  return out;
+void check_layout(std::string_view layout) {
+  if (layout == "edges" || layout == "levels" || layout == "paths" || layout == "closure") return;
+  fail(Errc::invalid_value, "table",
+       text("layout: got '", shown(layout), "', expected edges, levels, paths or closure"));
 }
 
-}  // namespace spiraltorch::write
+}  // namespace write
+
+ResultTable Hierarchy::table(std::string_view layout) const {
+  write::check_layout(layout);
+  if (layout == "edges") return write::edge_table(*this);
+  return layout == "closure" ? write::closure_table(*this) : write::path_table(*this, layout == "paths");
+}
+
+}  // namespace spiraltorch

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <array>
+#include <set>
 #include <span>
 
 #include "base/index.hpp"
@@ -7,6 +8,7 @@
 #include "base/stream_path.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/columnar.hpp"
 #include "io/formats.hpp"
@@ -27,16 +29,28 @@ namespace {
 struct OutputFormat {
   std::string_view name;
   std::string_view suffixes;              ///< lower-case: ".dot .gv"
-  std::string (*text)(const Hierarchy&);  ///< null for tables
+  std::string (*text)(const Hierarchy&);  ///< null for tables and SKOS
   char delimiter = 0;                     ///< for CSV and TSV
+
+  [[nodiscard]] bool is_table() const { return text == nullptr && name != "skos"; }
 };
 
-std::string columnar_bytes(const Hierarchy& h, std::string_view format) {
-  const std::string csv = delimited_text(h, ',', false);
-  ColumnarTable table{format, csv};
-  const std::string_view header = table.csv.substr(0, csv.find('\n'));
-  if (is_weighted(h)) table.numbers = {at(std::ranges::count(header, ','))};  // the last column
-  return io::encode_columnar(kWrite, table);
+// Quotes a cell that has any common delimiter, begins like a comment, or has no letter or digit.
+void put_cell(std::string& out, std::string_view text) {
+  const bool plain = text.find_first_of(",;|\t\"\r\n") == std::string_view::npos &&
+                     text.find_first_of("#(") != 0 && read::has_letter_or_digit(text);
+  if (!plain) return io::put_quoted(out, text);
+  out += text;
+}
+
+std::string columnar_bytes(const ResultTable& table, std::string_view csv, std::string_view format) {
+  ColumnarTable out{format, csv};
+  for (std::size_t i = 0; i < table.columns.size(); ++i) {
+    if (table.columns[i].type == ResultTable::Type::number) out.numbers.push_back(i);
+    if (table.columns[i].type == ResultTable::Type::integer) out.integers.push_back(i);
+    if (table.columns[i].type == ResultTable::Type::boolean) out.booleans.push_back(i);
+  }
+  return io::encode_columnar(kWrite, out);
 }
 
 constexpr std::array kOutputFormats{OutputFormat{"csv", ".csv", nullptr, ','},
@@ -47,6 +61,7 @@ constexpr std::array kOutputFormats{OutputFormat{"csv", ".csv", nullptr, ','},
                                     OutputFormat{"dot", ".dot .gv", dot_text},
                                     OutputFormat{"graphml", ".graphml", graphml_text},
                                     OutputFormat{"newick", ".nwk .newick .tree .tre", newick_text},
+                                    OutputFormat{"skos", ".ttl", nullptr},
                                     OutputFormat{"parquet", ".parquet", nullptr},
                                     OutputFormat{"feather", ".feather .arrow", nullptr}};
 
@@ -81,14 +96,8 @@ const OutputFormat& choose_format(const std::string& path,
             ", or a format"));
 }
 
-void check_guard(const OutputFormat& form, bool guard_formulas) {
-  if (!guard_formulas || form.delimiter != 0) return;
-  fail(Errc::invalid_value, kWrite,
-       text("guard_formulas applies only to csv and tsv, not to ", form.name));
-}
-
-std::string format_hierarchy(const Hierarchy& h, const OutputFormat& form, bool guard_formulas) {
-  check_guard(form, guard_formulas);
+// In a table, readers turn a quoted carriage return into a line feed, and a tab ends a cell.
+void check_names(const Hierarchy& h, const OutputFormat& form) {
   for (std::int32_t i = 0; std::cmp_less(i, h.len()); ++i) {
     check_interrupt();
     for (const std::string* one : {&h.nodes()[at(i)], &h.label(i)}) {
@@ -96,25 +105,76 @@ std::string format_hierarchy(const Hierarchy& h, const OutputFormat& form, bool 
         refuse_name(*one, "one without white space around it, which readers take off");
       }
       if (one->find('\0') != std::string::npos) refuse_name(*one, "one without NULs");
+      if (form.is_table() && one->find_first_of("\t\r") != std::string::npos)
+        refuse_name(*one, "one without tabs and carriage returns, or another format, such as json");
     }
   }
-  std::string out = form.delimiter != 0    ? delimited_text(h, form.delimiter, guard_formulas)
-                    : form.text != nullptr ? form.text(h)
-                                           : columnar_bytes(h, form.name);
-  const auto names = HierarchyBuilder::names_of(h);
-  auto synonyms = std::ranges::count_if(names->synonyms(), [&](const auto& synonym) {
-    const std::string& other = names->others()[synonym.first];
-    return other != h.label(synonym.second) && other != (*names)[synonym.second];
-  });
-  synonyms += std::ssize(names->related_synonyms);
-  if (synonyms > 0 || !names->definitions.empty()) {
-    warn(text("write: ", synonyms, " synonyms and ", names->definitions.size(),
-              " definitions are left out, because no output format holds them"));
+}
+
+void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options) {
+  const bool has_edges = options.layout == "edges";
+  if ((!has_edges || form.name == "skos") && is_weighted(h))
+    warn("write: the weights of the edges are left out; a table of edges keeps them");
+  if ((!has_edges || io::is_listed("dot newick", form.name)) && !notes_of(h).empty())
+    warn("write: synonyms and definitions are left out; SKOS and a table of edges keep them");
+}
+
+std::string whole_content(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
+                          const io::CsvStyle& style) {
+  if (!form.is_table()) return form.text != nullptr ? form.text(h) : skos_text(h, options);
+  const ResultTable table = h.table(options.layout);
+  std::string csv = io::csv_text(table, style);
+  if (options.layout == "edges" && !options.guard_formulas) {
+    if (const auto fault = find_table_fault(h, csv, true)) fail(Errc::invalid_value, kWrite, *fault);
   }
-  return out;
+  return form.delimiter != 0 ? std::move(csv) : columnar_bytes(table, csv, form.name);
 }
 
 }  // namespace
+
+void check_options(const std::string& path, const std::optional<std::string>& format,
+                   const WriteOptions& options) {
+  const OutputFormat& form = choose_format(path, format);
+  const auto check = [&](bool is_valid, const char* option, const char* formats) {
+    require(is_valid, Errc::invalid_value, kWrite,
+            text(option, " applies only to ", formats, ", not to ", form.name));
+  };
+  check_layout(options.layout);
+  check(options.layout == "edges" || form.is_table(), "layout", "csv, tsv, parquet and feather");
+  check(!options.guard_formulas || form.delimiter != 0, "guard_formulas", "csv and tsv");
+  check(!options.base_iri || form.name == "skos", "base_iri", "skos");
+  check(!options.language || form.name == "skos", "language", "skos");
+}
+
+std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, const std::string& path,
+    const std::optional<std::string>& format, const WriteOptions& options) {
+  check_options(path, format, options);
+  const OutputFormat& form = choose_format(path, format);
+  check_names(h, form);
+  const io::CsvStyle style{form.delimiter != 0 ? form.delimiter : ',', options.guard_formulas, put_cell};
+  std::function<void(const io::PutText&)> out;
+  if (form.delimiter != 0 && options.layout != "edges") {
+    out = std::bind_front(io::write_csv, h.table(options.layout), style);
+  } else {
+    out = [whole = whole_content(h, form, options, style)](const io::PutText& put) { put(whole); };
+  }
+  warn_of_losses(h, form, options);
+  return out;
+}
+
+NodeNotes notes_of(const Hierarchy& h) {
+  const auto names = HierarchyBuilder::names_of(h);
+  NodeNotes out;
+  std::set<std::pair<std::int32_t, std::string_view>> known;
+  const auto add = [&](std::string_view key, std::int32_t node, const std::string& synonym) {
+    if (synonym != h.label(node) && synonym != (*names)[node] && known.emplace(node, synonym).second)
+      out[key][node].push_back(synonym);
+  };
+  for (const auto& [node, definition] : names->definitions) out["definition"][node] = {definition};
+  for (const auto& [other, node] : names->synonyms()) add("synonyms", node, names->others()[other]);
+  for (const auto& [synonym, node] : names->related_synonyms) add("related_synonyms", node, synonym);
+  return out;
+}
 
 void refuse_name(std::string_view name, std::string_view expected) {
   fail(Errc::invalid_value, kWrite, text("name: got '", shown(name), "', expected ", expected));
@@ -129,15 +189,20 @@ bool is_weighted(const Hierarchy& h) noexcept {
 
 void Hierarchy::check_form(const std::string& path, const std::optional<std::string>& format,
                            bool guard_formulas) {
-  write::check_guard(write::choose_format(path, format), guard_formulas);
+  write::check_options(path, format, {.guard_formulas = guard_formulas});
 }
 
 void Hierarchy::write(const std::string& path, const std::optional<std::string>& format,
                       bool guard_formulas) const {
-  const std::string whole =
-      write::format_hierarchy(*this, write::choose_format(path, format), guard_formulas);
-  const std::array parts{std::as_bytes(std::span(whole))};
-  write_file(write::kWrite, path, parts);
+  write(path, format, WriteOptions{.guard_formulas = guard_formulas});
+}
+
+void Hierarchy::write(const std::string& path, const std::optional<std::string>& format,
+                      const WriteOptions& options) const {
+  const auto content = write::prepare_content(*this, path, format, options);
+  write_file(write::kWrite, path, [&](const PutBytes& put) {
+    content([&](std::string_view piece) { put(std::as_bytes(std::span(piece))); });
+  });
 }
 
 void Hierarchy::write(std::ostream& out, const std::string& format, bool guard_formulas) const {
@@ -145,7 +210,10 @@ void Hierarchy::write(std::ostream& out, const std::string& format, bool guard_f
 }
 
 std::string Hierarchy::write_text(const std::string& format, bool guard_formulas) const {
-  return write::format_hierarchy(*this, write::find_format(format), guard_formulas);
+  std::string out;
+  write::prepare_content(*this, "", format, {.guard_formulas = guard_formulas})(
+      [&out](std::string_view piece) { out += piece; });
+  return out;
 }
 
 }  // namespace spiraltorch

@@ -1,0 +1,30 @@
+// Results as tables, from which their CSV files and data frames are made.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+namespace spiraltorch {
+
+/// Typed columns, and rows that are computed on demand. It stays valid without its source.
+struct ResultTable {
+  enum class Type : std::uint8_t { text, integer, number, boolean };
+  struct Column {
+    std::string name;
+    Type type = Type::text;
+  };
+  /// An empty text is a missing value, in a column of any type.
+  using Cell = std::variant<std::string_view, std::int64_t, double, bool>;
+  using Row = std::vector<Cell>;
+  using Visitor = std::function<void(const Row&)>;
+
+  std::vector<Column> columns;
+  /// Calls a function with each row, whose texts are valid during that call.
+  std::function<void(const Visitor&)> for_each_row;
+};
+
+}  // namespace spiraltorch
