@@ -36,6 +36,7 @@ class NodeNames : public NameTable {
   [[nodiscard]] bool has_id(std::int32_t node) const;
   void set_has_id(std::int32_t node, bool is_id);
   [[nodiscard]] bool has_id_record() const noexcept { return !has_id_.empty(); }
+  void clear_id_record() noexcept { has_id_.clear(); }
   /// What `has_id` infers for a node without a record.
   [[nodiscard]] bool is_spelled_as_id(std::int32_t node) const;
   /// The node of a name in any Unicode form, or -1.

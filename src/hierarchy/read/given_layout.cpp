@@ -161,7 +161,9 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
     e.sample.fail_file(text("reverse has no meaning for the layout '", named.name, "'"));
   }
   if (columns.empty()) {
-    if (Match found = named.detect != nullptr ? named.detect(e) : Match()) {
+    Match found = io::is_listed("levels paths", named.name) ? match_node_table(e) : Match();
+    if (!found && named.detect != nullptr) found = named.detect(e);
+    if (found) {
       complete_layout(e, *found);
       apply_roles(e, options, *found);
       return *found;
@@ -197,7 +199,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
     layout.titles = e.titles;
   }
   layout.given_relations = options.relations;
-  layout.has_missing_levels = has_missing_levels(e, layout);
+  layout.has_missing_levels = !layout.is_verbatim && has_missing_levels(e, layout);
   const std::array without_ids{LayoutKind::children, LayoutKind::lines, LayoutKind::codes};
   if (options.id && std::ranges::count(without_ids, layout.kind) > 0) {
     e.sample.fail_file("id has no meaning for a table that is read as " + layout.text());

@@ -48,6 +48,8 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
 
 // path_column.cpp
 Rule match_parent_paths, match_paths;
+/// The layouts "levels" and "paths" of `Hierarchy::table`, by their exact titles.
+Rule match_node_table;
 /// The layout of a column of paths: that of `given`, or the first with separators.
 [[nodiscard]] TableLayout given_paths(const Evidence& e, const Columns& given);
 [[nodiscard]] TableLayout given_parent_paths(const Evidence& e, const Columns& given);

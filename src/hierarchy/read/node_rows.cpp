@@ -179,7 +179,7 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
   for (std::size_t i = first; i < depth; ++i) {
     const std::string_view name = names_(record, column(i));
     if (layout_.fill_down) above_[i] = name;
-    if (name.empty() || is_rank_alone(name)) continue;
+    if (name.empty() || (is_rank_alone(name) && !layout_.is_verbatim)) continue;
     // At the top, NA is North America unless the next level is missing too.
     if (layout_.has_missing_levels && is_missing_level(name) &&
         (i > 0 || is_missing_level(names_(record, column(1))))) {

@@ -163,6 +163,23 @@ Match match_parent_paths(const Evidence& e) {
   return {};
 }
 
+Match match_node_table(const Evidence& e) {
+  std::size_t c = 0;
+  const auto takes = [&](std::string_view title) { return e.title(c) == title && ++c > 0; };
+  if (!takes("id") || e.options.reverse) return {};
+  TableLayout out{.kind = TableLayout::Kind::levels, .id = 0, .is_verbatim = true};
+  if (takes("label")) out.label = 1;
+  while (takes(text("level_", out.levels.size() + 1))) out.levels.push_back({c - 1});
+  if (out.levels.size() > 1 && takes("depth") && takes("is_leaf")) return out;
+  if (!out.levels.empty() || !takes("path") || c < e.titles.size()) return {};
+  out.kind = TableLayout::Kind::paths;
+  out.child = c - 1;
+  out.dialect = {" > "};
+  const auto is_joined = [](std::string_view path) { return path.find(" > ") != path.npos; };
+  const bool lists_nodes = e.any_value(out.child, is_joined) && has_record_per_node(e.sample, out.child, e.skip, out.dialect);
+  return lists_nodes ? out : Match();
+}
+
 Match match_paths(const Evidence& e) {
   const auto is_parent = [](const std::string& t) { return parse_title(t).role == Role::parent; };
   if (e.sample.columns() < 2 || std::ranges::any_of(e.titles, is_parent)) return {};

@@ -64,6 +64,7 @@ struct TableLayout {
 
   bool by_position = false;         ///< only the columns' order says which has the children
   bool by_values = false;           ///< no title supports the layout
+  bool is_verbatim = false;  ///< no name is a marker or another spelling: see `match_node_table`
   bool has_missing_levels = false;  ///< markers such as NA stand for the levels that a path lacks
 
   /// The given column, or else "definition" or "description" beside pairs if it has no other role.
