@@ -412,7 +412,8 @@ void bind_prediction(Class& c) {
         const st::PathAnswers all = asked(self, [&](auto& copy) {
           return copy.predict_many(rows, {threshold_of(threshold, sure), features});
         });
-        return PathAnswers{all, nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
+        return PathAnswers{all,
+                           nb::hasattr(texts, "iloc") ? nb::getattr(texts, "index") : nb::none()};
       },
       "texts"_a, nb::kw_only(), "threshold"_a = nb::none(), "sure"_a = 0.0,
       "features"_a = nb::none(), "`predict` for many texts, on all threads.");
@@ -620,12 +621,17 @@ void bind_answers(nb::module_& m) {
              return Result<"collections.abc.Iterator[PathAnswer]">(
                  nb::steal(PySeqIter_New(self.ptr())));
            })
-      .def("to_pandas", [](const PathAnswers& all) { return frame_of(all.table(), all.index); },
-           "A data frame with the columns that `label_file` adds, and the index of the texts.")
-      .def("to_columns", [](const PathAnswers& all) { return columns_of(all.table()); }, kColumnsDoc)
-      .def("__getstate__", [](const PathAnswers& all) -> AnyTuple { return nb::make_tuple(all.json(), all.index); })
-      .def("__setstate__", [](PathAnswers& self, const AnyTuple& state) {
-             new (&self) PathAnswers{st::PathAnswers::from_json(nb::cast<std::string_view>(state[0])), state[1]};
+      .def(
+          "to_pandas", [](const PathAnswers& all) { return frame_of(all.table(), all.index); },
+          "A data frame with the columns that `label_file` adds, and the index of the texts.")
+      .def(
+          "to_columns", [](const PathAnswers& all) { return columns_of(all.table()); }, kColumnsDoc)
+      .def("__getstate__",
+           [](const PathAnswers& all) -> AnyTuple { return nb::make_tuple(all.json(), all.index); })
+      .def("__setstate__",
+           [](PathAnswers& self, const AnyTuple& state) {
+             new (&self) PathAnswers{
+                 st::PathAnswers::from_json(nb::cast<std::string_view>(state[0])), state[1]};
            })
       .def("__len__", &PathAnswers::size)
       .def("__repr__", &PathAnswers::repr);

@@ -33,8 +33,9 @@ std::vector<std::size_t> read_columnar(const std::string& path, std::string_view
 
 std::string encode_columnar(const st::ColumnarTable& table) {
   return with_columnar_module([&](const nb::module_& columnar) {
-    const auto file = nb::cast<nb::bytes>(columnar.attr("encode")(
-        table.format, bytes_object(table.csv), table.numbers, bytes_object(table.source), table.integers, table.booleans));
+    const auto file = nb::cast<nb::bytes>(
+        columnar.attr("encode")(table.format, bytes_object(table.csv), table.numbers,
+                                bytes_object(table.source), table.integers, table.booleans));
     return std::string(file.c_str(), file.size());
   });
 }
@@ -51,10 +52,12 @@ struct ColumnBatch {
       offsets.push_back(std::ssize(data += std::get<std::string_view>(cell)));
       return;
     }
-    const double number = std::visit([](auto value) -> double {
-      if constexpr (std::is_arithmetic_v<decltype(value)>) return static_cast<double>(value);
-      return NAN;
-    }, cell);
+    const double number = std::visit(
+        [](auto value) -> double {
+          if constexpr (std::is_arithmetic_v<decltype(value)>) return static_cast<double>(value);
+          return NAN;
+        },
+        cell);
     data.append(reinterpret_cast<const char*>(&number), sizeof number);
   }
 };

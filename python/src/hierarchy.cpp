@@ -472,9 +472,12 @@ void bind_hierarchy_write(nb::module_&) {
       .def(
           "write",
           [](const Hierarchy& h, GivenPath path, const std::optional<std::string>& format,
-             bool guard_formulas, const std::string& layout, const std::optional<std::string>& base_iri,
+             bool guard_formulas, const std::string& layout,
+             const std::optional<std::string>& base_iri,
              const std::optional<std::string>& language) {
-            unlocked([&, file = path_of(path)] { h.write(file, format, {layout, guard_formulas, base_iri, language}); });
+            unlocked([&, file = path_of(path)] {
+              h.write(file, format, {layout, guard_formulas, base_iri, language});
+            });
           },
           "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, nb::kw_only(),
           "layout"_a = "edges", "base_iri"_a = nb::none(), "language"_a = nb::none(),
@@ -484,10 +487,18 @@ void bind_hierarchy_write(nb::module_&) {
           "SKOS puts `base_iri` before names that are no IRIs, and tags texts with `language`. "
           "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
           "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.")
-      .def("to_pandas", [](const Hierarchy& h, std::string_view layout) { return frame_of(unlocked([&] { return h.table(layout); })); },
+      .def(
+          "to_pandas",
+          [](const Hierarchy& h, std::string_view layout) {
+            return frame_of(unlocked([&] { return h.table(layout); }));
+          },
           "layout"_a = "edges",
           "A data frame of 'edges'; of 'levels' or 'paths', with a row for each path from a root; "
           "or of the 'closure': ancestor, descendant and distance, with each node itself at 0.")
-      .def("to_columns", [](const Hierarchy& h, std::string_view layout) { return columns_of(unlocked([&] { return h.table(layout); })); },
+      .def(
+          "to_columns",
+          [](const Hierarchy& h, std::string_view layout) {
+            return columns_of(unlocked([&] { return h.table(layout); }));
+          },
           "layout"_a = "edges", kColumnsDoc);
 }

@@ -218,23 +218,26 @@ void bind_mapping(nb::module_& m) {
       out.append(node_or_none(mapping.source, name));
     return out;
   };
-  using State = std::tuple<Hierarchy, Hierarchy, std::vector<st::RankedNodes>, std::vector<bool>, bool>;
+  using State =
+      std::tuple<Hierarchy, Hierarchy, std::vector<st::RankedNodes>, std::vector<bool>, bool>;
   nb::class_<HierarchyMapping> c(
       m, "HierarchyMapping",
       "For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.");
   def_table(c, "A data frame with the rows and columns of the CSV file that `write` writes.");
-  c.def("__getstate__", [](const HierarchyMapping& x) { return State(x.source, x.target, x.matches, x.confirmed, x.equivalent); });
+  c.def("__getstate__", [](const HierarchyMapping& x) {
+    return State(x.source, x.target, x.matches, x.confirmed, x.equivalent);
+  });
   c.def("__setstate__", [](HierarchyMapping& self, const State& state) {
     const auto& [source, target, matches, confirmed, equivalent] = state;
     new (&self) HierarchyMapping{source, target, matches, confirmed, equivalent};
   });
   c.def(
-          "__getitem__",
-          [](const HierarchyMapping& mapping, const NodeArgument& node) {
-            const auto row = static_cast<std::size_t>(mapping.source.index(node.text("match")));
-            return scored(mapping.target, mapping.matches[row]);
-          },
-          "node"_a)
+       "__getitem__",
+       [](const HierarchyMapping& mapping, const NodeArgument& node) {
+         const auto row = static_cast<std::size_t>(mapping.source.index(node.text("match")));
+         return scored(mapping.target, mapping.matches[row]);
+       },
+       "node"_a)
       .def(
           "__contains__",
           [](const HierarchyMapping& mapping, const NodeArgument& node) {

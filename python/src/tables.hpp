@@ -15,6 +15,8 @@ inline constexpr const char* kColumnsDoc =
 /// Both methods, for a class with `table()`.
 template <class T>
 void def_table(nb::class_<T> c, const char* doc) {
-  c.def("to_pandas", [](const T& self) { return frame_of(self.table()); }, doc);
-  c.def("to_columns", [](const T& self) { return columns_of(self.table()); }, kColumnsDoc);
+  c.def(
+      "to_pandas", [](const T& self) { return frame_of(self.table()); }, doc);
+  c.def(
+      "to_columns", [](const T& self) { return columns_of(self.table()); }, kColumnsDoc);
 }

@@ -9,8 +9,11 @@ namespace classify {
 Answers Answers::of(const Model& model, const PathClassifierOptions& options) {
   const bool calibrated = model.calibrated_by > 0;
   // The tables of single-label n-gram models keep their released columns.
-  return {std::ranges::max(model.tree.depths), !model.tree.labels.empty(), model.multilabel,
-          calibrated, !calibrated && (model.encoder || model.multilabel),
+  return {std::ranges::max(model.tree.depths),
+          !model.tree.labels.empty(),
+          model.multilabel,
+          calibrated,
+          !calibrated && (model.encoder || model.multilabel),
           options.label_separator.empty() ? "; " : options.label_separator};
 }
 
@@ -48,7 +51,8 @@ void Answers::visit_row(const NodeScore& best, List<Node> chosen, List<ResultTab
   row.insert(row.end(), further.begin(), further.end());
   if (has_labels) row.emplace_back(path.label_text);
   std::string list;
-  for (const Node node : chosen) list.append(list.empty() ? "" : label_separator) += paths.at(node).id_text;
+  for (const Node node : chosen)
+    list.append(list.empty() ? "" : label_separator) += paths.at(node).id_text;
   if (multilabel) row.emplace_back(list);
   if (marks_calibration) row.emplace_back(false);
   visit(row);
@@ -68,11 +72,13 @@ std::vector<Node> label_set(const Model& model, Scorer& scorer, std::size_t item
 
 ResultTable PathAnswers::table() const {
   return {all_->columns({}), [all = all_](const ResultTable::Visitor& visit) {
-    for (std::size_t i = 0; i < all->predictions.size(); ++i) {
-      check_interrupt();
-      all->visit_row(all->predictions[i], all->multilabel ? all->label_sets[i] : List<classify::Node>(), {}, visit);
-    }
-  }};
+            for (std::size_t i = 0; i < all->predictions.size(); ++i) {
+              check_interrupt();
+              all->visit_row(all->predictions[i],
+                             all->multilabel ? all->label_sets[i] : List<classify::Node>(), {},
+                             visit);
+            }
+          }};
 }
 
 std::string PathAnswers::json() const {
@@ -83,18 +89,22 @@ std::string PathAnswers::json() const {
   for (const classify::NodeScore& p : a.predictions)
     rows.push_back(Json::array({p.node, p.confidence, p.levels, p.complete}));
   return Json::array({a.depth, a.has_labels, a.multilabel, a.calibrated, a.marks_calibration,
-                      a.label_separator, paths, rows, a.label_sets}).dump();
+                      a.label_separator, paths, rows, a.label_sets})
+      .dump();
 }
 
 PathAnswers PathAnswers::from_json(std::string_view json) try {
   using Names = std::vector<std::string>;
   const Json j = Json::parse(json);
-  classify::Answers a{j[0].get<std::uint8_t>(), j[1].get<bool>(), j[2].get<bool>(), j[3].get<bool>(), j[4].get<bool>(), j[5].string()};
+  classify::Answers a{j[0].get<std::uint8_t>(), j[1].get<bool>(), j[2].get<bool>(),
+                      j[3].get<bool>(),         j[4].get<bool>(), j[5].string()};
   for (const Json& p : j[6])
-    a.paths[p[0].get<classify::Node>()] = {p[1].get<Names>(), p[2].get<Names>(), p[3].string(), p[4].string()};
+    a.paths[p[0].get<classify::Node>()] = {p[1].get<Names>(), p[2].get<Names>(), p[3].string(),
+                                           p[4].string()};
   for (const Json& p : j[7]) {
-    const auto& last = a.predictions.emplace_back(classify::NodeScore{
-        p[0].get<classify::Node>(), p[1].get<float>(), p[2].get<std::vector<float>>(), p[3].get<bool>()});
+    const auto& last = a.predictions.emplace_back(
+        classify::NodeScore{p[0].get<classify::Node>(), p[1].get<float>(),
+                            p[2].get<std::vector<float>>(), p[3].get<bool>()});
     if (a.paths[last.node].ids.size() != last.levels.size() || last.levels.size() > a.depth)
       throw JsonError("a prediction that does not fit its path");
   }
@@ -104,7 +114,8 @@ PathAnswers PathAnswers::from_json(std::string_view json) try {
   out.all_ = std::make_shared<const classify::Answers>(std::move(a));
   return out;
 } catch (const JsonError& error) {
-  fail(Errc::invalid_value, "PathAnswers", text("got ", error.what(), ", expected stored predictions"));
+  fail(Errc::invalid_value, "PathAnswers",
+       text("got ", error.what(), ", expected stored predictions"));
 }
 
 }  // namespace spiraltorch

@@ -169,7 +169,9 @@ PathAnswer PathAnswers::operator[](std::int64_t row) const {
   }
   const classify::NodeScore& p = all_->predictions[static_cast<std::size_t>(row)];
   const classify::Answers::Path& path = all_->paths.at(p.node);
-  return {path.ids, {p.levels.begin(), p.levels.end()}, p.confidence, p.complete, path.labels, all_->calibrated};
+  return {path.ids,     {p.levels.begin(), p.levels.end()},
+          p.confidence, p.complete,
+          path.labels,  all_->calibrated};
 }
 
 std::vector<std::int64_t> PathAnswers::nodes() const {
@@ -240,7 +242,9 @@ PathAnswers PathClassifier::predict_many(const TextRows& texts,
                         [&](std::size_t row, classify::Scorer& scorer, std::size_t position) {
                           all.predictions[row] = scorer.best(position);
                           all.predictions[row].stop_at(m.tree, least);
-                          if (m.multilabel) all.label_sets[row] = classify::label_set(m, scorer, position, question.threshold, question.sure);
+                          if (m.multilabel)
+                            all.label_sets[row] = classify::label_set(
+                                m, scorer, position, question.threshold, question.sure);
                         });
   for (const auto& best : all.predictions) all.add_path(m.tree, best.node, options_.separator);
   for (const auto& nodes : all.label_sets) {

@@ -32,7 +32,9 @@ std::string_view columnar_format(const std::string& path) {
 }
 
 void put_label_text(std::string& line, std::string_view cell) {
-  const auto needs_quotes = [](unsigned char c) { return c == ',' || c == ';' || c == '"' || c < ' '; };
+  const auto needs_quotes = [](unsigned char c) {
+    return c == ',' || c == ';' || c == '"' || c < ' ';
+  };
   if (std::ranges::any_of(cell, needs_quotes)) return io::put_quoted(line, cell);
   line += cell;
 }
@@ -44,7 +46,8 @@ class Labeller {
       : model_(model),
         answers_(Answers::of(model, trained)),
         options_(options),
-        style_{delimiter, options.guard_formulas, put_label_text, [](double x) { return fixed(x, 4); }},
+        style_{delimiter, options.guard_formulas, put_label_text,
+               [](double x) { return fixed(x, 4); }},
         top_(std::min(static_cast<std::size_t>(options.top), model.tree.classes())) {
     check_range(kLabelFile, "threshold", options.threshold.value_or(options.sure), 0.0, 1.0);
     check_count(kLabelFile, "top", options.top, 0, 100);
@@ -55,7 +58,8 @@ class Labeller {
     if (!options.columns.label.empty() || options.columns.weight) {
       warn("label_file: the columns of label and weight have no effect in prediction");
     }
-    for (Node node = 0; node < model.tree.size(); ++node) answers_.add_path(model.tree, node, trained.separator);
+    for (Node node = 0; node < model.tree.size(); ++node)
+      answers_.add_path(model.tree, node, trained.separator);
   }
 
   std::int64_t run(const std::string& path, const std::function<void(std::string_view)>& put) {
@@ -81,7 +85,8 @@ class Labeller {
     std::string csv;
     (void)run(path, [&csv](std::string_view piece) { csv += piece; });
     ColumnarTable table{format, csv};
-    for (std::size_t i = 0; i <= answers_.depth + top_; ++i) table.numbers.push_back(width_ + 2 * i + 1);
+    for (std::size_t i = 0; i <= answers_.depth + top_; ++i)
+      table.numbers.push_back(width_ + 2 * i + 1);
     if (!columnar_format(path).empty() && io::is_regular(path)) table.source = path;
     const std::string bytes = io::encode_columnar(kLabelFile, table);
     write_file(kLabelFile, out, std::array{std::as_bytes(std::span(bytes))});
@@ -138,7 +143,8 @@ class Labeller {
     ResultTable::Row further;
     if (top_ > 0) {
       for (const NodeScore& choice : scorer.top(position, top_))
-        further.insert(further.end(), {answers_.paths.at(choice.node).id_text, double{choice.confidence}});
+        further.insert(further.end(),
+                       {answers_.paths.at(choice.node).id_text, double{choice.confidence}});
     }
     std::string why;
     if (options_.why > 0) {
@@ -156,7 +162,8 @@ class Labeller {
     cells.resize(width_);
     io::put_row(line, {cells.begin(), cells.end()}, style_);
     line.back() = style_.delimiter;
-    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold, options_.sure), further,
+    answers_.visit_row(best, label_set(model_, scorer, position, options_.threshold, options_.sure),
+                       further,
                        [&](const ResultTable::Row& own) { io::put_row(line, own, style_); });
     return line;
   }

@@ -59,11 +59,11 @@ int convert(const ConvertArguments& a) {
 
 void add_convert(Parser& parser) {
   const auto a = std::make_shared<ConvertArguments>();
-  CLI::App& c = parser.add(
-      "convert", "convert a hierarchy to another file format",
-      {"convert taxonomy.obo taxonomy.csv --to-layout levels", "convert staff.csv staff.json --columns name,manager",
-       "convert tree.nwk - --to dot | dot -Tsvg > tree.svg"},
-      [a] { return convert(*a); });
+  CLI::App& c = parser.add("convert", "convert a hierarchy to another file format",
+                           {"convert taxonomy.obo taxonomy.csv --to-layout levels",
+                            "convert staff.csv staff.json --columns name,manager",
+                            "convert tree.nwk - --to dot | dot -Tsvg > tree.svg"},
+                           [a] { return convert(*a); });
   FileArguments& files = parser.files();
   files.input(option(c, "in", "", "the hierarchy; - is standard input", a->in, word))->required();
   files
@@ -72,9 +72,12 @@ void add_convert(Parser& parser) {
                      a->out, word))
       ->required();
   option(c, "--to", kForms, "the output format, whatever the extension", a->to, word);
-  option(c, "--to-layout", "{edges,levels,paths,closure}", "the rows and columns of a table", a->options.layout, word);
-  option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri, word);
-  option(c, "--to-language", "TAG", "skos: the language of the texts (en by default)", a->options.language, word);
+  option(c, "--to-layout", "{edges,levels,paths,closure}", "the rows and columns of a table",
+         a->options.layout, word);
+  option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri,
+         word);
+  option(c, "--to-language", "TAG", "skos: the language of the texts (en by default)",
+         a->options.language, word);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
   c.add_flag("--json", a->json, "print the results as JSON");

@@ -175,17 +175,18 @@ ResultTable HierarchyDiff::table() const {
   std::vector<ResultTable::Column> columns{{"change"}};
   for (const std::string& key : keys) columns.push_back({key});
   return {columns, [diff = *this, keys](const ResultTable::Visitor& visit) {
-    for (const NodeChange& change : diff.changes) {
-      std::vector<std::string> cells{change.kind};
-      const Json record = change_record(diff, change);
-      for (const std::string& key : keys) {
-        const Json value = record.contains(key) ? record[key] : Json();
-        cells.push_back(value.is_array() ? join(value.get<std::vector<std::string>>(), "|")
-                        : value.is_null() ? "" : value.string());
-      }
-      visit({cells.begin(), cells.end()});
-    }
-  }};
+            for (const NodeChange& change : diff.changes) {
+              std::vector<std::string> cells{change.kind};
+              const Json record = change_record(diff, change);
+              for (const std::string& key : keys) {
+                const Json value = record.contains(key) ? record[key] : Json();
+                cells.push_back(value.is_array()  ? join(value.get<std::vector<std::string>>(), "|")
+                                : value.is_null() ? ""
+                                                  : value.string());
+              }
+              visit({cells.begin(), cells.end()});
+            }
+          }};
 }
 
 std::string HierarchyDiff::csv(bool guard_formulas) const {

@@ -274,7 +274,12 @@ std::string HierarchyMapping::format_of(const std::string& path,
 ResultTable HierarchyMapping::table() const {
   using enum ResultTable::Type;
   check_lengths(*this);
-  return {{{"source"}, {"source_label"}, {"target"}, {"target_label"}, {"rank", integer}, {"score", number}},
+  return {{{"source"},
+           {"source_label"},
+           {"target"},
+           {"target_label"},
+           {"rank", integer},
+           {"score", number}},
           std::bind_front(visit_pairs, *this)};
 }
 

@@ -342,10 +342,10 @@ class SPIRALTORCH_API Hierarchy {
   /// A file for other programs, which `read` reads too. The name's suffix tells the form, or
   /// `format`: "csv" and "tsv", rows of id, label, parent and weight; "json", objects in objects
   /// for one tree without weights ("jsontree"), else lists of nodes and edges ("jsongraph"); "dot";
-  /// "graphml"; "newick", trees alone; "skos", in Turtle. The file is replaced whole or not at all: `io`, and
-  /// `invalid_value` for what the form cannot hold. `guard_formulas`, for csv and tsv: a single
-  /// quote before names and labels that spreadsheets would run, such as "=1+1"; `read` and other
-  /// programs take it for a part of the name. A warning names what is left out.
+  /// "graphml"; "newick", trees alone; "skos", in Turtle. The file is replaced whole or not at all:
+  /// `io`, and `invalid_value` for what the form cannot hold. `guard_formulas`, for csv and tsv: a
+  /// single quote before names and labels that spreadsheets would run, such as "=1+1"; `read` and
+  /// other programs take it for a part of the name. A warning names what is left out.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
   void write(const std::string& path, const std::optional<std::string>& format,

@@ -21,7 +21,7 @@ Match by_values(const Evidence& e) {
 // The first rule that returns a layout decides. Rules after `reject_one_column` can rely on two
 // usable columns, and the last one returns a layout or throws.
 constexpr auto kLayoutRules = std::to_array<Rule*>({
-    match_node_table,  // id, level_1, level_2, depth, is_leaf
+    match_node_table,    // id, level_1, level_2, depth, is_leaf
     match_parent_paths,  // Spades, Garden/Tools
     match_paths,         // Garden > Tools > Spades, 12
     reject_non_tabular,  // nested JSON, Newick, "animal: mammal bird"

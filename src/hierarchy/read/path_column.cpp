@@ -176,7 +176,8 @@ Match match_node_table(const Evidence& e) {
   out.child = c - 1;
   out.dialect = {" > "};
   const auto is_joined = [](std::string_view path) { return path.find(" > ") != path.npos; };
-  const bool lists_nodes = e.any_value(out.child, is_joined) && has_record_per_node(e.sample, out.child, e.skip, out.dialect);
+  const bool lists_nodes = e.any_value(out.child, is_joined) &&
+                           has_record_per_node(e.sample, out.child, e.skip, out.dialect);
   return lists_nodes ? out : Match();
 }
 

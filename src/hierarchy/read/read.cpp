@@ -95,7 +95,8 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
     check_interrupt();
     rows.take(*record);
   }
-  HierarchyBuilder builder = layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout);
+  HierarchyBuilder builder =
+      layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout);
   if (layout.is_verbatim) builder.names().clear_id_record();  // ids may be derived names
   if (builder.edges().empty() && !layout.given_relations.empty()) {
     sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),

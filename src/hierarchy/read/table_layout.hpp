@@ -62,8 +62,8 @@ struct TableLayout {
   bool fill_down = false;       ///< an empty cell on the left repeats the one above
   bool padded = false;          ///< a record's last name is repeated up to the last level
 
-  bool by_position = false;         ///< only the columns' order says which has the children
-  bool by_values = false;           ///< no title supports the layout
+  bool by_position = false;  ///< only the columns' order says which has the children
+  bool by_values = false;    ///< no title supports the layout
   bool is_verbatim = false;  ///< no name is a marker or another spelling: see `match_node_table`
   bool has_missing_levels = false;  ///< markers such as NA stand for the levels that a path lacks
 

@@ -86,7 +86,8 @@ bool has_parent_title(const Evidence& e, const TableLayout& layout) {
 }  // namespace
 
 std::string find_type_fault(const Evidence& e, const TableLayout& layout) {
-  if (has_parent_title(e, layout) || layout.kind == TableLayout::Kind::lines || layout.is_verbatim) return {};
+  if (has_parent_title(e, layout) || layout.kind == TableLayout::Kind::lines || layout.is_verbatim)
+    return {};
   Columns nodes = layout.parents;
   for (const TableLayout::Level& level : layout.levels) nodes.push_back(level.id);
   if (layout.kind != TableLayout::Kind::levels) nodes.push_back(layout.child);

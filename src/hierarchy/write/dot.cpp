@@ -102,7 +102,8 @@ std::string graphml_text(const Hierarchy& h) {
   for (std::int32_t i = 0; h.has_labels() && i < h.size(); ++i) notes["label"][i] = {h.label(i)};
   std::string out(kBegin);
   for (const auto& [key, texts] : notes)
-    out += text("<key id=\"", key, "\" for=\"node\" attr.name=\"", key, "\" attr.type=\"string\"/>\n");
+    out +=
+        text("<key id=\"", key, "\" for=\"node\" attr.name=\"", key, "\" attr.type=\"string\"/>\n");
   if (weighted) out += kWeightKey;
   out += kRelationKey;
   out += "<graph edgedefault=\"directed\">\n";

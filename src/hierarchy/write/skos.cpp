@@ -11,9 +11,11 @@ namespace {
 
 bool is_absolute_iri(std::string_view name) {
   const auto is_forbidden = [](unsigned char c) {
-    return c <= ' ' || std::string_view("<>\"{}|^`\\").find(static_cast<char>(c)) != std::string::npos;
+    return c <= ' ' ||
+           std::string_view("<>\"{}|^`\\").find(static_cast<char>(c)) != std::string::npos;
   };
-  return (name.starts_with("http://") || name.starts_with("https://") || name.starts_with("urn:")) &&
+  return (name.starts_with("http://") || name.starts_with("https://") ||
+          name.starts_with("urn:")) &&
          std::ranges::none_of(name, is_forbidden);
 }
 
@@ -26,7 +28,11 @@ bool is_language_tag(const std::string& tag) {
 std::string concept_iri(const std::string& name, const std::string& base) {
   if (is_absolute_iri(name)) return text('<', name, '>');
   // Parsers would resolve "." and ".." as in a file's path.
-  return text('<', base, name == "." ? "%2E" : name == ".." ? "%2E%2E" : percent_encoded(name), '>');
+  return text('<', base,
+              name == "."    ? "%2E"
+              : name == ".." ? "%2E%2E"
+                             : percent_encoded(name),
+              '>');
 }
 
 }  // namespace
@@ -44,8 +50,9 @@ std::string percent_encoded(std::string_view text, std::string_view allowed) {
 std::string skos_text(const Hierarchy& h, const WriteOptions& options) {
   const std::string base = options.base_iri.value_or("https://example.org/thesaurus/"),
                     tag = options.language.value_or("en");
-  require(is_absolute_iri(base), Errc::invalid_value, kWrite,
-          text("base_iri: got '", shown(base), "', expected an IRI such as 'https://example.org/'"));
+  require(
+      is_absolute_iri(base), Errc::invalid_value, kWrite,
+      text("base_iri: got '", shown(base), "', expected an IRI such as 'https://example.org/'"));
   require(is_language_tag(tag), Errc::invalid_value, kWrite,
           text("language: got '", shown(tag), "', expected a tag such as 'de' or 'pt-BR'"));
   const NodeGraph& graph = acyclic_graph_of(kWrite, h);
@@ -68,7 +75,9 @@ std::string skos_text(const Hierarchy& h, const WriteOptions& options) {
     if (name != h.label(node) && !is_absolute_iri(name)) add("notation", Json(name).dump());
     for (const auto& [key, texts] : notes) {
       if (!texts.contains(node)) continue;
-      const auto property = key == "definition" ? key : key == "synonyms" ? "altLabel" : "hiddenLabel";
+      const auto property = key == "definition" ? key
+                            : key == "synonyms" ? "altLabel"
+                                                : "hiddenLabel";
       for (const std::string& value : texts.at(node)) add(property, literal(value));
     }
     add("inScheme", scheme);

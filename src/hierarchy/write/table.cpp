@@ -63,7 +63,8 @@ void check_table_size(double size, std::string_view what) {
 
 // The paths from the roots to all nodes.
 struct RootPaths {
-  RootPaths(const Hierarchy& given, bool joined) : h(given), are_joined(joined), children(rows_of_children(h)) {
+  RootPaths(const Hierarchy& given, bool joined)
+      : h(given), are_joined(joined), children(rows_of_children(h)) {
     const NodeRows parents = rows_of_parents(h);
     const NodeIds order = topological_order("table", h, parents);
     for (const std::int64_t depth : longest_paths(order, parents))
@@ -133,32 +134,36 @@ ResultTable path_table(const Hierarchy& h, bool are_joined) {
     columns.push_back({"path"});
   } else {
     for (std::size_t i = 1; i <= paths->levels; ++i) columns.push_back({text("level_", i)});
-    columns.insert(columns.end(), {{"depth", ColumnType::integer}, {"is_leaf", ColumnType::boolean}});
+    columns.insert(columns.end(),
+                   {{"depth", ColumnType::integer}, {"is_leaf", ColumnType::boolean}});
   }
   return {columns, [=, width = columns.size()](const Visitor& visit) {
-    Row row(width);
-    std::string path;  // with a separator before each step
-    std::size_t depth = 0;
-    const auto enter = [&](std::int32_t node, bool) {
-      check_interrupt();
-      row[0] = paths->h.nodes()[at(node)];
-      if (paths->has_other_steps) row[1] = paths->h.label(node);
-      if (are_joined) {
-        path.append(kPathSeparator).append(paths->steps[at(node)]);
-        row[first] = std::string_view(path).substr(kPathSeparator.size());
-      } else {
-        row[first + depth] = paths->steps[at(node)];
-        row[width - 2] = static_cast<std::int64_t>(depth++);
-        row[width - 1] = paths->children.size(node) == 0;
-      }
-      visit(row);
-    };
-    const auto leave = [&](std::int32_t node) {
-      if (are_joined) path.resize(path.size() - kPathSeparator.size() - paths->steps[at(node)].size());
-      else row[first + --depth] = {};
-    };
-    for (const std::int32_t root : paths->roots) walk_tree(paths->children, root, enter, leave);
-  }};
+            Row row(width);
+            std::string path;  // with a separator before each step
+            std::size_t depth = 0;
+            const auto enter = [&](std::int32_t node, bool) {
+              check_interrupt();
+              row[0] = paths->h.nodes()[at(node)];
+              if (paths->has_other_steps) row[1] = paths->h.label(node);
+              if (are_joined) {
+                path.append(kPathSeparator).append(paths->steps[at(node)]);
+                row[first] = std::string_view(path).substr(kPathSeparator.size());
+              } else {
+                row[first + depth] = paths->steps[at(node)];
+                row[width - 2] = static_cast<std::int64_t>(depth++);
+                row[width - 1] = paths->children.size(node) == 0;
+              }
+              visit(row);
+            };
+            const auto leave = [&](std::int32_t node) {
+              if (are_joined)
+                path.resize(path.size() - kPathSeparator.size() - paths->steps[at(node)].size());
+              else
+                row[first + --depth] = {};
+            };
+            for (const std::int32_t root : paths->roots)
+              walk_tree(paths->children, root, enter, leave);
+          }};
 }
 
 // Calls `visit(ancestor, node, shortest distance)`, by a breadth-first search from each node.
@@ -173,7 +178,8 @@ void for_each_ancestor(const NodeRows& parents, Visit visit) {
       const auto [ancestor, distance] = queue[i];
       visit(ancestor, node, distance);
       for (const std::int32_t next : parents.row(ancestor)) {
-        if (std::exchange(reached_from[at(next)], node) != node) queue.emplace_back(next, distance + 1);
+        if (std::exchange(reached_from[at(next)], node) != node)
+          queue.emplace_back(next, distance + 1);
       }
     }
   }
@@ -186,12 +192,13 @@ ResultTable closure_table(const Hierarchy& h) {
   for_each_ancestor(parents, [&rows](auto...) { check_table_size(++rows, "rows"); });
   return {{{"ancestor"}, {"descendant"}, {"distance", ColumnType::integer}},
           [h, parents](const Visitor& visit) {
-    const std::vector<std::string>& names = h.nodes();
-    Row row;
-    for_each_ancestor(parents, [&](std::int32_t ancestor, std::int32_t node, std::int64_t distance) {
-      visit(row = {names[at(ancestor)], names[at(node)], distance});
-    });
-  }};
+            const std::vector<std::string>& names = h.nodes();
+            Row row;
+            for_each_ancestor(parents,
+                              [&](std::int32_t ancestor, std::int32_t node, std::int64_t distance) {
+                                visit(row = {names[at(ancestor)], names[at(node)], distance});
+                              });
+          }};
 }
 
 }  // namespace
@@ -207,7 +214,8 @@ void check_layout(std::string_view layout) {
 ResultTable Hierarchy::table(std::string_view layout) const {
   write::check_layout(layout);
   if (layout == "edges") return write::edge_table(*this);
-  return layout == "closure" ? write::closure_table(*this) : write::path_table(*this, layout == "paths");
+  return layout == "closure" ? write::closure_table(*this)
+                             : write::path_table(*this, layout == "paths");
 }
 
 }  // namespace spiraltorch

@@ -43,7 +43,8 @@ void put_cell(std::string& out, std::string_view text) {
   out += text;
 }
 
-std::string columnar_bytes(const ResultTable& table, std::string_view csv, std::string_view format) {
+std::string columnar_bytes(const ResultTable& table, std::string_view csv,
+                           std::string_view format) {
   ColumnarTable out{format, csv};
   for (std::size_t i = 0; i < table.columns.size(); ++i) {
     if (table.columns[i].type == ResultTable::Type::number) out.numbers.push_back(i);
@@ -125,7 +126,8 @@ std::string whole_content(const Hierarchy& h, const OutputFormat& form, const Wr
   const ResultTable table = h.table(options.layout);
   std::string csv = io::csv_text(table, style);
   if (options.layout == "edges" && !options.guard_formulas) {
-    if (const auto fault = find_table_fault(h, csv, true)) fail(Errc::invalid_value, kWrite, *fault);
+    if (const auto fault = find_table_fault(h, csv, true))
+      fail(Errc::invalid_value, kWrite, *fault);
   }
   return form.delimiter != 0 ? std::move(csv) : columnar_bytes(table, csv, form.name);
 }
@@ -147,11 +149,13 @@ void check_options(const std::string& path, const std::optional<std::string>& fo
 }
 
 std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, const std::string& path,
-    const std::optional<std::string>& format, const WriteOptions& options) {
+                                                        const std::optional<std::string>& format,
+                                                        const WriteOptions& options) {
   check_options(path, format, options);
   const OutputFormat& form = choose_format(path, format);
   check_names(h, form);
-  const io::CsvStyle style{form.delimiter != 0 ? form.delimiter : ',', options.guard_formulas, put_cell};
+  const io::CsvStyle style{form.delimiter != 0 ? form.delimiter : ',', options.guard_formulas,
+                           put_cell};
   std::function<void(const io::PutText&)> out;
   if (form.delimiter != 0 && options.layout != "edges") {
     out = std::bind_front(io::write_csv, h.table(options.layout), style);
@@ -167,12 +171,14 @@ NodeNotes notes_of(const Hierarchy& h) {
   NodeNotes out;
   std::set<std::pair<std::int32_t, std::string_view>> known;
   const auto add = [&](std::string_view key, std::int32_t node, const std::string& synonym) {
-    if (synonym != h.label(node) && synonym != (*names)[node] && known.emplace(node, synonym).second)
+    if (synonym != h.label(node) && synonym != (*names)[node] &&
+        known.emplace(node, synonym).second)
       out[key][node].push_back(synonym);
   };
   for (const auto& [node, definition] : names->definitions) out["definition"][node] = {definition};
   for (const auto& [other, node] : names->synonyms()) add("synonyms", node, names->others()[other]);
-  for (const auto& [synonym, node] : names->related_synonyms) add("related_synonyms", node, synonym);
+  for (const auto& [synonym, node] : names->related_synonyms)
+    add("related_synonyms", node, synonym);
   return out;
 }
 
