@@ -62,6 +62,7 @@ nav:
       - text-classification.md
       - few-shot.md
       - tabular.md
+      - data-frames.md
       - serving.md
   - Reference: [cli.md, configuration.md, errors.md, limitations.md, upgrading.md, api.md]
   - Benchmarks:

@@ -40,7 +40,7 @@ AREAS = {
     "search": Area("search", "search"),
     "view": Area("view", "view*"),
     "semantic": Area("semantic", "semantic* sentence_encoder"),
-    "classify": Area("classify", "classifier*"),
+    "classify": Area("classify", "classifier* clusters result_tables"),
     "serve": Area("serve", "serve*", "src/command"),
     "command": Area("command", "cli* unused_options"),
     "dist": Area("dist", "dist dist_*"),

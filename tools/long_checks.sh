@@ -29,6 +29,7 @@ gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fak
 ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
 ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
+clusters   ^docs/data-frames|^python/spiraltorch/_(columnar|copies)|^src/classify/answers|^src/hierarchy/write/|test_clusters
 openrefine ^src/serve/|test_serve_openrefine
 mutations  ^tools/check_tests'
 
@@ -173,6 +174,14 @@ check_ontologies() {
   ensure_venv build/venv simple-icd-10-cm==1.5.0 sssom==0.4.21
   "$python" -m pytest -q -rs tests/python/test_formats_{json_xml,ontologies}.py
   python_tier ontologies
+}
+
+check_clusters() {
+  say "Spark and Dask with two worker processes, DuckDB and Skosify"
+  ensure_packages default-jre-headless
+  current_package
+  ensure_venv build/venv pyspark==4.3.0 dask==2026.11.0 distributed==2026.11.0 duckdb==2.0.1 skosify==2.3.0
+  python_tests -n 0 --tier clusters tests/python
 }
 
 check_openrefine() {

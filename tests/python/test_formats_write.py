@@ -180,14 +180,3 @@ def test_convert(tmp_path):
         assert command("convert", source, *arguments).returncode == 2
     refused = command("convert", source, tmp_path / "staff.xml")
     assert refused.returncode == 1 and ".graphml" in refused.stderr
-
-
-def test_synonyms_and_definitions_are_left_out_with_a_warning(tmp_path):
-    (tmp_path / "x.obo").write_text(
-        '[Term]\nid: X:1\nname: organ\ndef: "A part." []\n\n'
-        '[Term]\nid: X:2\nname: heart\nsynonym: "cor" EXACT []\nis_a: X:1\n'
-    )
-    for name in ("x.json", "x.csv"):
-        with pytest.warns(RuntimeWarning, match="1 synonyms and 1 definitions are left out"):
-            Hierarchy.read(tmp_path / "x.obo").write(tmp_path / name)
-        assert sorted(Hierarchy.read(tmp_path / name).labels) == ["heart", "organ"]

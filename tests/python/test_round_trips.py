@@ -105,6 +105,8 @@ MAKERS = [
     lambda rng, n: st.dataset.from_tensors(tensor_of(rng, n), tensor_of(rng, n)).shuffle(1),
     lambda rng, n: st.fit_table(rows_of(rng, n), "kind", epochs=1).model,
     lambda rng, n: classifier_of(rng, 200).predict("a b"),
+    lambda rng, n: classifier_of(rng, 200).predict_many(names_of(rng, n)),
+    lambda rng, n: core.SemanticIndex(hierarchy_of(rng, n)).match(hierarchy_of(rng, n)),
     lambda rng, n: nn.Sequential([nn.Embedding(n, 3), nn.Linear(3, n)]),
     lambda rng, n: nn.ModuleList([nn.Linear(3, 2, name=f"l{i}") for i in range(n // 20)]),
     lambda rng, n: nn.ZSpaceProjector(TOPOS, WAVES, scale=0.5, inverse=True),
@@ -173,7 +175,7 @@ def facts(thing):
     seen = {"text": re.sub(r"0x\w+", "", repr(thing))}
     if hasattr(thing, "tolist"):
         return seen | {"values": repr(thing.tolist())}
-    for method in ("state_dict", "metadata", "to_json", "numpy"):
+    for method in ("state_dict", "metadata", "to_json", "to_columns", "numpy"):
         if hasattr(thing, method):
             value = getattr(thing, method)()
             seen[method] = value.tobytes() if isinstance(value, np.ndarray) else facts(value)
@@ -282,8 +284,9 @@ def edges_of(h):
     return sorted(names), sorted((names[c], names[p], weight) for c, p, weight in h.edges)
 
 
-@pytest.mark.parametrize("form", [*listed("convert", "--to"), "write_tsv"])
+@pytest.mark.parametrize("form", sorted({*listed("convert", "--to"), "write_tsv"} - {"skos"}))
 def test_a_hierarchy_reads_back_or_is_refused(form, tmp_path):
+    """SKOS turns names into IRIs: test_hierarchy_frames.py reads it back."""
     rng, path, written = random.Random(form), tmp_path / "file", 0
     cases = [(size, ["a b", "é"], form != "jsontree", 0) for size in SIZES]
     cases += [(30, rng.sample(ODD, 2), rng.random() < 0.5, rng.choice([0, 3])) for _ in range(60)]

@@ -93,11 +93,20 @@ def folder(root, tmp_path, monkeypatch):
 
 
 OTHERS = (
-    r"^(?:import|from) (?:spiraltorch\.)?(jax|sklearn|torch)\b"  # libraries that may be missing
+    r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|sklearn|torch)\b"  # libraries that may be missing
 )
 
 
-@pytest.mark.parametrize("program", programs("python"), ids=lambda p: f"{p[0].page}:{p[0].line}")
+def with_tier(program):
+    """test_clusters.py runs the programs for Spark and Dask, as scripts."""
+    marks = [pytest.mark.tier("clusters")] if "import duckdb" in program[0].text else []
+    return pytest.param(program, marks=marks)
+
+
+IN_PROCESS = [p for p in programs("python") if not re.search("pyspark|import dask", p[0].text)]
+
+
+@pytest.mark.parametrize("program", [with_tier(p) for p in IN_PROCESS], ids=lambda p: f"{p[0].page}:{p[0].line}")
 def test_a_program_of_a_page(program, folder, capsys):
     for piece in program:
         for library in re.findall(OTHERS, piece.text, flags=re.MULTILINE):

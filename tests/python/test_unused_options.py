@@ -173,7 +173,7 @@ CALLS = {
     "view": [{"embedding": "tree.csv"}, E, E | {"--edges": "tree.csv"}],
     "convert": [
         *({"in": f"tree.{x}", "out": "o.csv"} for x in ("csv", "json", "dot", "graphml", "nwk")),
-        {"in": "tree.csv", "out": "o.json"},
+        *({"in": "tree.csv", "out": f"o.{x}"} for x in ("json", "ttl")),
     ],
     "train": [
         TRAIN,
@@ -200,7 +200,7 @@ VALUES = {f"--{name.replace('_', '-')}": str(value) for name, value in OTHER.ite
     "--encoding": "utf-16", "--relation": "part_of", "--format": "obo", "--with": "names.csv",
     "--layout": "levels", "--level-labels": "absent", "--id-column": "absent", "--children": "a",
     "--label-column": "absent", "--definition-column": "absent", "--language": "de",
-    "--quotechar": "n",
+    "--quotechar": "n", "--to-layout": "paths", "--to-language": "de", "--base-iri": "urn:x:",
     "--part": "sheet", "--refine": "all", "--links": "links.csv", "--sample": "3", "-k": "2",
     "--edges": "tree.csv", "--for": "pgvector", "--title": "Tree", "--color": "parent",
     "--size": "parent", "--text": "parent", "--link": "parent", "--image": "parent",

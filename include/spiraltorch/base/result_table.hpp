@@ -24,7 +24,7 @@ struct ResultTable {
 
   std::vector<Column> columns;
   /// Calls a function with each row, whose texts are valid during that call.
-  std::function<void(const Visitor&)> for_each_row;
+  std::function<void(const Visitor&)> for_each_row{};
 };
 
 }  // namespace spiraltorch

@@ -16,9 +16,7 @@ namespace {
 
 using Row = ResultTable::Row;
 using Visitor = ResultTable::Visitor;
-using ColumnType = ResultTable::Type;
-
-constexpr std::string_view kPathSeparator = " > ";
+constexpr auto kInteger = ResultTable::Type::integer, kBoolean = ResultTable::Type::boolean;
 
 // A row for each edge and each root. Columns besides id and parent appear only if needed.
 ResultTable edge_table(const Hierarchy& h) {
@@ -32,9 +30,9 @@ ResultTable edge_table(const Hierarchy& h) {
   const bool has_labels = labelled != edges.end(), has_weights = is_weighted(h);
   if (has_labels) std::rotate(edges.begin(), labelled, labelled + 1);
   const NodeNotes notes = notes_of(h);
-  ResultTable out{{{"id"}, {"parent"}}, {}};
+  ResultTable out{{{"id"}, {"parent"}}};
   if (has_labels) out.columns.insert(out.columns.begin() + 1, {"label"});
-  if (has_weights) out.columns.push_back({"weight", ColumnType::number});
+  if (has_weights) out.columns.push_back({"weight", ResultTable::Type::number});
   for (const auto& [key, texts] : notes) out.columns.push_back({std::string(key)});
   out.for_each_row = [=](const Visitor& visit) {
     Row row;
@@ -124,46 +122,43 @@ struct RootPaths {
   bool has_other_steps = false;         ///< whether a step differs from its node's label
 };
 
-// The layouts "levels" and, if `are_joined`, "paths". Rows are in depth-first order.
+// Rows are in depth-first order.
+void visit_paths(const RootPaths& paths, const Visitor& visit) {
+  Row steps, row;
+  std::string joined;
+  const auto enter = [&](std::int32_t node, bool) {
+    check_interrupt();
+    steps.emplace_back(paths.steps[at(node)]);
+    row = {paths.h.nodes()[at(node)]};
+    if (paths.has_other_steps) row.emplace_back(paths.h.label(node));
+    if (paths.are_joined) {
+      joined.clear();
+      for (const auto& step : steps)
+        joined.append(joined.empty() ? "" : " > ") += std::get<0>(step);
+      row.emplace_back(joined);
+    } else {
+      row.insert(row.end(), steps.begin(), steps.end());
+      row.resize(row.size() + paths.levels - steps.size());
+      row.insert(row.end(), {std::int64_t{std::ssize(steps) - 1}, paths.children.size(node) == 0});
+    }
+    visit(row);
+  };
+  for (const std::int32_t root : paths.roots)
+    walk_tree(paths.children, root, enter, [&steps](std::int32_t) { steps.pop_back(); });
+}
+
+// The layout "levels" or, if `are_joined`, "paths".
 ResultTable path_table(const Hierarchy& h, bool are_joined) {
   const auto paths = std::make_shared<const RootPaths>(h, are_joined);
-  std::vector<ResultTable::Column> columns{{"id"}};
-  if (paths->has_other_steps) columns.push_back({"label"});
-  const std::size_t first = columns.size();
+  ResultTable out{{{"id"}}, [paths](const Visitor& visit) { visit_paths(*paths, visit); }};
+  if (paths->has_other_steps) out.columns.push_back({"label"});
   if (are_joined) {
-    columns.push_back({"path"});
+    out.columns.push_back({"path"});
   } else {
-    for (std::size_t i = 1; i <= paths->levels; ++i) columns.push_back({text("level_", i)});
-    columns.insert(columns.end(),
-                   {{"depth", ColumnType::integer}, {"is_leaf", ColumnType::boolean}});
+    for (std::size_t i = 1; i <= paths->levels; ++i) out.columns.push_back({text("level_", i)});
+    out.columns.insert(out.columns.end(), {{"depth", kInteger}, {"is_leaf", kBoolean}});
   }
-  return {columns, [=, width = columns.size()](const Visitor& visit) {
-            Row row(width);
-            std::string path;  // with a separator before each step
-            std::size_t depth = 0;
-            const auto enter = [&](std::int32_t node, bool) {
-              check_interrupt();
-              row[0] = paths->h.nodes()[at(node)];
-              if (paths->has_other_steps) row[1] = paths->h.label(node);
-              if (are_joined) {
-                path.append(kPathSeparator).append(paths->steps[at(node)]);
-                row[first] = std::string_view(path).substr(kPathSeparator.size());
-              } else {
-                row[first + depth] = paths->steps[at(node)];
-                row[width - 2] = static_cast<std::int64_t>(depth++);
-                row[width - 1] = paths->children.size(node) == 0;
-              }
-              visit(row);
-            };
-            const auto leave = [&](std::int32_t node) {
-              if (are_joined)
-                path.resize(path.size() - kPathSeparator.size() - paths->steps[at(node)].size());
-              else
-                row[first + --depth] = {};
-            };
-            for (const std::int32_t root : paths->roots)
-              walk_tree(paths->children, root, enter, leave);
-          }};
+  return out;
 }
 
 // Calls `visit(ancestor, node, shortest distance)`, by a breadth-first search from each node.
@@ -190,15 +185,15 @@ ResultTable closure_table(const Hierarchy& h) {
   (void)topological_order("table", h, parents);  // refuses a cycle
   double rows = 0;
   for_each_ancestor(parents, [&rows](auto...) { check_table_size(++rows, "rows"); });
-  return {{{"ancestor"}, {"descendant"}, {"distance", ColumnType::integer}},
-          [h, parents](const Visitor& visit) {
-            const std::vector<std::string>& names = h.nodes();
-            Row row;
-            for_each_ancestor(parents,
-                              [&](std::int32_t ancestor, std::int32_t node, std::int64_t distance) {
-                                visit(row = {names[at(ancestor)], names[at(node)], distance});
-                              });
-          }};
+  ResultTable out{{{"ancestor"}, {"descendant"}, {"distance", kInteger}}};
+  out.for_each_row = [h, parents](const Visitor& visit) {
+    const std::vector<std::string>& names = h.nodes();
+    Row row;
+    for_each_ancestor(parents, [&](std::int32_t above, std::int32_t node, std::int64_t distance) {
+      visit(row = {names[at(above)], names[at(node)], distance});
+    });
+  };
+  return out;
 }
 
 }  // namespace

@@ -240,3 +240,21 @@ TEST_CASE("a quote before what spreadsheets would run, where asked") {
   e.export_csv(folder.file("e"), true);
   CHECK(read_text(folder.file("e")).starts_with("'=1+1,"));
 }
+
+TEST_CASE("tables: a diamond has two paths to its bottom, and one closure row for each pair") {
+  const auto diamond = [] {
+    return Hierarchy::from_edges({{"b", "a"}, {"c", "a"}, {"d", "b"}, {"d", "c"}});
+  };
+  const ResultTable closure = diamond().table("closure");  // outlives its hierarchy
+  std::multiset<std::int64_t> distances;
+  closure.for_each_row(
+      [&](const ResultTable::Row& row) { distances.insert(std::get<std::int64_t>(row[2])); });
+  CHECK(distances == std::multiset<std::int64_t>{0, 0, 0, 0, 1, 1, 1, 1, 2});
+
+  const std::string path = kFolder.file("levels.csv");
+  diamond().write(path, {}, {.layout = "levels"});
+  CHECK(read_text(path) ==
+        "id,level_1,level_2,level_3,depth,is_leaf\na,a,,,0,false\nb,a,b,,1,false\nd,a,b,d,2,true\n"
+        "c,a,c,,1,false\nd,a,c,d,2,true\n");
+  CHECK(links(Hierarchy::read(path)) == links(diamond()));
+}
