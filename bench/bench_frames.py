@@ -125,7 +125,9 @@ def tables(nodes: int, folder: pathlib.Path) -> None:
     )
     database = duckdb.connect(config={"threads": 1})
     database.from_df(edges).create("edges")
-    compare("closure", lambda: h.to_pandas("closure"), {"DuckDB": lambda: database.sql(CLOSURE).df()})
+    compare(
+        "closure", lambda: h.to_pandas("closure"), {"DuckDB": lambda: database.sql(CLOSURE).df()}
+    )
     alone, _ = timed(lambda: database.sql(f"CREATE TABLE c AS {CLOSURE}"), time.process_time)
     print(f"  DuckDB into a table of its own: {alone:.2f} s")
 
@@ -156,7 +158,9 @@ def on_spark(model: PathClassifier, source: str, out: str) -> float:
         def batches(parts: Iterator[pd.DataFrame]) -> Iterator[pd.DataFrame]:
             return (classify(part, shared.value) for part in parts)
 
-        rows = spark.read.parquet(source).mapInPandas(batches, "id long, path string, confidence double")
+        rows = spark.read.parquet(source).mapInPandas(
+            batches, "id long, path string, confidence double"
+        )
         rows.write.parquet(out)  # starts the workers
         return timed(lambda: rows.write.parquet(out, mode="overwrite"), time.perf_counter)[0]
 
@@ -184,7 +188,10 @@ def clusters(rows: int, folder: pathlib.Path) -> None:
     for run in (on_spark, on_dask):
         seconds = run(model, str(source), out := str(folder / run.__name__))
         pd.testing.assert_frame_equal(
-            pd.read_parquet(out).sort_values("id", ignore_index=True), expected, check_exact=True, check_dtype=False
+            pd.read_parquet(out).sort_values("id", ignore_index=True),
+            expected,
+            check_exact=True,
+            check_dtype=False,
         )
         print(f"{run.__name__}, two workers, Parquet to Parquet: {rows / seconds:,.0f} rows/s")
 

@@ -80,7 +80,14 @@ def read(path: bytes, data: bytes) -> tuple[Any, list[int]]:
     return library.RecordBatchReader.from_batches(schema, map(flat, batches)), nested
 
 
-def encode(form: str, text: bytes, numbers: list[int], source: bytes, integers: list[int], booleans: list[int]) -> bytes:
+def encode(
+    form: str,
+    text: bytes,
+    numbers: list[int],
+    source: bytes,
+    integers: list[int],
+    booleans: list[int],
+) -> bytes:
     """A CSV table as a "parquet" or "feather" file. Its first columns are those of `source`."""
     library, out = _library(), io.BytesIO()
     names = next(csv.reader(io.TextIOWrapper(io.BytesIO(text), "utf-8", newline="")))

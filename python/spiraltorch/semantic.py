@@ -37,7 +37,9 @@ class Audit(NamedTuple):
 
     def to_columns(self) -> dict[str, list[Any]]:
         """The table of `to_pandas` as a dict of lists, with None for missing values."""
-        rows: list[Any] = [("suspect", *suspect[:3], None, suspect.score) for suspect in self.suspects]
+        rows: list[Any] = [
+            ("suspect", *suspect[:3], None, suspect.score) for suspect in self.suspects
+        ]
         rows += [("duplicate", a, None, None, b, score) for a, b, score in self.duplicates]
         out = {"kind": [row[0] for row in rows]}
         for i, name in enumerate(("node", "parent", "better_parent", "duplicate"), 1):

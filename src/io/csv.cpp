@@ -298,7 +298,6 @@ void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& styl
 }
 
 void write_csv(const ResultTable& table, const CsvStyle& style, const PutText& put) {
-  constexpr std::size_t kPiece = 1 << 18;  // bytes
   std::string out;
   for (const auto& column : table.columns) (out += column.name) += style.delimiter;
   out.back() = '\n';

@@ -42,7 +42,9 @@ def run_program(engine, folder, **environment):
         "SPARK_LOCAL_IP": "127.0.0.1",
         "DASK_DISTRIBUTED__SCHEDULER__DASHBOARD__ADDRESS": "127.0.0.1:0",
     }
-    subprocess.run([sys.executable, "program.py"], cwd=folder, env=os.environ | environment, check=True)
+    subprocess.run(
+        [sys.executable, "program.py"], cwd=folder, env=os.environ | environment, check=True
+    )
     result = pd.read_parquet(folder / f"by_{engine}").sort_values("id", ignore_index=True)
     return result, (folder / "loads").read_text().split()
 
@@ -81,5 +83,7 @@ def test_an_encoder_from_a_copied_cache(engine, tmp_path):
     name = "models--" + model.options["encoder"].name.replace("/", "--")
     shutil.copytree(os.path.join(HF_HUB_CACHE, name), tmp_path / "cache" / name, symlinks=True)
     expected = prepare(tmp_path, model, ["mallet", "oolong"] * 8)
-    result, _ = run_program(engine, tmp_path, HF_HUB_CACHE=str(tmp_path / "cache"), HF_HUB_OFFLINE="1")
+    result, _ = run_program(
+        engine, tmp_path, HF_HUB_CACHE=str(tmp_path / "cache"), HF_HUB_OFFLINE="1"
+    )
     pd.testing.assert_frame_equal(result, expected, atol=1e-5)

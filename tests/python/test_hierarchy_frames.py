@@ -21,7 +21,8 @@ from spiraltorch import Hierarchy
 
 LAYOUTS = ["edges", "levels", "paths", "closure"]
 ODD = [
-    'say "hi"', "two\nlines", "a, b; c|d", "a > b", "> 5", "<none>", ">", "a >", "日本語", "عربي", "😀",
+    'say "hi"', "two\nlines", "a, b; c|d", "a > b", "> 5", "<none>", ">", "a >",
+    "日本語", "عربي", "😀",
     "=1+1", "#1", "(x)", "NA", "NULL", "None", "-", "0", "-1", "007", "1.0", "1e3", "true", "s__",
     "2024-01-01", "Total", "id", "path", "a/b", "a\\b", "..", "50%", "e\u0301x", "dog -> cat",
 ]  # fmt: skip
@@ -165,7 +166,10 @@ def test_too_many_rows_and_cycles_are_refused_before_writing(tmp_path):
         ("h.csv", {"language": "de"}, "language applies only to skos"),
         ("h.csv", {"base_iri": "urn:x:"}, "base_iri applies only to skos"),
         ("h.ttl", {"base_iri": "my words"}, "expected an IRI"),
-        *(("h.ttl", {"language": tag}, "expected a tag") for tag in ("", "en_US", "1", "de-", "a b")),
+        *(
+            ("h.ttl", {"language": tag}, "expected a tag")
+            for tag in ("", "en_US", "1", "de-", "a b")
+        ),
     ],
 )
 def test_wrong_options(name, options, message, tmp_path):
@@ -178,7 +182,9 @@ def test_wrong_options(name, options, message, tmp_path):
 def test_formulas_are_guarded(layout, tmp_path):
     h = Hierarchy.from_edges([("@a", "=1+1")])
     h.write(tmp_path / "h.csv", layout=layout, guard_formulas=True)
-    cells = {cell for row in csv.reader((tmp_path / "h.csv").read_text().splitlines()) for cell in row}
+    cells = {
+        cell for row in csv.reader((tmp_path / "h.csv").read_text().splitlines()) for cell in row
+    }
     assert {"'=1+1", "'@a"} <= cells and not any(cell.startswith(("=", "@")) for cell in cells)
 
 
@@ -186,8 +192,18 @@ def test_the_command(tmp_path):
     (tmp_path / "h.csv").write_text("name,parent\ndog,mammal\ncat,mammal\n")
     done = command("convert", tmp_path / "h.csv", "-", "--to", "csv", "--to-layout", "paths")
     assert done.stdout == "id,path\nmammal,mammal\ndog,mammal > dog\ncat,mammal > cat\n"
-    command("convert", tmp_path / "h.csv", tmp_path / "h.ttl", "--base-iri", "urn:x:", "--to-language", "de")
-    assert (URIRef("urn:x:dog"), SKOS.prefLabel, Literal("dog", "de")) in rdflib.Graph().parse(tmp_path / "h.ttl")
+    command(
+        "convert",
+        tmp_path / "h.csv",
+        tmp_path / "h.ttl",
+        "--base-iri",
+        "urn:x:",
+        "--to-language",
+        "de",
+    )
+    assert (URIRef("urn:x:dog"), SKOS.prefLabel, Literal("dog", "de")) in rdflib.Graph().parse(
+        tmp_path / "h.ttl"
+    )
 
 
 @pytest.mark.parametrize(
@@ -222,7 +238,10 @@ def test_definitions_and_synonyms_are_kept_or_cause_a_warning(organs, tmp_path):
         nx.read_graphml(tmp_path / "graphml").nodes,
     ):
         assert nodes["X:1"]["definition"] == 'A "part".'
-        assert (nodes["X:2"]["synonyms"], nodes["X:2"]["related_synonyms"]) == ("cor|ticker", "pump")
+        assert (nodes["X:2"]["synonyms"], nodes["X:2"]["related_synonyms"]) == (
+            "cor|ticker",
+            "pump",
+        )
     assert Hierarchy.read(tmp_path / "csv").definition("X:1") == 'A "part".'
     for options in ({"format": "dot"}, {"format": "newick"}, {"layout": "levels"}):
         with pytest.warns(RuntimeWarning, match="synonyms and definitions are left out"):
@@ -236,8 +255,13 @@ def test_skos_has_labels_synonyms_and_definitions(organs, tmp_path):
     organs.write(tmp_path / "h.ttl", base_iri="https://example.org/", language="en-GB")
     scheme, organ, heart = (URIRef(f"https://example.org/{x}") for x in ("", "X%3A1", "X%3A2"))
     texts = [
-        (scheme, SKOS.prefLabel, "organ"), (organ, SKOS.prefLabel, "organ"), (organ, SKOS.definition, 'A "part".'),
-        (heart, SKOS.prefLabel, "heart"), (heart, SKOS.altLabel, "cor"), (heart, SKOS.altLabel, "ticker"), (heart, SKOS.hiddenLabel, "pump"),
+        (scheme, SKOS.prefLabel, "organ"),
+        (organ, SKOS.prefLabel, "organ"),
+        (organ, SKOS.definition, 'A "part".'),
+        (heart, SKOS.prefLabel, "heart"),
+        (heart, SKOS.altLabel, "cor"),
+        (heart, SKOS.altLabel, "ticker"),
+        (heart, SKOS.hiddenLabel, "pump"),
     ]
     assert set(rdflib.Graph().parse(tmp_path / "h.ttl")) == {
         *((s, p, Literal(text, "en-GB")) for s, p, text in texts),
@@ -248,7 +272,11 @@ def test_skos_has_labels_synonyms_and_definitions(organs, tmp_path):
         (heart, SKOS.broader, organ),
         (organ, SKOS.notation, Literal("X:1")),
         (heart, SKOS.notation, Literal("X:2")),
-        *((c, p, o) for c in (organ, heart) for p, o in ((RDF.type, SKOS.Concept), (SKOS.inScheme, scheme))),
+        *(
+            (c, p, o)
+            for c in (organ, heart)
+            for p, o in ((RDF.type, SKOS.Concept), (SKOS.inScheme, scheme))
+        ),
     }
     back = Hierarchy.read(tmp_path / "h.ttl")
     assert back.label("ticker") == "heart" and back.definition("X:1") == 'A "part".'
@@ -269,7 +297,9 @@ def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
     rdf = rdflib.Graph().parse(tmp_path / "h.ttl")
     label = {c: str(rdf.value(c, SKOS.prefLabel)) for c in rdf.subjects(RDF.type, SKOS.Concept)}
     assert sorted(label.values()) == sorted(h.nodes)
-    assert {(label[c], label[p]) for c, p in rdf.subject_objects(SKOS.broader)} == set(h.edges_by_name())
+    assert {(label[c], label[p]) for c, p in rdf.subject_objects(SKOS.broader)} == set(
+        h.edges_by_name()
+    )
     assert all(str(c) == name for c, name in label.items() if name.endswith(("#x", "x:1")))
     assert set(Hierarchy.read(tmp_path / "h.ttl").nodes) == set(map(str, label))
 

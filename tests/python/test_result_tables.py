@@ -72,7 +72,9 @@ def test_pickled_predictions_hold_no_model_and_are_checked():
             type(found).__new__(type(found)).__setstate__((state, None))
 
 
-@pytest.mark.parametrize("options", [{}, {"k": 3}, {"equivalent": True}, {"confirmed": {"11": "12"}}])
+@pytest.mark.parametrize(
+    "options", [{}, {"k": 3}, {"equivalent": True}, {"confirmed": {"11": "12"}}]
+)
 def test_mappings(options, tmp_path):
     mapping = SemanticIndex(SHOP).match(NEWER, **options)
     mapping.write(tmp_path / "m.csv")

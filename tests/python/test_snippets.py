@@ -92,9 +92,8 @@ def folder(root, tmp_path, monkeypatch):
     return tmp_path
 
 
-OTHERS = (
-    r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|sklearn|torch)\b"  # libraries that may be missing
-)
+# Libraries that may be missing.
+OTHERS = r"^(?:import|from) (?:spiraltorch\.)?(duckdb|jax|sklearn|torch)\b"
 
 
 def with_tier(program):
@@ -106,7 +105,9 @@ def with_tier(program):
 IN_PROCESS = [p for p in programs("python") if not re.search("pyspark|import dask", p[0].text)]
 
 
-@pytest.mark.parametrize("program", [with_tier(p) for p in IN_PROCESS], ids=lambda p: f"{p[0].page}:{p[0].line}")
+@pytest.mark.parametrize(
+    "program", [with_tier(p) for p in IN_PROCESS], ids=lambda p: f"{p[0].page}:{p[0].line}"
+)
 def test_a_program_of_a_page(program, folder, capsys):
     for piece in program:
         for library in re.findall(OTHERS, piece.text, flags=re.MULTILINE):
