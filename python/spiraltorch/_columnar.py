@@ -126,7 +126,8 @@ def arrow_array(kind: str, data: bytes, offsets: bytes) -> Any:
     pa, np = _library(), importlib.import_module("numpy")
     if kind != "large_string":
         return pa.array(np.frombuffer(data), from_pandas=True).cast(kind)
-    is_valid = np.diff(np.frombuffer(offsets, np.int64)) > 0
+    ends = np.frombuffer(offsets, np.int64)
+    is_valid = ends[1:] > ends[:-1]
     buffers = map(pa.py_buffer, (offsets, data, np.packbits(is_valid, bitorder="little")))
     return pa.LargeStringArray.from_buffers(len(is_valid), *buffers)
 

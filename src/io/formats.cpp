@@ -203,9 +203,19 @@ const Format* by_name(const char* op, std::string_view name) {
   fail(Errc::invalid_value, op, text("format: got '", name, "', expected one of ", known));
 }
 
+// Whether a text begins with the titles of a hierarchy's levels or paths, as `write` makes them.
+// Such a table's rows may look like lines of paths or of arrows.
+bool has_node_titles(std::string_view head) {
+  std::string titles(head.substr(0, head.find_first_of("\r\n")));
+  std::ranges::replace(titles, '\t', ',');
+  if (titles.starts_with("id,label,")) titles.erase(titles.find("label,"), sizeof "label");
+  return titles == "id,path" || titles.starts_with("id,level_1,level_2,");
+}
+
 // The first format that matches `head`, which is raw bytes or, with `is_text`, decoded text.
 const Format* by_content(std::string_view head, bool is_text, bool graphs) {
   if (is_text && head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
+  if (is_text && has_node_titles(head)) return nullptr;
   if (is_text && head.size() >= kFormatHead) {
     const std::size_t last = head.find_last_of("\r\n");
     const bool long_line = last == std::string_view::npos || last < kFormatHead / 2;

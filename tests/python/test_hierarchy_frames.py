@@ -253,7 +253,7 @@ def test_definitions_and_synonyms_are_kept_or_cause_a_warning(organs, tmp_path):
 
 def test_skos_has_labels_synonyms_and_definitions(organs, tmp_path):
     organs.write(tmp_path / "h.ttl", base_iri="https://example.org/", language="en-GB")
-    scheme, organ, heart = (URIRef(f"https://example.org/{x}") for x in ("", "X%3A1", "X%3A2"))
+    scheme, organ, heart = (URIRef(f"https://example.org/{x}") for x in ("", "X%3a1", "X%3a2"))
     texts = [
         (scheme, SKOS.prefLabel, "organ"),
         (organ, SKOS.prefLabel, "organ"),

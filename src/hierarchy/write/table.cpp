@@ -1,6 +1,7 @@
 // `Hierarchy::table`: the rows of each layout, for files and data frames alike.
 #include <algorithm>
 #include <deque>
+#include <numeric>
 #include <utility>
 #include <vector>
 
@@ -81,8 +82,10 @@ struct RootPaths {
     steps.resize(order.size());
     for (std::int32_t node = 0; node < h.size(); ++node) set_step(node, short_label(h, node));
     if (!h.has_labels() && !has_other_steps) return;  // names are unique
-    distinguish(roots);
-    for (const std::int32_t node : order) distinguish(children.row(node));
+    std::vector<std::size_t> hashes(steps.size());
+    std::ranges::transform(steps, hashes.begin(), std::hash<std::string_view>());
+    distinguish(roots, hashes);
+    for (std::int32_t node = 0; node < h.size(); ++node) distinguish(children.row(node), hashes);
   }
 
   // In a joined path, a label's '>' must not look like a separator.
@@ -97,11 +100,11 @@ struct RootPaths {
   }
 
   // Siblings with the same label get their ids added, so that a path identifies one node.
-  void distinguish(std::span<const std::int32_t> siblings) {
+  void distinguish(std::span<const std::int32_t> siblings, const std::vector<std::size_t>& hashes) {
     if (siblings.size() < 2) return;
-    std::vector<std::pair<std::string_view, std::int32_t>> sorted;
+    std::vector<std::pair<std::size_t, std::int32_t>> sorted;
     sorted.reserve(siblings.size());
-    for (const std::int32_t node : siblings) sorted.emplace_back(steps[at(node)], node);
+    for (const std::int32_t node : siblings) sorted.emplace_back(hashes[at(node)], node);
     std::ranges::sort(sorted);
     for (std::size_t i = 1; i < sorted.size(); ++i) {
       if (sorted[i - 1].first != sorted[i].first) continue;
@@ -124,12 +127,18 @@ struct RootPaths {
 
 // Rows are in depth-first order.
 void visit_paths(const RootPaths& paths, const Visitor& visit) {
+  const std::vector<std::string>& names = paths.h.nodes();
   Row steps, row;
   std::string joined;
   const auto enter = [&](std::int32_t node, bool) {
     check_interrupt();
+    for (const std::int32_t child : paths.children.row(node)) {  // they lie anywhere in memory
+      __builtin_prefetch(&names[at(child)]);
+      __builtin_prefetch(&paths.children.offsets[at(child)]);
+      __builtin_prefetch(paths.steps[at(child)].data());
+    }
     steps.emplace_back(paths.steps[at(node)]);
-    row = {paths.h.nodes()[at(node)]};
+    row.assign(1, names[at(node)]);
     if (paths.has_other_steps) row.emplace_back(paths.h.label(node));
     if (paths.are_joined) {
       joined.clear();
@@ -182,15 +191,21 @@ void for_each_ancestor(const NodeRows& parents, Visit visit) {
 
 ResultTable closure_table(const Hierarchy& h) {
   const NodeRows parents = rows_of_parents(h);
-  (void)topological_order("table", h, parents);  // refuses a cycle
-  double rows = 0;
-  for_each_ancestor(parents, [&rows](auto...) { check_table_size(++rows, "rows"); });
+  // The longest paths give a lower bound of the rows, which is exact for trees.
+  const auto depths = longest_paths(topological_order("table", h, parents), parents);
+  check_table_size(std::accumulate(depths.begin(), depths.end(), static_cast<double>(h.size())),
+                   "rows");
+  if (std::ssize(h.edges()) + std::ranges::count(depths, 0) > h.size())
+    for_each_ancestor(parents, [rows = 0.0](auto...) mutable { check_table_size(++rows, "rows"); });
   ResultTable out{{{"ancestor"}, {"descendant"}, {"distance", kInteger}}};
   out.for_each_row = [h, parents](const Visitor& visit) {
     const std::vector<std::string>& names = h.nodes();
-    Row row;
+    Row row(3);
     for_each_ancestor(parents, [&](std::int32_t above, std::int32_t node, std::int64_t distance) {
-      visit(row = {names[at(above)], names[at(node)], distance});
+      row[0] = names[at(above)];
+      row[1] = names[at(node)];
+      row[2] = distance;
+      visit(row);
     });
   };
   return out;
