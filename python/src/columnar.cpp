@@ -1,4 +1,5 @@
 #include <cmath>
+#include <cstring>
 #include <spiraltorch/base/columnar.hpp>
 #include <stdexcept>
 
@@ -44,21 +45,25 @@ using Cell = st::ResultTable::Cell;
 
 // A batch of a column in Arrow's memory layout. All numbers are doubles, with NaN where missing.
 struct ColumnBatch {
-  std::string data;
+  std::vector<char> data = std::vector<char>(1);
   std::vector<std::int64_t> offsets{0};
 
+  // The bindings are optimised for size, which makes std::string's copies of short texts slow.
+  [[gnu::always_inline]] void append(const void* bytes, std::size_t count) {
+    const auto begin = static_cast<std::size_t>(offsets.back());
+    if (begin + count > data.size()) data.resize(2 * (begin + count));
+    if (count > 0) std::memmove(&data[begin], bytes, count);
+    offsets.push_back(static_cast<std::int64_t>(begin + count));
+  }
+
   void add(const Cell& cell, st::ResultTable::Type type) {
-    if (type == st::ResultTable::Type::text) {
-      offsets.push_back(std::ssize(data += std::get<std::string_view>(cell)));
-      return;
-    }
-    const double number = std::visit(
-        [](auto value) -> double {
-          if constexpr (std::is_arithmetic_v<decltype(value)>) return static_cast<double>(value);
-          return NAN;
-        },
-        cell);
-    data.append(reinterpret_cast<const char*>(&number), sizeof number);
+    if (type == st::ResultTable::Type::text)
+      return append(std::get<0>(cell).data(), std::get<0>(cell).size());
+    double number = NAN;
+    if (const auto* value = std::get_if<double>(&cell)) number = *value;
+    if (const auto* value = std::get_if<std::int64_t>(&cell)) number = static_cast<double>(*value);
+    if (const auto* value = std::get_if<bool>(&cell)) number = *value ? 1 : 0;
+    append(&number, sizeof number);
   }
 };
 
@@ -89,9 +94,9 @@ AnyResult frame_of(const st::ResultTable& table, nb::handle index) {
     for (std::size_t i = 0; i < batch.size(); ++i) {
       auto& [data, offsets] = batch[i];
       chunks[table.columns[i].name.c_str()].attr("append")(columnar.attr("arrow_array")(
-          kArrowTypes[static_cast<std::size_t>(table.columns[i].type)], bytes_object(data),
+          kArrowTypes[static_cast<std::size_t>(table.columns[i].type)],
+          nb::bytes(data.data(), static_cast<std::size_t>(offsets.back())),
           nb::bytes(offsets.data(), offsets.size() * sizeof offsets[0])));
-      data.clear();
       offsets.resize(1);
     }
   };

@@ -168,6 +168,10 @@ std::optional<std::size_t> find_header_row(const io::TableHead& sample,
 Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   if (!sample.names().empty()) return {.titles = sample.names()};
   if (options.header == false) return {};
+  // The titles of written levels and paths are a header even if nodes have these names.
+  const io::Titles first = sample.rows() > 0 ? sample.values(0) : io::Titles();
+  if (first.size() > 1 && first[0] == "id" && (first.back() == "path" || first.back() == "is_leaf"))
+    return make_header(sample, 0);
   io::Titles wanted;
   const auto want = [&wanted](const std::optional<ReadOptions::Column>& column) {
     if (column && column->index() == 1) wanted.push_back(std::get<1>(*column));
