@@ -7,7 +7,6 @@
 #include <spiraltorch/ops/compare.hpp>
 #include <tuple>
 #include <utility>
-#include <vector>
 
 #include "arrays.hpp"
 #include "buffer.hpp"

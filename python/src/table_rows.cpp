@@ -1,7 +1,6 @@
 #include "table_rows.hpp"
 
 #include <cmath>
-#include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>

@@ -5,15 +5,12 @@
 #include <chrono>
 #include <cmath>
 #include <cstddef>
-#include <cstdint>
 #include <deque>
 #include <filesystem>
 #include <optional>
 #include <set>
-#include <string>
 #include <system_error>
 #include <utility>
-#include <vector>
 
 #include "base/checksum.hpp"
 #include "base/json.hpp"
@@ -25,7 +22,6 @@
 #include "classify/calibration.hpp"
 #include "classify/corpus.hpp"
 #include "classify/encoder.hpp"
-#include "classify/model.hpp"
 #include "classify/sentences.hpp"
 #include "classify/step.hpp"
 #include "io/number.hpp"

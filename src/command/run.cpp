@@ -3,7 +3,6 @@
 #include <mutex>
 #include <new>
 #include <set>
-#include <string>
 
 #include "base/non_copyable.hpp"
 #include "command/commands.hpp"

@@ -1,7 +1,6 @@
 #include "spiraltorch/view/view.hpp"
 
 #include <memory>
-#include <optional>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"

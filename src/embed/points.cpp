@@ -13,7 +13,6 @@
 #include "search/space.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/embed/embedding.hpp"
 #include "spiraltorch/geometry/lorentz.hpp"
 
 namespace spiraltorch {

@@ -6,7 +6,6 @@
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
-#include "hierarchy/ancestors.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"

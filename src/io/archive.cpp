@@ -3,16 +3,11 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
-#include <memory>
 #include <optional>
-#include <string>
-#include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
-#include "io/archive_reader.hpp"
 #include "io/number.hpp"
 #include "io/unpack.hpp"
 #include "io/word_list.hpp"

@@ -1,12 +1,10 @@
 #include "io/bytes.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <istream>
-#include <utility>
 #include <vector>
 
 #include "base/interruptions.hpp"

@@ -4,7 +4,6 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <string>
 
 #include "base/small_letters.hpp"
 #include "io/number.hpp"

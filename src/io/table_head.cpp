@@ -1,7 +1,5 @@
 #include "io/table_head.hpp"
 
-#include <algorithm>
-
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "io/number.hpp"

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "search/tree.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <vector>
 
 #include "base/json.hpp"
 #include "base/stored_arrays.hpp"

@@ -1,7 +1,6 @@
 #include "semantic/ranker.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <numeric>
 

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <atomic>
 #include <cmath>
-#include <cstdint>
-#include <memory>
-#include <vector>
 
 #include "base/checks.hpp"
 #include "base/checksum.hpp"

@@ -3,16 +3,13 @@
 #include <algorithm>
 #include <cmath>
 #include <limits>
-#include <memory>
 #include <numeric>
-#include <utility>
 
 #include "base/index.hpp"
 #include "base/type.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "train/class_rows.hpp"
 
 namespace spiraltorch::train {
 namespace {

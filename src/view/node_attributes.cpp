@@ -5,16 +5,12 @@
 #include <array>
 #include <charconv>
 #include <cmath>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
-#include <string>
-#include <string_view>
 #include <tuple>
 #include <unordered_set>
 #include <utility>
-#include <vector>
 
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"

@@ -1,7 +1,6 @@
 #include "backend/gpu/device.hpp"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 
 #include "spiraltorch/base/error.hpp"

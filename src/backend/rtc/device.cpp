@@ -4,13 +4,9 @@
 #include <array>
 #include <cstring>
 #include <map>
-#include <optional>
-#include <span>
 
-#include "backend/gpu/device.hpp"
 #include "backend/gpu/shader_text.hpp"
 #include "backend/gpu/task.hpp"
-#include "backend/rtc/compiler.hpp"
 #include "backend/rtc/kernel_cache.hpp"
 #include "backend/rtc/native.hpp"
 #include "backend/rtc/prelude.hpp"

@@ -3,7 +3,6 @@
 #include <array>
 #include <cctype>
 #include <map>
-#include <string_view>
 #include <utility>
 
 #include "spiraltorch/base/text.hpp"

@@ -6,7 +6,6 @@
 
 #include "base/per_process.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/process.hpp"
 
 namespace spiraltorch::rtc {
 namespace {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <string>
 
 #include "base/small_letters.hpp"
 #include "io/number.hpp"

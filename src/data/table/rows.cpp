@@ -1,6 +1,5 @@
 #include "data/table/rows.hpp"
 
-#include <algorithm>
 #include <unordered_set>
 #include <utility>
 
@@ -8,7 +7,6 @@
 #include "data/records.hpp"
 #include "data/table/date_cell.hpp"
 #include "io/number_cell.hpp"
-#include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -1,7 +1,6 @@
 #include "data/table/source.hpp"
 
 #include <span>
-#include <string>
 #include <utility>
 
 #include "base/non_copyable.hpp"

@@ -2,12 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <cmath>
 #include <limits>
 #include <numeric>
 #include <utility>
 
-#include "base/index.hpp"
 #include "embed/ball.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
-#include <limits>
 #include <numeric>
 
-#include "base/index.hpp"
 #include "embed/goal.hpp"
 #include "embed/query/nearest.hpp"
 #include "embed/train/schedule.hpp"

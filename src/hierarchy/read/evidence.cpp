@@ -1,6 +1,5 @@
 #include "hierarchy/read/evidence.hpp"
 
-#include <algorithm>
 #include <tuple>
 
 #include "base/shown.hpp"

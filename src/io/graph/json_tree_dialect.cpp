@@ -1,8 +1,6 @@
 #include "io/graph/json_tree_dialect.hpp"
 
 #include <algorithm>
-#include <cstdint>
-#include <vector>
 
 #include "io/graph/json_detection.hpp"
 #include "io/word_list.hpp"

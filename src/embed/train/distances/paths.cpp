@@ -1,7 +1,6 @@
 #include "embed/train/distances/paths.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <functional>
 #include <limits>
 #include <queue>
