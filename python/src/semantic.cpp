@@ -104,11 +104,13 @@ SemanticIndex index_like(const SemanticIndex& index, nb::handle other) {
   return unlocked([&, h = hierarchy_in(other)] { return SemanticIndex(*h, index.encoder()); });
 }
 
-st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const SemanticIndex& target) {
+st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const SemanticIndex& target,
+                       bool equivalent = false) {
   st::NodePairs out;
   if (given.is_none()) return out;
   if (is_path(given)) {
-    return HierarchyMapping::read_pairs(path_of(given), source.hierarchy(), target.hierarchy());
+    return HierarchyMapping::read_pairs(path_of(given), source.hierarchy(), target.hierarchy(),
+                                        equivalent);
   }
   nb::object pairs = nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given);
   if (nb::hasattr(given, "columns")) {
@@ -323,7 +325,7 @@ void bind_tasks(nb::class_<SemanticIndex>& c) {
       [](const SemanticIndex& x, GivenHierarchy other, std::int64_t k, GivenPairs confirmed,
          bool equivalent, std::optional<double> threshold) {
         const SemanticIndex target = index_like(x, other);
-        return unlocked([&, pairs = pairs_in(confirmed, x, target)] {
+        return unlocked([&, pairs = pairs_in(confirmed, x, target, equivalent)] {
           return x.match(target, {k, pairs, equivalent, threshold});
         });
       },

@@ -579,6 +579,8 @@ void calibrate_multilabel(const Task& task, const Corpus& corpus, Model& model) 
 
 // Trains again with the held-out texts, from the vocabulary as it was before the first training.
 void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model& model) {
+  // N-grams get as many epochs as before, which the calibration has seen.
+  const auto options = model.encoder ? task.options : adapted_options(task, model, corpus);
   model.texts += static_cast<std::int64_t>(corpus.held());
   corpus.hold_out(0.0, model.learnt_lots);
   model.vocabulary = std::move(vocabulary);
@@ -586,8 +588,7 @@ void train_on_all(const Task& task, Corpus& corpus, Vocabulary vocabulary, Model
     add_ngrams(task.op, corpus, static_cast<std::size_t>(task.options.ngrams), model);
   const PathFitOptions without_file;
   Checkpoint none(task.op, without_file, 0);
-  store_layers(descend({"refit", task.options, task.fit, task.before, {}}, model, corpus, none),
-               model);
+  store_layers(descend({"refit", options, task.fit, task.before, {}}, model, corpus, none), model);
   model.learnt_lots = corpus.learnt_lots(model.held_share);
 }
 

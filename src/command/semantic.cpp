@@ -172,7 +172,8 @@ int match_names(const SemanticArguments& a) {
   const SemanticIndex source = first_index(a), target = open_index(a, a.other, source.encoder());
   const Hierarchy &from = source.hierarchy(), &to = target.hierarchy();
   const NodePairs confirmed =
-      a.confirmed.empty() ? NodePairs() : HierarchyMapping::read_pairs(a.confirmed, from, to);
+      a.confirmed.empty() ? NodePairs()
+                          : HierarchyMapping::read_pairs(a.confirmed, from, to, a.equivalent);
   const HierarchyMapping mapping =
       source.match(target, {a.k, confirmed, a.equivalent, a.threshold});
   const auto matched = from.size() - std::ranges::count(mapping.matches, RankedNodes());

@@ -303,7 +303,7 @@ void HierarchyMapping::write(const std::string& path, const std::optional<std::s
 }
 
 NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy& source,
-                                       const Hierarchy& target) {
+                                       const Hierarchy& target, bool equivalent) {
   const std::string content = io::all_bytes(*io::open_bytes("match", path));
   const auto table = io::open_table("match", std::string(io::without_packing(path)),
                                     std::make_unique<io::TextBytes>(content), {.format = "csv"});
@@ -342,7 +342,7 @@ NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy&
           small_letters(cell(column("predicate_modifier"))) == "not")
         continue;
       const auto loose = predicate.empty() ? 0.0 : looseness(prefixes, predicate);
-      if (!loose) {
+      if (!loose || (equivalent && *loose > 1)) {
         ++ignored[predicate];
         continue;
       }
@@ -354,7 +354,8 @@ NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy&
   }
   for (const auto& [predicate, count] : ignored) {
     warn(text("match: left out ", count, " rows with the predicate '", shown(predicate),
-              "'; only exact, close and broad matches confirm a pair"));
+              "'; only exact", equivalent ? " and close" : ", close and broad",
+              " matches confirm a pair"));
   }
   NodePairs out = best_pairs(rows);
   if (is_sssom) {

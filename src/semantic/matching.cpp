@@ -332,10 +332,15 @@ constexpr std::size_t kProposals = 16;  // for a node, by the tree model and by 
 
 using Stems = std::vector<std::u32string>;
 
+bool is_one_of(char32_t letter, std::u32string_view letters) {
+  return letters.find(letter) != letters.npos;
+}
+
 std::u32string stem_of(std::u32string word) {
   if (word.size() > 4 && word.ends_with(U"ies")) return word.replace(word.size() - 3, 3, U"y");
   if (word.size() > 3 && word.ends_with(U's') && !word.ends_with(U"ss")) word.pop_back();
-  if (word.size() > 3 && word.ends_with(U'e')) word.pop_back();
+  if (word.size() > 3 && word.ends_with(U'e') && is_one_of(word.end()[-2], U"sxzho"))
+    word.pop_back();
   return word;
 }
 
@@ -344,6 +349,7 @@ Stems stems_of(std::string_view name) {
   for (const std::u32string& word : split_words(name)) {
     if (word != U"of" && word != U"the" && word != U"and") out.push_back(stem_of(word));
   }
+  if (name.ends_with('+') || name.ends_with('#')) out.emplace_back(1, char32_t(name.back()));
   return out;
 }
 
@@ -354,17 +360,34 @@ std::u32string joined(Stems stems, bool is_sorted) {
   return out;
 }
 
-// What speaks against two similar names: "type 1" is not "type 2", and "hotel room" no "hotel".
+// What speaks against two similar names: "type 1" is not "type 2", "C" not "C++", "non-stick" not
+// "stick", and "hotel room" no "hotel".
 float objection(const Stems& a, const Stems& b) {
   if (a.empty() || b.empty()) return 0;
-  const auto lacks = [](const Stems& name, const Stems& other, bool only_numbers) {
-    return std::ranges::any_of(other, [&](const std::u32string& word) {
-      return (!only_numbers || word.find_first_of(U"0123456789") != word.npos) &&
-             std::ranges::count(name, word) == 0;
-    });
+  const auto lacking = [&](bool (*counts)(const std::u32string&)) {  // how many of both lack a word
+    const auto lacks = [&](const Stems& name, const Stems& other) {
+      return std::ranges::any_of(other, [&](const std::u32string& word) {
+        return counts(word) && std::ranges::count(name, word) == 0;
+      });
+    };
+    return int{lacks(a, b)} + int{lacks(b, a)};
   };
-  if (lacks(a, b, true) && lacks(b, a, true)) return kOtherNumber;
-  return lacks(a, b, false) != lacks(b, a, false) && a.back() != b.back() ? kOtherSubject : 0;
+  const auto is_numbering = [](const std::u32string& word) {
+    return (word.size() == 1 && word[0] < 0x80) || word.find_first_of(U"0123456789") != word.npos;
+  };
+  const auto is_mark = [](const std::u32string& word) {
+    return word == U"non" || word == U"not" || word == U"+" || word == U"#";
+  };
+  if (lacking(is_numbering) == 2 || lacking(is_mark) > 0) return kOtherNumber;
+  const bool is_part = lacking([](const std::u32string&) { return true; }) == 1;
+  return is_part && a.back() != b.back() ? kOtherSubject : 0;
+}
+
+bool has_acronym(std::string_view name) {
+  const auto are_capitals = [](char a, char b) {
+    return std::min(a, b) >= 'A' && std::max(a, b) <= 'Z';
+  };
+  return std::ranges::adjacent_find(name, are_capitals) != name.end();
 }
 
 // The names and synonyms of one side.
@@ -374,7 +397,8 @@ struct NameList {
       rows[at(node_of(row))].push_back(row);
       stems.push_back(stems_of(given.texts.texts[at(row)]));
       for (const std::u32string& stem : stems.back()) ++counts[stem];
-      if (joined(stems.back(), false).size() < 3) continue;  // "C" is not "C++"
+      const std::size_t least = has_acronym(given.texts.texts[at(row)]) ? 2 : 3;
+      if (joined(stems.back(), false).size() < least) continue;
       for (const bool is_sorted : {false, true})
         by_spelling[joined(stems.back(), is_sorted)].push_back(row);
     }
@@ -399,13 +423,6 @@ struct NameList {
   std::unordered_map<std::u32string, std::size_t> counts;
   std::unordered_map<std::u32string, std::vector<std::int32_t>> by_spelling;
 };
-
-bool has_acronym(std::string_view name) {
-  const auto are_capitals = [](char a, char b) {
-    return std::min(a, b) >= 'A' && std::max(a, b) <= 'Z';
-  };
-  return std::ranges::adjacent_find(name, are_capitals) != name.end();
-}
 
 // Calls found(position in `to`, evidence) for the names that spell this one in another way.
 template <class Found>
@@ -486,11 +503,13 @@ class Aligner {
   struct Pair {
     std::int32_t v = 0, y = 0;  // positions in the source and the target
     float spelling = 0, belief = 0, names = 0, score = 0;
+    bool is_contradicted = false;  // by the names, which their surroundings cannot outweigh
   };
   [[nodiscard]] bool is_confirmed(const Pair& pair) const {
     return pair.y > 0 && confirmed_[at(pair.v)] == pair.y;
   }
   void set_score(Pair& pair, float evidence, float penalty = 0) const {
+    if (pair.is_contradicted) evidence = 0;
     pair.score = is_confirmed(pair)
                      ? 1
                      : pair.names + (1 - pair.names) * std::min(evidence, 0.95F) - penalty;
@@ -502,7 +521,10 @@ class Aligner {
       for (const std::int32_t b : theirs.rows[at(pair.y)]) {
         const float s = name_similarity(ours.side.vectors, a, theirs.side.vectors, b);
         if (s <= pair.names) continue;
-        pair.names = std::max(pair.names, s - objection(ours.stems[at(a)], theirs.stems[at(b)]));
+        const float penalty = objection(ours.stems[at(a)], theirs.stems[at(b)]);
+        if (s - penalty <= pair.names) continue;
+        pair.names = s - penalty;
+        pair.is_contradicted = penalty == kOtherNumber;
       }
     }
     pair.names = kEqualNames * std::min(pair.names + (1 - pair.names) * pair.spelling, 1.0F);

@@ -64,7 +64,7 @@ def test_a_leaf_without_texts_keeps_the_ngrams_of_its_name(rows, ngrams):
     leaves, noise = ["緑茶", "чай", "καφές"], iter(words(3 * rows))
     tree = st.Hierarchy.from_edges([(name, "all") for name in [*"abcdefghij", *leaves]])
     texts = [f"kind{i % 10} {next(noise)} {next(noise)} {next(noise)}" for i in range(rows)]
-    classifier = PathClassifier(ngrams=ngrams, epochs=20)
+    classifier = PathClassifier(ngrams=ngrams)
     classifier.fit(texts, list("abcdefghij") * (rows // 10), hierarchy=tree)
     assert [path[-1] for path in classifier.predict_many(leaves).paths] == leaves
 

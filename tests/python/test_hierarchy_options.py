@@ -357,3 +357,36 @@ def test_training_takes_a_column_in_any_case(write):
     assert sorted(path[-1] for path in classifier.classes) == ["fruit", "tool"]
     with pytest.raises(st.Error, match="'title'"):
         classifier.fit_file(write("Title,TITLE" + rows), "title", "TITLE")
+
+
+def test_a_region_called_na_stays_where_another_marker_is_in_use(write):
+    table = "level1,level2,level3 / S,NA,Boston / S,EU,Paris / S,EU,N/A / S,Asia,N/A"
+    h = Hierarchy.read(write(table))
+    assert edges(h) == "Asia<S Boston<NA EU<S NA<S Paris<EU"
+    assert "2 levels marked as missing" in h.summary()
+
+
+@pytest.mark.parametrize(
+    ("table", "name"),
+    [
+        ("id,path / 1,A / 2,A > B / 2,A > C", "t.csv"),
+        ("id,path / 1,A / 1,A > B / 2,A > C", "t.csv"),
+        ('{"name":"R","children":[{"name":"A","id":"1"},{"name":"B","id":"2"}]}', "t.json"),
+    ],
+)
+def test_ids_that_do_not_identify_the_nodes_are_refused(write, table, name):
+    with pytest.raises(st.FormatError, match=r"\bid\b"):
+        Hierarchy.read(write(table, name), id="id")
+
+
+def test_decimal_codes_below_whole_ones_are_no_measurements(write):
+    table = "account,name / 1000,Assets / 1000.10,Cash / 1000.20,Bank / 2000,Debts / 2000.10,Loans"
+    assert edges(Hierarchy.read(write(table))) == "Bank<Assets Cash<Assets Loans<Debts"
+
+
+def test_an_empty_label_leaves_levels_without_labels(write):
+    table = (
+        "sku,category,subcategory,name / s1,F,Fr,Apple / s2,F,Fr,Pear / s3,F,V,Kale / s4,T,S,Jig"
+    )
+    assert "Apple<Fr" in edges(Hierarchy.read(write(table)))
+    assert "s1<Fr" in edges(Hierarchy.read(write(table), label=[]))

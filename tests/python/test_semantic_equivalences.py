@@ -161,3 +161,35 @@ def test_definitions_in_the_command_and_the_server(tmp_path):
         results = post(server, "/suggest/batch", **batch).json["results"]
         assert results[0]["nodes"] == [] and results[1]["nodes"][0]["name"] == "juice"
         assert post(server, "/suggest/batch", texts=["a"], definitions=[]).status == 400
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs"),
+    [
+        ("Type 1 diabetes", "Type 2 diabetes"),
+        ("Vitamin A", "Vitamin D"),
+        ("C++", "C"),
+        ("Non-alcoholic drinks", "Alcoholic drinks"),
+    ],
+)
+def test_equal_surroundings_do_not_outweigh_contradicting_names(ours, theirs):
+    around = [("Tables", "Goods"), ("Lamps", "Goods")]
+    assert set(pairs([*around, (ours, "Goods")], [*around, (theirs, "Goods")])) == {
+        "Tables",
+        "Lamps",
+        "Goods",
+    }
+
+
+def test_inflections_and_short_acronyms():
+    ours = [(name, "a") for name in ("Cars", "Boxes", "Human Resources")]
+    theirs = [(name, "b") for name in ("Care", "Box", "HR")]
+    found = pairs(ours, theirs)
+    assert (found["Boxes"], found["Human Resources"], found.get("Cars")) == ("Box", "HR", None)
+
+
+def test_a_broad_match_confirms_no_equivalence(tmp_path):
+    path = tmp_path / "m.sssom.tsv"
+    path.write_text("subject_id\tpredicate_id\tobject_id\nKayaks\tskos:broadMatch\tmusic\n")
+    with pytest.warns(RuntimeWarning, match="broadMatch"):
+        assert "Kayaks" not in pairs(OURS, THEIRS, confirmed=path)

@@ -71,9 +71,10 @@ struct SPIRALTORCH_API HierarchyMapping {
   /// The format that `write` would use; `invalid_value` if there is none.
   [[nodiscard]] static std::string format_of(const std::string& path,
                                              const std::optional<std::string>& format = {});
-  /// The pairs of a table with the columns "source" and "target", or of an SSSOM file.
+  /// The pairs of a table with the columns "source" and "target", or of an SSSOM file; with
+  /// `equivalent` not its broad matches.
   [[nodiscard]] static NodePairs read_pairs(const std::string& path, const Hierarchy& source,
-                                            const Hierarchy& target);
+                                            const Hierarchy& target, bool equivalent = false);
 };
 
 /// The accuracy of rankings on held-out data.

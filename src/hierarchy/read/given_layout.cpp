@@ -199,7 +199,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
     layout.titles = e.titles;
   }
   layout.given_relations = options.relations;
-  layout.has_missing_levels = !layout.is_verbatim && has_missing_levels(e, layout);
+  if (!layout.is_verbatim) layout.missing_level = find_missing_level(e, layout);
   const std::array without_ids{LayoutKind::children, LayoutKind::lines, LayoutKind::codes};
   if (options.id && std::ranges::count(without_ids, layout.kind) > 0) {
     e.sample.fail_file("id has no meaning for a table that is read as " + layout.text());
@@ -210,6 +210,9 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
     if (layout.label != optional_column(labels, 0)) layout.parent_label.reset();
     layout.label = optional_column(labels, 0);
     if (labels.size() > 1) layout.more_labels.assign(labels.begin() + 1, labels.end());
+  }
+  if (options.no_label && options.level_labels.empty()) {
+    for (TableLayout::Level& level : layout.levels) level.label.reset();
   }
   if (options.id) apply_id(e, find_given_column(e, "id", *options.id), layout);
   if (options.definition) {

@@ -66,8 +66,8 @@ Rule match_level_chain;
 void complete_levels(const Evidence& e, TableLayout& layout);
 /// With one record for each path, makes a column of ids the aliases of the paths' last nodes.
 void add_record_ids(const Evidence& e, TableLayout& layout);
-/// Whether markers such as NA stand for the levels that a path lacks, rather than for names.
-[[nodiscard]] bool has_missing_levels(const Evidence& e, const TableLayout& layout);
+/// The marker, such as NA, that stands for the levels that a path lacks; empty if there is none.
+[[nodiscard]] std::string find_missing_level(const Evidence& e, const TableLayout& layout);
 /// The longest series of columns in which each subdivides the one before, down to the records. With
 /// `titled`, titles must mention a kind of group ("GICS Sector"), or the values be codes.
 [[nodiscard]] Columns find_level_chain(const Evidence& e, bool titled);

@@ -120,16 +120,17 @@ void add_record_ids(const Evidence& e, TableLayout& layout) {
 }
 
 // NA may be Namibia, but then it is neither below itself nor below several parents.
-bool has_missing_levels(const Evidence& e, const TableLayout& layout) {
-  if (layout.kind != TableLayout::Kind::levels) return false;
+std::string find_missing_level(const Evidence& e, const TableLayout& layout) {
+  if (layout.kind != TableLayout::Kind::levels) return {};
   const std::size_t last = layout.levels.back().id, above = layout.levels.end()[-2].id;
   std::unordered_set<std::string_view> parents;
-  return e.any_row([&](std::size_t r) {
-    if (!is_missing_level(e.value(r, last))) return false;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    if (!is_missing_level(e.value(r, last))) continue;
     parents.insert(e.value(r, above));
-    return parents.size() > 1 ||
-           (layout.levels.size() > 2 && e.value(r, above) == e.value(r, last));
-  });
+    if (parents.size() > 1 || (layout.levels.size() > 2 && e.value(r, above) == e.value(r, last)))
+      return std::string(e.value(r, last));
+  }
+  return {};
 }
 
 Columns find_level_chain(const Evidence& e, bool titled) {

@@ -112,7 +112,7 @@ void TreeRows::describe(std::int32_t node, const io::Table& record) {
   count_record(node);
   const std::string_view id = layout_.id ? names_(record, *layout_.id) : "";
   if (!id.empty() && !nodes_.set_id(node, id)) {
-    record.refuse(text("the id '", shown(id), "' for a path that has another"),
+    record.refuse(text("the id '", shown(id), "' for a path that has another, or for two names"),
                   "one id for each path; if the records are leaves, make them the last level",
                   layout_.id);
   }
@@ -180,9 +180,11 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
     const std::string_view name = names_(record, column(i));
     if (layout_.fill_down) above_[i] = name;
     if (name.empty() || (is_rank_alone(name) && !layout_.is_verbatim)) continue;
-    // At the top, NA is North America unless the next level is missing too.
-    if (layout_.has_missing_levels && is_missing_level(name) &&
-        (i > 0 || is_missing_level(names_(record, column(1))))) {
+    // Above a name, NA is North America if it is at the top, or if another marker is in use.
+    if (!layout_.missing_level.empty() && is_missing_level(name) &&
+        (i + 1 == depth || (i > 0 && name == layout_.missing_level) ||
+         is_missing_level(names_(record, column(i + 1))))) {
+      ++left_out_.levels;
       continue;
     }
     if (layout_.padded && i > first && name == names_(record, column(i - 1))) continue;

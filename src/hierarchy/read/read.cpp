@@ -42,6 +42,7 @@ void report_on(HierarchyReport& report, std::size_t skip, const io::Skipped& ski
   note("blank", skipped.blank + left_out.empty);
   note("above the header", static_cast<std::int64_t>(skip) - 1);
   note("repeated headers", left_out.headers);
+  note("levels marked as missing", left_out.levels);
   note("other relations", left_out.relations);
   for (const auto& [what, count] : skipped.others) note(what.c_str(), count);
   report.records_without_node = left_out.empty + left_out.repeats + skipped.repeated_paths;

@@ -20,6 +20,7 @@ struct LeftOut {
   std::int64_t empty = 0;      ///< without child and parent
   std::int64_t relations = 0;  ///< of another kind than the one that is read
   std::int64_t weights = 0;    ///< invalid weights; their edges are still read
+  std::int64_t levels = 0;     ///< cells such as NA, which mark a missing level
   std::int64_t repeats = 0;    ///< read, but their node has an earlier record
 };
 

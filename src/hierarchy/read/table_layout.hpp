@@ -62,10 +62,10 @@ struct TableLayout {
   bool fill_down = false;       ///< an empty cell on the left repeats the one above
   bool padded = false;          ///< a record's last name is repeated up to the last level
 
-  bool by_position = false;  ///< only the columns' order says which has the children
-  bool by_values = false;    ///< no title supports the layout
-  bool is_verbatim = false;  ///< no name is a marker or another spelling: see `match_node_table`
-  bool has_missing_levels = false;  ///< markers such as NA stand for the levels that a path lacks
+  bool by_position = false;     ///< only the columns' order says which has the children
+  bool by_values = false;       ///< no title supports the layout
+  bool is_verbatim = false;     ///< no name is a marker or another spelling: see `match_node_table`
+  std::string missing_level{};  ///< a marker such as NA, if it stands for levels that a path lacks
 
   /// The given column, or else "definition" or "description" beside pairs if it has no other role.
   [[nodiscard]] std::optional<std::size_t> definition() const;

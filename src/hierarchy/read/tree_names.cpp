@@ -30,7 +30,9 @@ bool TreeNames::set_id(std::int32_t node, std::string_view id) {
   Node& n = nodes_[at(node)];
   if (n.has_id) return texts_[n.text] == id;
   n = {n.parent, texts_.intern(id), n.label >= 0 ? n.label : n.text, true, n.weight};
-  return true;
+  id_labels_.resize(at(texts_.size()), -1);
+  const std::int32_t former = std::exchange(id_labels_[at(n.text)], n.label);
+  return former < 0 || former == n.label;
 }
 
 void TreeNames::merge_padding() {

@@ -28,7 +28,7 @@ class TreeNames {
     nodes_[static_cast<std::size_t>(node)].label = texts_.intern(label);
   }
   /// Makes an id a node's name, and its text the label unless it has one. Nodes with the same id
-  /// become one node. Returns false if the node has another id.
+  /// become one node. Returns false if the node has another id, or the id another label.
   [[nodiscard]] bool set_id(std::int32_t node, std::string_view id);
   /// Merges an only child into its parent if both have the same text, which is how tables pad short
   /// paths. Parents must precede their children.
@@ -54,6 +54,7 @@ class TreeNames {
   NameTable paths_;                       // keys made of a node's parent and text
   std::vector<std::int32_t> path_nodes_;  // node of each of the paths
   std::vector<Node> nodes_;
+  std::vector<std::int32_t> id_labels_;                    // of each text that is an id, or -1
   std::unordered_map<std::string, std::int64_t> repeats_;  // number of collisions of each name
 };
 

@@ -36,7 +36,8 @@ class JsonTreeTable final : public NestedTable {
         given_(normalised(opening.options.keys)),
         unseen_(given_.label) {
     unseen_.insert(unseen_.end(), given_.children.begin(), given_.children.end());
-    if (!given_.id.empty()) unseen_.push_back(given_.id);
+    needs_ids_ = !given_.id.empty();
+    if (needs_ids_) unseen_.push_back(given_.id);
   }
 
  private:

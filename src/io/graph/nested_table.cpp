@@ -128,6 +128,8 @@ bool NestedTable::read() {
     resolve_references();
     if (ids_name_nodes()) {
       names_ = Names::keys;
+    } else if (needs_ids_) {
+      refuse("a node without an id, or two with the same", "an id for each, or no option id");
     } else if (has_references_) {
       refuse("lists that name children of which some have no id, or the same one",
              "an id or a name of its own for each object");

@@ -42,6 +42,7 @@ class NestedTable : public GraphTable {
 
   /// Whether the children of an unnamed node move up to its parent. Otherwise it is an error.
   bool skips_unnamed_ = false;
+  bool needs_ids_ = false;  ///< whether the user has named their key
 
  private:
   struct Text {
