@@ -14,7 +14,10 @@ import numpy
 from numpy.typing import NDArray
 from typing_extensions import Self
 
-from spiraltorch._copies import _copy_table_model as __copy__
+from spiraltorch._copies import (
+    <lambda> as __copy__,
+    <lambda> as __deepcopy__
+)
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
 import spiraltorch.semantic
@@ -4139,9 +4142,19 @@ class Hierarchy:
 
     def __repr__(self) -> str: ...
 
-    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
+    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None) -> None:
         """
-        A file for other programs, which read reads too: .csv, .tsv, .json, .dot, .graphml, .nwk, .parquet or .feather. format, such as 'newick', for a path that ends otherwise. JSON has objects in objects for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
+        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags texts with `language`. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
+        """
+
+    def to_pandas(self, layout: str = 'edges') -> Any:
+        """
+        A data frame of 'edges'; of 'levels' or 'paths', with a row for each path from a root; or of the 'closure': ancestor, descendant and distance, with each node itself at 0.
+        """
+
+    def to_columns(self, layout: str = 'edges') -> dict[str, list[Any]]:
+        """
+        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
         """
 
     def embed(self, dim: int = 10, *, method: str = 'auto', progress: bool | Callable[[EmbeddingProgress], bool | None] | None = None, **options: Any) -> HierarchyEmbedding:
@@ -5000,6 +5013,14 @@ class HierarchyDiff:
     def to_json(self) -> str:
         """`to_dict` as JSON."""
 
+    def to_pandas(self) -> Any:
+        """A data frame with the rows and columns of `to_csv`."""
+
+    def to_columns(self) -> dict[str, list[Any]]:
+        """
+        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        """
+
     def to_csv(self, guard_formulas: bool = False) -> str:
         """
         CSV text with a row for each change. guard_formulas is as for `Hierarchy.write`.
@@ -5624,6 +5645,20 @@ class HierarchyMapping:
     For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.
     """
 
+    def to_pandas(self) -> Any:
+        """
+        A data frame with the rows and columns of the CSV file that `write` writes.
+        """
+
+    def to_columns(self) -> dict[str, list[Any]]:
+        """
+        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        """
+
+    def __getstate__(self) -> tuple[Hierarchy, Hierarchy, list[list[tuple[str, float]]], list[bool], bool]: ...
+
+    def __setstate__(self, arg: tuple[Hierarchy, Hierarchy, Sequence[Sequence[tuple[str, float]]], Sequence[bool], bool], /) -> None: ...
+
     def __getitem__(self, node: str | int) -> list[tuple[str, float]]: ...
 
     def __contains__(self, node: str | int) -> bool: ...
@@ -5772,6 +5807,20 @@ class PathAnswers:
     def __getitem__(self, row: int) -> PathAnswer: ...
 
     def __iter__(self) -> Iterator[PathAnswer]: ...
+
+    def to_pandas(self) -> Any:
+        """
+        A data frame with the columns that `label_file` adds, and the index of the texts.
+        """
+
+    def to_columns(self) -> dict[str, list[Any]]:
+        """
+        The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
+        """
+
+    def __getstate__(self) -> tuple[Any, ...]: ...
+
+    def __setstate__(self, arg: tuple[Any, ...], /) -> None: ...
 
     def __len__(self) -> int: ...
 
