@@ -169,7 +169,7 @@ def on_dask(model: PathClassifier, source: str, out: str) -> float:
     import dask.dataframe as dd
     from dask.distributed import Client
 
-    with Client(n_workers=2, threads_per_worker=1, dashboard_address=None) as client:
+    with Client(n_workers=2, threads_per_worker=1, dashboard_address="127.0.0.1:0") as client:
         shared = client.scatter(model, broadcast=True)
         meta = {"id": "int64", "path": "str", "confidence": "float64"}
         rows = dd.read_parquet(source).map_partitions(classify, shared, meta=meta)
@@ -185,7 +185,7 @@ def clusters(rows: int, folder: pathlib.Path) -> None:
     seconds, expected = timed(lambda: classify(table, model), time.perf_counter)
     print(f"model: {len(pickle.dumps(model)) / 1e6:.0f} MB")
     print(f"one thread, in memory: {rows / seconds:,.0f} rows/s")
-    for run in (on_spark, on_dask):
+    for run in (on_dask, on_spark):
         seconds = run(model, str(source), out := str(folder / run.__name__))
         pd.testing.assert_frame_equal(
             pd.read_parquet(out).sort_values("id", ignore_index=True),

@@ -305,7 +305,7 @@ def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
 
 
 @pytest.mark.tier("clusters")
-@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+@pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::ResourceWarning")
 def test_skosify_finds_nothing_to_repair(organs, tmp_path, caplog):
     skosify = pytest.importorskip("skosify")
     organs.write(tmp_path / "organs.ttl")
