@@ -29,7 +29,7 @@ sys.addaudithook(note)
 
 
 def run_program(engine, folder, **environment):
-    """Returns its predictions, and the process of each unpickled model."""
+    """Returns its predictions, and the worker process of each unpickled model."""
     pytest.importorskip({"spark": "pyspark", "dask": "dask.distributed"}[engine])
     found = programs("python", [DOCS / "data-frames.md"])
     (program,) = (p[0].text for p in found if f'"by_{engine}"' in p[0].text)
@@ -42,11 +42,12 @@ def run_program(engine, folder, **environment):
         "SPARK_LOCAL_IP": "127.0.0.1",
         "DASK_DISTRIBUTED__SCHEDULER__DASHBOARD__ADDRESS": "127.0.0.1:0",
     }
-    subprocess.run(
-        [sys.executable, "program.py"], cwd=folder, env=os.environ | environment, check=True
-    )
+    command = [sys.executable, "program.py"]
+    with subprocess.Popen(command, cwd=folder, env=os.environ | environment) as driver:
+        assert driver.wait() == 0
     result = pd.read_parquet(folder / f"by_{engine}").sort_values("id", ignore_index=True)
-    return result, (folder / "loads").read_text().split()
+    loads = map(int, (folder / "loads").read_text().split())
+    return result, [process for process in loads if process != driver.pid]
 
 
 def prepare(folder, model, titles):
