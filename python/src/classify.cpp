@@ -18,7 +18,6 @@
 
 #include "aliases.hpp"
 #include "arrays.hpp"
-#include "bind.hpp"
 #include "cells.hpp"
 #include "objects.hpp"
 #include "semantic.hpp"

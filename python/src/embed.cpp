@@ -35,16 +35,15 @@ st::ProgressCallback progress_of(nb::handle progress) {
     });
   }
   if (given && PyCallable_Check(callback.ptr()) == 0) {
-    throw nb::type_error(st::text("progress: got ", nb::type_name(callback.type()).c_str(),
-                                  ", expected True, False, None or a callable")
-                             .c_str());
+    raise_type_error("progress: got ", nb::type_name(callback.type()).c_str(),
+                     ", expected True, False, None or a callable");
   }
   const auto end = end_of(callback);
   return [kept = keep_alive(callback), given, end, phases](const st::EmbeddingProgress& p) {
     const Lock lock;
     if (PyErr_CheckSignals() != 0) nb::raise_python_error();
     if (!given) return true;
-    const nb::object go_on = (*static_cast<const nb::object*>(kept.get()))(p);
+    const nb::object go_on = (*kept)(p);
     return go_on.is_none() || static_cast<bool>(nb::bool_(go_on));
   };
 }

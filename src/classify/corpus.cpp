@@ -1,6 +1,5 @@
 #include "classify/corpus.hpp"
 
-#include <algorithm>
 #include <cstring>
 #include <numeric>
 #include <utility>

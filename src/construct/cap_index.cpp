@@ -4,7 +4,6 @@
 #include <cmath>
 #include <numeric>
 
-#include "base/index.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::construct {

@@ -5,7 +5,6 @@
 #include <map>
 #include <queue>
 #include <unordered_set>
-#include <utility>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/non_copyable.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -97,12 +98,9 @@ using namespace std::string_view_literals;
 constexpr std::size_t kUtfHead = 4;
 
 // Appends UTF-8 for as much of `in` as possible. It stops before a truncated or invalid sequence.
-class Decoder {
+class Decoder : NonCopyable {
  public:
-  Decoder() = default;
   virtual ~Decoder() = default;
-  Decoder(const Decoder&) = delete;
-  Decoder& operator=(const Decoder&) = delete;
   virtual std::size_t decode(std::string_view in, std::string& out) = 0;
 };
 
@@ -270,9 +268,8 @@ std::optional<CodePage> code_page(std::string_view name) {
     out[byte] = std::string_view(&kLatin[2 * byte], byte < 128 ? 1 : 2);
   }
   if (name == "latin1" || name == "iso88591" || name == "l1") return out;
-  const Row* row = std::find_if(std::begin(kRows), std::end(kRows), [name](const Row& r) {
-    return r.name == name || r.other_name == name;
-  });
+  const Row* row = std::ranges::find_if(
+      kRows, [name](const Row& r) { return r.name == name || r.other_name == name; });
   if (row == std::end(kRows)) return {};
   std::size_t byte = row->name.starts_with("iso") ? 0xA0 : 0x80;
   for (std::string_view left = row->characters; !left.empty(); ++byte) {

@@ -1,7 +1,5 @@
 #include "io/table_head.hpp"
 
-#include <algorithm>
-
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "io/number.hpp"
@@ -81,12 +79,6 @@ bool TableHead::next() {
   for (std::size_t i = 0; i < cells_.size(); ++i) cells_[i] = cell(at_, i);
   ++at_;
   return true;
-}
-
-Place TableHead::place() const noexcept { return at_ == 0 ? Place{} : rows_[at_ - 1].place; }
-
-std::string_view TableHead::record() const noexcept {
-  return at_ == 0 ? std::string_view{} : line(at_ - 1);
 }
 
 Cell TableHead::cell(std::size_t row, std::size_t column) const noexcept {

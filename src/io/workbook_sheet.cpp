@@ -5,13 +5,11 @@
 #include <charconv>
 #include <chrono>
 #include <cmath>
-#include <cstdint>
 #include <utility>
 
 #include "base/shown.hpp"
 #include "base/strings.hpp"
 #include "io/number.hpp"
-#include "io/xml.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
 

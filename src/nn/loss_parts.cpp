@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <memory>
-#include <vector>
 
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"

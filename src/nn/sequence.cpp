@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <numeric>
-#include <utility>
 
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"

@@ -4,12 +4,9 @@
 #include <array>
 #include <atomic>
 #include <condition_variable>
-#include <cstdint>
 #include <cstdio>
 #include <map>
 #include <mutex>
-#include <string>
-#include <string_view>
 #include <thread>
 #include <tuple>
 

@@ -1,10 +1,6 @@
 #include "spiraltorch/tensor/exchange.hpp"
 
 #include <array>
-#include <cstddef>
-#include <memory>
-#include <optional>
-#include <utility>
 
 #include "runtime/sharing.hpp"
 #include "spiraltorch/base/error.hpp"

@@ -31,25 +31,11 @@ TableLoss::TableLoss(const dataset::EncodedTarget& target, const std::vector<dou
     return;
   }
   if (balanced) {  // balanced class weights do not change the mean weight
-    const auto present =
-        std::count_if(weights.begin(), weights.end(), [](auto w) { return w > 0; });
+    const auto present = std::ranges::count_if(weights, [](auto w) { return w > 0; });
     const double each = mean_weight_ * static_cast<double>(rows) / static_cast<double>(present);
     for (const double weight : weights) class_weights_.push_back(weight > 0 ? each / weight : 1.0);
   }
   inner_ = std::make_unique<nn::CrossEntropy>(class_weights_);
-}
-
-Tensor TableLoss::forward(const Tensor& prediction, const Tensor& target) const {
-  return inner_->forward(scaled(prediction), scaled(target));
-}
-
-nn::LossResult TableLoss::value_and_gradient(const Tensor& prediction, const Tensor& target) const {
-  return rescaled(inner_->value_and_gradient(scaled(prediction), scaled(target)), target, nullptr);
-}
-
-nn::LossResult TableLoss::weighted(const Tensor& prediction, const Tensor& target,
-                                   const Tensor& weight) const {
-  return rescaled(inner_->weighted(scaled(prediction), scaled(target), weight), target, &weight);
 }
 
 nn::LossResult TableLoss::rescaled(nn::LossResult result, const Tensor& target,

@@ -114,8 +114,6 @@ Compiler::Compiler(DeviceType type, Library library) : type_(type), library_(std
   if (list(known_.data()) != 0) known_.clear();
 }
 
-std::string Compiler::version() const { return text(major_, '.', minor_); }
-
 std::string Compiler::key() const {
   std::string out = text(type_ == DeviceType::hip ? "hipRTC " : "NVRTC ", version());
   for (const char* option : options_) out.append(" ").append(option);
@@ -125,8 +123,7 @@ std::string Compiler::key() const {
 // The target architecture's name; empty if the compiler is too new for the GPU.
 std::string Compiler::target(const std::string& arch) const {
   const int wanted = number_of(arch);
-  if (known_.empty() || std::find(known_.begin(), known_.end(), wanted) != known_.end())
-    return arch;
+  if (known_.empty() || std::ranges::find(known_, wanted) != known_.end()) return arch;
   int best = 0;
   for (const int known : known_) {
     if (known < wanted) best = std::max(best, known);

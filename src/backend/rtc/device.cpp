@@ -4,13 +4,9 @@
 #include <array>
 #include <cstring>
 #include <map>
-#include <optional>
-#include <span>
 
-#include "backend/gpu/device.hpp"
 #include "backend/gpu/shader_text.hpp"
 #include "backend/gpu/task.hpp"
-#include "backend/rtc/compiler.hpp"
 #include "backend/rtc/kernel_cache.hpp"
 #include "backend/rtc/native.hpp"
 #include "backend/rtc/prelude.hpp"
@@ -195,8 +191,6 @@ void* Device::stream() const noexcept {
   const StreamScope* scope = StreamScope::current(id_);
   return scope == nullptr ? nullptr : scope->stream();
 }
-
-void Device::wait(std::string_view op) { check(op, "wait", platform_.calls().wait(stream())); }
 
 // Work may still use what goes.
 void Device::shed(std::uint64_t most) {

@@ -6,7 +6,6 @@
 
 #include "base/per_process.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "system/process.hpp"
 
 namespace spiraltorch::rtc {
 namespace {
@@ -70,14 +69,6 @@ std::string words_of(const DriverFailure& failure) {
   const std::string& name = failure.status_name;
   return text(failure.call, ": ", name.empty() ? "error" : name, " (", failure.status.value_or(0),
               ')');
-}
-
-DriverFailure Platform::failure(std::string_view call, int code, DeviceId device) const {
-  return {std::string(name_of(call)), code, error_name(code), device};
-}
-
-std::string Platform::failed(std::string_view call, int code) const {
-  return words_of(failure(call, code, {}));
 }
 
 void Platform::load() {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "backend/rtc/calls.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/device.hpp"
 #include "spiraltorch/base/device_caps.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -18,12 +19,9 @@ namespace spiraltorch::rtc {
 
 /// CUDA or HIP on this machine: the driver, opened at run time. What the two do not have in common
 /// stands in one file each.
-class Platform {
+class Platform : NonCopyable {
  public:
-  Platform() = default;
   virtual ~Platform() = default;
-  Platform(const Platform&) = delete;
-  Platform& operator=(const Platform&) = delete;
 
   /// Opens the driver on first use, and caches it. Without one it returns null and the reason. A
   /// child that is forked afterwards cannot use the driver.
@@ -34,9 +32,13 @@ class Platform {
   /// The name of a function as the vendor has it, for messages.
   [[nodiscard]] virtual std::string_view name_of(std::string_view call) const noexcept = 0;
   /// Describes a failed call: its name, its error code and the device.
-  [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const;
+  [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const {
+    return {std::string(name_of(call)), code, error_name(code), device};
+  }
   /// The same as a message.
-  [[nodiscard]] std::string failed(std::string_view call, int code) const;
+  [[nodiscard]] std::string failed(std::string_view call, int code) const {
+    return words_of(failure(call, code, {}));
+  }
   [[nodiscard]] virtual DeviceCaps describe(int index) const = 0;
 
   /// The device's context: opened once, made the thread's for each use. 0 means success.
@@ -60,7 +62,7 @@ class Platform {
 };
 
 /// Makes a device's context current for its lifetime.
-class InContext {
+class InContext : NonCopyable {
  public:
   InContext(const Platform& platform, void* context) noexcept
       : platform_(platform), failed_(platform.enter(context, &former_)) {}
@@ -69,8 +71,6 @@ class InContext {
   }
   /// The driver's error code; 0 for success.
   [[nodiscard]] int failed() const noexcept { return failed_; }
-  InContext(const InContext&) = delete;
-  InContext& operator=(const InContext&) = delete;
 
  private:
   const Platform& platform_;

@@ -1,8 +1,6 @@
 #include "io/graph/rdf_graph.hpp"
 
 #include <algorithm>
-#include <string>
-#include <utility>
 
 #include "base/small_letters.hpp"
 
