@@ -74,7 +74,7 @@ POSITIONAL_TEXTS = {"name", "other", "shell", "text"}
 # Names of values in --help that stand for no file.
 VALUES = {"N", "X", "X,Y", "TEXT", "NAME", "NAME[,NAME]", "NODE", "COLUMN", "COLUMNS", "SECONDS"}
 VALUES |= {"CHAR", "CHARACTER", "CHILD,PARENT[,WEIGHT]", "[MODEL]", ""}
-VALUES |= {"ADDRESS", "BYTES", "URL[,URL]", "COLUMN[,COLUMN]", "KEY[,KEY]", "TAG"}
+VALUES |= {"ADDRESS", "BYTES", "URL[,URL]", "COLUMN[,COLUMN]", "KEY[,KEY]", "TAG", "IRI"}
 
 
 def file_arguments(command):
