@@ -235,6 +235,11 @@ def _reduce_semantic_index(self: _core.SemanticIndex) -> tuple[Any, ...]:
     return _from_file_bytes, ("SemanticIndex", "load", _file_bytes(self))
 
 
+def _copy_semantic_index(self: _core.SemanticIndex, memo: Any = None) -> _core.SemanticIndex:
+    """An index is immutable, and keeps its encoder's device in this way."""
+    return self
+
+
 def _make_table_model(content: bytes, parts: list[Any] | None = None) -> TableModel:
     """A model from the bytes of its file. `parts` has each module's mode and own parameters, which
     a copied optimiser shares; pickles of earlier releases lack it."""
@@ -329,7 +334,7 @@ def install() -> None:
     core.TableModel.__reduce__ = _reduce_table_model
     core.TableModel.__copy__ = _copy_table_model
     core.SemanticIndex.__reduce__ = _reduce_semantic_index
-    core.SemanticIndex.__copy__ = core.SemanticIndex.__deepcopy__ = lambda self, memo=None: self
+    core.SemanticIndex.__copy__ = core.SemanticIndex.__deepcopy__ = _copy_semantic_index
     core.NgramEncoder.__reduce__ = _reduce_by_state  # its base class refuses
     core.SentenceEncoder.__reduce__ = _reduce_by_state
     core.SoT3DPlan.__reduce__ = _reduce_plan

@@ -14,10 +14,7 @@ import numpy
 from numpy.typing import NDArray
 from typing_extensions import Self
 
-from spiraltorch._copies import (
-    <lambda> as __copy__,
-    <lambda> as __deepcopy__
-)
+from spiraltorch._copies import _copy_table_model as __copy__
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
 import spiraltorch.semantic
