@@ -1,6 +1,6 @@
 #include "hierarchy/node_lookup.hpp"
 
-#include <tuple>
+#include <queue>
 #include <unordered_set>
 
 #include "base/capitals.hpp"
@@ -56,10 +56,7 @@ std::string search_form(std::string_view name) {
   return out;
 }
 
-constexpr int kWordStart = 2, kInsideWord = 100;
-
-// Lower is better: the same text or its first words, then the start of any word, typos, and last
-// the inside of a word. -1 for no match.
+// See `kSameText`; -1 for no match.
 int match_rank(const std::string& wanted, const std::string& other) {
   constexpr std::size_t kSpare = 4;        // exceeds the letters that typos can add
   std::vector<std::string> starts{other};  // the suffixes that begin at a word
@@ -67,12 +64,24 @@ int match_rank(const std::string& wanted, const std::string& other) {
     starts.push_back(other.substr(i + 1, wanted.size() + kSpare));
   }
   std::vector<int> typos = name_unlikeness(wanted, starts);
-  if (typos[0] == 0 || typos[0] == 1) return typos[0];
+  if (typos[0] == kSameText || typos[0] == kFirstWords) return typos[0];
   if (std::ranges::any_of(starts, [&](auto& s) { return s.starts_with(wanted); }))
     return kWordStart;
   std::erase(typos, -1);
   if (!typos.empty()) return std::ranges::min(typos) + 1;
   return other.find(wanted) == std::string::npos ? -1 : kInsideWord;
+}
+
+WordIndex index_words(const Hierarchy& hierarchy, const NodeNames& names) {
+  std::vector<WordIndex::Entry> entries;
+  const auto add = [&](std::int32_t node, std::string_view name) {
+    check_interrupt();
+    entries.push_back({name.size(), node, search_form(name)});
+  };
+  for (std::int32_t node = 0; node < hierarchy.size(); ++node)
+    add(node, short_label(hierarchy, node));
+  for (const auto& [other, node] : names.synonyms()) add(node, names.others()[other]);
+  return WordIndex(std::move(entries));
 }
 
 }  // namespace
@@ -147,22 +156,31 @@ std::vector<std::string> Hierarchy::find(std::string_view text, std::int64_t k) 
   require(k >= 1, Errc::invalid_value, "find", "k must be at least 1");
   const std::string wanted = search_form(io::trimmed(text));
   if (wanted.empty() || !names_) return {};
-  std::vector<std::tuple<int, std::size_t, std::int32_t>> ranked;
-  if (contains(text)) ranked.emplace_back(0, 0, index(text));
-  const auto add = [&](std::int32_t node, std::string_view name) {
-    check_interrupt();
-    const int rank = match_rank(wanted, search_form(name));
-    if (rank >= 0) ranked.emplace_back(rank, name.size(), node);
-  };
-  for (std::int32_t node = 0; node < size(); ++node) add(node, short_label(*this, node));
-  for (const auto& [other, node] : names_->synonyms()) add(node, names_->others()[other]);
-  std::ranges::sort(ranked);
-  NodeIds best;
-  std::unordered_set<std::int32_t> seen;
-  for (const auto& [rank, length, node] : ranked) {
-    const bool is_typo = rank > kWordStart && rank < kInsideWord;
-    if (is_typo && std::get<0>(ranked[0]) == 0) continue;  // the text is spelt correctly
-    if (std::ssize(best) < k && seen.insert(node).second) best.push_back(node);
+  const WordIndex& words =
+      HierarchyCache::of(*this).words.get([this] { return index_words(*this, *names_); });
+  NodeIds best = contains(text) ? NodeIds{index(text)} : NodeIds();
+  std::unordered_set<std::int32_t> seen(best.begin(), best.end());
+  bool is_spelt_right = !best.empty();
+  for (const bool is_thorough : {false, true}) {  // the starts of words often suffice
+    if (std::ssize(best) == k) break;
+    WordIndex::Bounds bounds;
+    words.add_word_starts(wanted, is_thorough && !is_spelt_right, bounds);
+    if (is_thorough) words.add_substrings(wanted, bounds);
+    std::priority_queue queue(std::greater{}, std::move(bounds));
+    while (!queue.empty() && std::ssize(best) < k) {
+      check_interrupt();
+      const auto [bound, i] = queue.top();
+      while (!queue.empty() && queue.top() == std::pair(bound, i)) queue.pop();
+      const int rank = match_rank(wanted, words[i].text);
+      is_spelt_right |= rank == kSameText;
+      const bool is_typo = rank > kWordStart && rank < kInsideWord;
+      if (rank < 0 || (is_typo && is_spelt_right) || (rank > kWordStart && !is_thorough)) continue;
+      if (rank > bound) {
+        queue.emplace(rank, i);
+      } else if (seen.insert(words[i].node).second) {
+        best.push_back(words[i].node);
+      }
+    }
   }
   return names_at(*this, best);
 }

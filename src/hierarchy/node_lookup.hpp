@@ -10,6 +10,7 @@
 
 #include "hierarchy/name_table.hpp"
 #include "hierarchy/node_graph.hpp"
+#include "hierarchy/word_index.hpp"
 
 namespace spiraltorch {
 
@@ -58,6 +59,7 @@ struct LabelIndex {
 struct HierarchyCache {
   Lazy<NodeGraph> graph;
   Lazy<LabelIndex> labels;
+  Lazy<WordIndex> words;
 
   [[nodiscard]] static HierarchyCache& of(const Hierarchy& hierarchy) {
     static auto* const moved_from = new HierarchyCache;

@@ -7,6 +7,7 @@
 #include <numeric>
 
 #include "base/long_call.hpp"
+#include "semantic/candidates.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -20,6 +21,7 @@ namespace {
 constexpr float kNameNgrams = 0.2F;  // share of n-grams in the similarity of names
 constexpr float kAnchorName = 0.85F, kAnchorBonus = 0.4F, kTie = 0.01F;
 constexpr std::size_t kMostSimilar = 24, kInherited = 24, kExpanded = 4, kChildren = 12, kVoted = 8;
+const CandidateIndex::Counts kCompared{at(knob("MV", 32)), at(knob("MN", 16))};  // with a node, where both trees are large
 constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found by similarity alone
 constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
 constexpr int kRounds = 3;
@@ -36,12 +38,18 @@ float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b
 
 // The unit sum of a node's route and its subtree.
 Tensor surroundings(const TreeSpace& space) {
-  Tensor out = space.nodes.dense.clone();
-  const Rows rows(out), routes(space.routes);
-  for (std::int32_t v = space.tree.size() - 1; v > 0; --v)
-    add_scaled(rows[space.tree[v].parent], rows[v]);
-  normalize_rows(out);
-  for (std::int32_t v = 0; v < space.tree.size(); ++v) add_scaled(rows[v], routes[v]);
+  Tensor out = space.routes();
+  std::vector<std::vector<float>> sums;  // by depth: of the subtrees whose parent is yet to come
+  for (std::int32_t v = space.tree.size() - 1; v > 0; --v) {
+    const std::size_t depth = at(space.tree[v].depth);
+    sums.resize(std::max(sums.size(), depth + 1), std::vector<float>(at(out.cols())));
+    std::vector<float>& subtree = sums[depth];
+    add_scaled(subtree, Rows(space.nodes.dense)[v]);
+    add_scaled(sums[depth - 1], subtree);
+    normalize(subtree);
+    add_scaled(Rows(out)[v], subtree);
+    std::ranges::fill(subtree, 0.0F);
+  }
   normalize_rows(out);
   return out;
 }
@@ -59,11 +67,17 @@ class PairSimilarity {
         around_{surroundings(source), surroundings(target)},
         anchors_(at(source.tree.size())),
         partners_(at(target.tree.size()), {-1, 0}) {
-    const LongCall call("match", source.tree.size());
-    const std::int64_t block = block_rows(target.tree.size());
+    const bool is_exact = std::min(source.tree.size(), target.tree.size()) <= kMostExactNodes;
+    if (!is_exact) {
+      most_similar = CandidateIndex(target, {target.nodes.dense, around_[1]})
+                         .search({source.nodes.dense, around_[0]}, source.nodes.sparse, kCompared);
+    }
+    const LongCall call("compare nodes", source.tree.size());
+    const std::int64_t block = block_rows(is_exact ? target.tree.size() : 1);
     for (std::int64_t first = 1; first < source.tree.size(); first += block) {
       check_interrupt();
-      compare({first, std::min<std::int64_t>(first + block, source.tree.size())});
+      const Slice rows{first, std::min<std::int64_t>(first + block, source.tree.size())};
+      is_exact ? compare(rows) : compare_candidates(rows);
       LongCall::step(block);
     }
     for (std::int32_t v = 1; v < source.tree.size(); ++v) {
@@ -75,7 +89,7 @@ class PairSimilarity {
   }
 
   [[nodiscard]] float operator()(std::int32_t v, std::int32_t y) const {
-    return (of_names(v, y) + dot(Rows(around_[0])[v], Rows(around_[1])[y])) / 2 +
+    return (of_names(v, y) + of_surroundings(v, y)) / 2 +
            (anchors_[at(v)] == y ? kAnchorBonus : 0);
   }
 
@@ -85,6 +99,9 @@ class PairSimilarity {
  private:
   [[nodiscard]] float of_names(std::int32_t v, std::int32_t y) const {
     return name_similarity(source_.nodes, v, target_.nodes, y);
+  }
+  [[nodiscard]] float of_surroundings(std::int32_t v, std::int32_t y) const {
+    return dot(Rows(around_[0])[v], Rows(around_[1])[y]);
   }
 
   void compare(const Slice& rows) {
@@ -99,25 +116,56 @@ class PairSimilarity {
         target_.index.add_products(source_.nodes.sparse[at(first + i)],
                                    kNameNgrams / (1 - kNameNgrams), z);
         for (std::size_t y = 0; y < z.size(); ++y) {
-          const float name = (1 - kNameNgrams) * z[y];
-          z[y] = 0.75F * name + 0.25F * s[y];
-          s[y] = (name + s[y]) / 2;
+          std::tie(z[y], s[y]) = blended((1 - kNameNgrams) * z[y], s[y]);
         }
         z[0] = s[0] = -2;
         most_similar[at(first + i)] = best_positions(s, std::min(kMostSimilar, s.size() - 1));
-        const std::vector<std::int32_t> best = best_positions(z, 2);
-        anchors_[at(first + i)] = z[at(best[0])] - z[at(best[1])] > kTie ? best[0] : 0;
+        anchors_[at(first + i)] = std::max(clear_best(z), 0);
       }
     });
     parallel_for(names.cols(), 4096, [&](std::int64_t begin, std::int64_t end) {
       for (std::int32_t i = 0; i < names.rows(); ++i) {
         const std::span<float> z = for_anchors[i], s = similarity[i];
-        for (std::size_t y = at(begin); y < at(end); ++y) {
-          best_of_target[y] = std::max(best_of_target[y], s[y]);
-          if (z[y] > partners_[y].first) partners_[y] = {z[y], first + i};
+        for (std::size_t y = at(begin); y < at(end); ++y) offer(first + i, y, z[y], s[y]);
+      }
+    });
+  }
+
+  // The same for the candidates in `most_similar` alone.
+  void compare_candidates(const Slice& rows) {
+    const auto first = static_cast<std::int32_t>(*rows.start);
+    std::vector<std::array<std::vector<float>, 2>> scores(at(*rows.stop - first));
+    parallel_for(std::ssize(scores), 16, [&](std::int64_t begin, std::int64_t end) {
+      for (auto v = static_cast<std::int32_t>(first + begin); v < first + end; ++v) {
+        for (const std::int32_t y : most_similar[at(v)]) {
+          const auto [z, s] = blended(of_names(v, y), of_surroundings(v, y));
+          scores[at(v - first)][0].push_back(z);
+          scores[at(v - first)][1].push_back(s);
         }
       }
     });
+    for (std::int32_t v = first; const auto& [z, s] : scores) {
+      const std::vector<std::int32_t> nodes =
+          std::exchange(most_similar[at(v)], best_positions(s, kMostSimilar));
+      for (std::int32_t& i : most_similar[at(v)]) i = nodes[at(i)];
+      if (const std::int32_t i = clear_best(z); i >= 0) anchors_[at(v)] = nodes[at(i)];
+      for (std::size_t i = 0; i < nodes.size(); ++i) offer(v, at(nodes[i]), z[i], s[i]);
+      ++v;
+    }
+  }
+
+  // The score that finds anchors, and the similarity.
+  [[nodiscard]] static std::pair<float, float> blended(float names, float around) {
+    return {0.75F * names + 0.25F * around, (names + around) / 2};
+  }
+  // The position of the best of two or more scores, or -1 for a tie.
+  [[nodiscard]] static std::int32_t clear_best(std::span<const float> scores) {
+    const std::vector<std::int32_t> best = best_positions(scores, 2);
+    return scores[at(best[0])] - scores[at(best[1])] > kTie ? best[0] : -1;
+  }
+  void offer(std::int32_t v, std::size_t y, float for_anchors, float similarity) {
+    best_of_target[y] = std::max(best_of_target[y], similarity);
+    if (for_anchors > partners_[y].first) partners_[y] = {for_anchors, v};
   }
 
   const TreeSpace &source_, &target_;
@@ -136,10 +184,12 @@ class MatchModel {
         similarity_(source, target, confirmed),
         confirmed_(confirmed),
         states_(at(source_.size())) {
+    const LongCall call("match", std::int64_t{1 + 2 * kRounds} * (source_.size() - 1));
     states_[0] = {{.belief = 1}};
     for (std::int32_t v = 1; v < source_.size(); ++v) {
-      check_interrupt();
-      for (const std::int32_t y : candidates(v)) states_[at(v)].push_back(state(v, y));
+      const std::vector<std::int32_t> nodes = candidates(v);
+      states_[at(v)].reserve(nodes.size());
+      for (const std::int32_t y : nodes) states_[at(v)].push_back(state(v, y));
       if (confirmed_[at(v)] > 0) favour_confirmed(v);
       pass_down(v, false);
     }
@@ -162,7 +212,7 @@ class MatchModel {
  private:
   using Moves = std::array<double, 4>;
   struct State {
-    std::int32_t node = 0;
+    std::int32_t node = 0, parent = 0;
     float stay = 0, move = 0;  // the evidence for it after staying and after any other move
     double below = 1;          // the evidence from the source's subtree
     double belief = 0;
@@ -171,8 +221,8 @@ class MatchModel {
   // A target that is much more similar to another source node is taken.
   [[nodiscard]] State state(std::int32_t v, std::int32_t y) const {
     const float plain = similarity_(v, y), s = plain + lift_ * (1 - plain);
-    const float taken = (1 - lift_) * (similarity_.best_of_target[at(y)] - plain);
-    return {y, std::exp(12 * (s - 0.3F)),
+    const float taken = (1 - lift_) * std::max(similarity_.best_of_target[at(y)] - plain, 0.0F);
+    return {y, target_[y].parent, std::exp(12 * (s - 0.3F)),
             std::exp(std::max(22 * (s - 0.3F - 1.3F * taken), -25.0F))};
   }
 
@@ -221,20 +271,23 @@ class MatchModel {
     return nodes;
   }
 
-  // The weight of each move from x to a state, with the evidence below that.
-  [[nodiscard]] Moves moves(std::int32_t x, const State& to) const {
-    const std::int32_t above = target_[x].parent;
-    const double moved = to.move * to.below;
-    return {x == to.node ? shares_[0] * to.stay * to.below : 0,
-            target_[to.node].parent == x ? shares_[1] * moved / target_[x].children : 0,
-            target_.in_subtree(above, to.node) ? shares_[2] * moved / target_[above].size : 0,
-            shares_[3] * moved / target_.size()};
+  // A function that gives the weight of each move from x to a state, with the evidence below that.
+  [[nodiscard]] auto moves_from(std::int32_t x) const {
+    const std::int32_t above = target_[x].parent, size = target_[above].size;
+    const Moves each{shares_[0], shares_[1] / std::max(target_[x].children, 1), shares_[2] / size,
+                     shares_[3] / target_.size()};
+    return [=](const State& to) -> Moves {
+      const double moved = to.move * to.below;
+      return {to.node == x ? each[0] * to.stay * to.below : 0, to.parent == x ? each[1] * moved : 0,
+              at(to.node - above) < at(size) ? each[2] * moved : 0, each[3] * moved};
+    };
   }
 
   [[nodiscard]] double message(std::int32_t v, std::int32_t x) const {
+    const auto moves = moves_from(x);
     double sum = 1e-30;
     for (const State& to : states_[at(v)]) {
-      const Moves m = moves(x, to);
+      const Moves m = moves(to);
       sum += m[0] + m[1] + m[2] + m[3];
     }
     return sum;
@@ -243,6 +296,7 @@ class MatchModel {
   void pass_up() {
     for (std::int32_t v = source_.size() - 1; v > 0; --v) {
       check_interrupt();
+      LongCall::step();
       double largest = -HUGE_VAL;
       for (State& state : states_[at(v)]) {
         state.below = 0;
@@ -257,13 +311,16 @@ class MatchModel {
 
   // Before the first upward pass the parent's belief does not contain this node's message yet.
   void pass_down(std::int32_t v, bool after_up) {
+    check_interrupt();
+    LongCall::step();
     std::vector<State>& states = states_[at(v)];
     for (State& to : states) to.belief = 0;
     for (const State& from : states_[at(source_[v].parent)]) {
       if (from.belief < 1e-12) continue;
       const double weight = after_up ? from.belief / message(v, from.node) : from.belief;
+      const auto moves = moves_from(from.node);
       for (State& to : states) {
-        const Moves m = moves(from.node, to);
+        const Moves m = moves(to);
         for (std::size_t i = 0; i < m.size(); ++i) {
           to.belief += weight * m[i];
           used_[i] += weight * m[i];

@@ -19,12 +19,16 @@
 #include "spiraltorch/tensor/autograd.hpp"
 
 // The shipped rankers were trained on exactly these features: after a change, run
-// tools/train_ranker.py.
+// tools/train_ranker.py, and rename the rankers in saved indexes.
 namespace spiraltorch::semantic {
 namespace {
 
 constexpr float kExcluded = -9;
 constexpr float kNgramShare = 0.3F;  // in the rough score, beside the dense similarity
+
+const CandidateIndex::Counts kSeeds{at(knob("RV", 64)), at(knob("RN", 24))};
+const std::int32_t kSeenChildren = knob("KIDS", 16);  // of a candidate in a large tree
+const int kBack = knob("BACK", 0);
 
 constexpr std::int64_t kHiddenUnits = 64;
 constexpr std::int64_t kBatch = 64;
@@ -65,61 +69,66 @@ struct Channel {
     }
   }
   [[nodiscard]] double votes(std::int32_t begin, std::int32_t end) const {
-    return (votes_before[at(end)] - votes_before[at(begin)]) / votes_before.back();
+    return (votes_before[at(end)] - votes_before[at(begin)]) / (votes_before.back() + extra);
   }
+  double extra = 0;  // KNOB
 };
 
-// One query at a time, with memory that is reused.
+// One query at a time, with memory that is reused. In a large tree it sees only a part: similar
+// nodes, their ancestors, and the candidates' children. Then v is a position in that part.
 class CandidateFinder::Query {
  public:
   explicit Query(const CandidateFinder& finder)
-      : finder_(finder), tree_(finder.space_.tree), ngrams_(at(tree_.size())), rough_(ngrams_) {}
+      : finder_(finder), whole_(finder.space_.tree), tree_(finder.index_ ? part_ : whole_) {}
 
-  void start(const TextVectors& queries, std::int64_t row, std::int32_t hidden,
-             std::span<float> dense, std::span<const float> fit) {
+  void start(const TextVectors& queries, std::int64_t row, std::int32_t hidden) {
+    dense_ = Rows(queries.dense)[row];
     sparse_ = &queries.sparse[at(row)];
     words_ = queries.words[at(row)];
     hidden_ = hidden;
+  }
+
+  // From the products of the query with all nodes, and of its predicted route with all routes.
+  [[nodiscard]] Shortlists::Query shortlist_of_all(std::span<float> dense,
+                                                   std::span<const float> fit) {
     fit_ = fit;
-    std::ranges::fill(ngrams_, 0.0F);
+    ngrams_.assign(dense.size(), 0);
     finder_.space_.index.add_products(*sparse_, 1, ngrams_);
     channels_[0].at_node = dense;
     channels_[1].at_node = ngrams_;
     for (Channel& channel : channels_) {
-      std::fill_n(channel.at_node.begin() + hidden, hidden_size(), 0.0F);
+      std::fill_n(channel.at_node.begin() + hidden_, hidden_size(), 0.0F);
       channel.summarize(tree_);
     }
+    return shortlist();
   }
 
-  [[nodiscard]] Shortlists::Query shortlist() {
-    const auto& [dense, ngrams] = channels_;
-    Shortlists::Query out;
-    for (std::int32_t v = 0; v < tree_.size(); ++v) {
-      const std::size_t i = at(v);
-      const float name = dense.at_node[i] + kNgramShare * ngrams.at_node[i];
-      const float family =
-          dense.best_child[i] + kNgramShare * ngrams.best_child[i] + child_mean(dense, v);
-      rough_[i] = fit_[i] + name + (children(v) > 0 ? family : name);
-      if (name > out.twin_similarity && !tree_.in_subtree(v, hidden_)) {
-        out.twin = v;
-        out.twin_similarity = name;
-      }
+  // A hidden node's parent is a candidate only if the similar nodes lead to it.
+  [[nodiscard]] Shortlists::Query shortlist_around(std::vector<std::int32_t> nodes,
+                                                   std::span<const float> route) {
+    const Rows routes(finder_.routes_);
+    part_ = {};
+    look_at(nodes);
+    fits_.clear();
+    for (const Tree::Node& node : part_.nodes) fits_.push_back(dot(route, routes[node.id]));
+    fit_ = fits_;
+    Shortlists::Query out = shortlist();
+    for (const std::int32_t u : out.candidates) {
+      nodes.push_back(u);
+      std::ranges::remove_copy(finder_.some_children_[at(u)], std::back_inserter(nodes), hidden_);
     }
-    out.twin_similarity /= 1 + kNgramShare;
-    std::fill_n(rough_.begin() + hidden_, hidden_size(), kExcluded);
-    if (tree_[0].children == 1) rough_[0] = kExcluded;  // the only root stays the only one
-    out.candidates = best_positions(rough_, kCandidates);
-    std::erase_if(out.candidates, [&](std::int32_t v) { return rough_[at(v)] == kExcluded; });
-    out.parent = tree_[hidden_].parent;
-    out.parent_added = hidden_ > 0 && std::ranges::count(out.candidates, out.parent) == 0;
-    if (out.parent_added) out.candidates.back() = out.parent;
+    look_at(nodes);
+    fits_.resize(part_.nodes.size());
+    fit_ = fits_;
+    for (const std::int32_t u : out.candidates) fits_[at(place_of(u))] = dot(route, routes[u]);
     return out;
   }
 
-  void write_features(std::int32_t v, float* out) const {
+  void write_features(std::int32_t candidate, float* out) const {
+    const std::int32_t v = place_of(candidate);
     const auto put = [&out](auto... values) { ((*out++ = static_cast<float>(values)), ...); };
     const std::int32_t above = tree_[v].parent, end = v + tree_[v].size;
-    const int descendants = tree_[v].size - 1 - (tree_.in_subtree(v, hidden_) ? hidden_size() : 0);
+    const int descendants = whole_[candidate].size - 1 - (whole_.in_subtree(candidate, hidden_) ? hidden_size() : 0);
     for (const Channel& c : channels_) {
       double path = 0, child_votes = 0;
       for (std::int32_t u = v; u > 0; u = tree_[u].parent) path += c.at_node[at(u)];
@@ -127,6 +136,7 @@ class CandidateFinder::Query {
       for (const std::int32_t u : {v, above})
         put(c.at_node[at(u)], c.best_child[at(u)], child_mean(c, u));
       put(path / std::max(tree_[v].depth, 1),
+          finder_.index_ && &c == channels_.data() ? seen_subtree_mean(v) :
           (c.before[at(end)] - c.before[at(v + 1)]) / std::max(descendants, 1));
       for (const double votes : {c.votes(v, v + 1), child_votes, c.votes(v, end)}) {
         put(std::log(votes + 1e-4));
@@ -137,8 +147,8 @@ class CandidateFinder::Query {
         std::log1p(children(above)), static_cast<float>(tree_[v].depth) / finder_.mean_depth_,
         v == 0);
     const TextVectors& nodes = finder_.space_.nodes;
-    const Overlap shared = overlap(nodes.sparse[at(v)], *sparse_);
-    const Words& words = nodes.words[at(v)];
+    const Overlap shared = overlap(nodes.sparse[at(candidate)], *sparse_);
+    const Words& words = nodes.words[at(candidate)];
     put(shared.of_first, shared.of_second, words.last == words_.last,
         std::clamp(words_.count - words.count, -kMostWords, kMostWords));
     std::ranges::copy(sibling_features(v), out);
@@ -147,9 +157,91 @@ class CandidateFinder::Query {
  private:
   static constexpr std::int32_t kMostWords = 8;  // of a difference in length
 
-  [[nodiscard]] std::int32_t hidden_size() const { return hidden_ > 0 ? tree_[hidden_].size : 0; }
+  // A node's products with the query. `children` is the sum of the dense ones over all children.
+  struct Seen {
+    float dense, ngrams, children;
+  };
+
+  // Extends the part of the tree to these nodes, which include the former ones.
+  void look_at(const std::vector<std::int32_t>& positions) {
+    const Tree former = std::exchange(part_, whole_.part(positions));
+    const std::vector<Seen> known = std::exchange(seen_, {});
+    const TextVectors& nodes = finder_.space_.nodes;
+    const Rows rows(nodes.dense), sums(finder_.families_);
+    for (std::size_t next = 0; const Tree::Node& node : part_.nodes) {
+      const std::int32_t u = node.id;
+      if (next < former.nodes.size() && former.nodes[next].id == u) {
+        seen_.push_back(known[next++]);
+        continue;
+      }
+      seen_.push_back({dot(dense_, rows[u]), overlap(*sparse_, nodes.sparse[at(u)]).product,
+                       node.children > 0 ? dot(dense_, sums[u]) : 0});
+      if (is_hidden_below(u)) seen_.back().children -= dot(dense_, rows[hidden_]);
+    }
+    similarities_.resize(seen_.size());
+    ngrams_.resize(seen_.size());
+    std::ranges::transform(seen_, similarities_.begin(), &Seen::dense);
+    std::ranges::transform(seen_, ngrams_.begin(), &Seen::ngrams);
+    channels_[0].at_node = similarities_;
+    channels_[1].at_node = ngrams_;
+    for (Channel& channel : channels_) channel.summarize(part_);
+    std::ranges::transform(seen_, channels_[0].child_sum.begin(), &Seen::children);
+    if (kBack > 0) { channels_[0].extra = kBack * double(whole_.size()); channels_[1].extra = whole_.size(); }  // KNOB
+  }
+
+  [[nodiscard]] Shortlists::Query shortlist() {
+    const auto& [dense, ngrams] = channels_;
+    Shortlists::Query out;
+    rough_.resize(at(tree_.size()));
+    for (std::int32_t v = 0; v < tree_.size(); ++v) {
+      const std::size_t i = at(v);
+      const float name = dense.at_node[i] + kNgramShare * ngrams.at_node[i];
+      const float family =
+          dense.best_child[i] + kNgramShare * ngrams.best_child[i] + child_mean(dense, v);
+      rough_[i] = fit_[i] + name + (children(v) > 0 ? family : name);
+      if (name > out.twin_similarity && !whole_.in_subtree(position(v), hidden_)) {
+        out.twin = position(v);
+        out.twin_similarity = name;
+      }
+    }
+    out.twin_similarity /= 1 + kNgramShare;
+    if (!finder_.index_) std::fill_n(rough_.begin() + hidden_, hidden_size(), kExcluded);
+    if (tree_[0].children == 1) rough_[0] = kExcluded;  // the only root stays the only one
+    out.candidates = best_positions(rough_, kCandidates);
+    std::erase_if(out.candidates, [&](std::int32_t v) { return rough_[at(v)] == kExcluded; });
+    for (std::int32_t& v : out.candidates) v = position(v);
+    out.parent = whole_[hidden_].parent;
+    out.parent_added = hidden_ > 0 && std::ranges::count(out.candidates, out.parent) == 0;
+    if (out.parent_added && out.candidates.size() == kCandidates) out.candidates.pop_back();
+    if (out.parent_added) out.candidates.push_back(out.parent);
+    return out;
+  }
+
+  // From the tree that the query sees to the whole one, and back.
+  [[nodiscard]] std::int32_t position(std::int32_t v) const {
+    return finder_.index_ ? part_[v].id : v;
+  }
+  [[nodiscard]] std::int32_t place_of(std::int32_t u) const {
+    if (!finder_.index_) return u;
+    const auto found = std::ranges::lower_bound(part_.nodes, u, {}, &Tree::Node::id);
+    return static_cast<std::int32_t>(found - part_.nodes.begin());
+  }
+
+  [[nodiscard]] std::int32_t hidden_size() const { return hidden_ > 0 ? whole_[hidden_].size : 0; }
+  [[nodiscard]] bool is_hidden_below(std::int32_t u) const {
+    return hidden_ > 0 && whole_[hidden_].parent == u;
+  }
   [[nodiscard]] std::int32_t children(std::int32_t v) const {
-    return tree_[v].children - (hidden_ > 0 && tree_[hidden_].parent == v ? 1 : 0);
+    return tree_[v].children - (is_hidden_below(position(v)) ? 1 : 0);
+  }
+  // Estimates the mean dense similarity of the descendants from all children of the seen ones.
+  [[nodiscard]] double seen_subtree_mean(std::int32_t v) const {
+    double sum = 0, count = 0;
+    for (std::int32_t u = v; u < v + tree_[v].size; ++u) {
+      sum += channels_[0].child_sum[at(u)];
+      count += children(u);
+    }
+    return sum / std::max(count, 1.0);
   }
   [[nodiscard]] float child_mean(const Channel& channel, std::int32_t v) const {
     return channel.child_sum[at(v)] / static_cast<float>(std::max(children(v), 1));
@@ -157,7 +249,7 @@ class CandidateFinder::Query {
 
   // The cosine between the query and the sum of a node's children.
   [[nodiscard]] float family_cosine(std::int32_t v) const {
-    const std::span<const float> sum = Rows(finder_.families_)[v];
+    const std::span<const float> sum = Rows(finder_.families_)[position(v)];
     float squares = dot(sum, sum);
     if (children(v) < tree_[v].children) {
       const std::span<const float> own = Rows(finder_.space_.nodes.dense)[hidden_];
@@ -168,10 +260,11 @@ class CandidateFinder::Query {
 
   // How the query resembles the children that would be its siblings.
   [[nodiscard]] std::array<float, 5> sibling_features(std::int32_t v) const {
-    float same_last = 0, same_first = 0, lengths = 0, best = -1, second = -1, worst = 1;
+    float n = 0, same_last = 0, same_first = 0, lengths = 0, best = -1, second = -1, worst = 1;
     tree_.each_child(v, [&](std::int32_t child) {
-      if (child == hidden_) return;
-      const Words& words = finder_.space_.nodes.words[at(child)];
+      if (position(child) == hidden_) return;
+      ++n;
+      const Words& words = finder_.space_.nodes.words[at(position(child))];
       same_last += words.last == words_.last ? 1 : 0;
       same_first += words.first == words_.first ? 1 : 0;
       lengths += static_cast<float>(words.count);
@@ -180,7 +273,6 @@ class CandidateFinder::Query {
       best = std::max(best, s);
       worst = std::min(worst, s);
     });
-    const auto n = static_cast<float>(children(v));
     if (n == 0) return {};
     const float length_difference = std::abs(lengths / n - static_cast<float>(words_.count));
     return {same_last / (n + 1), same_first / (n + 1), n > 1 ? second : 0, worst,
@@ -188,16 +280,18 @@ class CandidateFinder::Query {
   }
 
   const CandidateFinder& finder_;
-  const Tree& tree_;
-  std::vector<float> ngrams_, rough_;
+  Tree part_;
+  const Tree &whole_, &tree_;  // the second is what the query sees
+  std::vector<Seen> seen_;
+  std::vector<float> similarities_, ngrams_, fits_, rough_;
   std::array<Channel, 2> channels_{};
-  std::span<const float> fit_{};
+  std::span<const float> dense_{}, fit_{};
   const SparseVector* sparse_ = nullptr;
   Words words_{};
   std::int32_t hidden_ = 0;  // 0: none
 };
 
-CandidateFinder::CandidateFinder(TreeSpace space) : space_(std::move(space)) {
+CandidateFinder::CandidateFinder(TreeSpace space) : space_(std::move(space)), routes_(space_.routes()) {
   const Tree& tree = space_.tree;
   const Tensor& vectors = space_.nodes.dense;
   families_ = Tensor::zeros(vectors.rows(), vectors.cols(), kOnHost);
@@ -207,7 +301,17 @@ CandidateFinder::CandidateFinder(TreeSpace space) : space_(std::move(space)) {
     mean_depth_ += static_cast<float>(tree[v].depth) / static_cast<float>(tree.size());
   }
   inverse_ = ridge_inverse(ops::matmul(vectors, vectors, true));
-  to_route_ = ops::matmul(inverse_, ops::matmul(families_, space_.routes, true));
+  to_route_ = ops::matmul(inverse_, ops::matmul(families_, routes_, true));
+  if (tree.size() <= kMostExactNodes) return;
+  index_.emplace(space_, std::vector{vectors});
+  some_children_.resize(at(tree.size()));
+  for (std::int32_t v = 0; v < tree.size(); ++v) {
+    std::int32_t count = 0;
+    tree.each_child(v, [&](std::int32_t child) {
+      if (count++ % (1 + (tree[v].children - 1) / kSeenChildren) == 0)
+        some_children_[at(v)].push_back(child);
+    });
+  }
 }
 
 float CandidateFinder::family_similarity(std::int32_t v) const {
@@ -221,27 +325,30 @@ float CandidateFinder::family_similarity(std::int32_t v) const {
 }
 
 Shortlists CandidateFinder::shortlists(const TextVectors& queries,
-                                       std::span<const std::int32_t> hidden) const {
+                                       std::span<const std::int32_t> hidden, std::span<const std::vector<std::int32_t>> similar) const {
   Tensor predicted = ops::matmul(queries.dense, to_route_);
   if (!hidden.empty()) {  // leave each node out of the regression
     const Tensor solved = ops::matmul(queries.dense, inverse_);
-    const Rows to(predicted), leverage(solved), nodes(space_.nodes.dense), routes(space_.routes);
+    const Rows to(predicted), leverage(solved), nodes(space_.nodes.dense), routes(routes_);
     for (std::int64_t i = 0; i < queries.size(); ++i) {
       const std::int32_t v = hidden[at(i)];
       add_scaled(to[i], routes[space_.tree[v].parent], -dot(leverage[i], nodes[v]));
     }
   }
   normalize_rows(predicted);
-  const Tensor similarities = ops::matmul(queries.dense, space_.nodes.dense, false, true);
-  const Tensor fits = ops::matmul(predicted, space_.routes, false, true);
+  Tensor similarities, fits;
+  if (!index_) {
+    similarities = ops::matmul(queries.dense, space_.nodes.dense, false, true);
+    fits = ops::matmul(predicted, routes_, false, true);
+  }
   Shortlists out{std::vector<Shortlists::Query>(at(queries.size())),
                  Tensor::zeros(queries.size(), kCandidates * kFeatures, kOnHost)};
-  const Rows dense(similarities), fit(fits), features(out.features);
+  const Rows features(out.features);
   parallel_for(queries.size(), 4, [&](std::int64_t begin, std::int64_t end) {
     Query query(*this);
     for (std::int64_t i = begin; i < end; ++i) {
-      query.start(queries, i, hidden.empty() ? 0 : hidden[at(i)], dense[i], fit[i]);
-      out.queries[at(i)] = query.shortlist();
+      query.start(queries, i, hidden.empty() ? 0 : hidden[at(i)]);
+      out.queries[at(i)] = index_ ? query.shortlist_around(similar[at(i)], Rows(predicted)[i]) : query.shortlist_of_all(Rows(similarities)[i], Rows(fits)[i]);
       float* next = features[i].data();
       for (const std::int32_t v : out.queries[at(i)].candidates) {
         query.write_features(v, std::exchange(next, next + kFeatures));
@@ -253,14 +360,16 @@ Shortlists CandidateFinder::shortlists(const TextVectors& queries,
 
 void CandidateFinder::each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
                                  const std::function<void(const Shortlists&)>& take) const {
+  const auto similar = index_ ? index_->search({queries.dense}, queries.sparse, kSeeds, hidden)
+ : std::vector<std::vector<std::int32_t>>(at(queries.size()));
   const LongCall call("rank parents", queries.size());
-  const std::int64_t block = block_rows(space_.tree.size());
+  const std::int64_t block = block_rows(index_ ? 1 : space_.tree.size());
   for (std::int64_t first = 0; first < queries.size(); first += block) {
     check_interrupt();
     std::vector<std::int32_t> rows(at(std::min(block, queries.size() - first)));
     std::iota(rows.begin(), rows.end(), static_cast<std::int32_t>(first));
     take(shortlists(queries.select(rows),
-                    hidden.empty() ? hidden : hidden.subspan(at(first), rows.size())));
+                    hidden.empty() ? hidden : hidden.subspan(at(first), rows.size()), std::span(similar).subspan(at(first))));
     LongCall::step(std::ssize(rows));
   }
 }
@@ -295,6 +404,21 @@ std::string Ranker::json() const {
   Json out = Json::array({mean_.data(), scale_.data()});
   for (const Tensor& weight : weights_) out.push_back(weight.data());
   return out.dump();
+}
+
+std::vector<float> Ranker::parameters() const {
+  std::vector<float> out;
+  for (const Tensor& weight : weights_) std::ranges::copy(weight.span(), std::back_inserter(out));
+  return out;
+}
+
+Ranker Ranker::with_parameters(std::span<const float> values) const {
+  Ranker out = *this;
+  for (Tensor& weight : out.weights_) {
+    weight = Tensor(weight.rows(), weight.cols(), values.first(weight.span().size()), kOnHost);
+    values = values.subspan(weight.span().size());
+  }
+  return out;
 }
 
 Ranker Ranker::trained(const RankerExamples& examples) {

@@ -5,11 +5,12 @@
 #include <array>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "semantic/tree_space.hpp"
+#include "semantic/candidates.hpp"
 
 namespace spiraltorch::semantic {
 
@@ -34,7 +35,10 @@ struct Shortlists {
 class CandidateFinder {
  public:
   explicit CandidateFinder(TreeSpace space);
+  CandidateFinder(const CandidateFinder&) = delete;
+  CandidateFinder& operator=(const CandidateFinder&) = delete;
   [[nodiscard]] const TreeSpace& space() const noexcept { return space_; }
+  [[nodiscard]] const Tensor& routes() const noexcept { return routes_; }
 
   /// Calls `take` for each block of queries, in order. If `hidden` is not empty, query i stands
   /// for the node at hidden[i], whose subtree is left out.
@@ -46,8 +50,12 @@ class CandidateFinder {
  private:
   class Query;
   [[nodiscard]] Shortlists shortlists(const TextVectors& queries,
-                                      std::span<const std::int32_t> hidden) const;
+                                      std::span<const std::int32_t> hidden,
+                                      std::span<const std::vector<std::int32_t>> similar) const;
   TreeSpace space_;
+  Tensor routes_;
+  std::optional<CandidateIndex> index_;  // of a large tree, with a sample of each node's children
+  std::vector<std::vector<std::int32_t>> some_children_;
   Tensor inverse_, to_route_;  // ridge regression from a node's vector to its parent's route
   Tensor families_;            // the sum of each node's children
   float mean_depth_ = 0;
@@ -74,6 +82,9 @@ class Ranker {
   /// (queries, kCandidates) log-probabilities.
   [[nodiscard]] Tensor log_probabilities(const Shortlists& shortlists) const;
   [[nodiscard]] std::string json() const;
+  /// The weights that `refined` changes, and a copy that has as many others in their place.
+  [[nodiscard]] std::vector<float> parameters() const;
+  [[nodiscard]] Ranker with_parameters(std::span<const float> values) const;
 
  private:
   [[nodiscard]] Tensor scores(const Tensor& features, std::span<const std::int32_t> sizes) const;

@@ -121,9 +121,11 @@ std::vector<std::int32_t> move_leaves(const semantic::Tree& tree, std::vector<st
 }
 
 // A SemanticIndex as safetensors: the packed hierarchy, "texts" (JSON as U8: the nodes' names, and
-// the texts with their nodes) and, with an encoder, "vectors" (F32, one row per text).
+// the texts with their nodes) and, with an encoder, "vectors" (F32, one row per text). The refined
+// rankers (F32) are optional.
 
 constexpr const char* kIndexFormat = "spiraltorch.semantic/1";
+constexpr std::array kStoredRankers{"ranker", "ranker_with_definitions"};
 
 void check_texts(const semantic::NodeTexts& texts, std::int64_t nodes) {
   bool fit = texts.texts.size() == texts.nodes.size() && std::ssize(texts.nodes) >= nodes;
@@ -282,9 +284,11 @@ struct SemanticIndex::State {
          all.words) {  // to the ranker, a long name is a sign of a deep node
       if (words.count > most_words + 1) words.count = usual_words;
     }
-    const auto& by =
-        (defined ? defined_ranker : ranker).get([&] { return refined_on(leaves(0), defined); });
-    return rank_parents(by, all, {}, defined);
+    return rank_parents(ranker(defined), all, {}, defined);
+  }
+
+  [[nodiscard]] const semantic::Ranker& ranker(bool defined) const {
+    return rankers[defined ? 1 : 0].get([&] { return refined_on(leaves(0), defined); });
   }
 
   /// Audits all nodes, most suspect first, using their synonyms and definitions too.
@@ -296,6 +300,7 @@ struct SemanticIndex::State {
         tree[0].children == 1 ? 2 : 1;  // a sole root has no alternative
     std::vector<std::int32_t> nodes(at(tree.size() - first_node));
     std::iota(nodes.begin(), nodes.end(), first_node);
+    if (semantic::knob("SOME", 0)) std::erase_if(nodes, [&](auto v) { return hierarchy.nodes()[at(tree[v].id)].back() != '!'; });  // KNOB
     const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
     const NodeGraph& graph = acyclic_graph_of("audit", hierarchy);
     std::vector<Audited> out;
@@ -347,7 +352,8 @@ struct SemanticIndex::State {
   TextVectors vectors;  ///< of `texts`
   mutable Lazy<semantic::SparseIndex> text_index;
   mutable Lazy<semantic::CandidateFinder> candidate_finder, defined_finder;
-  mutable Lazy<semantic::Ranker> ranker, defined_ranker;  ///< refined on this hierarchy
+  /// Refined on this hierarchy, without and with definitions.
+  mutable std::array<Lazy<semantic::Ranker>, 2> rankers;
 };
 
 SemanticIndex::SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder) {
@@ -406,7 +412,7 @@ HierarchyAudit SemanticIndex::audit(std::int64_t k) const {
   const State& s = *state_;
   check_count("audit", "k", k, 1);
   const semantic::Tree& tree = s.finder().space().tree;
-  const semantic::Rows routes(s.finder().space().routes);
+  const semantic::Rows routes(s.finder().routes());
   const auto name = [&](std::int32_t v) { return s.name_of(tree[v].id); };
   HierarchyAudit out;
   std::set<std::pair<std::int32_t, std::int32_t>> listed;
@@ -469,8 +475,9 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
   for (const State* s : {state_.get(), other.state_.get()}) {
     for (const std::string& one : s->texts.texts) weights.count(one);
   }
-  const auto side_of = [&weights](const State& s) {
-    semantic::TextVectors vectors(s.texts.texts, s.encoder ? s.vectors.dense : Tensor(), weights);
+  const auto side_of = [&](const State& s) {
+    semantic::TextVectors vectors(s.texts.texts, s.vectors.dense, weights);
+    if (options.equivalent) vectors.fill_dense();
     semantic::TreeSpace space(semantic::Tree(semantic::first_parents(s.hierarchy)), s.texts,
                               vectors);
     return semantic::MatchSide{s.texts, s.names, std::move(vectors), std::move(space)};
@@ -615,6 +622,11 @@ void SemanticIndex::save(const std::string& path) const {
     entries.push_back(entry_of("vectors", dense.span(), dense.cols()));
     semantic::record_encoder(*s.encoder, metadata);
   }
+  std::array<std::vector<float>, 2> rankers;
+  for (std::size_t i = 0; i < (s.names < s.vectors.size() ? 2U : 1U); ++i) {
+    rankers[i] = s.ranker(i == 1).parameters();
+    entries.push_back(entry_of(kStoredRankers[i], rankers[i]));
+  }
   write_safetensors("save", path, std::move(entries), metadata);
 }
 
@@ -641,8 +653,16 @@ SemanticIndex SemanticIndex::load(const std::string& path, std::optional<Sentenc
     if (encoder) {
       vectors = stored_vectors(stored, std::ssize(texts.texts), encoder->dim().value_or(0));
     }
-    return SemanticIndex(std::make_shared<const State>(std::move(hierarchy), std::move(encoder),
-                                                       std::move(texts), vectors));
+    const auto shipped = semantic::Ranker::pretrained(encoder.has_value());
+    const auto state = std::make_shared<const State>(std::move(hierarchy), std::move(encoder),
+                                                     std::move(texts), vectors);
+    for (std::size_t i = 0; i < kStoredRankers.size(); ++i) {
+      if (find_entry(file, kStoredRankers[i]) == nullptr) continue;
+      std::vector<float> values;
+      stored.copy(kStoredRankers[i], shipped.parameters().size(), values);
+      (void)state->rankers[i].get([&] { return shipped.with_parameters(values); });
+    }
+    return SemanticIndex(state);
   } catch (const JsonError& error) {
     stored.refuse(error.what());
   }

@@ -36,15 +36,16 @@ TextVectors by_position(const Tree& tree, const TextVectors& by_id) {
 TextVectors combined(const TextVectors& vectors, const std::vector<std::int32_t>& nodes,
                      std::int64_t count, FurtherWeights weights) {
   TextVectors out = vectors.select(std::span(nodes).first(at(count)));
-  const Rows from(vectors.dense), to(out.dense);
+  const Rows to(out.dense);
   std::vector<std::vector<std::int32_t>> further(at(count));
   for (auto row = static_cast<std::int32_t>(count); row < vectors.size(); ++row)
     further[at(nodes[at(row)])].push_back(row);
   for (std::int32_t id = 0; id < count; ++id) {
     const std::vector<std::int32_t>& rows = further[at(id)];
     if (rows.empty()) continue;
-    for (const std::int32_t row : rows) {
-      add_scaled(to[id], from[row], weights.dense / static_cast<float>(rows.size()));
+    const Tensor from = vectors.select(rows).dense;
+    for (std::int64_t i = 0; i < from.rows(); ++i) {
+      add_scaled(to[id], Rows(from)[i], weights.dense / static_cast<float>(rows.size()));
     }
     normalize(to[id]);
     if (weights.sparse > 0) out.sparse[at(id)] = sparse_sum(vectors, id, rows, weights.sparse);
@@ -79,15 +80,37 @@ Tree::Tree(const std::vector<std::int32_t>& parents) : position(parents.size()) 
   for (std::size_t v = nodes.size(); --v > 0;) nodes[at(nodes[v].parent)].size += nodes[v].size;
 }
 
+Tree Tree::part(std::vector<std::int32_t> positions) const {
+  std::ranges::sort(positions);
+  Tree out;
+  out.nodes.push_back({.id = 0, .children = nodes[0].children});
+  std::vector<std::int32_t> path;
+  for (std::int32_t last = 0; const std::int32_t v : positions) {
+    while (!in_subtree(out[last].id, v)) last = out[last].parent;
+    for (std::int32_t u = v; u != out[last].id; u = (*this)[u].parent) path.push_back(u);
+    for (; !path.empty(); path.pop_back()) {
+      const Node& node = (*this)[path.back()];
+      out.nodes.push_back({path.back(), last, 1, node.children, node.depth});
+      last = static_cast<std::int32_t>(out.nodes.size() - 1);
+    }
+  }
+  for (std::size_t v = out.nodes.size(); --v > 0;)
+    out.nodes[at(out.nodes[v].parent)].size += out.nodes[v].size;
+  return out;
+}
+
 TreeSpace::TreeSpace(Tree given, const NodeTexts& texts, const TextVectors& vectors,
                      FurtherWeights weights)
     : tree(std::move(given)),
       nodes(by_position(tree, combined(vectors, texts.nodes, tree.size() - 1, weights))),
-      index(nodes.sparse),
-      routes(nodes.dense.clone()) {
-  const Rows rows(routes);
+      index(nodes.sparse) {}
+
+Tensor TreeSpace::routes() const {
+  Tensor out = nodes.dense.clone();
+  const Rows rows(out);
   for (std::int32_t v = 1; v < tree.size(); ++v) add_scaled(rows[v], rows[tree[v].parent]);
-  normalize_rows(routes);
+  normalize_rows(out);
+  return out;
 }
 
 }  // namespace spiraltorch::semantic

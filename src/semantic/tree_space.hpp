@@ -10,6 +10,7 @@
 #include "semantic/vectors.hpp"
 
 namespace spiraltorch::semantic {
+inline int knob(const char* n, int d) { const char* s = std::getenv(n); return s ? std::atoi(s) : d; }  // KNOB
 
 /// The first parent of each node, or -1.
 [[nodiscard]] std::vector<std::int32_t> first_parents(const Hierarchy& hierarchy);
@@ -24,6 +25,10 @@ struct Tree {
     std::int32_t depth = 0;
   };
   explicit Tree(const std::vector<std::int32_t>& parents);
+  Tree() = default;
+  /// These nodes and their ancestors as a tree, without `position`. A node's `id` is its position
+  /// in this tree, and `children` also counts those that are left out.
+  [[nodiscard]] Tree part(std::vector<std::int32_t> positions) const;
 
   [[nodiscard]] const Node& operator[](std::int64_t v) const { return nodes[at(v)]; }
   [[nodiscard]] std::int32_t size() const { return nodes[0].size; }
@@ -55,11 +60,12 @@ struct TreeSpace {
   /// `vectors` are those of `texts`.
   TreeSpace(Tree tree, const NodeTexts& texts, const TextVectors& vectors,
             FurtherWeights weights = {});
+  /// The normalised sum of the vectors on the path to each node.
+  [[nodiscard]] Tensor routes() const;
 
   Tree tree;
   TextVectors nodes;  ///< each node's name, combined with its synonyms and definitions
   SparseIndex index;  ///< of `nodes`
-  Tensor routes;      ///< the normalised sum of the vectors on the path to each node
 };
 
 }  // namespace spiraltorch::semantic

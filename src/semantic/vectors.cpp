@@ -7,6 +7,7 @@
 
 #include "base/capitals.hpp"
 #include "base/index.hpp"
+#include "base/per_thread.hpp"
 #include "base/unicode_nfc.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -18,6 +19,7 @@ namespace spiraltorch::semantic {
 namespace {
 
 constexpr std::int64_t kHashedDim = 384;
+const std::size_t kMostPostings = at(knob("POST", 2000));  // that `rare_products` reads
 constexpr std::size_t kLanes = 16;  // loops of a fixed length are vectorised
 
 std::uint64_t hash_letters(std::u32string_view letters) {
@@ -39,6 +41,7 @@ SparseVector count_ngrams(std::string_view text) {
   }
   std::ranges::sort(hashes);
   SparseVector out;
+  out.reserve(hashes.size());
   for (const std::uint32_t hash : hashes) {
     if (out.empty() || out.back().first != hash) out.emplace_back(hash, 0.0F);
     ++out.back().second;
@@ -163,7 +166,7 @@ SparseVector NgramWeights::vector(std::string_view text) const {
   return out;
 }
 
-SparseIndex::SparseIndex(const std::vector<SparseVector>& vectors) {
+SparseIndex::SparseIndex(const std::vector<SparseVector>& vectors) : size_(vectors.size()) {
   for (std::int32_t i = 0; i < std::ssize(vectors); ++i) {
     for (const auto& [hash, weight] : vectors[at(i)]) postings_[hash].emplace_back(i, weight);
   }
@@ -178,6 +181,29 @@ void SparseIndex::add_products(const SparseVector& query, float factor,
   }
 }
 
+SparseIndex::Postings SparseIndex::rare_products(const SparseVector& query) const {
+  std::vector<std::pair<const Postings*, float>> lists;
+  for (const auto& [hash, weight] : query) {
+    const auto found = postings_.find(hash);
+    if (found != postings_.end()) lists.emplace_back(&found->second, weight);
+  }
+  std::ranges::stable_sort(lists, {}, [](const auto& list) { return list.first->size(); });
+  Postings out;
+  out.reserve(kMostPostings);  // so that no exception leaves `sums` changed
+  auto& sums = per_thread<std::vector<float>, SparseIndex>();  // zero between calls
+  sums.resize(std::max(sums.size(), size_));
+  for (std::size_t left = kMostPostings; const auto& [list, weight] : lists) {
+    const auto some = std::span(*list).first(std::min(left, list->size()));
+    left -= some.size();
+    for (const auto& [row, other] : some) {
+      if (sums[at(row)] == 0) out.emplace_back(row, 0.0F);
+      sums[at(row)] += weight * other;
+    }
+  }
+  for (auto& [row, product] : out) product = std::exchange(sums[at(row)], 0.0F);
+  return out;
+}
+
 Words words_of(std::string_view text) {
   const std::vector<std::u32string> words = split_words(text);
   if (words.empty()) return {};
@@ -190,15 +216,22 @@ Words words_of(std::string_view text) {
 
 TextVectors::TextVectors(std::span<const std::string> texts, const Tensor& encoded,
                          const NgramWeights& weights)
-    : dense(encoded.defined() ? encoded : Tensor::zeros(std::ssize(texts), kHashedDim, kOnHost)),
-      sparse(texts.size()),
-      words(texts.size()) {
-  const Rows rows(dense);
+    : dense(encoded), sparse(texts.size()), words(texts.size()) {
   parallel_for(size(), 256, [&](std::int64_t begin, std::int64_t end) {
     for (std::int64_t i = begin; i < end; ++i) {
       sparse[at(i)] = weights.vector(texts[at(i)]);
       words[at(i)] = words_of(texts[at(i)]);
-      if (encoded.defined()) continue;
+    }
+  });
+}
+
+void TextVectors::fill_dense() {
+  if (dense.defined()) return;
+  dense = Tensor::empty(size(), kHashedDim);
+  const Rows rows(dense);
+  parallel_for(size(), 256, [&](std::int64_t begin, std::int64_t end) {
+    for (std::int64_t i = begin; i < end; ++i) {
+      std::ranges::fill(rows[i], 0.0F);
       for (const auto& [hash, weight] : sparse[at(i)]) {  // Weinberger et al. 2009
         rows[i][(hash >> 1) % kHashedDim] += (hash & 1U) != 0 ? weight : -weight;
       }
@@ -209,13 +242,13 @@ TextVectors::TextVectors(std::span<const std::string> texts, const Tensor& encod
 
 TextVectors TextVectors::select(std::span<const std::int32_t> rows) const {
   TextVectors out;
-  out.dense = Tensor::empty(std::ssize(rows), dense.cols());
-  const Rows from(dense), to(out.dense);
+  if (dense.defined()) out.dense = Tensor::empty(std::ssize(rows), dense.cols());
   for (const std::int32_t row : rows) {
-    std::ranges::copy(from[row], to[out.size()].begin());
+    if (dense.defined()) std::ranges::copy(Rows(dense)[row], Rows(out.dense)[out.size()].begin());
     out.sparse.push_back(sparse[at(row)]);
     out.words.push_back(words[at(row)]);
   }
+  out.fill_dense();
   return out;
 }
 

@@ -72,9 +72,14 @@ class SparseIndex {
   explicit SparseIndex(const std::vector<SparseVector>& vectors);
   /// Adds factor · (query · vector i) to out[i].
   void add_products(const SparseVector& query, float factor, std::span<float> out) const;
+  /// Numbers of vectors, each with a weight.
+  using Postings = std::vector<std::pair<std::int32_t, float>>;
+  /// The products over the query's rarest n-grams alone, in a time that is bounded.
+  [[nodiscard]] Postings rare_products(const SparseVector& query) const;
 
  private:
-  std::unordered_map<std::uint32_t, std::vector<std::pair<std::int32_t, float>>> postings_;
+  std::unordered_map<std::uint32_t, Postings> postings_;
+  std::size_t size_;
 };
 
 /// The first and last word of a name, without a plural s, and the number of its words.
@@ -86,10 +91,13 @@ struct Words {
 
 /// One row for each text.
 struct TextVectors {
-  /// `encoded` is undefined without an encoder: the hashed n-grams then take its place.
+  /// `encoded` is undefined without an encoder, and so is `dense` until `fill_dense`.
   TextVectors(std::span<const std::string> texts, const Tensor& encoded,
               const NgramWeights& weights);
   TextVectors() = default;
+  /// Without an encoder, sets `dense` to the hashed n-grams.
+  void fill_dense();
+  /// The result always has `dense`.
   [[nodiscard]] TextVectors select(std::span<const std::int32_t> rows) const;
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(sparse); }
 

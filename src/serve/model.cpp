@@ -204,6 +204,7 @@ std::shared_ptr<const Taxonomy> ModelFiles::load_taxonomy(
   out->stamp = stamp;
   out->title = name.substr(0, name.find('.', 1));
   out->page = page_of(*out);
+  if (index) out->index(IndexUse::parents);
   return out;
 }
 

@@ -28,7 +28,7 @@ class Taxonomy {
       : hierarchy(std::move(nodes)), encoder_(std::move(encoder)), index_(std::move(saved)) {}
 
   /// Null if the names have no letters. Preparing it takes seconds for a large hierarchy, so the
-  /// first request of each use does that while others wait.
+  /// first request of each use does that while others wait. A saved index is prepared as it loads.
   const SemanticIndex* index(IndexUse use) const;
   [[nodiscard]] IndexUse prepared() const { return prepared_; }
   /// The nodes that have this id, label, synonym or path; else those with this label in any case.

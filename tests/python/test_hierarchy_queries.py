@@ -1,5 +1,6 @@
 """Exact queries, similarity and the naming of nodes, against NetworkX and the formulas."""
 
+import functools
 import itertools
 import math
 import pickle
@@ -256,6 +257,52 @@ def test_results_are_ids_that_show_their_labels(shop):
 )
 def test_find_tolerates_case_and_typos(shop, text, found):
     assert shop.find(text) == found
+
+
+@functools.cache
+def typos(a, b):
+    """The optimal string alignment distance."""
+    if not a or not b:
+        return len(a + b)
+    ways = [typos(a[1:], b) + 1, typos(a, b[1:]) + 1, typos(a[1:], b[1:]) + (a[0] != b[0])]
+    return min([*ways, typos(a[2:], b[2:]) + 1] if a[:2] == b[1::-1] else ways)
+
+
+def rank_in_find(text, name):
+    """Of a name that has only letters and single spaces; None if it does not match."""
+    if (name + " ").startswith(text + " "):
+        return 0 if name == text else 1
+    if " " + text in " " + name:
+        return 2
+    words, allowed = name.split(), sum(len(text) >= length for length in (3, 6, 12))
+    ranks = [
+        2 * count + 1 + (end < len(words))
+        for first, end in itertools.combinations(range(len(words) + 1), 2)
+        if (count := typos(text, " ".join(words[first:end]))) <= allowed
+    ]
+    return min(ranks, default=100 if text in name else None)
+
+
+@pytest.mark.parametrize("count, letters, most_words", [(120, (1, 5), 4), (3, (30, 40), 2)])
+def test_find_equals_a_ranking_of_all_names(count, letters, most_words):
+    r = random.Random(0)
+    words = ["".join(r.choices("abc", k=r.randint(*letters))) for _ in range(count)]
+    names = {" ".join(r.choices(words, k=r.randint(1, most_words))) for _ in range(count + 9)}
+    h = Hierarchy.from_edges([(name, "zzzz") for name in sorted(names)])
+    for _ in range(60):
+        name = r.choice(h.nodes)
+        text = list(name[r.choice([0, 0, 1]) :])
+        for _ in range(r.randrange(3)):
+            i = r.randrange(len(text) + 1)
+            text[i : i + 2] = r.choice([text[i : i + 2][::-1], ["b"], ["c", *text[i : i + 2]]])
+        text = "".join(text).strip() or "a"
+        ranks = {node: rank_in_find(text, node) for node in h.nodes}
+        if 0 in ranks.values():
+            ranks = {node: rank for node, rank in ranks.items() if rank in (0, 1, 2, 100)}
+        found = [node for node, rank in ranks.items() if rank is not None]
+        found.sort(key=lambda node: (ranks[node], len(node)))
+        assert (h.find(text, 3), h.find(text, 999)) == (found[:3], found), text
+    typos.cache_clear()
 
 
 def test_synonyms_are_found_even_if_two_nodes_share_them(tmp_path):

@@ -377,6 +377,19 @@ def test_the_first_format_opens(root, shop):
     assert names(stored.search("couch", 1)) == ["Sofas"]
 
 
+def test_the_stored_rankers_are_used(root, tmp_path):
+    path = root / "tests" / "compat" / "semantic" / "with-rankers.safetensors"
+    stored, tensors = SemanticIndex.load(path), load_file(path)
+    for definition, ranker in ((None, "ranker"), ("a drink", "ranker_with_definitions")):
+        assert names(stored.suggest_parents("white tea", 1, definitions=definition)) == ["tea"]
+        changed = tensors | {ranker: tensors[ranker] * 0}  # all candidates are then equally likely
+        save_file(changed, tmp_path / "i", {"format": "spiraltorch.semantic/1"})
+        found = SemanticIndex.load(tmp_path / "i").suggest_parents(
+            "white tea", 64, definitions=definition
+        )
+        assert [score for _, score in found] == pytest.approx([1 / len(found)] * len(found))
+
+
 def test_damaged_files_are_refused(tmp_path, shop):
     path = tmp_path / "i.safetensors"
     shop.save(path)
@@ -387,6 +400,8 @@ def test_damaged_files_are_refused(tmp_path, shop):
     for change in (
         {"vectors": tensors["vectors"][1:]},
         {"vectors": tensors["vectors"] * np.nan},
+        {"ranker": tensors["ranker"][1:]},
+        {"ranker": tensors["ranker"] * np.nan},
         {"texts": np.frombuffer(json.dumps(texts).encode(), np.uint8)},
     ):
         save_file(tensors | change, path, metadata)

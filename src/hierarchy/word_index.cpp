@@ -1,0 +1,129 @@
+#include "hierarchy/word_index.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+
+#include "spiraltorch/base/interrupt.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr std::size_t kMostTypos = 3;
+constexpr std::size_t kLongestPattern = 62;  // its prefixes are the bits of one word; more is cut
+constexpr std::size_t kLongestSuffix = kLongestPattern + kMostTypos + 1;
+
+bool is_separator(char c) { return (c & 0x80) == 0 && std::isalnum(c) == 0; }
+
+std::uint64_t signature_of(std::string_view text) {
+  std::uint64_t out = 0;
+  for (std::size_t i = 1; i < text.size(); ++i)
+    out |= std::uint64_t{1} << ((text[i - 1] * 11 + text[i]) & 63);
+  return out;
+}
+
+// The bit-parallel automaton of Wu & Manber (1992), with transpositions. It remembers its state
+// after each byte, so that a sorted list is searched like a trie.
+class TypoAutomaton {
+ public:
+  TypoAutomaton(std::string_view wanted, std::size_t typos)
+      : length_(std::min(wanted.size(), kLongestPattern)), typos_(typos) {
+    for (std::size_t i = 0; i < length_; ++i)
+      masks_[static_cast<unsigned char>(wanted[i])] |= std::uint64_t{2} << i;
+    for (std::size_t d = 0; d <= typos; ++d) states_[0].prefixes[d] = (std::uint64_t{2} << d) - 1;
+  }
+
+  // The best rank of a prefix of `text`, whose first `shared` bytes are those of the last text.
+  [[nodiscard]] int rank(const std::string_view& text, std::size_t shared) {
+    for (depth_ = std::min(depth_, shared); states_[depth_].prefixes[typos_] != 0; ++depth_) {
+      if (depth_ == text.size()) return accepted(0);
+      read(text[depth_]);
+    }
+    return states_[depth_].rank;
+  }
+
+ private:
+  struct State {
+    // Bit i of word d: the text so far is within d typos of the pattern's first i bytes.
+    std::array<std::uint64_t, kMostTypos + 1> prefixes{};
+    std::uint64_t mask = 0;  // of the last byte
+    int rank = kInsideWord;
+  };
+
+  // The rank so far if a word ends here. `more` is 1 unless the text ends too.
+  [[nodiscard]] int accepted(int more) const {
+    const State& now = states_[depth_];
+    for (int d = 0; at(d) <= typos_; ++d) {
+      if ((now.prefixes[at(d)] >> length_ & 1U) != 0)
+        return std::min(now.rank, more + (d == 0 ? kSameText : 2 * d + 1));
+    }
+    return now.rank;
+  }
+
+  void read(char c) {
+    const State &now = states_[depth_], &before = states_[std::max<std::size_t>(depth_, 1) - 1];
+    State& next = states_[depth_ + 1];
+    next.rank = length_ == kLongestPattern ? accepted(0) : is_separator(c) ? accepted(1) : now.rank;
+    if ((now.prefixes[0] >> length_ & 1U) != 0) next.rank = std::min(next.rank, kWordStart);
+    next.mask = masks_[static_cast<unsigned char>(c)];
+    next.prefixes[0] = now.prefixes[0] << 1 & next.mask;
+    for (std::size_t d = 1; d <= typos_; ++d) {
+      const std::uint64_t fewer = now.prefixes[d - 1];
+      const std::uint64_t edited = fewer | (fewer | next.prefixes[d - 1]) << 1;
+      const std::uint64_t swapped = before.prefixes[d - 1] << 2 & next.mask << 1 & now.mask;
+      next.prefixes[d] = ((now.prefixes[d] << 1 & next.mask) | edited | swapped) &
+                         ((std::uint64_t{2} << length_) - 1);
+    }
+  }
+
+  std::size_t length_, typos_, depth_ = 0;
+  std::array<std::uint64_t, 256> masks_{};  // by byte: where the pattern has it
+  std::array<State, kLongestSuffix + 1> states_{};
+};
+
+}  // namespace
+
+WordIndex::WordIndex(std::vector<Entry> entries) : entries_(std::move(entries)) {
+  std::ranges::stable_sort(entries_, {}, [](auto& e) { return std::pair(e.length, e.node); });
+  for (std::int32_t i = 0; i < std::ssize(entries_); ++i) {
+    check_interrupt();
+    const std::string_view text = entries_[at(i)].text;
+    signatures_.push_back(signature_of(text));
+    for (std::size_t start = 0; start < text.size(); ++start) {
+      if (start == 0 || text[start - 1] == ' ')
+        suffixes_.push_back({text.substr(start, kLongestSuffix), i, start == 0});
+    }
+  }
+  std::ranges::sort(suffixes_, {}, &Suffix::letters);
+  for (std::string_view last; const Suffix& suffix : suffixes_) {
+    const auto shared = std::ranges::mismatch(last, suffix.letters).in1 - last.begin();
+    shared_.push_back(static_cast<std::uint8_t>(shared));
+    last = suffix.letters;
+  }
+}
+
+void WordIndex::add_word_starts(std::string_view wanted, bool with_typos, Bounds& out) const {
+  const std::size_t size = with_typos ? wanted.size() : 0;
+  const std::size_t typos = size < 3 ? 0 : size < 6 ? 1 : size < 12 ? 2 : 3;  // as in near_names
+  TypoAutomaton automaton(wanted, typos);
+  for (std::size_t i = 0; i < suffixes_.size(); ++i) {
+    const Suffix& suffix = suffixes_[i];
+    const int rank = automaton.rank(suffix.letters, shared_[i]);
+    if (rank < kInsideWord)
+      out.emplace_back(suffix.is_whole ? rank : std::max(rank, kWordStart), suffix.entry);
+  }
+}
+
+void WordIndex::add_substrings(std::string_view wanted, Bounds& out) const {
+  const std::uint64_t signature = signature_of(wanted);
+  for (std::int32_t i = 0; i < std::ssize(entries_); ++i) {
+    if ((signatures_[at(i)] & signature) != signature) continue;
+    const std::string& text = entries_[at(i)].text;
+    for (auto found = text.find(wanted, 1); found != text.npos;
+         found = text.find(wanted, found + 1)) {
+      out.emplace_back(is_separator(text[found - 1]) ? kWordStart : kInsideWord, i);
+    }
+  }
+}
+
+}  // namespace spiraltorch

@@ -1,0 +1,47 @@
+#pragma once
+
+// Approximate nearest neighbours among the nodes of a large tree. Results do not depend on the
+// number of threads.
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "semantic/tree_space.hpp"
+
+namespace spiraltorch::semantic {
+
+/// A tree of up to this size is compared with every query, which is then about as fast.
+inline const std::int32_t kMostExactNodes = knob("EXACT", 12000);
+
+/// An inverted file (Sivic & Zisserman 2003): k-means divides the nodes into lists, and a query is
+/// compared with those of the nearest centroids. An inverted index adds the nodes that share the
+/// query's rarest n-grams.
+class CandidateIndex {
+ public:
+  /// A node's vector is its rows of `parts`, side by side. `space` must outlive the index.
+  CandidateIndex(const TreeSpace& space, std::vector<Tensor> parts);
+
+  struct Counts {
+    std::size_t by_vector, by_ngrams;
+  };
+  /// For each query the sorted positions of similar nodes, without the root. If `hidden` is not
+  /// empty, query i leaves out the subtree of hidden[i].
+  [[nodiscard]] std::vector<std::vector<std::int32_t>> search(
+      const std::vector<Tensor>& parts, const std::vector<SparseVector>& ngrams, Counts counts,
+      std::span<const std::int32_t> hidden = {}) const;
+
+ private:
+  using Lists = std::vector<std::vector<std::int32_t>>;
+  /// For each list, the rows that are nearest to it: a row joins lists until they have `nodes`.
+  [[nodiscard]] Lists visitors(const std::vector<Tensor>& parts, std::span<const std::int32_t> rows,
+                               std::size_t nodes) const;
+  void set_lists(const Lists& lists, std::size_t longest);
+
+  const TreeSpace& space_;
+  std::vector<Tensor> parts_;
+  Lists lists_;
+  Tensor centroids_;
+};
+
+}  // namespace spiraltorch::semantic
