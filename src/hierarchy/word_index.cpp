@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <span>
 
 #include "spiraltorch/base/interrupt.hpp"
 
@@ -33,13 +34,15 @@ class TypoAutomaton {
     for (std::size_t d = 0; d <= typos; ++d) states_[0].prefixes[d] = (std::uint64_t{2} << d) - 1;
   }
 
-  // The best rank of a prefix of `text`, whose first `shared` bytes are those of the last text.
-  [[nodiscard]] int rank(const std::string_view& text, std::size_t shared) {
-    for (depth_ = std::min(depth_, shared); states_[depth_].prefixes[typos_] != 0; ++depth_) {
-      if (depth_ == text.size()) return accepted(0);
-      read(text[depth_]);
+  // The best rank of a prefix of a text, and how many bytes decide it. The text is `shared` bytes
+  // that the automaton has read of the last one, and then `tail`.
+  [[nodiscard]] std::pair<int, std::size_t> rank(std::size_t shared, std::string_view tail) {
+    depth_ = shared;
+    for (const char c : tail) {
+      read(c);
+      if (states_[++depth_].prefixes[typos_] == 0) return {states_[depth_].rank, depth_};
     }
-    return states_[depth_].rank;
+    return {accepted(0), depth_ + 1};
   }
 
  private:
@@ -54,7 +57,7 @@ class TypoAutomaton {
   [[nodiscard]] int accepted(int more) const {
     const State& now = states_[depth_];
     for (int d = 0; at(d) <= typos_; ++d) {
-      if ((now.prefixes[at(d)] >> length_ & 1U) != 0)
+      if (now.prefixes[at(d)] >> length_ != 0)
         return std::min(now.rank, more + (d == 0 ? kSameText : 2 * d + 1));
     }
     return now.rank;
@@ -63,8 +66,12 @@ class TypoAutomaton {
   void read(char c) {
     const State &now = states_[depth_], &before = states_[std::max<std::size_t>(depth_, 1) - 1];
     State& next = states_[depth_ + 1];
-    next.rank = length_ == kLongestPattern ? accepted(0) : is_separator(c) ? accepted(1) : now.rank;
-    if ((now.prefixes[0] >> length_ & 1U) != 0) next.rank = std::min(next.rank, kWordStart);
+    next.rank = now.rank;
+    if (now.prefixes[typos_] >> length_ != 0) {
+      if (length_ == kLongestPattern) next.rank = accepted(0);
+      if (is_separator(c)) next.rank = std::min(next.rank, accepted(1));
+      if (now.prefixes[0] >> length_ != 0) next.rank = std::min(next.rank, kWordStart);
+    }
     next.mask = masks_[static_cast<unsigned char>(c)];
     next.prefixes[0] = now.prefixes[0] << 1 & next.mask;
     for (std::size_t d = 1; d <= typos_; ++d) {
@@ -85,20 +92,24 @@ class TypoAutomaton {
 
 WordIndex::WordIndex(std::vector<Entry> entries) : entries_(std::move(entries)) {
   std::ranges::stable_sort(entries_, {}, [](auto& e) { return std::pair(e.length, e.node); });
+  std::vector<std::pair<std::string_view, Suffix>> all;
   for (std::int32_t i = 0; i < std::ssize(entries_); ++i) {
     check_interrupt();
     const std::string_view text = entries_[at(i)].text;
     signatures_.push_back(signature_of(text));
     for (std::size_t start = 0; start < text.size(); ++start) {
       if (start == 0 || text[start - 1] == ' ')
-        suffixes_.push_back({text.substr(start, kLongestSuffix), i, start == 0});
+        all.emplace_back(text.substr(start, kLongestSuffix), Suffix{i, start == 0});
     }
   }
-  std::ranges::sort(suffixes_, {}, &Suffix::letters);
-  for (std::string_view last; const Suffix& suffix : suffixes_) {
-    const auto shared = std::ranges::mismatch(last, suffix.letters).in1 - last.begin();
+  std::ranges::sort(all, {}, [](const auto& suffix) { return suffix.first; });
+  for (std::string_view last; const auto& [letters, suffix] : all) {
+    const auto shared = std::ranges::mismatch(last, letters).in1 - last.begin();
+    suffixes_.push_back(suffix);
     shared_.push_back(static_cast<std::uint8_t>(shared));
-    last = suffix.letters;
+    tails_ += letters.substr(at(shared));
+    tail_starts_.push_back(tails_.size());
+    last = letters;
   }
 }
 
@@ -106,11 +117,14 @@ void WordIndex::add_word_starts(std::string_view wanted, bool with_typos, Bounds
   const std::size_t size = with_typos ? wanted.size() : 0;
   const std::size_t typos = size < 3 ? 0 : size < 6 ? 1 : size < 12 ? 2 : 3;  // as in near_names
   TypoAutomaton automaton(wanted, typos);
-  for (std::size_t i = 0; i < suffixes_.size(); ++i) {
-    const Suffix& suffix = suffixes_[i];
-    const int rank = automaton.rank(suffix.letters, shared_[i]);
-    if (rank < kInsideWord)
-      out.emplace_back(suffix.is_whole ? rank : std::max(rank, kWordStart), suffix.entry);
+  for (std::size_t i = 0; i < suffixes_.size();) {
+    const auto [rank, deciding] =
+        automaton.rank(shared_[i], {&tails_[tail_starts_[i]], &tails_[tail_starts_[i + 1]]});
+    const std::size_t first = i++;
+    while (i < shared_.size() && shared_[i] >= deciding) ++i;
+    if (rank == kInsideWord) continue;
+    for (const auto& [entry, is_whole] : std::span(suffixes_).subspan(first, i - first))
+      out.emplace_back(is_whole ? rank : std::max(rank, kWordStart), entry);
   }
 }
 

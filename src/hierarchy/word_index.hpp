@@ -29,8 +29,6 @@ class WordIndex {
   using Bounds = std::vector<std::pair<int, std::int32_t>>;
 
   explicit WordIndex(std::vector<Entry> entries);
-  WordIndex(const WordIndex&) = delete;
-  WordIndex& operator=(const WordIndex&) = delete;
 
   [[nodiscard]] const Entry& operator[](std::int32_t i) const { return entries_[at(i)]; }
   /// Adds the entries in which a word starts with `wanted`, and on request those with typos.
@@ -40,14 +38,17 @@ class WordIndex {
 
  private:
   struct Suffix {
-    std::string_view letters;
     std::int32_t entry;
     bool is_whole;
   };
   std::vector<Entry> entries_;
   std::vector<std::uint64_t> signatures_;  // by entry: a Bloom filter of its pairs of bytes
-  std::vector<Suffix> suffixes_;           // those that begin at a word, sorted
-  std::vector<std::uint8_t> shared_;       // by suffix: its common prefix with the one before
+  // The suffixes that begin at a word, sorted. Their texts are front-coded: each is the length of
+  // the prefix that it shares with the one before, and its tail.
+  std::vector<Suffix> suffixes_;
+  std::vector<std::uint8_t> shared_;
+  std::string tails_;
+  std::vector<std::size_t> tail_starts_{0};
 };
 
 }  // namespace spiraltorch

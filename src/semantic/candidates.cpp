@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cmath>
-#include <numeric>
 
 #include "base/long_call.hpp"
 #include "spiraltorch/ops/matrix.hpp"
@@ -12,8 +11,8 @@ namespace spiraltorch::semantic {
 namespace {
 
 // Tuned on the Gene Ontology.
-const std::size_t kVisitedNodes = at(knob("VISIT", 2000)), kMostLists = at(knob("LISTS", 32));  // by one query
-const std::int32_t kSamplesPerList = knob("SAMPLES", 16), kMeansRounds = knob("ROUNDS", 3);
+constexpr std::size_t kVisitedNodes = 1500, kMostLists = 32;  // by one query
+constexpr std::int32_t kSamplesPerList = 16, kMeansRounds = 3;
 constexpr std::size_t kRowsAtOnce = 512;
 
 // The k nodes with the highest scores. Up to 2 k are collected between two selections.
@@ -75,11 +74,29 @@ std::vector<std::int32_t> evenly_spaced(std::int64_t first, std::int64_t end, st
 
 }  // namespace
 
+NgramQuery::NgramQuery(SparseVector ngrams) : ngrams_(std::move(ngrams)) {
+  ngrams_.emplace_back(UINT32_MAX, 0.0F);
+  for (std::uint32_t i = 0, bits = 0; i < ngrams_.size(); ++i) {
+    while (bits <= ngrams_[i].first >> kShift) starts_[bits++] = i;
+  }
+}
+
+// Unlike a merge of the two lists, it has few unpredictable branches.
+float NgramQuery::dot(const SparseVector& other) const {
+  float sum = 0;
+  for (const auto& [hash, weight] : other) {
+    const auto* own = &ngrams_[starts_[hash >> kShift]];
+    while (own->first < hash) ++own;
+    sum += own->second * weight * static_cast<float>(own->first == hash);
+  }
+  return sum;
+}
+
 // Spherical k-means (Dhillon & Modha 2001) on a sample, starting from nodes all over the tree.
 CandidateIndex::CandidateIndex(const TreeSpace& space, std::vector<Tensor> parts)
     : space_(space), parts_(std::move(parts)) {
   const std::int32_t n = space.tree.size();
-  const auto count = static_cast<std::int64_t>(knob("CELLS", 20) / 10.0 * std::sqrt(n));
+  const auto count = static_cast<std::int64_t>(2 * std::sqrt(n));
   const std::vector<std::int32_t> sample = evenly_spaced(1, n, kSamplesPerList * count);
   const LongCall call("cluster nodes", kMeansRounds * std::ssize(sample) + n - 1);
   Lists seeds;
@@ -163,7 +180,8 @@ std::vector<std::vector<std::int32_t>> CandidateIndex::search(
       for (const auto& [v, product] : space_.index.rare_products(ngrams[at(i)])) {
         if (!is_hidden(i, v)) spelt_alike.add(v, product);
       }
-      std::ranges::set_union(best[at(i)].take(), spelt_alike.take(), std::back_inserter(out[at(i)]));
+      std::ranges::set_union(best[at(i)].take(), spelt_alike.take(),
+                             std::back_inserter(out[at(i)]));
     }
     progress->advance(end - begin);
   });

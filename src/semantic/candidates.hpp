@@ -3,6 +3,7 @@
 // Approximate nearest neighbours among the nodes of a large tree. Results do not depend on the
 // number of threads.
 
+#include <array>
 #include <cstdint>
 #include <span>
 #include <vector>
@@ -12,7 +13,25 @@
 namespace spiraltorch::semantic {
 
 /// A tree of up to this size is compared with every query, which is then about as fast.
-inline const std::int32_t kMostExactNodes = knob("EXACT", 12000);
+inline constexpr std::int32_t kMostExactNodes = 12000;
+
+/// One text's n-grams, for products with many others.
+class NgramQuery {
+ public:
+  explicit NgramQuery(SparseVector ngrams = {});
+  [[nodiscard]] float dot(const SparseVector& other) const;
+
+ private:
+  static constexpr int kShift = 21;
+  SparseVector ngrams_;                                      // end with the largest hash
+  std::array<std::uint32_t, 1U << (32 - kShift)> starts_{};  // in them, by the leading bits
+};
+
+/// Starts to load a node's vector.
+template <class T>
+void prefetch(std::span<T> row) {
+  for (std::size_t i = 0; i < row.size(); i += 64 / sizeof(T)) __builtin_prefetch(&row[i]);
+}
 
 /// An inverted file (Sivic & Zisserman 2003): k-means divides the nodes into lists, and a query is
 /// compared with those of the nearest centroids. An inverted index adds the nodes that share the

@@ -21,7 +21,7 @@ namespace {
 constexpr float kNameNgrams = 0.2F;  // share of n-grams in the similarity of names
 constexpr float kAnchorName = 0.85F, kAnchorBonus = 0.4F, kTie = 0.01F;
 constexpr std::size_t kMostSimilar = 24, kInherited = 24, kExpanded = 4, kChildren = 12, kVoted = 8;
-const CandidateIndex::Counts kCompared{at(knob("MV", 32)), at(knob("MN", 16))};  // with a node, where both trees are large
+constexpr CandidateIndex::Counts kCompared{32, 12};  // with a node, where both trees are large
 constexpr std::int32_t kWidest = 256;  // the children of wider nodes are found by similarity alone
 constexpr float kConfirmedOdds = 30;   // of a confirmed counterpart against the best other
 constexpr int kRounds = 3;
@@ -82,26 +82,41 @@ class PairSimilarity {
     }
     for (std::int32_t v = 1; v < source.tree.size(); ++v) {
       std::int32_t& y = anchors_[at(v)];
-      if (partners_[at(y)].second != v || of_names(v, y) < kAnchorName) y = 0;
+      if (partners_[at(y)].second != v ||
+          name_similarity(source.nodes, v, target.nodes, y) < kAnchorName)
+        y = 0;
       if (confirmed[at(v)] > 0 && y != confirmed[at(v)]) y = 0;
-      if (y > 0) best_of_target[at(y)] = std::max(best_of_target[at(y)], (*this)(v, y));
+      if (y > 0) best_of_target[at(y)] = std::max(best_of_target[at(y)], (*this)(v, {&y, 1})[0]);
     }
   }
 
-  [[nodiscard]] float operator()(std::int32_t v, std::int32_t y) const {
-    return (of_names(v, y) + of_surroundings(v, y)) / 2 +
-           (anchors_[at(v)] == y ? kAnchorBonus : 0);
+  [[nodiscard]] std::vector<float> operator()(std::int32_t v,
+                                              std::span<const std::int32_t> targets) const {
+    std::vector<float> out = scores(v, targets)[1];
+    for (std::size_t i = 0; i < out.size(); ++i)
+      out[i] += targets[i] == anchors_[at(v)] ? kAnchorBonus : 0;
+    return out;
   }
 
   std::vector<std::vector<std::int32_t>> most_similar;  // of each source node, best first
   std::vector<float> best_of_target;
 
  private:
-  [[nodiscard]] float of_names(std::int32_t v, std::int32_t y) const {
-    return name_similarity(source_.nodes, v, target_.nodes, y);
-  }
-  [[nodiscard]] float of_surroundings(std::int32_t v, std::int32_t y) const {
-    return dot(Rows(around_[0])[v], Rows(around_[1])[y]);
+  // For each target, the two results of `blended`.
+  using Scores = std::array<std::vector<float>, 2>;
+  [[nodiscard]] Scores scores(std::int32_t v, std::span<const std::int32_t> targets) const {
+    const NgramQuery ngrams(source_.nodes.sparse[at(v)]);
+    const Rows ours(source_.nodes.dense), theirs(target_.nodes.dense), around(around_[1]);
+    Scores out{std::vector<float>(targets.size()), std::vector<float>(targets.size())};
+    for (std::size_t i = 0; i < targets.size(); ++i) {
+      const std::int32_t y = targets[i], ahead = targets[std::min(i + 1, targets.size() - 1)];
+      for (const Rows& rows : {theirs, around}) prefetch(rows[ahead]);
+      prefetch(std::span(target_.nodes.sparse[at(ahead)]));
+      const float names = (1 - kNameNgrams) * dot(ours[v], theirs[y]) +
+                          kNameNgrams * ngrams.dot(target_.nodes.sparse[at(y)]);
+      std::tie(out[0][i], out[1][i]) = blended(names, dot(Rows(around_[0])[v], around[y]));
+    }
+    return out;
   }
 
   void compare(const Slice& rows) {
@@ -134,17 +149,12 @@ class PairSimilarity {
   // The same for the candidates in `most_similar` alone.
   void compare_candidates(const Slice& rows) {
     const auto first = static_cast<std::int32_t>(*rows.start);
-    std::vector<std::array<std::vector<float>, 2>> scores(at(*rows.stop - first));
-    parallel_for(std::ssize(scores), 16, [&](std::int64_t begin, std::int64_t end) {
-      for (auto v = static_cast<std::int32_t>(first + begin); v < first + end; ++v) {
-        for (const std::int32_t y : most_similar[at(v)]) {
-          const auto [z, s] = blended(of_names(v, y), of_surroundings(v, y));
-          scores[at(v - first)][0].push_back(z);
-          scores[at(v - first)][1].push_back(s);
-        }
-      }
+    std::vector<Scores> all(at(*rows.stop - first));
+    parallel_for(std::ssize(all), 16, [&](std::int64_t begin, std::int64_t end) {
+      for (auto v = static_cast<std::int32_t>(first + begin); v < first + end; ++v)
+        all[at(v - first)] = scores(v, most_similar[at(v)]);
     });
-    for (std::int32_t v = first; const auto& [z, s] : scores) {
+    for (std::int32_t v = first; const auto& [z, s] : all) {
       const std::vector<std::int32_t> nodes =
           std::exchange(most_similar[at(v)], best_positions(s, kMostSimilar));
       for (std::int32_t& i : most_similar[at(v)]) i = nodes[at(i)];
@@ -189,7 +199,8 @@ class MatchModel {
     for (std::int32_t v = 1; v < source_.size(); ++v) {
       const std::vector<std::int32_t> nodes = candidates(v);
       states_[at(v)].reserve(nodes.size());
-      for (const std::int32_t y : nodes) states_[at(v)].push_back(state(v, y));
+      for (std::size_t i = 0; const float s : similarity_(v, nodes))
+        states_[at(v)].push_back(state(nodes[i++], s));
       if (confirmed_[at(v)] > 0) favour_confirmed(v);
       pass_down(v, false);
     }
@@ -219,8 +230,8 @@ class MatchModel {
   };
 
   // A target that is much more similar to another source node is taken.
-  [[nodiscard]] State state(std::int32_t v, std::int32_t y) const {
-    const float plain = similarity_(v, y), s = plain + lift_ * (1 - plain);
+  [[nodiscard]] State state(std::int32_t y, float plain) const {
+    const float s = plain + lift_ * (1 - plain);
     const float taken = (1 - lift_) * std::max(similarity_.best_of_target[at(y)] - plain, 0.0F);
     return {y, target_[y].parent, std::exp(12 * (s - 0.3F)),
             std::exp(std::max(22 * (s - 0.3F - 1.3F * taken), -25.0F))};
@@ -241,9 +252,8 @@ class MatchModel {
     std::vector<std::int32_t> out = similarity_.most_similar[at(v)];
     out.push_back(confirmed_[at(v)]);
     const auto add_best = [&](const std::vector<std::int32_t>& nodes, std::size_t count) {
-      std::vector<float> scores(nodes.size());
-      std::ranges::transform(nodes, scores.begin(), [&](auto y) { return similarity_(v, y); });
-      for (const std::int32_t i : best_positions(scores, count)) out.push_back(nodes[at(i)]);
+      for (const std::int32_t i : best_positions(similarity_(v, nodes), count))
+        out.push_back(nodes[at(i)]);
     };
     const RankedPositions above = ranking(source_[v].parent);
     std::vector<std::int32_t> children, voted;

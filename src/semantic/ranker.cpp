@@ -26,9 +26,9 @@ namespace {
 constexpr float kExcluded = -9;
 constexpr float kNgramShare = 0.3F;  // in the rough score, beside the dense similarity
 
-const CandidateIndex::Counts kSeeds{at(knob("RV", 64)), at(knob("RN", 24))};
-const std::int32_t kSeenChildren = knob("KIDS", 16);  // of a candidate in a large tree
-const int kBack = knob("BACK", 0);
+// What a query sees of a large tree: similar nodes, and children of each candidate.
+constexpr CandidateIndex::Counts kSeeds{40, 24};
+constexpr std::int32_t kSeenChildren = 8;
 
 constexpr std::int64_t kHiddenUnits = 64;
 constexpr std::int64_t kBatch = 64;
@@ -69,9 +69,8 @@ struct Channel {
     }
   }
   [[nodiscard]] double votes(std::int32_t begin, std::int32_t end) const {
-    return (votes_before[at(end)] - votes_before[at(begin)]) / (votes_before.back() + extra);
+    return (votes_before[at(end)] - votes_before[at(begin)]) / votes_before.back();
   }
-  double extra = 0;  // KNOB
 };
 
 // One query at a time, with memory that is reused. In a large tree it sees only a part: similar
@@ -84,6 +83,7 @@ class CandidateFinder::Query {
   void start(const TextVectors& queries, std::int64_t row, std::int32_t hidden) {
     dense_ = Rows(queries.dense)[row];
     sparse_ = &queries.sparse[at(row)];
+    by_hash_ = NgramQuery(*sparse_);
     words_ = queries.words[at(row)];
     hidden_ = hidden;
   }
@@ -128,7 +128,8 @@ class CandidateFinder::Query {
     const std::int32_t v = place_of(candidate);
     const auto put = [&out](auto... values) { ((*out++ = static_cast<float>(values)), ...); };
     const std::int32_t above = tree_[v].parent, end = v + tree_[v].size;
-    const int descendants = whole_[candidate].size - 1 - (whole_.in_subtree(candidate, hidden_) ? hidden_size() : 0);
+    const int descendants =
+        whole_[candidate].size - 1 - (whole_.in_subtree(candidate, hidden_) ? hidden_size() : 0);
     for (const Channel& c : channels_) {
       double path = 0, child_votes = 0;
       for (std::int32_t u = v; u > 0; u = tree_[u].parent) path += c.at_node[at(u)];
@@ -136,8 +137,9 @@ class CandidateFinder::Query {
       for (const std::int32_t u : {v, above})
         put(c.at_node[at(u)], c.best_child[at(u)], child_mean(c, u));
       put(path / std::max(tree_[v].depth, 1),
-          finder_.index_ && &c == channels_.data() ? seen_subtree_mean(v) :
-          (c.before[at(end)] - c.before[at(v + 1)]) / std::max(descendants, 1));
+          finder_.index_ && &c == channels_.data()
+              ? seen_subtree_mean(v)
+              : (c.before[at(end)] - c.before[at(v + 1)]) / std::max(descendants, 1));
       for (const double votes : {c.votes(v, v + 1), child_votes, c.votes(v, end)}) {
         put(std::log(votes + 1e-4));
       }
@@ -174,7 +176,10 @@ class CandidateFinder::Query {
         seen_.push_back(known[next++]);
         continue;
       }
-      seen_.push_back({dot(dense_, rows[u]), overlap(*sparse_, nodes.sparse[at(u)]).product,
+      const std::int32_t ahead = part_.nodes[std::min(seen_.size() + 2, part_.nodes.size() - 1)].id;
+      prefetch(rows[ahead]);
+      prefetch(std::span(nodes.sparse[at(ahead)]));
+      seen_.push_back({dot(dense_, rows[u]), by_hash_.dot(nodes.sparse[at(u)]),
                        node.children > 0 ? dot(dense_, sums[u]) : 0});
       if (is_hidden_below(u)) seen_.back().children -= dot(dense_, rows[hidden_]);
     }
@@ -186,7 +191,6 @@ class CandidateFinder::Query {
     channels_[1].at_node = ngrams_;
     for (Channel& channel : channels_) channel.summarize(part_);
     std::ranges::transform(seen_, channels_[0].child_sum.begin(), &Seen::children);
-    if (kBack > 0) { channels_[0].extra = kBack * double(whole_.size()); channels_[1].extra = whole_.size(); }  // KNOB
   }
 
   [[nodiscard]] Shortlists::Query shortlist() {
@@ -287,11 +291,13 @@ class CandidateFinder::Query {
   std::array<Channel, 2> channels_{};
   std::span<const float> dense_{}, fit_{};
   const SparseVector* sparse_ = nullptr;
+  NgramQuery by_hash_;
   Words words_{};
   std::int32_t hidden_ = 0;  // 0: none
 };
 
-CandidateFinder::CandidateFinder(TreeSpace space) : space_(std::move(space)), routes_(space_.routes()) {
+CandidateFinder::CandidateFinder(TreeSpace space)
+    : space_(std::move(space)), routes_(space_.routes()) {
   const Tree& tree = space_.tree;
   const Tensor& vectors = space_.nodes.dense;
   families_ = Tensor::zeros(vectors.rows(), vectors.cols(), kOnHost);
@@ -325,7 +331,8 @@ float CandidateFinder::family_similarity(std::int32_t v) const {
 }
 
 Shortlists CandidateFinder::shortlists(const TextVectors& queries,
-                                       std::span<const std::int32_t> hidden, std::span<const std::vector<std::int32_t>> similar) const {
+                                       std::span<const std::int32_t> hidden,
+                                       std::span<const std::vector<std::int32_t>> similar) const {
   Tensor predicted = ops::matmul(queries.dense, to_route_);
   if (!hidden.empty()) {  // leave each node out of the regression
     const Tensor solved = ops::matmul(queries.dense, inverse_);
@@ -348,7 +355,8 @@ Shortlists CandidateFinder::shortlists(const TextVectors& queries,
     Query query(*this);
     for (std::int64_t i = begin; i < end; ++i) {
       query.start(queries, i, hidden.empty() ? 0 : hidden[at(i)]);
-      out.queries[at(i)] = index_ ? query.shortlist_around(similar[at(i)], Rows(predicted)[i]) : query.shortlist_of_all(Rows(similarities)[i], Rows(fits)[i]);
+      out.queries[at(i)] = index_ ? query.shortlist_around(similar[at(i)], Rows(predicted)[i])
+                                  : query.shortlist_of_all(Rows(similarities)[i], Rows(fits)[i]);
       float* next = features[i].data();
       for (const std::int32_t v : out.queries[at(i)].candidates) {
         query.write_features(v, std::exchange(next, next + kFeatures));
@@ -361,7 +369,7 @@ Shortlists CandidateFinder::shortlists(const TextVectors& queries,
 void CandidateFinder::each_block(const TextVectors& queries, std::span<const std::int32_t> hidden,
                                  const std::function<void(const Shortlists&)>& take) const {
   const auto similar = index_ ? index_->search({queries.dense}, queries.sparse, kSeeds, hidden)
- : std::vector<std::vector<std::int32_t>>(at(queries.size()));
+                              : std::vector<std::vector<std::int32_t>>(at(queries.size()));
   const LongCall call("rank parents", queries.size());
   const std::int64_t block = block_rows(index_ ? 1 : space_.tree.size());
   for (std::int64_t first = 0; first < queries.size(); first += block) {
@@ -369,7 +377,8 @@ void CandidateFinder::each_block(const TextVectors& queries, std::span<const std
     std::vector<std::int32_t> rows(at(std::min(block, queries.size() - first)));
     std::iota(rows.begin(), rows.end(), static_cast<std::int32_t>(first));
     take(shortlists(queries.select(rows),
-                    hidden.empty() ? hidden : hidden.subspan(at(first), rows.size()), std::span(similar).subspan(at(first))));
+                    hidden.empty() ? hidden : hidden.subspan(at(first), rows.size()),
+                    std::span(similar).subspan(at(first))));
     LongCall::step(std::ssize(rows));
   }
 }

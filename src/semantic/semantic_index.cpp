@@ -300,7 +300,6 @@ struct SemanticIndex::State {
         tree[0].children == 1 ? 2 : 1;  // a sole root has no alternative
     std::vector<std::int32_t> nodes(at(tree.size() - first_node));
     std::iota(nodes.begin(), nodes.end(), first_node);
-    if (semantic::knob("SOME", 0)) std::erase_if(nodes, [&](auto v) { return hierarchy.nodes()[at(tree[v].id)].back() != '!'; });  // KNOB
     const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
     const NodeGraph& graph = acyclic_graph_of("audit", hierarchy);
     std::vector<Audited> out;

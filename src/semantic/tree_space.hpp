@@ -10,7 +10,6 @@
 #include "semantic/vectors.hpp"
 
 namespace spiraltorch::semantic {
-inline int knob(const char* n, int d) { const char* s = std::getenv(n); return s ? std::atoi(s) : d; }  // KNOB
 
 /// The first parent of each node, or -1.
 [[nodiscard]] std::vector<std::int32_t> first_parents(const Hierarchy& hierarchy);

@@ -19,8 +19,8 @@ namespace spiraltorch::semantic {
 namespace {
 
 constexpr std::int64_t kHashedDim = 384;
-const std::size_t kMostPostings = at(knob("POST", 2000));  // that `rare_products` reads
-constexpr std::size_t kLanes = 16;  // loops of a fixed length are vectorised
+constexpr std::size_t kMostPostings = 2000;  // that `rare_products` reads
+constexpr std::size_t kLanes = 16;           // loops of a fixed length are vectorised
 
 std::uint64_t hash_letters(std::u32string_view letters) {
   std::uint64_t hash = zspace::kBasis;
@@ -55,6 +55,7 @@ float dot(std::span<const float> a, std::span<const float> b) {
   std::array<float, kLanes> sums{};
   std::size_t i = 0;
   for (; i + kLanes <= a.size(); i += kLanes) {
+#pragma GCC unroll 16  // or the sums stay in memory
     for (std::size_t lane = 0; lane < kLanes; ++lane) sums[lane] += a[i + lane] * b[i + lane];
   }
   for (; i < a.size(); ++i) sums[0] += a[i] * b[i];
