@@ -10,7 +10,7 @@
 namespace spiraltorch::semantic {
 namespace {
 
-// Tuned on the Gene Ontology.
+// Chosen on the Gene Ontology, like the numbers of candidates.
 constexpr std::size_t kVisitedNodes = 1500, kMostLists = 32;  // by one query
 constexpr std::int32_t kSamplesPerList = 16, kMeansRounds = 3;
 constexpr std::size_t kRowsAtOnce = 512;

@@ -506,10 +506,12 @@ class Aligner {
           const std::vector<std::int32_t>& confirmed)
       : source_(source.space.tree), target_(target.space.tree), confirmed_(confirmed) {
     std::map<std::pair<std::int32_t, std::int32_t>, Pair> proposed;
+    const LongCall call("compare spellings", source.names + target.names);
     const NameList ours(source), theirs(target);
     for (const auto& [from, to] : {std::pair{&ours, &theirs}, {&theirs, &ours}}) {
       for (std::int32_t row = 0; row < from->side.names; ++row) {
         check_interrupt();
+        LongCall::step();
         const std::int32_t v = from->node_of(row);
         const bool is_ours = from == &ours;
         each_respelling(from->stems[at(row)], *from, *to, [&](std::int32_t y, float evidence) {

@@ -106,21 +106,14 @@ class CandidateFinder::Query {
   // A hidden node's parent is a candidate only if the similar nodes lead to it.
   [[nodiscard]] Shortlists::Query shortlist_around(std::vector<std::int32_t> nodes,
                                                    std::span<const float> route) {
-    const Rows routes(finder_.routes_);
     part_ = {};
-    look_at(nodes);
-    fits_.clear();
-    for (const Tree::Node& node : part_.nodes) fits_.push_back(dot(route, routes[node.id]));
-    fit_ = fits_;
+    look_at(nodes, route);
     Shortlists::Query out = shortlist();
     for (const std::int32_t u : out.candidates) {
       nodes.push_back(u);
       std::ranges::remove_copy(finder_.some_children_[at(u)], std::back_inserter(nodes), hidden_);
     }
-    look_at(nodes);
-    fits_.resize(part_.nodes.size());
-    fit_ = fits_;
-    for (const std::int32_t u : out.candidates) fits_[at(place_of(u))] = dot(route, routes[u]);
+    look_at(nodes, route);
     return out;
   }
 
@@ -159,13 +152,14 @@ class CandidateFinder::Query {
  private:
   static constexpr std::int32_t kMostWords = 8;  // of a difference in length
 
-  // A node's products with the query. `children` is the sum of the dense ones over all children.
+  // A node's products with the query. `children` is the sum of the dense ones over all children,
+  // and `path` that of the predicted route with the nodes on the path, which saves loading a route.
   struct Seen {
-    float dense, ngrams, children;
+    float dense, ngrams, children, path;
   };
 
   // Extends the part of the tree to these nodes, which include the former ones.
-  void look_at(const std::vector<std::int32_t>& positions) {
+  void look_at(const std::vector<std::int32_t>& positions, std::span<const float> route) {
     const Tree former = std::exchange(part_, whole_.part(positions));
     const std::vector<Seen> known = std::exchange(seen_, {});
     const TextVectors& nodes = finder_.space_.nodes;
@@ -176,17 +170,22 @@ class CandidateFinder::Query {
         seen_.push_back(known[next++]);
         continue;
       }
-      const std::int32_t ahead = part_.nodes[std::min(seen_.size() + 2, part_.nodes.size() - 1)].id;
-      prefetch(rows[ahead]);
-      prefetch(std::span(nodes.sparse[at(ahead)]));
+      const Tree::Node& ahead = part_.nodes[std::min(seen_.size() + 1, part_.nodes.size() - 1)];
+      prefetch(rows[ahead.id]);
+      prefetch(std::span(nodes.sparse[at(ahead.id)]));
+      if (ahead.children > 0) prefetch(sums[ahead.id]);
       seen_.push_back({dot(dense_, rows[u]), by_hash_.dot(nodes.sparse[at(u)]),
-                       node.children > 0 ? dot(dense_, sums[u]) : 0});
+                       node.children > 0 ? dot(dense_, sums[u]) : 0, dot(route, rows[u])});
+      seen_.back().path += seen_[at(node.parent)].path;  // the root's vector is zero
       if (is_hidden_below(u)) seen_.back().children -= dot(dense_, rows[hidden_]);
     }
-    similarities_.resize(seen_.size());
-    ngrams_.resize(seen_.size());
-    std::ranges::transform(seen_, similarities_.begin(), &Seen::dense);
-    std::ranges::transform(seen_, ngrams_.begin(), &Seen::ngrams);
+    for (auto* values : {&similarities_, &ngrams_, &fits_}) values->resize(seen_.size());
+    for (std::size_t v = 0; v < seen_.size(); ++v) {
+      similarities_[v] = seen_[v].dense;
+      ngrams_[v] = seen_[v].ngrams;
+      fits_[v] = seen_[v].path / std::max(finder_.route_lengths_[at(part_.nodes[v].id)], 1e-3F);
+    }
+    fit_ = fits_;
     channels_[0].at_node = similarities_;
     channels_[1].at_node = ngrams_;
     for (Channel& channel : channels_) channel.summarize(part_);
@@ -311,7 +310,12 @@ CandidateFinder::CandidateFinder(TreeSpace space)
   if (tree.size() <= kMostExactNodes) return;
   index_.emplace(space_, std::vector{vectors});
   some_children_.resize(at(tree.size()));
+  route_lengths_.resize(at(tree.size()));
+  const Rows routes(routes_);
   for (std::int32_t v = 0; v < tree.size(); ++v) {
+    const std::int32_t parent = tree[v].parent;
+    route_lengths_[at(v)] =
+        route_lengths_[at(parent)] * dot(routes[v], routes[parent]) + dot(routes[v], rows[v]);
     std::int32_t count = 0;
     tree.each_child(v, [&](std::int32_t child) {
       if (count++ % (1 + (tree[v].children - 1) / kSeenChildren) == 0)

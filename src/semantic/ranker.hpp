@@ -56,8 +56,9 @@ class CandidateFinder {
   Tensor routes_;
   std::optional<CandidateIndex> index_;  // of a large tree, with a sample of each node's children
   std::vector<std::vector<std::int32_t>> some_children_;
-  Tensor inverse_, to_route_;  // ridge regression from a node's vector to its parent's route
-  Tensor families_;            // the sum of each node's children
+  std::vector<float> route_lengths_;  // before they were normalised
+  Tensor inverse_, to_route_;         // ridge regression from a node's vector to its parent's route
+  Tensor families_;                   // the sum of each node's children
   float mean_depth_ = 0;
 };
 
