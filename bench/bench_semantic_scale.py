@@ -1,8 +1,8 @@
 """Time and accuracy on large hierarchies: bench_semantic_scale.py PART [--nodes N] [--encoder]
 
-Parts: match, equivalent, audit, suggest, serve, find. A run has one part, so that
-the peak memory is its own. The hierarchy is WordNet's nouns and verbs (Debian's wordnet-base) under
-their first hypernym. Beyond 95,882 nodes it is repeated, each copy with a word before its names.
+Parts: match, equivalent, audit, suggest, serve, find. A run has one part, so that the peak memory
+is that part's. The hierarchy is WordNet's nouns and verbs (Debian's wordnet-base) under their first
+hypernym. Beyond its 96,000 nodes it is repeated, each copy with a word before its names.
 """
 
 import argparse
@@ -68,7 +68,7 @@ def repeated(nodes: list[Node], count: int) -> list[Node]:
 
 
 def variant(nodes: list[Node]) -> list[Node]:
-    """Shuffled, with each node's last synonym as its name, and without a tenth of the inner nodes."""
+    """Shuffled, with the last synonyms as names, and without a tenth of the inner nodes."""
     generator = random.Random(0)
     inner = {node.parent for node in nodes}
     heirs: dict[str, str] = {}

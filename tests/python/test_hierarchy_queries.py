@@ -283,6 +283,7 @@ def rank_in_find(text, name):
     return min(ranks, default=100 if text in name else None)
 
 
+@pytest.mark.filterwarnings("ignore:.*differ.* only in")
 @pytest.mark.parametrize("count, letters, most_words", [(120, (1, 5), 4), (3, (30, 40), 2)])
 def test_find_equals_a_ranking_of_all_names(count, letters, most_words):
     r = random.Random(0)

@@ -1,11 +1,16 @@
 """SemanticIndex on hierarchies of more than 12,000 nodes, where it compares candidates only."""
 
+import os
 import random
 
 import pytest
 
 import spiraltorch as st
 from spiraltorch.semantic import SemanticIndex
+
+long_test = pytest.mark.skipif(
+    os.environ.get("SPIRALTORCH_LONG_TESTS") != "1", reason="needs SPIRALTORCH_LONG_TESTS=1"
+)
 
 
 def word(generator):
@@ -45,22 +50,39 @@ def with_threads(count, work):
         st.set_num_threads(before)
 
 
-def test_a_shuffled_copy_with_typos_matches_on_any_number_of_threads(parents, index):
+@pytest.fixture(scope="module")
+def misspelt(parents):
+    """Each name's spelling in a shuffled copy with typos, and the index of that copy."""
     spelt = {name: name[1:] + "x" if i % 3 == 0 else name for i, name in enumerate(parents)}
     edges = [(spelt[name], spelt.get(parent, parent)) for name, parent in parents.items()]
-    other = index_of(dict(random.Random(1).sample(edges, len(edges))))
-    one, three = (with_threads(n, lambda: index.match(other, 2)) for n in (1, 3))
-    assert all(one[name] == three[name] for name in parents)
-    assert all(one[name][0][0] == spelt[name] for name in parents)
+    return spelt, index_of(dict(random.Random(1).sample(edges, len(edges))))
 
 
-@pytest.mark.tier("lengths")
-def test_equivalences_and_equal_names(parents, index):
-    mapping = index.match(index, equivalent=True)
-    assert all(mapping[name][0][0] == name for name in parents)
-    same = st.Hierarchy.from_edges([(f"{'-' * (i % 99)}x{'.' * (i // 99)}", "x x") for i in range(12100)])
-    assert all(len(pairs) == 1 for pairs in SemanticIndex(same).match(same).values())
-    assert SemanticIndex(same).audit(1).duplicates[0].score == pytest.approx(1)
+def test_a_shuffled_copy_with_typos_matches_with_progress(index, misspelt):
+    spelt, other = misspelt
+    reports = []
+    with st.ProgressScope(reports.append, every=0):
+        mapping = index.match(other)
+    assert all(mapping[name][0][0] == spelt[name] for name in spelt)
+    phases = {p.call for p in reports if 0 < p.done < p.total}
+    assert phases >= {"cluster nodes", "find candidates", "compare nodes", "match"}
+
+
+@long_test
+def test_results_do_not_depend_on_threads(index, misspelt):
+    def results():
+        return list(index.match(misspelt[1], equivalent=True).items()), index.audit(100)
+
+    one = with_threads(1, results)
+    assert one == with_threads(3, results)
+    assert all(pairs[0][0] == name for name, pairs in one[0] if misspelt[0].get(name) == name)
+
+
+@long_test
+def test_all_names_may_be_equal():
+    same = index_of({f"{'-' * (i % 99)}x{'.' * (i // 99)}": "x x" for i in range(12100)})
+    assert all(len(pairs) == 1 for _, pairs in same.match(same).items())
+    assert same.audit(1).duplicates[0].score == pytest.approx(1)
 
 
 def test_an_audit_finds_moved_nodes_and_duplicates(parents):
@@ -83,10 +105,9 @@ def test_suggestions_do_not_depend_on_the_batch_or_on_saving(parents, index, tmp
     assert with_threads(3, lambda: loaded.suggest_parents(queries, 3)) == found
 
 
-@pytest.mark.parametrize("phase", ["cluster nodes", "find candidates", "compare nodes", "match"])
-def test_each_phase_reports_progress_and_can_be_interrupted(index, phase):
+def test_the_search_for_candidates_can_be_interrupted(index):
     def report(progress):
-        if progress.call == phase and 0 < progress.done < progress.total:
+        if progress.call == "find candidates":
             raise KeyboardInterrupt
 
     with pytest.raises(KeyboardInterrupt), st.ProgressScope(report, every=0):

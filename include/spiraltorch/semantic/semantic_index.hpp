@@ -89,7 +89,8 @@ struct AuditScores {
 
 /// Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms and
 /// definitions. Immutable, thread-safe and deterministic; copies share their memory, which is
-/// linear in the nodes. In a DAG the structure is taken from each node's first parent.
+/// linear in the nodes. In a DAG the structure is taken from each node's first parent. Above
+/// 12,000 nodes, all but `search` compare approximate nearest neighbours instead of all pairs.
 ///
 /// @code
 ///   const SemanticIndex index(Hierarchy::read("taxonomy.csv"), SentenceEncoder());
@@ -139,7 +140,8 @@ class SPIRALTORCH_API SemanticIndex {
   [[nodiscard]] const std::optional<SentenceEncoder>& encoder() const noexcept;
   [[nodiscard]] std::string repr() const;
 
-  /// Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.
+  /// Stores the hierarchy, the encoded texts, the encoder's name and the ranker of parents, as
+  /// safetensors. It refines the ranker first, unless `suggest_parents` has done so.
   void save(const std::string& path) const;
   /// Opens the recorded encoder unless one is given; `invalid_value` if that is another model.
   [[nodiscard]] static SemanticIndex load(const std::string& path,
