@@ -1,6 +1,6 @@
 """SemanticIndex beside cosine similarity and n-grams: bench_semantic.py FOLDER [PART …]
 
-Parts: place, match, audit, speed. FOLDER holds trees (NAME.tsv.gz with the columns id,
+Parts: place, match, audit, speed, scale. FOLDER holds trees (NAME.tsv.gz with the columns id,
 parent, name and held), mappings (A-B.tsv.gz with source and target) and Google's product taxonomy
 as pairs of paths (product_taxonomy.tsv). Needs scikit-learn; `speed` needs onnxruntime and
 tokenizers.
@@ -13,6 +13,7 @@ import csv
 import gzip
 import json
 import random
+import resource
 import tempfile
 import time
 from collections import defaultdict
@@ -199,8 +200,37 @@ def speed(folder: Path, encoder: SentenceEncoder) -> None:
     report("names a CPU second", cells | {"largest difference": f"{difference:.1e}"})
 
 
+def scale(folder: Path, encoder: SentenceEncoder) -> None:
+    """Two trees of 100,000 nodes: ten copies of Shopify's, each with a word before its names."""
+    rows = table(folder, "shopify")[:10000]
+    words = ["red", "used", "mini", "smart", "solar", "royal", "steel", "retro", "pro", "eco"]
+    large = hierarchy(
+        [
+            {
+                "id": word + row["id"],
+                "parent": row["parent"] and word + row["parent"],
+                "name": f"{word} {row['name']}",
+            }
+            for word in words
+            for row in rows
+        ]
+    )
+    start = time.process_time()
+    index = SemanticIndex(large, encoder)
+    seconds = {"encode": time.process_time() - start}
+    queries = [row["name"] for row in rows[:1000]]
+    seconds["search 1,000"] = cpu_seconds(lambda: index.search(queries))
+    seconds["first suggestion"] = cpu_seconds(lambda: index.suggest_parents(queries[0]))
+    seconds["suggest 1,000"] = cpu_seconds(lambda: index.suggest_parents(queries))
+    seconds["match"] = cpu_seconds(lambda: index.match(index))
+    seconds["audit"] = cpu_seconds(index.audit)
+    cells = {key: f"{value:.1f}" for key, value in seconds.items()}
+    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1024
+    report(f"{len(large)} nodes, CPU seconds", cells | {"peak MiB": f"{peak:.0f}"})
+
+
 def main() -> None:
-    parts = {part.__name__: part for part in (place, match, audit, speed)}
+    parts = {part.__name__: part for part in (place, match, audit, speed, scale)}
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("folder", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts))
