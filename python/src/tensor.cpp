@@ -141,12 +141,8 @@ void bind_constructors(nb::class_<Tensor>& c) {
 }
 
 void bind_facts(nb::class_<Tensor>& c) {
-  c.def_prop_ro("rows", &Tensor::rows, "Number of rows.");
-  c.def_prop_ro("cols", &Tensor::cols, "Number of columns.");
   c.def_prop_ro(
       "device", [](const Tensor& t) { return st::to_text(t.device()); }, "Where the tensor lives.");
-  c.def(
-      "shape", [](const Tensor& t) { return std::pair(t.rows(), t.cols()); }, "(rows, cols).");
   c.def(
       "data",
       [](const Tensor& t) {
@@ -166,9 +162,7 @@ void bind_facts(nb::class_<Tensor>& c) {
   c.def("__float__", &Tensor::item);
   c.def("__int__", [](const Tensor& t) { return nb::int_(nb::float_(t.item())); });
   c.def("__bool__", [](const Tensor& t) { return t.item() != 0.0; });
-  c.def("__len__", &Tensor::rows);
   def_row_iterator(c);
-  c.def("__repr__", &Tensor::repr);
   c.def("sum_axis0", &Tensor::sum_axis0, "Column sums as a list.");
   c.def("squared_l2_norm", &Tensor::squared_l2_norm, Unlocked(), "Sum of squares as a number.");
   c.def("allclose", &Tensor::allclose, "other"_a, "rtol"_a = 1e-5, "atol"_a = 1e-8,
@@ -205,8 +199,7 @@ void bind_functions(nb::class_<Tensor>& c) {
         [name, f](const Tensor& t, GivenOperand other) {
           const auto operand = try_any_operand(other, t);
           if (!operand) {
-            throw nb::type_error(
-                st::text("[", name, "] other: expected a Tensor, an array or a number").c_str());
+            raise_type_error("[", name, "] other: expected a Tensor, an array or a number");
           }
           const Unlock unlock;
           return (t.*f)(*operand);
@@ -367,44 +360,6 @@ void bind_operators(nb::class_<Tensor>& c) {
       "exponent"_a, nb::is_operator());
 }
 
-void bind_inplace(nb::class_<Tensor>& c) {
-  c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
-        "self += scale·other.");
-  c.def(
-      "add_row_inplace",
-      [](Tensor& t, GivenNumbers bias) {
-        Tensor* row = nullptr;
-        if (nb::try_cast(bias, row, false) && row != nullptr) return t.add_row_inplace(*row);
-        PyErr_Clear();
-        const auto values = numbers("add_row_inplace", bias);
-        t.add_row_inplace(std::span<const double>(values));
-      },
-      "bias"_a, "Every row += bias, a (1, cols) tensor or a sequence.");
-  c.def("copy_", &Tensor::copy_, "other"_a, Unlocked(), "Copies the elements of another tensor.");
-  c.def("fill_", &Tensor::fill_, "value"_a, Unlocked(), "One value everywhere, in place.");
-}
-
-void bind_gradients(nb::class_<Tensor>& c) {
-  c.def_prop_rw(
-      "requires_grad", &Tensor::requires_grad, [](Tensor& t, bool flag) { t.requires_grad_(flag); },
-      nb::for_setter("flag"_a), "Whether operations on this tensor are recorded.");
-  c.def(
-      "requires_grad_",
-      [](Tensor& t, bool flag) {
-        t.requires_grad_(flag);
-        return t;
-      },
-      "flag"_a = true, "Sets requires_grad; returns the tensor.");
-  c.def_prop_ro("is_leaf", &Tensor::is_leaf, "Whether no recorded operation made this tensor.");
-  c.def_prop_rw(
-      "grad", &Tensor::grad, [](Tensor& t, std::optional<Tensor> g) { t.set_grad(std::move(g)); },
-      nb::for_setter(nb::arg("grad").none()), "Gradient accumulated by backward, or None.");
-  c.def("zero_grad", &Tensor::zero_grad, "Sets grad to None.");
-  c.def("backward", &Tensor::backward, "gradient"_a = nb::none(), "retain_graph"_a = false,
-        Unlocked(),
-        "Adds the gradient of this tensor into grad of every tracked leaf it came from.");
-}
-
 }  // namespace
 
 // The number of _element.py as a tensor: its derivative by tensor i is slope i.
@@ -429,11 +384,38 @@ void bind_tensor(nb::module_& m) {
   bind_facts(c);
   bind_functions(c);
   bind_operators(c);
-  bind_inplace(c);
-  bind_gradients(c);
+  c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
+        "self += scale·other.");
+  c.def(
+      "add_row_inplace",
+      [](Tensor& t, GivenNumbers bias) {
+        if (const Tensor* row = tensor_in(bias)) return t.add_row_inplace(*row);
+        const auto values = numbers("add_row_inplace", bias);
+        t.add_row_inplace(std::span<const double>(values));
+      },
+      "bias"_a, "Every row += bias, a (1, cols) tensor or a sequence.");
+  c.def("copy_", &Tensor::copy_, "other"_a, Unlocked(), "Copies the elements of another tensor.");
+  c.def("fill_", &Tensor::fill_, "value"_a, Unlocked(), "One value everywhere, in place.");
+  c.def_prop_rw(
+      "requires_grad", &Tensor::requires_grad, [](Tensor& t, bool flag) { t.requires_grad_(flag); },
+      nb::for_setter("flag"_a), "Whether operations on this tensor are recorded.");
+  c.def(
+      "requires_grad_",
+      [](Tensor& t, bool flag) {
+        t.requires_grad_(flag);
+        return t;
+      },
+      "flag"_a = true, "Sets requires_grad; returns the tensor.");
+  c.def_prop_ro("is_leaf", &Tensor::is_leaf, "Whether no recorded operation made this tensor.");
+  c.def_prop_rw(
+      "grad", &Tensor::grad, [](Tensor& t, std::optional<Tensor> g) { t.set_grad(std::move(g)); },
+      nb::for_setter(nb::arg("grad").none()), "Gradient accumulated by backward, or None.");
+  c.def("zero_grad", &Tensor::zero_grad, "Sets grad to None.");
+  c.def("backward", &Tensor::backward, "gradient"_a = nb::none(), "retain_graph"_a = false,
+        Unlocked(),
+        "Adds the gradient of this tensor into grad of every tracked leaf it came from.");
   bind_tensor_reductions(c);
   bind_masks(m, c);
   bind_tensor_index(c);
-  bind_tensor_gather(c);
   bind_tensor_exchange(c);
 }

@@ -1,7 +1,6 @@
 #include "spiraltorch/base/one_thread.hpp"
 
 #include <chrono>
-#include <cstdint>
 #include <thread>
 
 #include "base/per_process.hpp"

@@ -5,10 +5,8 @@
 #include <charconv>
 #include <cstdlib>
 #include <cstring>
-#include <mutex>
 
 #include "base/checksum.hpp"
-#include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "command/outcome.hpp"
 #include "embed/evaluate/evaluation.hpp"

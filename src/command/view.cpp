@@ -1,14 +1,12 @@
 #include "spiraltorch/view/view.hpp"
 
 #include <memory>
-#include <optional>
 
 #include "base/shown.hpp"
 #include "command/commands.hpp"
 #include "command/files.hpp"
 #include "command/interrupt.hpp"
 #include "command/output.hpp"
-#include "command/progress.hpp"
 #include "command/reading.hpp"
 #include "command/values.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -5,8 +5,6 @@
 #include <utility>
 
 #include "base/long_call.hpp"
-#include "construct/cap_index.hpp"
-#include "construct/spanning_tree.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 

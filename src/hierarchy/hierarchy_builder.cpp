@@ -1,9 +1,7 @@
 #include "hierarchy/hierarchy_builder.hpp"
 
-#include <algorithm>
 #include <cmath>
 #include <limits>
-#include <utility>
 
 #include "base/index.hpp"
 #include "base/large_lists.hpp"

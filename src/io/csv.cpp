@@ -4,12 +4,9 @@
 #include <utility>
 
 #include "io/number.hpp"
-#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
 namespace {
-
-constexpr std::size_t kLayoutHead = std::size_t{1} << 16;  // bytes examined to detect the layout
 
 // The character that a line "sep=;" names, or 0.
 char named_separator(std::string_view line) {
@@ -89,7 +86,7 @@ CsvTable::CsvTable(LineReader lines, const CsvTable& like, bool part)
 
 // The first lines to come, without a byte-order mark.
 std::string_view CsvTable::head() {
-  std::string_view out = lines_.ahead_lines(kLayoutHead);
+  std::string_view out = lines_.ahead_lines(kHead);
   if (lines_.number() == 0 && out.starts_with(kByteOrderMark)) {
     out.remove_prefix(kByteOrderMark.size());
   }
@@ -147,7 +144,7 @@ bool CsvTable::is_empty_row(std::string_view line) {
   if (of_samples_ && has_cells) return true;
   const bool single = of_samples_ && layout_.width == 1;
   // Empty lines at the end of a file are more often an editor's than missing values.
-  if (single && lines_.ahead(kLayoutHead).find_first_not_of(" \t\r\n") != kNone) return true;
+  if (single && lines_.ahead(kHead).find_first_not_of(" \t\r\n") != kNone) return true;
   if (single && !lines_.at_end()) return true;
   if (begun_ && (has_cells || single)) count_like_row();
   return false;
@@ -170,12 +167,6 @@ bool CsvTable::is_blank() const noexcept {
     return cell.text.empty() || cell.text.find_first_not_of(" \t") == kNone;
   };
   return std::all_of(cells_.begin(), cells_.end(), blank);
-}
-
-std::string_view CsvTable::blanks() const noexcept { return of_numbers_ ? " \t" : " "; }
-
-std::size_t CsvTable::first_cell(std::string_view line) const noexcept {
-  return layout_.runs ? line.find_first_not_of(blanks()) : 0;
 }
 
 std::size_t CsvTable::cell_end(std::string_view line, std::size_t begin) const noexcept {
@@ -231,8 +222,7 @@ std::size_t CsvTable::opening_quote(std::size_t begin) {
   const std::size_t quote = line.find(quote_, begin);
   if (quote == begin && delimiter != '\t' && delimiter != '\0') return quote;
   Quoted text = quoted_text(line, quote + 1, delimiter, quote_);
-  if (text.open && quote == begin)
-    text = quoted_text(lines_.ahead(kLayoutHead), 0, delimiter, quote_);
+  if (text.open && quote == begin) text = quoted_text(lines_.ahead(kHead), 0, delimiter, quote_);
   return text.end == kNone ? kNone : quote;
 }
 
@@ -277,6 +267,42 @@ std::string without_inner_formulas(std::string_view text) {
     end = text.find(';');
     (out += ';') += without_formula(text.substr(0, end));
   }
+  return out;
+}
+
+void put_row(std::string& out, const ResultTable::Row& row, const CsvStyle& style) {
+  for (const ResultTable::Cell& cell : row) {
+    if (const auto* integer = std::get_if<std::int64_t>(&cell)) {
+      out += std::to_string(*integer);
+    } else if (const auto* number = std::get_if<double>(&cell)) {
+      out += style.number_text(*number);
+    } else if (const auto* truth = std::get_if<bool>(&cell)) {
+      out += *truth ? "true" : "false";
+    } else if (const auto given = std::get<std::string_view>(cell); !given.empty()) {
+      style.put_text(out,
+                     style.guard_formulas ? without_formula(without_inner_formulas(given)) : given);
+    }
+    out += style.delimiter;
+  }
+  out.back() = '\n';
+}
+
+void write_csv(const ResultTable& table, const CsvStyle& style, const PutText& put) {
+  std::string out;
+  for (const auto& column : table.columns) (out += column.name) += style.delimiter;
+  out.back() = '\n';
+  table.for_each_row([&](const ResultTable::Row& row) {
+    put_row(out, row, style);
+    if (out.size() < kPiece) return;
+    put(out);
+    out.clear();
+  });
+  put(out);
+}
+
+std::string csv_text(const ResultTable& table, const CsvStyle& style) {
+  std::string out;
+  write_csv(table, style, [&out](std::string_view piece) { out += piece; });
   return out;
 }
 

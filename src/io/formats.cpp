@@ -25,11 +25,8 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::size_t kFormatHead = std::size_t{1} << 16;  // bytes examined to detect the format
-
 std::unique_ptr<Table> open_csv(Opening o) {
-  const LineRules rules{.longest = o.options.longest, .code = o.options.code};
-  return std::make_unique<CsvTable>(LineReader(o.op, o.path, std::move(o.bytes), rules), o.options);
+  return std::make_unique<CsvTable>(o.lines(), o.options);
 }
 
 std::unique_ptr<Table> open_json(Opening o) {
@@ -192,9 +189,8 @@ constexpr std::array kFormats{
     Format{"csv", "a table of text", ".csv .tsv .txt .tab .dmp", true, nullptr, open_csv}};
 
 const Format* by_name(const char* op, std::string_view name) {
-  const auto* found = std::find_if(kFormats.begin(), kFormats.end(), [name](const Format& f) {
-    return f.open != nullptr && f.name == name;
-  });
+  const auto* found = std::ranges::find_if(
+      kFormats, [name](const Format& f) { return f.open != nullptr && f.name == name; });
   if (found != kFormats.end()) return found;
   std::string known;
   for (const Format& f : kFormats) {
@@ -203,12 +199,22 @@ const Format* by_name(const char* op, std::string_view name) {
   fail(Errc::invalid_value, op, text("format: got '", name, "', expected one of ", known));
 }
 
+// Whether a text begins with the titles of a hierarchy's levels or paths, as `write` makes them.
+// Such a table's rows may look like lines of paths or of arrows.
+bool has_node_titles(std::string_view head) {
+  std::string titles(head.substr(0, head.find_first_of("\r\n")));
+  std::ranges::replace(titles, '\t', ',');
+  if (titles.starts_with("id,label,")) titles.erase(titles.find("label,"), sizeof "label");
+  return titles == "id,path" || titles.starts_with("id,level_1,level_2,");
+}
+
 // The first format that matches `head`, which is raw bytes or, with `is_text`, decoded text.
 const Format* by_content(std::string_view head, bool is_text, bool graphs) {
   if (is_text && head.starts_with(kByteOrderMark)) head.remove_prefix(kByteOrderMark.size());
-  if (is_text && head.size() >= kFormatHead) {
+  if (is_text && has_node_titles(head)) return nullptr;
+  if (is_text && head.size() >= kHead) {
     const std::size_t last = head.find_last_of("\r\n");
-    const bool long_line = last == std::string_view::npos || last < kFormatHead / 2;
+    const bool long_line = last == std::string_view::npos || last < kHead / 2;
     if (!long_line) head = head.substr(0, last + 1);
   }
   const auto* found = std::find_if(kFormats.begin(), kFormats.end(), [&](const Format& f) {
@@ -258,7 +264,7 @@ std::string suffix_of(std::string_view path) {
 bool has_parts(std::string_view head) { return head.starts_with(kZip) || is_tar(head); }
 
 const Format& json_format(const char* op, std::string_view head, const TableOptions& options) {
-  const Format* found = by_content(head.substr(0, kFormatHead), true, options.graphs);
+  const Format* found = by_content(head.substr(0, kHead), true, options.graphs);
   if (found == nullptr || !found->name.starts_with("json")) found = by_name(op, "json");
   if (!options.keys.children.empty()) found = by_name(op, "jsontree");
   check_options(op, *found, options);
@@ -278,7 +284,7 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
   const bool is_vague = named == &kFormats.back() || is_listed(".tree .tre", suffix);
   const Format* format = options.format ? by_name(op, *options.format) : is_vague ? nullptr : named;
   auto bytes = std::make_unique<Lookahead>(unpacked(op, path, std::move(from)));
-  const std::string_view head = bytes->ahead(kFormatHead);
+  const std::string_view head = bytes->ahead(kHead);
   const Format* found = by_content(head, false, options.graphs);
   // A text may begin as XML does: "<s> <p> <o> ."
   if (format != nullptr && format->text && !declares_xml(head) && is_xml(head)) found = nullptr;
@@ -292,11 +298,10 @@ std::unique_ptr<Table> open_table(const char* op, const std::string& path,
     bytes = std::make_unique<Lookahead>(
         decoded(op, path, std::move(bytes), options.encoding, options.code));
     const bool is_named_json = !options.format && format != nullptr && format->name == "json";
-    if (format == nullptr) format = by_content(bytes->ahead(kFormatHead), true, options.graphs);
+    if (format == nullptr) format = by_content(bytes->ahead(kHead), true, options.graphs);
     const bool has_children =
         !options.keys.children.empty() && format != nullptr && format->name.starts_with("json");
-    if (is_named_json || has_children)
-      format = &json_format(op, bytes->ahead(kFormatHead), options);
+    if (is_named_json || has_children) format = &json_format(op, bytes->ahead(kHead), options);
     if (format == nullptr) format = named != nullptr ? named : &kFormats.back();
     check_format(op, path, *format, options.code);
   }

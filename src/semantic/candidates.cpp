@@ -46,7 +46,7 @@ class BestNodes {
 };
 
 Tensor gathered(const std::vector<Tensor>& parts, std::span<const std::int32_t> rows) {
-  const Tensor out = Tensor::empty(std::ssize(rows), std::ssize(parts) * parts[0].cols());
+  Tensor out = Tensor::empty(std::ssize(rows), std::ssize(parts) * parts[0].cols());
   for (float* next = Rows(out)[0].data(); const std::int32_t row : rows) {
     for (const Tensor& part : parts) next = std::ranges::copy(Rows(part)[row], next).out;
   }
@@ -104,7 +104,7 @@ CandidateIndex::CandidateIndex(const TreeSpace& space, std::vector<Tensor> parts
   set_lists(seeds, 1);
   for (int round = 0; round < kMeansRounds; ++round)
     set_lists(visitors(parts_, sample, 1), sample.size());
-  set_lists(visitors(parts_, evenly_spaced(1, n, n), 1), at(2 * n / count));
+  set_lists(visitors(parts_, evenly_spaced(1, n, n), 1), at(std::int64_t{2} * n / count));
 }
 
 // Long lists are split, or many equal vectors would make the search quadratic.

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/non_copyable.hpp"
 #include "semantic/candidates.hpp"
 
 namespace spiraltorch::semantic {
@@ -32,11 +33,9 @@ struct Shortlists {
   Tensor features;  ///< (queries, kCandidates · kFeatures), padded with zeros
 };
 
-class CandidateFinder {
+class CandidateFinder : NonCopyable {
  public:
   explicit CandidateFinder(TreeSpace space);
-  CandidateFinder(const CandidateFinder&) = delete;
-  CandidateFinder& operator=(const CandidateFinder&) = delete;
   [[nodiscard]] const TreeSpace& space() const noexcept { return space_; }
   [[nodiscard]] const Tensor& routes() const noexcept { return routes_; }
 

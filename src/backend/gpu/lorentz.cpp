@@ -9,7 +9,6 @@
 #include "backend/gpu/task.hpp"
 #include "backend/gpu/wgsl.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
-#include "spiraltorch/runtime/lorentz_op.hpp"
 
 namespace spiraltorch::gpu {
 namespace {

@@ -1,7 +1,6 @@
 #include "embed/grow/growing_table.hpp"
 
 #include <algorithm>
-#include <array>
 #include <bit>
 #include <cmath>
 #include <numeric>

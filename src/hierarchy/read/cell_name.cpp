@@ -1,6 +1,5 @@
 #include "hierarchy/read/cell_name.hpp"
 
-#include <algorithm>
 #include <cmath>
 
 #include "io/number.hpp"

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <vector>
 
 #include "base/small_letters.hpp"
 #include "hierarchy/read/cell_name.hpp"

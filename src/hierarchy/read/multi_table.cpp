@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
-#include <string>
 #include <utility>
-#include <vector>
 
 #include "base/index.hpp"
 #include "base/shown.hpp"
@@ -20,7 +18,6 @@
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/hierarchy/hierarchy.hpp"
 #include "system/file.hpp"
 
 namespace spiraltorch::read {

@@ -95,7 +95,9 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
     check_interrupt();
     rows.take(*record);
   }
-  HierarchyBuilder builder = read::normalize_nodes(rows.finish(), layout);
+  HierarchyBuilder builder =
+      layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout);
+  if (layout.is_verbatim) builder.names().clear_id_record();  // ids may be derived names
   if (builder.edges().empty() && !layout.given_relations.empty()) {
     sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),
                        "one of those in the table");
@@ -217,6 +219,9 @@ HierarchyBuilder read::read_rows(io::TableHead& sample, io::Table& rest,
 }
 
 Hierarchy read_table(const TableOrigin& origin, io::Table& table, const ReadOptions& options) {
+  if (options.level_labels.size() > options.columns.size()) {
+    table.fail_file("each of the levels' labels needs its column of codes: name these by columns");
+  }
   if (auto* graph = dynamic_cast<io::GraphTable*>(&table)) {
     if (options.definition || options.no_label) {
       table.fail_file(text(options.definition ? "definition" : "an empty label",

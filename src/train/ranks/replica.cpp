@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
-#include "base/type.hpp"
+#include "base/non_copyable.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
@@ -30,15 +30,13 @@ Tensor piece_of(const Tensor& flat, std::size_t offset, const Tensor& like) {
 }
 
 // While it lives, ranks with equal seeds draw different dropout masks.
-class OwnRandomNumbers {
+class OwnRandomNumbers : NonCopyable {
  public:
   explicit OwnRandomNumbers(int rank)
       : salt_(static_cast<std::uint64_t>(rank) * 0x9E3779B97F4A7C15U) {
     turn();
   }
   ~OwnRandomNumbers() { turn(); }
-  OwnRandomNumbers(const OwnRandomNumbers&) = delete;
-  OwnRandomNumbers& operator=(const OwnRandomNumbers&) = delete;
 
  private:
   void turn() const {
@@ -150,10 +148,6 @@ Buckets::Buckets(distributed::Group& group, Distribution& kept,
                 " entries, expected fewer than 2^31 to compress"));
     }
   }
-}
-
-std::span<Buckets::Entry> Buckets::entries_of(const Bucket& bucket) {
-  return std::span(entries_).subspan(bucket.first, bucket.end - bucket.first);
 }
 
 void Buckets::sum(const Tensor& output, const Tensor& gradient, double share, bool compresses) {

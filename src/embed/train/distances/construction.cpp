@@ -4,7 +4,6 @@
 #include <cmath>
 #include <functional>
 #include <numeric>
-#include <span>
 
 #include "base/index.hpp"
 #include "embed/ball.hpp"

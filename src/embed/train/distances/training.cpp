@@ -5,7 +5,6 @@
 #include <cmath>
 #include <cstdint>
 #include <limits>
-#include <memory>
 #include <numeric>
 #include <span>
 #include <utility>
@@ -17,7 +16,6 @@
 #include "embed/query/point_table.hpp"
 #include "embed/train/distances/construction.hpp"
 #include "embed/train/distances/paths.hpp"
-#include "embed/train/training.hpp"
 #include "runtime/distance_epoch.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/limits.hpp"
