@@ -57,13 +57,10 @@ def _value(node: expr) -> Any:
     """Evaluates an argument of a repr: a literal, or another constructor call."""
     import ast
 
-    return _called(node) if isinstance(node, ast.Call) else ast.literal_eval(node)
-
-
-def _called(node: Any) -> Any:
-    arguments = [_value(argument) for argument in node.args]
-    options = {option.arg: _value(option.value) for option in node.keywords}
-    return getattr(_core, node.func.id)(*arguments, **options)
+    if not isinstance(node, ast.Call):
+        return ast.literal_eval(node)
+    options = {str(option.arg): _value(option.value) for option in node.keywords}
+    return getattr(_core, ast.unparse(node.func))(*map(_value, node.args), **options)
 
 
 def _arguments(thing: Any, name: str | None = None) -> tuple[list[Any], dict[str, Any]]:

@@ -17,8 +17,8 @@ except ImportError as _error:
     raise ImportError("[spiraltorch.jax] JAX: not found, install it: pip install jax") from _error
 
 
-def _on_host(array: Any) -> Any:
-    return np.ascontiguousarray(array, dtype=np.float32)
+def _tensor(array: Any) -> _core.Tensor:
+    return _core.Tensor.from_array(np.ascontiguousarray(array, dtype=np.float32))
 
 
 def _space(kind: str, curvature: Any) -> _bridge.Space:
@@ -33,8 +33,7 @@ def _described(shape: tuple[int, ...]) -> Any:
 @functools.partial(jax.custom_vjp, nondiff_argnums=(0, 1))
 def _apply(kind: str, name: str, curvature: Any, *operands: Any) -> Any:
     def value(curvature: Any, *operands: Any) -> Any:
-        arrays = [_core.Tensor.from_array(_on_host(x)) for x in operands]
-        return np.asarray(_bridge.run(_space(kind, curvature), name, arrays))
+        return np.asarray(_bridge.run(_space(kind, curvature), name, list(map(_tensor, operands))))
 
     shape = _described(_bridge.result_shape(name, operands))
     return jax.pure_callback(value, shape, curvature, *operands, vmap_method="sequential")
@@ -51,7 +50,7 @@ def _backward(kind: str, name: str, saved: Any, arriving: Any) -> Any:
 @functools.partial(jax.custom_vjp, nondiff_argnums=(0, 1))
 def _gradients(kind: str, name: str, arriving: Any, curvature: Any, *operands: Any) -> Any:
     def value(arriving: Any, curvature: Any, *operands: Any) -> Any:
-        *arrays, by_result = (_core.Tensor.from_array(_on_host(x)) for x in (*operands, arriving))
+        *arrays, by_result = map(_tensor, (*operands, arriving))
         found, slope = _bridge.gradients(
             _space(kind, curvature), name, arrays, by_result, [True] * len(arrays), True
         )
@@ -96,8 +95,16 @@ class Manifold:
         return _apply(self._kind, name, curvature, *operands)
 
     def _points(self, name: str, *given: Any, axes: int | None = None) -> list[Any]:
+        """Checks them before JAX calls the core, whose errors it wraps in its own."""
         operands = [self._checked(name, x) for x in given]
-        self._check_widths(name, operands, axes)
+        shapes = [x.shape for x in operands]
+        fits = all(shape and shape[-1] == shapes[0][-1] for shape in shapes)
+        if not fits or (axes is not None and any(len(shape) != axes for shape in shapes)):
+            what = "matrices" if axes == 2 else "points along the last axis"
+            raise _core.InvalidArgument(
+                f"[{name}] operands: got shapes {', '.join(map(str, shapes))}, expected {what} of "
+                "equally many coordinates"
+            )
         return operands
 
     def _rows(self, name: str, *given: Any) -> Any:
@@ -127,18 +134,6 @@ class Manifold:
         if array.dtype != np.float32:
             raise _core.DTypeError(f"[{name}] operand: got {array.dtype}, expected float32")
         return array
-
-    @staticmethod
-    def _check_widths(name: str, operands: list[Any], axes: int | None = None) -> None:
-        """Before JAX calls the core, whose errors it wraps in its own."""
-        shapes = [x.shape for x in operands]
-        fits = all(shape and shape[-1] == shapes[0][-1] for shape in shapes)
-        if not fits or (axes is not None and any(len(shape) != axes for shape in shapes)):
-            what = "matrices" if axes == 2 else "points along the last axis"
-            raise _core.InvalidArgument(
-                f"[{name}] operands: got shapes {', '.join(map(str, shapes))}, expected {what} of "
-                "equally many coordinates"
-            )
 
     def dist(self, x: Any, y: Any, squared: bool = False) -> Any:
         """The distance of each point of x to that of y."""

@@ -47,8 +47,7 @@ constexpr std::array kNoColumn = std::to_array<Range>(
 
 template <std::size_t N>
 bool is_in(const std::array<Range, N>& ranges, std::uint32_t code) {
-  const auto found = std::upper_bound(ranges.begin(), ranges.end(), code,
-                                      [](std::uint32_t c, const Range& r) { return c < r.first; });
+  const auto found = std::ranges::upper_bound(ranges, code, {}, &Range::first);
   return found != ranges.begin() && code <= std::prev(found)->last;
 }
 

@@ -37,10 +37,7 @@ constexpr std::array<std::string_view, 21> kNames{"invalid_shape",
 static_assert(kNames.size() == static_cast<std::size_t>(Errc::internal) + 1);
 
 std::string with_op(std::string_view op, std::string_view message) {
-  std::string text;
-  text.reserve(op.size() + message.size() + 3);
-  text.append("[").append(op).append("] ").append(message);
-  return text;
+  return text("[", op, "] ", message);
 }
 
 }  // namespace
@@ -92,7 +89,7 @@ FormatError::FormatError(std::string_view op, const std::string& message, Where 
     : FormatError(op, message, Errc::io, where) {}
 
 FormatError::FormatError(std::string_view op, const std::string& message, Errc code, Where where)
-    : IoError(code, text("[", op, "] ", message), where) {}
+    : IoError(code, with_op(op, message), where) {}
 
 void fail_to_open(std::string_view op, std::string_view path, std::error_code reason,
                   std::string_view action, Where where) {

@@ -31,11 +31,7 @@ std::optional<std::int64_t> leading_number(std::string_view text) {
 }
 
 bool lists(const std::string& names, std::string_view name) {
-  std::istringstream in(names);
-  for (std::string one; std::getline(in, one, ',');) {
-    if (one == name) return true;
-  }
-  return false;
+  return text(',', names, ',').find(text(',', name, ',')) != std::string::npos;
 }
 
 // The process' group in the hierarchy of a controller, as its mounts name it; nothing where there

@@ -65,10 +65,8 @@ std::string unsealed_start(const std::vector<SafetensorsEntry>& entries,
 }
 
 void sort_entries(std::string_view op, std::vector<SafetensorsEntry>& entries) {
-  std::sort(entries.begin(), entries.end(),
-            [](const auto& a, const auto& b) { return a.name < b.name; });
-  const auto twice = std::adjacent_find(entries.begin(), entries.end(),
-                                        [](auto& a, auto& b) { return a.name == b.name; });
+  std::ranges::sort(entries, {}, &SafetensorsEntry::name);
+  const auto twice = std::ranges::adjacent_find(entries, {}, &SafetensorsEntry::name);
   if (twice != entries.end()) {
     fail(Errc::invalid_value, op,
          text("names: got '", twice->name, "' twice, expected each name once"));

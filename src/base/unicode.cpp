@@ -10,18 +10,6 @@
 namespace spiraltorch {
 namespace {
 
-// Calls take(code) for each code point; returns where decoding stopped.
-template <class Take>
-std::size_t scan(std::string_view bytes, Take&& take) {
-  for (std::size_t i = 0; i < bytes.size();) {
-    const auto code = first_code_point(bytes.substr(i));
-    if (!code) return i;
-    take(*code);
-    i += utf8_length(bytes[i]);
-  }
-  return bytes.size();
-}
-
 constexpr std::size_t kWord = sizeof(std::uint64_t);
 
 bool is_ascii(const char* word) noexcept {
@@ -110,10 +98,13 @@ std::vector<std::uint32_t> decode_utf8(std::string_view text) {
 std::vector<std::uint32_t> decode_utf8(std::string_view op, std::string_view bytes) {
   std::vector<std::uint32_t> out;
   out.reserve(bytes.size());
-  const std::size_t end = scan(bytes, [&out](std::uint32_t code) { out.push_back(code); });
-  if (end < bytes.size()) {
-    fail(Errc::invalid_value, op,
-         text("text: got invalid Unicode at byte ", end, ", expected UTF-8"));
+  for (std::size_t i = 0; i < bytes.size(); i += utf8_length(bytes[i])) {
+    const auto code = first_code_point(bytes.substr(i));
+    if (!code) {
+      fail(Errc::invalid_value, op,
+           text("text: got invalid Unicode at byte ", i, ", expected UTF-8"));
+    }
+    out.push_back(*code);
   }
   return out;
 }

@@ -1,8 +1,8 @@
 #include "geometry/gradient.hpp"
 
-#include <algorithm>
 #include <array>
 
+#include "ops/launch.hpp"
 #include "spiraltorch/ops/elementwise.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
@@ -17,11 +17,8 @@ using Gradients = std::vector<std::optional<Tensor>>;
 // Gradient by x of the distances to y; g is read by rows of x.
 Tensor dist_matrix_gradient(const Tensor& x, const Tensor& y, const KernelOperand& g,
                             const BallSpace& ball) {
-  Tensor out = Tensor::empty(x.rows(), x.cols(), x.device());
-  const std::array in{operand_of(x), operand_of(y), g};
-  const KernelOperand result = operand_of(out);
-  launch(OpId::ball_dist_matrix_grad, in, {&result, 1}, ball);
-  return out;
+  return ops::run_new(OpId::ball_dist_matrix_grad, x.shape(), x.device(),
+                      {operand_of(x), operand_of(y), g}, ball);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include "base/checks.hpp"
 #include "geometry/gradient.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
@@ -42,10 +43,8 @@ Tensor hyperplane_logits(const PoincareBall& ball, const Tensor& x, const Tensor
   check_row_count("hyperplane_logits", "normals", normals.shape(), x.cols());
   check_same_shape("hyperplane_logits", "offsets", offsets.shape(), {1, normals.cols()});
   const BallSpace space = space_of(ball);
-  Tensor out = Tensor::empty(x.rows(), normals.cols(), x.device());
-  const std::array in{operand_of(x), operand_of(normals), operand_of(offsets)};
-  const KernelOperand result = operand_of(out);
-  launch(OpId::poincare_mlr, in, {&result, 1}, space);
+  Tensor out = ops::run_new(OpId::poincare_mlr, {x.rows(), normals.cols()}, x.device(),
+                            {operand_of(x), operand_of(normals), operand_of(offsets)}, space);
   const std::vector<Tensor> operands{x, normals, offsets};
   return record(std::move(out), "hyperplane_logits", operands, operands,
                 [space](const BackwardContext& c) {

@@ -5,6 +5,7 @@
 
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
+#include "ops/launch.hpp"
 #include "runtime/calls/lorentz.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -61,12 +62,8 @@ Tensor run(LorentzOp op, double kappa, Operands operands) {
 
 // By y, on the CPU, whose kernel sums over the rows of x.
 Tensor gradient_by_second(const Tensor& x, const Tensor& y, const Tensor& g, double kappa) {
-  Tensor out = Tensor::empty(y.rows(), y.cols(), y.device());
-  const std::array in{operand_of(x), operand_of(y), operand_of(g)};
-  const KernelOperand result = operand_of(out);
-  launch(OpId::lorentz_dist_matrix,
-         {.in = in, .out = {&result, 1}, .scalars = {&kappa, 1}, .ints = {}});
-  return out;
+  return ops::run_new(OpId::lorentz_dist_matrix, y.shape(), y.device(),
+                      {operand_of(x), operand_of(y), operand_of(g)}, {kappa});
 }
 
 // By x (r,c) and y (s,c) of the distances of all pairs; on a GPU a row of the shorter one at a
@@ -172,12 +169,9 @@ Tensor Lorentz::dist_matrix(const Tensor& x, const std::optional<Tensor>& y) con
          text("columns: got ", x.cols(), " and ", other.cols(),
               ", expected equal numbers, time and at least one of space"));
   }
-  Tensor out = Tensor::empty(x.rows(), other.rows(), x.device());
-  const std::array in{operand_of(x), operand_of(other)};
-  const KernelOperand result = operand_of(out);
   const double kappa = -curvature_;
-  launch(OpId::lorentz_dist_matrix,
-         {.in = in, .out = {&result, 1}, .scalars = {&kappa, 1}, .ints = {}});
+  Tensor out = ops::run_new(OpId::lorentz_dist_matrix, {x.rows(), other.rows()}, x.device(),
+                            {operand_of(x), operand_of(other)}, {kappa});
   const std::vector<Tensor> inputs = y ? std::vector{x, *y} : std::vector{x};
   return record(std::move(out), "dist_matrix", inputs, inputs, [kappa](const BackwardContext& c) {
     const bool same = c.saved.size() == 1;

@@ -6,6 +6,7 @@
 #include "base/checks.hpp"
 #include "geometry/gradient.hpp"
 #include "geometry/operands.hpp"
+#include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -90,11 +91,7 @@ WeightColumn weight_column(std::string_view op, const Weights& weights, const Te
 
 template <class Call>
 Tensor run_mean(OpId op, const Tensor& x, const Tensor& w, const Call& call) {
-  Tensor out = Tensor::empty(1, x.cols(), x.device());
-  const std::array in{operand_of(x), operand_of(w)};
-  const KernelOperand result = operand_of(out);
-  launch(op, in, {&result, 1}, call);
-  return out;
+  return ops::run_new(op, {1, x.cols()}, x.device(), {operand_of(x), operand_of(w)}, call);
 }
 
 double product_distance(std::string_view op, const Tensor& x, const Tensor& y,
@@ -104,9 +101,9 @@ double product_distance(std::string_view op, const Tensor& x, const Tensor& y,
   check_same_shape(op, "other", y.shape(), x.shape());
   const auto count = static_cast<std::size_t>(x.rows());
   const auto buffer = Buffer::allocate(x.device(), count * sizeof(double));
-  const std::array in{operand_of(x), operand_of(y)};
-  const KernelOperand out = operand(*buffer, {x.rows(), 1}, ElementType::f64);
-  launch(OpId::ball_dist, in, {&out, 1}, BallDistCall{.ball = space_of(ball), .squared = true});
+  ops::run(OpId::ball_dist, {operand_of(x), operand_of(y)},
+           operand(*buffer, {x.rows(), 1}, ElementType::f64),
+           BallDistCall{.ball = space_of(ball), .squared = true});
   std::vector<double> squares(count);
   download(*buffer, 0, squares.data(), count * sizeof(double));
   double sum = 0.0;
@@ -203,11 +200,10 @@ Tensor PoincareBall::dist_matrix(const Tensor& x, const std::optional<Tensor>& y
     fail(Errc::shape_mismatch, "dist_matrix",
          text("columns: got ", x.cols(), " and ", other.cols(), ", expected equal numbers"));
   }
-  Tensor out = Tensor::empty(x.rows(), other.rows(), x.device());
-  const std::array in{operand_of(x), operand_of(other)};
-  const KernelOperand result = operand_of(out);
   const auto ball = space_of(*this);
-  launch(OpId::ball_dist_matrix, in, {&result, 1}, BallDistMatrixCall{.ball = ball, .same = !y});
+  Tensor out = ops::run_new(OpId::ball_dist_matrix, {x.rows(), other.rows()}, x.device(),
+                            {operand_of(x), operand_of(other)},
+                            BallDistMatrixCall{.ball = ball, .same = !y});
   return geometry::record_dist_matrix(std::move(out), x, other, !y, ball);
 }
 

@@ -106,9 +106,7 @@ Tensor WrappedNormal::log_prob(const Tensor& x) const {
       ops::scale(ops::sum(ops::log(scale_), Axis::cols), dim / static_cast<double>(scale_.cols()));
   const Tensor stretch =
       ops::scale(log_sinhc(ops::norm(vector, Axis::cols), 1.0 / ball_.radius()), dim - 1.0);
-  const Tensor constant = Tensor::full(1, 1, -0.5 * dim * std::log(2.0 * std::numbers::pi),
-                                       {.requires_grad = false, .device = mean_.device()});
-  return ops::sub(ops::sub(ops::sub(constant, ops::scale(squares, 0.5)), widths), stretch);
+  return -0.5 * dim * std::log(2.0 * std::numbers::pi) - squares * 0.5 - widths - stretch;
 }
 
 }  // namespace spiraltorch

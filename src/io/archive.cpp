@@ -179,8 +179,6 @@ Purpose purpose_of(const std::string& path) {
   constexpr std::string_view kAbout[]{"readme",  "license",   "licence",  "copying",
                                       "notice",  "changelog", "checksum", "md5sum",
                                       "sha1sum", "sha256sum", "sha512sum"};
-  constexpr std::string_view kTexts[]{"", ".txt", ".md", ".rst", ".html", ".rtf"};
-  constexpr std::string_view kChecksums[]{".md5", ".sha1", ".sha256", ".sha512", ".crc"};
   const std::string name = small_letters(last_part(path));
   if (name.starts_with('.') || name.starts_with("~$") || path.starts_with("__MACOSX/") ||
       name == "thumbs.db" || name == "desktop.ini" || name == "_success") {
@@ -188,8 +186,8 @@ Purpose purpose_of(const std::string& path) {
   }
   const std::string_view ending =
       std::string_view(name).substr(std::min(name.find_last_of('.'), name.size()));
-  if (std::ranges::find(kChecksums, ending) != std::end(kChecksums)) return Purpose::no_data;
-  if (std::ranges::find(kTexts, ending) == std::end(kTexts)) return Purpose::data;
+  if (is_listed(".md5 .sha1 .sha256 .sha512 .crc", ending)) return Purpose::no_data;
+  if (!ending.empty() && !is_listed(".txt .md .rst .html .rtf", ending)) return Purpose::data;
   for (const std::string_view word : kAbout) {
     if (!name.starts_with(word)) continue;
     const bool is_longer = name[word.size()] >= 'a' && name[word.size()] <= 'z';

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
+#include <utility>
 
 #include "spiraltorch/base/half.hpp"
 
@@ -28,10 +29,7 @@ double truth(const unsigned char* from, bool) { return *from != 0 ? 1.0 : 0.0; }
 }  // namespace
 
 ReadElement element_reader(std::string_view type) noexcept {
-  struct Row {
-    std::string_view type;
-    ReadElement read;
-  };
+  using Row = std::pair<std::string_view, ReadElement>;
   static constexpr Row kRows[] = {{"f4", element<float>},
                                   {"f8", element<double>},
                                   {"f2", half},
@@ -44,8 +42,8 @@ ReadElement element_reader(std::string_view type) noexcept {
                                   {"u4", element<std::uint32_t>},
                                   {"u8", element<std::uint64_t>},
                                   {"b1", truth}};
-  for (const Row& row : kRows) {
-    if (row.type == type) return row.read;
+  for (const auto& [name, read] : kRows) {
+    if (name == type) return read;
   }
   constexpr std::string_view kLong = sizeof(long double) == 16 ? "f16" : "f12";
   if (sizeof(long double) > sizeof(double) && type == kLong) return element<long double>;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <iterator>
 #include <utility>
 
@@ -98,37 +99,32 @@ using namespace std::string_view_literals;
 constexpr std::size_t kUtfHead = 4;
 
 // Appends UTF-8 for as much of `in` as possible. It stops before a truncated or invalid sequence.
-class Decoder : NonCopyable {
- public:
-  virtual ~Decoder() = default;
-  virtual std::size_t decode(std::string_view in, std::string& out) = 0;
-};
+using Decoder = std::function<std::size_t(std::string_view in, std::string& out)>;
 
-class OneByte final : public Decoder {
- public:
-  explicit OneByte(CodePage page) : page_(page) {}
-  std::size_t decode(std::string_view in, std::string& out) override {
+Decoder one_byte_decoder(const CodePage& page) {
+  return [page](std::string_view in, std::string& out) {
     for (std::size_t i = 0; i < in.size(); ++i) {
-      const std::string_view character = page_[static_cast<unsigned char>(in[i])];
+      const std::string_view character = page[static_cast<unsigned char>(in[i])];
       if (character.empty()) return i;
       out.append(character);
     }
     return in.size();
-  }
+  };
+}
 
- private:
-  CodePage page_;
-};
-
-class Utf16 final : public Decoder {
- public:
-  explicit Utf16(bool big) : big_(big) {}
-  std::size_t decode(std::string_view in, std::string& out) override {
+Decoder utf16_decoder(bool big) {
+  return [big](std::string_view in, std::string& out) {
+    const auto byte = [&](std::size_t k) {
+      return std::uint32_t{static_cast<unsigned char>(in[k])};
+    };
+    const auto unit = [&](std::size_t k) {
+      return big ? byte(k) << 8 | byte(k + 1) : byte(k + 1) << 8 | byte(k);
+    };
     std::size_t i = 0;
     for (; i + 2 <= in.size(); i += 2) {
-      std::uint32_t code = unit(in, i);
+      std::uint32_t code = unit(i);
       if (code >= 0xD800 && code < 0xE000) {
-        const std::uint32_t low = i + 4 <= in.size() ? unit(in, i + 2) : 0;
+        const std::uint32_t low = i + 4 <= in.size() ? unit(i + 2) : 0;
         if (code >= 0xDC00 || low < 0xDC00 || low >= 0xE000) break;
         code = 0x10000 + ((code - 0xD800) << 10) + (low - 0xDC00);
         i += 2;
@@ -136,33 +132,12 @@ class Utf16 final : public Decoder {
       append_utf8(out, code);
     }
     return i;
-  }
-
- private:
-  [[nodiscard]] std::uint32_t unit(std::string_view in, std::size_t i) const {
-    const auto byte = [&](std::size_t k) {
-      return std::uint32_t{static_cast<unsigned char>(in[k])};
-    };
-    return big_ ? byte(i) << 8 | byte(i + 1) : byte(i + 1) << 8 | byte(i);
-  }
-  bool big_;
-};
-
-class OfSystem final : public Decoder {
- public:
-  explicit OfSystem(const std::string& name) : encoding_(name) {}
-  [[nodiscard]] bool is_known() const noexcept { return encoding_.is_known(); }
-  std::size_t decode(std::string_view in, std::string& out) override {
-    return encoding_.decode(in, out);
-  }
-
- private:
-  system::Encoding encoding_;
-};
+  };
+}
 
 class Decoded final : public ByteSource {
  public:
-  Decoded(const char* op, std::string path, std::string name, std::unique_ptr<Decoder> decoder,
+  Decoded(const char* op, std::string path, std::string name, Decoder decoder,
           std::unique_ptr<ByteSource> from, Errc code)
       : op_(op),
         path_(std::move(path)),
@@ -181,7 +156,7 @@ class Decoded final : public ByteSource {
         return {};
       }
       const std::string_view in = cut_.empty() ? more : std::string_view(cut_.append(more));
-      const std::size_t taken = decoder_->decode(in, out_);
+      const std::size_t taken = decoder_(in, out_);
       place_ += taken;
       std::string left(in.substr(taken));
       if (left.size() >= kLongestCharacter) bad(left);
@@ -206,7 +181,7 @@ class Decoded final : public ByteSource {
   const char* op_;
   std::string path_;
   std::string name_;
-  std::unique_ptr<Decoder> decoder_;
+  Decoder decoder_;
   std::unique_ptr<ByteSource> from_;
   Errc code_;
   std::string cut_;  // the start of a character that continues in the next chunk
@@ -249,27 +224,28 @@ Utf utf_of(const std::optional<std::string>& encoding, std::string_view head) {
   return utf16_of(head) == Utf::big ? Utf::big : Utf::little;
 }
 
-std::unique_ptr<Decoder> decoder_of(const char* op, const std::string& encoding) {
-  if (const auto page = code_page(simplified(encoding))) return std::make_unique<OneByte>(*page);
-  auto of_system = std::make_unique<OfSystem>(encoding);
+Decoder decoder_of(const char* op, const std::string& encoding) {
+  if (const auto page = code_page(encoding)) return one_byte_decoder(*page);
+  const auto of_system = std::make_shared<system::Encoding>(encoding);
   if (!of_system->is_known()) {
     fail(Errc::invalid_value, op,
          text("encoding: got '", encoding,
               "', expected utf-8, utf-16, latin-1, windows-1252, cp850 or the like"));
   }
-  return of_system;
+  return [of_system](std::string_view in, std::string& out) { return of_system->decode(in, out); };
 }
 
 }  // namespace
 
-std::optional<CodePage> code_page(std::string_view name) {
+std::optional<CodePage> code_page(std::string_view encoding) {
+  const std::string name = simplified(encoding);
   CodePage out;
   for (std::size_t byte = 0; byte < 256; ++byte) {
     out[byte] = std::string_view(&kLatin[2 * byte], byte < 128 ? 1 : 2);
   }
   if (name == "latin1" || name == "iso88591" || name == "l1") return out;
   const Row* row = std::ranges::find_if(
-      kRows, [name](const Row& r) { return r.name == name || r.other_name == name; });
+      kRows, [&name](const Row& r) { return r.name == name || r.other_name == name; });
   if (row == std::end(kRows)) return {};
   std::size_t byte = row->name.starts_with("iso") ? 0xA0 : 0x80;
   for (std::string_view left = row->characters; !left.empty(); ++byte) {
@@ -290,12 +266,7 @@ std::unique_ptr<ByteSource> decoded(const char* op, const std::string& path,
   auto bytes = std::make_unique<Lookahead>(std::move(from));
   const Utf utf = utf_of(encoding, bytes->ahead(kUtfHead));
   if (utf == Utf::eight) return bytes;
-  std::unique_ptr<Decoder> decoder;
-  if (utf == Utf::none) {
-    decoder = decoder_of(op, *encoding);
-  } else {
-    decoder = std::make_unique<Utf16>(utf == Utf::big);
-  }
+  Decoder decoder = utf == Utf::none ? decoder_of(op, *encoding) : utf16_decoder(utf == Utf::big);
   return std::make_unique<Decoded>(op, path, encoding.value_or("UTF-16"), std::move(decoder),
                                    std::move(bytes), code);
 }

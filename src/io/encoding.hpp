@@ -15,8 +15,8 @@ namespace spiraltorch::io {
 /// The UTF-8 text of each byte; empty for an undefined byte.
 using CodePage = std::array<std::string_view, 256>;
 
-/// Looks up a code page by its lower-case name without '-', '_' and spaces.
-[[nodiscard]] std::optional<CodePage> code_page(std::string_view name);
+/// Looks up a code page by its name, ignoring case, '-', '_' and spaces.
+[[nodiscard]] std::optional<CodePage> code_page(std::string_view encoding);
 
 /// Decodes a stream to UTF-8. Without an `encoding`, UTF-16 is detected by its byte-order mark or
 /// its NULs, and other bytes pass unchanged, to be validated by the line reader. Throws

@@ -17,8 +17,7 @@ namespace {
 
 std::size_t named_sheet(const Archive& archive, const std::vector<SheetPart>& sheets,
                         const std::string& name) {
-  const auto found = std::find_if(sheets.begin(), sheets.end(),
-                                  [&](const SheetPart& sheet) { return sheet.name == name; });
+  const auto found = std::ranges::find(sheets, name, &SheetPart::name);
   if (found != sheets.end()) return static_cast<std::size_t>(found - sheets.begin());
   std::string known;
   for (const SheetPart& sheet : sheets) {
@@ -107,8 +106,7 @@ std::unique_ptr<Table> open_sheet(std::shared_ptr<const Archive> archive,
   if (lines.size() == 1) {
     if (auto text = open_lines(archive->bytes(), std::move(lines[0]), options)) return text;
   }
-  TableOptions code;
-  code.code = options.code;
+  const TableOptions code{.code = options.code};
   auto table = std::make_unique<SheetTable>(*archive, sheets[chosen].file, shared, options,
                                             read_merged(*archive, sheets[chosen].file, code));
   std::int64_t others = 0, hidden = 0;

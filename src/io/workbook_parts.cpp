@@ -45,8 +45,6 @@ class RelationshipEvents final : public XmlEvents {
                      std::string(type.substr(std::min(type.rfind('/') + 1, type.size()))),
                      place.lexically_normal().generic_string()});
   }
-  void end(XmlName) override {}
-  void text(std::string_view) override {}
 
   std::vector<Relationship> found;
 
@@ -66,8 +64,6 @@ class WorkbookEvents final : public XmlEvents {
     sheets.push_back({std::string(attributes.value("name")), std::string(attributes.value("id")),
                       !state.empty() && state != "visible"});
   }
-  void end(XmlName) override {}
-  void text(std::string_view) override {}
 
   struct Sheet {
     std::string name;
@@ -145,7 +141,6 @@ class StyleEvents final : public XmlEvents {
   void end(XmlName name) override {
     if (name.local == within_) within_.clear();
   }
-  void text(std::string_view) override {}
 
   [[nodiscard]] std::vector<NumberStyle> styles() const {
     std::vector<NumberStyle> out;
@@ -166,8 +161,7 @@ class StyleEvents final : public XmlEvents {
 // The documents in an archive, by name.
 class OfficeParts {
  public:
-  OfficeParts(const Archive& archive, Errc code) : archive_(archive) {
-    options_.code = code;
+  OfficeParts(const Archive& archive, Errc code) : archive_(archive), options_{.code = code} {
     for (std::size_t i = 0; i < archive.names().size(); ++i) {
       places_.emplace(plain_part(archive.names()[i]), i);
     }

@@ -38,8 +38,6 @@ class MergedEvents final : public XmlEvents {
     const SheetPosition last = sheet_position(range.substr(std::min(sign + 1, range.size())));
     if (first.row < last.row) found.push_back({first.column, first.row, last.row});
   }
-  void end(XmlName) override {}
-  void text(std::string_view) override {}
 
   std::vector<MergedCells> found;
 };
@@ -54,12 +52,6 @@ bool has_word(ByteSource& bytes, std::string_view word) {
     seen.erase(0, seen.size() - std::min(seen.size(), word.size()));
   }
   return false;
-}
-
-TableOptions sheet_options(const TableOptions& given) {
-  TableOptions out;  // the caller's encoding does not apply, since XML declares its own
-  out.code = given.code;
-  return out;
 }
 
 template <class T>
@@ -135,18 +127,18 @@ std::vector<MergedCells> read_merged(const Archive& archive, std::size_t file,
   XmlReader reader(archive.bytes().op, archive.path_of(file), archive.open(file), options, events);
   while (reader.next()) {
   }
-  std::stable_sort(events.found.begin(), events.found.end(),
-                   [](const MergedCells& a, const MergedCells& b) { return a.first < b.first; });
+  std::ranges::stable_sort(events.found, {}, &MergedCells::first);
   return std::move(events.found);
 }
 
+// The caller's encoding does not apply, since XML declares its own.
 SheetTable::SheetTable(const Archive& archive, std::size_t file,
                        std::shared_ptr<const SharedParts> shared, const TableOptions& options,
                        std::vector<MergedCells> merged)
     : shared_(std::move(shared)),
       merged_(std::move(merged)),
       longest_(options.longest),
-      reader_(archive.bytes().op, archive.path_of(file), archive.open(file), sheet_options(options),
+      reader_(archive.bytes().op, archive.path_of(file), archive.open(file), {.code = options.code},
               *this),
       rows_(1),
       yields_empty_rows_(options.of_samples) {

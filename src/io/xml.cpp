@@ -6,7 +6,6 @@
 #include <new>
 #include <utility>
 
-#include "base/small_letters.hpp"
 #include "io/encoding.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -35,12 +34,7 @@ constexpr char kJoint = ' ';  // separates namespace and name, since URIs have n
 
 // Maps the bytes of an encoding that expat does not know.
 int map_encoding(void*, const XML_Char* name, XML_Encoding* info) {
-  std::string plain;
-  for (const char c : std::string_view(name)) {
-    if (c == '-' || c == '_' || c == ' ') continue;
-    plain.push_back(small_letter(c));
-  }
-  const auto page = code_page(plain);
+  const auto page = code_page(name);
   if (!page) return XML_STATUS_ERROR;
   for (std::size_t byte = 0; byte < page->size(); ++byte) {
     const auto code = first_code_point((*page)[byte]);

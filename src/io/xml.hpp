@@ -49,9 +49,9 @@ class XmlAttributes {
 class XmlEvents {
  public:
   virtual void begin(XmlName name, const XmlAttributes& attributes) = 0;
-  virtual void end(XmlName name) = 0;
+  virtual void end(XmlName /*name*/) {}
   /// Character data. One text may arrive in several calls.
-  virtual void text(std::string_view piece) = 0;
+  virtual void text(std::string_view /*piece*/) {}
 
  protected:
   ~XmlEvents() = default;

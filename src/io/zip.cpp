@@ -28,22 +28,12 @@ std::uint64_t zip_number(std::string_view text, std::size_t at, std::size_t byte
 }
 
 std::string_view zip_method_name(unsigned method) {
-  switch (method) {
-    case 9:
-      return "Deflate64";
-    case 12:
-      return "bzip2";
-    case 14:
-      return "LZMA";
-    case 93:
-      return "Zstandard";
-    case 95:
-      return "xz";
-    case 98:
-      return "PPMd";
-    default:
-      return "an unusual method";
+  constexpr std::pair<unsigned, std::string_view> kMethods[]{
+      {9, "Deflate64"}, {12, "bzip2"}, {14, "LZMA"}, {93, "Zstandard"}, {95, "xz"}, {98, "PPMd"}};
+  for (const auto& [number, name] : kMethods) {
+    if (number == method) return name;
   }
+  return "an unusual method";
 }
 
 // Decodes a member's name as UTF-8 if it is valid, whatever its flag says, and otherwise as code

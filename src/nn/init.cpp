@@ -1,6 +1,5 @@
 #include "nn/init.hpp"
 
-#include <cmath>
 #include <vector>
 
 #include "base/process_limits.hpp"

@@ -62,10 +62,7 @@ std::vector<ModulePtr> Module::children() const {
   std::vector<ModulePtr> out;
   for (const Entry& entry : entries_) {
     const auto* module = std::get_if<ModulePtr>(&entry.part);
-    if (module == nullptr) continue;
-    const bool known = std::any_of(out.begin(), out.end(),
-                                   [&](const ModulePtr& m) { return m.get() == module->get(); });
-    if (!known) out.push_back(*module);
+    if (module != nullptr && std::ranges::count(out, *module) == 0) out.push_back(*module);
   }
   return out;
 }

@@ -201,6 +201,11 @@ T json_in(std::string_view op, const std::string& path, const SafetensorsMetadat
   }
 }
 
+std::map<std::string, double> numbers_in(std::string_view op, const std::string& path,
+                                         const SafetensorsFile& file, const char* key) {
+  return json_in<std::map<std::string, double>>(op, path, file.metadata, key, "numbers by name");
+}
+
 NumberType type_of(std::string_view op, const SafetensorsEntry& entry, bool cast) {
   if (entry.dtype == "F32") return NumberType::float32;
   if (cast && entry.dtype == "F64") return NumberType::float64;
@@ -315,10 +320,8 @@ StateFile read_state_file(std::string_view op, const std::string& path, std::str
   expect("format_version", "1");
   expect("kind", kind);
   StateFile out;
-  out.manifolds =
-      json_in<std::map<std::string, double>>(op, path, raw.metadata, kManifolds, "numbers by name");
-  out.rims =
-      json_in<std::map<std::string, double>>(op, path, raw.metadata, kRims, "numbers by name");
+  out.manifolds = numbers_in(op, path, raw, kManifolds);
+  out.rims = numbers_in(op, path, raw, kRims);
   out.modules =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
   for (const SafetensorsEntry& entry : raw.entries) {
@@ -421,14 +424,8 @@ LoadReport Module::load(const std::string& path, bool strict, bool cast, std::st
   LoadReport left = compare_names("load", text("file '", path, "', names"), own,
                                   names_below("load", scope, names), strict);
   const NamedParameters named = named_parameters();
-  check_manifolds("load",
-                  json_in<std::map<std::string, double>>("load", path, raw.metadata, kManifolds,
-                                                         "numbers by name"),
-                  named, scope);
-  check_rims(
-      "load",
-      json_in<std::map<std::string, double>>("load", path, raw.metadata, kRims, "numbers by name"),
-      named, scope);
+  check_manifolds("load", numbers_in("load", path, raw, kManifolds), named, scope);
+  check_rims("load", numbers_in("load", path, raw, kRims), named, scope);
   const std::set<std::string, std::less<>> foreign(left.unexpected.begin(), left.unexpected.end());
   StateDict state;
   for (const SafetensorsEntry& entry : raw.entries) {

@@ -23,11 +23,6 @@ namespace {
 
 constexpr std::int64_t kNarrowColumns = std::int64_t{1} << 31;
 
-Tensor placed(std::string_view op, const Tensor& x, const std::optional<std::string>& device) {
-  if (!device) return x;
-  return x.to(resolve_device(op, *device));
-}
-
 void check_k(std::string_view op, const Tensor& x, std::int64_t k) {
   if (k >= 0 && k <= x.cols()) return;
   fail(Errc::invalid_value, op, text("k: got ", k, ", expected 0 to ", x.cols(), ", the columns"));
@@ -111,7 +106,7 @@ RankResult execute(std::string_view op, SharedPlan plan, const Tensor& x, bool s
 RankResult select(std::string_view op, RankKind kind, const Tensor& tensor, std::int64_t k,
                   const RankOptions& options) {
   check_k(op, tensor, k);
-  const Tensor x = placed(op, tensor, options.device);
+  const Tensor x = options.device ? tensor.to(resolve_device(op, *options.device)) : tensor;
   const DeviceCaps caps = ranking::caps_of(x.device());
   if (options.plan == nullptr) {
     const RankProblem problem{kind, x.rows(), x.cols(), k};

@@ -1,4 +1,3 @@
-#include <cstdlib>
 #include <deque>
 #include <filesystem>
 #include <fstream>

@@ -19,10 +19,6 @@ Tensor run_reduce(OpId op, const Tensor& x, Axis axis, std::initializer_list<dou
                  {static_cast<std::int64_t>(axis)});
 }
 
-Tensor divided(const Tensor& x, double count) {
-  return div(x.detach(), Tensor::full(1, 1, count, {.requires_grad = false, .device = x.device()}));
-}
-
 // A reduced gradient repeated to the shape before the reduction.
 Tensor spread(const Tensor& gradient, Shape shape) {
   return add(zeros(shape, gradient.device()), gradient);
@@ -31,8 +27,7 @@ Tensor spread(const Tensor& gradient, Shape shape) {
 Tensor extremum(OpId op, const Tensor& x, Axis axis) {
   Tensor out = run_reduce(op, x, axis);
   if (!is_recorded({&x})) return out;
-  const Tensor y = out;
-  return record(std::move(out), op_info(op).name, {x}, {x, y}, [axis](const BackwardContext& c) {
+  return record(out, op_info(op).name, {x}, {x, out}, [axis](const BackwardContext& c) {
     return Gradients{
         run_new(OpId::extremum_grad, c.saved[0].shape(), c.gradient.device(),
                 {operand_of(c.saved[0]), operand_of(c.saved[1]), operand_of(c.gradient)}, {},
@@ -43,11 +38,9 @@ Tensor extremum(OpId op, const Tensor& x, Axis axis) {
 Tensor row_softmax(OpId op, OpId gradient_op, const Tensor& x) {
   Tensor out = run_like(op, x);
   if (!is_recorded({&x})) return out;
-  const Tensor y = out;
-  return record(std::move(out), op_info(op).name, {x}, {y},
-                [gradient_op](const BackwardContext& c) {
-                  return Gradients{run_like(gradient_op, c.saved[0], c.gradient)};
-                });
+  return record(out, op_info(op).name, {x}, {out}, [gradient_op](const BackwardContext& c) {
+    return Gradients{run_like(gradient_op, c.saved[0], c.gradient)};
+  });
 }
 
 // One number from a one-element result operand of any type.
@@ -76,10 +69,10 @@ Tensor mean(const Tensor& x, Axis axis) {
                                          : axis == Axis::rows ? shape.rows
                                                               : shape.cols);
   const bool at_once = x.device().is_cpu() && count > 0;  // the sum may be beyond float32
-  Tensor out = at_once ? run_reduce(OpId::sum, x, axis, {count})
-                       : divided(run_reduce(OpId::sum, x, axis), count);
+  Tensor out =
+      at_once ? run_reduce(OpId::sum, x, axis, {count}) : run_reduce(OpId::sum, x, axis) / count;
   return record(std::move(out), "mean", {x}, {}, [shape, count](const BackwardContext& c) {
-    return Gradients{spread(divided(c.gradient, count), shape)};
+    return Gradients{spread(c.gradient.detach() / count, shape)};
   });
 }
 
@@ -89,8 +82,7 @@ Tensor min(const Tensor& x, Axis axis) { return extremum(OpId::min, x, axis); }
 Tensor norm(const Tensor& x, Axis axis) {
   Tensor out = run_reduce(OpId::norm, x, axis);
   if (!is_recorded({&x})) return out;
-  const Tensor y = out;
-  return record(std::move(out), "norm", {x}, {x, y}, [](const BackwardContext& c) {
+  return record(out, "norm", {x}, {x, out}, [](const BackwardContext& c) {
     const Tensor& input = c.saved[0];
     return Gradients{run_new(OpId::norm_grad, input.shape(), input.device(),
                              {operand_of(input), operand_of(c.saved[1], input.shape()),

@@ -4,7 +4,6 @@
 #include <cmath>
 #include <functional>
 #include <string_view>
-#include <utility>
 
 #include "base/checks.hpp"
 #include "spiraltorch/ops/rank.hpp"

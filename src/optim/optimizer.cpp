@@ -47,13 +47,6 @@ ParamGroup group_of(std::vector<nn::Parameter> params, const Options& o) {
   return group;
 }
 
-template <class Options>
-std::vector<ParamGroup> one_group(std::vector<nn::Parameter> params, const Options& options) {
-  std::vector<ParamGroup> groups;
-  groups.push_back(group_of(std::move(params), options));
-  return groups;
-}
-
 const char* as_bool(bool value) { return value ? "True" : "False"; }
 
 }  // namespace
@@ -139,28 +132,28 @@ std::string Optimizer::repr() const {
 }
 
 SGD::SGD(std::vector<nn::Parameter> params, const SgdOptions& options)
-    : SGD("SGD", one_group(std::move(params), options)) {}
+    : SGD("SGD", {group_of(std::move(params), options)}) {}
 SGD::SGD(std::vector<ParamGroup> groups) : SGD("SGD", std::move(groups)) {}
 SGD::SGD(std::string name, std::vector<ParamGroup> groups)
     : Optimizer(std::move(name), Rule::sgd, std::move(groups)) {}
 
 Adam::Adam(std::vector<nn::Parameter> params, const AdamOptions& options)
-    : Adam("Adam", one_group(std::move(params), options)) {}
+    : Adam("Adam", {group_of(std::move(params), options)}) {}
 Adam::Adam(std::vector<ParamGroup> groups) : Adam("Adam", std::move(groups)) {}
 Adam::Adam(std::string name, std::vector<ParamGroup> groups)
     : Optimizer(std::move(name), Rule::adam, std::move(groups)) {}
 
 AdamW::AdamW(std::vector<nn::Parameter> params, const AdamWOptions& options)
-    : Optimizer("AdamW", Rule::adamw, one_group(std::move(params), options)) {}
+    : Optimizer("AdamW", Rule::adamw, {group_of(std::move(params), options)}) {}
 AdamW::AdamW(std::vector<ParamGroup> groups) : Optimizer("AdamW", Rule::adamw, std::move(groups)) {}
 
 RiemannianSGD::RiemannianSGD(std::vector<nn::Parameter> params, const SgdOptions& options)
-    : SGD("RiemannianSGD", one_group(std::move(params), options)) {}
+    : SGD("RiemannianSGD", {group_of(std::move(params), options)}) {}
 RiemannianSGD::RiemannianSGD(std::vector<ParamGroup> groups)
     : SGD("RiemannianSGD", std::move(groups)) {}
 
 RiemannianAdam::RiemannianAdam(std::vector<nn::Parameter> params, const AdamOptions& options)
-    : Adam("RiemannianAdam", one_group(std::move(params), options)) {}
+    : Adam("RiemannianAdam", {group_of(std::move(params), options)}) {}
 RiemannianAdam::RiemannianAdam(std::vector<ParamGroup> groups)
     : Adam("RiemannianAdam", std::move(groups)) {}
 

@@ -7,22 +7,14 @@
 namespace spiraltorch {
 namespace {
 
-SortStage parse_stage(const std::string& name) {
-  for (const SortStage s :
-       {SortStage::none, SortStage::local, SortStage::global, SortStage::vector}) {
-    if (to_text(s) == name) return s;
+// The enumerator up to `last` that the field `key` names.
+template <class E>
+E parse_field(const Json& j, const char* key, E last, const char* expected) {
+  const auto name = j.at(key).get<std::string>();
+  for (int i = 0; i <= static_cast<int>(last); ++i) {
+    if (to_text(static_cast<E>(i)) == name) return static_cast<E>(i);
   }
-  fail(Errc::invalid_value, "RankPlan",
-       text("sort_stage: got '", name, "', expected none, local, global or vector"));
-}
-
-PlanProvenance parse_provenance(const std::string& name) {
-  for (const PlanProvenance p :
-       {PlanProvenance::rule, PlanProvenance::tuned, PlanProvenance::overridden}) {
-    if (to_text(p) == name) return p;
-  }
-  fail(Errc::invalid_value, "RankPlan",
-       text("provenance: got '", name, "', expected rule, tuned or override"));
+  fail(Errc::invalid_value, "RankPlan", text(key, ": got '", name, "', expected ", expected));
 }
 
 struct ChoiceFields {
@@ -51,14 +43,15 @@ RankPlanFields fields_from(const Json& j) {
   p.requested_device = word("requested_device");
   p.simulated = j.at("simulated").get<bool>();
   p.algorithm = parse_rank_algorithm("RankPlan", word("algorithm"));
-  p.sort_stage = parse_stage(word("sort_stage"));
+  p.sort_stage = parse_field(j, "sort_stage", SortStage::vector, "none, local, global or vector");
   p.subgroup = j.at("subgroup").get<bool>();
   p.grid = j.at("grid").get<std::array<std::int64_t, 3>>();
   p.block = number("block");
   p.shared_bytes = number("shared_bytes");
   p.passes = number("passes");
   p.workspace_bytes = number("workspace_bytes");
-  p.provenance = parse_provenance(word("provenance"));
+  p.provenance =
+      parse_field(j, "provenance", PlanProvenance::overridden, "rule, tuned or override");
   for (const Json& r : j.at("rejected")) {
     p.rejected.push_back(
         {parse_rank_algorithm("RankPlan", r.at(0).get<std::string>()), r.at(1).get<std::string>()});

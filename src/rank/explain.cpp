@@ -42,10 +42,6 @@ std::string why(const RankPlanFields& p) {
   }
 }
 
-std::string grid_text(const std::array<std::int64_t, 3>& grid) {
-  return text(grid[0], "x", grid[1], "x", grid[2]);
-}
-
 }  // namespace
 
 std::string explain(const RankPlan& plan) {
@@ -63,8 +59,8 @@ std::string explain(const RankPlan& plan) {
               ", workspace ", p.workspace_bytes, " bytes, sort ", to_text(p.sort_stage), "\n");
   for (const Launch& l : lower(plan)) {
     out += cpu ? text("launch ", l.kernel, ": ", l.grid[0], " tasks on ", l.block, " threads\n")
-               : text("launch ", l.kernel, ": grid ", grid_text(l.grid), ", block ", l.block, ", ",
-                      l.shared_bytes, " bytes shared\n");
+               : text("launch ", l.kernel, ": grid ", l.grid[0], "x", l.grid[1], "x", l.grid[2],
+                      ", block ", l.block, ", ", l.shared_bytes, " bytes shared\n");
   }
   return out;
 }

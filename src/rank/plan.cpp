@@ -36,11 +36,8 @@ RankPlanFields start(const RankProblem& q, const DeviceCaps& caps, std::string_v
 }
 
 void fill(RankPlanFields& p, const DeviceCaps& caps, const PlanOverrides& overrides) {
-  if (p.device.is_cpu()) {
-    ranking::fill_cpu(p, caps, overrides);
-  } else {
-    ranking::fill_gpu(p, caps, overrides);
-  }
+  if (p.device.is_cpu()) return ranking::fill_cpu(p, caps, overrides);
+  ranking::fill_gpu(p, caps, overrides);
 }
 
 // The tuned algorithm of the problem's bucket, if there is one that can serve.
@@ -203,13 +200,9 @@ void check_choice(const RankPlanFields& p) {
   }
   check_number("block", p.block, c.workgroup);
   check_sort_stage(p);
-  if (p.device.is_cpu()) {
-    check_cpu(p);
-  } else if (ranking::is_native(p.algorithm)) {
-    check_native(p);
-  } else {
-    check_gpu(p);
-  }
+  if (p.device.is_cpu()) return check_cpu(p);
+  if (ranking::is_native(p.algorithm)) return check_native(p);
+  check_gpu(p);
 }
 
 }  // namespace

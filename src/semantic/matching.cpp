@@ -399,14 +399,10 @@ constexpr std::size_t kProposals = 16;  // for a node, by the tree model and by 
 
 using Stems = std::vector<std::u32string>;
 
-bool is_one_of(char32_t letter, std::u32string_view letters) {
-  return letters.find(letter) != letters.npos;
-}
-
 std::u32string stem_of(std::u32string word) {
   if (word.size() > 4 && word.ends_with(U"ies")) return word.replace(word.size() - 3, 3, U"y");
   if (word.size() > 3 && word.ends_with(U's') && !word.ends_with(U"ss")) word.pop_back();
-  if (word.size() > 3 && word.ends_with(U'e') && is_one_of(word.end()[-2], U"sxzho"))
+  if (word.size() > 3 && word.ends_with(U'e') && word.find_last_of(U"sxzho") == word.size() - 2)
     word.pop_back();
   return word;
 }

@@ -15,7 +15,7 @@
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/optim/optimizer.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
-#include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/recording.hpp"
 
 // The shipped rankers were trained on exactly these features: after a change, run
 // tools/train_ranker.py, and rename the rankers in saved indexes.
@@ -32,12 +32,6 @@ constexpr std::int32_t kSeenChildren = 8;
 constexpr std::int64_t kHiddenUnits = 64;
 constexpr std::int64_t kBatch = 64;
 constexpr std::int64_t kRowSize = kCandidates * kFeatures;
-
-// Training needs gradients, whatever the caller has set.
-struct WithGradients {
-  NoGrad restores;
-  WithGradients() { set_grad_enabled(true); }
-};
 
 Tensor tensor_of(const Json& json, std::int64_t rows) {
   const auto values = json.get<std::vector<float>>();
@@ -475,7 +469,7 @@ Tensor Ranker::log_probabilities(const Shortlists& shortlists) const {
 
 // AdamW, with a learning rate that falls linearly to 0.
 void Ranker::train(const RankerExamples& examples, std::int64_t steps, double rate, double decay) {
-  const WithGradients gradients;
+  const Recording gradients;  // whatever the caller has set
   std::vector<nn::Parameter> parameters;
   for (Tensor& weight : weights_) weight = parameters.emplace_back(weight);
   optim::AdamW optimizer(parameters, {.lr = rate, .weight_decay = decay});

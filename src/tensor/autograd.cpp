@@ -143,9 +143,11 @@ void accumulate(std::optional<Tensor>& sum, Tensor part) {
 // Gradients found by one backward pass, added to the leaves only when all of it succeeded.
 class Pass : NonCopyable {
  public:
-  explicit Pass(GraphNode* root) {
+  Pass(GraphNode* root, Tensor gradient) {
     try {
       find_order(root);
+      at_node_.resize(order_.size());
+      at_node_[numbers_.of(root)] = std::move(gradient);
     } catch (...) {
       leave(false);
       throw;
@@ -153,17 +155,13 @@ class Pass : NonCopyable {
   }
   ~Pass() { leave(frees_); }
 
-  void run(Tensor gradient) {
-    at_node_.resize(order_.size());
-    at_node_[numbers_.of(order_.front())] = std::move(gradient);
+  void run() {
     for (GraphNode* node : order_) visit(*node, node->needed, true);
     detail::add_to_leaves(leaves_);
   }
 
   // A leaf's gradient is complete once all nodes that read the leaf are visited.
-  void run(Tensor gradient, const detail::TakeGradient& take) {
-    at_node_.resize(order_.size());
-    at_node_[numbers_.of(order_.front())] = std::move(gradient);
+  void run(const detail::TakeGradient& take) {
     std::unordered_map<const detail::TensorImpl*, int> readers;
     for (const GraphNode* node : order_) {
       for (const GraphEdge& edge : node->edges) ++readers[edge.leaf.get()];
@@ -181,9 +179,7 @@ class Pass : NonCopyable {
   }
 
   // What `run` would add to one leaf, by way of the nodes between it and the root alone.
-  std::optional<Tensor> run_to(const detail::TensorImpl& leaf, Tensor gradient) {
-    at_node_.resize(order_.size());
-    at_node_[numbers_.of(order_.front())] = std::move(gradient);
+  std::optional<Tensor> run_to(const detail::TensorImpl& leaf) {
     std::vector<std::vector<bool>> ways(order_.size());  // by number; empty where none leads there
     for (auto node = order_.rbegin(); node != order_.rend(); ++node) {
       std::vector<bool> way;
@@ -505,8 +501,8 @@ void Tensor::backward(const std::optional<Tensor>& gradient, bool retain_graph) 
     const detail::FoundGradient found{impl(), start, {}};
     return detail::add_to_leaves({&found, 1});
   }
-  Pass pass(impl()->node.get());
-  pass.run(start);
+  Pass pass(impl()->node.get(), start);
+  pass.run();
   if (!retain_graph) pass.free_after();
 }
 
@@ -520,8 +516,8 @@ void detail::backward_by_leaf(const Tensor& result, const Tensor& gradient,
     if (!take(result, gradient)) result.backward(gradient);
     return;
   }
-  Pass pass(result.impl()->node.get());
-  pass.run(gradient.detach(), take);
+  Pass pass(result.impl()->node.get(), gradient.detach());
+  pass.run(take);
   pass.free_after();
 }
 
@@ -532,7 +528,7 @@ std::optional<Tensor> gradient_by(const Tensor& leaf, const Tensor& result, cons
   const NoGrad guard;
   if (result.is_same(leaf)) return weights.clone();
   if (result.impl()->node == nullptr) return std::nullopt;
-  return Pass(result.impl()->node.get()).run_to(*leaf.impl(), weights.detach());
+  return Pass(result.impl()->node.get(), weights.detach()).run_to(*leaf.impl());
 }
 
 }  // namespace spiraltorch

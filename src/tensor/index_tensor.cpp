@@ -29,15 +29,22 @@ std::pair<std::int64_t, std::int64_t> bounds_of(std::span<const T> values) {
   return {*low, *high};
 }
 
-std::string row_text(const std::vector<std::int64_t>& row) {
+// Of a long list only the ends.
+template <class T>
+std::string list_text(const std::vector<T>& list) {
   constexpr std::size_t kMost = 12;
   std::string out = "[";
-  for (std::size_t j = 0; j < row.size(); ++j) {
-    if (row.size() > kMost && j == kMost / 2) {
+  for (std::size_t j = 0; j < list.size(); ++j) {
+    if (list.size() > kMost && j == kMost / 2) {
       out += "..., ";
-      j = row.size() - kMost / 2;
+      j = list.size() - kMost / 2;
     }
-    out += text(row[j], j + 1 < row.size() ? ", " : "");
+    if constexpr (std::is_integral_v<T>) {
+      out += text(list[j]);
+    } else {
+      out += list_text(list[j]);
+    }
+    if (j + 1 < list.size()) out += ", ";
   }
   return out + "]";
 }
@@ -177,16 +184,7 @@ std::pair<std::int64_t, std::int64_t> IndexTensor::bounds() const {
 }
 
 std::string IndexTensor::repr() const {
-  const auto list = tolist();
-  std::string out = "IndexTensor([";
-  for (std::size_t i = 0; i < list.size(); ++i) {
-    if (i == 6 && list.size() > 12) {
-      out += "..., ";
-      i = list.size() - 6;
-    }
-    out += row_text(list[i]) + (i + 1 < list.size() ? ", " : "");
-  }
-  return out + "], dtype=" + dtype() + ")";
+  return text("IndexTensor(", list_text(tolist()), ", dtype=", dtype(), ")");
 }
 
 KernelOperand IndexTensor::operand() const { return spiraltorch::operand(*buffer_, shape_, type_); }

@@ -1,6 +1,7 @@
 #include "spiraltorch/tensor/mask.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <limits>
 #include <utility>
 
@@ -85,14 +86,8 @@ Mask Mask::operator~() const {
   return {rows(), cols(), std::move(out)};
 }
 
-Mask Mask::operator&(const Mask& other) const {
-  return combined(*this, other, [](auto a, auto b) -> std::uint8_t { return a & b; });
-}
-Mask Mask::operator|(const Mask& other) const {
-  return combined(*this, other, [](auto a, auto b) -> std::uint8_t { return a | b; });
-}
-Mask Mask::operator^(const Mask& other) const {
-  return combined(*this, other, [](auto a, auto b) -> std::uint8_t { return a ^ b; });
-}
+Mask Mask::operator&(const Mask& other) const { return combined(*this, other, std::bit_and()); }
+Mask Mask::operator|(const Mask& other) const { return combined(*this, other, std::bit_or()); }
+Mask Mask::operator^(const Mask& other) const { return combined(*this, other, std::bit_xor()); }
 
 }  // namespace spiraltorch

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <limits>
 
 #include "base/element_index.hpp"
 #include "runtime/calls/data.hpp"
@@ -52,14 +51,7 @@ void fill_new(Tensor& x, double value) {
 
 // A float from a double as IEEE rounds it: beyond the range it is infinite.
 std::vector<float> round_all(std::span<const double> values) {
-  std::vector<float> out(values.size());
-  std::transform(values.begin(), values.end(), out.begin(),
-                 [](double v) { return static_cast<float>(v); });
-  return out;
-}
-
-std::uint64_t words_for_normals(std::int64_t n) {
-  return 2 * ((static_cast<std::uint64_t>(n) + 1) / 2);
+  return {values.begin(), values.end()};
 }
 
 }  // namespace
@@ -142,7 +134,7 @@ Tensor Tensor::randn(std::int64_t rows, std::int64_t cols, std::optional<std::ui
   check_shape("randn", rows, cols);
   const std::int64_t n = rows * cols;
   const PhiloxState state =
-      seed ? PhiloxState{*seed, 0} : reserve_random_words(words_for_normals(n));
+      seed ? PhiloxState{*seed, 0} : reserve_random_words(static_cast<std::uint64_t>(n + n % 2));
   std::vector<float> values(static_cast<std::size_t>(n));
   constexpr std::int64_t kGrain = 1024;  // blocks worth a thread
   parallel_for((n + 3) / 4, kGrain, [&](std::int64_t begin, std::int64_t end) {

@@ -149,11 +149,8 @@ class _Apply(torch.autograd.Function):
 
     @staticmethod
     def backward(ctx: Any, arriving: torch.Tensor) -> Any:
-        (operation, curvature), saved, wanted = (
-            ctx.call,
-            ctx.saved_tensors,
-            ctx.needs_input_grad[2:],
-        )
+        operation, curvature = ctx.call
+        saved, wanted = ctx.saved_tensors, ctx.needs_input_grad[2:]
         operands, given = saved[: len(wanted)], saved[-len(wanted) :]
         if forward_ad._current_level >= 0:
             _refuse_tangents(operation[0], "gradient", arriving)

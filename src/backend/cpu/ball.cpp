@@ -29,8 +29,10 @@ void set_operand(BallJob& job, std::size_t k, const KernelOperand& x) {
   job.cols = x.cols;
 }
 
-BallJob make_job(const KernelArgs& args, const BallSpace& ball) {
+// The first `operands` inputs are rows.
+BallJob make_job(const KernelArgs& args, const BallSpace& ball, std::size_t operands) {
   BallJob job;
+  for (std::size_t k = 0; k < operands; ++k) set_operand(job, k, args.in[k]);
   job.out = args.out[0].buffer->native();
   job.wide_out = args.out[0].type == ElementType::f64;
   job.rows = args.out[0].rows;
@@ -46,13 +48,9 @@ void run(BallOp op, const BallJob& job, std::int64_t out_cols) {
   });
 }
 
-BallJob make_job(const KernelArgs& args) { return make_job(args, read_call<BallSpace>(args)); }
-
 template <BallOp op, std::size_t operands>
 void rows(const KernelArgs& args) {
-  BallJob job = make_job(args);
-  for (std::size_t k = 0; k < operands; ++k) set_operand(job, k, args.in[k]);
-  run(op, job, args.out[0].cols);
+  run(op, make_job(args, read_call<BallSpace>(args), operands), args.out[0].cols);
 }
 
 void set_t(BallJob& job, const KernelOperand& t) {
@@ -61,52 +59,43 @@ void set_t(BallJob& job, const KernelOperand& t) {
 }
 
 void mobius_scalar(const KernelArgs& args) {
-  BallJob job = make_job(args);
+  BallJob job = make_job(args, read_call<BallSpace>(args), 0);
   set_t(job, args.in[0]);
   set_operand(job, 0, args.in[1]);
   run(BallOp::mobius_scalar, job, args.out[0].cols);
 }
 
 void geodesic(const KernelArgs& args) {
-  BallJob job = make_job(args);
-  set_operand(job, 0, args.in[0]);
-  set_operand(job, 1, args.in[1]);
+  BallJob job = make_job(args, read_call<BallSpace>(args), 2);
   set_t(job, args.in[2]);
   run(BallOp::geodesic, job, args.out[0].cols);
 }
 
 // The SIMD kernel turns the transport about its target, so y comes first there.
 void parallel_transport(const KernelArgs& args) {
-  BallJob job = make_job(args);
+  BallJob job = make_job(args, read_call<BallSpace>(args), 3);
   set_operand(job, 0, args.in[1]);
   set_operand(job, 1, args.in[0]);
-  set_operand(job, 2, args.in[2]);
   run(BallOp::parallel_transport, job, args.out[0].cols);
 }
 
 void dist(const KernelArgs& args) {
   const auto call = read_call<BallDistCall>(args);
-  BallJob job = make_job(args, call.ball);
-  set_operand(job, 0, args.in[0]);
-  set_operand(job, 1, args.in[1]);
+  BallJob job = make_job(args, call.ball, 2);
   job.squared = call.squared;
   run(BallOp::dist, job, 1);
 }
 
 void sgd_step(const KernelArgs& args) {
   const auto call = read_call<BallSgdStepCall>(args);
-  BallJob job = make_job(args, call.ball);
-  set_operand(job, 0, args.in[0]);
-  set_operand(job, 1, args.in[1]);
+  BallJob job = make_job(args, call.ball, 2);
   job.rate = call.rate;
   run(BallOp::sgd_step, job, args.out[0].cols);
 }
 
 void dist_matrix(const KernelArgs& args) {
   const auto call = read_call<BallDistMatrixCall>(args);
-  BallJob job = make_job(args, call.ball);
-  set_operand(job, 0, args.in[0]);
-  set_operand(job, 1, args.in[1]);
+  BallJob job = make_job(args, call.ball, 2);
   job.stride[1] = 0;  // every part of the rows meets all of the others
   const std::int64_t others = args.in[1].rows;
   auto* out = static_cast<float*>(job.out);

@@ -22,79 +22,58 @@ namespace {
 enum Role : std::size_t { kA, kB, kV, kT, kNone };
 enum class Result : std::uint8_t { row, number };
 
+constexpr std::array kPair{kA, kB, kNone}, kWithVector{kA, kV, kNone};
+constexpr std::array kBoth{true, true, false};
+
 // How an operation is made of stages.
 struct Plan {
-  std::array<Role, 3> roles{kNone, kNone, kNone};  // of the operands, in order
   Coefficients f = nullptr;
-  std::array<bool, 3> is_point{};  // of rows a, b, v
+  std::array<Role, 3> roles{kA, kNone, kNone};       // of the operands, in order
+  std::array<bool, 3> is_point{true, false, false};  // of rows a, b, v
   bool negates_b = false;
   bool adds = false;    // the result is a ⊕ (what the stage gives)
   bool clamps = false;  // and is brought into the ball
   Result result = Result::row;
 };
 
-constexpr std::array<bool, 3> kFirst{true, false, false};
-constexpr std::array<bool, 3> kBoth{true, true, false};
-
-Plan unary(Coefficients f, std::array<bool, 3> is_point, bool clamps) {
-  return {.roles = {kA, kNone, kNone}, .f = f, .is_point = is_point, .clamps = clamps};
-}
-
-Plan pair(Coefficients f, bool negates_b, Result result = Result::row) {
-  return {.roles = {kA, kB, kNone},
-          .f = f,
-          .is_point = kBoth,
-          .negates_b = negates_b,
-          .result = result};
-}
-
-Plan with_vector(Coefficients f, bool adds) {
-  return {.roles = {kA, kV, kNone}, .f = f, .is_point = kFirst, .adds = adds, .clamps = adds};
-}
-
 Plan plan_of(OpId op, bool squared) {
   namespace c = coefficients;
-  Plan plan;
   switch (op) {
     case OpId::ball_expmap0:
-      return unary(c::expmap0, {}, true);
+      return {.f = c::expmap0, .is_point = {}, .clamps = true};
     case OpId::ball_logmap0:
-      return unary(c::logmap0, kFirst, false);
+      return {.f = c::logmap0};
     case OpId::ball_mobius_add:
-      plan = pair(c::mobius_sum, false);
-      plan.clamps = true;
-      return plan;
+      return {.f = c::mobius_sum, .roles = kPair, .is_point = kBoth, .clamps = true};
     case OpId::ball_mobius_scalar:
-      plan = unary(c::mobius_scalar, kFirst, true);
-      plan.roles = {kT, kA, kNone};
-      return plan;
+      return {.f = c::mobius_scalar, .roles = {kT, kA, kNone}, .clamps = true};
     case OpId::ball_expmap:
-      return with_vector(c::expmap_step, true);
+      return {.f = c::expmap_step, .roles = kWithVector, .adds = true, .clamps = true};
     case OpId::ball_logmap:
-      return pair(c::logmap, true);
+      return {.f = c::logmap, .roles = kPair, .is_point = kBoth, .negates_b = true};
     case OpId::ball_gyration:
-      plan = pair(c::gyration, false);
-      plan.roles = {kA, kB, kV};
-      return plan;
+      return {.f = c::gyration, .roles = {kA, kB, kV}, .is_point = kBoth};
     case OpId::ball_parallel_transport:  // gyr[y, −x]: the target is a
-      plan = pair(c::transport, true);
-      plan.roles = {kB, kA, kV};
-      return plan;
+      return {.f = c::transport, .roles = {kB, kA, kV}, .is_point = kBoth, .negates_b = true};
     case OpId::ball_dist:
-      return pair(squared ? c::squared_dist : c::dist, true, Result::number);
+      return {.f = squared ? c::squared_dist : c::dist,
+              .roles = kPair,
+              .is_point = kBoth,
+              .negates_b = true,
+              .result = Result::number};
     case OpId::ball_conformal_factor:
-      plan = unary(c::conformal_factor, kFirst, false);
-      plan.result = Result::number;
-      return plan;
+      return {.f = c::conformal_factor, .result = Result::number};
     case OpId::ball_egrad2rgrad:
-      return with_vector(c::egrad2rgrad, false);
+      return {.f = c::egrad2rgrad, .roles = kWithVector};
     case OpId::ball_geodesic:
-      plan = pair(c::geodesic_step, true);
-      plan.roles = {kA, kB, kT};
-      plan.adds = plan.clamps = true;
-      return plan;
+      return {.f = c::geodesic_step,
+              .roles = {kA, kB, kT},
+              .is_point = kBoth,
+              .negates_b = true,
+              .adds = true,
+              .clamps = true};
     default:  // project
-      return unary(c::identity, kFirst, false);
+      return {.f = c::identity};
   }
 }
 

@@ -13,7 +13,9 @@
 namespace spiraltorch::cpu {
 namespace {
 
-using Vector = std::vector<double>;
+using means::riemannian_norm;
+using means::solve;
+using means::Vector;
 
 void dist_matrix_grad(const KernelArgs& args) {
   const KernelOperand& x = args.in[0];
@@ -85,10 +87,6 @@ void gyromidpoint_grad(const KernelArgs& args) {
 // Gradient of the Fréchet mean by the implicit function theorem: the mean m solves
 // Σ w log_m(x) = 0, whose derivative by m is −H, so a = H⁻¹g pulled back through each w·log_m(x) is
 // the gradient.
-
-using means::riemannian_norm;
-using means::solve;
-using means::Vector;
 
 // log_m of row i; the stage can be pulled back after.
 class LogAt {

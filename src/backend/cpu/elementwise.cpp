@@ -72,18 +72,18 @@ void binary(const KernelArgs& args) {
              params_of(args).data());
 }
 
-void run_unary(UnaryOp op, const KernelArgs& args, const float* params) {
+void run_unary(UnaryOp op, const KernelArgs& args) {
   const auto* in = data<const float>(args.in[0]);
   auto* out = data<float>(args.out[0]);
   const std::int64_t n = args.out[0].size();
   const bool stream = n >= kStreamElements && aligned(out) && in != out;
   run_split(elementwise_table().unary[static_cast<std::size_t>(op)],
-            {in, 1, nullptr, 0, out, n, params, stream}, kParallelGrain);
+            {in, 1, nullptr, 0, out, n, params_of(args).data(), stream}, kParallelGrain);
 }
 
 template <UnaryOp op>
 void unary(const KernelArgs& args) {
-  run_unary(op, args, params_of(args).data());
+  run_unary(op, args);
 }
 
 // Rare operations element by element, through strides.
@@ -130,10 +130,7 @@ void norm_grad(const KernelArgs& args) {
 
 void pow_scalar(const KernelArgs& args) {
   const double e = args.scalars[0];
-  if (e == 2.0) {
-    constexpr std::array<float, 2> kNoParams{};
-    return run_unary(UnaryOp::square, args, kNoParams.data());
-  }
+  if (e == 2.0) return run_unary(UnaryOp::square, args);
   each(args, [e](auto x) { return static_cast<float>(std::pow(static_cast<double>(x(0)), e)); });
 }
 

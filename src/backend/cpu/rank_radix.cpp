@@ -22,15 +22,13 @@ struct RadixParts {
 RadixParts radix_parts(const RankJob& job, std::int64_t slot) {
   const std::int64_t list = rank_list_words(job.layout.capacity);
   RankScratch s(job.worker(slot));
-  RadixParts w{};
-  w.sample = s.take(2 * job.layout.sample + kRankPad);
-  w.values = s.take(list);
-  w.index = s.take(list);
-  w.counters = s.take(kHistogramWords);
-  w.scratch = s.take(kHistogramWords);
-  w.survivors = s.take(rank_survivor_words(job.plan.k_effective));
-  w.sort = s.take(rank_sort_words(job.plan.k_effective));
-  return w;
+  return {.sample = s.take(2 * job.layout.sample + kRankPad),
+          .values = s.take(list),
+          .index = s.take(list),
+          .counters = s.take(kHistogramWords),
+          .scratch = s.take(kHistogramWords),
+          .survivors = s.take(rank_survivor_words(job.plan.k_effective)),
+          .sort = s.take(rank_sort_words(job.plan.k_effective))};
 }
 
 // What a piece of a split row hands on; a whole row is one piece in its worker's scratch.
@@ -45,17 +43,11 @@ struct PieceParts {
 PieceParts piece_parts(const RankJob& job, std::int64_t r, std::int64_t p) {
   const std::int64_t list = rank_list_words(job.layout.capacity);
   RankScratch s(job.piece(r, p));
-  PieceParts out{};
-  out.values = s.take(list);
-  out.index = s.take(list);
-  out.counters = s.take(kHistogramWords / 2);
-  out.survivors = s.take(rank_survivor_words(job.plan.k_effective));
-  out.count = reinterpret_cast<BracketCount*>(s.take(16));
-  return out;
-}
-
-PieceParts piece_of_worker(const RadixParts& w, BracketCount& count) {
-  return {w.values, w.index, w.counters, w.survivors, &count};
+  return {.values = s.take(list),
+          .index = s.take(list),
+          .counters = s.take(kHistogramWords / 2),
+          .survivors = s.take(rank_survivor_words(job.plan.k_effective)),
+          .count = reinterpret_cast<BracketCount*>(s.take(16))};
 }
 
 // A row's walk: the wanted ascending ranks, narrowed digit by digit.
@@ -154,7 +146,7 @@ RankBounds bounds_of(const RankJob& job, const Walk& walk, std::int64_t lo_befor
 
 void radix_row(const RankJob& job, std::int64_t r, const RadixParts& w) {
   BracketCount count{0, 0, 0};
-  const PieceParts piece = piece_of_worker(w, count);
+  const PieceParts piece{w.values, w.index, w.counters, w.survivors, &count};
   Walk walk{};
   if (job.layout.sample > 0) {
     walk.bracket = job.simd.bracket(job.select, job.central, job.row(r), job.cols(),

@@ -1,8 +1,6 @@
 #include "runtime/calls/rank_range.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cmath>
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"

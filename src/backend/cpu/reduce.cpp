@@ -25,6 +25,11 @@ float pick(Kind kind, float a, float b) {
   return kind == Kind::max ? std::max(a, b) : std::min(a, b);
 }
 
+double combined(Kind kind, double a, double b) {
+  if (kind == Kind::sum || kind == Kind::squares) return a + b;
+  return pick(kind, static_cast<float>(a), static_cast<float>(b));
+}
+
 // One run in fixed blocks whose partial results are combined in order: the same bits whether the
 // blocks ran on one thread or many.
 double reduce_run(Kind kind, const float* x, std::int64_t n) {
@@ -47,10 +52,7 @@ double reduce_run(Kind kind, const float* x, std::int64_t n) {
     parts[static_cast<std::size_t>(i)] = part(begin, end);
   });
   double out = parts[0];
-  for (std::size_t i = 1; i < parts.size(); ++i) {
-    const bool sums = kind == Kind::sum || kind == Kind::squares;
-    out = sums ? out + parts[i] : pick(kind, static_cast<float>(out), static_cast<float>(parts[i]));
-  }
+  for (std::size_t i = 1; i < parts.size(); ++i) out = combined(kind, out, parts[i]);
   return out;
 }
 
@@ -102,12 +104,9 @@ void reduce_columns(Kind kind, const KernelOperand& x, const float* in, double* 
   parallel_blocks(x.rows, kRowBlock, [&](std::int64_t b, std::int64_t begin, std::int64_t end) {
     add_rows(kind, in + begin * x.cols, end - begin, x.cols, parts.data() + b * x.cols, x.cols);
   });
-  const bool sums = kind == Kind::sum || kind == Kind::squares;
   for (std::int64_t b = 0; b < blocks; ++b) {
     for (std::int64_t j = 0; j < x.cols; ++j) {
-      const double part = parts[static_cast<std::size_t>(b * x.cols + j)];
-      out[j] =
-          sums ? out[j] + part : pick(kind, static_cast<float>(out[j]), static_cast<float>(part));
+      out[j] = combined(kind, out[j], parts[static_cast<std::size_t>(b * x.cols + j)]);
     }
   }
 }
