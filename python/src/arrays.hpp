@@ -53,6 +53,9 @@
 
 /// A str or path-like object as the operating system's name.
 [[nodiscard]] std::string path_of(nb::handle path);
+[[nodiscard]] std::optional<std::string> optional_path(nb::handle path);
+/// The paths of a list or a tuple, or a single one.
+[[nodiscard]] std::vector<std::string> file_list(nb::handle paths);
 
 /// One number; anything else is `dtype`.
 [[nodiscard]] double number(const char* op, nb::handle object);

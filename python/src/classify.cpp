@@ -1,11 +1,6 @@
 #include "classify.hpp"
 
 #include <nanobind/stl/map.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/tuple.h>
-#include <nanobind/stl/vector.h>
 
 #include <optional>
 #include <spiraltorch/base/error.hpp>
@@ -20,10 +15,11 @@
 #include "arrays.hpp"
 #include "cells.hpp"
 #include "objects.hpp"
+#include "rank.hpp"
 #include "semantic.hpp"
+#include "stored.hpp"
 #include "tables.hpp"
 
-using namespace nb::literals;
 using st::PathAnswer;
 using st::PathClassifier;
 using st::PathReport;
@@ -72,9 +68,8 @@ std::string cell_of(const char* op, const char* what, nb::handle value) {
                       ", too large to be exact, expected a string or an integer (pandas: read the "
                       "column with dtype=str or 'Int64')"));
   }
-  const auto bytes =
-      nb::steal<nb::bytes>(PyUnicode_AsEncodedString(cell.name().ptr(), "utf-8", "surrogatepass"));
-  if (!bytes.is_valid()) nb::raise_python_error();
+  const nb::bytes bytes(
+      owned(PyUnicode_AsEncodedString(cell.name().ptr(), "utf-8", "surrogatepass")));
   return {bytes.c_str(), bytes.size()};
 }
 
@@ -160,18 +155,9 @@ std::vector<std::string> column_names(const char* op, const char* what, nb::hand
   return names.is_none() ? std::vector<std::string>() : cells_of(op, what, names);
 }
 
-std::optional<char> one_delimiter(const char* op, const MaybeText& given) {
-  if (!given) return {};
-  st::require(given->size() == 1, st::Errc::invalid_value, op,
-              "delimiter must be one ASCII character");
-  return given->front();
-}
-
 double threshold_of(const std::optional<double>& threshold, double sure) {
   return either_keyword("threshold", threshold, "sure", sure);
 }
-
-MaybeText path_or_none(nb::handle path) { return path.is_none() ? MaybeText() : path_of(path); }
 
 // Without the interpreter's lock a copy works, so that threads may ask while one trains.
 template <class F>
@@ -301,7 +287,7 @@ void bind_learning(Class& c) {
                                    in.features.numbers(features),
                                    hierarchy,
                                    update,
-                                   path_or_none(checkpoint),
+                                   optional_path(checkpoint),
                                    checkpoint_seconds,
                                    suspects};
         options.unlabelled = rows_or_none(in.texts, unlabelled);
@@ -354,26 +340,20 @@ void bind_files(Class& c) {
          std::optional<bool> inner_nodes) {
         constexpr const char* kOp = "fit_file";
         const std::string file = path_of(path);
-        const auto texts = column_names(kOp, "text", text),
-                   labels = column_names(kOp, "label", label);
-        const auto numbers = column_names(kOp, "features", features);
-        const auto between = one_delimiter(kOp, delimiter);
-        const MaybeText retained = path_or_none(checkpoint);
+        const st::PathColumns columns{column_names(kOp, "text", text),
+                                      column_names(kOp, "label", label),
+                                      column_names(kOp, "features", features),
+                                      weight,
+                                      character(kOp, "delimiter", delimiter),
+                                      encoding,
+                                      part};
+        st::PathFitOptions options{
+            {}, {}, hierarchy, update, optional_path(checkpoint), checkpoint_seconds, suspects};
         Inputs in(kOp, PathClassifier());
-        const st::TextRows more = rows_or_none(in.texts, unlabelled);
-        return trained(self, [&](PathClassifier& copy) {
-          return copy.fit_file(file, {texts, labels, numbers, weight, between, encoding, part},
-                               {{},
-                                {},
-                                hierarchy,
-                                update,
-                                retained,
-                                checkpoint_seconds,
-                                suspects,
-                                {},
-                                more,
-                                inner_nodes});
-        });
+        options.unlabelled = rows_or_none(in.texts, unlabelled);
+        options.inner_nodes = inner_nodes;
+        return trained(self,
+                       [&](PathClassifier& copy) { return copy.fit_file(file, columns, options); });
       },
       "path"_a, "text"_a = nb::none(), "label"_a = nb::none(), nb::kw_only(),
       "features"_a = nb::none(), "weight"_a = nb::none(), "delimiter"_a = nb::none(),
@@ -491,7 +471,7 @@ void bind_label_file(Class& c) {
         const std::string from = path_of(path), to = path_of(out);
         const st::PathColumns columns{.text = column_names(kOp, "text", text),
                                       .features = column_names(kOp, "features", features),
-                                      .delimiter = one_delimiter(kOp, delimiter),
+                                      .delimiter = character(kOp, "delimiter", delimiter),
                                       .encoding = encoding,
                                       .part = part,
                                       .lines = lines};
@@ -543,28 +523,21 @@ void bind_storing(Class& c) {
       "__deepcopy__", [](const PathClassifier& self, GivenMemo) { return self; }, "memo"_a);
 }
 
+template <auto member, Words type>
+Result<type> as_tuple(const PathAnswer& answer) {
+  return Result<type>(nb::tuple(nb::cast(answer.*member)));
+}
+
 void bind_answer(nb::module_& m) {
   using State = std::tuple<std::vector<std::string>, std::vector<double>, double, bool>;
   using LabelledState = std::tuple<State, std::vector<std::string>, bool>;
   nb::class_<PathAnswer>(m, "PathAnswer", "The predicted path of a text.")
-      .def_prop_ro(
-          "path",
-          [](const PathAnswer& a) {
-            return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.path)));
-          },
-          "The nodes from the top; empty if no level reaches the threshold.")
-      .def_prop_ro(
-          "labels",
-          [](const PathAnswer& a) {
-            return Result<"tuple[str, ...]">(nb::tuple(nb::cast(a.labels)));
-          },
-          "The labels of the path's nodes; a node without one has its id.")
-      .def_prop_ro(
-          "confidences",
-          [](const PathAnswer& a) {
-            return Result<"tuple[float, ...]">(nb::tuple(nb::cast(a.confidences)));
-          },
-          "For each level, the probability that the text belongs there or below.")
+      .def_prop_ro("path", as_tuple<&PathAnswer::path, "tuple[str, ...]">,
+                   "The nodes from the top; empty if no level reaches the threshold.")
+      .def_prop_ro("labels", as_tuple<&PathAnswer::labels, "tuple[str, ...]">,
+                   "The labels of the path's nodes; a node without one has its id.")
+      .def_prop_ro("confidences", as_tuple<&PathAnswer::confidences, "tuple[float, ...]">,
+                   "For each level, the probability that the text belongs there or below.")
       .def_ro("confidence", &PathAnswer::confidence,
               "The confidence of the class if `complete`, else of the last level; 0 without one.")
       .def_ro("complete", &PathAnswer::complete,
@@ -693,14 +666,8 @@ void bind_path_report(nb::module_& m) {
   c.def("text", &PathReport::text, "The report as text.");
   c.def("json", &PathReport::json, "The report as JSON.");
   c.def("svg", &PathReport::svg, "The tree, coloured by accuracy.");
-  c.def(
-      "save",
-      [](const PathReport& report, GivenPath path) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        report.save(file);
-      },
-      "path"_a, "Writes `json()` or `svg()` to a name that ends so, else `text()`.");
+  c.def("save", on_file(&PathReport::save), "path"_a,
+        "Writes `json()` or `svg()` to a name that ends so, else `text()`.");
   c.def("__repr__", &PathReport::text);
 }
 

@@ -195,6 +195,13 @@ void bind_iterator(nb::module_& m) {
 }
 
 void bind_adapters(nb::class_<PyDataLoader>& c) {
+  const auto by_count = [&c](const char* name, DataLoader (DataLoader::*adapt)(std::int64_t) const,
+                             const char* argument, const char* doc) {
+    const auto call = [=](const PyDataLoader& d, GivenInteger n) {
+      return with(d, (d.loader.*adapt)(integer(name, argument, n)));
+    };
+    c.def(name, call, nb::arg(argument), doc);
+  };
   c.def(
       "shuffle",
       [](const PyDataLoader& d, GivenInteger seed, GivenInteger window) {
@@ -204,18 +211,8 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
       },
       "seed"_a, "window"_a = nb::none(),
       "A new order each epoch, from seed and epoch alone; with a window, by a buffer of so many.");
-  c.def(
-      "take",
-      [](const PyDataLoader& d, GivenInteger n) {
-        return with(d, d.loader.take(integer("take", "n", n)));
-      },
-      "n"_a, "The first n samples.");
-  c.def(
-      "skip",
-      [](const PyDataLoader& d, GivenInteger n) {
-        return with(d, d.loader.skip(integer("skip", "n", n)));
-      },
-      "n"_a, "All samples but the first n.");
+  by_count("take", &DataLoader::take, "n", "The first n samples.");
+  by_count("skip", &DataLoader::skip, "n", "All samples but the first n.");
   c.def(
       "split",
       [](const PyDataLoader& d, GivenNumber fraction, GivenInteger seed) {
@@ -257,12 +254,8 @@ void bind_adapters(nb::class_<PyDataLoader>& c) {
         return with(d, d.loader.batched(integer("batched", "n", n), drop_last));
       },
       "n"_a, "drop_last"_a = false, "Batches of n samples.");
-  c.def(
-      "prefetch",
-      [](const PyDataLoader& d, GivenInteger depth) {
-        return with(d, d.loader.prefetch(integer("prefetch", "depth", depth)));
-      },
-      "depth"_a, "A thread makes at most depth + 1 batches ahead; 0: none.");
+  by_count("prefetch", &DataLoader::prefetch, "depth",
+           "A thread makes at most depth + 1 batches ahead; 0: none.");
 }
 
 void bind_loader(nb::module_& m) {

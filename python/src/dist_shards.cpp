@@ -7,6 +7,7 @@
 #include "embed.hpp"
 #include "point_rows.hpp"
 #include "rank.hpp"
+#include "stored.hpp"
 
 using st::distributed::ShardedEmbedding;
 using st::distributed::ShardedHierarchy;
@@ -41,12 +42,7 @@ ShardedHierarchy read_shards(GivenShards paths,
                              const std::optional<std::string>& delimiter,
                              const std::optional<std::string>& encoding,
                              const GivenCommunicator& comm) {
-  std::vector<std::string> files;
-  if (nb::isinstance<nb::list>(paths) || nb::isinstance<nb::tuple>(paths)) {
-    for (const nb::handle file : nb::iter(paths)) files.push_back(path_of(file));
-  } else {
-    files.push_back(path_of(paths));
-  }
+  const std::vector<std::string> files = file_list(paths);
   const Unlock unlock;
   return ShardedHierarchy::read(
       files, {columns.value_or(std::vector<st::ArrowEdgeColumn>()), header,
@@ -84,24 +80,11 @@ bool train_shards(ShardedEmbedding& self, GivenEmbeddingProgress progress) {
 }
 
 void bind_shard_files(nb::class_<ShardedEmbedding>& c) {
-  c.def(
-      "save",
-      [](const ShardedEmbedding& self, GivenPath folder) {
-        const std::string path = path_of(folder);
-        const Unlock unlock;
-        self.save(path);
-      },
-      "folder"_a,
-      "Writes files that HierarchyEmbedding.load reads, and their list, into a folder that all "
-      "ranks see.");
-  c.def_static(
-      "load",
-      [](GivenPath folder, const ShardedHierarchy& hierarchy) {
-        const std::string path = path_of(folder);
-        const Unlock unlock;
-        return ShardedEmbedding::load(path, hierarchy);
-      },
-      "folder"_a, "hierarchy"_a, "Reads what `save` wrote, with any number of ranks.");
+  c.def("save", on_file(&ShardedEmbedding::save), "folder"_a,
+        "Writes files that HierarchyEmbedding.load reads, and their list, into a folder that all "
+        "ranks see.");
+  c.def_static("load", on_file(&ShardedEmbedding::load), "folder"_a, "hierarchy"_a,
+               "Reads what `save` wrote, with any number of ranks.");
 }
 
 void bind_sharded_embedding(nb::module_& m) {

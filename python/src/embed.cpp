@@ -215,15 +215,9 @@ void bind_use(nb::class_<HierarchyEmbedding>& c) {
       "path"_a, "index"_a = false, nb::kw_only(), "hierarchy"_a = true,
       "safetensors with names, model, training state and the hierarchy's edges, which "
       "hierarchy=False leaves out; with index=True also what search.Index needs.");
-  def_load(c, "Reads what save wrote.");
+  c.def_static("load", on_file(&HierarchyEmbedding::load), "path"_a, "Reads what save wrote.");
   c.def(
-      "export_csv",
-      [](const HierarchyEmbedding& e, GivenPath path, bool guard_formulas) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        e.export_csv(file, guard_formulas);
-      },
-      "path"_a, "guard_formulas"_a = false,
+      "export_csv", on_file(&HierarchyEmbedding::export_csv), "path"_a, "guard_formulas"_a = false,
       "name, then coordinates, separated by commas. Spreadsheets run a name such as '=1+1' as a "
       "formula: guard_formulas=True puts a single quote before it, which other programs take for a "
       "part of the name.");

@@ -8,18 +8,20 @@
 #include "node_arguments.hpp"
 #include "signatures.hpp"
 
+using st::HierarchyEmbedding;
+
 namespace {
 
-st::HierarchyEmbedding embed_in_one_call(const st::Hierarchy& hierarchy, std::int64_t dim,
-                                         std::string method, GivenEmbeddingProgress progress,
-                                         const nb::kwargs& others) {
+HierarchyEmbedding embed_in_one_call(const st::Hierarchy& hierarchy, std::int64_t dim,
+                                     std::string method, GivenEmbeddingProgress progress,
+                                     const nb::kwargs& others) {
   // C++ cannot tell an option that is given from its default.
   st::detail::for_each_embedding_option([&](const auto& field) {
     const bool is_given = others.contains(field.name) && !others[field.name].is_none();
     if (method == "auto" && field.is_for_training() && is_given) method = "train";
   });
-  auto out = nb::cast<st::HierarchyEmbedding>(
-      nb::type<st::HierarchyEmbedding>()(dim, "method"_a = method, **others));
+  auto out = nb::cast<HierarchyEmbedding>(
+      nb::type<HierarchyEmbedding>()(dim, "method"_a = method, **others));
   const auto callback = progress_of(progress);
   const Unlock unlock;
   out.fit(hierarchy, callback);
@@ -50,12 +52,7 @@ void bind_embed_construction(nb::module_& m) {
       "20 do not.");
 }
 
-using st::HierarchyEmbedding;
-
-// Embeddings that follow a hierarchy as it changes.
-namespace {
-
-void bind_results(nb::module_& m) {
+void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
   using Growth = st::EmbeddingGrowth;
   auto growth = nb::class_<Growth>(m, "EmbeddingGrowth", "What `extend` changed, by name.")
                     .def_ro("added", &Growth::added)
@@ -63,12 +60,6 @@ void bind_results(nb::module_& m) {
                     .def_ro("moved", &Growth::moved, "Existing nodes whose points changed.")
                     .def("__repr__", [](const Growth& g) { return st::to_text(g); });
   bind_state(growth, &Growth::added, &Growth::removed, &Growth::moved);
-}
-
-}  // namespace
-
-void bind_embed_growth(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
-  bind_results(m);
   c.def(
       "extend",
       [](HierarchyEmbedding& e, GivenHierarchy given, const std::optional<std::string>& refine,

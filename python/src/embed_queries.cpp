@@ -3,6 +3,7 @@
 #include "arrays.hpp"
 #include "embed.hpp"
 #include "node_arguments.hpp"
+#include "stored.hpp"
 
 using st::HierarchyEmbedding;
 
@@ -144,13 +145,7 @@ void bind_embed_queries(nb::module_& m, nb::class_<HierarchyEmbedding>& c) {
         "(nodes, dim + 1) points of the hyperboloid, time first.");
   c.def("to_module", &HierarchyEmbedding::to_module, "name"_a = "poincare_embedding", Unlocked(),
         "A PoincareEmbedding of the points; row i is names[i].");
-  c.def(
-      "export_word2vec",
-      [](const HierarchyEmbedding& e, GivenPath path, const std::optional<std::string>& space) {
-        const std::string file = path_of(path);
-        const Unlock unlock;
-        e.export_word2vec(file, space);
-      },
-      "path"_a, "space"_a = nb::none(),
-      "word2vec's text format; `space` replaces white space in names, an error without it.");
+  c.def("export_word2vec", on_file(&HierarchyEmbedding::export_word2vec), "path"_a,
+        "space"_a = nb::none(),
+        "word2vec's text format; `space` replaces white space in names, an error without it.");
 }

@@ -1,11 +1,4 @@
 #include <nanobind/ndarray.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/string.h>
-#include <nanobind/stl/string_view.h>
-#include <nanobind/stl/tuple.h>
-#include <nanobind/stl/variant.h>
-#include <nanobind/stl/vector.h>
 
 #include <cstring>
 #include <spiraltorch/base/error.hpp>
@@ -18,9 +11,9 @@
 #include "arrow_stream.hpp"
 #include "hierarchy_edges.hpp"
 #include "rank.hpp"
+#include "stored.hpp"
 #include "tables.hpp"
 
-using namespace nb::literals;
 using st::Hierarchy;
 
 namespace {
@@ -58,17 +51,8 @@ Hierarchy from_csv(GivenPath path, std::optional<std::string> delimiter, Given<"
   o.columns = nb::cast<std::pair<int, int>>(columns);
   o.weight = weight;
   o.comment = comment.value_or("");
-  return warned([&] {
-    const Unlock unlock;
-    return find ? Hierarchy::from_csv(file) : Hierarchy::from_csv(file, o);
-  }());
-}
-
-Hierarchy from_jsonl(GivenPath path, const std::string& child, const std::string& parent,
-                     const std::optional<std::string>& weight) {
-  const std::string file = path_of(path);
-  const Unlock unlock;
-  return Hierarchy::from_jsonl(file, child, parent, weight);
+  return warned(
+      unlocked([&] { return find ? Hierarchy::from_csv(file) : Hierarchy::from_csv(file, o); }));
 }
 
 using GivenPaths = Given<
@@ -124,17 +108,10 @@ Hierarchy read_any(GivenPaths path, const std::optional<std::vector<ColumnOrPair
   options.lengths = lengths;
   options.layout = std::move(layout);
   if (auto in_memory = read_object(path, options)) return warned(std::move(*in_memory));
-  // Several files: a list of paths. A text is one, though it is a sequence.
-  std::vector<std::string> files;
-  if (nb::isinstance<nb::list>(path) || nb::isinstance<nb::tuple>(path)) {
-    for (const nb::handle file : nb::iter(path)) files.push_back(path_of(file));
-  } else {
-    files.push_back(path_of(path));
-  }
-  return warned([&] {
-    const Unlock unlock;
+  const std::vector<std::string> files = file_list(path);
+  return warned(unlocked([&] {
     return files.size() == 1 ? Hierarchy::read(files[0], options) : Hierarchy::read(files, options);
-  }());
+  }));
 }
 
 Hierarchy from_arrow(GivenArrowStream source, const st::ArrowEdgeColumn& child,
@@ -157,25 +134,23 @@ Hierarchy from_parents(Parents<T> parents) {
   return Hierarchy::from_parents(out);
 }
 
-std::optional<std::string> optional_path(nb::handle path) {
-  if (path.is_none()) return {};
-  return path_of(path);
+template <auto read>
+Hierarchy from_wordnet(GivenPath path) {
+  const auto file = optional_path(path);
+  const Unlock unlock;
+  return read(file);
 }
 
 st::CyclePolicy cycle_policy(const char* op, const std::string& cycles) {
-  if (cycles == "raise") return st::CyclePolicy::raise;
-  if (cycles == "collapse") return st::CyclePolicy::collapse;
-  if (cycles == "drop") return st::CyclePolicy::drop;
-  st::fail(st::Errc::invalid_value, op,
-           st::text("cycles: got '", cycles, "', expected 'raise', 'collapse' or 'drop'"));
+  using enum st::CyclePolicy;
+  return parse_option<st::CyclePolicy>(op, "cycles", cycles,
+                                       {{"raise", raise}, {"collapse", collapse}, {"drop", drop}});
 }
 
 st::SplitPairs split_pairs(const std::string& pairs) {
-  if (pairs == "any") return st::SplitPairs::any;
-  if (pairs == "inferred") return st::SplitPairs::inferred;
-  if (pairs == "inner") return st::SplitPairs::inner;
-  st::fail(st::Errc::invalid_value, "split",
-           st::text("pairs: got '", pairs, "', expected 'any', 'inferred' or 'inner'"));
+  using enum st::SplitPairs;
+  return parse_option<st::SplitPairs>("split", "pairs", pairs,
+                                      {{"any", any}, {"inferred", inferred}, {"inner", inner}});
 }
 
 Result<"list[tuple[int, int, float]]"> edges_of(const Hierarchy& h) {
@@ -331,8 +306,8 @@ void bind_hierarchy(nb::module_& m) {
           "columns"_a = default_columns(), "weight"_a = nb::none(), "comment"_a = "#",
           "Text with a delimiter, compressed or not, in one streaming pass. With a path alone "
           "the columns are found as by read; else these are child and parent.")
-      .def_static("from_jsonl", from_jsonl, "path"_a, "child"_a = "child", "parent"_a = "parent",
-                  "weight"_a = nb::none(),
+      .def_static("from_jsonl", on_file(&Hierarchy::from_jsonl), "path"_a, "child"_a = "child",
+                  "parent"_a = "parent", "weight"_a = nb::none(),
                   "JSON lines, or such a .gz: each an object with these keys. Names are strings or "
                   "integers.")
       .def_static(
@@ -374,38 +349,22 @@ void bind_hierarchy(nb::module_& m) {
             return Hierarchy::from_parents(parents);
           },
           "parents"_a)
-      .def_static(
-          "wordnet_nouns",
-          [](GivenPath path) {
-            const auto file = optional_path(path);
-            const Unlock unlock;
-            return Hierarchy::wordnet_nouns(file);
-          },
-          "path"_a = nb::none(), "WordNet's nouns from Princeton's data.noun.")
-      .def_static(
-          "wordnet_mammals",
-          [](GivenPath path) {
-            const auto file = optional_path(path);
-            const Unlock unlock;
-            return Hierarchy::wordnet_mammals(file);
-          },
-          "path"_a = nb::none(), "The subtree below mammal.n.01.")
+      .def_static("wordnet_nouns", from_wordnet<&Hierarchy::wordnet_nouns>, "path"_a = nb::none(),
+                  "WordNet's nouns from Princeton's data.noun.")
+      .def_static("wordnet_mammals", from_wordnet<&Hierarchy::wordnet_mammals>,
+                  "path"_a = nb::none(), "The subtree below mammal.n.01.")
       .def(
           "closure",
           [](const Hierarchy& h, const std::string& cycles) {
-            const auto policy = cycle_policy("closure", cycles);
-            const Unlock unlock;
-            return h.closure(policy);
+            return h.closure(cycle_policy("closure", cycles));
           },
-          "cycles"_a = "raise", "Every node to all its ancestors.")
+          "cycles"_a = "raise", Unlocked(), "Every node to all its ancestors.")
       .def(
           "without_cycles",
           [](const Hierarchy& h, const std::string& cycles) {
-            const auto policy = cycle_policy("without_cycles", cycles);
-            const Unlock unlock;
-            return h.without_cycles(policy);
+            return h.without_cycles(cycle_policy("without_cycles", cycles));
           },
-          "cycles"_a = "drop",
+          "cycles"_a = "drop", Unlocked(),
           "'drop' leaves out the edge that closes a cycle; 'collapse' merges its nodes, whose "
           "names "
           "stay known; 'raise' is an error that names one.")
@@ -437,14 +396,8 @@ void bind_hierarchy(nb::module_& m) {
           "index",
           [](const Hierarchy& h, const NodeArgument& name) { return h.index(name.text("index")); },
           "name"_a, "Id of a name, or of a label that one node alone has.")
-      .def(
-          "write_tsv",
-          [](const Hierarchy& h, GivenPath path) {
-            const std::string file = path_of(path);
-            const Unlock unlock;
-            h.write_tsv(file);
-          },
-          "path"_a, "child, parent and, unless all are 1, weight, separated by tabs.")
+      .def("write_tsv", on_file(&Hierarchy::write_tsv), "path"_a,
+           "child, parent and, unless all are 1, weight, separated by tabs.")
       .def("report", report_of, "What was read and what was left out, with warnings.")
       .def("summary", &Hierarchy::summary, Unlocked(), "The report in one line.")
       .def("edges_by_name", edges_by_name, "(child, parent) pairs of names.")
@@ -464,11 +417,8 @@ void bind_hierarchy(nb::module_& m) {
       .def("__repr__", &Hierarchy::repr);
 }
 
-using namespace nb::literals;
-using st::Hierarchy;
-
 void bind_hierarchy_write(nb::module_&) {
-  nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>())
+  class_of<Hierarchy>()
       .def(
           "write",
           [](const Hierarchy& h, GivenPath path, const std::optional<std::string>& format,

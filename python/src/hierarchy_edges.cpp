@@ -1,7 +1,5 @@
 #include "hierarchy_edges.hpp"
 
-#include <nanobind/stl/string.h>
-
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <utility>
@@ -91,11 +89,7 @@ class Edges {
           st::Errc::length_mismatch, kName,
           st::text(where, ": got ", parts, " parts, expected child, parent and perhaps a weight"));
     }
-    const auto part = [&](Py_ssize_t i) {
-      nb::object out = nb::steal(PySequence_GetItem(o, i));
-      if (!out.is_valid()) nb::raise_python_error();
-      return out;
-    };
+    const auto part = [&](Py_ssize_t i) { return owned(PySequence_GetItem(o, i)); };
     add(where, part(0), part(1), parts == 3 ? weight_of(where, part(2)) : 1.0);
   }
 
@@ -137,8 +131,7 @@ class Edges {
 
 bool is_of(nb::handle object, const char* package) {
   const nb::object module = nb::getattr(object.type(), "__module__", nb::str(""));
-  const std::string name = nb::cast<std::string>(nb::str(module));
-  return name.rfind(package, 0) == 0;
+  return nb::cast<std::string>(nb::str(module)).starts_with(package);
 }
 
 bool is_mapping(nb::handle object) {

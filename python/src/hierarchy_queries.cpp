@@ -1,7 +1,5 @@
 // The exact queries of `Hierarchy`, its `diff`, and the similarity of an embedding's nodes.
 #include <nanobind/ndarray.h>
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/string_view.h>
 
 #include <array>
 #include <cmath>
@@ -17,7 +15,6 @@
 #include "node_arguments.hpp"
 #include "tables.hpp"
 
-using namespace nb::literals;
 using st::Hierarchy;
 
 namespace {
@@ -173,7 +170,7 @@ ScoredNames most_similar(const Of& of, const NodeArgument& node, std::int64_t k,
 
 template <class Of>
 void bind_similarity() {
-  nb::borrow<nb::class_<Of>>(nb::type<Of>())
+  class_of<Of>()
       .def("similarity", similarity<Of>, "a"_a, "b"_a, "method"_a = "wu_palmer", nb::kw_only(),
            "by_index"_a = false,
            "The similarity of two nodes in the hierarchy, or of arrays of them: 'wu_palmer', "
@@ -300,7 +297,7 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
 }  // namespace
 
 void bind_hierarchy_queries(nb::module_& m) {
-  auto c = nb::borrow<nb::class_<Hierarchy>>(nb::type<Hierarchy>());
+  auto c = class_of<Hierarchy>();
   bind_relatives(c, "parents", &Hierarchy::parents,
                  "The parents of a node, given by id, label or path.");
   bind_relatives(c, "children", &Hierarchy::children, "The children of a node.");

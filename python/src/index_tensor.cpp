@@ -37,6 +37,11 @@ std::int64_t get_item(const IndexTensor& t, const std::pair<std::int64_t, std::i
   return t.at(key.first, key.second);
 }
 
+auto row_lists(const IndexTensor& t) {
+  const std::vector<std::int64_t> values = t.data();
+  return NumberLists<std::int64_t>().rows(std::span(values), t.rows());
+}
+
 using State = std::tuple<std::int64_t, std::int64_t, std::vector<std::int64_t>, bool>;
 
 State get_state(const IndexTensor& t) { return {t.rows(), t.cols(), t.data(), is_narrow(t)}; }
@@ -65,21 +70,14 @@ void bind_index_tensor(nb::module_& m) {
         return NumberLists<std::int64_t>().flat(std::span(values));
       },
       "Flat row-major list.");
-  c.def(
-      "tolist",
-      [](const IndexTensor& t) {
-        const std::vector<std::int64_t> values = t.data();
-        return NumberLists<std::int64_t>().rows(std::span(values), t.rows());
-      },
-      "List of rows.");
+  c.def("tolist", row_lists, "List of rows.");
   c.def("item", &IndexTensor::item, "The element of a (1, 1) tensor.");
   c.def("__int__", &IndexTensor::item);
   c.def("__index__", &IndexTensor::item);
   c.def("__float__", [](const IndexTensor& t) { return static_cast<double>(t.item()); });
   c.def("__iter__",
         [](const IndexTensor& t) -> nb::typed<nb::iterator, nb::typed<nb::list, std::int64_t>> {
-          const std::vector<std::int64_t> values = t.data();
-          return nb::iter(NumberLists<std::int64_t>().rows(std::span(values), t.rows()));
+          return nb::iter(row_lists(t));
         });
   c.def("__getitem__", get_item, "key"_a);
   c.def(

@@ -291,7 +291,8 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("load_state_dict", load_state, "state"_a, "strict"_a = true, nb::kw_only(), "prefix"_a = "",
         "Copies values in by name, after all checks; strict wants exactly the own names. Returns "
         "the names left out.");
-  def_save(c, "Writes parameters, buffers and metadata as safetensors, atomically.");
+  c.def("save", on_file(&Module::save), "path"_a,
+        "Writes parameters, buffers and metadata as safetensors, atomically.");
   c.def(
       "load",
       [](Module& module, GivenPath path, bool strict, bool cast, const std::string& prefix) {
@@ -312,13 +313,6 @@ void bind_parts(nb::class_<Module, PyModule>& c) {
   c.def("metadata", &Module::metadata, "The module's own texts by key, a copy.");
   c.def("__setattr__", set_attribute, "name"_a, "value"_a.none());
   c.def("__delattr__", delete_attribute, "name"_a);
-}
-
-void bind_report(nb::module_& m) {
-  nb::class_<LoadReport>(m, "LoadReport", "What loading left out on either side.")
-      .def_ro("missing", &LoadReport::missing, "The module's names that were not given.")
-      .def_ro("unexpected", &LoadReport::unexpected, "Given names that are not the module's.")
-      .def("__repr__", &LoadReport::repr);
 }
 
 void bind_module_class(nb::module_& m) {
@@ -379,6 +373,9 @@ st::Tensor forward_with_lengths(st::nn::Module& module, const st::Tensor& input,
 
 void bind_nn(nb::module_& m) {
   bind_parameter(m);
-  bind_report(m);
+  nb::class_<LoadReport>(m, "LoadReport", "What loading left out on either side.")
+      .def_ro("missing", &LoadReport::missing, "The module's names that were not given.")
+      .def_ro("unexpected", &LoadReport::unexpected, "Given names that are not the module's.")
+      .def("__repr__", &LoadReport::repr);
   bind_module_class(m);
 }

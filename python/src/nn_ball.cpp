@@ -20,12 +20,7 @@ void bind_learnable_ball(nb::module_& m) {
       "by the curvature too; called as a layer it is expmap0.\n\n"
       "from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.");
   def_geodesics(c, "Exponential map at the origin.");
-  c.def(
-       "__init__",
-       [](LearnableBall* self, double curvature, std::string name) {
-         construct_layer(self, curvature, std::move(name));
-       },
-       "curvature"_a = -1.0, "name"_a = "ball")
+  c.def(nb::init<double, std::string>(), "curvature"_a = -1.0, "name"_a = "ball", Unlocked())
       .def_prop_ro("log_curvature", &LearnableBall::log_curvature,
                    "The parameter p of the curvature -exp(p).")
       .def("curvature", &LearnableBall::curvature, Unlocked(),

@@ -212,24 +212,15 @@ void bind_embeddings(nb::module_& m) {
       "Rows by number, from a Tensor of integers, an IndexTensor or a sequence; the vectors of a "
       "row's L indices are concatenated.";
   nb::class_<Embedding, Module>(m, "Embedding", nb::is_final(), "Rows of a table by number.")
-      .def(
-          "__init__",
-          [](Embedding* self, std::int64_t count, std::int64_t dim, std::string name) {
-            construct_layer(self, count, dim, std::move(name));
-          },
-          "count"_a, "dim"_a, "name"_a = "embedding")
+      .def(nb::init<std::int64_t, std::int64_t, std::string>(), "count"_a, "dim"_a,
+           "name"_a = "embedding", Unlocked())
       .def("forward", look_up<Embedding>, "input"_a, kForward)
       .def_prop_ro("weight", &Embedding::weight);
   nb::class_<PoincareEmbedding, Module>(m, "PoincareEmbedding", nb::is_final(),
                                         "Points of the ball by number.")
-      .def(
-          "__init__",
-          [](PoincareEmbedding* self, std::int64_t count, std::int64_t dim, double curvature,
-             double init_radius, std::string name, double rim) {
-            construct_layer(self, count, dim, curvature, init_radius, std::move(name), rim);
-          },
-          "count"_a, "dim"_a, "curvature"_a = -1.0, "init_radius"_a = 1e-3,
-          "name"_a = "poincare_embedding", "rim"_a = st::kBallMax)
+      .def(nb::init<std::int64_t, std::int64_t, double, double, std::string, double>(), "count"_a,
+           "dim"_a, "curvature"_a = -1.0, "init_radius"_a = 1e-3, "name"_a = "poincare_embedding",
+           "rim"_a = st::kBallMax, Unlocked())
       .def_static(
           "from_pretrained",
           [](const st::Tensor& points, double curvature, std::string name, double rim) {

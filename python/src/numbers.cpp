@@ -36,6 +36,18 @@ std::string path_of(nb::handle path) {
   return std::string(name_bytes);
 }
 
+std::optional<std::string> optional_path(nb::handle path) {
+  return path.is_none() ? std::nullopt : std::optional(path_of(path));
+}
+
+std::vector<std::string> file_list(nb::handle paths) {
+  if (!nb::isinstance<nb::list>(paths) && !nb::isinstance<nb::tuple>(paths))
+    return {path_of(paths)};
+  std::vector<std::string> out;
+  for (const nb::handle path : paths) out.push_back(path_of(path));
+  return out;
+}
+
 double number(const char* op, nb::handle object) {
   if (PyUnicode_Check(object.ptr()) || PyBytes_Check(object.ptr()) ||
       PyComplex_Check(object.ptr())) {

@@ -86,8 +86,7 @@ std::vector<std::string> keys_of(Rule rule) {
 }
 
 bool has_key(Rule rule, const std::string& key) {
-  const auto keys = keys_of(rule);
-  return std::find(keys.begin(), keys.end(), key) != keys.end();
+  return std::ranges::count(keys_of(rule), key) > 0;
 }
 
 template <class T>
@@ -299,10 +298,11 @@ void bind_sgd(nb::module_& m, const char* name, const char* doc) {
           "__init__",
           [](nb::pointer_and_handle<Own> self, const GivenParameters& params, double lr,
              double momentum, double decay, bool nesterov) {
-            ParamGroup base{.params = {}, .lr = lr};
-            base.momentum = momentum;
-            base.weight_decay = decay;
-            base.nesterov = nesterov;
+            ParamGroup base{.params = {},
+                            .lr = lr,
+                            .momentum = momentum,
+                            .weight_decay = decay,
+                            .nesterov = nesterov};
             construct<Own>(self, groups_of(Rule::sgd, params, base));
           },
           "params"_a, "lr"_a = 0.01, "momentum"_a = 0.0, "weight_decay"_a = 0.0,

@@ -105,6 +105,14 @@ void bind_base(nb::module_& m) {
       .def("__repr__", &Scheduler::repr);
 }
 
+// The schedules that take a count and a factor.
+template <class Schedule>
+void construct_counted(Schedule* self, std::int64_t count, double factor,
+                       const std::string& interval, const Target& optimizer,
+                       GivenBatchCount batches) {
+  construct(self, optimizer, count, factor, interval_of(interval), batches_of(batches));
+}
+
 void bind_functions_of_t(nb::module_& m) {
   using namespace st::optim;
   nb::class_<ConstantLR, Scheduler>(m, "ConstantLR", nb::is_final(), "f = 1.")
@@ -119,25 +127,12 @@ void bind_functions_of_t(nb::module_& m) {
       "gamma^floor(t/step_size). With `batches`, a loader or their number an "
       "epoch, it counts epochs and steps with each batch, as all "
       "schedules do.")
-      .def(
-          "__init__",
-          [](StepLR* self, std::int64_t step_size, double gamma, const std::string& interval,
-             const Target& optimizer, GivenBatchCount batches) {
-            construct(self, optimizer, step_size, gamma, interval_of(interval),
-                      batches_of(batches));
-          },
-          "step_size"_a, "gamma"_a = 0.1, nb::kw_only(), "interval"_a = "epoch",
-          "optimizer"_a = nb::none(), "batches"_a = nb::none());
+      .def("__init__", construct_counted<StepLR>, "step_size"_a, "gamma"_a = 0.1, nb::kw_only(),
+           "interval"_a = "epoch", "optimizer"_a = nb::none(), "batches"_a = nb::none());
   nb::class_<CosineLR, Scheduler>(m, "CosineLR", nb::is_final(),
                                   "Half a cosine from 1 to floor at t = total, then floor.")
-      .def(
-          "__init__",
-          [](CosineLR* self, std::int64_t total, double floor, const std::string& interval,
-             const Target& optimizer, GivenBatchCount batches) {
-            construct(self, optimizer, total, floor, interval_of(interval), batches_of(batches));
-          },
-          "total"_a, "floor"_a = 0.0, nb::kw_only(), "interval"_a = "epoch",
-          "optimizer"_a = nb::none(), "batches"_a = nb::none());
+      .def("__init__", construct_counted<CosineLR>, "total"_a, "floor"_a = 0.0, nb::kw_only(),
+           "interval"_a = "epoch", "optimizer"_a = nb::none(), "batches"_a = nb::none());
   nb::class_<WarmupLR, Scheduler>(m, "WarmupLR", nb::is_final(),
                                   "From start to 1 in steps, then another schedule, or 1.")
       .def(
@@ -153,14 +148,8 @@ void bind_functions_of_t(nb::module_& m) {
   nb::class_<BurnInLR, Scheduler>(
       m, "BurnInLR", nb::is_final(),
       "Warm-up: multiplies the learning rate by `factor` for t < steps.")
-      .def(
-          "__init__",
-          [](BurnInLR* self, std::int64_t steps, double factor, const std::string& interval,
-             const Target& optimizer, GivenBatchCount batches) {
-            construct(self, optimizer, steps, factor, interval_of(interval), batches_of(batches));
-          },
-          "steps"_a, "factor"_a = 0.1, nb::kw_only(), "interval"_a = "epoch",
-          "optimizer"_a = nb::none(), "batches"_a = nb::none());
+      .def("__init__", construct_counted<BurnInLR>, "steps"_a, "factor"_a = 0.1, nb::kw_only(),
+           "interval"_a = "epoch", "optimizer"_a = nb::none(), "batches"_a = nb::none());
 }
 
 }  // namespace

@@ -11,11 +11,8 @@ namespace {
 
 const st::RankPlanFields& fields(const PyRankPlan& p) { return **p.plan; }
 
-nb::dict loads(const std::string& json) {
-  return nb::cast<nb::dict>(nb::module_::import_("json").attr("loads")(json));
-}
-
-nb::dict choice_dict(const st::RankChoice& c) {
+Result<"collections.abc.Mapping[str, typing.Any]"> choice(const PyRankPlan& p) {
+  const st::RankChoice& c = fields(p).choice;
   nb::dict d;
   d["use_2ce"] = c.use_2ce;
   d["workgroup"] = c.workgroup;
@@ -25,11 +22,7 @@ nb::dict choice_dict(const st::RankChoice& c) {
   d["merge_detail"] = c.merge_detail;
   d["tile"] = c.tile;
   d["compaction_tile"] = c.compaction_tile;
-  return d;
-}
-
-Result<"collections.abc.Mapping[str, typing.Any]"> choice(const PyRankPlan& p) {
-  return nb::module_::import_("types").attr("MappingProxyType")(choice_dict(fields(p).choice));
+  return nb::module_::import_("types").attr("MappingProxyType")(d);
 }
 
 constexpr const char* kKeys[] = {"kind", "rows", "cols", "k", "choice"};
@@ -182,7 +175,10 @@ void bind_methods(nb::class_<PyRankPlan>& c) {
       "changes: str | int"_a,
       "The plan with another algorithm, workgroup or channel_stride, validated.");
   c.def(
-      "to_dict", [](const PyRankPlan& p) -> AnyDict { return loads(st::to_json(*p.plan)); },
+      "to_dict",
+      [](const PyRankPlan& p) -> AnyDict {
+        return nb::cast<nb::dict>(nb::module_::import_("json").attr("loads")(st::to_json(*p.plan)));
+      },
       "All fields as plain values.");
   c.def_static(
       "from_dict",

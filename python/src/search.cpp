@@ -134,9 +134,10 @@ Index::Found within(const Index& index, Given<"str | int | spiraltorch.typing.Po
 }
 
 void bind_files(nb::class_<Index>& c) {
-  def_save(c, "safetensors with the points, their names and the tree.");
-  def_load(
-      c,
+  c.def("save", on_file(&Index::save), "path"_a,
+        "safetensors with the points, their names and the tree.");
+  c.def_static(
+      "load", on_file(&Index::load), "path"_a,
       "Maps what save wrote, or an embedding that was saved with index=True: processes share the "
       "memory.");
   c.def("__getstate__", [](const Index& index) {

@@ -1,9 +1,5 @@
 #include "semantic.hpp"
 
-#include <nanobind/stl/optional.h>
-#include <nanobind/stl/pair.h>
-#include <nanobind/stl/tuple.h>
-
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/semantic.hpp>
 
@@ -12,7 +8,6 @@
 #include "stored.hpp"
 #include "tables.hpp"
 
-using namespace nb::literals;
 using st::Hierarchy;
 using st::HierarchyMapping;
 using st::SemanticIndex;
@@ -370,7 +365,8 @@ void bind_semantic(nb::module_& m) {
   c.def_prop_ro("hierarchy", &SemanticIndex::hierarchy, "The hierarchy.");
   c.def_prop_ro(
       "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
-  def_save(c, "Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.");
+  c.def("save", on_file(&SemanticIndex::save), "path"_a,
+        "Stores the hierarchy, the encoded texts and the encoder's name, as safetensors.");
   c.def_static(
       "load",
       [](GivenPath path, GivenEncoder encoder) {

@@ -5,24 +5,23 @@
 
 #include "arrays.hpp"
 
-/// `save(path)` of a class that has this method.
-template <class T, class... Bases>
-void def_save(nb::class_<T, Bases...>& c, const char* doc) {
-  const auto save = [](const T& self, GivenPath path) {
+/// Wraps a method whose first argument is a path. It takes any path-like object, and runs without
+/// the interpreter's lock.
+template <class Out, class T, class... Arguments>
+auto on_file(Out (T::*method)(const std::string&, Arguments...) const) {
+  return [method](const T& self, GivenPath path, Arguments... arguments) {
     const std::string file = path_of(path);
     const Unlock unlock;
-    self.save(file);
+    return (self.*method)(file, arguments...);
   };
-  c.def("save", save, "path"_a, doc);
 }
 
-/// The static `load(path)` of a class that has this function.
-template <class T>
-void def_load(nb::class_<T>& c, const char* doc) {
-  const auto load = [](GivenPath path) {
+/// The same for a static function.
+template <class Out, class... Arguments>
+auto on_file(Out (*function)(const std::string&, Arguments...)) {
+  return [function](GivenPath path, Arguments... arguments) {
     const std::string file = path_of(path);
     const Unlock unlock;
-    return T::load(file);
+    return function(file, arguments...);
   };
-  c.def_static("load", load, "path"_a, doc);
 }

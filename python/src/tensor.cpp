@@ -84,6 +84,13 @@ void def_factory(nb::class_<Tensor>& c, const char* name, const char* doc, const
       names..., nb::kw_only(), "requires_grad"_a = false, "device"_a = nb::none(), doc);
 }
 
+template <auto concatenate>
+Tensor concatenated(GivenTensors list) {
+  const auto parts = tensors_of(list);
+  const Unlock unlock;
+  return concatenate(parts);
+}
+
 void bind_constructors(nb::class_<Tensor>& c) {
   c.def("__init__", construct, "rows"_a, "cols"_a, "data"_a = nb::none(), nb::kw_only(),
         "requires_grad"_a = false, "device"_a = nb::none(),
@@ -122,22 +129,10 @@ void bind_constructors(nb::class_<Tensor>& c) {
         return import_array(object, CopyPolicy::if_needed, true);
       },
       "obj"_a, "The same from an object with __dlpack__.");
-  c.def_static(
-      "cat_rows",
-      [](GivenTensors list) {
-        const auto parts = tensors_of(list);
-        const Unlock unlock;
-        return Tensor::cat_rows(parts);
-      },
-      "tensors"_a, "Tensors below each other.");
-  c.def_static(
-      "cat_cols",
-      [](GivenTensors list) {
-        const auto parts = tensors_of(list);
-        const Unlock unlock;
-        return Tensor::cat_cols(parts);
-      },
-      "tensors"_a, "Tensors beside each other.");
+  c.def_static("cat_rows", concatenated<&Tensor::cat_rows>, "tensors"_a,
+               "Tensors below each other.");
+  c.def_static("cat_cols", concatenated<&Tensor::cat_cols>, "tensors"_a,
+               "Tensors beside each other.");
 }
 
 void bind_facts(nb::class_<Tensor>& c) {

@@ -85,12 +85,11 @@ void bind_tensor_exchange(nb::class_<Tensor>& c) {
   def_array(c, "Float32Array",
             "A NumPy array that shares the memory, read-only if the tensor is tracked; a copy if "
             "it is on a GPU.");
-  def_save(
-      c,
-      "Writes a safetensors file that holds the elements as 'tensor', replaced whole or not at "
-      "all.");
-  def_load(
-      c,
+  c.def("save", on_file(&Tensor::save), "path"_a,
+        "Writes a safetensors file that holds the elements as 'tensor', replaced whole or not at "
+        "all.");
+  c.def_static(
+      "load", on_file(&Tensor::load), "path"_a,
       "The tensor of such a file, or of any that holds one matrix; other number types are rounded "
       "to float32.");
   c.def("__getstate__", get_state);

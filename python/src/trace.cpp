@@ -11,10 +11,6 @@ using Trace = st::SpiralDifferentialTrace;
 
 namespace {
 
-std::vector<double> curvature_numbers(nb::handle curvatures) {
-  return optional_numbers("with_infinity", curvatures).value_or(std::vector<double>{});
-}
-
 std::vector<double> trace_weights(nb::handle weights, std::size_t count) {
   return optional_numbers("barycenter", weights).value_or(std::vector<double>(count, 1.0));
 }
@@ -164,7 +160,8 @@ void bind_trace(nb::module_& m) {
           "with_infinity",
           [](Trace& t, GivenTensors levels, GivenNumbers curvatures) -> Trace& {
             const auto list = tensors_of(levels);
-            const auto given = curvature_numbers(curvatures);
+            const auto given =
+                optional_numbers("with_infinity", curvatures).value_or(std::vector<double>{});
             const Unlock unlock;
             return t.with_infinity(list, given);
           },

@@ -51,12 +51,11 @@ class PyCallback final : public st::Callback {
  public:
   PyCallback(nb::handle trainer, nb::handle object)
       : trainer_(nb::borrow(trainer)), object_(nb::borrow(object)) {
-    const bool any = std::any_of(std::begin(kHooks), std::end(kHooks),
-                                 [&](const char* hook) { return nb::hasattr(object, hook); });
+    const bool any =
+        std::ranges::any_of(kHooks, [&](const char* hook) { return nb::hasattr(object, hook); });
     for (const nb::handle name : nb::module_::import_("builtins").attr("dir")(object)) {
       const std::string text = nb::str(name).c_str();
-      if (is_like_a_hook(text) &&
-          std::find(std::begin(kHooks), std::end(kHooks), text) == std::end(kHooks)) {
+      if (is_like_a_hook(text) && std::ranges::count(kHooks, text) == 0) {
         st::warn(st::text("[fit] callbacks: got a ", nb::type_name(object.type()).c_str(), " with ",
                           text,
                           ", which fit does not call, expected on_fit_start, "
@@ -223,14 +222,8 @@ void bind_train_fit(nb::module_& m) {
       m, "EarlyStopping",
       "Ends a fit after `patience` epochs without a loss below best - min_delta, or without a "
       "better value of the metric that it monitors.")
-      .def(
-          "__init__",
-          [](st::EarlyStopping* self, std::int64_t patience, double min_delta, bool restore_best,
-             std::string monitor) {
-            new (self) st::EarlyStopping{patience, min_delta, restore_best, std::move(monitor)};
-          },
-          "patience"_a = 5, "min_delta"_a = 0.0, "restore_best"_a = true, nb::kw_only(),
-          "monitor"_a = "")
+      .def(nb::init<std::int64_t, double, bool, std::string>(), "patience"_a = 5,
+           "min_delta"_a = 0.0, "restore_best"_a = true, nb::kw_only(), "monitor"_a = "")
       .def_ro("patience", &st::EarlyStopping::patience, "Epochs without improvement.")
       .def_ro("min_delta", &st::EarlyStopping::min_delta, "What counts as one.")
       .def_ro("restore_best", &st::EarlyStopping::restore_best,

@@ -88,6 +88,11 @@ st::Batch batch_of(nb::handle object) {
   return batch;
 }
 
+[[noreturn]] void raise_interrupt() {
+  PyErr_SetNone(PyExc_KeyboardInterrupt);
+  nb::raise_python_error();
+}
+
 st::NextBatch start_pass(const Held& iterable) {
   const Lock lock;
   const Interruptible::Awaiting first;
@@ -152,20 +157,13 @@ std::shared_ptr<const st::nn::Loss> loss_of(nb::handle object) {
 }
 
 void Interruptible::on_interrupt() {
-  if (!awaiting_) {
-    asked_ = true;
-    return;
-  }
-  PyErr_SetNone(PyExc_KeyboardInterrupt);
-  nb::raise_python_error();
+  if (awaiting_) raise_interrupt();
+  asked_ = true;
 }
 
 Interruptible::Awaiting::Awaiting() {
   if (std::this_thread::get_id() != main_thread_ || awaiting_) return;
-  if (std::exchange(asked_, false)) {
-    PyErr_SetNone(PyExc_KeyboardInterrupt);
-    nb::raise_python_error();
-  }
+  if (std::exchange(asked_, false)) raise_interrupt();
   first_ = awaiting_ = true;
 }
 
@@ -188,9 +186,7 @@ Interruptible::Interruptible(st::ModuleTrainer& trainer, const char* op)
   trainer.set_interrupt_check([is_main] {
     const Lock lock;
     if (PyErr_CheckSignals() != 0) nb::raise_python_error();
-    if (!is_main || !std::exchange(asked_, false)) return;
-    PyErr_SetNone(PyExc_KeyboardInterrupt);
-    nb::raise_python_error();
+    if (is_main && std::exchange(asked_, false)) raise_interrupt();
   });
 }
 

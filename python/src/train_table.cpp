@@ -8,6 +8,7 @@
 #include "metrics.hpp"
 #include "nn.hpp"
 #include "rank.hpp"
+#include "stored.hpp"
 #include "table_rows.hpp"
 #include "train.hpp"
 #include "train_rows.hpp"
@@ -96,14 +97,7 @@ void bind_model(nb::module_& m) {
           },
           "encoding"_a, nb::kw_only(), "hidden"_a.none().sig("(64,)") = nb::make_tuple(64),
           "dropout"_a = 0.5)
-      .def_static(
-          "open",
-          [](GivenPath path) {
-            const std::string file = path_of(path);
-            const Unlock unlock;
-            return TableModel::open(file);
-          },
-          "path"_a, "Reads what save wrote.")
+      .def_static("open", on_file(&TableModel::open), "path"_a, "Reads what save wrote.")
       .def("predict", predict, "rows"_a, nb::kw_only(), "encoding"_a = nb::none(),
            "decimal"_a = nb::none(),
            "The model's predictions, as a Prediction: of a path, a data frame, a dict of columns "

@@ -7,6 +7,7 @@
 #include "arrays.hpp"
 #include "drawing.hpp"
 #include "objects.hpp"
+#include "stored.hpp"
 
 using st::Tensor;
 
@@ -262,15 +263,13 @@ void bind_tape(nb::module_& m) {
       .def(
           "absorb_text",
           [](Hypergrad& h, const st::TextEncoder& e, GivenText text) {
-            const std::string bytes = utf8("absorb_text", text);
-            h.absorb_text(e, bytes);
+            h.absorb_text(e, utf8("absorb_text", text));
           },
           "encoder"_a, "text"_a, "Adds the text's point: apply then moves away from it.")
       .def(
           "approach_text",
           [](Hypergrad& h, const st::TextEncoder& e, GivenText text) {
-            const std::string bytes = utf8("approach_text", text);
-            h.approach_text(e, bytes);
+            h.approach_text(e, utf8("approach_text", text));
           },
           "encoder"_a, "text"_a, "Makes apply move the weights towards the text's point.")
       .def("apply", &Hypergrad::apply, "weights"_a,
@@ -320,15 +319,8 @@ void bind_barycenter(nb::module_& m) {
           "intermediates", [](const Barycenter& b) { return b.intermediates; },
           "Five stages with objectives that do not increase.")
       .def("as_dict", as_dict, "Everything by name.")
-      .def(
-          "view",
-          [](const Barycenter& b, GivenPath path, const std::optional<Tensor>& colors) {
-            const std::string file = path_of(path);
-            const Unlock unlock;
-            b.view(file, colors);
-          },
-          "path"_a, "colors"_a = nb::none(),
-          "Draws the stages into an SVG file: curves, heat maps, or with colors bars of them.")
+      .def("view", on_file(&Barycenter::view), "path"_a, "colors"_a = nb::none(),
+           "Draws the stages into an SVG file: curves, heat maps, or with colors bars of them.")
       .def("__repr__", &Barycenter::repr);
   m.def(
       "z_space_barycenter",

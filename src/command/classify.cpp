@@ -228,9 +228,8 @@ void add_table_options(CLI::App& c, ClassifyArguments& a) {
          a.columns.features, words);
   option(c, "--delimiter", "CHAR", "the cell delimiter (detected by default)", a.columns.delimiter,
          delimiter);
-  option(c, "--encoding", "NAME", "the text encoding (UTF-8)", a.columns.encoding, word);
-  option(c, "--part", "NAME", "the sheet of a workbook, or the file in an archive", a.columns.part,
-         word);
+  option(c, "--encoding", "NAME", "the text encoding (UTF-8)", a.columns.encoding);
+  option(c, "--part", "NAME", "the sheet of a workbook, or the file in an archive", a.columns.part);
   option(c, "--threads", "N", "the number of threads (all cores); the results do not depend on it",
          a.threads, threads);
   c.add_flag("--json", a.json, "print the results as JSON");
@@ -245,7 +244,7 @@ void add_new_model(CLI::App& c, PathClassifierOptions& o) {
   };
   for (CLI::Option* added : {
            option(c, "--separator", "TEXT", "the separator between the levels of a path (' > ')",
-                  o.separator, word),
+                  o.separator),
            option(c, "--column-weights", "X,Y", "a weight for each text column", o.column_weights,
                   reals),
            option(c, "--feature-weight", "X", "the weight of the features, relative to the texts",
@@ -261,17 +260,19 @@ void add_new_model(CLI::App& c, PathClassifierOptions& o) {
                   o.dropout, real),
            option(c, "--soft", "X", "label smoothing towards sibling classes (0.1)", o.soft, real),
            option(c, "--head", "{auto,flat,tree}", "a single softmax, or one for each parent",
-                  o.head, word),
+                  o.head),
            option(c, "--ngrams", "N", "the maximum vocabulary size, in n-grams (1000000)", o.ngrams,
                   whole),
            c.add_flag("--multilabel", o.multilabel, "a text may have several labels"),
            option(c, "--label-separator", "TEXT", "between the labels of a cell (; or |)",
-                  o.label_separator, word),
+                  o.label_separator),
            option(c, "--seed", "N", "the random seed (0)", o.seed, seed),
        }) {
     added->group(kNewModel);
   }
 }
+
+}  // namespace
 
 void add_learn(Parser& parser) {
   const auto a = std::make_shared<LearnArguments>();
@@ -285,30 +286,28 @@ void add_learn(Parser& parser) {
   option(c, "--label", "COLUMNS", "the label columns: one for each level, or one with paths",
          a->columns.label, words);
   FileArguments& files = parser.files();
-  files.output(
-      option(c, "--out", "FILE", "the output file (the input's name with .classifier.safetensors)",
-             a->out, word),
-      kSafetensors);
+  files.output(option(c, "--out", "FILE",
+                      "the output file (the input's name with .classifier.safetensors)", a->out),
+               kSafetensors);
   files.input(option(
       c, "table", "",
       "CSV, JSON, Parquet or a workbook with a header, or fastText's format; - is standard input",
-      a->table, word));
+      a->table));
   add_table_options(c, *a);
   files
       .input(option(c, "--unlabelled", "FILE",
                     "texts to adapt to: one on each line, or a table with the --text columns",
-                    a->unlabelled, word))
+                    a->unlabelled))
       ->group(kEncoding);
-  option(c, "--weight", "COLUMN", "the column of sample weights", a->columns.weight, word);
-  files.input(option(c, "--hierarchy", "FILE", "the taxonomy whose nodes the labels name",
-                     a->hierarchy, word));
+  option(c, "--weight", "COLUMN", "the column of sample weights", a->columns.weight);
+  files.input(
+      option(c, "--hierarchy", "FILE", "the taxonomy whose nodes the labels name", a->hierarchy));
   c.add_flag_callback(
       "--inner-nodes", [a] { a->fit.inner_nodes = true; },
       "its inner nodes are classes too (the default with --encoder and no table)");
   c.add_flag_callback(
       "--no-inner-nodes", [a] { a->fit.inner_nodes = false; }, "only its leaves are classes");
-  files.updated(
-      option(c, "--update", "FILE", "a classifier to continue training", a->update, word));
+  files.updated(option(c, "--update", "FILE", "a classifier to continue training", a->update));
   files.side_output(
       option(c, "--report", "FILE",
              "save the report as .txt, .json or .svg; separate several files by commas", a->reports,
@@ -318,7 +317,7 @@ void add_learn(Parser& parser) {
          a->fit.suspects, whole);
   files.side_output(
       option(c, "--checkpoint", "FILE", "save checkpoints here; the same command resumes from them",
-             a->fit.checkpoint, word),
+             a->fit.checkpoint),
       kSafetensors);
   option(c, "--checkpoint-seconds", "X", "the seconds between checkpoints (30)",
          a->fit.checkpoint_seconds, real);
@@ -334,25 +333,19 @@ void add_label(Parser& parser) {
                            [a] { return label_table(*a); });
   a->command = &c;
   FileArguments& files = parser.files();
-  files.input(option(c, "model", "", "a classifier file", a->model, word))->required();
+  parser.add_input(c, "model", "a classifier file", a->model);
   files.output(option(c, "--out", "FILE",
-                      "a .csv, .tsv, .parquet or .feather; standard output by default", a->out,
-                      word));
+                      "a .csv, .tsv, .parquet or .feather; standard output by default", a->out));
   option(c, "--threshold", "X", "stop a path before the first level whose confidence is below X",
          a->options.threshold, real);
   option(c, "--top", "N", "add the N most likely classes", a->options.top, whole);
   option(c, "--why", "N", "add the N most influential words", a->options.why, whole);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "escape cells that spreadsheets would run as formulas, such as =1+1");
-  files
-      .input(option(c, "table", "", "a table with a header, or a text; - is standard input",
-                    a->table, word))
-      ->required();
+  parser.add_input(c, "table", "a table with a header, or a text; - is standard input", a->table);
   c.add_flag("--lines", a->columns.lines, "the file is no table, but has one text on each line");
   add_table_options(c, *a);
 }
-
-}  // namespace
 
 bool is_classifier(const std::string& path) { return io::has_format(path, "filing"); }
 
@@ -363,11 +356,6 @@ int eval_classifier(const std::string& model, const std::string& table, const Pa
   const PathReport report = load_classifier(model, encoder).evaluate_file(table, columns);
   print(json ? report.json() : report.text());
   return kDone;
-}
-
-void add_classify(Parser& parser) {
-  add_learn(parser);
-  add_label(parser);
 }
 
 }  // namespace spiraltorch::command

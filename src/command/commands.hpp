@@ -19,7 +19,8 @@ void add_info(Parser& parser);        // info
 void add_export(Parser& parser);      // export
 void add_view(Parser& parser);        // view
 void add_convert(Parser& parser);     // convert
-void add_classify(Parser& parser);    // train, predict
+void add_learn(Parser& parser);       // train
+void add_label(Parser& parser);       // predict
 void add_semantic(Parser& parser);    // search, suggest, audit, match
 void add_serve(Parser& parser);       // serve
 void add_system(Parser& parser);      // wordnet, devices, tune
@@ -34,7 +35,7 @@ int eval_classifier(const std::string& model, const std::string& table, const Pa
 inline void add_commands(Parser& parser) {
   for (const auto add :
        {add_training, add_extend, add_use, add_relatives, add_diff, add_info, add_export, add_view,
-        add_convert, add_classify, add_semantic, add_serve, add_system, add_completion}) {
+        add_convert, add_learn, add_label, add_semantic, add_serve, add_system, add_completion}) {
     add(parser);
   }
 }

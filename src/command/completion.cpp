@@ -1,4 +1,5 @@
 
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 
@@ -19,9 +20,7 @@ constexpr std::size_t kMostNodes = 200;
 // The option of this name, or null.
 const CLI::Option* option_of(const CLI::App& command, const std::string& name) {
   for (const CLI::Option* option : command.get_options()) {
-    for (const std::string& known : names_of(*option)) {
-      if (known == name) return option;
-    }
+    if (std::ranges::count(names_of(*option), name) > 0) return option;
   }
   return nullptr;
 }
@@ -112,9 +111,7 @@ std::vector<Candidate> complete(const CLI::App& program, const std::vector<std::
   const CLI::App* command = find_command(program, words.front());
   if (command == nullptr) return {};
   const Before before = look_back(*command, words);
-  if (before.open != nullptr) {
-    return beginning(listed_values(*before.open), last);
-  }
+  if (before.open != nullptr) return beginning(listed_values(*before.open), last);
   const std::size_t equals = last.find('=');
   if (last.starts_with("--") && equals != std::string::npos) {
     const std::string name = last.substr(0, equals);

@@ -64,20 +64,18 @@ void add_convert(Parser& parser) {
                             "convert staff.csv staff.json --columns name,manager",
                             "convert tree.nwk - --to dot | dot -Tsvg > tree.svg"},
                            [a] { return convert(*a); });
-  FileArguments& files = parser.files();
-  files.input(option(c, "in", "", "the hierarchy; - is standard input", a->in, word))->required();
-  files
+  parser.add_input(c, "in", "the hierarchy; - is standard input", a->in);
+  parser.files()
       .output(option(c, "out", "",
                      "the output file, whose extension selects the format; - is standard output",
-                     a->out, word))
+                     a->out))
       ->required();
-  option(c, "--to", kForms, "the output format, whatever the extension", a->to, word);
+  option(c, "--to", kForms, "the output format, whatever the extension", a->to);
   option(c, "--to-layout", "{edges,levels,paths,closure}", "the rows and columns of a table",
-         a->options.layout, word);
-  option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri,
-         word);
+         a->options.layout);
+  option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri);
   option(c, "--to-language", "TAG", "skos: the language of the texts (en by default)",
-         a->options.language, word);
+         a->options.language);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
   c.add_flag("--json", a->json, "print the results as JSON");

@@ -46,11 +46,10 @@ void add_diff(Parser& parser) {
       parser.add("diff", "list the added, removed, moved and renamed nodes of a hierarchy",
                  {"diff v1.csv v2.csv", "diff v1.csv v2.csv --view changes.html"},
                  [a, &parser] { return diff(*a, *find_command(parser.program(), "diff")); });
-  FileArguments& files = parser.files();
-  files.input(option(c, "old", "", "a hierarchy or an embedding", a->older, word))->required();
-  files.input(option(c, "new", "", "its newer version", a->newer, word))->required();
-  files.output(
-      option(c, "--view", "PATH", "also show the changes in this HTML page", a->view, word),
+  parser.add_input(c, "old", "a hierarchy or an embedding", a->older);
+  parser.add_input(c, "new", "its newer version", a->newer);
+  parser.files().output(
+      option(c, "--view", "PATH", "also show the changes in this HTML page", a->view),
       ".html .htm");
   c.add_flag("--csv", a->csv, "print the changes as CSV");
   c.add_flag("--guard-formulas", a->guard_formulas,

@@ -20,10 +20,10 @@ void add_encoder(CLI::App& command, EncoderChoice& into) {
   option(command, "--encoder", "[MODEL]",
          "use a sentence encoder: a folder, multilingual, or a name such as the default, "
          "sentence-transformers/all-MiniLM-L6-v2",
-         into.model, word)
+         into.model)
       ->group(kEncoding);
   option(command, "--device", "cpu|gpu|cuda|hip|wgpu|auto", "where the encoder runs (cpu)",
-         into.device, word)
+         into.device)
       ->group(kEncoding);
 }
 

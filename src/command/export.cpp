@@ -47,20 +47,6 @@ std::string export_format(const ExportArguments& a) {
   return "numpy";
 }
 
-void export_text(const ExportArguments& a, const HierarchyEmbedding& embedding,
-                 const std::string& format) {
-  if (format == "word2vec") {
-    embedding.export_word2vec(a.out, a.space);
-  } else {
-    export_table(embedding, a.out, format, a.guard_formulas && format.ends_with("sv"));
-  }
-  if (a.json) {
-    print_json({{"out", absolute(a.out)}, {"format", format}, {"vectors", embedding.size()}});
-  } else {
-    print(text(embedding.size(), " vectors as ", format, ": ", printable(a.out), '\n'));
-  }
-}
-
 int export_points(const ExportArguments& a) {
   const std::string format = export_format(a);
   const bool is_table = format == "csv" || format == "tsv";
@@ -69,7 +55,16 @@ int export_points(const ExportArguments& a) {
   const HierarchyEmbedding embedding = load(a.embedding);
   const Patience until_written;
   if (is_table || format == "parquet" || format == "feather" || format == "word2vec") {
-    export_text(a, embedding, format);
+    if (format == "word2vec") {
+      embedding.export_word2vec(a.out, a.space);
+    } else {
+      export_table(embedding, a.out, format, a.guard_formulas && is_table);
+    }
+    if (a.json) {
+      print_json({{"out", absolute(a.out)}, {"format", format}, {"vectors", embedding.size()}});
+    } else {
+      print(text(embedding.size(), " vectors as ", format, ": ", printable(a.out), '\n'));
+    }
     return kDone;
   }
   const VectorGuide guide = export_vectors(embedding, a.out, format);
@@ -93,17 +88,15 @@ void add_export(Parser& parser) {
                             "export mammals.safetensors mammals.csv --for pgvector"},
                            [a] { return export_points(*a); });
   a->command = &c;
-  FileArguments& files = parser.files();
-  files.input(option(c, "embedding", "", "an embedding file", a->embedding, word))->required();
-  files
-      .output(
-          option(c, "out", "", "the output file, whose extension selects the format", a->out, word))
+  parser.add_input(c, "embedding", "an embedding file", a->embedding);
+  parser.files()
+      .output(option(c, "out", "", "the output file, whose extension selects the format", a->out))
       ->required();
   option(c, "--for", kExportFormats, "the format or the database, whatever the extension",
-         a->format, word);
+         a->format);
   c.add_flag("--guard-formulas", a->guard_formulas,
              "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");
-  option(c, "--space", "TEXT", "word2vec: what replaces white space in names", a->space, word);
+  option(c, "--space", "TEXT", "word2vec: what replaces white space in names", a->space);
   c.add_flag("--json", a->json, "print the results as JSON");
 }
 

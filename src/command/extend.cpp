@@ -71,14 +71,12 @@ int extend(const ExtendArguments& a) {
             growth.removed.size(), " removed, ", growth.moved.size(), " moved, now ",
             embedding.size(), ": ", printable(out), '\n'));
   if (!a.json) return kDone;
-  Json facts = Json::object();
-  facts.set("out", out);
-  facts.set("nodes", embedding.size());
-  facts.set("added", growth.added);
-  facts.set("removed", growth.removed);
-  facts.set("moved", growth.moved);
-  facts.set("hierarchy", report_of(hierarchy));
-  print_json(facts);
+  print_json({{"out", out},
+              {"nodes", embedding.size()},
+              {"added", growth.added},
+              {"removed", growth.removed},
+              {"moved", growth.moved},
+              {"hierarchy", report_of(hierarchy)}});
   return kDone;
 }
 
@@ -92,21 +90,18 @@ void add_extend(Parser& parser) {
                   "extend tree.safetensors new.csv --refine near"},
                  [a] { return extend(*a); });
   FileArguments& files = parser.files();
-  files.updated(option(c, "embedding", "", "an embedding file", a->embedding, word))->required();
-  files
-      .input(option(c, "edges", "", "the whole current hierarchy; - is standard input", a->edges,
-                    word))
-      ->required();
-  files.output(option(c, "--out", "PATH", "the output file (by default the embedding is updated)",
-                      a->out, word),
-               kSafetensors);
+  files.updated(option(c, "embedding", "", "an embedding file", a->embedding))->required();
+  parser.add_input(c, "edges", "the whole current hierarchy; - is standard input", a->edges);
+  files.output(
+      option(c, "--out", "PATH", "the output file (by default the embedding is updated)", a->out),
+      kSafetensors);
   files.input(option(
       c, "--before", "PATH",
       "the former hierarchy (by default the stored one); nodes whose ancestors changed are moved",
-      a->before, word));
+      a->before));
   c.add_flag("--add", a->add, "the file has only new rows; no node is removed");
   c.add_flag("--allow-removal", a->allow_removal, "continue even if most nodes are removed");
-  option(c, "--refine", "none|near|all", "which existing points may move (none)", a->refine, word);
+  option(c, "--refine", "none|near|all", "which existing points may move (none)", a->refine);
   option(c, "--epochs", "N", "passes of --refine (3)", a->epochs, whole);
   add_hierarchy_flag(c, "store the hierarchy in the file (if it had one)", a->hierarchy);
   c.add_flag("--json", a->json, "print the results as JSON");

@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <sstream>
 #include <utility>
 
 #include "base/columns.hpp"
@@ -54,12 +53,6 @@ std::string row(std::string_view name, std::string_view explained, std::size_t i
   return out + wrapped(explained, width, kColumn, kColumn) + '\n';
 }
 
-std::string joined_names(const CLI::Option& option) {
-  std::string out = join(names_of(option), ", ");
-  if (!is_flag(option)) out += ' ' + option.get_type_name();
-  return out;
-}
-
 std::string usage(const CLI::App& command, const std::string& name, std::size_t width) {
   const std::string begin = text("usage: ", name, ' ');
   std::string rest = "[options]";
@@ -92,9 +85,9 @@ std::string options(const CLI::App& command, std::size_t width) {
   for (const std::string& group : command.get_groups()) {
     std::string rows;
     for (const CLI::Option* option : command.get_options()) {
-      if (option->nonpositional() && option->get_group() == group) {
-        rows += row(joined_names(*option), option->get_description(), 2, width);
-      }
+      if (!option->nonpositional() || option->get_group() != group) continue;
+      const std::string value = is_flag(*option) ? "" : ' ' + option->get_type_name();
+      rows += row(join(names_of(*option), ", ") + value, option->get_description(), 2, width);
     }
     if (rows.empty()) continue;
     out += text('\n', group == "Options" ? "options" : group, ":\n", rows);
@@ -118,8 +111,7 @@ std::string commands(const CLI::App& program, std::size_t width) {
   std::string out = "\ncommands:";
   for (const auto& [heading, names] : kCommandGroups) {
     out += text("\n  ", heading, '\n');
-    std::istringstream words{std::string(names)};
-    for (std::string name; words >> name;) {
+    for (const std::string& name : split_at(names, ' ')) {
       out += row(name, program.get_subcommand(name)->get_description(), 4, width);
     }
   }
@@ -128,11 +120,8 @@ std::string commands(const CLI::App& program, std::size_t width) {
 
 std::string examples(const CLI::App& command) {
   std::string out;
-  std::string lines = command.get_footer();
-  for (std::size_t begin = 0; begin < lines.size();) {
-    const std::size_t end = std::min(lines.find('\n', begin), lines.size());
-    out += "   spiraltorch " + lines.substr(begin, end - begin) + '\n';
-    begin = end + 1;
+  for (const std::string& line : split_at(command.get_footer(), '\n')) {
+    if (!line.empty()) out += "   spiraltorch " + line + '\n';
   }
   return out.empty() ? out : "\nexamples:\n" + out;
 }

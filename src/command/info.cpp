@@ -178,9 +178,7 @@ void add_info(Parser& parser) {
   };
   CLI::App& c = parser.add("info", "describe a file, and list the problems of a hierarchy",
                            {"info shop.csv", "info shop.safetensors --json"}, run);
-  parser.files()
-      .input(option(c, "file", "", "a hierarchy, table or model", a->file, word))
-      ->required();
+  parser.add_input(c, "file", "a hierarchy, table or model", a->file);
   c.add_flag("--json", a->json, "print the results as JSON");
   add_reading(parser, c, a->reading);
 }

@@ -48,19 +48,6 @@ void on_interrupt(int) {
   }
 }
 
-void take_signals() {
-  taken().broken_pipe.remember();
-  taken().broken_pipe.take(nullptr);
-  taken().ctrl_c.remember();
-  ignored.store(taken().ctrl_c.was_ignored());
-  taken().ctrl_c.take(on_interrupt);
-}
-
-void give_signals_back() {
-  taken().ctrl_c.give_back();
-  taken().broken_pipe.give_back();
-}
-
 void end_computation() {
   if (is_interrupted() && (is_ready == nullptr || (*is_ready)())) throw Interrupted();
 }
@@ -70,14 +57,23 @@ void end_computation() {
 Interrupts::Interrupts(bool own_process) : own_process_(own_process), scope_(end_computation) {
   const std::lock_guard lock(mutex);
   if (!own_process_) ++patience;
-  if (running++ == 0) take_signals();
+  if (running++ == 0) {
+    taken().broken_pipe.remember();
+    taken().broken_pipe.take(nullptr);
+    taken().ctrl_c.remember();
+    ignored.store(taken().ctrl_c.was_ignored());
+    taken().ctrl_c.take(on_interrupt);
+  }
   answered = noted.load();
   ended_unsaved = false;
 }
 
 Interrupts::~Interrupts() {
   const std::lock_guard lock(mutex);
-  if (--running == 0) give_signals_back();
+  if (--running == 0) {
+    taken().ctrl_c.give_back();
+    taken().broken_pipe.give_back();
+  }
   if (!own_process_) --patience;
 }
 

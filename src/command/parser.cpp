@@ -8,6 +8,7 @@
 #include "command/built_in.hpp"
 #include "command/output.hpp"
 #include "command/values.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/near_names.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
@@ -52,18 +53,15 @@ std::string_view former_name_of(std::string_view name) {
 
 // Options came in four rounds: what a shortened form meant before a round, it means after it.
 std::size_t round_of(const CLI::Option& option, std::string_view name) {
-  constexpr std::array<std::string_view, 4> kThird{"--distances", "--goal", "--lengths",
-                                                   "--only-parents"};
-  constexpr std::array<std::string_view, 8> kFourth{"--infer",     "--pairs",    "--compare",
-                                                    "--hierarchy", "--method",   "--no-hierarchy",
-                                                    "--quiet",     "--threshold"};
+  constexpr std::string_view kThird = "--distances --goal --lengths --only-parents";
+  constexpr std::string_view kFourth =
+      "--infer --pairs --compare --hierarchy --method --no-hierarchy --quiet --threshold";
   const bool is_released = name == "--hierarchy" && !is_flag(option);  // the classifier's
-  constexpr std::array<std::string_view, 3> kClassifiers{"--label-separator", "--lines",
-                                                         "--multilabel"};
-  const bool is_new = std::ranges::count(kClassifiers, name) > 0 ||
-                      option.get_group() == kEncoding || option.get_group() == kClassifying;
-  if (is_new || (std::ranges::count(kFourth, name) > 0 && !is_released)) return 3;
-  if (std::ranges::count(kThird, name) > 0) return 2;
+  constexpr std::string_view kClassifiers = "--label-separator --lines --multilabel";
+  const bool is_new = io::is_listed(kClassifiers, name) || option.get_group() == kEncoding ||
+                      option.get_group() == kClassifying;
+  if (is_new || (io::is_listed(kFourth, name) && !is_released)) return 3;
+  if (io::is_listed(kThird, name)) return 2;
   const std::string& group = option.get_group();
   return group == kReading || group == kShown || name == "--report" ? 1 : 0;
 }
@@ -86,9 +84,8 @@ Found find_option(const CLI::App& command, const std::string& name) {
     throw Usage(text("unknown option ", name, did_you_mean(name, known)));
   }
   if (found->size() == 1) return found->front();
-  std::vector<std::string> names(found->size());
-  std::transform(found->begin(), found->end(), names.begin(),
-                 [](const Found& f) { return f.name; });
+  std::vector<std::string> names;
+  for (const Found& one : *found) names.push_back(one.name);
   throw Usage(text("got ", name, ", expected one of ", join(names, ", ")));
 }
 
@@ -99,59 +96,29 @@ const CLI::App* command_of(const CLI::App& program, const std::string& name) {
                    did_you_mean(name, known)));
 }
 
-// An option, split from its value: "--dim=5", "-k5", "--dim" and the next argument.
-class Spelling {
- public:
-  explicit Spelling(const std::vector<std::string>& arguments) : arguments_(arguments) {}
-
-  std::vector<std::string> all(const CLI::App& program) {
-    const CLI::App* at = &program;
-    for (; next_ < arguments_.size(); ++next_) {
-      const std::string& word = arguments_[next_];
-      if (!positional_only_ && word == "--") {
-        positional_only_ = true;
-      } else if (!positional_only_ && is_option(word)) {
-        put(*at, word);
-      } else if (at == &program) {
-        at = command_of(program, word);
-        options_.push_back(at->get_name());
-      } else {
-        positionals_.push_back(word);
-      }
-    }
-    if (!positionals_.empty()) options_.emplace_back("--");
-    options_.insert(options_.end(), positionals_.begin(), positionals_.end());
-    return std::move(options_);
+// Appends the option at `i` and its value to `out`: "--dim=5", "-k5", or "--dim" and the next
+// argument, to which `i` then advances.
+void spell_option(const CLI::App& command, const std::vector<std::string>& arguments,
+                  std::size_t& i, std::vector<std::string>& out) {
+  const std::string& word = arguments[i];
+  const bool is_short = word[1] != '-';
+  const std::size_t end = is_short ? 2 : std::min(word.find('='), word.size());
+  const Found found = find_option(command, word.substr(0, end));
+  out.push_back(found.name);
+  const bool has_value = end < word.size();
+  if (is_flag(*found.option)) {
+    if (has_value) throw Usage(text(found.name, ": this option takes no value"));
+  } else if (has_value) {
+    out.push_back(word.substr(word[end] == '=' ? end + 1 : end));
+  } else if (found.name == "--encoder") {  // its value is optional
+    const bool is_given = i + 1 < arguments.size() && names_a_model(arguments[i + 1]);
+    out.emplace_back(is_given ? arguments[++i] : kDefaultSentenceEncoder);
+  } else if (i + 1 < arguments.size() && !is_option(arguments[i + 1])) {
+    out.push_back(arguments[++i]);
+  } else {
+    throw Usage(text(found.name, ": this option needs a value"));
   }
-
- private:
-  void put(const CLI::App& command, const std::string& word) {
-    const bool is_short = word[1] != '-';
-    const std::size_t end = is_short ? 2 : std::min(word.find('='), word.size());
-    const Found found = find_option(command, word.substr(0, end));
-    options_.push_back(found.name);
-    const bool has_value = end < word.size();
-    if (is_flag(*found.option)) {
-      if (has_value) throw Usage(text(found.name, ": this option takes no value"));
-      return;
-    }
-    if (has_value) {
-      options_.push_back(word.substr(word[end] == '=' ? end + 1 : end));
-    } else if (found.name == "--encoder") {  // its value is optional
-      const bool is_given = next_ + 1 < arguments_.size() && names_a_model(arguments_[next_ + 1]);
-      options_.emplace_back(is_given ? arguments_[++next_] : kDefaultSentenceEncoder);
-    } else if (next_ + 1 < arguments_.size() && !is_option(arguments_[next_ + 1])) {
-      options_.push_back(arguments_[++next_]);
-    } else {
-      throw Usage(text(found.name, ": this option needs a value"));
-    }
-  }
-
-  const std::vector<std::string>& arguments_;
-  std::size_t next_ = 0;
-  bool positional_only_ = false;
-  std::vector<std::string> options_, positionals_;
-};
+}
 
 }  // namespace
 
@@ -173,14 +140,9 @@ std::vector<std::string> listed_values(const CLI::Option& option) {
   const bool all = value.starts_with('{') && value.ends_with('}');
   const char between = all ? ',' : '|';
   if (all) value = value.substr(1, value.size() - 2);
-  std::vector<std::string> out;
-  if (!all && value.find(between) == std::string::npos) return out;
-  for (std::size_t begin = 0; begin <= value.size();) {
-    const std::size_t end = std::min(value.find(between, begin), value.size());
-    const std::string one = value.substr(begin, end - begin);
-    if (one != "N") out.push_back(one);  // any number
-    begin = end + 1;
-  }
+  if (!all && value.find(between) == std::string::npos) return {};
+  std::vector<std::string> out = split_at(value, between);
+  std::erase(out, "N");  // any number
   return out;
 }
 
@@ -200,7 +162,25 @@ std::vector<std::string> names_of_commands(const CLI::App& program) {
 
 std::vector<std::string> spelled_out(const CLI::App& program,
                                      const std::vector<std::string>& arguments) {
-  return Spelling(arguments).all(program);
+  std::vector<std::string> out, positionals;
+  const CLI::App* command = &program;
+  bool positional_only = false;
+  for (std::size_t i = 0; i < arguments.size(); ++i) {
+    const std::string& word = arguments[i];
+    if (!positional_only && word == "--") {
+      positional_only = true;
+    } else if (!positional_only && is_option(word)) {
+      spell_option(*command, arguments, i, out);
+    } else if (command == &program) {
+      command = command_of(program, word);
+      out.push_back(command->get_name());
+    } else {
+      positionals.push_back(word);
+    }
+  }
+  if (!positionals.empty()) out.emplace_back("--");
+  out.insert(out.end(), positionals.begin(), positionals.end());
+  return out;
 }
 
 Parser::Parser()
@@ -225,6 +205,10 @@ CLI::App& Parser::add(const std::string& name, const std::string& summary,
   command->add_flag("-q,--quiet")->description("print only results, warnings and errors");
   runs_.emplace(command, std::move(run));
   return *command;
+}
+
+void Parser::add_input(CLI::App& command, const char* name, const char* help, std::string& into) {
+  files_.input(option(command, name, "", help, into))->required();
 }
 
 int Parser::run(const std::vector<std::string>& arguments) {

@@ -9,6 +9,7 @@
 
 #include "command/file_arguments.hpp"
 #include "command/outcome.hpp"
+#include "command/values.hpp"
 
 /// The command-line parser. CLI11 stores and checks commands and options; this adds abbreviated
 /// options, one-line errors, and help in the style of Python's argparse.
@@ -30,6 +31,8 @@ class Parser {
   CLI::App& add(const std::string& name, const std::string& summary,
                 const std::vector<std::string>& examples, std::function<int()> run);
 
+  /// Adds a required positional argument that names an input file.
+  void add_input(CLI::App& command, const char* name, const char* help, std::string& into);
   /// Parses the arguments and runs the command. Throws Usage if they are invalid.
   int run(const std::vector<std::string>& arguments);
 
@@ -48,9 +51,9 @@ class Parser {
 
 /// Adds an option or a positional argument whose text `read` turns into a value. `value` is its
 /// name in the help: "N", or what it can be: "{tree,uniform}" are all, "cpu|wgpu" some.
-template <class T, class Read>
+template <class T, class Read = decltype(&word)>
 CLI::Option* option(CLI::App& command, const std::string& name, const std::string& value,
-                    const std::string& help, T& into, Read read) {
+                    const std::string& help, T& into, Read read = word) {
   const std::string shown = name.substr(name.rfind(',') + 1);
   const CLI::callback_t take = [&into, read, shown](const CLI::results_t& given) {
     try {

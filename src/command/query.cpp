@@ -243,16 +243,15 @@ void add_query(Parser& parser, const QueryCommand& query) {
                    return run_query(*q, query, *find_command(parser.program(), query.name));
                  });
   FileArguments& files = parser.files();
-  files.input(option(c, "embedding", "", "a hierarchy or an embedding", q->file, word))->required();
+  parser.add_input(c, "embedding", "a hierarchy or an embedding", q->file);
   const bool is_find = query.run == find;
   option(c, "name", is_find ? "TEXT" : "NODE",
-         is_find ? "the text to find" : "a node's id, label or path", q->name, word)
+         is_find ? "the text to find" : "a node's id, label or path", q->name)
       ->required(!takes(kOther));
   if (takes(kOther)) {
-    option(c, "other", "NODE", "another node", q->other, word);
+    option(c, "other", "NODE", "another node", q->other);
     files.input(option(c, "--pairs", "PATH",
-                       "a table with two nodes in each row; prints a result for each", q->pairs,
-                       word));
+                       "a table with two nodes in each row; prints a result for each", q->pairs));
   }
   if (takes(kCount)) {
     option(c, "-k", "N",
@@ -261,7 +260,7 @@ void add_query(Parser& parser, const QueryCommand& query) {
   }
   if (takes(kMethod)) {
     option(c, "--method", "{wu_palmer,path,jaccard,resnik,lin}", "the measure (wu_palmer)",
-           q->method, word);
+           q->method);
   }
   if (query.run == similar) {
     option(c, "--among", "NAME[,NAME]", "the candidates: leaves, or these nodes", q->among, words);
@@ -270,8 +269,7 @@ void add_query(Parser& parser, const QueryCommand& query) {
     c.add_flag("--infer", q->infer, "use the embedding's vectors, not its hierarchy");
   if (takes(kCompare)) {
     c.add_flag("--compare", q->compare, "infer, and compare with the embedding's hierarchy");
-    files.input(
-        option(c, "--edges", "PATH", "infer, and compare with this hierarchy", q->edges, word));
+    files.input(option(c, "--edges", "PATH", "infer, and compare with this hierarchy", q->edges));
   }
   c.add_flag("--json", q->json, "print the results as JSON");
   add_reading(parser, c, q->reading);

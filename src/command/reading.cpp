@@ -17,14 +17,11 @@
 namespace spiraltorch::command {
 namespace {
 
-constexpr std::string_view kCyclePolicies[] = {"raise", "collapse", "drop"};
-
 CyclePolicy cycles(const std::string& text) {
-  const auto found = std::find(std::begin(kCyclePolicies), std::end(kCyclePolicies), text);
-  if (found == std::end(kCyclePolicies)) {
-    throw Usage(spiraltorch::text("got '", text, "', expected raise, collapse or drop"));
-  }
-  return static_cast<CyclePolicy>(found - std::begin(kCyclePolicies));
+  if (text == "raise") return CyclePolicy::raise;
+  if (text == "collapse") return CyclePolicy::collapse;
+  if (text == "drop") return CyclePolicy::drop;
+  throw Usage(spiraltorch::text("got '", text, "', expected raise, collapse or drop"));
 }
 
 Column one_column(const std::string& given) {

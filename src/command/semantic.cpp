@@ -211,12 +211,11 @@ std::pair<CLI::App&, SemanticArguments&> add_command(Parser& parser, const Seman
   a->command = &c;
   a->k = what.k;
   FileArguments& files = parser.files();
-  files.input(option(c, "file", "", "a hierarchy, an embedding or a saved index", a->file, word))
-      ->required();
+  parser.add_input(c, "file", "a hierarchy, an embedding or a saved index", a->file);
   option(c, "-k", "N", text("how many results (", what.k, ")"), a->k, whole);
   add_encoder(c, a->encoder);
   files.side_output(
-      option(c, "--save", "PATH", "save the index, so that names are encoded once", a->save, word),
+      option(c, "--save", "PATH", "save the index, so that names are encoded once", a->save),
       kSafetensors);
   c.add_flag("--eval", a->eval, what.eval);
   c.add_flag("--json", a->json, "print the results as JSON");
@@ -231,7 +230,7 @@ std::pair<CLI::App&, SemanticArguments&> add_texts(Parser& parser, const Semanti
       ->type_name("")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
   parser.files().input(
-      option(c, "--from", "PATH", "read one from each line; - is standard input", a.from, word));
+      option(c, "--from", "PATH", "read one from each line; - is standard input", a.from));
   return {c, a};
 }
 
@@ -269,9 +268,8 @@ void add_semantic(Parser& parser) {
                                                      20,
                                                      "estimate the recall by moving leaves",
                                                      audit_names});
-  files.output(
-      option(audit, "--view", "PATH", "also mark them in this HTML page", audited.view, word),
-      ".html .htm");
+  files.output(option(audit, "--view", "PATH", "also mark them in this HTML page", audited.view),
+               ".html .htm");
   const auto [c, a] = add_command(
       parser, {"match",
                "map each node to its counterpart in another hierarchy",
@@ -280,13 +278,13 @@ void add_semantic(Parser& parser) {
                1,
                "estimate the accuracy on held-out confirmed pairs",
                match_names});
-  files.input(option(c, "other", "", "the hierarchy to map it to", a.other, word))->required();
+  parser.add_input(c, "other", "the hierarchy to map it to", a.other);
   files.input(option(c, "--confirmed", "PATH", "known pairs: columns source and target, or SSSOM",
-                     a.confirmed, word));
+                     a.confirmed));
   c.add_flag("--equivalent", a.equivalent, "only pairs that mean the same, one to one");
   option(c, "--threshold", "X", "the least similarity of such pairs (0.75)", a.threshold, real);
-  files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out, word));
-  option(c, "--to", "{csv,tsv,sssom}", "the table's format, whatever the extension", a.to, word);
+  files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out));
+  option(c, "--to", "{csv,tsv,sssom}", "the table's format, whatever the extension", a.to);
   c.add_flag("--guard-formulas", a.guard_formulas,
              "escape names that spreadsheets would run as formulas, such as =1+1");
 }

@@ -94,12 +94,12 @@ void add_serve(Parser& parser) {
       ->type_name("")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->required();
-  option(c, "--host", "ADDRESS", "the address to listen on (127.0.0.1)", o.host, word);
+  option(c, "--host", "ADDRESS", "the address to listen on (127.0.0.1)", o.host);
   option(c, "--port", "N", "the port; 0 is any free one (8000)", o.port, whole);
   parser.files().input(
       option(c, "--token-file", "PATH",
              "a file with the token that clients must send (or set SPIRALTORCH_SERVE_TOKEN)",
-             a->token_file, word));
+             a->token_file));
   c.add_flag("--no-auth", o.no_auth, "allow another address than loopback without a token");
   option(c, "--allow-origin", "URL[,URL]", "origins whose pages may call the API", o.allow_origins,
          words);

@@ -318,13 +318,13 @@ void add_system(Parser& parser) {
   CLI::App& wordnet_command =
       parser.add("wordnet", "extract WordNet's nouns, or a subtree, as an edge list",
                  {"wordnet --subtree mammal.n.01 -o mammals.tsv"}, [w] { return wordnet(*w); });
-  option(wordnet_command, "--subtree", "NODE", "for example mammal.n.01", w->subtree, word);
+  option(wordnet_command, "--subtree", "NODE", "for example mammal.n.01", w->subtree);
   FileArguments& files = parser.files();
   files.input(
-      option(wordnet_command, "--database", "PATH", "data.noun, or its folder", w->database, word));
+      option(wordnet_command, "--database", "PATH", "data.noun, or its folder", w->database));
   files
       .output(option(wordnet_command, "--out", "PATH",
-                     "the output file: TSV, or the format of its extension", w->out, word))
+                     "the output file: TSV, or the format of its extension", w->out))
       ->required();
   wordnet_command.add_flag("--json", w->json, kJson);
 
@@ -340,7 +340,7 @@ void add_system(Parser& parser) {
       parser.add("tune", "benchmark the top-k algorithms on this machine and cache the fastest",
                  {"tune --device cpu --budget 30"}, [t] { return tune_here(*t); });
   option(tune_command, "--device", "cpu|cuda|hip|wgpu|mps|auto", "the device to tune (auto)",
-         t->options.device, word);
+         t->options.device);
   option(tune_command, "--budget", "SECONDS", "the time limit in seconds (60)",
          t->options.budget_seconds, real);
   tune_command.add_flag("--reset", t->options.reset, "discard earlier measurements");

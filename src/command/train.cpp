@@ -91,33 +91,6 @@ CLI::Option* add_model_option(CLI::App& c, const detail::EmbeddingOptionField<T>
   }
 }
 
-// Saves an embedding in training each so many epochs or seconds.
-class Checkpoint {
- public:
-  using Clock = std::chrono::steady_clock;
-  Checkpoint(const HierarchyEmbedding& embedding, const EmbedArguments& a)
-      : embedding_(embedding),
-        path_(a.out),
-        hierarchy_(a.saved.hierarchy),
-        every_(a.every),
-        saved_(Clock::now()) {}
-
-  void operator()(std::int64_t epoch) {
-    const std::chrono::duration<double> since = Clock::now() - saved_;
-    const bool by_time = every_.seconds > 0 && since.count() >= every_.seconds;
-    if (!by_time && (every_.epochs == 0 || epoch % every_.epochs != 0)) return;
-    embedding_.save(path_, {.hierarchy = hierarchy_});
-    saved_ = Clock::now();
-  }
-
- private:
-  const HierarchyEmbedding& embedding_;
-  const std::string& path_;
-  bool hierarchy_;
-  Interval every_;
-  Clock::time_point saved_;
-};
-
 // The library cannot tell an option that is given from its default.
 bool requests_training(const CLI::App& command) {
   bool out = command.count("--checkpoint-every") > 0;
@@ -195,7 +168,15 @@ Json results(const EmbedArguments& a, const Hierarchy& hierarchy,
 Training train_and_save(const EmbedArguments& a, const Hierarchy& hierarchy,
                         HierarchyEmbedding& embedding) {
   const Patience until_saved;
-  const Training out = train(embedding, hierarchy, !a.resume.empty(), Checkpoint(embedding, a));
+  using Clock = std::chrono::steady_clock;
+  const auto checkpoint = [&, saved = Clock::now()](std::int64_t epoch) mutable {
+    const std::chrono::duration<double> since = Clock::now() - saved;
+    const bool by_time = a.every.seconds > 0 && since.count() >= a.every.seconds;
+    if (!by_time && (a.every.epochs == 0 || epoch % a.every.epochs != 0)) return;
+    embedding.save(a.out, {.hierarchy = a.saved.hierarchy});
+    saved = Clock::now();
+  };
+  const Training out = train(embedding, hierarchy, !a.resume.empty(), checkpoint);
   const NoInterrupt again;
   embedding.save(a.out, a.saved);
   return out;
@@ -329,14 +310,14 @@ void add_training(Parser& parser) {
   files.input(option(
       c, "edges", "",
       "the hierarchy: a table of child and parent; - is standard input; optional with --resume",
-      a->edges, word));
+      a->edges));
   files.output(
       option(c, "--out", "PATH",
              "the output file (by default the input's name with .safetensors, in this folder)",
-             a->out, word),
+             a->out),
       kSafetensors);
-  files.updated(option(c, "--resume", "PATH", "resume the training of this unfinished embedding",
-                       a->resume, word));
+  files.updated(
+      option(c, "--resume", "PATH", "resume the training of this unfinished embedding", a->resume));
   option(c, "--checkpoint-every", "N", "save a checkpoint every N epochs (20) or seconds (30s)",
          a->every, interval);
   add_hierarchy_flag(c, "store the hierarchy in the file (yes; with --resume: if it had one)",

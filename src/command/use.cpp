@@ -7,6 +7,7 @@
 #include "command/output.hpp"
 #include "command/reading.hpp"
 #include "command/values.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // `spiraltorch eval`: the scores of an embedding.
@@ -30,10 +31,7 @@ struct EvalArguments {
 template <class Evaluation>
 void tell(const Evaluation& result, const Hierarchy& hierarchy, bool json) {
   check_interrupt();
-  if (!json) {
-    print_figures(result);
-    return;
-  }
+  if (!json) return print_figures(result);
   Json report = figures(result);
   report.set("hierarchy", report_of(hierarchy));
   print_json(report);
@@ -41,10 +39,10 @@ void tell(const Evaluation& result, const Hierarchy& hierarchy, bool json) {
 
 // Refuses the options that are for the other kind of model.
 void check_kind(const CLI::App& command, bool of_classifier) {
-  constexpr std::array<std::string_view, 7> kCommon{
-      "embedding", "edges", "--json", "--quiet", "--delimiter", "--encoding", "--part"};
+  constexpr std::string_view kCommon =
+      "embedding edges --json --quiet --delimiter --encoding --part";
   for (const CLI::Option* given : command.get_options()) {
-    if (given->count() == 0 || std::ranges::count(kCommon, given->get_name()) > 0) continue;
+    if (given->count() == 0 || io::is_listed(kCommon, given->get_name())) continue;
     const std::string& group = given->get_group();
     if ((group == kClassifying || group == kEncoding) == of_classifier) continue;
     throw Usage(text(given->get_name(), " cannot be used with ",
@@ -108,37 +106,33 @@ int eval(const EvalArguments& a) {
 
 void add_use(Parser& parser) {
   const auto e = std::make_shared<EvalArguments>();
-  CLI::App& eval_command = parser.add(
+  CLI::App& c = parser.add(
       "eval", "evaluate an embedding or a text classifier",
       {"eval tree.safetensors --per-depth", "eval tree.safetensors train.tsv --links test.tsv",
        "eval classifier.safetensors test.csv"},
       [e] { return eval(*e); });
-  e->command = &eval_command;
+  e->command = &c;
   FileArguments& files = parser.files();
-  files
-      .input(
-          option(eval_command, "embedding", "", "an embedding or a classifier", e->embedding, word))
-      ->required();
-  files.input(option(eval_command, "edges", "",
+  parser.add_input(c, "embedding", "an embedding or a classifier", e->embedding);
+  files.input(option(c, "edges", "",
                      "the hierarchy, by default the stored one; for a classifier, the labelled "
                      "test texts; - is standard input",
-                     e->edges, word));
-  files.input(option(eval_command, "--links", "PATH",
-                     "evaluate link prediction on these held-out edges", e->links, word));
-  eval_command.add_flag("--distances", e->distances, "evaluate the distortion of path lengths");
-  eval_command.add_flag("--only-parents", e->only_parents,
-                        "rank direct parents; other ancestors count as wrong");
-  option(eval_command, "--sample", "N", "evaluate a random sample of N nodes", e->sample, whole);
-  eval_command.add_flag("--per-depth", e->per_depth, "also print the scores for each depth");
-  eval_command.add_flag("--json", e->json, "print the results as JSON");
-  option(eval_command, "--text", "COLUMNS", "the text columns (those of the training)",
-         e->columns.text, words)
+                     e->edges));
+  files.input(
+      option(c, "--links", "PATH", "evaluate link prediction on these held-out edges", e->links));
+  c.add_flag("--distances", e->distances, "evaluate the distortion of path lengths");
+  c.add_flag("--only-parents", e->only_parents,
+             "rank direct parents; other ancestors count as wrong");
+  option(c, "--sample", "N", "evaluate a random sample of N nodes", e->sample, whole);
+  c.add_flag("--per-depth", e->per_depth, "also print the scores for each depth");
+  c.add_flag("--json", e->json, "print the results as JSON");
+  option(c, "--text", "COLUMNS", "the text columns (those of the training)", e->columns.text, words)
       ->group(kClassifying);
-  option(eval_command, "--label", "COLUMNS", "the label columns (those of the training)",
-         e->columns.label, words)
+  option(c, "--label", "COLUMNS", "the label columns (those of the training)", e->columns.label,
+         words)
       ->group(kClassifying);
-  add_encoder(eval_command, e->encoder);
-  add_reading(parser, eval_command, e->reading);
+  add_encoder(c, e->encoder);
+  add_reading(parser, c, e->reading);
 }
 
 }  // namespace spiraltorch::command

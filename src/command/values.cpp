@@ -1,6 +1,5 @@
 #include "command/values.hpp"
 
-#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <string_view>
@@ -39,16 +38,21 @@ std::errc parse(const std::string& given, T& value) {
 // What stands between commas, without blanks around it; none is empty.
 std::vector<std::string> parts(const std::string& text, std::string_view expected) {
   std::vector<std::string> out;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    out.emplace_back(strip(text.substr(begin, end - begin)));
-    if (out.back().empty()) refuse(text, expected);
-    begin = end + 1;
+  for (const std::string& part : split_at(text, ',')) {
+    if (out.emplace_back(strip(part)).empty()) refuse(text, expected);
   }
   return out;
 }
 
 }  // namespace
+
+std::vector<std::string> split_at(std::string_view text, char separator) {
+  std::vector<std::string> out;
+  for (std::size_t begin = 0; begin <= text.size(); begin += out.back().size() + 1) {
+    out.emplace_back(text.substr(begin, text.find(separator, begin) - begin));
+  }
+  return out;
+}
 
 std::int64_t whole(const std::string& text) {
   std::int64_t value = 0;

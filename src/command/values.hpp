@@ -12,6 +12,9 @@ namespace spiraltorch::command {
 
 [[nodiscard]] constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
+/// The parts between separators, including empty ones.
+[[nodiscard]] std::vector<std::string> split_at(std::string_view text, char separator);
+
 /// Parses an integer, such as "1000", "-5" or "1_000".
 [[nodiscard]] std::int64_t whole(const std::string& text);
 /// The same, or nothing for "auto".

@@ -104,22 +104,19 @@ void add_view(Parser& parser) {
        "view tree.safetensors -o tree.html"},
       [a, &files] { return view(*a, files); });
   a->command = &c;
-  files
-      .input(option(c, "embedding", "",
-                    "an embedding or a hierarchy; - is a hierarchy on standard input", a->embedding,
-                    word))
-      ->required();
-  files.output(option(c, "--out", "PATH",
-                      "the output file (by default the input's name with .html, in this folder)",
-                      a->out, word),
-               ".html .htm");
-  files.input(option(c, "--edges", "PATH", "the hierarchy to draw (by default the stored one)",
-                     a->edges, word));
+  parser.add_input(c, "embedding",
+                   "an embedding or a hierarchy; - is a hierarchy on standard input", a->embedding);
+  files.output(
+      option(c, "--out", "PATH",
+             "the output file (by default the input's name with .html, in this folder)", a->out),
+      ".html .htm");
+  files.input(
+      option(c, "--edges", "PATH", "the hierarchy to draw (by default the stored one)", a->edges));
   c.add_flag("--no-hierarchy", a->no_hierarchy, "draw the points alone, as a projection");
-  option(c, "--title", "TEXT", "the page's title (by default its file name)", a->shown.title, word);
+  option(c, "--title", "TEXT", "the page's title (by default its file name)", a->shown.title);
   c.add_flag("--json", a->json, "print the results as JSON");
   const auto show = [&c](const char* name, const char* value, const char* help, auto& into) {
-    return option(c, name, value, help, into, word)->group(kShown);
+    return option(c, name, value, help, into)->group(kShown);
   };
   ViewColumns& columns = a->shown.columns;
   show("--colour,--color", "COLUMN", "a column of categories, numbers or colours such as #2b6fdb",
