@@ -289,7 +289,7 @@ PathReport evaluate_model(const Model& model, const LabelTree& tree, const Corpu
                       [&](const Record& record, const ScoredText& v) {
                         const Node label = record.facts.label;
                         metrics.add(label, v.guess);
-                        if (label < model.tree.size() && model.tree.is_class[label] != 0) {
+                        if (model.tree.has_class(label)) {
                           is_untested[label] = 0;
                         } else {
                           ++unknown;
@@ -395,25 +395,22 @@ PathReport evaluate_labels(const Model& model, const Corpus& corpus) {
   PathReport out{.classes = static_cast<std::int64_t>(model.tree.classes())};
   std::vector<double> hits(PathReport::kLargestK);
   double predicted = 0, right = 0, all = 0, labelled = 0;
-  each_held_text(model, corpus, &Scorer::top,
-                 [&](const std::vector<Node>& truth, const std::vector<NodeScore>& shares) {
-                   const auto is_true = [&](const NodeScore& prediction) {
-                     return std::ranges::count(truth, prediction.node) > 0;
-                   };
-                   const auto is_unknown = [&](Node node) {
-                     return node >= model.tree.size() || model.tree.is_class[node] == 0;
-                   };
-                   ++out.tested;
-                   all += static_cast<double>(truth.size());
-                   labelled += truth.empty() ? 0 : 1;
-                   out.unknown_labels += std::ranges::any_of(truth, is_unknown) ? 1 : 0;
-                   for (std::size_t k = 0; k < std::min(hits.size(), shares.size()); ++k)
-                     hits[k] += is_true(shares[k]) ? 1 : 0;
-                   const std::vector<NodeScore> labels =
-                       chosen_labels(model, shares, model.threshold);
-                   predicted += static_cast<double>(labels.size());
-                   right += static_cast<double>(std::ranges::count_if(labels, is_true));
-                 });
+  const auto count = [&](const std::vector<Node>& truth, const std::vector<NodeScore>& shares) {
+    const auto is_true = [&](const NodeScore& prediction) {
+      return std::ranges::count(truth, prediction.node) > 0;
+    };
+    const auto is_unknown = [&](Node node) { return !model.tree.has_class(node); };
+    ++out.tested;
+    all += static_cast<double>(truth.size());
+    labelled += truth.empty() ? 0 : 1;
+    out.unknown_labels += std::ranges::any_of(truth, is_unknown) ? 1 : 0;
+    for (std::size_t k = 0; k < std::min(hits.size(), shares.size()); ++k)
+      hits[k] += is_true(shares[k]) ? 1 : 0;
+    const std::vector<NodeScore> labels = chosen_labels(model, shares, model.threshold);
+    predicted += static_cast<double>(labels.size());
+    right += static_cast<double>(std::ranges::count_if(labels, is_true));
+  };
+  each_held_text(model, corpus, &Scorer::top, count);
   out.labels = model.tree.labels;
   if (out.tested == 0) return out;
   for (std::size_t k = 0; k < hits.size(); ++k) {

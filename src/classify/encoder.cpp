@@ -174,8 +174,8 @@ class Candidates {
 };
 
 std::int64_t count_absent(const Vocabulary& v, std::span<const Key> keys) {
-  return std::count_if(keys.begin(), keys.end(),
-                       [&](Key key) { return v.index.find(key) == KeyIndex::kAbsent; });
+  return std::ranges::count_if(keys,
+                               [&](Key key) { return v.index.find(key) == KeyIndex::kAbsent; });
 }
 
 Numbers word_sums(const Numbers& rows, std::size_t dim, Vocabulary& vocabulary) {

@@ -43,6 +43,7 @@ struct LabelTree {
 
   [[nodiscard]] std::size_t size() const { return parents.size(); }
   [[nodiscard]] std::size_t classes() const;
+  [[nodiscard]] bool has_class(Node node) const { return node < size() && is_class[node] != 0; }
   [[nodiscard]] std::vector<std::string> path(Node node) const;
   /// The path of names or of labels for a cell, such that it is read back as this node.
   [[nodiscard]] std::string path_text(Node node, std::string_view separator, bool labelled) const;

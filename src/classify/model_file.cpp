@@ -93,8 +93,8 @@ std::vector<SafetensorsEntry> entries_of(const Model* m, std::optional<PackedHie
 }
 
 bool all_within(const std::vector<float>& numbers, float least, float most) {
-  return std::all_of(numbers.begin(), numbers.end(),
-                     [=](float number) { return number >= least && number <= most; });
+  return std::ranges::all_of(numbers,
+                             [=](float number) { return number >= least && number <= most; });
 }
 
 void read_tree(const StoredArrays& stored, bool is_multilabel, LabelTree& tree) {

@@ -182,7 +182,7 @@ std::vector<NodeScore> Scorer::shares(std::size_t item, std::size_t k) {
 
 float Scorer::confidence(std::size_t item, Node node) {
   const Head& head = model_.head;
-  if (node >= model_.tree.size() || model_.tree.is_class[node] == 0) return 0.0F;
+  if (!model_.tree.has_class(node)) return 0.0F;
   if (head.flat) return shares_[item * model_.panels.stride() + head.stay_rows[node]];
   float out = 1.0F;
   each_fork(model_.tree, head, node, [&](Head::Range range, std::uint32_t row) {
@@ -240,8 +240,7 @@ std::vector<std::pair<std::string, double>> deciding_words(const Model& model, c
     scorer.take({&without, 1});
     loss = best.confidence - scorer.confidence(0, best.node);
   }
-  std::stable_sort(out.begin(), out.end(),
-                   [](const auto& a, const auto& b) { return a.second > b.second; });
+  std::ranges::stable_sort(out, std::greater(), [](const auto& word) { return word.second; });
   return out;
 }
 

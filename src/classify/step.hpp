@@ -34,7 +34,7 @@ inline std::size_t batch_size_for(std::size_t texts) {
 
 /// Whether `soft` gives any class a part of another's target.
 inline bool has_soft_targets(const Head& head) {
-  return head.flat && std::any_of(head.below.begin(), head.below.end(), [&](Head::Range range) {
+  return head.flat && std::ranges::any_of(head.below, [&](Head::Range range) {
            return range.size > 1 && range.size <= kMostRelatives &&
                   range.size < head.choices.size();
          });

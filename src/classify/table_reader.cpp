@@ -70,10 +70,7 @@ void match_inputs(const ColumnList& trained, ColumnList& given) {
 void match_levels(const ColumnList& trained, ColumnList& given) {
   ColumnList known = given;
   std::erase_if(known, [&](const std::string& name) { return !has_column(trained, name); });
-  std::stable_sort(known.begin(), known.end(), [&](const std::string& a, const std::string& b) {
-    return std::find(trained.begin(), trained.end(), a) <
-           std::find(trained.begin(), trained.end(), b);
-  });
+  std::ranges::stable_sort(known, {}, [&](auto& name) { return std::ranges::find(trained, name); });
   auto next = known.begin();
   for (std::string& name : given) {
     if (has_column(trained, name)) name = *next++;

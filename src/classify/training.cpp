@@ -51,9 +51,8 @@ std::optional<bool> indicator_of(std::string_view cell) {
   return {};
 }
 
-// Labels that are given as an indicator matrix: a column of 0 and 1 for each label.
-
-/// A task's examples. If its first rows are an indicator matrix, each gets the labels of its ones.
+/// A task's examples. If its first rows are an indicator matrix (a column of 0 and 1 for each
+/// label), each gets the labels of its ones.
 class IndicatorReader {
  public:
   explicit IndicatorReader(const Task& task) : task_(task) {
@@ -268,8 +267,7 @@ class Intake {
     for (const auto& leaf : leaves_) tree_.is_class[leaf.first] = 1;
     std::vector<Node> added;
     for (Node node = 1; node < tree_.size(); ++node) {
-      const LabelTree* before = task_.before == nullptr ? nullptr : &task_.before->tree;
-      const bool is_old = before != nullptr && node < before->size() && before->is_class[node] != 0;
+      const bool is_old = task_.before != nullptr && task_.before->tree.has_class(node);
       if (tree_.is_class[node] != 0 && !is_old) added.push_back(node);
     }
     leaves_ = class_texts(tree_, added, task_.fit.hierarchy);

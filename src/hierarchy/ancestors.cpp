@@ -141,60 +141,35 @@ std::int64_t most_pairs(const NodeRows& parents, const Ids& order) {
 }
 
 // Counts the ancestors of nodes in topological order without storing them. A search goes up the
-// transitive reduction, which it finds on the way.
-class AncestorCounter {
- public:
-  AncestorCounter(NodeRows parents, const Ids& order)
-      : parents_(std::move(parents)),
-        rank_(ranks_in(order)),
-        needed_(order.size(), 0),
-        counts_(order.size(), 0),
-        mark_(order.size(), -1) {}
-
-  std::int32_t count(std::int32_t node) {
-    check_interrupt();
-    const std::span row(parents_.ids.data() + parents_.begin(node), parents_.row(node).size());
-    std::int32_t& count = counts_[at(node)];
-    std::int32_t& needed = needed_[at(node)];
-    if (row.size() == 1) {
-      needed = 1;
-      return count = counts_[at(row[0])] + 1;
-    }
-    std::ranges::sort(row, std::greater(), [&](std::int32_t p) { return rank_[at(p)]; });
-    for (const std::int32_t parent : row) {
-      if (mark_[at(parent)] == node) continue;
-      row[at(needed++)] = parent;
-      count += mark_upwards(parent, node);
-    }
-    return count;
-  }
-
- private:
+// transitive reduction, which it finds on the way: a counted node's `needed` parents come first.
+void check_pairs(std::string_view op, NodeRows parents, const Ids& order, std::int64_t most) {
+  const Ids rank = ranks_in(order);
+  Ids needed(order.size(), 0), counts(needed), marks(order.size(), -1), waiting;
   // Marks a node and its ancestors, and returns how many were not yet marked.
-  std::int32_t mark_upwards(std::int32_t from, std::int32_t mark) {
+  const auto mark_upwards = [&](std::int32_t from, std::int32_t mark) {
     std::int32_t count = 0;
-    mark_[at(from)] = mark;
-    for (waiting_.push_back(from); !waiting_.empty(); ++count) {
-      const std::int32_t node = waiting_.back();
-      waiting_.pop_back();
-      for (const std::int32_t parent : parents_.row(node).first(at(needed_[at(node)]))) {
-        if (std::exchange(mark_[at(parent)], mark) != mark) waiting_.push_back(parent);
+    marks[at(from)] = mark;
+    for (waiting.push_back(from); !waiting.empty(); ++count) {
+      const std::int32_t node = waiting.back();
+      waiting.pop_back();
+      for (const std::int32_t parent : parents.row(node).first(at(needed[at(node)]))) {
+        if (std::exchange(marks[at(parent)], mark) != mark) waiting.push_back(parent);
       }
     }
     return count;
-  }
-
-  NodeRows parents_;  // once a node is counted, its `needed_` parents come first
-  Ids rank_, needed_, counts_, mark_, waiting_;
-};
-
-void check_pairs(std::string_view op, const NodeRows& parents, const Ids& order,
-                 std::int64_t most) {
-  if (most_pairs(parents, order) <= most) return;
-  AncestorCounter counter(parents, order);
+  };
   std::int64_t pairs = 0;
   for (std::size_t i = 0; i < order.size(); ++i) {
-    pairs += counter.count(order[i]);
+    check_interrupt();
+    const std::int32_t node = order[i];
+    const std::span row(parents.ids.data() + parents.begin(node), parents.row(node).size());
+    if (row.size() > 1) std::ranges::sort(row, std::greater(), [&](auto p) { return rank[at(p)]; });
+    for (const std::int32_t parent : row) {
+      if (marks[at(parent)] == node) continue;
+      row[at(needed[at(node)]++)] = parent;
+      counts[at(node)] += row.size() == 1 ? counts[at(parent)] + 1 : mark_upwards(parent, node);
+    }
+    pairs += counts[at(node)];
     if (pairs <= most) continue;
     fail_pairs(op, text(pairs, " for the first ", i + 1, " of ", order.size(), " nodes"), most);
   }
@@ -202,58 +177,40 @@ void check_pairs(std::string_view op, const NodeRows& parents, const Ids& order,
 
 // Computes the ancestor lists of a DAG as unions, in topological order. Parents are taken nearest
 // first, so that one that is already an ancestor can be skipped.
-class Union {
- public:
-  Union(const NodeRows& parents, const Ids& order)
-      : parents_(parents), rank_(ranks_in(order)), rows_(order.size()), mark_(order.size(), -1) {}
-
-  void add(std::int32_t node) {
+AncestorLists united_ancestors(const NodeRows& parents, const Ids& order) {
+  LongCall closing("closure", std::ssize(order));
+  const Ids rank = ranks_in(order);
+  Ids ids, nearest;
+  std::vector<std::pair<std::int64_t, std::int64_t>> rows(order.size());  // begin and end in `ids`
+  Ids mark(order.size(), -1);  // the last node whose list includes this one
+  for (const std::int32_t node : order) {
     check_interrupt();
-    const auto parents = parents_.row(node);
-    nearest_.assign(parents.begin(), parents.end());
-    std::sort(nearest_.begin(), nearest_.end(),
-              [&](std::int32_t a, std::int32_t b) { return rank_[at(a)] > rank_[at(b)]; });
-    const std::size_t begin = ids_.size();
-    for (const std::int32_t parent : nearest_) {
-      if (mark_[at(parent)] == node) continue;
-      take(parent, node);
-      const auto [first, count] = rows_[at(parent)];
-      for (std::int64_t i = first; i < first + count; ++i) {
-        take(ids_[static_cast<std::size_t>(i)], node);
-      }
+    const auto take = [&](std::int32_t ancestor) {
+      if (std::exchange(mark[at(ancestor)], node) != node) ids.push_back(ancestor);
+    };
+    nearest.assign(parents.row(node).begin(), parents.row(node).end());
+    std::ranges::sort(nearest, std::greater(), [&](std::int32_t p) { return rank[at(p)]; });
+    const std::int64_t begin = std::ssize(ids);
+    for (const std::int32_t parent : nearest) {
+      if (mark[at(parent)] == node) continue;
+      take(parent);
+      for (auto [i, end] = rows[at(parent)]; i < end; ++i) take(ids[at(i)]);
     }
-    std::sort(ids_.begin() + static_cast<std::int64_t>(begin), ids_.end());
-    rows_[at(node)] = {static_cast<std::int64_t>(begin),
-                       std::ssize(ids_) - static_cast<std::int64_t>(begin)};
+    std::sort(ids.begin() + begin, ids.end());
+    rows[at(node)] = {begin, std::ssize(ids)};
+    closing.advance();
   }
 
-  // The lists, reordered by node.
-  [[nodiscard]] AncestorLists lists() const {
-    AncestorLists out;
-    out.offsets.reserve(rows_.size() + 1);
-    out.offsets.push_back(0);
-    reserve_large(out.ids, ids_.size());
-    for (const auto& [first, count] : rows_) {
-      check_interrupt();
-      out.ids.insert(out.ids.end(), ids_.begin() + first, ids_.begin() + first + count);
-      out.offsets.push_back(std::ssize(out.ids));
-    }
-    return out;
+  AncestorLists out{{0}, {}};  // the lists, reordered by node
+  out.offsets.reserve(rows.size() + 1);
+  reserve_large(out.ids, ids.size());
+  for (const auto& [begin, end] : rows) {
+    check_interrupt();
+    out.ids.insert(out.ids.end(), ids.begin() + begin, ids.begin() + end);
+    out.offsets.push_back(std::ssize(out.ids));
   }
-
- private:
-  void take(std::int32_t ancestor, std::int32_t node) {
-    if (std::exchange(mark_[at(ancestor)], node) != node) ids_.push_back(ancestor);
-  }
-
-  const NodeRows& parents_;
-  Ids rank_;
-  std::vector<std::pair<std::int64_t, std::int64_t>> rows_;  // begin and size
-  // the last node whose list includes this one
-  Ids mark_;
-  Ids nearest_;
-  Ids ids_;
-};
+  return out;
+}
 
 }  // namespace
 
@@ -334,14 +291,8 @@ AncestorLists ancestors_of(std::string_view op, const Hierarchy& hierarchy, std:
   if (const auto forest = single_parents(hierarchy)) return forest_ancestors(op, *forest, most);
   const NodeRows parents = rows_of_parents(hierarchy);
   const Ids order = topological_order(op, hierarchy, parents);
-  check_pairs(op, parents, order, most);
-  LongCall closing("closure", std::ssize(order));
-  Union rows(parents, order);
-  for (const std::int32_t node : order) {
-    rows.add(node);
-    closing.advance();
-  }
-  return rows.lists();
+  if (most_pairs(parents, order) > most) check_pairs(op, parents, order, most);
+  return united_ancestors(parents, order);
 }
 
 }  // namespace spiraltorch

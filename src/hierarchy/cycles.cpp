@@ -17,75 +17,6 @@ namespace {
 
 using Ids = std::vector<std::int32_t>;
 
-// Strongly connected components (Tarjan 1972), without recursion. Each is represented by its lowest
-// id.
-class StrongComponents {
- public:
-  StrongComponents(const NodeRows& parents, std::size_t nodes)
-      : parents_(parents),
-        index_(nodes, -1),
-        low_(nodes, 0),
-        on_stack_(nodes, false),
-        representative_(nodes, 0) {
-    for (std::int32_t i = 0; std::cmp_less(i, nodes); ++i) {
-      if (index_[at(i)] < 0) visit(i);
-    }
-  }
-  [[nodiscard]] const Ids& representatives() const { return representative_; }
-
- private:
-  void enter(std::int32_t node) {
-    check_interrupt();
-    index_[at(node)] = low_[at(node)] = next_++;
-    stack_.push_back(node);
-    on_stack_[at(node)] = true;
-    calls_.emplace_back(node, 0);
-  }
-
-  void leave(std::int32_t node) {
-    if (low_[at(node)] != index_[at(node)]) return;
-    const auto above = std::find(stack_.rbegin(), stack_.rend(), node);  // near the top
-    const auto first = above.base() - 1;
-    const std::int32_t lowest = *std::min_element(first, stack_.end());
-    for (auto member = first; member != stack_.end(); ++member) {
-      representative_[at(*member)] = lowest;
-      on_stack_[at(*member)] = false;
-    }
-    stack_.erase(first, stack_.end());
-  }
-
-  void visit(std::int32_t root) {
-    enter(root);
-    while (!calls_.empty()) {
-      auto& [node, next] = calls_.back();
-      const auto row = parents_.row(node);
-      if (next < row.size()) {
-        const std::int32_t parent = row[next++];
-        if (index_[at(parent)] < 0) {
-          enter(parent);
-        } else if (on_stack_[at(parent)]) {
-          low_[at(node)] = std::min(low_[at(node)], index_[at(parent)]);
-        }
-        continue;
-      }
-      const std::int32_t done = node;
-      calls_.pop_back();
-      leave(done);
-      if (!calls_.empty()) {
-        const std::int32_t caller = calls_.back().first;
-        low_[at(caller)] = std::min(low_[at(caller)], low_[at(done)]);
-      }
-    }
-  }
-
-  const NodeRows& parents_;
-  Ids index_, low_;
-  std::vector<bool> on_stack_;
-  Ids representative_, stack_;
-  std::vector<std::pair<std::int32_t, std::size_t>> calls_;
-  std::int32_t next_ = 0;
-};
-
 // "5 nodes in cycles merged into 2: 'a', 'b', 'c' and others".
 std::string describe_merges(const std::vector<std::string>& names, const Ids& representatives) {
   constexpr std::int64_t kShown = 3;
@@ -124,8 +55,7 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
     ids[at(i)] = builder.node(h.nodes()[at(i)]);
     if (h.label(i) != h.nodes()[at(i)]) builder.names().set_label(ids[at(i)], h.label(i));
   }
-  for (std::int32_t i = 0; std::cmp_less(i, representatives.size());
-       ++i) {  // the other members' names become aliases
+  for (std::int32_t i = 0; i < h.size(); ++i) {  // the other members' names become aliases
     if (representatives[at(i)] == i) continue;
     const std::int32_t representative = ids[at(i)] = ids[at(representatives[at(i)])];
     builder.names().add_alias(representative, h.nodes()[at(i)]);
@@ -141,80 +71,94 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
 
 // Finds back edges by depth-first search from the roots (Tarjan 1972). A part that no root reaches
 // is entered at a node of its cycle.
-class BackEdgeSearch {
- public:
-  explicit BackEdgeSearch(const Hierarchy& h)
-      : edges_(h.edges()),
-        children_(list_child_edges(h)),
-        parents_(rows_of_parents(h)),
-        state_(h.nodes().size(), kNew),
-        back_edges_(edges_.size(), false) {
-    const auto nodes = static_cast<std::int32_t>(state_.size());
-    for (std::int32_t i = 0; i < nodes; ++i) {
-      if (parents_.size(i) == 0) visit(i);
-    }
-    for (std::int32_t i = 0; i < nodes; ++i) {
-      if (state_[at(i)] == kNew) visit(find_cycle_entry(i));
-    }
-  }
-  [[nodiscard]] const std::vector<bool>& back_edges() const { return back_edges_; }
-
- private:
-  enum : unsigned char { kNew, kClimbed, kOpen, kDone };
-
-  // The indices of the edges to each node's children.
-  static NodeRows list_child_edges(const Hierarchy& h) {
-    std::vector<EdgeEnd> ends;
-    ends.reserve(h.edges().size());
-    for (const Edge& e : h.edges())
-      ends.push_back({e.parent, static_cast<std::int32_t>(ends.size())});
-    return rows_by(h.len(), ends, &EdgeEnd::node, &EdgeEnd::edge);
-  }
-
-  // Follows first parents until a node repeats, and returns that node.
-  std::int32_t find_cycle_entry(std::int32_t node) {
-    for (;;) {
-      state_[at(node)] = kClimbed;
-      const std::int32_t parent = parents_.row(node)[0];
-      if (state_[at(parent)] != kNew) return node;
-      node = parent;
-    }
-  }
-
-  void visit(std::int32_t top) {
-    state_[at(top)] = kOpen;
-    calls_.emplace_back(top, 0);
-    while (!calls_.empty()) {
+std::vector<bool> find_back_edges(const Hierarchy& h, const NodeRows& parents) {
+  enum State : std::uint8_t { kNew, kClimbed, kOpen, kDone };
+  std::vector<EdgeEnd> ends;
+  ends.reserve(h.edges().size());
+  for (const Edge& e : h.edges())
+    ends.push_back({e.parent, static_cast<std::int32_t>(ends.size())});
+  const NodeRows child_edges = rows_by(h.size(), ends, &EdgeEnd::node, &EdgeEnd::edge);
+  std::vector<State> state(h.nodes().size(), kNew);
+  std::vector<bool> out(ends.size(), false);
+  std::vector<std::pair<std::int32_t, std::size_t>> calls;
+  const auto visit = [&](std::int32_t top) {
+    state[at(top)] = kOpen;
+    calls.emplace_back(top, 0);
+    while (!calls.empty()) {
       check_interrupt();
-      auto& [node, next] = calls_.back();
-      const auto row = children_.row(node);
+      auto& [node, next] = calls.back();
+      const auto row = child_edges.row(node);
       if (next == row.size()) {
-        state_[at(node)] = kDone;
-        calls_.pop_back();
+        state[at(node)] = kDone;
+        calls.pop_back();
         continue;
       }
       const std::int32_t edge = row[next++];
-      const std::int32_t child = edges_[at(edge)].child;
-      if (state_[at(child)] == kOpen) {
-        back_edges_[at(edge)] = true;
-      } else if (state_[at(child)] != kDone) {
-        state_[at(child)] = kOpen;
-        calls_.emplace_back(child, 0);
+      const std::int32_t child = h.edges()[at(edge)].child;
+      if (state[at(child)] == kOpen) {
+        out[at(edge)] = true;
+      } else if (state[at(child)] != kDone) {
+        state[at(child)] = kOpen;
+        calls.emplace_back(child, 0);
       }
     }
+  };
+  for (std::int32_t i = 0; i < h.size(); ++i) {
+    if (parents.size(i) == 0) visit(i);
   }
-
-  const std::vector<Edge>& edges_;
-  NodeRows children_, parents_;
-  std::vector<unsigned char> state_;
-  std::vector<bool> back_edges_;  // whether each edge is one
-  std::vector<std::pair<std::int32_t, std::size_t>> calls_;
-};
+  for (std::int32_t i = 0; i < h.size(); ++i) {
+    std::int32_t entry = -1;  // the last of the first parents before one repeats
+    for (std::int32_t up = i; state[at(up)] == kNew; up = parents.row(up)[0]) {
+      state[at(up)] = kClimbed;
+      entry = up;
+    }
+    if (entry >= 0) visit(entry);
+  }
+  return out;
+}
 
 }  // namespace
 
+// Tarjan 1972, without recursion.
 std::vector<std::int32_t> strong_components(const NodeRows& parents) {
-  return StrongComponents(parents, parents.offsets.size() - 1).representatives();
+  const std::size_t nodes = parents.offsets.size() - 1;
+  Ids index(nodes, -1), low(nodes), stack;
+  Ids out(nodes, -1);  // -1 until a node leaves the stack
+  std::vector<std::pair<std::int32_t, std::size_t>> calls;
+  std::int32_t entered = 0;
+  const auto enter = [&](std::int32_t node) {
+    check_interrupt();
+    index[at(node)] = low[at(node)] = entered++;
+    stack.push_back(node);
+    calls.emplace_back(node, 0);
+  };
+  const auto leave = [&](std::int32_t node) {
+    calls.pop_back();
+    if (low[at(node)] != index[at(node)]) {
+      std::int32_t& callers = low[at(calls.back().first)];
+      callers = std::min(callers, low[at(node)]);
+      return;
+    }
+    const auto first = std::find(stack.rbegin(), stack.rend(), node).base() - 1;  // near the top
+    const std::int32_t lowest = *std::min_element(first, stack.end());
+    for (const std::int32_t member : std::span(first, stack.end())) out[at(member)] = lowest;
+    stack.erase(first, stack.end());
+  };
+  for (std::int32_t root = 0; std::cmp_less(root, nodes); ++root) {
+    if (index[at(root)] < 0) enter(root);
+    while (!calls.empty()) {
+      auto& [node, next] = calls.back();
+      const auto row = parents.row(node);
+      if (next == row.size()) {
+        leave(node);
+      } else if (const std::int32_t parent = row[next++]; index[at(parent)] < 0) {
+        enter(parent);
+      } else if (out[at(parent)] < 0) {
+        low[at(node)] = std::min(low[at(node)], index[at(parent)]);
+      }
+    }
+  }
+  return out;
 }
 
 bool shares_rows(const std::vector<std::int64_t>& rows) {
@@ -238,7 +182,7 @@ Hierarchy Hierarchy::without_cycles(CyclePolicy cycles) const {
   if (placed_order(*this, parents).size() == nodes().size()) return *this;
   if (cycles == CyclePolicy::collapse) return collapse(*this, report_);
   if (cycles == CyclePolicy::raise) (void)topological_order("without_cycles", *this, parents);
-  const BackEdgeSearch search(*this);
+  const std::vector<bool> is_back_edge = find_back_edges(*this, parents);
   Hierarchy out;
   out.names_ = names_;
   out.report_ = report_;
@@ -246,7 +190,7 @@ Hierarchy Hierarchy::without_cycles(CyclePolicy cycles) const {
   std::int64_t dropped = 0;
   for (std::size_t i = 0; i < edges_.size(); ++i) {
     const Edge& e = edges_[i];
-    if (!search.back_edges()[i]) {
+    if (!is_back_edge[i]) {
       out.edges_.push_back(e);
     } else if (dropped++ == 0) {
       first = text("'", shown(nodes()[at(e.child)]), "' -> '", shown(nodes()[at(e.parent)]), "'");

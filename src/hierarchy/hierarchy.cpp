@@ -1,7 +1,5 @@
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
-#include <algorithm>
-
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"

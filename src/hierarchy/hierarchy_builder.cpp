@@ -46,9 +46,8 @@ void NodeNames::set_label(std::int32_t node, std::string_view label) {
 }
 
 const std::string& NodeNames::label(std::int32_t node) const {
-  const auto position = static_cast<std::size_t>(node);
-  if (position >= labels_.size() || labels_[position] < 0) return names()[position];
-  return others_.names()[static_cast<std::size_t>(labels_[position])];
+  return at(node) < labels_.size() && labels_[at(node)] >= 0 ? others_[labels_[at(node)]]
+                                                             : (*this)[node];
 }
 
 bool NodeNames::has_id(std::int32_t node) const {
@@ -181,8 +180,7 @@ void HierarchyBuilder::edge(std::int32_t child, std::int32_t parent, double weig
     sum += weight;
     if (std::isfinite(sum)) return;
     fail(Errc::non_finite, op_,
-         text("weight of the edge '", shown(names_->names()[static_cast<std::size_t>(child)]),
-              "' -> '", shown(names_->names()[static_cast<std::size_t>(parent)]),
+         text("weight of the edge '", shown(names()[child]), "' -> '", shown(names()[parent]),
               "': got a sum beyond double, expected a finite one"));
   }
   distinct_edge(child, parent, weight);

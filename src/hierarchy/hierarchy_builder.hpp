@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "hierarchy/name_table.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
 
 namespace spiraltorch {
@@ -18,8 +19,6 @@ namespace spiraltorch {
 /// The names of a hierarchy's nodes with their labels and aliases. A query may use any of the
 /// three, in either Unicode normal form.
 
-/// What a hierarchy's nodes are called: a name each, perhaps a label beside it, and the names of
-/// nodes that were merged into others.
 class NodeNames : public NameTable {
  public:
   /// Gives a node a label. A second one is another name of the node.
@@ -124,6 +123,8 @@ class HierarchyBuilder {
   /// The aliases, definitions and `has_id` of another hierarchy, whose node i is ids[i] here, or
   /// -1.
   void add_further_texts(const HierarchyParts& parts, const std::vector<std::int32_t>& ids);
+  /// Adds a warning to the report, from the arguments of `text`.
+  void add_warning(const auto&... parts) { out_.report_.warnings.push_back(text(parts...)); }
   /// A node that is given without a parent.
   void root(std::int32_t node) { roots_.push_back(node); }
   /// Names that a hierarchy had already are taken as they are: older ones may have NULs.

@@ -7,7 +7,6 @@
 // because the size of that is limited.
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <vector>
 

@@ -20,13 +20,6 @@ namespace {
 // The domain is shared with trainings, whose substreams are epochs: this one is none of theirs.
 constexpr std::uint32_t kSubstream = 0xFFFFFFFFU;
 
-void check_share(double test) {
-  check_finite("split", "test", test);
-  if (test > 0 && test < 1) return;
-  fail(Errc::invalid_value, "split",
-       text("test: got ", test, ", expected more than 0, less than 1"));
-}
-
 // All pairs in random order: Fisher-Yates, as far as it is needed. A pair's ends are five reads
 // from anywhere in memory, so each read is made for a whole batch, which waits only once.
 class ShuffledPairs {
@@ -115,18 +108,6 @@ std::vector<bool> outer_pairs(const AncestorLists& ancestors) {
   return out;
 }
 
-std::vector<bool> staying(const Hierarchy& h, const AncestorLists& ancestors, SplitPairs pairs) {
-  switch (pairs) {
-    case SplitPairs::any:
-      break;
-    case SplitPairs::inferred:
-      return own_edges(h, ancestors);
-    case SplitPairs::inner:
-      return outer_pairs(ancestors);
-  }
-  return {};
-}
-
 // Which pairs are held out: pairs in random order, each taken if both its ends keep another one and
 // it is not one of those that stay (if any are named).
 std::vector<bool> held_out(const AncestorLists& ancestors, std::int64_t wanted, std::uint64_t seed,
@@ -164,9 +145,15 @@ std::vector<bool> held_out(const AncestorLists& ancestors, std::int64_t wanted, 
 }  // namespace
 
 HierarchySplit Hierarchy::split(double test, std::uint64_t seed, SplitPairs pairs) const {
-  check_share(test);
+  check_finite("split", "test", test);
+  if (test <= 0 || test >= 1) {
+    fail(Errc::invalid_value, "split",
+         text("test: got ", test, ", expected more than 0, less than 1"));
+  }
   const AncestorLists ancestors = ancestors_of("split", *this);
-  const std::vector<bool> stay = staying(*this, ancestors, pairs);
+  std::vector<bool> stay;
+  if (pairs == SplitPairs::inferred) stay = own_edges(*this, ancestors);
+  if (pairs == SplitPairs::inner) stay = outer_pairs(ancestors);
   const auto free = static_cast<double>(std::ssize(ancestors.ids) - std::ranges::count(stay, true));
   const auto wanted = std::max<std::int64_t>(1, std::llround(test * free));
   const std::vector<bool> held = held_out(ancestors, wanted, seed, stay);

@@ -158,9 +158,7 @@ struct Synsets {
       places.emplace_back(all.back().offset, places.size());
     }
     std::sort(places.begin(), places.end());
-    const auto same =
-        std::adjacent_find(places.begin(), places.end(),
-                           [](const auto& a, const auto& b) { return a.first == b.first; });
+    const auto same = std::ranges::adjacent_find(places, {}, [](auto& p) { return p.first; });
     if (same == places.end()) return;
     throw FormatError(kName, text("synset ", same->first, " appears twice"));
   }

@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/small_letters.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/word_lists.hpp"
 #include "io/word_list.hpp"
@@ -62,12 +63,6 @@ Words split_words(string_view name) {
   return out;
 }
 
-std::string join_words(const Words& words) {
-  std::string out;
-  for (const std::string& word : words) out += word;
-  return out;
-}
-
 // The depth of a word in a scheme: "subsection" is below "section", "main category" above
 // "category".
 std::optional<int> level_rank(string_view word, char scheme) {
@@ -80,14 +75,10 @@ std::optional<int> level_rank(string_view word, char scheme) {
     if (level.word == word && level.scheme == scheme) return level.rank;
   }
   constexpr int kStep = 5;
-  struct Prefix {
-    string_view word;
-    int step;
-  };
-  for (const auto& [prefix, step] :
-       {Prefix{"sub", kStep}, Prefix{"main", -kStep}, Prefix{"top", -kStep},
-        Prefix{"super", -kStep}, Prefix{"major", -kStep}, Prefix{"minor", kStep},
-        Prefix{"broad", kStep + 1}}) {
+  constexpr std::pair<string_view, int> kPrefixes[]{
+      {"sub", kStep},    {"main", -kStep}, {"top", -kStep},     {"super", -kStep},
+      {"major", -kStep}, {"minor", kStep}, {"broad", kStep + 1}};
+  for (const auto& [prefix, step] : kPrefixes) {
     if (!word.starts_with(prefix)) continue;
     const auto rank = level_rank(word.substr(prefix.size()), scheme);
     return rank ? std::optional(*rank + step) : rank;
@@ -96,8 +87,8 @@ std::optional<int> level_rank(string_view word, char scheme) {
 }
 
 bool is_level(string_view word) {
-  return std::any_of(kSchemes.begin(), kSchemes.end(),
-                     [&](char scheme) { return level_rank(word, scheme).has_value(); });
+  return std::ranges::any_of(kSchemes,
+                             [&](char scheme) { return level_rank(word, scheme).has_value(); });
 }
 
 Role find_edge_end(string_view word) {
@@ -173,19 +164,19 @@ bool names_parent(const Words& words) {
     phrase += words[i];
     if (!is_listed(kParentNames, phrase)) continue;
     const std::string rest =
-        join_words({words.begin() + static_cast<std::ptrdiff_t>(i) + 1, words.end()});
+        join({words.begin() + static_cast<std::ptrdiff_t>(i) + 1, words.end()}, "");
     if (rest.empty() || (i > 0 && phrase.size() >= kPhrase && is_entity(rest))) return true;
   }
   return false;
 }
 
 void find_level(const Words& words, ColumnTitle& out) {
-  const auto number = std::find_if(words.begin(), words.end(),
-                                   [](const std::string& word) { return is_digit(word[0]); });
+  const auto number =
+      std::ranges::find_if(words, [](const std::string& word) { return is_digit(word[0]); });
   if (number != words.end() && number->size() < 4 && words.size() > 1) {
     Words rest(words.begin(), number);
     rest.insert(rest.end(), number + 1, words.end());
-    const std::string counted = join_words(rest);
+    const std::string counted = join(rest, "");
     if (!is_listed(kCounted, counted)) return;
     std::from_chars(number->data(), number->data() + number->size(), out.number.emplace());
     out.stem = counted;
@@ -206,12 +197,12 @@ ColumnTitle parse_title(string_view name) {
     name = name.substr(kCustom.size(), name.size() - kCustom.size() - 1);
   }
   ColumnTitle out;
-  out.word = join_words(split_words(name));
+  out.word = join(split_words(name), "");
   Words words = without_qualifier(name);
   if (words.empty()) return out;
   const auto any_in = [&words](string_view list) {
-    return std::any_of(words.begin(), words.end(),
-                       [list](const std::string& word) { return is_listed(list, word); });
+    return std::ranges::any_of(words,
+                               [list](const std::string& word) { return is_listed(list, word); });
   };
   out.is_leader = any_in(kLeaders);
   out.is_pedigree = any_in(kOfTwo);
@@ -231,11 +222,9 @@ ColumnTitle parse_title(string_view name) {
     if (out.is_kind_first) std::rotate(words.begin(), words.begin() + 1, words.end());
     out.kind = extract_kind(words);
     out.is_pedigree = out.is_pedigree || any_in(kOfTwo);  // "fatherid"
-    out.is_thing =
-        !any_in(kPersons) && (any_in(kLed) || std::any_of(words.begin(), words.end(), is_level));
-    const bool about = any_in(kAbout);
-    out.is_attribute = about;
-    out.stem = join_words(words);
+    out.is_thing = !any_in(kPersons) && (any_in(kLed) || std::ranges::any_of(words, is_level));
+    out.is_attribute = any_in(kAbout);
+    out.stem = join(words, "");
     out.is_container = is_listed(kHolders, out.stem);
     const bool dates = is_listed(kEndsOfIds, out.stem) && out.kind != NameKind::id;
     out.role = dates ? Role::none : find_edge_end(out.stem);
@@ -243,11 +232,9 @@ ColumnTitle parse_title(string_view name) {
     if (names_parent(words)) {
       out.role = Role::parent;
     } else if (!out.is_edge_end && !words.empty()) {
-      out.role = about && words.size() > 1 ? Role::none : extract_role(words);
-      if (is_listed(kChildNames, join_words(words))) {
-        out.role = out.role == Role::none ? Role::child : out.role;
-      }
-      out.stem = join_words(words);
+      out.role = out.is_attribute && words.size() > 1 ? Role::none : extract_role(words);
+      out.stem = join(words, "");
+      if (out.role == Role::none && is_listed(kChildNames, out.stem)) out.role = Role::child;
       if (out.role == Role::none && !words.empty()) find_level(words, out);
     }
   }
@@ -283,7 +270,7 @@ Relation parse_relation(string_view value) {
   while (!value.empty() && (value.back() == '>' || value.back() == '/')) value.remove_suffix(1);
   const std::size_t cut = value.find_last_of("#/:");
   const std::string word =
-      join_words(split_words(cut == string_view::npos ? value : value.substr(cut + 1)));
+      join(split_words(cut == string_view::npos ? value : value.substr(cut + 1)), "");
   for (const RelationWords& known : kRelationWords) {
     if (!word.empty() && is_listed(known.words, word)) return {known.rank, known.inverse};
   }
@@ -309,15 +296,13 @@ bool is_missing_value(string_view text) noexcept {
 bool is_no_parent_word(string_view text) {
   static constexpr string_view kNone =
       "no not none nobody without null nil unassigned vacant blank empty unknown undefined root "
-      "top "
-      "missing tbd tba open external ohne kein keine keiner sans aucun sin ninguno senza nessuno "
-      "brak нет 无";
+      "top missing tbd tba open external ohne kein keine keiner sans aucun sin ninguno senza "
+      "nessuno brak нет 无";
   const auto plain = [](char c) { return is_letter(c) || is_digit(c); };
   if (text.empty() || !plain(text.front()) || !plain(text.back())) return true;
   const Words words = split_words(text);
   return text.find_first_not_of('0') == string_view::npos ||
-         std::any_of(words.begin(), words.end(),
-                     [](const std::string& word) { return is_listed(kNone, word); });
+         std::ranges::any_of(words, [](const std::string& word) { return is_listed(kNone, word); });
 }
 
 bool means_total(string_view name) {
@@ -325,10 +310,8 @@ bool means_total(string_view name) {
   return name.size() <= kLongest &&
          is_listed(
              "total totals grandtotal totalgeneral totale totaal sum summe gesamt gesamtsumme "
-             "gesamtergebnis insgesamt suma razem итого "
-             "всего 合计 "
-             "总计 合計 ergebnis",
-             join_words(split_words(name)));
+             "gesamtergebnis insgesamt suma razem итого всего 合计 总计 合計 ergebnis",
+             join(split_words(name), ""));
 }
 
 bool has_letter(string_view text) noexcept { return std::ranges::any_of(text, is_letter); }

@@ -45,6 +45,9 @@ struct ColumnTitle {
 };
 
 [[nodiscard]] ColumnTitle parse_title(std::string_view name);
+[[nodiscard]] inline bool is_parent_title(std::string_view name) {
+  return parse_title(name).role == Role::parent;
+}
 
 /// Whether a column is named for several children: "children", "hyponyms".
 [[nodiscard]] bool means_children(std::string_view name);

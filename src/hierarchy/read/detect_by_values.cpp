@@ -21,26 +21,21 @@ constexpr std::size_t kFewestRecords = 3;
 // an edge or a header.
 void check_first_line(const Evidence& e, const Link& link) {
   if (e.rows() > kShortTable) return;
-  std::vector<std::string> names;
-  std::unordered_map<std::string_view, std::int32_t> nodes;
-  const auto node = [&](std::string_view name) {
-    const auto [known, added] = nodes.emplace(name, static_cast<std::int32_t>(names.size()));
-    if (added) names.emplace_back(name);
-    return known->second;
-  };
+  NameTable nodes;
   std::vector<Edge> edges;
   std::vector<std::int32_t> roots;
   for (std::size_t r = 0; r < e.rows(); ++r) {
     const std::string_view above = e.value(r, link.parent);
     if (above.find_first_of("|;") != std::string_view::npos) return;  // several parents in one cell
-    const std::int32_t child = node(e.value(r, link.child)), parent = node(above);
+    const std::int32_t child = nodes.intern(e.value(r, link.child)), parent = nodes.intern(above);
     if (above.empty()) {
       roots.push_back(child);
     } else {
       edges.push_back({child, parent, 1.0});
     }
   }
-  if (edges.empty() || classify_first_edge(edges, roots, names.size()) != FirstEdge::alone) return;
+  const std::vector<std::string>& names = nodes.names();
+  if (classify_first_edge(edges, roots, names.size()) != FirstEdge::alone) return;
   if (!is_written_alike(names) || (has_digit(names[0]) && has_digit(names[1])) ||
       (parse_title(names[0]).is_generic && parse_title(names[1]).is_generic)) {
     return;

@@ -132,8 +132,7 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   const auto order = [&](const Link& l) {
     return std::tuple(links_records(e, l), e.words[l.parent].kind != NameKind::label, score(l));
   };
-  std::stable_sort(out.begin(), out.end(),
-                   [&](const Link& a, const Link& b) { return order(a) > order(b); });
+  std::ranges::stable_sort(out, std::greater(), order);
   return out;
 }
 

@@ -17,13 +17,6 @@
 namespace spiraltorch {
 namespace {
 
-void check_delimiter(const char* op, const std::optional<char>& delimiter) {
-  const auto byte = static_cast<unsigned char>(delimiter.value_or('\t'));
-  if (byte < 0x80 && byte != '\n' && byte != '\r' && byte != '"' && byte != 0) return;
-  fail(Errc::invalid_value, op,
-       "delimiter: got a line end, a quote or a part of a character, expected an ASCII character");
-}
-
 Hierarchy read_table_or_archive(const TableOrigin& origin, io::Table& table,
                                 const ReadOptions& options) {
   const auto* several = dynamic_cast<const io::ArchivedTables*>(&table);
@@ -34,7 +27,11 @@ Hierarchy read_table_or_archive(const TableOrigin& origin, io::Table& table,
 }  // namespace
 
 io::TableOptions read::table_options(const char* op, const ReadOptions& options) {
-  check_delimiter(op, options.delimiter);
+  const auto byte = static_cast<unsigned char>(options.delimiter.value_or('\t'));
+  require(
+      byte < 0x80 && byte != '\n' && byte != '\r' && byte != '"' && byte != 0, Errc::invalid_value,
+      op,
+      "delimiter: got a line end, a quote or a part of a character, expected an ASCII character");
   if (const auto quote = options.quotechar) {
     const bool is_sign = *quote > ' ' && *quote < '\x7F' && quote != options.delimiter;
     require(is_sign, Errc::invalid_value, op,

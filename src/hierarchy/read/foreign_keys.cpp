@@ -92,9 +92,7 @@ std::vector<ForeignKey> list_foreign_keys(const Evidence& e) {
       }
     }
   }
-  std::stable_sort(out.begin(), out.end(), [](const ForeignKey& a, const ForeignKey& b) {
-    return a.key != b.key ? a.key : a.found > b.found;
-  });
+  std::ranges::stable_sort(out, std::greater(), [](auto& k) { return std::pair(k.key, k.found); });
   return out;
 }
 

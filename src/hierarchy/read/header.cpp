@@ -1,6 +1,7 @@
 #include "hierarchy/read/header.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/shown.hpp"
@@ -75,18 +76,13 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   if (parent && other) return true;
   // so many level titles make a header, even if a column "rank" repeats them
   constexpr std::ptrdiff_t kLevels = 3;
-  if (std::count_if(words.begin(), words.end(),
-                    [](const ColumnTitle& w) { return w.role == Role::level; }) >= kLevels) {
-    return true;
-  }
+  if (std::ranges::count(words, Role::level, &ColumnTitle::role) >= kLevels) return true;
   if (row + 1 >= sample.rows()) return false;
   // "Store, department, sales" above a department of sales.
   std::vector<bool> known(words.size());
-  std::transform(words.begin(), words.end(), known.begin(),
-                 [](const ColumnTitle& word) { return word.known; });
-  const auto general = std::count_if(words.begin(), words.end(), [](const ColumnTitle& w) {
-    return w.is_generic || (w.is_thing && !w.known);
-  });
+  std::transform(words.begin(), words.end(), known.begin(), std::mem_fn(&ColumnTitle::known));
+  const auto general = std::ranges::count_if(
+      words, [](const ColumnTitle& w) { return w.is_generic || (w.is_thing && !w.known); });
   if (general > 1 && words.size() > 2 && has_unique_values(sample, row)) return true;
   const auto count = std::count(known.begin(), known.end(), true);
   return count > 0 && has_unique_values(sample, row, count > 1 ? known : std::vector<bool>{});
@@ -200,8 +196,7 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
 // Marks PLINK's columns for father and mother. Either title alone means a process or a material.
 void mark_pedigree(std::vector<ColumnTitle>& words) {
   const auto named = [&](std::string_view word) {
-    return std::find_if(words.begin(), words.end(),
-                        [word](const ColumnTitle& w) { return w.word == word; });
+    return std::ranges::find(words, word, &ColumnTitle::word);
   };
   for (const auto& [one, other] : {std::pair("pat", "mat"), std::pair("pid", "mid")}) {
     const auto father = named(one), mother = named(other);

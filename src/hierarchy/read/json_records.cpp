@@ -19,18 +19,11 @@ namespace {
 
 using Names = std::vector<std::string>;
 
-bool names_a_parent(const Names& names) {
-  return std::any_of(names.begin(), names.end(), [](const std::string& name) {
-    return parse_title(name).role == Role::parent;
-  });
-}
+bool names_a_parent(const Names& names) { return std::ranges::any_of(names, is_parent_title); }
 
 bool has_parent_key(const Json& record) {
-  if (!record.is_object()) return false;
-  const auto& cells = record.items();
-  return std::any_of(cells.begin(), cells.end(), [](const JsonMember& cell) {
-    return parse_title(cell.name).role == Role::parent;
-  });
+  return record.is_object() &&
+         std::ranges::any_of(record.items(), is_parent_title, &JsonMember::name);
 }
 
 // Collects a cell's strings and numbers, also from lists. pandas writes ids as floats if some are
@@ -51,17 +44,16 @@ bool parents_match_index(const Json& records, const Names& rows) {
   Names parents;
   for (const Json& record : records) {
     for (const JsonMember& cell : record.items()) {
-      const bool parent = parse_title(cell.name).role == Role::parent;
-      add_texts(cell.value, parent ? parents : columns[cell.name]);
+      add_texts(cell.value, is_parent_title(cell.name) ? parents : columns[cell.name]);
     }
   }
   const auto known = [&](const Names& names) {
     const std::unordered_set<std::string_view> ids(names.begin(), names.end());
-    return std::count_if(parents.begin(), parents.end(),
-                         [&](const std::string& parent) { return ids.contains(parent); });
+    return std::ranges::count_if(parents,
+                                 [&](const std::string& parent) { return ids.contains(parent); });
   };
   const auto in_rows = known(rows);
-  return in_rows > 0 && std::all_of(columns.begin(), columns.end(), [&](const auto& column) {
+  return in_rows > 0 && std::ranges::all_of(columns, [&](const auto& column) {
            return known(column.second) < in_rows;
          });
 }

@@ -23,10 +23,8 @@ std::vector<std::vector<int>> rank_levels(const TitleWords& words, const Levels&
 }
 
 bool is_chain(const Evidence& e, const Levels& levels) {
-  return std::adjacent_find(levels.begin(), levels.end(),
-                            [&](const auto& above, const auto& below) {
-                              return !e.determines(below.id, above.id);
-                            }) == levels.end();
+  const auto breaks = [&](auto& above, auto& below) { return !e.determines(below.id, above.id); };
+  return std::ranges::adjacent_find(levels, breaks) == levels.end();
 }
 
 // "Sector, industry, company, country": drops the level that belongs to another scheme.
@@ -53,8 +51,7 @@ Levels sort_by_titles(const Evidence& e, const TitleWords& words, const Levels& 
     std::vector<int> rank_of(words.size());
     for (std::size_t i = 0; i < levels.size(); ++i) rank_of[levels[i].id] = ranks[i];
     Levels sorted = levels;
-    std::stable_sort(sorted.begin(), sorted.end(),
-                     [&](const auto& a, const auto& b) { return rank_of[a.id] < rank_of[b.id]; });
+    std::ranges::stable_sort(sorted, {}, [&](const auto& level) { return rank_of[level.id]; });
     // If several schemes fit, as for "city, country, region", the one in column order wins.
     const bool down = std::is_sorted(ranks.begin(), ranks.end());  // as most tables are written
     const bool straight = down || std::is_sorted(ranks.rbegin(), ranks.rend());
@@ -77,9 +74,7 @@ Levels sort_by_values(const Evidence& e, Levels levels) {
   };
   if (std::ranges::none_of(levels, key) && e.any_column(names_records)) return {};
   if (is_chain(e, levels)) return levels;
-  std::stable_sort(levels.begin(), levels.end(), [&](const auto& a, const auto& b) {
-    return e[a.id].distinct < e[b.id].distinct;
-  });
+  std::ranges::stable_sort(levels, {}, [&](const auto& level) { return e[level.id].distinct; });
   return is_chain(e, levels) ? levels : Levels();
 }
 
@@ -153,7 +148,7 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
     Match path = find_nested_levels(e, columns);
     if (!path || path->levels.size() <= known.size()) continue;
     auto at = path->levels.begin();
-    const bool all = std::all_of(known.begin(), known.end(), [&](const auto& level) {
+    const bool all = std::ranges::all_of(known, [&](const auto& level) {
       at = std::find_if(at, path->levels.end(), [&](const auto& l) { return l.id == level.id; });
       if (at != path->levels.end()) at->label = level.label;
       return at != path->levels.end();
@@ -261,8 +256,8 @@ bool is_padded(const Evidence& e, const std::vector<TableLayout::Level>& levels)
     if (end < last) alone.insert(e.value(r, levels[last].id));
     for (std::size_t i = 0; i < end; ++i) above.insert(e.value(r, levels[i].id));
   }
-  const auto both = std::count_if(alone.begin(), alone.end(),
-                                  [&](std::string_view name) { return above.contains(name); });
+  const auto both =
+      std::ranges::count_if(alone, [&](std::string_view name) { return above.contains(name); });
   return both > 0 && 2 * static_cast<std::size_t>(both) >= above.size();
 }
 

@@ -23,34 +23,6 @@
 namespace spiraltorch::read {
 namespace {
 
-/// Joins the hierarchies of several files by their node names. It refuses files that use the same
-/// numbers for different things, and warns of files that share no node with the others.
-
-/// Hierarchies of several files as one: a name means the same node in all of them.
-class JoinedTrees {
- public:
-  explicit JoinedTrees(const char* op) : op_(op), builder_(op) {}
-
-  /// `file` is for messages. FormatError where nodes that are called by numbers have other parents
-  /// or labels than in the files before: each file seems to number things of its own.
-  void add(const Hierarchy& tree, const std::string& file);
-  /// The nodes and edges added so far, with the trees' reports.
-  [[nodiscard]] HierarchyBuilder& builder() noexcept { return builder_; }
-  [[nodiscard]] Hierarchy finish();
-
- private:
-  void check_numbering(const HierarchyParts& parts, const std::string& file) const;
-  void add_report(const HierarchyParts& parts);
-  void record_shared_nodes(const std::vector<std::int32_t>& nodes, const std::string& file);
-
-  const char* op_;
-  HierarchyBuilder builder_;
-  std::vector<std::int32_t> parents_;  // each node's single parent, or kNoParent or kSeveralParents
-  std::vector<std::size_t> files_of_;  // for each node, the first file that names it
-  std::vector<std::string> files_;
-  std::vector<bool> linked_;  // for each file, whether it shares a node with another
-};
-
 constexpr std::int32_t kNoParent = -1, kSeveralParents = -2;
 
 void record_parent(std::int32_t& known, std::int32_t parent) {
@@ -64,9 +36,8 @@ std::vector<std::int32_t> add_tree(const HierarchyParts& parts, HierarchyBuilder
   for (const std::string& name : parts.nodes) ids.push_back(to.node(name));
   std::vector<bool> below(ids.size(), false);
   for (const Edge& e : parts.edges) {
-    const auto child = at(e.child);
-    to.edge(ids[child], ids[at(e.parent)], e.weight);
-    below[child] = true;
+    to.edge(ids[at(e.child)], ids[at(e.parent)], e.weight);
+    below[at(e.child)] = true;
   }
   for (std::size_t i = 0; i < ids.size(); ++i) {
     if (!below[i]) to.root(ids[i]);
@@ -74,99 +45,117 @@ std::vector<std::int32_t> add_tree(const HierarchyParts& parts, HierarchyBuilder
   return ids;
 }
 
-void JoinedTrees::check_numbering(const HierarchyParts& parts, const std::string& file) const {
-  const NodeNames& known = builder_.names();
-  std::vector<std::int32_t> parents(parts.nodes.size(), kNoParent);
-  for (const Edge& e : parts.edges) {
-    record_parent(parents[at(e.child)], e.parent);
-  }
-  for (std::size_t i = 0; i < parts.nodes.size(); ++i) {
-    const std::string& name = parts.nodes[i];
-    const std::int32_t node = is_whole(name) ? known.find(name) : -1;
-    if (node < 0) continue;
-    const auto refuse = [&](std::string_view what, std::string_view here, std::string_view there) {
-      throw FormatError(op_,
-                        text(file, ": got '", shown(name), "' with the ", what, " '", shown(here),
-                             "', which has '", shown(there),
-                             "' in another file, expected files that number the same things, or "
-                             "one of them alone"),
-                        Errc::invalid_value);
-    };
-    const std::int32_t before = parents_[at(node)];
-    if (parents[i] >= 0 && before >= 0) {
-      const std::string& here = parts.nodes[at(parents[i])];
-      const std::string& there = known.names()[at(before)];
-      if (here != there) refuse("parent", here, there);
+/// Joins the hierarchies of several files by their node names. It refuses files that use the same
+/// numbers for different things, and warns of files that share no node with the others.
+
+class JoinedTrees {
+ public:
+  explicit JoinedTrees(const char* op) : op_(op), builder_(op) {}
+
+  /// `file` is for messages. FormatError where nodes that are called by numbers have other parents
+  /// or labels than in the files before: each file seems to number things of its own.
+  void add(const Hierarchy& tree, const std::string& file) {
+    const HierarchyParts parts = tree.parts();
+    if (!files_.empty()) check_numbering(parts, file);
+    const std::vector<std::int32_t> ids = add_tree(parts, builder_);
+    for (std::size_t i = 0; i < parts.labels.size(); ++i) {
+      if (parts.labels[i] != parts.nodes[i]) builder_.names().set_label(ids[i], parts.labels[i]);
     }
-    const std::string& label = known.label(node);
-    if (!parts.labels.empty() && parts.labels[i] != name && label != name &&
-        label != parts.labels[i]) {
-      refuse("label", parts.labels[i], label);
+    builder_.add_further_texts(parts, ids);
+    parents_.resize(at(builder_.names().size()), kNoParent);
+    for (const Edge& e : parts.edges)
+      record_parent(parents_[at(ids[at(e.child)])], ids[at(e.parent)]);
+    record_shared_nodes(ids, file);
+    add_report(parts);
+  }
+
+  /// The nodes and edges added so far, with the trees' reports.
+  [[nodiscard]] HierarchyBuilder& builder() noexcept { return builder_; }
+
+  [[nodiscard]] Hierarchy finish() {
+    add_warnings(builder_);
+    const auto apart = std::count(linked_.begin(), linked_.end(), false);
+    if (apart > 0 && files_.size() > 1) {
+      const auto first = std::find(linked_.begin(), linked_.end(), false) - linked_.begin();
+      builder_.add_warning(apart, " of ", files_.size(), " files with parents, ", files_[at(first)],
+                           apart > 1 ? " first," : "", " share no node with the others");
     }
+    return builder_.finish();
   }
-}
 
-void JoinedTrees::add(const Hierarchy& tree, const std::string& file) {
-  const HierarchyParts parts = tree.parts();
-  if (!files_.empty()) check_numbering(parts, file);
-  const std::vector<std::int32_t> ids = add_tree(parts, builder_);
-  for (std::size_t i = 0; i < parts.labels.size(); ++i) {
-    if (parts.labels[i] != parts.nodes[i]) builder_.names().set_label(ids[i], parts.labels[i]);
-  }
-  builder_.add_further_texts(parts, ids);
-  parents_.resize(at(builder_.names().size()), kNoParent);
-  for (const Edge& e : parts.edges) {
-    const auto child = at(ids[at(e.child)]);
-    record_parent(parents_[child], ids[at(e.parent)]);
-  }
-  record_shared_nodes(ids, file);
-  add_report(parts);
-}
-
-void JoinedTrees::record_shared_nodes(const std::vector<std::int32_t>& nodes,
-                                      const std::string& file) {
-  const std::size_t number = files_.size();
-  files_.push_back(file);
-  linked_.push_back(false);
-  files_of_.resize(at(builder_.names().size()), number);
-  for (const std::int32_t node : nodes) {
-    const std::size_t first = files_of_[at(node)];
-    if (first != number) linked_[first] = linked_[number] = true;
-  }
-}
-
-// Merges a part's report, without the warnings about its shape, which may not hold for the whole.
-void JoinedTrees::add_report(const HierarchyParts& parts) {
-  HierarchyReport& report = builder_.report();
-  HierarchyBuilder alone(op_);
-  if (!parts.report.warnings.empty()) {
-    (void)add_tree(parts, alone);
-    add_warnings(alone);
-  }
-  const std::vector<std::string>& shape = alone.report().warnings;
-  for (const std::string& warning : parts.report.warnings) {
-    if (std::find(shape.begin(), shape.end(), warning) == shape.end()) {
-      report.warnings.push_back(warning);
+ private:
+  void check_numbering(const HierarchyParts& parts, const std::string& file) const {
+    const NodeNames& known = builder_.names();
+    std::vector<std::int32_t> parents(parts.nodes.size(), kNoParent);
+    for (const Edge& e : parts.edges) {
+      record_parent(parents[at(e.child)], e.parent);
+    }
+    for (std::size_t i = 0; i < parts.nodes.size(); ++i) {
+      const std::string& name = parts.nodes[i];
+      const std::int32_t node = is_whole(name) ? known.find(name) : -1;
+      if (node < 0) continue;
+      const auto refuse = [&](std::string_view what, std::string_view here,
+                              std::string_view there) {
+        throw FormatError(op_,
+                          text(file, ": got '", shown(name), "' with the ", what, " '", shown(here),
+                               "', which has '", shown(there),
+                               "' in another file, expected files that number the same things, or "
+                               "one of them alone"),
+                          Errc::invalid_value);
+      };
+      const std::int32_t before = parents_[at(node)];
+      if (parents[i] >= 0 && before >= 0) {
+        const std::string& here = parts.nodes[at(parents[i])];
+        const std::string& there = known.names()[at(before)];
+        if (here != there) refuse("parent", here, there);
+      }
+      const std::string& label = known.label(node);
+      if (!parts.labels.empty() && parts.labels[i] != name && label != name &&
+          label != parts.labels[i]) {
+        refuse("label", parts.labels[i], label);
+      }
     }
   }
-  report.duplicate_edges += parts.report.duplicate_edges;
-  report.self_edges += parts.report.self_edges;
-  report.records_without_node += parts.report.records_without_node;
-  report.skipped.insert(report.skipped.end(), parts.report.skipped.begin(),
-                        parts.report.skipped.end());
-}
 
-Hierarchy JoinedTrees::finish() {
-  add_warnings(builder_);
-  const auto apart = std::count(linked_.begin(), linked_.end(), false);
-  if (apart > 0 && files_.size() > 1) {
-    const auto first = std::find(linked_.begin(), linked_.end(), false) - linked_.begin();
-    builder_.report().warnings.push_back(text(apart, " of ", files_.size(), " files with parents, ",
-                                              files_[at(first)], apart > 1 ? " first," : "",
-                                              " share no node with the others"));
+  void record_shared_nodes(const std::vector<std::int32_t>& nodes, const std::string& file) {
+    const std::size_t number = files_.size();
+    files_.push_back(file);
+    linked_.push_back(false);
+    files_of_.resize(at(builder_.names().size()), number);
+    for (const std::int32_t node : nodes) {
+      const std::size_t first = files_of_[at(node)];
+      if (first != number) linked_[first] = linked_[number] = true;
+    }
   }
-  return builder_.finish();
-}
+
+  // Merges a part's report, without the warnings about its shape, which may not hold for the whole.
+  void add_report(const HierarchyParts& parts) {
+    HierarchyReport& report = builder_.report();
+    HierarchyBuilder alone(op_);
+    if (!parts.report.warnings.empty()) {
+      (void)add_tree(parts, alone);
+      add_warnings(alone);
+    }
+    const std::vector<std::string>& shape = alone.report().warnings;
+    for (const std::string& warning : parts.report.warnings) {
+      if (std::find(shape.begin(), shape.end(), warning) == shape.end()) {
+        report.warnings.push_back(warning);
+      }
+    }
+    report.duplicate_edges += parts.report.duplicate_edges;
+    report.self_edges += parts.report.self_edges;
+    report.records_without_node += parts.report.records_without_node;
+    report.skipped.insert(report.skipped.end(), parts.report.skipped.begin(),
+                          parts.report.skipped.end());
+  }
+
+  const char* op_;
+  HierarchyBuilder builder_;
+  std::vector<std::int32_t> parents_;  // each node's single parent, or kNoParent or kSeveralParents
+  std::vector<std::size_t> files_of_;  // for each node, the first file that names it
+  std::vector<std::string> files_;
+  std::vector<bool> linked_;  // for each file, whether it shares a node with another
+};
 
 constexpr const char* kReadOp = "read";
 constexpr std::size_t kMostTables = 256;
@@ -179,7 +168,7 @@ constexpr std::size_t kMostTables = 256;
 }
 
 const TableFile* find_file(const std::vector<TableFile>& files, std::string_view name) {
-  const auto found = std::find_if(files.begin(), files.end(), [&](const TableFile& file) {
+  const auto found = std::ranges::find_if(files, [&](const TableFile& file) {
     const std::string_view path = io::without_packing(file.name);
     return path == name || path.ends_with(text('/', name));
   });
@@ -212,8 +201,7 @@ void add_all_labels(const std::vector<const TableFile*>& files, const ToSample& 
   for (const TableFile* file : files) {
     if (const auto columns = find(file)) found.emplace_back(file, *columns);
   }
-  std::stable_sort(found.begin(), found.end(),
-                   [](const auto& a, const auto& b) { return a.second.naming < b.second.naming; });
+  std::ranges::stable_sort(found, {}, [](const auto& one) { return one.second.naming; });
   std::int64_t others = std::ssize(files) - std::ssize(found);
   for (const auto& [file, columns] : found) {
     if (columns.naming == LabelKind::text && !find(file)) {  // an earlier table has the labels

@@ -24,27 +24,11 @@ std::int32_t find_node(const NodeNames& nodes, std::string_view id) {
   return whole.empty() ? node : nodes.find(whole);
 }
 
-// Whether the titles are those of a label table: an id and a name, and no parent.
-bool has_label_titles(const std::vector<std::string>& titles) {
-  bool id = false, label = false;
-  for (const std::string& title : titles) {
-    const ColumnTitle word = parse_title(title);
-    if (word.role == Role::parent || word.role == Role::child || word.role == Role::relation) {
-      return false;
-    }
-    id = id || word.kind == NameKind::id;
-    label = label || word.kind == NameKind::label;
-  }
-  return id && label;
-}
-
 LabelKind classify_title(std::string_view title) {
-  constexpr std::string_view kFurther[]{"synonym",  "alias",    "vernacular", "commonname",
-                                        "alternat", "altlabel", "altname"};
-  const bool further = std::any_of(
-      std::begin(kFurther), std::end(kFurther),
-      [title](std::string_view word) { return title.find(word) != std::string_view::npos; });
-  if (further) return LabelKind::further;
+  for (const char* word :
+       {"synonym", "alias", "vernacular", "commonname", "alternat", "altlabel", "altname"}) {
+    if (title.find(word) != std::string_view::npos) return LabelKind::further;
+  }
   const bool name = title.empty() || title.ends_with("name") || title.ends_with("label");
   return name ? LabelKind::name : LabelKind::text;
 }
@@ -86,16 +70,21 @@ void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
 }  // namespace
 
 bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
-  const TableLayout titled = detect_titles(sample, options.header);
-  bool parent_told = false, child = false, parent = false;
-  for (const std::string& title : titled.titles) {
-    const ColumnTitle word = parse_title(title);
-    parent_told = parent_told || (word.role == Role::parent && !word.is_edge_end);
-    parent = parent || word.role == Role::parent;
-    child = child || word.role == Role::child;
+  std::vector<ColumnTitle> words;
+  for (const std::string& title : detect_header(sample, {.header = options.header}).titles)
+    words.push_back(parse_title(title));
+  const auto has = [&](auto wanted, auto field) {
+    return std::ranges::count(words, wanted, field) > 0;
+  };
+  const bool child = has(Role::child, &ColumnTitle::role),
+             parent = has(Role::parent, &ColumnTitle::role);
+  for (const ColumnTitle& word : words) {
+    if (word.role == Role::parent && (child || !word.is_edge_end)) return false;
   }
-  if (parent_told || (parent && child)) return false;
-  const bool named = has_label_titles(titled.titles);
+  // The titles of a label table are an id and a name, and no parent.
+  const bool named = !child && !parent && !has(Role::relation, &ColumnTitle::role) &&
+                     has(NameKind::id, &ColumnTitle::kind) &&
+                     has(NameKind::label, &ColumnTitle::kind);
   TableLayout layout;
   try {
     ReadOptions open = options;

@@ -56,9 +56,8 @@ void CodeRows::take(const io::Table& record) {
   if (node.second.empty()) return;
   builder_.names().set_label(code, node.second);
   if (builder_.names().label(code) != node.second && builder_.report().warnings.empty()) {
-    builder_.report().warnings.push_back(text("the code '", shown(node.first),
-                                              "' has several titles, such as '", shown(node.second),
-                                              "', and is read as one node"));
+    builder_.add_warning("the code '", shown(node.first), "' has several titles, such as '",
+                         shown(node.second), "', and is read as one node");
   }
 }
 
@@ -69,10 +68,9 @@ HierarchyBuilder CodeRows::finish() {
     parent == CodeTree::kRoot ? builder_.root(code) : builder_.distinct_edge(code, parent);
   }
   if (!tree.doubtful.empty()) {
-    builder_.report().warnings.push_back(
-        text(tree.doubtful.size(), " of ", tree.parents.size(), " codes, such as '",
-             shown(builder_.names()[tree.doubtful[0]]),
-             "', skip a level or have neither a parent nor children"));
+    builder_.add_warning(tree.doubtful.size(), " of ", tree.parents.size(), " codes, such as '",
+                         shown(builder_.names()[tree.doubtful[0]]),
+                         "', skip a level or have neither a parent nor children");
   }
   return std::move(builder_);
 }

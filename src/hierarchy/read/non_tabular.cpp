@@ -15,9 +15,7 @@ using std::string_view;
 bool holds_children(const io::TableHead& sample) {
   constexpr std::array<string_view, 6> kKeys{"children", "_children", "nodes",
                                              "items",    "child",     "subcategories"};
-  for (const std::string& name : sample.names()) {
-    if (parse_title(name).role == Role::parent) return false;
-  }
+  if (std::ranges::any_of(sample.names(), is_parent_title)) return false;
   for (std::size_t c = 0; c < sample.names().size(); ++c) {
     if (std::find(kKeys.begin(), kKeys.end(), sample.names()[c]) == kKeys.end()) continue;
     for (std::size_t r = 0; r < sample.rows(); ++r) {

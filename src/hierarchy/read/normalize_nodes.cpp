@@ -52,10 +52,10 @@ class NodeNormalizer {
     find_totals();
     find_compositions();
     if (unsplit_ > 0) {
-      builder_.report().warnings.push_back(
-          text(unsplit_,
-               " cells with commas may be lists and are read as one name each: '|' between the "
-               "names makes them lists"));
+      builder_.add_warning(
+          unsplit_,
+          " cells with commas may be lists and are read as one name each: '|' between the "
+          "names makes them lists");
     }
     if (root_marks != nullptr) keep_root_marks(*root_marks);
     return into_.empty() && lists_.empty() ? std::move(builder_) : rebuilt();
@@ -68,9 +68,7 @@ class NodeNormalizer {
   [[nodiscard]] std::int32_t count() const {
     return static_cast<std::int32_t>(builder_.names().size());
   }
-  [[nodiscard]] const std::string& name(std::int32_t node) const {
-    return builder_.names().names()[at(node)];
-  }
+  [[nodiscard]] const std::string& name(std::int32_t node) const { return builder_.names()[node]; }
   [[nodiscard]] bool is_gone(std::int32_t node) const {
     return !into_.empty() && into_[at(node)] == kGone;
   }
@@ -91,16 +89,13 @@ class NodeNormalizer {
       builder_.report().skipped.emplace_back(text("title ('", shown(name(0)), "')"), 1);
     }
     if (edges.empty() || edges[0].child != 0 || edges[0].parent != 1 || lists_.contains(1)) return;
-    const auto numbered = [this](std::int32_t node) {
-      return std::any_of(name(node).begin(), name(node).end(), is_digit);
-    };
-    if (numbered(0) && numbered(1)) return;  // column titles rarely have digits
+    if (has_digit(name(0)) && has_digit(name(1))) return;  // column titles rarely have digits
     const FirstEdge first = classify_first_edge(edges, builder_.roots(), at(count()));
     if (first == FirstEdge::one_of_several) {
-      builder_.report().warnings.push_back(
-          text("the first line, '", shown(name(0)), "' and '", shown(name(1)),
-               "', is read as two nodes, which are linked to no other: header=True (--header) if "
-               "it names the columns"));
+      builder_.add_warning(
+          "the first line, '", shown(name(0)), "' and '", shown(name(1)),
+          "', is read as two nodes, which are linked to no other: header=True (--header) if "
+          "it names the columns");
     }
     if (first != FirstEdge::alone) return;
     if (is_written_alike(builder_.names().names())) doubt_header(name(0), name(1));
@@ -111,9 +106,9 @@ class NodeNormalizer {
   }
 
   void doubt_header(std::string_view first, std::string_view second) {
-    builder_.report().warnings.push_back(
-        text("the first line, '", shown(first), "' and '", shown(second),
-             "', is read as names of the columns: header=False (--no-header) if it is none"));
+    builder_.add_warning(
+        "the first line, '", shown(first), "' and '", shown(second),
+        "', is read as names of the columns: header=False (--no-header) if it is none");
   }
 
   // The first record is a title if it has one cell, and it alone is linked to nothing.
@@ -124,11 +119,6 @@ class NodeNormalizer {
     std::vector<bool> linked(at(count()), false);
     for (const Edge& e : builder_.edges()) linked[at(e.child)] = linked[at(e.parent)] = true;
     return !linked[0] && std::find(linked.begin() + 1, linked.end(), false) == linked.end();
-  }
-
-  void drop_mark(std::string_view mark) {
-    const std::int32_t node = builder_.names().find(mark);
-    if (node >= 0 && sides_[at(node)] == kParent) move(node, kGone);
   }
 
   // Root marks are the only parents that are removed.
@@ -146,16 +136,15 @@ class NodeNormalizer {
       if (sides_[at(i)] != kParent) continue;
       if (is_missing_value(name(i)) || !has_letter_or_digit(name(i))) move(i, kGone);
     }
-    if (stands_for_none("-1")) drop_mark("-1");
+    if (stands_for_none("-1")) move(builder_.names().find("-1"), kGone);
     if (!layout_.own_records) return;
     for (const std::string_view mark : {"0", "NA"}) {  // R's missing value, or Namibia
-      if (stands_for_none(mark)) drop_mark(mark);
+      if (stands_for_none(mark)) move(builder_.names().find(mark), kGone);
     }
     const std::int32_t word = word_among_numbers();
     if (word < 0 || !is_no_parent_word(name(word))) return;
     move(word, kGone);
-    const auto below = std::count_if(builder_.edges().begin(), builder_.edges().end(),
-                                     [&](const Edge& e) { return e.parent == word; });
+    const auto below = std::ranges::count(builder_.edges(), word, &Edge::parent);
     builder_.report().skipped.emplace_back(text("parent '", shown(name(word)), "' (marks roots)"),
                                            below);
   }
@@ -189,8 +178,8 @@ class NodeNormalizer {
       unclear += record == NodeNames::kSeveral ? 1 : 0;
     }
     if (unclear == 0) return;
-    builder_.report().warnings.push_back(
-        text(unclear, " parents are called like several records, and are nodes of their own"));
+    builder_.add_warning(unclear,
+                         " parents are called like several records, and are nodes of their own");
   }
 
   // If no parent has a record, tries the parents without their prefix: "t1_x2" for the record x2.
@@ -223,15 +212,11 @@ class NodeNormalizer {
       if (means_total(name(root)) || adds_up(name(root))) totals.push_back(root);
     }
     for (std::int32_t i = 0; i < count() && levels; ++i) {
-      if ((sides_[at(i)] & kParent) == 0 &&
-          adds_up(names.has_labels() ? names.label(i) : name(i))) {
+      const std::string& label = names.label(i);
+      const bool is_subtotal = (sides_[at(i)] & kParent) == 0 && adds_up(label);
+      // A single "Total", which is not a shared label, may be a company's name.
+      if (is_subtotal || (names.has_labels() && label != name(i) && means_total(label)))
         totals.push_back(i);
-      }
-    }
-    if (levels && names.has_labels()) {  // a single one may be a company's name
-      for (std::int32_t i = 0; i < count(); ++i) {
-        if (names.label(i) != name(i) && means_total(names.label(i))) totals.push_back(i);
-      }
     }
     if (totals.empty()) return;
     std::vector<bool> parents(at(count()), false), children(parents);

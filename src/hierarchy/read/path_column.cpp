@@ -70,8 +70,8 @@ bool has_record_per_node(const io::TableHead& sample, std::size_t column, std::s
     }
     if (!names.empty() && !paths.insert(path).second) return false;
   }
-  return std::all_of(parents.begin(), parents.end(),
-                     [&](const std::string& parent) { return paths.contains(parent); });
+  return std::ranges::all_of(parents,
+                             [&](const std::string& parent) { return paths.contains(parent); });
 }
 
 std::optional<std::size_t> find_id_column(const io::TableHead& sample, std::size_t paths,
@@ -182,8 +182,7 @@ Match match_node_table(const Evidence& e) {
 }
 
 Match match_paths(const Evidence& e) {
-  const auto is_parent = [](const std::string& t) { return parse_title(t).role == Role::parent; };
-  if (e.sample.columns() < 2 || std::ranges::any_of(e.titles, is_parent)) return {};
+  if (e.sample.columns() < 2 || std::ranges::any_of(e.titles, is_parent_title)) return {};
   return find_paths(e, {}, false);
 }
 

@@ -124,14 +124,8 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
 // Reads a format whose edges are explicit.
 HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
                             const ReadOptions& options) {
-  read::GraphRows rows(origin.op);
-  while (table.next()) {
-    check_interrupt();
-    rows.take(table);
-  }
-  HierarchyBuilder builder = rows.finish(table, options);
+  HierarchyBuilder builder = read::read_graph_rows(origin.op, table, options);
   if (builder.edges().empty()) fail_empty(origin);
-  builder.report().read_as = rows.read_as();
   report_on(builder.report(), 0, table.skipped(), {});
   if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
   if (table.is_mapping()) read::warn_of_keys_among_items(builder);

@@ -19,11 +19,9 @@ std::int32_t TreeNames::path(std::int32_t parent, std::string_view text, std::st
   const std::int32_t path[2]{parent, texts_.intern(text)};
   char bytes[sizeof path];
   std::memcpy(bytes, path, sizeof path);
-  const std::string_view key(bytes, sizeof bytes);
-  if (const std::int32_t known = paths_.find(key); known >= 0) return path_nodes_[at(known)];
-  (void)paths_.add(key);
-  path_nodes_.push_back(add(parent, text, label));
-  return path_nodes_.back();
+  const std::size_t number = at(paths_.intern({bytes, sizeof bytes}));
+  if (number == path_nodes_.size()) path_nodes_.push_back(add(parent, text, label));
+  return path_nodes_[number];
 }
 
 bool TreeNames::set_id(std::int32_t node, std::string_view id) {

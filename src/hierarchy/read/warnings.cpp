@@ -192,22 +192,19 @@ void warn_of_unrelated_columns(HierarchyBuilder& builder) {
            (!is_whole(parent) || (is_flat && 5 * shape.roots > shape.nodes));
   });
   if (2 * measures > std::ssize(builder.edges())) {
-    builder.report().warnings.push_back(
-        text("the parents are numbers such as ", shown(names[builder.edges()[0].parent]),
-             ": this may be a table of measurements, and no hierarchy"));
+    builder.add_warning("the parents are numbers such as ", shown(names[builder.edges()[0].parent]),
+                        ": this may be a table of measurements, and no hierarchy");
   } else if (is_flat && 3 * shape.roots > shape.nodes && !shape.is_scattered()) {
-    builder.report().warnings.push_back(
-        text("the result is a flat forest of ", shape.roots,
-             " small trees: the columns may be ids and labels, and no hierarchy"));
+    builder.add_warning("the result is a flat forest of ", shape.roots,
+                        " small trees: the columns may be ids and labels, and no hierarchy");
   }
 }
 
 void warn_of_stray_root(HierarchyBuilder& builder) {
   const auto has_first = [](const Edge& e) { return e.child == 0 || e.parent == 0; };
   if (shape_of(builder).isolated != 1 || std::ranges::any_of(builder.edges(), has_first)) return;
-  builder.report().warnings.push_back(
-      text("the first name, '", shown(builder.names()[0]),
-           "', is the only node without an edge: remove its line if it is a header"));
+  builder.add_warning("the first name, '", shown(builder.names()[0]),
+                      "', is the only node without an edge: remove its line if it is a header");
 }
 
 void warn_of_keys_among_items(HierarchyBuilder& builder) {
@@ -218,18 +215,17 @@ void warn_of_keys_among_items(HierarchyBuilder& builder) {
   for (const Edge& e : builder.edges()) is_key[at(e.parent)] = true;
   const Edge& both =
       *std::ranges::find_if(builder.edges(), [&](auto& e) { return is_key[at(e.child)]; });
-  builder.report().warnings.push_back(text(
+  builder.add_warning(
       "'", shown(builder.names()[both.child]), "' is a key and an item of '",
       shown(builder.names()[both.parent]),
-      "', so equal names are read as one node: rename one of them if the lists are two levels"));
+      "', so equal names are read as one node: rename one of them if the lists are two levels");
 }
 
 void warn_of_childless_roots(HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
   if (shape.isolated < 2) return;
-  builder.report().warnings.push_back(
-      text(shape.isolated, " of ", shape.roots,
-           " roots have no children: their column may hold two levels"));
+  builder.add_warning(shape.isolated, " of ", shape.roots,
+                      " roots have no children: their column may hold two levels");
 }
 
 void add_warnings(HierarchyBuilder& builder) {

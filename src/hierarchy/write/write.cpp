@@ -6,6 +6,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
@@ -68,14 +69,13 @@ constexpr std::array kOutputFormats{OutputFormat{"csv", ".csv", nullptr, ','},
 
 const OutputFormat& find_format(const std::string& name) {
   std::vector<std::string> names;
-  std::string list;
   for (const OutputFormat& form : kOutputFormats) {
     if (form.name == name) return form;
     names.emplace_back(form.name);
-    list += text(list.empty() ? "" : ", ", form.name);
   }
   fail(Errc::invalid_value, kWrite,
-       text("format: got '", shown(name), "', expected one of ", list, did_you_mean(name, names)));
+       text("format: got '", shown(name), "', expected one of ", join(names, ", "),
+            did_you_mean(name, names)));
 }
 
 const OutputFormat& choose_format(const std::string& path,
@@ -187,8 +187,7 @@ void refuse_name(std::string_view name, std::string_view expected) {
 }
 
 bool is_weighted(const Hierarchy& h) noexcept {
-  return std::any_of(h.edges().begin(), h.edges().end(),
-                     [](const Edge& e) { return e.weight != 1.0; });
+  return std::ranges::any_of(h.edges(), [](const Edge& e) { return e.weight != 1.0; });
 }
 
 }  // namespace write

@@ -34,33 +34,6 @@ struct MermaidLink {
   std::string_view text;
 };
 
-/// Parses lines such as "A[Animal] --> B[Mammal] & C" and "B -->|kind| D".
-class MermaidLines {
- public:
-  enum class Kind : std::uint8_t { nodes, comment, layout, bad };
-  /// Parses a line. The resulting nodes and links are views into it.
-  Kind read(std::string_view line);
-  [[nodiscard]] const std::vector<MermaidNode>& nodes() const noexcept { return nodes_; }
-  [[nodiscard]] const std::vector<MermaidLink>& links() const noexcept { return links_; }
-
- private:
-  using Group = std::vector<std::string_view>;
-  void skip_blanks();
-  bool take_statement();
-  bool take_group(Group& group);
-  bool take_node(Group& group);
-  bool take_shape(std::string_view& label);
-  bool take_label(std::string_view& label);
-  bool take_link(std::string_view& text);
-  bool join(const Group& from, const Group& to, std::string_view text);
-
-  std::vector<MermaidNode> nodes_;
-  std::vector<MermaidLink> links_;
-  std::string_view rest_;
-  bool begun_ = false;   // whether the line "graph TD" has been read
-  bool rising_ = false;  // "graph BT": links point up
-};
-
 using std::string_view;
 
 constexpr string_view kShafts = "-=.";
@@ -112,150 +85,169 @@ bool begins_mermaid(string_view head) {
   return false;
 }
 
-void MermaidLines::skip_blanks() {
-  rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t"), rest_.size()));
-}
+/// Parses lines such as "A[Animal] --> B[Mammal] & C" and "B -->|kind| D".
+class MermaidLines {
+ public:
+  enum class Kind : std::uint8_t { nodes, comment, layout, bad };
 
-MermaidLines::Kind MermaidLines::read(string_view line) {
-  nodes_.clear();
-  links_.clear();
-  if (line.starts_with("%%")) return Kind::comment;
-  rest_ = line;
-  if (line.starts_with("```")) begun_ = false;  // what follows is text
-  if (!begun_) {
-    const string_view direction = flow_direction(line);
-    if (direction.empty()) return Kind::layout;
-    begun_ = true;
-    rising_ = direction == "BT";
-    rest_ = line.substr(std::min(line.find(';'), line.size()));
-    if (trimmed(rest_).size() <= 1) return Kind::layout;
-  } else if (is_mermaid_layout(line)) {
-    return Kind::layout;
-  }
-  for (;;) {
-    rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t;"), rest_.size()));
-    if (rest_.empty()) return Kind::nodes;
-    if (!take_statement()) return Kind::bad;
-  }
-}
-
-bool MermaidLines::take_statement() {
-  Group from, to;
-  string_view text;
-  if (!take_group(from)) return false;
-  for (skip_blanks(); !rest_.empty() && rest_[0] != ';'; skip_blanks()) {
-    if (!take_link(text) || !take_group(to) || !join(from, to, text)) return false;
-    from.swap(to);
-  }
-  return true;
-}
-
-// "A & B".
-bool MermaidLines::take_group(Group& group) {
-  group.clear();
-  for (;;) {
-    if (!take_node(group)) return false;
-    skip_blanks();
-    if (!rest_.starts_with('&')) return true;
-    rest_.remove_prefix(1);
-  }
-}
-
-bool MermaidLines::take_node(Group& group) {
-  skip_blanks();
-  string_view id = rest_.substr(0, rest_.find_first_of(" \t[({>&;|"));
-  id = id.substr(0, std::min(id.find(":::"), link_at(id)));
-  if (id.empty()) return false;
-  rest_.remove_prefix(id.size());
-  string_view label;
-  if (id.ends_with('@') && rest_.starts_with('{')) {
-    id.remove_suffix(1);
-    if (!take_shape(label)) return false;
-  } else if (!rest_.empty() && string_view("[({>").find(rest_[0]) != string_view::npos &&
-             !take_label(label)) {
-    return false;
-  }
-  if (rest_.starts_with(":::")) {  // a style class
-    rest_.remove_prefix(std::min(rest_.find_first_of(" \t&;"), rest_.size()));
-  }
-  nodes_.push_back({id, label});
-  group.push_back(id);
-  return true;
-}
-
-// "{ shape: rect, label: \"Animal\" }".
-bool MermaidLines::take_shape(string_view& label) {
-  const std::size_t end = rest_.find('}');
-  if (end == string_view::npos) return false;
-  const string_view shape = rest_.substr(0, end);
-  rest_.remove_prefix(end + 1);
-  const std::size_t begin = shape.find('"', std::min(shape.find("label:"), shape.size()));
-  if (begin == string_view::npos) return true;
-  label = shape.substr(begin + 1);
-  label = label.substr(0, label.find('"'));
-  return true;
-}
-
-// "[Animal]", "((Animal))", "[/Animal/]", "[\"Animal (all)\"]".
-bool MermaidLines::take_label(string_view& label) {
-  constexpr string_view kClosing = "])}";
-  const std::size_t begin = rest_.find_first_not_of("[({>/\\");
-  if (begin == string_view::npos) return false;
-  rest_.remove_prefix(begin);
-  if (rest_[0] == '"') {
-    const std::size_t quote = rest_.find('"', 1);
-    if (quote == string_view::npos) return false;
-    label = rest_.substr(1, quote - 1);
-    rest_.remove_prefix(quote + 1);
-  } else {
-    label = rest_.substr(0, rest_.find_first_of(kClosing));
-    rest_.remove_prefix(label.size());
-    while (label.ends_with('/') || label.ends_with('\\')) label.remove_suffix(1);
-  }
-  const std::size_t closed = rest_.find_first_of(kClosing);
-  if (closed == string_view::npos) return false;
-  rest_.remove_prefix(std::min(rest_.find_first_not_of(kClosing, closed), rest_.size()));
-  return true;
-}
-
-// "-->", "---", "-.->", "==>", "--o", "-- text -->", "-->|text|".
-bool MermaidLines::take_link(string_view& text) {
-  text = {};
-  if (link_at(rest_) != 0) return false;
-  const auto take_shaft = [this] {
-    const std::size_t begin = rest_[0] == '<' ? 1 : 0;
-    const std::size_t end = std::min(rest_.find_first_not_of(kShafts, begin), rest_.size());
-    rest_.remove_prefix(end);
-    const bool mark = rest_.size() > 1 && (rest_[0] == 'o' || rest_[0] == 'x') && rest_[1] == ' ';
-    const bool head = rest_.starts_with('>') || mark;
-    if (head) rest_.remove_prefix(1);
-    return head || end - begin > 2;
-  };
-  if (!take_shaft()) {
-    const std::size_t end = link_at(rest_);
-    text = trimmed(rest_.substr(0, end));
-    rest_.remove_prefix(end);
-    if (rest_.empty() || !take_shaft()) return false;
-  }
-  skip_blanks();
-  if (!rest_.starts_with('|')) return true;
-  const std::size_t bar = rest_.find('|', 1);
-  if (bar == string_view::npos) return false;
-  text = trimmed(rest_.substr(1, bar - 1));
-  rest_.remove_prefix(bar + 1);
-  return true;
-}
-
-bool MermaidLines::join(const Group& from, const Group& to, string_view text) {
-  constexpr std::size_t kMost = 4096;  // the most links that one arrow may imply
-  if (from.size() * to.size() > kMost) return false;
-  for (const string_view tail : from) {
-    for (const string_view head : to) {
-      links_.push_back(rising_ ? MermaidLink{tail, head, text} : MermaidLink{head, tail, text});
+  /// Parses a line. The resulting nodes and links are views into it.
+  Kind read(std::string_view line) {
+    nodes_.clear();
+    links_.clear();
+    if (line.starts_with("%%")) return Kind::comment;
+    rest_ = line;
+    if (line.starts_with("```")) begun_ = false;  // what follows is text
+    if (!begun_) {
+      const string_view direction = flow_direction(line);
+      if (direction.empty()) return Kind::layout;
+      begun_ = true;
+      rising_ = direction == "BT";
+      rest_ = line.substr(std::min(line.find(';'), line.size()));
+      if (trimmed(rest_).size() <= 1) return Kind::layout;
+    } else if (is_mermaid_layout(line)) {
+      return Kind::layout;
+    }
+    for (;;) {
+      rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t;"), rest_.size()));
+      if (rest_.empty()) return Kind::nodes;
+      if (!take_statement()) return Kind::bad;
     }
   }
-  return true;
-}
+
+  [[nodiscard]] const std::vector<MermaidNode>& nodes() const noexcept { return nodes_; }
+  [[nodiscard]] const std::vector<MermaidLink>& links() const noexcept { return links_; }
+
+ private:
+  using Group = std::vector<std::string_view>;
+
+  void skip_blanks() {
+    rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t"), rest_.size()));
+  }
+
+  bool take_statement() {
+    Group from, to;
+    string_view text;
+    if (!take_group(from)) return false;
+    for (skip_blanks(); !rest_.empty() && rest_[0] != ';'; skip_blanks()) {
+      if (!take_link(text) || !take_group(to) || !join(from, to, text)) return false;
+      from.swap(to);
+    }
+    return true;
+  }
+
+  // "A & B".
+  bool take_group(Group& group) {
+    group.clear();
+    for (;;) {
+      if (!take_node(group)) return false;
+      skip_blanks();
+      if (!rest_.starts_with('&')) return true;
+      rest_.remove_prefix(1);
+    }
+  }
+
+  bool take_node(Group& group) {
+    skip_blanks();
+    string_view id = rest_.substr(0, rest_.find_first_of(" \t[({>&;|"));
+    id = id.substr(0, std::min(id.find(":::"), link_at(id)));
+    if (id.empty()) return false;
+    rest_.remove_prefix(id.size());
+    string_view label;
+    if (id.ends_with('@') && rest_.starts_with('{')) {
+      id.remove_suffix(1);
+      if (!take_shape(label)) return false;
+    } else if (!rest_.empty() && string_view("[({>").find(rest_[0]) != string_view::npos &&
+               !take_label(label)) {
+      return false;
+    }
+    if (rest_.starts_with(":::")) {  // a style class
+      rest_.remove_prefix(std::min(rest_.find_first_of(" \t&;"), rest_.size()));
+    }
+    nodes_.push_back({id, label});
+    group.push_back(id);
+    return true;
+  }
+
+  // "{ shape: rect, label: \"Animal\" }".
+  bool take_shape(std::string_view& label) {
+    const std::size_t end = rest_.find('}');
+    if (end == string_view::npos) return false;
+    const string_view shape = rest_.substr(0, end);
+    rest_.remove_prefix(end + 1);
+    const std::size_t begin = shape.find('"', std::min(shape.find("label:"), shape.size()));
+    if (begin == string_view::npos) return true;
+    label = shape.substr(begin + 1);
+    label = label.substr(0, label.find('"'));
+    return true;
+  }
+
+  // "[Animal]", "((Animal))", "[/Animal/]", "[\"Animal (all)\"]".
+  bool take_label(std::string_view& label) {
+    constexpr string_view kClosing = "])}";
+    const std::size_t begin = rest_.find_first_not_of("[({>/\\");
+    if (begin == string_view::npos) return false;
+    rest_.remove_prefix(begin);
+    if (rest_[0] == '"') {
+      const std::size_t quote = rest_.find('"', 1);
+      if (quote == string_view::npos) return false;
+      label = rest_.substr(1, quote - 1);
+      rest_.remove_prefix(quote + 1);
+    } else {
+      label = rest_.substr(0, rest_.find_first_of(kClosing));
+      rest_.remove_prefix(label.size());
+      while (label.ends_with('/') || label.ends_with('\\')) label.remove_suffix(1);
+    }
+    const std::size_t closed = rest_.find_first_of(kClosing);
+    if (closed == string_view::npos) return false;
+    rest_.remove_prefix(std::min(rest_.find_first_not_of(kClosing, closed), rest_.size()));
+    return true;
+  }
+
+  // "-->", "---", "-.->", "==>", "--o", "-- text -->", "-->|text|".
+  bool take_link(std::string_view& text) {
+    text = {};
+    if (link_at(rest_) != 0) return false;
+    const auto take_shaft = [this] {
+      const std::size_t begin = rest_[0] == '<' ? 1 : 0;
+      const std::size_t end = std::min(rest_.find_first_not_of(kShafts, begin), rest_.size());
+      rest_.remove_prefix(end);
+      const bool mark = rest_.size() > 1 && (rest_[0] == 'o' || rest_[0] == 'x') && rest_[1] == ' ';
+      const bool head = rest_.starts_with('>') || mark;
+      if (head) rest_.remove_prefix(1);
+      return head || end - begin > 2;
+    };
+    if (!take_shaft()) {
+      const std::size_t end = link_at(rest_);
+      text = trimmed(rest_.substr(0, end));
+      rest_.remove_prefix(end);
+      if (rest_.empty() || !take_shaft()) return false;
+    }
+    skip_blanks();
+    if (!rest_.starts_with('|')) return true;
+    const std::size_t bar = rest_.find('|', 1);
+    if (bar == string_view::npos) return false;
+    text = trimmed(rest_.substr(1, bar - 1));
+    rest_.remove_prefix(bar + 1);
+    return true;
+  }
+
+  bool join(const Group& from, const Group& to, std::string_view text) {
+    constexpr std::size_t kMost = 4096;  // the most links that one arrow may imply
+    if (from.size() * to.size() > kMost) return false;
+    for (const string_view tail : from) {
+      for (const string_view head : to) {
+        links_.push_back(rising_ ? MermaidLink{tail, head, text} : MermaidLink{head, tail, text});
+      }
+    }
+    return true;
+  }
+
+  std::vector<MermaidNode> nodes_;
+  std::vector<MermaidLink> links_;
+  std::string_view rest_;
+  bool begun_ = false;   // whether the line "graph TD" has been read
+  bool rising_ = false;  // "graph BT": links point up
+};
 
 // counts as an arrow if the lines are not paths
 constexpr std::string_view kAngle = " > ";
@@ -434,9 +426,8 @@ bool arrows_lead_to_lists(std::string_view head, char sign) {
     ++listing;
   }
   const auto names_tail = [&](std::string_view list) {
-    const TextLines names = listed_names(list, sign);
-    return std::any_of(names.begin(), names.end(),
-                       [&tails](std::string_view name) { return tails.contains(name); });
+    return std::ranges::any_of(listed_names(list, sign),
+                               [&tails](std::string_view name) { return tails.contains(name); });
   };
   return !lists.empty() && (2 * listing >= lines.size() || std::ranges::any_of(lists, names_tail));
 }
@@ -483,13 +474,94 @@ class ArrowTable final : public GraphTable {
   [[nodiscard]] Ends ends() const noexcept override { return Ends::drawn; }
 
  protected:
-  bool read() override;
+  bool read() override {
+    if (!lines_.next()) return false;
+    set_line(lines_.number());
+    lines_.check_text();
+    const std::string_view line = trimmed(lines_.line());
+    if (line.empty()) {
+      ++skipped_.blank;
+    } else if (dialect_ == ArrowDialect::mermaid) {
+      read_statements(line);
+    } else if (is_remark(line, "->")) {
+      ++skipped_.comments;
+    } else if (dialect_ == ArrowDialect::colons) {
+      read_children(line);
+    } else {
+      read_lines(without_arrow_note(line));
+    }
+    return true;
+  }
 
  private:
-  void read_lines(std::string_view line);
-  void read_line(std::string_view line);
-  void read_children(std::string_view line);
-  void read_statements(std::string_view line);
+  // "dog -> mammal; mammal -> animal".
+  void read_lines(std::string_view line) {
+    for (std::size_t end = line.find("; "); end != std::string_view::npos; end = line.find("; ")) {
+      if (!next_arrow(line.substr(0, end), false) || !next_arrow(line.substr(end), false)) break;
+      read_line(line.substr(0, end));
+      line = trimmed(line.substr(end + 1));
+    }
+    read_line(line);
+  }
+
+  // Reads "dog -> mammal -> animal : is_a". Edges point from tail to head. "a > b" is read as "b ->
+  // a", since that notation puts the parent first.
+  void read_line(std::string_view line) {
+    const bool angles = dialect_ == ArrowDialect::angles;
+    if (line.ends_with(';')) line.remove_suffix(1);
+    line = without_mark(line, false);
+    const std::string_view relation = remark_of(line, angles, joint_);
+    if (!relation.empty()) line.remove_suffix(relation.size() + joint_.size());
+    std::optional<Arrow> arrow = next_arrow(line, angles);
+    if (!arrow)
+      refuse(spiraltorch::text("'", shown(line), "'"),
+             "names joined by an arrow, such as 'a -> b'");
+    const auto name_of = [](std::string_view text) { return without_quotes(trimmed(text)); };
+    std::string_view last = name_of(line.substr(0, arrow->begin));
+    while (arrow) {
+      line.remove_prefix(arrow->end);
+      const std::optional<Arrow> next = next_arrow(line, angles);
+      const std::string_view name = name_of(line.substr(0, next ? next->begin : line.size()));
+      if (last.empty() || name.empty()) refuse("an arrow without a name", "one on each side");
+      if (arrow->left && arrow->right) refuse("an arrow with two heads", "one head");
+      for (const std::string_view one : listed_names(name, list_sign_)) {
+        const bool turned = arrow->left || angles;
+        add_edge(turned ? one : last, turned ? last : one, relation);
+      }
+      last = name;
+      arrow = next;
+    }
+  }
+
+  // "mammal: dog, cat".
+  void read_children(std::string_view line) {
+    const std::size_t colon = line.find(": ");
+    if (colon == 0 || colon == std::string_view::npos) {
+      refuse(spiraltorch::text("'", shown(line), "'"),
+             "a parent, a colon and its children, such as 'a: b, c'");
+    }
+    const std::string_view parent = without_mark(line.substr(0, colon), false);
+    for (const std::string_view child : listed_names(behind_colon(line), list_sign_)) {
+      add_edge(parent, child);
+    }
+  }
+
+  void read_statements(std::string_view line) {
+    switch (mermaid_.read(line)) {
+      case MermaidLines::Kind::comment:
+        ++skipped_.comments;
+        return;
+      case MermaidLines::Kind::layout:
+        leave_out("lines on layout");
+        return;
+      case MermaidLines::Kind::bad:
+        refuse(spiraltorch::text("'", shown(line), "'"), "nodes and links of a Mermaid flowchart");
+      case MermaidLines::Kind::nodes:
+        break;
+    }
+    for (const MermaidNode& node : mermaid_.nodes()) add_node(node.id, node.label);
+    for (const MermaidLink& link : mermaid_.links()) add_edge(link.lower, link.upper, link.text);
+  }
 
   LineReader lines_;
   ArrowDialect dialect_;
@@ -497,93 +569,6 @@ class ArrowTable final : public GraphTable {
   std::string_view joint_;  // the separator before annotations
   MermaidLines mermaid_;
 };
-
-bool ArrowTable::read() {
-  if (!lines_.next()) return false;
-  set_line(lines_.number());
-  lines_.check_text();
-  const std::string_view line = trimmed(lines_.line());
-  if (line.empty()) {
-    ++skipped_.blank;
-  } else if (dialect_ == ArrowDialect::mermaid) {
-    read_statements(line);
-  } else if (is_remark(line, "->")) {
-    ++skipped_.comments;
-  } else if (dialect_ == ArrowDialect::colons) {
-    read_children(line);
-  } else {
-    read_lines(without_arrow_note(line));
-  }
-  return true;
-}
-
-// "dog -> mammal; mammal -> animal".
-void ArrowTable::read_lines(std::string_view line) {
-  for (std::size_t end = line.find("; "); end != std::string_view::npos; end = line.find("; ")) {
-    if (!next_arrow(line.substr(0, end), false) || !next_arrow(line.substr(end), false)) break;
-    read_line(line.substr(0, end));
-    line = trimmed(line.substr(end + 1));
-  }
-  read_line(line);
-}
-
-// Reads "dog -> mammal -> animal : is_a". Edges point from tail to head. "a > b" is read as "b ->
-// a", since that notation puts the parent first.
-void ArrowTable::read_line(std::string_view line) {
-  const bool angles = dialect_ == ArrowDialect::angles;
-  if (line.ends_with(';')) line.remove_suffix(1);
-  line = without_mark(line, false);
-  const std::string_view relation = remark_of(line, angles, joint_);
-  if (!relation.empty()) line.remove_suffix(relation.size() + joint_.size());
-  std::optional<Arrow> arrow = next_arrow(line, angles);
-  if (!arrow)
-    refuse(spiraltorch::text("'", shown(line), "'"), "names joined by an arrow, such as 'a -> b'");
-  const auto name_of = [](std::string_view text) { return without_quotes(trimmed(text)); };
-  std::string_view last = name_of(line.substr(0, arrow->begin));
-  while (arrow) {
-    line.remove_prefix(arrow->end);
-    const std::optional<Arrow> next = next_arrow(line, angles);
-    const std::string_view name = name_of(line.substr(0, next ? next->begin : line.size()));
-    if (last.empty() || name.empty()) refuse("an arrow without a name", "one on each side");
-    if (arrow->left && arrow->right) refuse("an arrow with two heads", "one head");
-    for (const std::string_view one : listed_names(name, list_sign_)) {
-      const bool turned = arrow->left || angles;
-      add_edge(turned ? one : last, turned ? last : one, relation);
-    }
-    last = name;
-    arrow = next;
-  }
-}
-
-// "mammal: dog, cat".
-void ArrowTable::read_children(std::string_view line) {
-  const std::size_t colon = line.find(": ");
-  if (colon == 0 || colon == std::string_view::npos) {
-    refuse(spiraltorch::text("'", shown(line), "'"),
-           "a parent, a colon and its children, such as 'a: b, c'");
-  }
-  const std::string_view parent = without_mark(line.substr(0, colon), false);
-  for (const std::string_view child : listed_names(behind_colon(line), list_sign_)) {
-    add_edge(parent, child);
-  }
-}
-
-void ArrowTable::read_statements(std::string_view line) {
-  switch (mermaid_.read(line)) {
-    case MermaidLines::Kind::comment:
-      ++skipped_.comments;
-      return;
-    case MermaidLines::Kind::layout:
-      leave_out("lines on layout");
-      return;
-    case MermaidLines::Kind::bad:
-      refuse(spiraltorch::text("'", shown(line), "'"), "nodes and links of a Mermaid flowchart");
-    case MermaidLines::Kind::nodes:
-      break;
-  }
-  for (const MermaidNode& node : mermaid_.nodes()) add_node(node.id, node.label);
-  for (const MermaidLink& link : mermaid_.links()) add_edge(link.lower, link.upper, link.text);
-}
 
 }  // namespace
 

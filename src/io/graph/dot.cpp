@@ -16,6 +16,12 @@
 namespace spiraltorch::io {
 namespace {
 
+constexpr std::size_t kLongDotWord = 256;  // bytes
+
+std::string short_dot_word(std::string_view value) {
+  return std::string(value.size() > kLongDotWord ? std::string_view{} : value);
+}
+
 /// A parsed attribute list, such as [label="is a", weight=2].
 struct DotAttributes {
   bool hidden = false;
@@ -27,40 +33,30 @@ struct DotAttributes {
 
   /// Stores an attribute, or ignores an unknown one. `value` is the raw text, and `node` replaces
   /// "\N" in a label.
-  void set(std::string_view name, std::string_view value, bool html, std::string_view node);
+  void set(std::string_view name, std::string_view value, bool html, std::string_view node) {
+    if (name == "label") {
+      label = html ? dot_html_text(value) : dot_label(value, node);
+    } else if (name == "relation") {
+      relation = short_dot_word(value);
+    } else if (name == "key") {
+      key = short_dot_word(value);
+    } else if (name == "weight") {
+      weight = short_dot_word(value);
+    } else if (name == "style") {
+      hidden = value.find("invis") != std::string_view::npos;
+    } else if (name == "dir") {
+      back = value == "back";
+    }
+  }
+
   /// The edge's relation; empty if its label is a number or a long text.
-  [[nodiscard]] std::string_view edge_name() const;
+  [[nodiscard]] std::string_view edge_name() const {
+    for (const std::string* name : {&relation, &key, &label}) {
+      if (!name->empty() && name->size() <= kLongDotWord && !number_of(*name)) return *name;
+    }
+    return {};
+  }
 };
-
-constexpr std::size_t kLongDotWord = 256;  // bytes
-
-std::string short_dot_word(std::string_view value) {
-  return std::string(value.size() > kLongDotWord ? std::string_view{} : value);
-}
-
-void DotAttributes::set(std::string_view name, std::string_view value, bool html,
-                        std::string_view node) {
-  if (name == "label") {
-    label = html ? dot_html_text(value) : dot_label(value, node);
-  } else if (name == "relation") {
-    relation = short_dot_word(value);
-  } else if (name == "key") {
-    key = short_dot_word(value);
-  } else if (name == "weight") {
-    weight = short_dot_word(value);
-  } else if (name == "style") {
-    hidden = value.find("invis") != std::string_view::npos;
-  } else if (name == "dir") {
-    back = value == "back";
-  }
-}
-
-std::string_view DotAttributes::edge_name() const {
-  for (const std::string* name : {&relation, &key, &label}) {
-    if (!name->empty() && name->size() <= kLongDotWord && !number_of(*name)) return *name;
-  }
-  return {};
-}
 
 /// Consumes "strict digraph name {". Returns false if something else comes.
 bool take_dot_heading(DotTokens& tokens, bool& directed) {
@@ -102,24 +98,229 @@ class DotTable final : public GraphTable {
     bool joined = false;        // whether an arrow precedes the next part
   };
 
-  bool read() override;
-  void begin_graph();
-  void open_scope();
-  void close_scope();
-  void read_defaults();
-  void read_node();
-  [[nodiscard]] std::string read_port();
-  void end_part();
-  [[nodiscard]] DotAttributes read_attributes(std::string_view node, DotAttributes defaults);
-  void read_attribute(std::string_view node, DotAttributes& out);
+  bool read() override {
+    if (scopes_.empty()) {
+      if (begun_ && tokens_.kind() == DotTokens::Kind::finished) return false;
+      begin_graph();
+    } else if (tokens_.is_sign('}')) {
+      close_scope();
+    } else if (tokens_.is_sign('{') || tokens_.is_word("subgraph")) {
+      open_scope();
+    } else if (scopes_.back().joined) {
+      if (!tokens_.is_name()) refuse_token("a node or a subgraph behind the arrow");
+      read_node();
+    } else if (tokens_.is_sign(';')) {
+      go_on();
+    } else if (tokens_.is_word("node") || tokens_.is_word("edge") || tokens_.is_word("graph")) {
+      read_defaults();
+    } else if (tokens_.is_name()) {
+      read_node();
+    } else {
+      refuse_token("a node, an edge or '}'");
+    }
+    return true;
+  }
+
+  void begin_graph() {
+    if (begun_) refuse_token("one graph: write each into a file of its own");
+    begun_ = true;
+    if (!take_dot_heading(tokens_, directed_)) refuse_token("'digraph {' or 'graph {'");
+    scopes_.push_back({.first_name = 0});
+  }
+
+  void open_scope() {
+    if (tokens_.is_word("subgraph")) {
+      go_on();
+      if (tokens_.is_name()) go_on();
+      if (!tokens_.is_sign('{')) refuse_token("'{' of the subgraph");
+    }
+    go_on();
+    scopes_.push_back({.first_name = names_.size(), .edges = scopes_.back().edges});
+  }
+
+  void close_scope() {
+    if (scopes_.back().joined) refuse_token("a node or a subgraph behind the arrow");
+    const std::size_t first = scopes_.back().first_name;
+    scopes_.pop_back();
+    go_on();
+    if (scopes_.empty()) return;
+    scopes_.back().chain.push_back({first, names_.size()});
+    end_part();
+  }
+
+  // "node [shape=box]" applies to all following nodes, so a label in it is ignored.
+  void read_defaults() {
+    const bool edges = tokens_.is_word("edge");
+    go_on();
+    if (!tokens_.is_sign('[')) refuse_token("'[', or quotes around a node that is called so");
+    DotAttributes defaults = read_attributes({}, edges ? scopes_.back().edges : DotAttributes{});
+    if (!edges) return;
+    // it may be long, and every edge would copy it
+    if (defaults.edge_name() != defaults.label) defaults.label.clear();
+    scopes_.back().edges = std::move(defaults);
+  }
+
+  // Reads a node, or an assignment such as "rankdir = LR". In an unquoted name a colon begins a
+  // port, except in ontology ids such as GO:0008150, which NetworkX writes so.
+  void read_node() {
+    constexpr std::size_t kLongest = 4096;    // bytes of a name, which each of its edges repeats
+    constexpr std::size_t kFewestDigits = 4;  // so many digits are an id, not a port
+    const bool html = tokens_.kind() == DotTokens::Kind::html;
+    const bool word = tokens_.kind() == DotTokens::Kind::word;
+    std::string name = html ? dot_html_text(tokens_.text()) : tokens_.text();
+    go_on();
+    if (tokens_.is_sign('=') && !scopes_.back().joined) {
+      go_on();
+      if (!tokens_.is_name()) refuse_token("a value behind '='");
+      take_direction(name);
+      go_on();
+      return;
+    }
+    if (name.size() > kLongest) {
+      refuse(spiraltorch::text("a node's name of ", name.size(), " bytes"),
+             "a short name, and the text as its label");
+    }
+    std::string port = read_port();
+    if (word && port.size() >= kFewestDigits && is_dot_number(port)) {
+      name += ":" + std::exchange(port, {});
+    }
+    names_.push_back(std::move(name));
+    ++written_;
+    scopes_.back().chain.push_back({names_.size() - 1, names_.size(), std::move(port)});
+    end_part();
+  }
+
+  // Reads a port, such as ":f1:ne".
+  [[nodiscard]] std::string read_port() {
+    std::string out;
+    while (tokens_.is_sign(':')) {
+      go_on();
+      if (!tokens_.is_name()) refuse_token("a port behind ':'");
+      if (out.empty()) out = tokens_.text();
+      go_on();
+    }
+    return out;
+  }
+
+  // After a node or a subgraph: continues with an arrow, or ends the statement.
+  void end_part() {
+    Scope& scope = scopes_.back();
+    const auto arrow = directed_ ? DotTokens::Kind::arrow : DotTokens::Kind::line;
+    scope.joined = tokens_.kind() == arrow;
+    if (scope.joined) return go_on();
+    if (tokens_.kind() == DotTokens::Kind::arrow || tokens_.kind() == DotTokens::Kind::line) {
+      refuse_token(directed_ ? "'->' in a digraph" : "'--' in a graph; a digraph has '->'");
+    }
+    const Part first = scope.chain.front();
+    const std::string node = first.size() == 1 ? names_[first.begin] : "";
+    const bool edges = scope.chain.size() > 1;
+    const DotAttributes attributes = read_attributes(node, edges ? scope.edges : DotAttributes{});
+    if (edges) {
+      add_parts(scope.chain, attributes);
+    } else if (first.size() == 1) {
+      add_node(node, attributes.label);
+      if (attributes.hidden) {
+        remove_node(node);
+        leave_out("invisible nodes");
+      }
+    }
+    scope.chain.clear();
+    if (scopes_.size() == 1) names_.clear();
+  }
+
+  // Reads all attribute lists "[...]" that follow a node or edges.
+  [[nodiscard]] DotAttributes read_attributes(std::string_view node, DotAttributes out) {
+    while (tokens_.is_sign('[')) {
+      go_on();
+      while (!tokens_.is_sign(']')) read_attribute(node, out);
+      go_on();
+    }
+    return out;
+  }
+
+  void read_attribute(std::string_view node, DotAttributes& out) {
+    if (!tokens_.is_name()) refuse_token("an attribute or ']'");
+    const std::string name = tokens_.text();
+    go_on();
+    if (tokens_.is_sign('=')) {
+      go_on();
+      if (!tokens_.is_name()) refuse_token("a value behind '='");
+      out.set(name, tokens_.text(), tokens_.kind() == DotTokens::Kind::html, node);
+      take_direction(name);
+      go_on();
+    }
+    if (tokens_.is_sign(',') || tokens_.is_sign(';')) go_on();
+  }
+
   void take_direction(std::string_view attribute) {
     if (attribute == "rankdir") bottom_up_ = tokens_.text() == "BT";
   }
-  void check_parts(const Part& from, const Part& to);
-  void add_parts(const std::vector<Part>& chain, const DotAttributes& attributes);
-  [[nodiscard]] std::vector<std::string_view> nodes_of(const Part& part) const;
-  void go_on();
-  [[noreturn]] void refuse_token(std::string_view expected);
+
+  // Rejects an arrow between large subgraphs, which implies quadratically many edges, and DOID:7 ->
+  // DOID:4, which would be a self-edge with ports.
+  void check_parts(const Part& from, const Part& to) {
+    // the edges allowed, plus those for each name
+    constexpr std::size_t kMost = 1'000'000, kEach = 8;
+    if (from.size() == 1 && to.size() == 1) {
+      const std::string& name = names_[from.begin];
+      if (name != names_[to.begin] || from.port == to.port) return;
+      if (!is_dot_number(from.port) || !is_dot_number(to.port)) return;
+      refuse(spiraltorch::text("an edge between the ports ", from.port, " and ", to.port, " of '",
+                               shown(name), "'"),
+             spiraltorch::text("quotes around names with a colon: \"", shown(name), ':', to.port,
+                               '"'));
+    }
+    crossed_ += from.size() * to.size();
+    if (crossed_ <= kMost + kEach * written_) return;
+    refuse(spiraltorch::text("arrows between subgraphs that expand to over ", kMost, " edges"),
+           "edges between single nodes");
+  }
+
+  void add_parts(const std::vector<Part>& chain, const DotAttributes& attributes) {
+    const std::string_view relation = attributes.edge_name();
+    for (std::size_t i = 1; i < chain.size(); ++i) {
+      const Part &from = chain[i - 1], &to = chain[i];
+      check_parts(from, to);
+      if (attributes.hidden || from.size() == 0 || to.size() == 0) {
+        if (from.size() == 1) add_node(names_[from.begin]);
+        if (to.size() == 1) add_node(names_[to.begin]);
+        if (attributes.hidden) leave_out("invisible edges");
+        continue;
+      }
+      down_ += attributes.back ? -1 : 1;
+      const std::vector<std::string_view> heads = nodes_of(to);
+      for (const std::string_view tail : nodes_of(from)) {
+        for (const std::string_view head : heads) {
+          const bool back = attributes.back;
+          add_edge(back ? head : tail, back ? tail : head, relation, attributes.weight);
+        }
+      }
+    }
+  }
+
+  // Each node once, in the order of the text.
+  [[nodiscard]] std::vector<std::string_view> nodes_of(const Part& part) const {
+    std::vector<std::string_view> out;
+    std::unordered_set<std::string_view> known;
+    for (std::size_t i = part.begin; i < part.end; ++i) {
+      if (part.size() == 1 || known.insert(names_[i]).second) out.emplace_back(names_[i]);
+    }
+    return out;
+  }
+
+  void go_on() {
+    set_line(tokens_.line());
+    tokens_.next();
+    skipped_.comments = tokens_.comments();
+    if (tokens_.kind() == DotTokens::Kind::wrong) refuse_token({});
+  }
+
+  [[noreturn]] void refuse_token(std::string_view expected) {
+    set_line(tokens_.line());
+    if (tokens_.kind() == DotTokens::Kind::wrong) refuse(tokens_.text(), tokens_.expected());
+    if (tokens_.kind() == DotTokens::Kind::finished) refuse("the end of the text", expected);
+    refuse(spiraltorch::text("'", shown(tokens_.text()), "'"), expected);
+  }
 
   DotTokens tokens_;
   bool begun_ = false;
@@ -131,227 +332,6 @@ class DotTable final : public GraphTable {
   std::size_t written_ = 0;         // number of names so far
   std::size_t crossed_ = 0;         // number of edges implied by arrows between subgraphs
 };
-
-void DotTable::refuse_token(std::string_view expected) {
-  set_line(tokens_.line());
-  if (tokens_.kind() == DotTokens::Kind::wrong) refuse(tokens_.text(), tokens_.expected());
-  if (tokens_.kind() == DotTokens::Kind::finished) refuse("the end of the text", expected);
-  refuse(spiraltorch::text("'", shown(tokens_.text()), "'"), expected);
-}
-
-void DotTable::go_on() {
-  set_line(tokens_.line());
-  tokens_.next();
-  skipped_.comments = tokens_.comments();
-  if (tokens_.kind() == DotTokens::Kind::wrong) refuse_token({});
-}
-
-bool DotTable::read() {
-  if (scopes_.empty()) {
-    if (begun_ && tokens_.kind() == DotTokens::Kind::finished) return false;
-    begin_graph();
-  } else if (tokens_.is_sign('}')) {
-    close_scope();
-  } else if (tokens_.is_sign('{') || tokens_.is_word("subgraph")) {
-    open_scope();
-  } else if (scopes_.back().joined) {
-    if (!tokens_.is_name()) refuse_token("a node or a subgraph behind the arrow");
-    read_node();
-  } else if (tokens_.is_sign(';')) {
-    go_on();
-  } else if (tokens_.is_word("node") || tokens_.is_word("edge") || tokens_.is_word("graph")) {
-    read_defaults();
-  } else if (tokens_.is_name()) {
-    read_node();
-  } else {
-    refuse_token("a node, an edge or '}'");
-  }
-  return true;
-}
-
-void DotTable::begin_graph() {
-  if (begun_) refuse_token("one graph: write each into a file of its own");
-  begun_ = true;
-  if (!take_dot_heading(tokens_, directed_)) refuse_token("'digraph {' or 'graph {'");
-  scopes_.push_back({.first_name = 0});
-}
-
-void DotTable::open_scope() {
-  if (tokens_.is_word("subgraph")) {
-    go_on();
-    if (tokens_.is_name()) go_on();
-    if (!tokens_.is_sign('{')) refuse_token("'{' of the subgraph");
-  }
-  go_on();
-  scopes_.push_back({.first_name = names_.size(), .edges = scopes_.back().edges});
-}
-
-void DotTable::close_scope() {
-  if (scopes_.back().joined) refuse_token("a node or a subgraph behind the arrow");
-  const std::size_t first = scopes_.back().first_name;
-  scopes_.pop_back();
-  go_on();
-  if (scopes_.empty()) return;
-  scopes_.back().chain.push_back({first, names_.size()});
-  end_part();
-}
-
-// "node [shape=box]" applies to all following nodes, so a label in it is ignored.
-void DotTable::read_defaults() {
-  const bool edges = tokens_.is_word("edge");
-  go_on();
-  if (!tokens_.is_sign('[')) refuse_token("'[', or quotes around a node that is called so");
-  DotAttributes defaults = read_attributes({}, edges ? scopes_.back().edges : DotAttributes{});
-  if (!edges) return;
-  // it may be long, and every edge would copy it
-  if (defaults.edge_name() != defaults.label) defaults.label.clear();
-  scopes_.back().edges = std::move(defaults);
-}
-
-// Reads a port, such as ":f1:ne".
-std::string DotTable::read_port() {
-  std::string out;
-  while (tokens_.is_sign(':')) {
-    go_on();
-    if (!tokens_.is_name()) refuse_token("a port behind ':'");
-    if (out.empty()) out = tokens_.text();
-    go_on();
-  }
-  return out;
-}
-
-// Reads a node, or an assignment such as "rankdir = LR". In an unquoted name a colon begins a port,
-// except in ontology ids such as GO:0008150, which NetworkX writes so.
-void DotTable::read_node() {
-  constexpr std::size_t kLongest = 4096;    // bytes of a name, which each of its edges repeats
-  constexpr std::size_t kFewestDigits = 4;  // so many digits are an id, not a port
-  const bool html = tokens_.kind() == DotTokens::Kind::html;
-  const bool word = tokens_.kind() == DotTokens::Kind::word;
-  std::string name = html ? dot_html_text(tokens_.text()) : tokens_.text();
-  go_on();
-  if (tokens_.is_sign('=') && !scopes_.back().joined) {
-    go_on();
-    if (!tokens_.is_name()) refuse_token("a value behind '='");
-    take_direction(name);
-    go_on();
-    return;
-  }
-  if (name.size() > kLongest) {
-    refuse(spiraltorch::text("a node's name of ", name.size(), " bytes"),
-           "a short name, and the text as its label");
-  }
-  std::string port = read_port();
-  if (word && port.size() >= kFewestDigits && is_dot_number(port)) {
-    name += ":" + std::exchange(port, {});
-  }
-  names_.push_back(std::move(name));
-  ++written_;
-  scopes_.back().chain.push_back({names_.size() - 1, names_.size(), std::move(port)});
-  end_part();
-}
-
-// After a node or a subgraph: continues with an arrow, or ends the statement.
-void DotTable::end_part() {
-  Scope& scope = scopes_.back();
-  const auto arrow = directed_ ? DotTokens::Kind::arrow : DotTokens::Kind::line;
-  scope.joined = tokens_.kind() == arrow;
-  if (scope.joined) return go_on();
-  if (tokens_.kind() == DotTokens::Kind::arrow || tokens_.kind() == DotTokens::Kind::line) {
-    refuse_token(directed_ ? "'->' in a digraph" : "'--' in a graph; a digraph has '->'");
-  }
-  const Part first = scope.chain.front();
-  const std::string node = first.size() == 1 ? names_[first.begin] : "";
-  const bool edges = scope.chain.size() > 1;
-  const DotAttributes attributes = read_attributes(node, edges ? scope.edges : DotAttributes{});
-  if (edges) {
-    add_parts(scope.chain, attributes);
-  } else if (first.size() == 1) {
-    add_node(node, attributes.label);
-    if (attributes.hidden) {
-      remove_node(node);
-      leave_out("invisible nodes");
-    }
-  }
-  scope.chain.clear();
-  if (scopes_.size() == 1) names_.clear();
-}
-
-// Reads all attribute lists "[...]" that follow a node or edges.
-DotAttributes DotTable::read_attributes(std::string_view node, DotAttributes defaults) {
-  DotAttributes out = std::move(defaults);
-  while (tokens_.is_sign('[')) {
-    go_on();
-    while (!tokens_.is_sign(']')) read_attribute(node, out);
-    go_on();
-  }
-  return out;
-}
-
-void DotTable::read_attribute(std::string_view node, DotAttributes& out) {
-  if (!tokens_.is_name()) refuse_token("an attribute or ']'");
-  const std::string name = tokens_.text();
-  go_on();
-  if (tokens_.is_sign('=')) {
-    go_on();
-    if (!tokens_.is_name()) refuse_token("a value behind '='");
-    out.set(name, tokens_.text(), tokens_.kind() == DotTokens::Kind::html, node);
-    take_direction(name);
-    go_on();
-  }
-  if (tokens_.is_sign(',') || tokens_.is_sign(';')) go_on();
-}
-
-// Each node once, in the order of the text.
-std::vector<std::string_view> DotTable::nodes_of(const Part& part) const {
-  std::vector<std::string_view> out;
-  std::unordered_set<std::string_view> known;
-  for (std::size_t i = part.begin; i < part.end; ++i) {
-    if (part.size() == 1 || known.insert(names_[i]).second) out.emplace_back(names_[i]);
-  }
-  return out;
-}
-
-// Rejects an arrow between large subgraphs, which implies quadratically many edges, and DOID:7 ->
-// DOID:4, which would be a self-edge with ports.
-void DotTable::check_parts(const Part& from, const Part& to) {
-  // the edges allowed, plus those for each name
-  constexpr std::size_t kMost = 1'000'000, kEach = 8;
-  if (from.size() == 1 && to.size() == 1) {
-    const std::string& name = names_[from.begin];
-    if (name != names_[to.begin] || from.port == to.port) return;
-    if (!is_dot_number(from.port) || !is_dot_number(to.port)) return;
-    refuse(
-        spiraltorch::text("an edge between the ports ", from.port, " and ", to.port, " of '",
-                          shown(name), "'"),
-        spiraltorch::text("quotes around names with a colon: \"", shown(name), ':', to.port, '"'));
-  }
-  crossed_ += from.size() * to.size();
-  if (crossed_ <= kMost + kEach * written_) return;
-  refuse(spiraltorch::text("arrows between subgraphs that expand to over ", kMost, " edges"),
-         "edges between single nodes");
-}
-
-void DotTable::add_parts(const std::vector<Part>& chain, const DotAttributes& attributes) {
-  const std::string_view relation = attributes.edge_name();
-  for (std::size_t i = 1; i < chain.size(); ++i) {
-    const Part &from = chain[i - 1], &to = chain[i];
-    check_parts(from, to);
-    if (attributes.hidden || from.size() == 0 || to.size() == 0) {
-      if (from.size() == 1) add_node(names_[from.begin]);
-      if (to.size() == 1) add_node(names_[to.begin]);
-      if (attributes.hidden) leave_out("invisible edges");
-      continue;
-    }
-    down_ += attributes.back ? -1 : 1;
-    const std::vector<std::string_view> heads = nodes_of(to);
-    for (const std::string_view tail : nodes_of(from)) {
-      for (const std::string_view head : heads) {
-        const bool back = attributes.back;
-        add_edge(back ? head : tail, back ? tail : head, relation, attributes.weight);
-      }
-    }
-  }
-}
 
 }  // namespace
 

@@ -28,12 +28,67 @@ class GexfTable final : public DrawnTable, private XmlEvents {
   };
 
   bool parse_next() override { return reader_.next(); }
-  void begin(XmlName name, const XmlAttributes& attributes) override;
-  void end(XmlName name) override;
+
+  void begin(XmlName name, const XmlAttributes& attributes) override {
+    constexpr std::string_view kRelations = "relation relationship predicate interaction";
+    set_line(reader_.line());
+    const std::string_view element = name.local;
+    if (element == "graph") {
+      directed_ = attributes.value("defaultedgetype") == "directed";
+    } else if (element == "attributes") {
+      of_edges_ = attributes.value("class") == "edge";
+    } else if (element == "attribute") {
+      if (of_edges_ && is_listed(kRelations, json_key(attributes.value("title")))) {
+        relations_.emplace(attributes.value("id"));
+      }
+    } else if (element == "node") {
+      begin_node(attributes);
+    } else if (element == "parent" && !nodes_.empty()) {
+      nest_node(nodes_.back(), attributes.value("for"));
+    } else if (element == "edge") {
+      begin_edge(attributes);
+    } else if (element == "attvalue" && !edges_.empty()) {
+      if (relations_.contains(std::string(attributes.value("for")))) {
+        edges_.back().relation = attributes.value("value");
+      }
+    }
+  }
+
+  void end(XmlName name) override {
+    if (name.local == "node") {
+      nodes_.pop_back();
+    } else if (name.local == "edge") {
+      const Edge& edge = edges_.back();
+      draw_edge(edge.from, edge.to, edge.directed, edge.relation, edge.weight);
+      edges_.pop_back();
+    }
+  }
+
   void text(std::string_view) override {}
 
-  void begin_node(const XmlAttributes& attributes);
-  void begin_edge(const XmlAttributes& attributes);
+  void begin_node(const XmlAttributes& attributes) {
+    const std::string_view id = attributes.value("id");
+    if (id.empty()) refuse("a node without an id", "one with id=");
+    add_node(id, attributes.value("label"));
+    const std::string_view parent = attributes.value("pid");
+    if (!parent.empty()) {
+      nest_node(id, parent);
+    } else if (!nodes_.empty()) {
+      nest_node(id, nodes_.back());
+    }
+    nodes_.emplace_back(id);
+  }
+
+  void begin_edge(const XmlAttributes& attributes) {
+    const auto text = [&](std::string_view name) { return std::string(attributes.value(name)); };
+    Edge edge{text("source"), text("target"), text("kind"), text("weight")};
+    if (edge.relation.empty()) edge.relation = text("label");
+    if (edge.from.empty() || edge.to.empty())
+      refuse("an edge without two ends", "source and target");
+    const auto type = attributes.find("type");
+    edge.directed = type ? *type == "directed" : directed_;
+    edges_.push_back(std::move(edge));
+  }
 
   XmlReader reader_;
   bool of_edges_ = false;                      // whether edge attributes are being declared
@@ -42,64 +97,6 @@ class GexfTable final : public DrawnTable, private XmlEvents {
   std::vector<std::string> nodes_;  // the open node elements
   std::vector<Edge> edges_;         // the open edge element
 };
-
-void GexfTable::begin_node(const XmlAttributes& attributes) {
-  const std::string_view id = attributes.value("id");
-  if (id.empty()) refuse("a node without an id", "one with id=");
-  add_node(id, attributes.value("label"));
-  const std::string_view parent = attributes.value("pid");
-  if (!parent.empty()) {
-    nest_node(id, parent);
-  } else if (!nodes_.empty()) {
-    nest_node(id, nodes_.back());
-  }
-  nodes_.emplace_back(id);
-}
-
-void GexfTable::begin_edge(const XmlAttributes& attributes) {
-  const auto text = [&](std::string_view name) { return std::string(attributes.value(name)); };
-  Edge edge{text("source"), text("target"), text("kind"), text("weight")};
-  if (edge.relation.empty()) edge.relation = text("label");
-  if (edge.from.empty() || edge.to.empty()) refuse("an edge without two ends", "source and target");
-  const auto type = attributes.find("type");
-  edge.directed = type ? *type == "directed" : directed_;
-  edges_.push_back(std::move(edge));
-}
-
-void GexfTable::begin(XmlName name, const XmlAttributes& attributes) {
-  constexpr std::string_view kRelations = "relation relationship predicate interaction";
-  set_line(reader_.line());
-  const std::string_view element = name.local;
-  if (element == "graph") {
-    directed_ = attributes.value("defaultedgetype") == "directed";
-  } else if (element == "attributes") {
-    of_edges_ = attributes.value("class") == "edge";
-  } else if (element == "attribute") {
-    if (of_edges_ && is_listed(kRelations, json_key(attributes.value("title")))) {
-      relations_.emplace(attributes.value("id"));
-    }
-  } else if (element == "node") {
-    begin_node(attributes);
-  } else if (element == "parent" && !nodes_.empty()) {
-    nest_node(nodes_.back(), attributes.value("for"));
-  } else if (element == "edge") {
-    begin_edge(attributes);
-  } else if (element == "attvalue" && !edges_.empty()) {
-    if (relations_.contains(std::string(attributes.value("for")))) {
-      edges_.back().relation = attributes.value("value");
-    }
-  }
-}
-
-void GexfTable::end(XmlName name) {
-  if (name.local == "node") {
-    nodes_.pop_back();
-  } else if (name.local == "edge") {
-    const Edge& edge = edges_.back();
-    draw_edge(edge.from, edge.to, edge.directed, edge.relation, edge.weight);
-    edges_.pop_back();
-  }
-}
 
 }  // namespace
 

@@ -46,15 +46,92 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
   };
 
   bool parse_next() override { return reader_.next(); }
-  void begin(XmlName name, const XmlAttributes& attributes) override;
-  void end(XmlName name) override;
+
+  void begin(XmlName name, const XmlAttributes& attributes) override {
+    set_line(reader_.line());
+    const std::string_view element = name.local;
+    if (element == "key") {
+      const std::string attribute = json_key(attributes.value("attr.name"));
+      keys_[std::string(attributes.value("id"))] = attribute;
+      declared_ = attributes.value("for") == "node" ? std::string() : attribute;
+    } else if (element == "graph") {
+      directed_.push_back(attributes.value("edgedefault") != "undirected");
+    } else if (element == "node") {
+      begin_node(attributes);
+    } else if (element == "edge") {
+      begin_edge(attributes);
+    } else if (element == "hyperedge") {
+      refuse("a hyperedge", "edges between two nodes");
+    } else if (element == "data") {
+      const auto key = keys_.find(std::string(attributes.value("key")));
+      attribute_ = key == keys_.end() ? std::string() : key->second;
+    } else if (element == "default" || element == "NodeLabel" || element == "EdgeLabel") {
+      attribute_ = element == "EdgeLabel" ? "relation" : "label";  // yEd's drawings
+    } else if (edges_.empty() && (element == "Label" || element == "Label.Text")) {  // yFiles
+      attribute_ = "label";
+      text_ = attributes.value("Text");
+      if (element == "Label") return take_attribute();
+    } else {
+      return;
+    }
+    text_.clear();
+  }
+
+  void end(XmlName name) override {
+    const std::string_view element = name.local;
+    if (is_listed("data NodeLabel EdgeLabel Label.Text", element)) {
+      take_attribute();
+    } else if (element == "default") {
+      usual_.take(declared_, text_);
+      attribute_.clear();
+    } else if (element == "graph") {
+      directed_.pop_back();
+    } else if (element == "node") {
+      if (!nodes_.back().label.empty()) add_label(nodes_.back().id, nodes_.back().label);
+      nodes_.pop_back();
+    } else if (element == "edge") {
+      const Edge& edge = edges_.back();
+      draw_edge(edge.from, edge.to, edge.directed, edge.relation, edge.weight);
+      edges_.pop_back();
+    }
+  }
+
   void text(std::string_view piece) override {
     if (!attribute_.empty()) text_ += piece;
   }
 
-  void begin_node(const XmlAttributes& attributes);
-  void begin_edge(const XmlAttributes& attributes);
-  void take_attribute();
+  void begin_node(const XmlAttributes& attributes) {
+    const std::string_view id = attributes.value("id");
+    if (id.empty()) refuse("a node without an id", "one with id=");
+    add_node(id);
+    if (!nodes_.empty()) nest_node(id, nodes_.back().id);
+    nodes_.push_back({std::string(id), {}});
+  }
+
+  void begin_edge(const XmlAttributes& attributes) {
+    Edge edge = usual_;
+    edge.from = attributes.value("source");
+    edge.to = attributes.value("target");
+    if (edge.from.empty() || edge.to.empty())
+      refuse("an edge without two ends", "source and target");
+    const auto directed = attributes.find("directed");
+    edge.directed = directed ? *directed == "true" : directed_.empty() || directed_.back();
+    edges_.push_back(std::move(edge));
+  }
+
+  // Stores the text of an attribute in the open edge or node.
+  void take_attribute() {
+    const std::string attribute = std::exchange(attribute_, {});
+    if (text_.find_first_not_of(" \t\r\n") == std::string::npos) return;
+    if (!edges_.empty()) {
+      edges_.back().take(attribute, text_);
+    } else if (!nodes_.empty()) {
+      const std::size_t rank = find_word(kGraphmlLabels, attribute);
+      if (rank >= nodes_.back().rank) return;
+      nodes_.back().rank = rank;
+      nodes_.back().label = text_;
+    }
+  }
 
   XmlReader reader_;
   std::unordered_map<std::string, std::string> keys_;  // names of attributes by the ids of <key>
@@ -66,87 +143,6 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
   std::string attribute_;       // the attribute whose text is being read
   std::string text_;
 };
-
-void GraphmlTable::begin_node(const XmlAttributes& attributes) {
-  const std::string_view id = attributes.value("id");
-  if (id.empty()) refuse("a node without an id", "one with id=");
-  add_node(id);
-  if (!nodes_.empty()) nest_node(id, nodes_.back().id);
-  nodes_.push_back({std::string(id), {}});
-}
-
-void GraphmlTable::begin_edge(const XmlAttributes& attributes) {
-  Edge edge = usual_;
-  edge.from = attributes.value("source");
-  edge.to = attributes.value("target");
-  if (edge.from.empty() || edge.to.empty()) refuse("an edge without two ends", "source and target");
-  const auto directed = attributes.find("directed");
-  edge.directed = directed ? *directed == "true" : directed_.empty() || directed_.back();
-  edges_.push_back(std::move(edge));
-}
-
-void GraphmlTable::begin(XmlName name, const XmlAttributes& attributes) {
-  set_line(reader_.line());
-  const std::string_view element = name.local;
-  if (element == "key") {
-    const std::string attribute = json_key(attributes.value("attr.name"));
-    keys_[std::string(attributes.value("id"))] = attribute;
-    declared_ = attributes.value("for") == "node" ? std::string() : attribute;
-  } else if (element == "graph") {
-    directed_.push_back(attributes.value("edgedefault") != "undirected");
-  } else if (element == "node") {
-    begin_node(attributes);
-  } else if (element == "edge") {
-    begin_edge(attributes);
-  } else if (element == "hyperedge") {
-    refuse("a hyperedge", "edges between two nodes");
-  } else if (element == "data") {
-    const auto key = keys_.find(std::string(attributes.value("key")));
-    attribute_ = key == keys_.end() ? std::string() : key->second;
-  } else if (element == "default" || element == "NodeLabel" || element == "EdgeLabel") {
-    attribute_ = element == "EdgeLabel" ? "relation" : "label";                    // yEd's drawings
-  } else if (edges_.empty() && (element == "Label" || element == "Label.Text")) {  // yFiles
-    attribute_ = "label";
-    text_ = attributes.value("Text");
-    if (element == "Label") return take_attribute();
-  } else {
-    return;
-  }
-  text_.clear();
-}
-
-// Stores the text of an attribute in the open edge or node.
-void GraphmlTable::take_attribute() {
-  const std::string attribute = std::exchange(attribute_, {});
-  if (text_.find_first_not_of(" \t\r\n") == std::string::npos) return;
-  if (!edges_.empty()) {
-    edges_.back().take(attribute, text_);
-  } else if (!nodes_.empty()) {
-    const std::size_t rank = find_word(kGraphmlLabels, attribute);
-    if (rank >= nodes_.back().rank) return;
-    nodes_.back().rank = rank;
-    nodes_.back().label = text_;
-  }
-}
-
-void GraphmlTable::end(XmlName name) {
-  const std::string_view element = name.local;
-  if (is_listed("data NodeLabel EdgeLabel Label.Text", element)) {
-    take_attribute();
-  } else if (element == "default") {
-    usual_.take(declared_, text_);
-    attribute_.clear();
-  } else if (element == "graph") {
-    directed_.pop_back();
-  } else if (element == "node") {
-    if (!nodes_.back().label.empty()) add_label(nodes_.back().id, nodes_.back().label);
-    nodes_.pop_back();
-  } else if (element == "edge") {
-    const Edge& edge = edges_.back();
-    draw_edge(edge.from, edge.to, edge.directed, edge.relation, edge.weight);
-    edges_.pop_back();
-  }
-}
 
 }  // namespace
 

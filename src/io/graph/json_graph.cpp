@@ -91,6 +91,7 @@ class JsonItem {
   std::size_t size_ = 0;
 };
 
+/// Reads each node's neighbours: {"animal": ["mammal", "bird"], "mammal": {"dog": {"weight": 2}}}.
 class JsonNeighbours final : public DrawnTable {
  public:
   explicit JsonNeighbours(Opening o)
@@ -122,11 +123,6 @@ class JsonNeighbours final : public DrawnTable {
   JsonItem item_;
   std::string node_;
 };
-
-/// Reads each node's neighbours: {"animal": ["mammal", "bird"], "mammal": {"dog": {"weight": 2}}}.
-std::unique_ptr<Table> open_json_neighbours(Opening o) {
-  return std::make_unique<JsonNeighbours>(std::move(o));
-}
 
 constexpr std::string_view kJsonNodes = "nodes vertices nodedataarray";
 constexpr std::string_view kJsonEdges = "edges links relationships linkdataarray";
@@ -162,18 +158,181 @@ class JsonGraphTable final : public DrawnTable {
     std::string weight;
   };
 
-  bool parse_next() override;
-  void begin_part();
-  [[nodiscard]] Holds held_by_way() const;
-  void take_value();
-  void take_node(std::string_view key);
-  void take_replacements(std::string_view key);
-  void take_edge();
-  void take_neighbour(std::string_view id, std::string_view weight);
+  bool parse_next() override {
+    for (std::size_t i = 0; i < kBatchRecords; ++i) {
+      const Kind kind = json_.next();
+      if (kind == Kind::finish) return add_numbered();
+      set_line(json_.line());
+      if (kind == Kind::end) {
+        open_.pop_back();
+      } else if (kind == Kind::object || kind == Kind::list) {
+        begin_part();
+      } else {
+        take_value();
+      }
+    }
+    return true;
+  }
+
+  void begin_part() {
+    const Holds around = open_.empty() ? Holds::way : open_.back();
+    if (around == Holds::way) {
+      if (json_key(json_.name()) == "hyperedges") refuse("hyperedges", "edges between two nodes");
+      open_.push_back(held_by_way());
+      graphs_ += open_.back() == Holds::nodes ? 1 : 0;
+      return;
+    }
+    if (around == Holds::rows) {
+      if (row_ == ids_.size())
+        refuse("neighbours of a node that was not listed", "its nodes first");
+      if (row_ > 0 && !directed_) rows_.insert(ids_[row_ - 1]);
+      ++row_;
+      open_.push_back(Holds::row);
+      return;
+    }
+    const std::string key = json_.name();  // the node's id, in an object of nodes
+    item_.read(json_);
+    if (around == Holds::row) {
+      take_neighbour(item_.text(kJsonIds), item_.text("weight"));
+    } else if (around == Holds::nodes ||
+               (around == Holds::elements && item_.find(kJsonFroms) == nullptr)) {
+      take_node(key);
+    } else {
+      take_edge();
+    }
+  }
+
+  [[nodiscard]] Holds held_by_way() const {
+    const std::string key = json_key(json_.name());
+    if (is_listed(kJsonNodes, key)) return Holds::nodes;
+    if (json_.kind() == Kind::object) return Holds::way;
+    if (is_listed(kJsonEdges, key)) return Holds::edges;
+    if (key == "adjacency") return Holds::rows;
+    return key == "elements" || open_.empty() ? Holds::elements : Holds::way;
+  }
+
+  void take_value() {
+    const Holds around = open_.empty() ? Holds::way : open_.back();
+    if (around == Holds::way) {
+      if (json_key(json_.name()) == "directed") directed_ = json_.text() != "false";
+    } else if (around == Holds::row) {
+      take_neighbour(json_.text(), {});
+    } else if (around == Holds::nodes) {
+      ids_.push_back(json_.name().empty() ? json_.text() : json_.name());
+      add_node(ids_.back());
+    } else {
+      refuse(spiraltorch::text("'", json_.text(), "' among edges"),
+             "objects with source and target");
+    }
+  }
+
+  void take_node(std::string_view key) {
+    const std::string_view label = item_.text(kJsonLabels);
+    if (key.empty()) key = item_.text(kJsonIds);
+    if (key.empty()) key = label;
+    if (key.empty()) refuse("a node without an id", "one with 'id'");
+    if (item_.text("type") == "PROPERTY") {
+      if (!label.empty()) relations_.emplace(key, label);
+      return leave_out("properties");
+    }
+    ids_.emplace_back(key);
+    add_node(key, label);
+    if (const auto parent = item_.text(kJsonParents); !parent.empty()) nest_node(key, parent);
+    add_definition(key, item_.text("meta/definition/val"));
+    if (item_.text("meta/deprecated") == "true") {
+      take_replacements(key);
+      leave_out("obsolete terms");
+      return remove_node(key);
+    }
+    for (std::size_t i = 0; i < item_.size(); ++i) {
+      if (item_[i].way == "meta/synonyms//val") add_synonym(key, item_[i].text);
+    }
+  }
+
+  // As in OBO, the id of an obsolete term becomes a synonym of its replacement ("term replaced
+  // by").
+  void take_replacements(std::string_view key) {
+    constexpr std::string_view kObo = "http://purl.obolibrary.org/obo/";
+    for (std::size_t i = 0; i + 1 < item_.size(); ++i) {
+      if (item_[i].way != "meta/basicpropertyvalues//pred") continue;
+      if (!item_[i].text.ends_with("0100001") || !item_[i + 1].way.ends_with("//val")) continue;
+      std::string other = item_[i + 1].text;
+      if (key.starts_with(kObo) && other.find('/') == std::string::npos) {
+        std::ranges::replace(other, ':', '_');
+        other.insert(0, kObo);
+      }
+      add_synonym(other, key);
+    }
+  }
+
+  void take_edge() {
+    const JsonItem::Value *from = item_.find(kJsonFroms), *to = item_.find(kJsonTos);
+    if (from == nullptr && item_.find("sub") != nullptr) {
+      ontology_ = true;
+      from = item_.find("sub");
+      to = item_.find("obj");
+    } else if (from == nullptr && item_.size() > 1 && item_[0].way.empty()) {
+      from = &item_[0];  // ["dog", "mammal"]
+      to = &item_[1];
+    }
+    if (from == nullptr || to == nullptr) refuse("an edge without two ends", "source and target");
+    std::string_view relation = item_.text(kJsonRelations);
+    if (relation.empty() && from->way.starts_with("start")) relation = item_.text("type");  // Neo4j
+    const auto named = relations_.find(std::string(relation));
+    if (named != relations_.end()) relation = named->second;
+    if (number_edge(*from, *to, relation)) return;
+    const std::string_view directed = item_.text("directed");
+    draw_edge(from->text, to->text, directed.empty() ? directed_ : directed != "false", relation,
+              item_.text("weight"));
+  }
+
+  // An undirected edge occurs in the rows of both its ends.
+  void take_neighbour(std::string_view id, std::string_view weight) {
+    if (id.empty()) refuse("a neighbour without an id", "one with 'id'");
+    if (!rows_.contains(std::string(id))) draw_edge(ids_[row_ - 1], id, directed_, {}, weight);
+  }
+
+  // Defers an edge between two numbers until all nodes are known.
   [[nodiscard]] bool number_edge(const JsonItem::Value& from, const JsonItem::Value& to,
-                                 std::string_view relation);
-  void find_places();
-  bool add_numbered();
+                                 std::string_view relation) {
+    const auto number = [](const JsonItem::Value& value, std::int64_t& out) {
+      const char* end = value.text.data() + value.text.size();
+      const auto [stop, error] = std::from_chars(value.text.data(), end, out);
+      return value.number && error == std::errc{} && stop == end;
+    };
+    Numbered edge{0, 0, std::string(relation), std::string(item_.text("weight"))};
+    if (!number(from, edge.from) || !number(to, edge.to)) return false;
+    numbered_.push_back(std::move(edge));
+    return true;
+  }
+
+  void find_places() {
+    const std::unordered_set<std::string_view> ids(ids_.begin(), ids_.end());
+    const auto all = [this](auto&& known) {
+      return std::all_of(numbered_.begin(), numbered_.end(),
+                         [&](const Numbered& e) { return known(e.from) && known(e.to); });
+    };
+    places_ =
+        !ids.empty() && !all([&](std::int64_t n) { return ids.contains(spiraltorch::text(n)); });
+    if (!*places_) return;
+    if (graphs_ > 1) refuse("several graphs whose edges name nodes by position", "one graph");
+    if (!all([&](std::int64_t n) { return n >= 0 && std::cmp_less(n, ids_.size()); })) {
+      refuse("edges between numbers that are no ids of nodes",
+             "ids, or positions in the list of nodes");
+    }
+  }
+
+  bool add_numbered() {
+    if (!places_) find_places();
+    const auto name = [this](std::int64_t n) {
+      return *places_ ? ids_[static_cast<std::size_t>(n)] : spiraltorch::text(n);
+    };
+    for (std::size_t i = 0; i < kBatchRecords && next_ < numbered_.size(); ++i, ++next_) {
+      const Numbered& edge = numbered_[next_];
+      draw_edge(name(edge.from), name(edge.to), directed_, edge.relation, edge.weight);
+    }
+    return next_ < numbered_.size();
+  }
 
   JsonTokenizer json_;
   JsonItem item_;
@@ -189,179 +348,6 @@ class JsonGraphTable final : public DrawnTable {
   bool directed_ = true;
   bool ontology_ = false;  // whether edges state which end is the parent
 };
-
-bool JsonGraphTable::parse_next() {
-  for (std::size_t i = 0; i < kBatchRecords; ++i) {
-    const Kind kind = json_.next();
-    if (kind == Kind::finish) return add_numbered();
-    set_line(json_.line());
-    if (kind == Kind::end) {
-      open_.pop_back();
-    } else if (kind == Kind::object || kind == Kind::list) {
-      begin_part();
-    } else {
-      take_value();
-    }
-  }
-  return true;
-}
-
-JsonGraphTable::Holds JsonGraphTable::held_by_way() const {
-  const std::string key = json_key(json_.name());
-  if (is_listed(kJsonNodes, key)) return Holds::nodes;
-  if (json_.kind() == Kind::object) return Holds::way;
-  if (is_listed(kJsonEdges, key)) return Holds::edges;
-  if (key == "adjacency") return Holds::rows;
-  return key == "elements" || open_.empty() ? Holds::elements : Holds::way;
-}
-
-void JsonGraphTable::begin_part() {
-  const Holds around = open_.empty() ? Holds::way : open_.back();
-  if (around == Holds::way) {
-    if (json_key(json_.name()) == "hyperedges") refuse("hyperedges", "edges between two nodes");
-    open_.push_back(held_by_way());
-    graphs_ += open_.back() == Holds::nodes ? 1 : 0;
-    return;
-  }
-  if (around == Holds::rows) {
-    if (row_ == ids_.size()) refuse("neighbours of a node that was not listed", "its nodes first");
-    if (row_ > 0 && !directed_) rows_.insert(ids_[row_ - 1]);
-    ++row_;
-    open_.push_back(Holds::row);
-    return;
-  }
-  const std::string key = json_.name();  // the node's id, in an object of nodes
-  item_.read(json_);
-  if (around == Holds::row) {
-    take_neighbour(item_.text(kJsonIds), item_.text("weight"));
-  } else if (around == Holds::nodes ||
-             (around == Holds::elements && item_.find(kJsonFroms) == nullptr)) {
-    take_node(key);
-  } else {
-    take_edge();
-  }
-}
-
-void JsonGraphTable::take_value() {
-  const Holds around = open_.empty() ? Holds::way : open_.back();
-  if (around == Holds::way) {
-    if (json_key(json_.name()) == "directed") directed_ = json_.text() != "false";
-  } else if (around == Holds::row) {
-    take_neighbour(json_.text(), {});
-  } else if (around == Holds::nodes) {
-    ids_.push_back(json_.name().empty() ? json_.text() : json_.name());
-    add_node(ids_.back());
-  } else {
-    refuse(spiraltorch::text("'", json_.text(), "' among edges"), "objects with source and target");
-  }
-}
-
-void JsonGraphTable::take_node(std::string_view key) {
-  const std::string_view label = item_.text(kJsonLabels);
-  if (key.empty()) key = item_.text(kJsonIds);
-  if (key.empty()) key = label;
-  if (key.empty()) refuse("a node without an id", "one with 'id'");
-  if (item_.text("type") == "PROPERTY") {
-    if (!label.empty()) relations_.emplace(key, label);
-    return leave_out("properties");
-  }
-  ids_.emplace_back(key);
-  add_node(key, label);
-  if (const auto parent = item_.text(kJsonParents); !parent.empty()) nest_node(key, parent);
-  add_definition(key, item_.text("meta/definition/val"));
-  if (item_.text("meta/deprecated") == "true") {
-    take_replacements(key);
-    leave_out("obsolete terms");
-    return remove_node(key);
-  }
-  for (std::size_t i = 0; i < item_.size(); ++i) {
-    if (item_[i].way == "meta/synonyms//val") add_synonym(key, item_[i].text);
-  }
-}
-
-// As in OBO, the id of an obsolete term becomes a synonym of its replacement ("term replaced by").
-void JsonGraphTable::take_replacements(std::string_view key) {
-  constexpr std::string_view kObo = "http://purl.obolibrary.org/obo/";
-  for (std::size_t i = 0; i + 1 < item_.size(); ++i) {
-    if (item_[i].way != "meta/basicpropertyvalues//pred") continue;
-    if (!item_[i].text.ends_with("0100001") || !item_[i + 1].way.ends_with("//val")) continue;
-    std::string other = item_[i + 1].text;
-    if (key.starts_with(kObo) && other.find('/') == std::string::npos) {
-      std::ranges::replace(other, ':', '_');
-      other.insert(0, kObo);
-    }
-    add_synonym(other, key);
-  }
-}
-
-// Defers an edge between two numbers until all nodes are known.
-bool JsonGraphTable::number_edge(const JsonItem::Value& from, const JsonItem::Value& to,
-                                 std::string_view relation) {
-  const auto number = [](const JsonItem::Value& value, std::int64_t& out) {
-    const char* end = value.text.data() + value.text.size();
-    const auto [stop, error] = std::from_chars(value.text.data(), end, out);
-    return value.number && error == std::errc{} && stop == end;
-  };
-  Numbered edge{0, 0, std::string(relation), std::string(item_.text("weight"))};
-  if (!number(from, edge.from) || !number(to, edge.to)) return false;
-  numbered_.push_back(std::move(edge));
-  return true;
-}
-
-void JsonGraphTable::take_edge() {
-  const JsonItem::Value *from = item_.find(kJsonFroms), *to = item_.find(kJsonTos);
-  if (from == nullptr && item_.find("sub") != nullptr) {
-    ontology_ = true;
-    from = item_.find("sub");
-    to = item_.find("obj");
-  } else if (from == nullptr && item_.size() > 1 && item_[0].way.empty()) {
-    from = &item_[0];  // ["dog", "mammal"]
-    to = &item_[1];
-  }
-  if (from == nullptr || to == nullptr) refuse("an edge without two ends", "source and target");
-  std::string_view relation = item_.text(kJsonRelations);
-  if (relation.empty() && from->way.starts_with("start")) relation = item_.text("type");  // Neo4j
-  const auto named = relations_.find(std::string(relation));
-  if (named != relations_.end()) relation = named->second;
-  if (number_edge(*from, *to, relation)) return;
-  const std::string_view directed = item_.text("directed");
-  draw_edge(from->text, to->text, directed.empty() ? directed_ : directed != "false", relation,
-            item_.text("weight"));
-}
-
-// An undirected edge occurs in the rows of both its ends.
-void JsonGraphTable::take_neighbour(std::string_view id, std::string_view weight) {
-  if (id.empty()) refuse("a neighbour without an id", "one with 'id'");
-  if (!rows_.contains(std::string(id))) draw_edge(ids_[row_ - 1], id, directed_, {}, weight);
-}
-
-void JsonGraphTable::find_places() {
-  const std::unordered_set<std::string_view> ids(ids_.begin(), ids_.end());
-  const auto all = [this](auto&& known) {
-    return std::all_of(numbered_.begin(), numbered_.end(),
-                       [&](const Numbered& e) { return known(e.from) && known(e.to); });
-  };
-  places_ =
-      !ids.empty() && !all([&](std::int64_t n) { return ids.contains(spiraltorch::text(n)); });
-  if (!*places_) return;
-  if (graphs_ > 1) refuse("several graphs whose edges name nodes by position", "one graph");
-  if (!all([&](std::int64_t n) { return n >= 0 && std::cmp_less(n, ids_.size()); })) {
-    refuse("edges between numbers that are no ids of nodes",
-           "ids, or positions in the list of nodes");
-  }
-}
-
-bool JsonGraphTable::add_numbered() {
-  if (!places_) find_places();
-  const auto name = [this](std::int64_t n) {
-    return *places_ ? ids_[static_cast<std::size_t>(n)] : spiraltorch::text(n);
-  };
-  for (std::size_t i = 0; i < kBatchRecords && next_ < numbered_.size(); ++i, ++next_) {
-    const Numbered& edge = numbered_[next_];
-    draw_edge(name(edge.from), name(edge.to), directed_, edge.relation, edge.weight);
-  }
-  return next_ < numbered_.size();
-}
 
 const Json* json_list(const Json& object, std::string_view keys) {
   if (!object.is_object()) return nullptr;
@@ -413,7 +399,7 @@ std::unique_ptr<Table> open_json_graph(Opening o) {
   const Json beginning = json_beginning(bytes->ahead(kHead).substr(0, kHead));
   o.bytes = std::move(bytes);
   if (!holds_json_graph(beginning) && json_name_keys(beginning) == JsonNameKeys::graph) {
-    return open_json_neighbours(std::move(o));
+    return std::make_unique<JsonNeighbours>(std::move(o));
   }
   return std::make_unique<JsonGraphTable>(std::move(o));
 }

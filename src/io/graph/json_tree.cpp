@@ -49,15 +49,156 @@ class JsonTreeTable final : public NestedTable {
     std::size_t place = 0;  // length of the prefix of place_ that leads here
   };
 
-  void read_nodes() override;
-  [[nodiscard]] bool is_beside_root(std::size_t outside) const;
-  void begin_part();
-  void begin_in_nodes(std::int32_t parent, bool object);
-  void skip_part();
-  [[nodiscard]] bool holds_children(const std::string& key);
-  void take_value();
-  void take_given_key(std::int32_t node);
-  void take_name_key();
+  void read_nodes() override {
+    while (json_.next() != Kind::finish) {
+      set_line(json_.line());
+      if (json_.kind() == Kind::end) {
+        if (open_.back().holds == Open::Holds::maybe) drop_node();
+        if (open_.back().holds == Open::Holds::node) label_parts_.erase(open_.back().node);
+        place_.resize(open_.back().place);
+        open_.pop_back();
+      } else if (dialect_.children.empty()) {
+        take_name_key();
+      } else if (json_.kind() == Kind::object || json_.kind() == Kind::list) {
+        begin_part();
+      } else {
+        take_value();
+      }
+    }
+    if (!unseen_.empty())
+      fail_file(spiraltorch::text("no node has the key '", shown(unseen_[0]), "'"));
+  }
+
+  // Whether this is a sibling of the root, as in {"roots": {"bar": {"children": []}, "other":
+  // {"children": []}}}. `outside` is the length of the path to their object.
+  [[nodiscard]] bool is_beside_root(std::size_t outside) const {
+    return outside > 0 && dialect_.place.rfind('/') == outside &&
+           dialect_.place.size() > outside + 1 &&
+           place_.compare(0, outside, dialect_.place, 0, outside) == 0;
+  }
+
+  void begin_part() {
+    using Holds = Open::Holds;
+    const bool object = json_.kind() == Kind::object;
+    const auto [holds, node, before] = open_.empty() ? Open{Holds::way, kNoNode} : open_.back();
+    const std::size_t place = place_.size();
+    const std::string key = json_key(json_.name());
+    const bool is_node = holds == Holds::node || holds == Holds::maybe;
+    if (holds == Holds::way) {
+      place_.append("/").append(json_.name());
+      Holds now = Holds::way;
+      if (object && is_beside_root(place)) now = dialect_.keyed ? Holds::node : Holds::maybe;
+      if (object && place_ == dialect_.place) now = Holds::node;
+      if (!object && key == dialect_.children) leave_out("lists of children elsewhere");
+      open_.push_back({now, now == Holds::way ? kNoNode : begin_node(kNoNode), place});
+      if (dialect_.keyed && now == Holds::node) set_id(open_.back().node, json_.name(), 0);
+    } else if (holds == Holds::nodes) {
+      begin_in_nodes(node, object);
+    } else if (is_node && holds_children(key)) {
+      open_.back().holds = Holds::node;
+      open_.push_back({Holds::nodes, node, place});
+    } else if (is_node && object && key == kNamesWithin) {
+      open_.push_back({Holds::names, node, place});
+    } else {
+      skip_part();
+    }
+  }
+
+  void begin_in_nodes(std::int32_t parent, bool object) {
+    const std::size_t place = place_.size();
+    if (object) {
+      open_.push_back({Open::Holds::node, begin_node(parent), place});
+      set_id(open_.back().node, json_.name(), 2 * kFurther);
+    } else if (json_.name() == kAttachedJson) {
+      open_.push_back({Open::Holds::nodes, parent, place});
+    } else if (json_.name().empty()) {
+      refuse("a list in a list of nodes", "objects");
+    } else {
+      skip_part();
+    }
+  }
+
+  // Skips a value under another key, which is an attribute of the node even if it looks like a
+  // child.
+  void skip_part() {
+    const std::size_t outside = json_.depth() - 1;
+    if (json_.kind() == Kind::list && json_.next() == Kind::object) {
+      leave_out("lists of objects that are no children");
+    }
+    while (json_.depth() > outside) (void)json_.next();
+  }
+
+  [[nodiscard]] bool holds_children(const std::string& key) {
+    if (given_.children.empty()) return key == dialect_.children || key == "children";
+    std::erase(unseen_, key);
+    return std::ranges::count(given_.children, key) > 0;
+  }
+
+  void take_value() {
+    if (open_.empty() || (json_.kind() != Kind::text && json_.kind() != Kind::number)) return;
+    const auto [holds, node, place] = open_.back();
+    if (holds == Open::Holds::nodes) {
+      if (json_.name().empty()) return refer(node, json_.text());
+      refuse(spiraltorch::text("a text as '", shown(json_.name()), "' among children"), "objects");
+    }
+    if (holds == Open::Holds::way) return;
+    take_given_key(node);
+    const std::string key = json_key(json_.name());
+    const std::size_t further = holds == Open::Holds::names ? kFurther : 0;
+    const auto offer_id = [&, node = node](std::size_t rank) {
+      if (given_.id.empty()) set_id(node, json_.text(), rank);
+    };
+    const auto offer_name = [&, node = node](std::size_t rank) {
+      if (given_.label.empty()) set_name(node, json_.text(), rank);
+    };
+    if (const std::size_t rank = find_word(kIdKeys, key); rank != std::string::npos) {
+      offer_id(rank + further);
+    } else if (const auto other = find_word(kNameKeys, key); other != std::string::npos) {
+      offer_name(other + further);
+    }
+    if (key.empty()) return;
+    if (key == dialect_.id) offer_id(kFurther);
+    if (key == dialect_.name) offer_name(find_word(kNameKeys, "description"));
+    // With a key of children for each level, the names may have one too: "ward_name".
+    if (given_.children.size() > 1 && key.ends_with("name")) offer_name(2 * kFurther);
+  }
+
+  void take_given_key(std::int32_t node) {
+    const auto part = std::ranges::find(given_.label, json_.name());
+    const bool is_id = !given_.id.empty() && json_.name() == given_.id;
+    if (is_id) set_id(node, json_.text(), 0);
+    if (is_id || part != given_.label.end()) std::erase(unseen_, json_.name());
+    if (part == given_.label.end()) return;
+    std::vector<std::string>& parts = label_parts_[node];
+    parts.resize(given_.label.size());
+    parts[static_cast<std::size_t>(part - given_.label.begin())] = json_.text();
+    std::vector<std::string> known = parts;
+    const std::size_t missing = std::erase(known, "");
+    set_name(node, join(known, " "), missing);  // the name with the most parts wins
+  }
+
+  void take_name_key() {
+    const Kind kind = json_.kind();
+    const bool holds = kind == Kind::object || kind == Kind::list;
+    std::int32_t node = open_.empty() ? kNoNode : open_.back().node;
+    const bool is_wrapper = dialect_.wrapped && open_.size() % 3 == 2;  // list, object, wrapper
+    if (is_wrapper && json_.name() != "children") {
+      if (holds) json_.skip();
+      return;
+    }
+    if (!json_.name().empty() && !is_wrapper) {
+      node = begin_node(node);
+      set_name(node, json_.name(), 0);
+      if (kind == Kind::text) {
+        refuse(spiraltorch::text("a text as the value of '", shown(json_.name()), "'"),
+               "an object or a list of what is below it, or null");
+      }
+    } else if (!holds) {
+      const bool is_missing = kind == Kind::other && is_listed("null NaN", json_.text());
+      set_name(begin_node(node), is_missing ? "" : json_.text(), 0);
+    }
+    if (holds) open_.push_back({Open::Holds::names, node, 0});
+  }
 
   JsonTokenizer json_;
   JsonTreeDialect dialect_;
@@ -67,156 +208,6 @@ class JsonTreeTable final : public NestedTable {
   std::vector<Open> open_;
   std::string place_;
 };
-
-void JsonTreeTable::read_nodes() {
-  while (json_.next() != Kind::finish) {
-    set_line(json_.line());
-    if (json_.kind() == Kind::end) {
-      if (open_.back().holds == Open::Holds::maybe) drop_node();
-      if (open_.back().holds == Open::Holds::node) label_parts_.erase(open_.back().node);
-      place_.resize(open_.back().place);
-      open_.pop_back();
-    } else if (dialect_.children.empty()) {
-      take_name_key();
-    } else if (json_.kind() == Kind::object || json_.kind() == Kind::list) {
-      begin_part();
-    } else {
-      take_value();
-    }
-  }
-  if (!unseen_.empty())
-    fail_file(spiraltorch::text("no node has the key '", shown(unseen_[0]), "'"));
-}
-
-bool JsonTreeTable::holds_children(const std::string& key) {
-  if (given_.children.empty()) return key == dialect_.children || key == "children";
-  std::erase(unseen_, key);
-  return std::ranges::count(given_.children, key) > 0;
-}
-
-// Whether this is a sibling of the root, as in {"roots": {"bar": {"children": []}, "other":
-// {"children": []}}}. `outside` is the length of the path to their object.
-bool JsonTreeTable::is_beside_root(std::size_t outside) const {
-  return outside > 0 && dialect_.place.rfind('/') == outside &&
-         dialect_.place.size() > outside + 1 &&
-         place_.compare(0, outside, dialect_.place, 0, outside) == 0;
-}
-
-void JsonTreeTable::begin_part() {
-  using Holds = Open::Holds;
-  const bool object = json_.kind() == Kind::object;
-  const auto [holds, node, before] = open_.empty() ? Open{Holds::way, kNoNode} : open_.back();
-  const std::size_t place = place_.size();
-  const std::string key = json_key(json_.name());
-  const bool is_node = holds == Holds::node || holds == Holds::maybe;
-  if (holds == Holds::way) {
-    place_.append("/").append(json_.name());
-    Holds now = Holds::way;
-    if (object && is_beside_root(place)) now = dialect_.keyed ? Holds::node : Holds::maybe;
-    if (object && place_ == dialect_.place) now = Holds::node;
-    if (!object && key == dialect_.children) leave_out("lists of children elsewhere");
-    open_.push_back({now, now == Holds::way ? kNoNode : begin_node(kNoNode), place});
-    if (dialect_.keyed && now == Holds::node) set_id(open_.back().node, json_.name(), 0);
-  } else if (holds == Holds::nodes) {
-    begin_in_nodes(node, object);
-  } else if (is_node && holds_children(key)) {
-    open_.back().holds = Holds::node;
-    open_.push_back({Holds::nodes, node, place});
-  } else if (is_node && object && key == kNamesWithin) {
-    open_.push_back({Holds::names, node, place});
-  } else {
-    skip_part();
-  }
-}
-
-void JsonTreeTable::begin_in_nodes(std::int32_t parent, bool object) {
-  const std::size_t place = place_.size();
-  if (object) {
-    open_.push_back({Open::Holds::node, begin_node(parent), place});
-    set_id(open_.back().node, json_.name(), 2 * kFurther);
-  } else if (json_.name() == kAttachedJson) {
-    open_.push_back({Open::Holds::nodes, parent, place});
-  } else if (json_.name().empty()) {
-    refuse("a list in a list of nodes", "objects");
-  } else {
-    skip_part();
-  }
-}
-
-// Skips a value under another key, which is an attribute of the node even if it looks like a child.
-void JsonTreeTable::skip_part() {
-  const std::size_t outside = json_.depth() - 1;
-  if (json_.kind() == Kind::list && json_.next() == Kind::object) {
-    leave_out("lists of objects that are no children");
-  }
-  while (json_.depth() > outside) (void)json_.next();
-}
-
-void JsonTreeTable::take_value() {
-  if (open_.empty() || (json_.kind() != Kind::text && json_.kind() != Kind::number)) return;
-  const auto [holds, node, place] = open_.back();
-  if (holds == Open::Holds::nodes) {
-    if (json_.name().empty()) return refer(node, json_.text());
-    refuse(spiraltorch::text("a text as '", shown(json_.name()), "' among children"), "objects");
-  }
-  if (holds == Open::Holds::way) return;
-  take_given_key(node);
-  const std::string key = json_key(json_.name());
-  const std::size_t further = holds == Open::Holds::names ? kFurther : 0;
-  const auto offer_id = [&, node = node](std::size_t rank) {
-    if (given_.id.empty()) set_id(node, json_.text(), rank);
-  };
-  const auto offer_name = [&, node = node](std::size_t rank) {
-    if (given_.label.empty()) set_name(node, json_.text(), rank);
-  };
-  if (const std::size_t rank = find_word(kIdKeys, key); rank != std::string::npos) {
-    offer_id(rank + further);
-  } else if (const auto other = find_word(kNameKeys, key); other != std::string::npos) {
-    offer_name(other + further);
-  }
-  if (key.empty()) return;
-  if (key == dialect_.id) offer_id(kFurther);
-  if (key == dialect_.name) offer_name(find_word(kNameKeys, "description"));
-  // With a key of children for each level, the names may have one too: "ward_name".
-  if (given_.children.size() > 1 && key.ends_with("name")) offer_name(2 * kFurther);
-}
-
-void JsonTreeTable::take_given_key(std::int32_t node) {
-  const auto part = std::ranges::find(given_.label, json_.name());
-  const bool is_id = !given_.id.empty() && json_.name() == given_.id;
-  if (is_id) set_id(node, json_.text(), 0);
-  if (is_id || part != given_.label.end()) std::erase(unseen_, json_.name());
-  if (part == given_.label.end()) return;
-  std::vector<std::string>& parts = label_parts_[node];
-  parts.resize(given_.label.size());
-  parts[static_cast<std::size_t>(part - given_.label.begin())] = json_.text();
-  std::vector<std::string> known = parts;
-  const std::size_t missing = std::erase(known, "");
-  set_name(node, join(known, " "), missing);  // the name with the most parts wins
-}
-
-void JsonTreeTable::take_name_key() {
-  const Kind kind = json_.kind();
-  const bool holds = kind == Kind::object || kind == Kind::list;
-  std::int32_t node = open_.empty() ? kNoNode : open_.back().node;
-  const bool is_wrapper = dialect_.wrapped && open_.size() % 3 == 2;  // list, object, wrapper
-  if (is_wrapper && json_.name() != "children") {
-    if (holds) json_.skip();
-    return;
-  }
-  if (!json_.name().empty() && !is_wrapper) {
-    node = begin_node(node);
-    set_name(node, json_.name(), 0);
-    if (kind == Kind::text) {
-      refuse(spiraltorch::text("a text as the value of '", shown(json_.name()), "'"),
-             "an object or a list of what is below it, or null");
-    }
-  } else if (!holds) {
-    const bool is_missing = kind == Kind::other && is_listed("null NaN", json_.text());
-    set_name(begin_node(node), is_missing ? "" : json_.text(), 0);
-  }
-  if (holds) open_.push_back({Open::Holds::names, node, 0});
-}
 
 }  // namespace
 

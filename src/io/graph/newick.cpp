@@ -24,69 +24,63 @@ class NexusCommands {
  public:
   /// Advances to the next tree. Returns `open`, or `finished` if there is none, or `wrong` for a
   /// syntax error.
-  Newick next_tree(NewickTokens& tokens);
+  Newick next_tree(NewickTokens& tokens) {
+    for (;;) {
+      Newick piece = tokens.next_word();
+      if (piece == Newick::finished || piece == Newick::wrong) return piece;
+      if (piece != Newick::label) continue;
+      const std::string command = small_letters(tokens.text());
+      if (command == "tree" || command == "utree") {
+        while (piece == Newick::label && tokens.text() != "=") piece = tokens.next_word();
+        if (piece == Newick::wrong) return piece;
+        if (piece == Newick::label) return Newick::open;
+      } else if (command == "taxlabels") {
+        piece = read_taxa(tokens);
+      } else if (command == "translate") {
+        piece = read_translation(tokens);
+      } else {
+        tokens.skip_command();
+      }
+      if (piece == Newick::wrong) return piece;
+    }
+  }
+
   /// The name that a leaf's number or label is translated to.
-  [[nodiscard]] const std::string& name_of(const std::string& leaf) const;
+  [[nodiscard]] const std::string& name_of(const std::string& leaf) const {
+    const auto found = names_.find(leaf);
+    return found == names_.end() ? leaf : found->second;
+  }
 
  private:
-  Newick read_taxa(NewickTokens& tokens);
-  Newick read_translation(NewickTokens& tokens);
+  // Trees may refer to taxa by number. A numeric label takes precedence over these numbers.
+  Newick read_taxa(NewickTokens& tokens) {
+    std::vector<std::string> labels;
+    Newick piece = tokens.next_word();
+    for (; piece == Newick::label; piece = tokens.next_word()) labels.push_back(tokens.text());
+    for (std::size_t i = 0; i < labels.size(); ++i) names_[text(i + 1)] = labels[i];
+    for (const std::string& label : labels) names_[label] = label;
+    return piece;
+  }
+
+  // "1 dog, 2 cat;"
+  Newick read_translation(NewickTokens& tokens) {
+    for (;;) {
+      std::string written, name;
+      Newick piece = tokens.next_word();
+      if (piece == Newick::label) {
+        written = tokens.text();
+        piece = tokens.next_word();
+      }
+      for (; piece == Newick::label; piece = tokens.next_word()) {
+        name.append(name.empty() ? "" : " ").append(tokens.text());
+      }
+      if (!name.empty()) names_[written] = std::move(name);
+      if (piece != Newick::comma) return piece;
+    }
+  }
 
   std::unordered_map<std::string, std::string> names_;
 };
-
-const std::string& NexusCommands::name_of(const std::string& leaf) const {
-  const auto found = names_.find(leaf);
-  return found == names_.end() ? leaf : found->second;
-}
-
-Newick NexusCommands::next_tree(NewickTokens& tokens) {
-  for (;;) {
-    Newick piece = tokens.next_word();
-    if (piece == Newick::finished || piece == Newick::wrong) return piece;
-    if (piece != Newick::label) continue;
-    const std::string command = small_letters(tokens.text());
-    if (command == "tree" || command == "utree") {
-      while (piece == Newick::label && tokens.text() != "=") piece = tokens.next_word();
-      if (piece == Newick::wrong) return piece;
-      if (piece == Newick::label) return Newick::open;
-    } else if (command == "taxlabels") {
-      piece = read_taxa(tokens);
-    } else if (command == "translate") {
-      piece = read_translation(tokens);
-    } else {
-      tokens.skip_command();
-    }
-    if (piece == Newick::wrong) return piece;
-  }
-}
-
-// Trees may refer to taxa by number. A numeric label takes precedence over these numbers.
-Newick NexusCommands::read_taxa(NewickTokens& tokens) {
-  std::vector<std::string> labels;
-  Newick piece = tokens.next_word();
-  for (; piece == Newick::label; piece = tokens.next_word()) labels.push_back(tokens.text());
-  for (std::size_t i = 0; i < labels.size(); ++i) names_[text(i + 1)] = labels[i];
-  for (const std::string& label : labels) names_[label] = label;
-  return piece;
-}
-
-// "1 dog, 2 cat;"
-Newick NexusCommands::read_translation(NewickTokens& tokens) {
-  for (;;) {
-    std::string written, name;
-    Newick piece = tokens.next_word();
-    if (piece == Newick::label) {
-      written = tokens.text();
-      piece = tokens.next_word();
-    }
-    for (; piece == Newick::label; piece = tokens.next_word()) {
-      name.append(name.empty() ? "" : " ").append(tokens.text());
-    }
-    if (!name.empty()) names_[written] = std::move(name);
-    if (piece != Newick::comma) return piece;
-  }
-}
 
 constexpr std::string_view kNexus = "#nexus";
 
@@ -148,16 +142,144 @@ class NewickTable final : public GraphTable {
     std::string label;
   };
 
-  bool read() override;
-  bool find_tree();
+  bool read() override {
+    if (path_.empty() && !find_tree()) return false;
+    const Newick piece = tokens_.next();
+    check(piece);
+    if (!path_.empty()) take_facts();
+    switch (piece) {
+      case Newick::open:
+        if (path_.empty()) begin_node();
+        begin_node();
+        break;
+      case Newick::comma:
+        finish_node();
+        begin_node();
+        break;
+      case Newick::close:
+        finish_node();
+        break;
+      case Newick::label:
+        if (path_.empty()) begin_node();
+        path_.back().label = tokens_.text();
+        break;
+      case Newick::length:
+        if (lengths_ && !path_.empty()) path_.back().length = weight_of(tokens_.text());
+        break;
+      default:
+        if (!path_.empty()) finish_tree();
+    }
+    return piece != Newick::finished;
+  }
+
+  // False at the end of the text.
+  bool find_tree() {
+    const Newick piece = nexus_ ? commands_.next_tree(tokens_) : Newick::open;
+    check(piece);
+    if (piece == Newick::finished && trees_ == 0) refuse("NEXUS without trees", "a block of trees");
+    return piece == Newick::open;
+  }
+
   void begin_node() { path_.push_back({.key = spiraltorch::text(++count_)}); }
-  void take_facts();
-  void finish_node();
-  void name_leaf(Node& leaf);
-  void name_inner(Node& node);
-  void finish_tree();
-  void refuse_alternatives(const std::string& root);
-  void check(Newick piece);
+
+  void take_facts() {
+    NewickFacts& facts = path_.back().facts;
+    if (!tokens_.facts().label.empty()) facts.label = tokens_.facts().label;
+    if (!tokens_.facts().weight.empty()) facts.weight = tokens_.facts().weight;
+  }
+
+  void finish_node() {
+    Node node = std::move(path_.back());
+    path_.pop_back();
+    if (!node.first.empty()) {
+      name_inner(node);
+    } else if (node.label.empty()) {
+      leave_out("leaves without a name");
+      return;
+    } else {
+      name_leaf(node);
+    }
+    if (path_.empty()) {
+      add_node(node.key, node.label);
+    } else {
+      Node& parent = path_.back();
+      add_edge(node.key, parent.key, {}, node.length.empty() ? node.facts.weight : node.length);
+      add_label(node.key, node.label);
+      if (parent.first.empty()) parent.first = node.first;
+      parent.last = std::move(node.first);
+    }
+    if (!node.facts.label.empty()) add_label(node.key, node.facts.label);
+  }
+
+  void name_leaf(Node& leaf) {
+    leaf.label = commands_.name_of(leaf.label);
+    leaf.first = shown(leaf.label);
+    numbers_are_names_ = numbers_are_names_ && is_whole_number(leaf.label);
+    const std::size_t hash = std::hash<std::string>{}(leaf.label);
+    if (trees_ == 0) {
+      first_leaves_.push_back(hash);
+      return;
+    }
+    ++leaves_;
+    if (std::binary_search(first_leaves_.begin(), first_leaves_.end(), hash)) ++shared_leaves_;
+  }
+
+  void name_inner(Node& node) {
+    if (is_hybrid(node.label)) {
+      refuse(spiraltorch::text("'", shown(node.label), "', a node below two others"),
+             "a tree: write a network as a table of children and parents");
+    }
+    const bool numbered = is_support(node.label);
+    if (!node.label.empty() && !numbered) return;
+    std::string name = "mrca(" + node.first;
+    if (node.last != node.first) name.append(",").append(node.last);
+    name += ')';
+    if (numbered) {
+      numbered_.push_back({node.key, std::move(node.label), std::move(name), node.facts.label});
+      node.label.clear();
+      node.facts.label.clear();
+    } else {
+      node.label = std::move(name);
+    }
+  }
+
+  // Numeric labels of inner nodes are names if the leaves are numbers too and all are distinct.
+  void finish_tree() {
+    const std::string root = is_support(path_.back().label) ? "" : path_.back().label;
+    finish_node();
+    std::ranges::sort(numbered_, {}, &Numbered::number);
+    const bool names =
+        numbers_are_names_ && std::ranges::all_of(numbered_, is_whole_number, &Numbered::number) &&
+        std::ranges::adjacent_find(numbered_, {}, &Numbered::number) == numbered_.end();
+    for (const Numbered& node : numbered_) {
+      add_label(node.key, names ? node.number : node.name);
+      if (!node.label.empty()) add_label(node.key, node.label);
+      if (!names) leave_out("support values");
+    }
+    numbered_.clear();
+    numbers_are_names_ = true;
+    refuse_alternatives(root);
+  }
+
+  // Rejects alternative trees of the same leaves, such as posterior samples, whose roots have no
+  // distinct names.
+  void refuse_alternatives(const std::string& root) {
+    constexpr std::size_t kFew = 2;  // so few leaves admit only one tree
+    if (trees_++ == 0) {
+      first_root_ = root;
+      std::sort(first_leaves_.begin(), first_leaves_.end());
+    } else if (leaves_ > kFew && 2 * shared_leaves_ > leaves_ && root == first_root_) {
+      refuse("a second tree of the same leaves, as samples and alternatives of one tree are",
+             "one tree, such as their consensus, or trees of different leaves");
+    }
+    leaves_ = shared_leaves_ = 0;
+  }
+
+  void check(Newick piece) {
+    skipped_.comments = tokens_.comments();
+    set_line(tokens_.line());
+    if (piece == Newick::wrong) refuse(tokens_.got(), tokens_.expected());
+  }
 
   bool lengths_;
   NewickTokens tokens_;
@@ -173,147 +295,6 @@ class NewickTable final : public GraphTable {
   std::size_t leaves_ = 0;                 // number of leaves in a later tree
   std::size_t shared_leaves_ = 0;          // how many of them the first tree has too
 };
-
-void NewickTable::check(Newick piece) {
-  skipped_.comments = tokens_.comments();
-  set_line(tokens_.line());
-  if (piece == Newick::wrong) refuse(tokens_.got(), tokens_.expected());
-}
-
-// False at the end of the text.
-bool NewickTable::find_tree() {
-  const Newick piece = nexus_ ? commands_.next_tree(tokens_) : Newick::open;
-  check(piece);
-  if (piece == Newick::finished && trees_ == 0) refuse("NEXUS without trees", "a block of trees");
-  return piece == Newick::open;
-}
-
-bool NewickTable::read() {
-  if (path_.empty() && !find_tree()) return false;
-  const Newick piece = tokens_.next();
-  check(piece);
-  if (!path_.empty()) take_facts();
-  switch (piece) {
-    case Newick::open:
-      if (path_.empty()) begin_node();
-      begin_node();
-      break;
-    case Newick::comma:
-      finish_node();
-      begin_node();
-      break;
-    case Newick::close:
-      finish_node();
-      break;
-    case Newick::label:
-      if (path_.empty()) begin_node();
-      path_.back().label = tokens_.text();
-      break;
-    case Newick::length:
-      if (lengths_ && !path_.empty()) path_.back().length = weight_of(tokens_.text());
-      break;
-    default:
-      if (!path_.empty()) finish_tree();
-  }
-  return piece != Newick::finished;
-}
-
-void NewickTable::take_facts() {
-  NewickFacts& facts = path_.back().facts;
-  if (!tokens_.facts().label.empty()) facts.label = tokens_.facts().label;
-  if (!tokens_.facts().weight.empty()) facts.weight = tokens_.facts().weight;
-}
-
-void NewickTable::name_leaf(Node& leaf) {
-  leaf.label = commands_.name_of(leaf.label);
-  leaf.first = shown(leaf.label);
-  numbers_are_names_ = numbers_are_names_ && is_whole_number(leaf.label);
-  const std::size_t hash = std::hash<std::string>{}(leaf.label);
-  if (trees_ == 0) {
-    first_leaves_.push_back(hash);
-    return;
-  }
-  ++leaves_;
-  if (std::binary_search(first_leaves_.begin(), first_leaves_.end(), hash)) ++shared_leaves_;
-}
-
-void NewickTable::name_inner(Node& node) {
-  if (is_hybrid(node.label)) {
-    refuse(spiraltorch::text("'", shown(node.label), "', a node below two others"),
-           "a tree: write a network as a table of children and parents");
-  }
-  const bool numbered = is_support(node.label);
-  if (!node.label.empty() && !numbered) return;
-  std::string name = "mrca(" + node.first;
-  if (node.last != node.first) name.append(",").append(node.last);
-  name += ')';
-  if (numbered) {
-    numbered_.push_back({node.key, std::move(node.label), std::move(name), node.facts.label});
-    node.label.clear();
-    node.facts.label.clear();
-  } else {
-    node.label = std::move(name);
-  }
-}
-
-void NewickTable::finish_node() {
-  Node node = std::move(path_.back());
-  path_.pop_back();
-  if (!node.first.empty()) {
-    name_inner(node);
-  } else if (node.label.empty()) {
-    leave_out("leaves without a name");
-    return;
-  } else {
-    name_leaf(node);
-  }
-  if (path_.empty()) {
-    add_node(node.key, node.label);
-  } else {
-    Node& parent = path_.back();
-    add_edge(node.key, parent.key, {}, node.length.empty() ? node.facts.weight : node.length);
-    add_label(node.key, node.label);
-    if (parent.first.empty()) parent.first = node.first;
-    parent.last = std::move(node.first);
-  }
-  if (!node.facts.label.empty()) add_label(node.key, node.facts.label);
-}
-
-// Numeric labels of inner nodes are names if the leaves are numbers too and all are distinct.
-void NewickTable::finish_tree() {
-  const std::string root = is_support(path_.back().label) ? "" : path_.back().label;
-  finish_node();
-  const auto by_number = [](const Numbered& a, const Numbered& b) { return a.number < b.number; };
-  const auto same = [](const Numbered& a, const Numbered& b) { return a.number == b.number; };
-  std::sort(numbered_.begin(), numbered_.end(), by_number);
-  const bool names =
-      numbers_are_names_ &&
-      std::all_of(numbered_.begin(), numbered_.end(),
-                  [](const Numbered& node) { return is_whole_number(node.number); }) &&
-      std::adjacent_find(numbered_.begin(), numbered_.end(), same) == numbered_.end();
-  for (const Numbered& node : numbered_) {
-    add_label(node.key, names ? node.number : node.name);
-    if (!node.label.empty()) add_label(node.key, node.label);
-    if (!names) leave_out("support values");
-  }
-  numbered_.clear();
-  numbers_are_names_ = true;
-  refuse_alternatives(root);
-}
-
-// Rejects alternative trees of the same leaves, such as posterior samples, whose roots have no
-// distinct names.
-void NewickTable::refuse_alternatives(const std::string& root) {
-  constexpr std::size_t kFew = 2;  // so few leaves admit only one tree
-  if (trees_++ == 0) {
-    first_root_ = root;
-    std::sort(first_leaves_.begin(), first_leaves_.end());
-  } else if (leaves_ > kFew && 2 * shared_leaves_ > leaves_ && root == first_root_) {
-    refuse("a second tree of the same leaves, as samples and alternatives of one tree are",
-           "one tree, such as their consensus, or trees of different leaves");
-  }
-  leaves_ = shared_leaves_ = 0;
-}
 
 }  // namespace
 

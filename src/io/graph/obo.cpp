@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/strings.hpp"
 #include "io/graph/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/lines.hpp"
@@ -14,52 +15,6 @@ namespace spiraltorch::io {
 namespace {
 
 constexpr std::string_view kOboBlanks = " \t";
-
-/// OBO: stanzas of lines "tag: value", one for each term.
-class OboTable final : public GraphTable {
- public:
-  explicit OboTable(Opening o)
-      : GraphTable(o),
-        lines_(o.op, o.path, std::move(o.bytes),
-               {.longest = o.options.longest_object, .code = o.options.code}) {}
-
- private:
-  enum class Stanza : std::uint8_t { header, term, relation, other };
-  struct Edge {
-    std::string child;
-    std::string parent;
-    std::string relation;
-    std::int64_t line;
-  };
-
-  bool read() override;
-  [[nodiscard]] std::string_view line();
-  void begin(std::string_view name);
-  void take(std::string_view tag, std::string_view value);
-  void take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges);
-  void take_relation(std::string_view value, std::vector<Edge>& edges);
-  void take_synonym(std::string_view value, bool is_related);
-  void finish();
-  void emit_term();
-  void tell(const Edge& edge);
-  bool emit_numbered();
-
-  LineReader lines_;
-  std::string joined_;
-  Stanza stanza_ = Stanza::header;
-  std::int64_t begun_ = 0;
-  std::string id_;
-  std::string name_;
-  bool obsolete_ = false;
-  std::string explanation_;
-  std::vector<std::string> synonyms_, related_;
-  std::vector<std::string> replacements_;
-  std::vector<Edge> edges_;
-  std::vector<Edge> definition_;
-  // edges by relation ids such as "RO:0002202", whose names may come later
-  std::vector<Edge> numbered_;
-  std::unordered_map<std::string, std::string> relation_names_;
-};
 
 // Removes and returns the first word, an id. A modifier in braces or a comment may follow without a
 // space.
@@ -122,180 +77,212 @@ bool is_obo_number(std::string_view id) {
   return digits > 0 && digits < id.size() && (id[digits - 1] == ':' || id[digits - 1] == '_');
 }
 
-// The current line, trimmed, and joined with the next if it ends with a backslash.
-std::string_view OboTable::line() {
-  const auto goes_on = [](std::string_view text) {
-    const std::size_t last = text.find_last_not_of('\\');
-    return (text.size() - (last == std::string_view::npos ? 0 : last + 1)) % 2 == 1;
-  };
-  std::string_view line = lines_.line();
-  if (goes_on(line)) {
-    while (goes_on(lines_.line()) && lines_.join()) {
-    }
-    joined_.clear();
-    std::string_view rest = lines_.line();
-    for (std::size_t end = rest.find('\n'); end != std::string_view::npos; end = rest.find('\n')) {
-      joined_.append(rest.substr(0, end - 1));
-      rest.remove_prefix(end + 1);
-    }
-    line = joined_.append(rest);
-  }
-  line.remove_prefix(std::min(line.find_first_not_of(kOboBlanks), line.size()));
-  return line.substr(0, line.find_last_not_of(kOboBlanks) + 1);
-}
+/// OBO: stanzas of lines "tag: value", one for each term.
+class OboTable final : public GraphTable {
+ public:
+  explicit OboTable(Opening o)
+      : GraphTable(o),
+        lines_(o.op, o.path, std::move(o.bytes),
+               {.longest = o.options.longest_object, .code = o.options.code}) {}
 
-bool OboTable::read() {
-  if (!lines_.next()) {
-    finish();
-    stanza_ = Stanza::header;
-    return emit_numbered();
-  }
-  const std::string_view line = this->line();
-  set_line(lines_.number());
-  if (line.empty() || line[0] == '!') return true;
-  if (line[0] == '[' && line.find(']') != std::string_view::npos) {
-    finish();
-    begin(line.substr(1, line.find(']') - 1));
+ private:
+  enum class Stanza : std::uint8_t { header, term, relation, other };
+  struct Edge {
+    std::string child;
+    std::string parent;
+    std::string relation;
+    std::int64_t line;
+  };
+
+  bool read() override {
+    if (!lines_.next()) {
+      finish();
+      stanza_ = Stanza::header;
+      return emit_numbered();
+    }
+    const std::string_view line = this->line();
+    set_line(lines_.number());
+    if (line.empty() || line[0] == '!') return true;
+    if (line[0] == '[' && line.find(']') != std::string_view::npos) {
+      finish();
+      begin(line.substr(1, line.find(']') - 1));
+      return true;
+    }
+    if (stanza_ == Stanza::header || stanza_ == Stanza::other) return true;
+    const std::size_t colon = line.find(':');
+    if (colon == std::string_view::npos) {
+      refuse("a line without a colon", "'tag: value'");
+    }
+    take(line.substr(0, colon), strip(line.substr(colon + 1), kOboBlanks));
     return true;
   }
-  if (stanza_ == Stanza::header || stanza_ == Stanza::other) return true;
-  const std::size_t colon = line.find(':');
-  if (colon == std::string_view::npos) {
-    refuse("a line without a colon", "'tag: value'");
+
+  // The current line, trimmed, and joined with the next if it ends with a backslash.
+  [[nodiscard]] std::string_view line() {
+    const auto goes_on = [](std::string_view text) {
+      const std::size_t last = text.find_last_not_of('\\');
+      return (text.size() - (last == std::string_view::npos ? 0 : last + 1)) % 2 == 1;
+    };
+    std::string_view line = lines_.line();
+    if (goes_on(line)) {
+      while (goes_on(lines_.line()) && lines_.join()) {
+      }
+      joined_.clear();
+      std::string_view rest = lines_.line();
+      for (std::size_t end = rest.find('\n'); end != std::string_view::npos;
+           end = rest.find('\n')) {
+        joined_.append(rest.substr(0, end - 1));
+        rest.remove_prefix(end + 1);
+      }
+      line = joined_.append(rest);
+    }
+    return strip(line, kOboBlanks);
   }
-  std::string_view value = line.substr(colon + 1);
-  value.remove_prefix(std::min(value.find_first_not_of(kOboBlanks), value.size()));
-  take(line.substr(0, colon), value);
-  return true;
-}
 
-void OboTable::begin(std::string_view name) {
-  begun_ = lines_.number();
-  id_.clear();
-  name_.clear();
-  explanation_.clear();
-  obsolete_ = false;
-  synonyms_.clear();
-  related_.clear();
-  replacements_.clear();
-  edges_.clear();
-  definition_.clear();
-  stanza_ = name == "Term" || name == "Instance" ? Stanza::term
-            : name == "Typedef"                  ? Stanza::relation
-                                                 : Stanza::other;
-}
-
-void OboTable::take(std::string_view tag, std::string_view value) {
-  if (tag == "id") {
-    id_ = take_obo_word(value);
-  } else if (tag == "name") {
-    name_ = obo_text(obo_value(value), false);
-  } else if (tag == "is_a" || tag == "instance_of") {
-    take_edge(std::string(tag), value, edges_);
-  } else if (tag == "relationship") {
-    take_relation(value, edges_);
-  } else if (tag == "intersection_of") {
-    take_relation(value, definition_);
-  } else if (tag == "is_obsolete") {
-    obsolete_ = take_obo_word(value) == "true";
-  } else if (tag == "replaced_by") {
-    replacements_.push_back(take_obo_word(value));
-  } else if (tag == "def" && value.starts_with('"')) {
-    explanation_ = obo_text(value.substr(1), true);
-  } else if (tag == "alt_id") {
-    synonyms_.push_back(take_obo_word(value));
-  } else if (tag == "synonym" || tag == "exact_synonym" || tag == "related_synonym") {
-    take_synonym(value, tag == "related_synonym");
+  void begin(std::string_view name) {
+    begun_ = lines_.number();
+    id_.clear();
+    name_.clear();
+    explanation_.clear();
+    obsolete_ = false;
+    synonyms_.clear();
+    related_.clear();
+    replacements_.clear();
+    edges_.clear();
+    definition_.clear();
+    stanza_ = name == "Term" || name == "Instance" ? Stanza::term
+              : name == "Typedef"                  ? Stanza::relation
+                                                   : Stanza::other;
   }
-}
 
-void OboTable::take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges) {
-  std::string parent = take_obo_word(value);
-  if (is_conditional(value)) return leave_out("conditional edges");
-  edges.push_back({{}, std::move(parent), std::move(relation), lines_.number()});
-}
-
-// Reads "part_of X:1 ! leg" or, in a logical definition, "X:1 ! leg".
-void OboTable::take_relation(std::string_view value, std::vector<Edge>& edges) {
-  std::string relation = take_obo_word(value);
-  const bool alone = value.empty() || value[0] == '!' || value[0] == '{';
-  if (alone && &edges == &edges_) refuse("a relationship without a term", "'part_of X:1'");
-  if (alone) {
-    edges.push_back({{}, std::move(relation), "is_a", lines_.number()});
-  } else {
-    take_edge(std::move(relation), value, edges);
-  }
-}
-
-// Reads a synonym: "text" EXACT [sources]. Broad and narrow ones name other things, and are
-// skipped.
-void OboTable::take_synonym(std::string_view value, bool is_related) {
-  if (!value.starts_with('"')) return;
-  value.remove_prefix(1);
-  std::string text = obo_text(value, true);
-  std::size_t end = 0;
-  while (end < value.size() && value[end] != '"') end += value[end] == '\\' ? 2 : 1;
-  value = value.substr(std::min(end + 1, value.size()));
-  value.remove_prefix(std::min(value.find_first_not_of(kOboBlanks), value.size()));
-  const std::string scope = take_obo_word(value);
-  if (scope != "BROAD" && scope != "NARROW") {
-    (is_related || scope == "RELATED" ? related_ : synonyms_).push_back(std::move(text));
-  }
-}
-
-void OboTable::finish() {
-  if (stanza_ == Stanza::header || stanza_ == Stanza::other) return;
-  set_line(begun_);
-  if (id_.empty()) refuse("a stanza without an id", "a line 'id: …'");
-  if (stanza_ == Stanza::term) {
-    emit_term();
-  } else if (!name_.empty()) {
-    relation_names_.emplace(id_, name_);
-  }
-}
-
-// A logical definition gives parents only to a term without "is_a", since its genus may be a
-// distant ancestor.
-void OboTable::emit_term() {
-  if (obsolete_) {
-    remove_node(id_);
-    leave_out("obsolete terms");
-    for (const std::string& other : replacements_) add_synonym(other, id_);
-    return;
-  }
-  add_node(id_, name_);
-  add_definition(id_, explanation_);
-  for (const std::string& synonym : synonyms_) add_synonym(id_, synonym);
-  for (const std::string& synonym : related_) add_synonym(id_, synonym, Record::related);
-  const bool below = std::any_of(edges_.begin(), edges_.end(),
-                                 [](const Edge& edge) { return edge.relation == "is_a"; });
-  if (!below) edges_.insert(edges_.end(), definition_.begin(), definition_.end());
-  for (Edge& edge : edges_) {
-    edge.child = id_;
-    if (is_obo_number(edge.relation)) {
-      numbered_.push_back(std::move(edge));
-    } else {
-      tell(edge);
+  void take(std::string_view tag, std::string_view value) {
+    if (tag == "id") {
+      id_ = take_obo_word(value);
+    } else if (tag == "name") {
+      name_ = obo_text(obo_value(value), false);
+    } else if (tag == "is_a" || tag == "instance_of") {
+      take_edge(std::string(tag), value, edges_);
+    } else if (tag == "relationship") {
+      take_relation(value, edges_);
+    } else if (tag == "intersection_of") {
+      take_relation(value, definition_);
+    } else if (tag == "is_obsolete") {
+      obsolete_ = take_obo_word(value) == "true";
+    } else if (tag == "replaced_by") {
+      replacements_.push_back(take_obo_word(value));
+    } else if (tag == "def" && value.starts_with('"')) {
+      explanation_ = obo_text(value.substr(1), true);
+    } else if (tag == "alt_id") {
+      synonyms_.push_back(take_obo_word(value));
+    } else if (tag == "synonym" || tag == "exact_synonym" || tag == "related_synonym") {
+      take_synonym(value, tag == "related_synonym");
     }
   }
-}
 
-void OboTable::tell(const Edge& edge) {
-  set_line(edge.line);
-  add_edge(edge.child, edge.parent, edge.relation);
-}
-
-// Yields the deferred edges in batches after the last stanza. False when none is left.
-bool OboTable::emit_numbered() {
-  for (std::size_t i = 0; i < kBatchRecords && !numbered_.empty(); ++i) {
-    Edge& edge = numbered_.back();
-    const auto name = relation_names_.find(edge.relation);
-    if (name != relation_names_.end()) edge.relation = name->second;
-    tell(edge);
-    numbered_.pop_back();
+  void take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges) {
+    std::string parent = take_obo_word(value);
+    if (is_conditional(value)) return leave_out("conditional edges");
+    edges.push_back({{}, std::move(parent), std::move(relation), lines_.number()});
   }
-  return !numbered_.empty();
-}
+
+  // Reads "part_of X:1 ! leg" or, in a logical definition, "X:1 ! leg".
+  void take_relation(std::string_view value, std::vector<Edge>& edges) {
+    std::string relation = take_obo_word(value);
+    const bool alone = value.empty() || value[0] == '!' || value[0] == '{';
+    if (alone && &edges == &edges_) refuse("a relationship without a term", "'part_of X:1'");
+    if (alone) {
+      edges.push_back({{}, std::move(relation), "is_a", lines_.number()});
+    } else {
+      take_edge(std::move(relation), value, edges);
+    }
+  }
+
+  // Reads a synonym: "text" EXACT [sources]. Broad and narrow ones name other things, and are
+  // skipped.
+  void take_synonym(std::string_view value, bool is_related) {
+    if (!value.starts_with('"')) return;
+    value.remove_prefix(1);
+    std::string text = obo_text(value, true);
+    std::size_t end = 0;
+    while (end < value.size() && value[end] != '"') end += value[end] == '\\' ? 2 : 1;
+    value = value.substr(std::min(end + 1, value.size()));
+    value.remove_prefix(std::min(value.find_first_not_of(kOboBlanks), value.size()));
+    const std::string scope = take_obo_word(value);
+    if (scope != "BROAD" && scope != "NARROW") {
+      (is_related || scope == "RELATED" ? related_ : synonyms_).push_back(std::move(text));
+    }
+  }
+
+  void finish() {
+    if (stanza_ == Stanza::header || stanza_ == Stanza::other) return;
+    set_line(begun_);
+    if (id_.empty()) refuse("a stanza without an id", "a line 'id: …'");
+    if (stanza_ == Stanza::term) {
+      emit_term();
+    } else if (!name_.empty()) {
+      relation_names_.emplace(id_, name_);
+    }
+  }
+
+  // A logical definition gives parents only to a term without "is_a", since its genus may be a
+  // distant ancestor.
+  void emit_term() {
+    if (obsolete_) {
+      remove_node(id_);
+      leave_out("obsolete terms");
+      for (const std::string& other : replacements_) add_synonym(other, id_);
+      return;
+    }
+    add_node(id_, name_);
+    add_definition(id_, explanation_);
+    for (const std::string& synonym : synonyms_) add_synonym(id_, synonym);
+    for (const std::string& synonym : related_) add_synonym(id_, synonym, Record::related);
+    const bool below = std::any_of(edges_.begin(), edges_.end(),
+                                   [](const Edge& edge) { return edge.relation == "is_a"; });
+    if (!below) edges_.insert(edges_.end(), definition_.begin(), definition_.end());
+    for (Edge& edge : edges_) {
+      edge.child = id_;
+      if (is_obo_number(edge.relation)) {
+        numbered_.push_back(std::move(edge));
+      } else {
+        tell(edge);
+      }
+    }
+  }
+
+  void tell(const Edge& edge) {
+    set_line(edge.line);
+    add_edge(edge.child, edge.parent, edge.relation);
+  }
+
+  // Yields the deferred edges in batches after the last stanza. False when none is left.
+  bool emit_numbered() {
+    for (std::size_t i = 0; i < kBatchRecords && !numbered_.empty(); ++i) {
+      Edge& edge = numbered_.back();
+      const auto name = relation_names_.find(edge.relation);
+      if (name != relation_names_.end()) edge.relation = name->second;
+      tell(edge);
+      numbered_.pop_back();
+    }
+    return !numbered_.empty();
+  }
+
+  LineReader lines_;
+  std::string joined_;
+  Stanza stanza_ = Stanza::header;
+  std::int64_t begun_ = 0;
+  std::string id_;
+  std::string name_;
+  bool obsolete_ = false;
+  std::string explanation_;
+  std::vector<std::string> synonyms_, related_;
+  std::vector<std::string> replacements_;
+  std::vector<Edge> edges_;
+  std::vector<Edge> definition_;
+  // edges by relation ids such as "RO:0002202", whose names may come later
+  std::vector<Edge> numbered_;
+  std::unordered_map<std::string, std::string> relation_names_;
+};
 
 }  // namespace
 

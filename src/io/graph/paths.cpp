@@ -40,7 +40,36 @@ class PathTable final : public GraphTable {
   }
 
  protected:
-  bool read() override;
+  bool read() override {
+    const auto record = next_();
+    if (!record) {
+      if (at(told_) == nodes_.size()) return false;
+      const Node& node = nodes_[at(told_)];
+      add_child(key(told_), node.parent < 0 ? "" : key(node.parent), node.text);
+      ++told_;
+      return true;
+    }
+    set_line(record->line);
+    std::string_view line = trimmed(record->path);
+    if (line.empty()) {
+      ++skipped_.blank;
+    } else if (is_fence(line) || (!has_id_cells_ && is_remark(line, dialect_.separator))) {
+      ++skipped_.comments;
+    } else if (dialect_.titled) {
+      dialect_.titled = false;
+      leave_out("headers");
+    } else {
+      const std::string_view inner = has_id_cells_ ? line : without_quotes(line);
+      plain_.clear();
+      for (std::size_t i = 0; i < inner.size(); ++i) {
+        plain_ += inner[i] == '\n' || inner[i] == '\r' ? ' ' : inner[i];
+        if (inner[i] == '"' && inner.size() < line.size()) ++i;
+      }
+      const bool numbered = dialect_.ids && !has_id_cells_;
+      read_path(numbered ? numbered_path(plain_) : NumberedPath{record->id, plain_});
+    }
+    return true;
+  }
 
  private:
   static constexpr std::int32_t kNoParent = -1;
@@ -49,10 +78,60 @@ class PathTable final : public GraphTable {
     std::string text;
     std::string id;
   };
-  void read_path(const NumberedPath& numbered);
-  void take_id(std::int32_t node, std::string_view id);
-  std::int32_t node(std::int32_t parent, std::string_view text);
-  [[nodiscard]] std::string key(std::int32_t node) const;
+
+  void read_path(const NumberedPath& numbered) {
+    split_path(numbered.path, dialect_, names_);
+    if (names_.size() > kDeepestPath) {
+      refuse(spiraltorch::text("a path of ", names_.size(), " names"),
+             spiraltorch::text("at most ", kDeepestPath));
+    }
+    const bool from_top =
+        dialect_.separator == "/" && numbered.id.empty() && numbered.path.starts_with('/');
+    if (names_.empty() && from_top) top_ = node(kNoParent, "/");
+    std::int32_t last = from_top ? top_ : kNoParent;
+    for (const std::string_view name : names_) last = node(last, name);
+    if (last < 0) return;
+    if (dialect_.ids) take_id(last, numbered.id);
+    has_record_.resize(known_.size());
+    skipped_.repeated_paths += has_record_[at(last)] ? 1 : 0;
+    has_record_[at(last)] = true;
+  }
+
+  void take_id(std::int32_t node, std::string_view id) {
+    std::string& own = nodes_[at(node)].id;
+    if (own.empty()) {
+      own = id;
+    } else if (!id.empty() && own != id) {
+      refuse(spiraltorch::text("the id '", shown(id), "' for the path of '", shown(own), "'"),
+             "one id a path");
+    }
+  }
+
+  std::int32_t node(std::int32_t parent, std::string_view text) {
+    place_.assign(reinterpret_cast<const char*>(&parent), sizeof parent).append(text);
+    if (const auto found = known_.find(place_); found != known_.end()) return found->second;
+    const auto fresh = static_cast<std::int32_t>(known_.size());
+    known_.emplace(place_, fresh);
+    if (dialect_.ids) {
+      nodes_.push_back({parent, std::string(text), {}});
+    } else {
+      add_child(to_text(static_cast<long long>(fresh)),
+                parent < 0 ? "" : to_text(static_cast<long long>(parent)), text);
+    }
+    return fresh;
+  }
+
+  // A node's id, or its path if it has none.
+  [[nodiscard]] std::string key(std::int32_t node) const {
+    if (!nodes_[at(node)].id.empty()) return nodes_[at(node)].id;
+    std::vector<std::int32_t> path;
+    for (std::int32_t up = node; up >= 0; up = nodes_[at(up)].parent) path.push_back(up);
+    std::string out;
+    for (; !path.empty(); path.pop_back()) {
+      out.append(out.empty() ? "" : dialect_.separator).append(nodes_[at(path.back())].text);
+    }
+    return out;
+  }
 
   PathDialect dialect_;
   bool has_id_cells_;
@@ -66,91 +145,6 @@ class PathTable final : public GraphTable {
   std::int32_t top_ = kNoParent;                         // the node of "/", once it has a line
   std::int32_t told_ = 0;                                // number of nodes yielded
 };
-
-bool PathTable::read() {
-  const auto record = next_();
-  if (!record) {
-    if (at(told_) == nodes_.size()) return false;
-    const Node& node = nodes_[at(told_)];
-    add_child(key(told_), node.parent < 0 ? "" : key(node.parent), node.text);
-    ++told_;
-    return true;
-  }
-  set_line(record->line);
-  std::string_view line = trimmed(record->path);
-  if (line.empty()) {
-    ++skipped_.blank;
-  } else if (is_fence(line) || (!has_id_cells_ && is_remark(line, dialect_.separator))) {
-    ++skipped_.comments;
-  } else if (dialect_.titled) {
-    dialect_.titled = false;
-    leave_out("headers");
-  } else {
-    const std::string_view inner = has_id_cells_ ? line : without_quotes(line);
-    plain_.clear();
-    for (std::size_t i = 0; i < inner.size(); ++i) {
-      plain_ += inner[i] == '\n' || inner[i] == '\r' ? ' ' : inner[i];
-      if (inner[i] == '"' && inner.size() < line.size()) ++i;
-    }
-    const bool numbered = dialect_.ids && !has_id_cells_;
-    read_path(numbered ? numbered_path(plain_) : NumberedPath{record->id, plain_});
-  }
-  return true;
-}
-
-void PathTable::read_path(const NumberedPath& numbered) {
-  split_path(numbered.path, dialect_, names_);
-  if (names_.size() > kDeepestPath) {
-    refuse(spiraltorch::text("a path of ", names_.size(), " names"),
-           spiraltorch::text("at most ", kDeepestPath));
-  }
-  const bool from_top =
-      dialect_.separator == "/" && numbered.id.empty() && numbered.path.starts_with('/');
-  if (names_.empty() && from_top) top_ = node(kNoParent, "/");
-  std::int32_t last = from_top ? top_ : kNoParent;
-  for (const std::string_view name : names_) last = node(last, name);
-  if (last < 0) return;
-  if (dialect_.ids) take_id(last, numbered.id);
-  has_record_.resize(known_.size());
-  skipped_.repeated_paths += has_record_[at(last)] ? 1 : 0;
-  has_record_[at(last)] = true;
-}
-
-void PathTable::take_id(std::int32_t node, std::string_view id) {
-  std::string& own = nodes_[at(node)].id;
-  if (own.empty()) {
-    own = id;
-  } else if (!id.empty() && own != id) {
-    refuse(spiraltorch::text("the id '", shown(id), "' for the path of '", shown(own), "'"),
-           "one id a path");
-  }
-}
-
-std::int32_t PathTable::node(std::int32_t parent, std::string_view text) {
-  place_.assign(reinterpret_cast<const char*>(&parent), sizeof parent).append(text);
-  if (const auto found = known_.find(place_); found != known_.end()) return found->second;
-  const auto fresh = static_cast<std::int32_t>(known_.size());
-  known_.emplace(place_, fresh);
-  if (dialect_.ids) {
-    nodes_.push_back({parent, std::string(text), {}});
-  } else {
-    add_child(to_text(static_cast<long long>(fresh)),
-              parent < 0 ? "" : to_text(static_cast<long long>(parent)), text);
-  }
-  return fresh;
-}
-
-// A node's id, or its path if it has none.
-std::string PathTable::key(std::int32_t node) const {
-  if (!nodes_[at(node)].id.empty()) return nodes_[at(node)].id;
-  std::vector<std::int32_t> path;
-  for (std::int32_t up = node; up >= 0; up = nodes_[at(up)].parent) path.push_back(up);
-  std::string out;
-  for (; !path.empty(); path.pop_back()) {
-    out.append(out.empty() ? "" : dialect_.separator).append(nodes_[at(path.back())].text);
-  }
-  return out;
-}
 
 }  // namespace
 

@@ -38,7 +38,7 @@ bool fall_into_cells(const TextLines& lines, char delimiter) {
     in_text = in_text && comma_in_text(line);
   }
   if (delimiter == '\t') return 2 * split >= lines.size();
-  return !in_text && std::any_of(widths.begin(), widths.end(), [&](const auto& width) {
+  return !in_text && std::ranges::any_of(widths, [&](const auto& width) {
     return 10 * width.second >= 9 * lines.size();
   });
 }
@@ -91,8 +91,8 @@ bool have_ranks(const TextLines& lines, const PathDialect& dialect) {
   TextLines names;
   for (const string_view line : lines) {
     split_path(line, dialect, names);
-    const bool all = std::all_of(names.begin(), names.end(),
-                                 [](string_view name) { return rank_length(name) > 0; });
+    const bool all =
+        std::ranges::all_of(names, [](string_view name) { return rank_length(name) > 0; });
     ranked += all && !names.empty() ? 1 : 0;
   }
   return 2 * ranked > lines.size();
@@ -104,16 +104,16 @@ string_view without_share(string_view name) {
   const std::size_t open = name.rfind('(');
   if (open == kNone || open == 0 || name[open - 1] == ' ' || !name.ends_with(')')) return name;
   const string_view share = name.substr(open + 1, name.size() - open - 2);
-  const bool digits = !share.empty() && std::all_of(share.begin(), share.end(), is_digit);
+  const bool digits = !share.empty() && std::ranges::all_of(share, is_digit);
   return digits ? name.substr(0, open) : name;
 }
 
 bool have_shares(const TextLines& lines, const PathDialect& dialect) {
   TextLines names;
-  return std::all_of(lines.begin(), lines.end(), [&](string_view line) {
+  return std::ranges::all_of(lines, [&](string_view line) {
     split_path(line, dialect, names);
-    return std::all_of(names.begin(), names.end(),
-                       [](string_view name) { return without_share(name).size() < name.size(); });
+    return std::ranges::all_of(
+        names, [](string_view name) { return without_share(name).size() < name.size(); });
   });
 }
 
@@ -193,17 +193,16 @@ bool is_joined(string_view line, string_view separator) {
 bool are_files(const TextLines& lines, const PathDialect& dialect) {
   if (dialect.separator != "/" && dialect.separator != "\\") return false;
   const std::size_t words = count_cells(lines[0], ' ', true);
-  if (words > 1 && std::all_of(lines.begin(), lines.end(), [&](string_view line) {
+  if (words > 1 && std::ranges::all_of(lines, [&](string_view line) {
         return count_cells(line, ' ', true) == words;
       })) {
     return false;  // a table: "M src/main.c"
   }
   constexpr std::size_t kLongest = 5;
-  const auto files = std::count_if(lines.begin(), lines.end(), [&](string_view line) {
+  const auto files = std::ranges::count_if(lines, [&](string_view line) {
     const string_view suffix = line.substr(std::min(line.rfind('.'), line.size() - 1) + 1);
     return !suffix.empty() && suffix.size() <= kLongest && is_letter(suffix[0]) &&
-           std::all_of(suffix.begin(), suffix.end(),
-                       [](char c) { return is_letter(c) || is_digit(c); });
+           std::ranges::all_of(suffix, [](char c) { return is_letter(c) || is_digit(c); });
   });
   return 2 * static_cast<std::size_t>(files) >= lines.size();
 }
@@ -253,14 +252,14 @@ void drop_remarks(TextLines& lines, std::string_view joint) {
 
 bool have_cells(const TextLines& lines, std::string_view joint) {
   constexpr std::string_view kDelimiters = "\t,;|";
-  if (std::any_of(lines.begin(), lines.end(), leaves_cell_open)) return true;
-  return !lines.empty() && std::any_of(kDelimiters.begin(), kDelimiters.end(), [&](char d) {
+  if (std::ranges::any_of(lines, leaves_cell_open)) return true;
+  return !lines.empty() && std::ranges::any_of(kDelimiters, [&](char d) {
     return joint.find(d) == kNone && fall_into_cells(lines, d);
   });
 }
 
 bool joins_paths_alone(string_view separator) noexcept {
-  return std::any_of(kPathSeparators.begin(), kPathSeparators.end(), [&](const auto& s) {
+  return std::ranges::any_of(kPathSeparators, [&](const auto& s) {
     return s.text == separator && s.proof == PathProof::itself;
   });
 }
@@ -286,7 +285,7 @@ string_view without_quotes(string_view line) noexcept {
 
 bool is_path_id(string_view id) noexcept {
   return id.find_first_of(" \t") == kNone &&
-         (std::any_of(id.begin(), id.end(), is_digit) || id.find("://") != kNone);
+         (std::ranges::any_of(id, is_digit) || id.find("://") != kNone);
 }
 
 NumberedPath numbered_path(string_view line) noexcept {

@@ -35,16 +35,142 @@ class TurtleTable final : public RdfTable {
     std::string first{};  // in a list, its first cell
   };
 
-  bool parse() override;
-  void read_statement();
-  void read_predicate(Level& level);
-  void read_end(Level& level);
-  [[nodiscard]] bool take_closing(const Level& level);
-  void read_node();
-  void open(Level level);
-  void close();
-  void take_node(const TurtleTerm& term);
-  void take_item(Level& list, const TurtleTerm& term);
+  bool parse() override {
+    const int next = terms_.peek();
+    set_line(terms_.line());
+    if (next == Characters::kEnd && !in_graph_) return false;
+    if (terms_.take(in_graph_ ? '}' : '{')) {
+      in_graph_ = !in_graph_;
+      return true;
+    }
+    if (terms_.take_declaration()) return true;
+    if (!in_graph_) (void)terms_.take_word("graph");
+    levels_.push_back({'.'});
+    while (!levels_.empty()) read_statement();
+    return true;
+  }
+
+  void read_statement() {
+    (void)terms_.peek();
+    set_line(terms_.line());
+    Level& level = levels_.back();
+    if (level.closing == ')') {
+      if (terms_.take(')')) {
+        close();
+      } else {
+        read_node();
+      }
+      return;
+    }
+    switch (level.next) {
+      case Next::predicate:
+        read_predicate(level);
+        break;
+      case Next::end:
+        read_end(level);
+        break;
+      default:
+        read_node();
+    }
+  }
+
+  void read_predicate(Level& level) {
+    while (level.may_end && terms_.take(';')) {
+    }
+    if (level.may_end && take_closing(level)) {
+      close();
+      return;
+    }
+    if (levels_.size() == 1 && level.predicate.empty() && !in_graph_ && terms_.take('{')) {
+      in_graph_ = true;
+      levels_.clear();
+      return;
+    }
+    terms_.read_predicate(level.predicate);
+    level.next = Next::object;
+  }
+
+  void read_end(Level& level) {
+    const int next = terms_.peek();
+    const bool graph = next == '<' || next == '_';
+    if (terms_.take(',')) {
+      level.next = Next::object;
+    } else if (terms_.take(';')) {
+      level.next = Next::predicate;
+      level.may_end = true;
+    } else if (take_closing(level)) {
+      close();
+    } else if (graph && level.closing == '.') {
+      terms_.read(term_);
+      if (!terms_.take('.')) terms_.refuse_next("a full stop");
+      close();
+    } else {
+      terms_.refuse_next(spiraltorch::text("'", level.closing, "', ';' or ','"));
+    }
+  }
+
+  // The last statement of a graph needs no full stop.
+  [[nodiscard]] bool take_closing(const Level& level) {
+    const bool graph_ends = in_graph_ && level.closing == '.' && terms_.peek() == '}';
+    return graph_ends || terms_.take(level.closing);
+  }
+
+  void read_node() {
+    if (terms_.take('[')) {
+      open({']', Next::predicate, true, new_blank()});
+    } else if (terms_.take('(')) {
+      open({')'});
+    } else {
+      terms_.read(term_);
+      take_node(term_);
+    }
+  }
+
+  void open(Level level) {
+    if (levels_.size() == kDeepestTurtle) {
+      refuse(spiraltorch::text("more than ", kDeepestTurtle, " brackets inside each other"),
+             "fewer");
+    }
+    levels_.push_back(std::move(level));
+  }
+
+  // Closes brackets, which denote a blank node or the first cell of a list.
+  void close() {
+    Level closed = std::move(levels_.back());
+    levels_.pop_back();
+    if (levels_.empty()) return;
+    TurtleTerm node{std::move(closed.closing == ')' ? closed.first : closed.subject)};
+    if (node.text.empty()) node.text = kRdfNil;
+    take_node(node);
+    if (levels_.back().next == Next::predicate) levels_.back().may_end = closed.closing == ']';
+  }
+
+  void take_node(const TurtleTerm& term) {
+    Level& level = levels_.back();
+    if (level.closing == ')') {
+      take_item(level, term);
+    } else if (level.next == Next::object) {
+      tell(level.subject, level.predicate, term);
+      level.next = Next::end;
+    } else {
+      if (term.literal)
+        refuse(spiraltorch::text("a text '", shown(term.text), "' as a subject"), "an address");
+      level.subject = term.text;
+      level.next = Next::predicate;
+    }
+  }
+
+  void take_item(Level& list, const TurtleTerm& term) {
+    const TurtleTerm cell{new_blank()};
+    if (list.first.empty()) {
+      list.first = cell.text;
+    } else {
+      tell(list.subject, kRdfRest, cell);
+    }
+    tell(cell.text, kRdfFirst, term);
+    list.subject = cell.text;
+  }
+
   void tell(const std::string& subject, std::string_view predicate, const TurtleTerm& object) {
     triple(subject, predicate, {object.text, object.literal, object.language});
   }
@@ -54,141 +180,6 @@ class TurtleTable final : public RdfTable {
   TurtleTerm term_;
   bool in_graph_ = false;  // inside a TriG graph: "<g> { … }"
 };
-
-bool TurtleTable::parse() {
-  const int next = terms_.peek();
-  set_line(terms_.line());
-  if (next == Characters::kEnd && !in_graph_) return false;
-  if (terms_.take(in_graph_ ? '}' : '{')) {
-    in_graph_ = !in_graph_;
-    return true;
-  }
-  if (terms_.take_declaration()) return true;
-  if (!in_graph_) (void)terms_.take_word("graph");
-  levels_.push_back({'.'});
-  while (!levels_.empty()) read_statement();
-  return true;
-}
-
-void TurtleTable::read_statement() {
-  (void)terms_.peek();
-  set_line(terms_.line());
-  Level& level = levels_.back();
-  if (level.closing == ')') {
-    if (terms_.take(')')) {
-      close();
-    } else {
-      read_node();
-    }
-    return;
-  }
-  switch (level.next) {
-    case Next::predicate:
-      read_predicate(level);
-      break;
-    case Next::end:
-      read_end(level);
-      break;
-    default:
-      read_node();
-  }
-}
-
-// The last statement of a graph needs no full stop.
-bool TurtleTable::take_closing(const Level& level) {
-  const bool graph_ends = in_graph_ && level.closing == '.' && terms_.peek() == '}';
-  return graph_ends || terms_.take(level.closing);
-}
-
-void TurtleTable::read_predicate(Level& level) {
-  while (level.may_end && terms_.take(';')) {
-  }
-  if (level.may_end && take_closing(level)) {
-    close();
-    return;
-  }
-  if (levels_.size() == 1 && level.predicate.empty() && !in_graph_ && terms_.take('{')) {
-    in_graph_ = true;
-    levels_.clear();
-    return;
-  }
-  terms_.read_predicate(level.predicate);
-  level.next = Next::object;
-}
-
-void TurtleTable::read_end(Level& level) {
-  const int next = terms_.peek();
-  const bool graph = next == '<' || next == '_';
-  if (terms_.take(',')) {
-    level.next = Next::object;
-  } else if (terms_.take(';')) {
-    level.next = Next::predicate;
-    level.may_end = true;
-  } else if (take_closing(level)) {
-    close();
-  } else if (graph && level.closing == '.') {
-    terms_.read(term_);
-    if (!terms_.take('.')) terms_.refuse_next("a full stop");
-    close();
-  } else {
-    terms_.refuse_next(spiraltorch::text("'", level.closing, "', ';' or ','"));
-  }
-}
-
-void TurtleTable::read_node() {
-  if (terms_.take('[')) {
-    open({']', Next::predicate, true, new_blank()});
-  } else if (terms_.take('(')) {
-    open({')'});
-  } else {
-    terms_.read(term_);
-    take_node(term_);
-  }
-}
-
-void TurtleTable::open(Level level) {
-  if (levels_.size() == kDeepestTurtle) {
-    refuse(spiraltorch::text("more than ", kDeepestTurtle, " brackets inside each other"), "fewer");
-  }
-  levels_.push_back(std::move(level));
-}
-
-// Closes brackets, which denote a blank node or the first cell of a list.
-void TurtleTable::close() {
-  Level closed = std::move(levels_.back());
-  levels_.pop_back();
-  if (levels_.empty()) return;
-  TurtleTerm node{std::move(closed.closing == ')' ? closed.first : closed.subject)};
-  if (node.text.empty()) node.text = kRdfNil;
-  take_node(node);
-  if (levels_.back().next == Next::predicate) levels_.back().may_end = closed.closing == ']';
-}
-
-void TurtleTable::take_node(const TurtleTerm& term) {
-  Level& level = levels_.back();
-  if (level.closing == ')') {
-    take_item(level, term);
-  } else if (level.next == Next::object) {
-    tell(level.subject, level.predicate, term);
-    level.next = Next::end;
-  } else {
-    if (term.literal)
-      refuse(spiraltorch::text("a text '", shown(term.text), "' as a subject"), "an address");
-    level.subject = term.text;
-    level.next = Next::predicate;
-  }
-}
-
-void TurtleTable::take_item(Level& list, const TurtleTerm& term) {
-  const TurtleTerm cell{new_blank()};
-  if (list.first.empty()) {
-    list.first = cell.text;
-  } else {
-    tell(list.subject, kRdfRest, cell);
-  }
-  tell(cell.text, kRdfFirst, term);
-  list.subject = cell.text;
-}
 
 constexpr std::string_view kTurtleSpace = " \t\r\n";
 
