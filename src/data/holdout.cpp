@@ -21,31 +21,24 @@ constexpr std::int64_t kChunk = 4096;  // targets read at once
 struct Classes {
   std::vector<std::int32_t> of;
   Numbers sizes;
-};
+  std::unordered_map<double, std::int32_t> numbers;  // by target
 
-/// Counts the targets' classes, until a target is not a class.
-class ClassCounter {
- public:
+  /// Counts a target; false if it is not a class.
   [[nodiscard]] bool add(double target) {
     if (target != std::floor(target) || !std::isfinite(target)) return false;
-    const auto [at, is_new] =
-        numbers_.try_emplace(target, static_cast<std::int32_t>(numbers_.size()));
-    if (is_new) classes_.sizes.push_back(0);
-    ++classes_.sizes[static_cast<std::size_t>(at->second)];
-    classes_.of.push_back(at->second);
+    const auto [at, is_new] = numbers.try_emplace(target, static_cast<std::int32_t>(sizes.size()));
+    if (is_new) sizes.push_back(0);
+    ++sizes[static_cast<std::size_t>(at->second)];
+    of.push_back(at->second);
     return true;
   }
-  [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(classes_.of); }
-  [[nodiscard]] Classes take() noexcept { return std::move(classes_); }
 
- private:
-  std::unordered_map<double, std::int32_t> numbers_;
-  Classes classes_;
+  [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(of); }
 };
 
 // Counts all targets. Returns an empty text, or a description of the first that is not a class.
 std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positions& places,
-                          ClassCounter& counter) {
+                          Classes& counter) {
   const auto add = [&](const Tensor& targets, std::int64_t rows) -> std::string {
     if (targets.rows() != rows || targets.cols() != 1) {
       return text("a target of shape ", to_text(targets.shape()));
@@ -83,15 +76,14 @@ std::string count_targets(const std::shared_ptr<const Plan>& plan, const Positio
 std::optional<Classes> classes_of(const std::shared_ptr<const Plan>& plan, const Positions& places,
                                   std::optional<bool> stratify) {
   if (stratify == false) return {};
-  ClassCounter counter;
-  const std::string bad = count_targets(plan, places, counter);
+  Classes out;
+  const std::string bad = count_targets(plan, places, out);
   if (!bad.empty()) {
     if (!stratify) return {};
-    fail(Errc::invalid_value, "holdout",
-         text("stratify: got ", bad, " in sample ", counter.count(),
-              ", expected a class, one integer"));
+    fail(
+        Errc::invalid_value, "holdout",
+        text("stratify: got ", bad, " in sample ", out.count(), ", expected a class, one integer"));
   }
-  Classes out = counter.take();
   // Integers of which many are unique are regression targets. A few unique ones are rare classes.
   const auto unique = std::count(out.sizes.begin(), out.sizes.end(), 1);
   const bool few = 2 * unique <= std::ssize(out.sizes) && 10 * unique <= std::ssize(out.of);

@@ -60,12 +60,6 @@ Order order_of(const Json& settings) {
   return out;
 }
 
-std::vector<std::int64_t> all_of(const SampleSource& source) {
-  std::vector<std::int64_t> out(static_cast<std::size_t>(source.size()));
-  std::iota(out.begin(), out.end(), 0);
-  return out;
-}
-
 }  // namespace
 
 DataLoader::Parts DataLoader::parts() const {
@@ -73,7 +67,8 @@ DataLoader::Parts DataLoader::parts() const {
   require(source.sized(), Errc::unsupported, "parts",
           "the source has no length, and this needs samples that fit into memory");
   Parts out;
-  const auto numbers = all_of(source);
+  std::vector<std::int64_t> numbers(static_cast<std::size_t>(source.size()));
+  std::iota(numbers.begin(), numbers.end(), 0);
   if (!numbers.empty()) {
     Batch all = source.gather(numbers);
     out.by_row =

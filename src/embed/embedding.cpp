@@ -300,8 +300,7 @@ std::shared_ptr<const Hierarchy> HierarchyEmbedding::hierarchy() const noexcept 
 }
 
 std::int64_t HierarchyEmbedding::size() const noexcept {
-  const auto nodes = current_.nodes();
-  return nodes == nullptr ? 0 : std::ssize(nodes->names);
+  return std::ssize(current_.nodes()->names);
 }
 
 const std::vector<std::string>& HierarchyEmbedding::names() const& noexcept {

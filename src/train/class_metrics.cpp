@@ -202,29 +202,25 @@ class Auc final : public ClassMetric {
 
  protected:
   void take(const ClassRows& rows) override {
-    const auto before = truth_.size();
-    truth_.insert(truth_.end(), rows.truth.begin(), rows.truth.end());
-    if (!rows.weights.empty() && weights_.empty()) weights_.assign(before, 1.0F);
-    if (!rows.weights.empty()) {
-      weights_.insert(weights_.end(), rows.weights.begin(), rows.weights.end());
-    } else if (!weights_.empty()) {
-      weights_.resize(truth_.size(), 1.0F);
-    }
+    append(rows.truth, rows.weights);
     for (std::int64_t i = 0; i < rows.count; ++i)
       add_scores(rows.scores.get() + i * rows.cols, rows.cols);
   }
   void take_over(const ClassMetric& other) override {
     const auto& theirs = static_cast<const Auc&>(other);
-    if (!weights_.empty() || !theirs.weights_.empty()) {
-      weights_.resize(truth_.size(), 1.0F);
-      weights_.insert(weights_.end(), theirs.weights_.begin(), theirs.weights_.end());
-      weights_.resize(truth_.size() + theirs.truth_.size(), 1.0F);
-    }
-    truth_.insert(truth_.end(), theirs.truth_.begin(), theirs.truth_.end());
+    append(theirs.truth_, theirs.weights_);
     scores_.insert(scores_.end(), theirs.scores_.begin(), theirs.scores_.end());
   }
 
  private:
+  template <class Class>
+  void append(const std::vector<Class>& truth, const std::vector<float>& weights) {
+    if (!weights.empty()) weights_.resize(truth_.size(), 1.0F);
+    weights_.insert(weights_.end(), weights.begin(), weights.end());
+    truth_.insert(truth_.end(), truth.begin(), truth.end());
+    if (!weights_.empty()) weights_.resize(truth_.size(), 1.0F);
+  }
+
   void add_scores(const float* z, std::int64_t cols) {
     if (cols <= 2) {
       scores_.push_back(cols == 1 ? double{z[0]} : double{z[1]} - double{z[0]});

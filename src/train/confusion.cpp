@@ -26,7 +26,6 @@ constexpr std::size_t kTerminalColumns = 80;
 constexpr std::size_t kMostInTable = 24;
 
 std::string share_text(double share) { return fixed(share, 2); }
-std::string count_text(std::int64_t count) { return to_text(static_cast<long long>(count)); }
 
 std::int64_t right_in(const std::vector<Confusion>& cells) {
   std::int64_t out = 0;
@@ -48,14 +47,8 @@ bool fits_terminal(const std::string& lines) {
 std::vector<std::string> names_for(const Prediction& prediction) {
   std::vector<std::string> out = prediction.names();
   if (!out.empty()) return out;
-  for (std::int64_t c = 0; c < prediction.outputs().cols(); ++c) out.push_back(count_text(c));
+  for (std::int64_t c = 0; c < prediction.outputs().cols(); ++c) out.push_back(text(c));
   return out;
-}
-
-// Whether the prediction's names include any class. If not, they are its own names for the table's
-// classes.
-bool knows_any(const std::vector<std::string>& names, const std::vector<std::string>& classes) {
-  return std::ranges::find_first_of(classes, names) != classes.end();
 }
 
 void check_row_weights(std::span<const float> weights, std::size_t rows) {
@@ -310,7 +303,7 @@ std::string ConfusionMatrix::pairs() const {
     const auto name = [this](std::int64_t number) {
       return cut_to_width(printable(names_[static_cast<std::size_t>(number)]), 30);
     };
-    cells.push_back({name(c.truth), name(c.said), count_text(c.rows)});
+    cells.push_back({name(c.truth), name(c.said), to_text(static_cast<long long>(c.rows))});
   }
   return in_columns(cells, 2);
 }
@@ -348,8 +341,9 @@ ConfusionMatrix confusion_matrix(const Prediction& prediction, const DataLoader&
   std::vector<std::string> names = names_for(prediction);
   // Another table may number its classes otherwise.
   const auto& encoding = targets.encoding();
+  // Names that include none of its classes are the prediction's own names for them.
   const bool by_name = !prediction.names().empty() && encoding != nullptr &&
-                       !encoding->classes().empty() && knows_any(names, encoding->classes());
+                       std::ranges::find_first_of(names, encoding->classes()) != names.end();
   const auto classes = std::ssize(by_name ? encoding->classes() : names);
   std::vector<std::int64_t> truth;
   DataIterator pass = targets.at_epoch(0);

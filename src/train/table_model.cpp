@@ -75,12 +75,6 @@ nn::ModulePtr embedding_layer(std::int64_t count, std::int64_t width, train::Ran
 
 Tensor number(double value) { return {1, 1, std::span<const double>(&value, 1)}; }
 
-std::string sizes_text(const std::vector<std::int64_t>& sizes) {
-  std::string out;
-  for (const std::int64_t size : sizes) out += text(out.empty() ? "" : ", ", size);
-  return out;
-}
-
 }  // namespace
 
 TableModel::TableModel(TableEncoding encoding, TableModelOptions options)
@@ -227,8 +221,10 @@ Prediction TableModel::predict(ArrowArrayStream* rows) const {
 }
 
 std::string TableModel::repr() const {
-  return text("TableModel(", encoding_.repr(), ", hidden=[", sizes_text(options_.hidden),
-              "], dropout=", options_.dropout, ")");
+  std::string sizes;
+  for (const std::int64_t size : options_.hidden) sizes += text(sizes.empty() ? "" : ", ", size);
+  return text("TableModel(", encoding_.repr(), ", hidden=[", sizes, "], dropout=", options_.dropout,
+              ")");
 }
 
 void describe_table(nn::Module& module, const TableEncoding& encoding) {

@@ -101,10 +101,7 @@ std::vector<double> tangents_at(std::span<const double> points, std::size_t dim,
                                 std::optional<std::size_t> centre) {
   Vector rows(points.begin(), points.end());
   Vector from(dim, 0.0);
-  if (centre) {
-    from.assign(rows.begin() + static_cast<std::ptrdiff_t>(*centre * dim),
-                rows.begin() + static_cast<std::ptrdiff_t>((*centre + 1) * dim));
-  }
+  if (centre) std::ranges::copy(points.subspan(*centre * dim, dim), from.begin());
   for (std::size_t i = 0; i < rows.size(); i += dim) {
     check_interrupt();
     seen_from({rows.data() + i, dim}, from);

@@ -98,6 +98,8 @@ class KeyChooser {
     for (const Edge& e : hierarchy->edges()) edges_.emplace(row(e.child), row(e.parent));
   }
 
+  // The column that says which node a record is about. `invalid_value` if none names a node; a
+  // warning if another one fits as well and names other nodes.
   [[nodiscard]] std::size_t choose() const {
     require(most_ > 0, Errc::invalid_value, "view", "the table has no column with names of nodes");
     std::vector<std::pair<Evidence, std::size_t>> candidates;
@@ -189,13 +191,6 @@ class KeyChooser {
   std::string read_as_;
   std::set<std::pair<std::int64_t, std::int64_t>> edges_;  // by the rows of the page
 };
-
-// The column that says which node a record is about. `invalid_value` if none names a node; a
-// warning if another one fits as well and names other nodes.
-std::size_t key_column(const io::TableHead& sample, const read::TableLayout& titled,
-                       const CellNodes& nodes, const Hierarchy* hierarchy) {
-  return KeyChooser(sample, titled, nodes, hierarchy).choose();
-}
 
 struct ShownColumn {
   const char* use;
@@ -293,7 +288,7 @@ Json view_cells(const ViewOptions& options, const std::vector<std::string>& name
                        std::vector<std::string>(names.size())});
   }
   const CellNodes nodes(names, find);
-  const std::size_t key = key_column(sample, titled, nodes, hierarchy);
+  const std::size_t key = KeyChooser(sample, titled, nodes, hierarchy).choose();
   std::vector<bool> known(names.size());  // of several records of a node the first counts
   const auto take = [&](const io::Table& record) {
     const std::int64_t node =

@@ -29,7 +29,9 @@ float* put_cycle(double turns, bool missing, float* to) {
 /// Looks up texts in a list of names. The first of equal names wins.
 class Places {
  public:
-  explicit Places(bool by_value) : by_value_(by_value) {}
+  Places(const std::vector<std::string>& names, bool by_value) : by_value_(by_value) {
+    for (std::size_t i = 0; i < names.size(); ++i) add(names[i], static_cast<std::int32_t>(i));
+  }
   void add(const std::string& name, std::int32_t position) {
     exact_.emplace(name, position);
     const auto [same, is_new] = small_.emplace(loose(name), position);
@@ -66,17 +68,12 @@ class Places {
 
 std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                     const std::vector<std::string>& names, bool by_value) {
-  Places places(by_value);
-  for (std::size_t i = 0; i < names.size(); ++i) places.add(names[i], static_cast<std::int32_t>(i));
-  return places.of(texts);
+  return Places(names, by_value).of(texts);
 }
 
 std::vector<std::int32_t> places_of(const std::vector<std::string>& texts,
                                     const dataset::NamedPoints& points, bool by_value) {
-  Places places(by_value);
-  for (std::size_t i = 0; i < points.names.size(); ++i) {
-    places.add(points.names[i], static_cast<std::int32_t>(i));
-  }
+  Places places(points.names, by_value);
   for (const auto& [name, row] : points.also) places.add(name, static_cast<std::int32_t>(row));
   return places.of(texts);
 }
@@ -110,8 +107,7 @@ Encoder::Encoder(std::shared_ptr<const dataset::TableEncoding::State> encoding,
                  std::span<const Field> fields)
     : encoding_(std::move(encoding)) {
   for (const LearntColumn& column : encoding_->learnt) {
-    const auto field = std::find_if(fields.begin(), fields.end(),
-                                    [&](const Field& one) { return one.name == column.name; });
+    const auto field = std::ranges::find(fields, column.name, &Field::name);
     Step step{&column, field->offset};
     if (column.format.kind == ColumnKind::category) {
       step.places = places_of(field->names.texts(), column.categories, column.format.by_value);
@@ -173,8 +169,7 @@ void Encoder::warn_of_unknown(std::span<const Field> fields) const {
     if (column.format.kind != ColumnKind::points && !counts) continue;
     const auto unknown = std::count(step.places.begin(), step.places.end(), -1);
     if (unknown == 0) continue;
-    const auto field = std::find_if(fields.begin(), fields.end(),
-                                    [&](const Field& one) { return one.name == column.name; });
+    const auto field = std::ranges::find(fields, column.name, &Field::name);
     const auto at = std::find(step.places.begin(), step.places.end(), -1) - step.places.begin();
     const std::string& first = field->names.texts()[static_cast<std::size_t>(at)];
     warn(text(

@@ -9,7 +9,6 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/zspace/ngram_encoder.hpp"
 
 namespace spiraltorch::table {
 namespace {
@@ -22,6 +21,15 @@ constexpr std::size_t kPieceRows = 1024;
 template <class T>
 void store(char* to, T value) {
   std::memcpy(to, &value, sizeof value);
+}
+
+void store_text(const Tensor& row, char* to) {
+  const auto from = row.host();
+  // Rows have norm 1; this scale gives their columns the variance of standardised numbers.
+  const float scale = std::sqrt(static_cast<float>(kTextWidth));
+  for (std::int64_t i = 0; i < kTextWidth; ++i) {
+    store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);
+  }
 }
 
 // The stored mark decides. A cell that only the other mark can read is read with that one. So is
@@ -65,19 +73,14 @@ class Joined final : public io::ByteSource {
 }  // namespace
 
 std::int32_t Names::number_of(std::string_view text) {
-  if (last_number_ >= 0 && text == last_) return last_number_;
+  if (last_ >= 0 && text == texts_[static_cast<std::size_t>(last_)]) return last_;
   key_ = text;
-  const auto found = numbers_.find(key_);
-  if (found == numbers_.end() && texts_.size() == kMostNames) return -2;
-  if (found == numbers_.end()) {
-    last_number_ = static_cast<std::int32_t>(texts_.size());
-    numbers_.emplace(key_, last_number_);
-    texts_.push_back(key_);
-  } else {
-    last_number_ = found->second;
-  }
-  last_ = text;
-  return last_number_;
+  if (const auto found = numbers_.find(key_); found != numbers_.end()) return last_ = found->second;
+  if (texts_.size() == kMostNames) return -2;
+  last_ = static_cast<std::int32_t>(texts_.size());
+  numbers_.emplace(key_, last_);
+  texts_.push_back(key_);
+  return last_;
 }
 
 std::size_t Field::bytes() const noexcept {
@@ -103,32 +106,14 @@ bool Field::varies() const noexcept {
   return (by_name ? names.texts().size() > 1 : least < most) || (some && missing_values > 0);
 }
 
-class Packer::Texts {
- public:
-  void encode(std::string_view text, char* to) const {
-    const Tensor row = encoder_.encode(text);
-    const auto from = row.host();
-    // Rows have norm 1; this scale gives their columns the variance of standardised numbers.
-    const float scale = std::sqrt(static_cast<float>(kTextWidth));
-    for (std::int64_t i = 0; i < kTextWidth; ++i) {
-      store(to + i * static_cast<std::ptrdiff_t>(sizeof(float)), scale * from.get()[i]);
-    }
-  }
-
- private:
-  NgramEncoder encoder_{kTextWidth};
-};
-
 Packer::Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t target)
-    : rows_(rows), fields_(fields), target_(target), texts_(std::make_unique<Texts>()) {
+    : rows_(rows), fields_(fields), target_(target) {
   for (Field& field : fields_) {
     field.offset = record_;
     record_ += field.bytes();
   }
   record_ = std::max<std::size_t>(record_, 1);
 }
-
-Packer::~Packer() = default;
 
 std::string_view Packer::next() {
   piece_.resize(kPieceRows * record_);
@@ -193,7 +178,7 @@ void Packer::pack(Field& field, char* to) {
     case ColumnKind::date:
       return store(to, missing ? std::numeric_limits<double>::quiet_NaN() : value_of(field, text));
     case ColumnKind::text:
-      if (!missing) return texts_->encode(text, to);
+      if (!missing) return store_text(texts_.encode(text), to);
       std::memset(to, 0, field.bytes());
       return;
     case ColumnKind::category:

@@ -15,6 +15,7 @@
 
 #include "data/table/columns.hpp"
 #include "io/bytes.hpp"
+#include "spiraltorch/zspace/ngram_encoder.hpp"
 #include "system/mapped_file.hpp"
 
 /// The rows of a table as records of equal size: read once from text, then by every epoch.
@@ -30,8 +31,7 @@ class Names {
  private:
   std::unordered_map<std::string, std::int32_t> numbers_;
   std::vector<std::string> texts_;
-  std::string last_;  // rows of equal names often follow each other
-  std::int32_t last_number_ = -1;
+  std::int32_t last_ = -1;  // rows of equal names often follow each other
   std::string key_;
 };
 
@@ -87,7 +87,6 @@ class Packer final : public io::ByteSource {
   /// Rows whose target, the field of index `target`, is missing are dropped. Pass −1 without a
   /// target.
   Packer(NamedRows& rows, std::vector<Field>& fields, std::ptrdiff_t target);
-  ~Packer() override;
   std::string_view next() override;
   [[nodiscard]] std::size_t record() const noexcept { return record_; }
   [[nodiscard]] std::int64_t left_out() const noexcept { return left_out_; }
@@ -101,7 +100,6 @@ class Packer final : public io::ByteSource {
   [[nodiscard]] std::int32_t name_of(Field& field, std::string_view text) const;
   [[noreturn]] void refuse(const Field& field, std::string_view text) const;
 
-  class Texts;
   NamedRows& rows_;
   std::vector<Field>& fields_;
   std::ptrdiff_t target_;
@@ -109,7 +107,7 @@ class Packer final : public io::ByteSource {
   std::int64_t left_out_ = 0;
   std::string first_missing_;
   std::string piece_;
-  std::unique_ptr<Texts> texts_;
+  NgramEncoder texts_{kTextWidth};
 };
 
 /// The records, in memory or, where they are many, in a file without a name. Any thread may read.

@@ -4,6 +4,7 @@
 
 #include "base/columns.hpp"
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "data/table/source.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -19,12 +20,6 @@ std::string short_text(std::string_view text) {
   return cut_to_width(text, kWidest);
 }
 
-std::string list_of(const std::vector<std::string>& texts) {
-  std::string out;
-  for (const std::string& one : texts) out += text(out.empty() ? "" : ", ", one);
-  return out;
-}
-
 std::string headline(const dataset::Table::State& state) {
   const std::int64_t rows = state.records->rows();
   std::string out =
@@ -38,7 +33,7 @@ std::string headline(const dataset::Table::State& state) {
     std::vector<std::string> first(state.classes.begin(),
                                    state.classes.begin() + std::min(kMost, count));
     for (std::string& name : first) name = short_text(shown(name));
-    out += text(count, " classes, ", list_of(first), count > kMost ? ", …" : "");
+    out += text(count, " classes, ", join(first, ", "), count > kMost ? ", …" : "");
   }
   if (state.left_out > 0) {
     out += text("; ", state.left_out, state.left_out == 1 ? " row" : " rows",
@@ -54,7 +49,7 @@ std::string dataset::Table::repr() const {
   for (const TableColumn& column : columns()) {
     if (lines.size() > kMostLines) break;
     lines.push_back({short_text(shown(column.name)), std::string(kind_name(column.kind)),
-                     text(column.gaps), short_text(list_of(column.examples)), column.why});
+                     text(column.gaps), short_text(join(column.examples, ", ")), column.why});
   }
   std::array<std::size_t, kParts> widths{};
   for (const Line& line : lines) {

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/long_call.hpp"
 #include "base/shown.hpp"
 #include "base/stream_path.hpp"
@@ -29,16 +30,10 @@ using dataset::TableEncoding;
 constexpr const char* kName = "from_table";
 
 void check_choices(const TableChoices& choices) {
-  const auto one_of = [](const std::optional<std::string>& got, const char* what, const char* a,
-                         const char* b) {
-    if (!got || *got == a || *got == b) return;
-    fail(Errc::invalid_value, kName,
-         text(what, ": got '", shown(*got), "', expected '", a, "' or '", b, "'"));
-  };
-  one_of(choices.task, "task", "classes", "number");
-  one_of(choices.categories, "categories", "indicators", "indices");
-  one_of(choices.dates, "dates", "dmy", "mdy");
-  if (choices.decimal) one_of(std::string(1, *choices.decimal), "decimal", ".", ",");
+  if (choices.task) check_word(kName, "task", *choices.task, {"classes", "number"});
+  check_word(kName, "categories", choices.categories, {"indicators", "indices"});
+  if (choices.dates) check_word(kName, "dates", *choices.dates, {"dmy", "mdy"});
+  if (choices.decimal) check_word(kName, "decimal", {&*choices.decimal, 1}, {".", ","});
   for (const auto& [name, named] : choices.points) {
     if (std::cmp_equal(named.names.size(), named.points.rows())) continue;
     fail(Errc::shape_mismatch, kName,

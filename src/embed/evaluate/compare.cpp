@@ -109,32 +109,6 @@ EmbeddingOptions apply_setting(EmbeddingOptions model, const ComparedSetting& se
   return model;
 }
 
-// Reports the epochs of all trainings as one progress.
-class TotalProgress {
- public:
-  TotalProgress(const ProgressCallback& progress, std::size_t trainings)
-      : progress_(progress), trainings_(static_cast<std::int64_t>(trainings)) {}
-
-  bool operator()(EmbeddingProgress p, std::size_t training) {
-    if (!progress_) return true;
-    const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began_;
-    p.epochs = std::min(p.epochs, std::numeric_limits<std::int64_t>::max() / trainings_);
-    p.epoch += static_cast<std::int64_t>(training) * p.epochs;
-    p.epochs *= trainings_;
-    p.seconds_left =
-        spent.count() / static_cast<double>(p.epoch) * static_cast<double>(p.epochs - p.epoch);
-    stopped_ = !progress_(p);
-    return !stopped_;
-  }
-  [[nodiscard]] bool stopped() const noexcept { return stopped_; }
-
- private:
-  const ProgressCallback& progress_;
-  std::int64_t trainings_;
-  std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
-  bool stopped_ = false;
-};
-
 SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& model,
                            const std::vector<ComparedSetting>& settings, std::int64_t sample,
                            std::uint64_t seed, const ProgressCallback& progress) {
@@ -149,10 +123,22 @@ SettingsComparison compare(const Hierarchy& hierarchy, const EmbeddingOptions& m
   SettingsComparison out;
   out.nodes = part.len();
   out.sampled = part.len() < hierarchy.len();
-  TotalProgress epochs(progress, settings.size());
+  const auto began = std::chrono::steady_clock::now();
+  const std::int64_t trainings = std::ssize(settings);
   for (std::size_t i = 0; i < settings.size(); ++i) {
-    embeddings[i].fit(part, [&](const EmbeddingProgress& p) { return epochs(p, i); });
-    if (epochs.stopped()) return out;
+    bool goes_on = true;
+    // Reports the epochs of all trainings as one progress.
+    embeddings[i].fit(part, [&](EmbeddingProgress p) {
+      if (!progress) return true;
+      const std::chrono::duration<double> spent = std::chrono::steady_clock::now() - began;
+      p.epochs = std::min(p.epochs, std::numeric_limits<std::int64_t>::max() / trainings);
+      p.epoch += static_cast<std::int64_t>(i) * p.epochs;
+      p.epochs *= trainings;
+      p.seconds_left =
+          spent.count() / static_cast<double>(p.epoch) * static_cast<double>(p.epochs - p.epoch);
+      return goes_on = progress(p);
+    });
+    if (!goes_on) return out;
     const EmbeddingEvaluation found = embeddings[i].evaluate(part);
     out.settings.push_back({settings[i].dim, settings[i].objective, found.map, found.mean_rank});
     embeddings[i] = HierarchyEmbedding();

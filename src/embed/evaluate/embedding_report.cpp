@@ -111,17 +111,13 @@ std::vector<ReportedBranch> worst_branches(const HierarchyEmbedding& embedding,
   return out;
 }
 
-void check_report(const ReportOptions& options) {
+EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
+                            const ReportOptions& options, const ProgressCallback& progress) {
+  const auto state = EmbeddingState::of(embedding, kReport);
   if (options.worst < 0) {
     fail(Errc::invalid_value, kReport, text("worst: got ", options.worst, ", expected 0 or more"));
   }
   check_count(kReport, "sample", options.sample.value_or(1), 1);
-}
-
-EmbeddingReport make_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
-                            const ReportOptions& options, const ProgressCallback& progress) {
-  const auto state = EmbeddingState::of(embedding, kReport);
-  check_report(options);
   const std::vector<std::int64_t> rows = rows_in(*state->nodes, hierarchy);
   if (shares_rows(rows)) {
     return make_report(embedding, joined_by(hierarchy, rows, embedding.names()), options, progress);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/checks.hpp"
+#include "base/index.hpp"
 #include "embed/device_copy.hpp"
 #include "embed/query/point_table.hpp"
 #include "embed/state.hpp"
@@ -24,10 +25,6 @@
 // Reconstruction and link prediction: ranks by kernel, figures from them.
 namespace spiraltorch {
 namespace {
-
-std::int64_t count_of(const NodeRows& links, std::size_t node) {
-  return links.offsets[node + 1] - links.offsets[node];
-}
 
 // The rows of a hierarchy's nodes under the ids that they have here, sorted.
 NodeRows renamed(const NodeRows& rows, const std::vector<std::int64_t>& ids, std::int64_t nodes) {
@@ -119,53 +116,17 @@ NodeRanks rank_among(const Peers& peers, const KernelOperand& table, NodeRows li
 // Longest path from a node without ancestors to each node, along the links of both; a node of a
 // cycle, or below one, is never reached and stays -1.
 std::vector<std::int64_t> depths_along(const NodeRows& a, const NodeRows& b) {
-  const std::size_t nodes = a.offsets.size() - 1;
-  std::vector<std::int64_t> waiting(nodes, 0), depths(nodes, -1), longest(nodes, 0);
-  std::vector<std::int64_t> first(nodes + 1, 0);  // of each node's children
-  std::vector<std::int32_t> children(a.ids.size() + b.ids.size());
-  for (const NodeRows* links : {&a, &b}) {
-    for (const std::int32_t parent : links->ids) ++first[static_cast<std::size_t>(parent) + 1];
-    for (std::size_t u = 0; u < nodes; ++u) waiting[u] += count_of(*links, u);
+  NodeRows parents{{0}, {}};
+  for (std::int32_t node = 0; node + 1 < std::ssize(a.offsets); ++node) {
+    for (const auto row : {a.row(node), b.row(node)})
+      parents.ids.insert(parents.ids.end(), row.begin(), row.end());
+    parents.offsets.push_back(std::ssize(parents.ids));
   }
-  std::partial_sum(first.begin(), first.end(), first.begin());
-  std::vector<std::int64_t> next(first.begin(), first.end() - 1);
-  for (const NodeRows* links : {&a, &b}) {
-    for (std::size_t u = 0; u < nodes; ++u) {
-      for (std::int64_t k = links->offsets[u]; k < links->offsets[u + 1]; ++k) {
-        const auto parent = static_cast<std::size_t>(links->ids[static_cast<std::size_t>(k)]);
-        children[static_cast<std::size_t>(next[parent]++)] = static_cast<std::int32_t>(u);
-      }
-    }
-  }
-  std::vector<std::size_t> ready;
-  for (std::size_t u = 0; u < nodes; ++u) {
-    if (waiting[u] == 0) ready.push_back(u);
-  }
-  while (!ready.empty()) {
-    check_interrupt();
-    const std::size_t u = ready.back();
-    ready.pop_back();
-    depths[u] = longest[u];
-    for (std::int64_t k = first[u]; k < first[u + 1]; ++k) {
-      const auto child = static_cast<std::size_t>(children[static_cast<std::size_t>(k)]);
-      longest[child] = std::max(longest[child], depths[u] + 1);
-      if (--waiting[child] == 0) ready.push_back(child);
-    }
-  }
+  const std::vector<std::int32_t> order = placed_order(parents, transpose(parents));
+  const std::vector<std::int64_t> longest = longest_paths(order, parents);
+  std::vector<std::int64_t> depths(longest.size(), -1);
+  for (const std::int32_t node : order) depths[at(node)] = longest[at(node)];
   return depths;
-}
-
-// A node linked to the same one in both, or -1.
-std::int64_t node_in_both(const NodeRows& a, const NodeRows& b, std::int32_t& linked) {
-  for (std::size_t u = 0; u + 1 < a.offsets.size(); ++u) {
-    check_interrupt();
-    const auto first = b.ids.begin() + b.offsets[u], last = b.ids.begin() + b.offsets[u + 1];
-    for (std::int64_t k = a.offsets[u]; k < a.offsets[u + 1]; ++k) {
-      linked = a.ids[static_cast<std::size_t>(k)];
-      if (std::binary_search(first, last, linked)) return static_cast<std::int64_t>(u);
-    }
-  }
-  return -1;
 }
 
 EmbeddingEvaluation evaluated(const PointTable& places, const EmbeddedNodes& nodes,
@@ -189,12 +150,14 @@ EmbeddingEvaluation links_evaluated(const PointTable& places, const EmbeddedNode
   }
   const NodeRows known = renamed(rows_of_parents(train), train_rows, std::ssize(names));
   NodeRows held_out = renamed(rows_of_parents(test), test_rows, std::ssize(names));
-  const auto name = [&](std::int64_t row) { return names[static_cast<std::size_t>(row)]; };
-  std::int32_t parent = 0;
-  if (const std::int64_t u = node_in_both(held_out, known, parent); u >= 0) {
-    fail(Errc::invalid_value, "evaluate_links",
-         text("test: got the edge '", name(u), "', '", name(parent),
-              "', which train has as well, expected held-out edges"));
+  for (std::int32_t u = 0; u < std::ssize(names); ++u) {
+    check_interrupt();
+    for (const std::int32_t parent : held_out.row(u)) {
+      if (!std::ranges::binary_search(known.row(u), parent)) continue;
+      fail(Errc::invalid_value, "evaluate_links",
+           text("test: got the edge '", names[at(u)], "', '", names[at(parent)],
+                "', which train has as well, expected held-out edges"));
+    }
   }
   std::vector<std::int64_t> depths = depths_along(known, held_out);
   for (std::size_t u = 0; u < depths.size(); ++u) {
@@ -272,9 +235,8 @@ EmbeddingEvaluation RankSums::figures(bool sampled) const {
 
 EmbeddingEvaluation NodeRanks::figures() const {
   RankSums all;
-  for (std::size_t node = 0; node < depths.size(); ++node) {
-    if (count_of(links, node) > 0)
-      all.add(depths[node], count_of(links, node), sums[node], precisions[node]);
+  for (const std::int32_t node : linked_nodes(links)) {
+    all.add(depths[at(node)], links.size(node), sums[at(node)], precisions[at(node)]);
   }
   return all.figures(sampled);
 }

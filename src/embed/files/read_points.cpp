@@ -272,10 +272,6 @@ void detect_first_column(NamedRows& read, bool has_names, const PointSpace& spac
   read.names.clear();
 }
 
-std::string head_of(const std::string& path) {
-  return std::string(io::open_bytes(kRead, path)->next());
-}
-
 // Safetensors begins with an 8-byte length and a JSON object.
 bool holds_tensors(std::string_view head) {
   return head.size() > 8 && head[8] == '{' && head[7] == 0;
@@ -294,7 +290,7 @@ HierarchyEmbedding HierarchyEmbedding::read_points(const std::string& path,
                                                    std::vector<std::string> names,
                                                    const PointSpace& space) {
   NamedRows read;
-  const std::string head = head_of(path);
+  const std::string head(io::open_bytes(kRead, path)->next());
   if (holds_tensors(head)) {
     const SafetensorsFile file = read_safetensors(kRead, path);
     const auto format = file.metadata.find("format");

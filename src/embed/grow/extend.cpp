@@ -37,23 +37,6 @@
 namespace spiraltorch {
 namespace {
 
-// The acceptance test of refinement: the average precision of a table on a fixed sample of nodes.
-// `extend` discards a pass that lowers it.
-
-/// Scores a table by what its embedding was trained for: the average precision of ancestors, of
-/// parents, or of both with the goal "parent". A large hierarchy is scored on a fixed sample.
-class Precision {
- public:
-  /// `nodes` are those whose points are about to move.
-  Precision(const Hierarchy& hierarchy, const NodeRows& links, const EmbeddingOptions& options,
-            const std::vector<std::int32_t>& nodes);
-  [[nodiscard]] double score(const EmbeddingTable& table) const;
-
- private:
-  bool flat_;
-  std::vector<NodeRows> relations_;
-};
-
 constexpr std::int64_t kMaxSampled = 2048;  // sampled from the moving nodes, and from all nodes
 
 // Marks an evenly spaced sample of at most kMaxSampled nodes.
@@ -72,29 +55,41 @@ NodeRows select_rows(const NodeRows& links, const std::vector<char>& chosen) {
   return out;
 }
 
-Precision::Precision(const Hierarchy& hierarchy, const NodeRows& links,
-                     const EmbeddingOptions& options, const std::vector<std::int32_t>& nodes)
-    : flat_(options.manifold == "euclidean") {
-  std::vector<std::int32_t> all(links.offsets.size() - 1);
-  std::iota(all.begin(), all.end(), 0);
-  std::vector<char> chosen(all.size(), 0);
-  mark_sample(nodes, chosen);
-  mark_sample(all, chosen);
-  relations_.push_back(select_rows(links, chosen));
-  if (!puts_parents_first(options)) return;
-  relations_.push_back(select_rows(TrainingLinks("extend", hierarchy, false).links, chosen));
-}
+// The acceptance test of refinement: the average precision of a table on a fixed sample of nodes.
+// `extend` discards a pass that lowers it.
 
-double Precision::score(const EmbeddingTable& table) const {
-  const PointTable points(table.narrow.to({}), table.wide, 1.0, flat_);
-  double sum = 0.0;
-  for (const NodeRows& links : relations_) {
-    if (links.ids.empty()) continue;
-    const std::vector<double> each = precisions_of(points, links);
-    sum = std::accumulate(each.begin(), each.end(), sum);
+/// Scores a table by what its embedding was trained for: the average precision of ancestors, of
+/// parents, or of both with the goal "parent". A large hierarchy is scored on a fixed sample.
+class Precision {
+ public:
+  /// `nodes` are those whose points are about to move.
+  Precision(const Hierarchy& hierarchy, const NodeRows& links, const EmbeddingOptions& options,
+            const std::vector<std::int32_t>& nodes)
+      : flat_(options.manifold == "euclidean") {
+    std::vector<std::int32_t> all(links.offsets.size() - 1);
+    std::iota(all.begin(), all.end(), 0);
+    std::vector<char> chosen(all.size(), 0);
+    mark_sample(nodes, chosen);
+    mark_sample(all, chosen);
+    relations_.push_back(select_rows(links, chosen));
+    if (!puts_parents_first(options)) return;
+    relations_.push_back(select_rows(TrainingLinks("extend", hierarchy, false).links, chosen));
   }
-  return sum;
-}
+  [[nodiscard]] double score(const EmbeddingTable& table) const {
+    const PointTable points(table.narrow.to({}), table.wide, 1.0, flat_);
+    double sum = 0.0;
+    for (const NodeRows& links : relations_) {
+      if (links.ids.empty()) continue;
+      const std::vector<double> each = precisions_of(points, links);
+      sum = std::accumulate(each.begin(), each.end(), sum);
+    }
+    return sum;
+  }
+
+ private:
+  bool flat_;
+  std::vector<NodeRows> relations_;
+};
 
 using Ids = std::vector<std::int64_t>;
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/index.hpp"
+#include "base/non_copyable.hpp"
 #include "hierarchy/ancestors.hpp"
 
 namespace spiraltorch::grow {
@@ -74,7 +75,7 @@ struct Point {
 
 /// The points that stay fixed while another node is placed. The "order" of two points, q =
 /// |u−v|²/(gap(u)·gap(v)), is a monotone proxy for their distance, which in the ball is 2 asinh √q.
-class FixedPoints {
+class FixedPoints : NonCopyable {  // its index points to it
  public:
   /// Larger than the order of any two points.
   static constexpr double kInfiniteOrder = 1e150;
@@ -86,9 +87,6 @@ class FixedPoints {
 
   /// Starts without points. `links` has each node's sorted ancestors, or its parents.
   FixedPoints(const NodeRows& links, std::int64_t dim, bool flat);
-  ~FixedPoints() = default;
-  FixedPoints(const FixedPoints&) = delete;  // its index points to it
-  FixedPoints& operator=(const FixedPoints&) = delete;
 
   [[nodiscard]] std::int64_t size() const noexcept { return nodes_; }
   [[nodiscard]] std::int64_t dim() const noexcept { return dim_; }

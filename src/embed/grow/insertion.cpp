@@ -200,33 +200,23 @@ class GrowingCaps {
   std::vector<float> x_ = std::vector<float>(at(dim_));
 };
 
-struct Insertion {
-  EmbeddingTable table;                 ///< the new table, on the host
-  std::vector<std::int32_t> misplaced;  ///< those that found no exact place
-};
-
-// `before`: for each new row the former one whose point it keeps, or −1.
-Insertion insert_nodes(const EmbeddingTable& former, const std::vector<std::int64_t>& before,
-                       const Growth& growth, const EmbeddingOptions& options) {
-  GrowingCaps caps(former, before, growth, options);
-  std::vector<std::int32_t> misplaced;
-  for (const std::int32_t node : growth.nodes) {
+// Returns the new table, on the host, and lists the nodes that found no exact place.
+EmbeddingTable insert_nodes(GrowingCaps caps, std::span<const std::int32_t> nodes,
+                            std::vector<std::int32_t>& misplaced) {
+  for (const std::int32_t node : nodes) {
     check_interrupt();
     if (!caps.place(node)) misplaced.push_back(node);
     LongCall::step();
   }
-  return {caps.table(), std::move(misplaced)};
+  return caps.table();
 }
 
 // Counts the nodes whose membership in a cap contradicts the hierarchy, where the node or the cap
 // is new. It checks the stored coordinates.
-std::int64_t count_inexact(const EmbeddingTable& table, const Growth& growth,
-                           const EmbeddingOptions& options) {
-  std::vector<std::int64_t> rows(at(table.narrow.rows()));
-  std::iota(rows.begin(), rows.end(), 0);
-  GrowingCaps caps(table, rows, growth, options);
-  std::vector<bool> inexact(rows.size(), false);
-  for (const std::int32_t node : growth.nodes) {
+std::int64_t count_inexact(GrowingCaps caps, std::span<const std::int32_t> nodes,
+                           std::size_t rows) {
+  std::vector<bool> inexact(rows, false);
+  for (const std::int32_t node : nodes) {
     check_interrupt();
     caps.mark_inexact(node, inexact);
   }
@@ -237,16 +227,19 @@ std::int64_t count_inexact(const EmbeddingTable& table, const Growth& growth,
 
 void grow_constructed(const EmbeddingState& former, const std::vector<std::int64_t>& before,
                       const Growth& growth, const EmbeddingOptions& options, EmbeddingState& next) {
-  auto [table, misplaced] = insert_nodes(former.table, before, growth, options);
+  std::vector<std::int32_t> misplaced;
+  EmbeddingTable table =
+      insert_nodes({former.table, before, growth, options}, growth.nodes, misplaced);
+  std::vector<std::int64_t> all(before.size());
+  std::iota(all.begin(), all.end(), 0);
   if (!misplaced.empty() && !growth.is_partial) {
-    std::vector<std::int64_t> all(before.size());
-    std::iota(all.begin(), all.end(), 0);
     grow::GrowingTable rows(table, all, growth.ancestors, options);
     for (const std::int32_t node : misplaced) (void)rows.improve(node);
     table = rows.table();
   }
-  next.inexact_nodes = std::min<std::int64_t>(
-      std::ssize(before), former.inexact_nodes.value_or(0) + count_inexact(table, growth, options));
+  const auto more = count_inexact({table, all, growth, options}, growth.nodes, all.size());
+  next.inexact_nodes =
+      std::min<std::int64_t>(std::ssize(all), former.inexact_nodes.value_or(0) + more);
   next.table = {table.narrow.to(former.table.narrow.device()), table.wide};
 }
 

@@ -27,6 +27,8 @@ constexpr std::size_t kDescendantNegatives = 8;
 constexpr std::size_t kMaxDescendants = 12, kMaxDescendantsThorough = 64;
 constexpr double kDescendantBudget = 4e6;  // coordinates that may be read to describe descendants
 
+// A node's relation to the one that is being placed.
+enum Role : char { kUnrelated = 0, kAncestor = 1, kDescendant = 2 };
 enum Stream : std::uint64_t { kStartStream = 60, kRandomSearchStream = 61 };
 
 constexpr std::size_t kMaxNear = 100,
@@ -53,7 +55,31 @@ void keep_smallest(std::vector<T>& all, std::size_t most, Key key) {
   all.resize(most);
 }
 
-constexpr std::size_t kCompetitors = 8;
+// Retains the few smallest orders, sorted: those of a descendant's nearest negatives or
+// competitors.
+void keep_nearest(std::vector<double>& orders) {
+  const auto last =
+      orders.begin() + std::min<std::ptrdiff_t>(kDescendantNegatives, std::ssize(orders));
+  std::partial_sort(orders.begin(), last, orders.end());
+  orders.erase(last, orders.end());
+}
+
+// Converts an order to a value that grows as exp(distance).
+double to_exp_distance(double order, bool flat) {
+  return flat ? 1.0 + order : 1.0 + 2.0 * order + 2.0 * std::sqrt(order * (order + 1.0));
+}
+
+// Adds the precision that node u loses among its links if another node is at this order from it.
+void add_lost_precision(const FixedPoints& fixed, std::int32_t u,
+                        std::span<const std::int32_t> links, double order, double& sum) {
+  int count = 0, behind = 0;
+  for (const std::int32_t link : links) {
+    if (!fixed.has(link)) continue;
+    ++count;
+    behind += fixed.order(u, link) > order ? 1 : 0;
+  }
+  for (int k = count - behind + 1; k <= count; ++k) sum += 1.0 / (k + 1) / count;
+}
 
 bool is_in(std::span<const std::int32_t> nodes, std::int64_t node) {
   return std::ranges::any_of(nodes, [&](std::int32_t v) { return v == node; });
@@ -92,10 +118,7 @@ NodePlacer::Descendant NodePlacer::describe_descendant(std::int64_t node) {
   for (const std::int32_t v : found_) {
     if (v != node && !std::ranges::binary_search(above, v)) out.negatives.push_back(orders_[at(v)]);
   }
-  const std::size_t nearest = std::min(kDescendantNegatives, out.negatives.size());
-  std::ranges::partial_sort(out.negatives,
-                            out.negatives.begin() + static_cast<std::ptrdiff_t>(nearest));
-  out.negatives.resize(nearest);
+  keep_nearest(out.negatives);
   return out;
 }
 
@@ -256,10 +279,6 @@ std::vector<double> NodePlacer::improve(std::int64_t node, std::span<const std::
 
 // The surrogate loss that a descent minimises.
 
-double to_exp_distance(double order, bool flat) {
-  return flat ? 1.0 + order : 1.0 + 2.0 * order + 2.0 * std::sqrt(order * (order + 1.0));
-}
-
 NodePlacer::PairDistance NodePlacer::measure_pair(const Point& x, std::int64_t node) const {
   const double order = fixed_.order(x, node);
   return {order, to_exp_distance(order, fixed_.is_flat())};
@@ -397,13 +416,7 @@ double NodePlacer::cost_to_others(std::span<const std::int32_t> nodes) const {
   for (const std::int32_t u : nodes) {
     const double order = orders_[at(u)];
     if (order >= fixed_.reach(u) || role_[at(u)] != kUnrelated) continue;
-    int ancestors = 0, behind = 0;
-    for (const std::int32_t a : fixed_.ancestors(u)) {
-      if (!fixed_.has(a)) continue;
-      ++ancestors;
-      behind += fixed_.order(u, a) > order ? 1 : 0;
-    }
-    for (int k = ancestors - behind + 1; k <= ancestors; ++k) sum += 1.0 / (k + 1) / ancestors;
+    add_lost_precision(fixed_, u, fixed_.ancestors(u), order, sum);
   }
   return sum;
 }
@@ -460,9 +473,7 @@ std::vector<double> NodePlacer::find_competitors(std::int64_t child) {
   for (const std::int32_t v : found_) {
     if (v != child && !is_in(parents, v)) out.push_back(orders_[at(v)]);
   }
-  const auto last = out.begin() + static_cast<std::ptrdiff_t>(std::min(kCompetitors, out.size()));
-  std::partial_sort(out.begin(), last, out.end());
-  out.erase(last, out.end());
+  keep_nearest(out);
   return out;
 }
 
@@ -488,14 +499,7 @@ double NodePlacer::parents_cost_to_others(std::span<const std::int32_t> nodes) c
     const double order = orders_[at(u)];
     if (order >= fixed_.reach(u)) continue;
     const auto parents = parents_->row(u);
-    if (is_in(parents, node_)) continue;
-    int count = 0, behind = 0;
-    for (const std::int32_t p : parents) {
-      if (!fixed_.has(p)) continue;
-      ++count;
-      behind += fixed_.order(u, p) > order ? 1 : 0;
-    }
-    for (int k = count - behind + 1; k <= count; ++k) sum += 1.0 / (k + 1) / count;
+    if (!is_in(parents, node_)) add_lost_precision(fixed_, u, parents, order, sum);
   }
   return sum;
 }

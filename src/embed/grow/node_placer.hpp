@@ -118,10 +118,4 @@ class NodePlacer {
   std::vector<double> negative_orders_;
 };
 
-/// A node's relation to the one that is being placed.
-enum Role : char { kUnrelated = 0, kAncestor = 1, kDescendant = 2 };
-
-/// Converts an order to a value that grows as exp(distance).
-[[nodiscard]] double to_exp_distance(double order, bool flat);
-
 }  // namespace spiraltorch::grow

@@ -78,9 +78,7 @@ std::vector<std::pair<std::int64_t, double>> nearest_to(const EmbeddingState& st
        find_rows(state, points, flat, {.point = unit.data(), .k = k, .slack = kSlack})) {
     out.emplace_back(hit.row, points.distance_from(point, hit.row));
   }
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) {
-    return a.second < b.second || (a.second == b.second && a.first < b.first);
-  });
+  std::ranges::sort(out, {}, [](const auto& one) { return std::pair(one.second, one.first); });
   if (std::cmp_greater(out.size(), k)) out.resize(static_cast<std::size_t>(k));
   return out;
 }

@@ -48,9 +48,11 @@ std::vector<double> distances_to(const PointTable& places, const std::vector<std
 using Found = std::vector<std::pair<std::string, double>>;
 
 // One node's neighbours, with their names and distances.
-Found found_from(const PointTable& places, const std::vector<std::string>& names, std::int64_t from,
-                 const IndexTensor& nearest) {
-  std::vector<std::int64_t> nodes = nearest.data();
+Found found_from(const EmbeddingState& state, const PointTable& places, bool flat,
+                 std::int64_t from, std::int64_t k, bool inner) {
+  const std::vector<std::string>& names = state.nodes->names;
+  const std::int64_t most = std::min<std::int64_t>(k, std::ssize(names) - 1);
+  std::vector<std::int64_t> nodes = nearest_rows(state, places, flat, {from}, most, inner).data();
   std::erase(nodes, std::int64_t{-1});
   const std::vector<double> distances = distances_to(places, {from}, nodes);
   Found out;
@@ -67,8 +69,6 @@ bool pays_on_gpu(const Tensor& table, std::int64_t queries, std::int64_t k) {
   return is_ranked_on_gpu(table) && table.rows() <= kMostNodes && k <= kMostNeighbours &&
          queries * kNodesAQuery >= table.rows();
 }
-
-void check_neighbours(std::string_view op, std::int64_t k) { check_count(op, "k", k, 1); }
 
 }  // namespace
 
@@ -89,13 +89,8 @@ std::vector<double> HierarchyEmbedding::distance(List<std::string> a, List<std::
 
 Found HierarchyEmbedding::nearest(std::string_view name, std::int64_t k) const {
   const State now = finite("nearest");
-  check_neighbours("nearest", k);
-  const std::vector<std::string>& names = now->nodes->names;
-  const std::int64_t self = now->index(name);
-  const PointTable places = this->places(now);
-  return found_from(places, names, self,
-                    nearest_rows(*now, places, is_euclidean(), {self},
-                                 std::min<std::int64_t>(k, std::ssize(names) - 1)));
+  check_count("nearest", "k", k, 1);
+  return found_from(*now, places(now), is_euclidean(), now->index(name), k, false);
 }
 
 // Converts a point from the convention of `coordinates` to the Poincaré ball, or to Euclidean
@@ -127,7 +122,7 @@ std::vector<double> HierarchyEmbedding::placed(std::string_view op, const Tensor
 
 Found HierarchyEmbedding::nearest(const Tensor& point, std::int64_t k) const {
   const State now = finite("nearest");
-  check_neighbours("nearest", k);
+  check_count("nearest", "k", k, 1);
   Found out;
   for (const auto& [node, distance] :
        nearest_to(*now, places(now), is_euclidean(), radius(), placed("nearest", point), k)) {
@@ -140,7 +135,7 @@ EmbeddingNeighbours HierarchyEmbedding::nearest_many(List<std::string> names,
                                                      std::int64_t k) const {
   const NoGrad guard;
   const State now = finite("nearest_many");
-  check_neighbours("nearest_many", k);
+  check_count("nearest_many", "k", k, 1);
   require(!names.empty(), Errc::empty_input, "nearest_many", "names must not be empty");
   std::vector<std::int64_t> queries;
   for (const std::string& name : names) {
@@ -161,14 +156,9 @@ EmbeddingNeighbours HierarchyEmbedding::nearest_many(List<std::string> names,
 
 Found HierarchyEmbedding::ancestors_guess(std::string_view name, std::int64_t k) const {
   const State now = finite("ancestors_guess");
-  check_neighbours("ancestors_guess", k);
+  check_count("ancestors_guess", "k", k, 1);
   check_hyperbolic("ancestors_guess");
-  const std::vector<std::string>& names = now->nodes->names;
-  const std::int64_t self = now->index(name);
-  const PointTable places = this->places(now);
-  return found_from(places, names, self,
-                    nearest_rows(*now, places, false, {self},
-                                 std::min<std::int64_t>(k, std::ssize(names) - 1), true));
+  return found_from(*now, places(now), false, now->index(name), k, true);
 }
 
 double HierarchyEmbedding::score(std::string_view child, std::string_view parent,

@@ -50,6 +50,12 @@ void compare_with_truth(EmbeddingGuess& guess, const char* function, const Hiera
   }
 }
 
+// The prediction of a query about one node.
+auto of_one(Relatives::Rows (Relatives::*query)(std::int64_t) const) {
+  return
+      [query](const Relatives& all, const Relatives::Rows& of) { return (all.*query)(of.front()); };
+}
+
 // Formats an `EmbeddingGuess` as text and as JSON, with the hierarchy's true answer beside the
 // prediction if there is one.
 
@@ -122,29 +128,21 @@ EmbeddingGuess HierarchyEmbedding::closest_parents(std::string_view name, std::i
 
 EmbeddingGuess HierarchyEmbedding::ancestors(std::string_view name,
                                              const Hierarchy* hierarchy) const {
-  const auto guess = [](const Relatives& relatives, const Relatives::Rows& of) {
-    return relatives.ancestors(of.front());
-  };
-  return guessed({"ancestors", "ancestors", guess, &Hierarchy::ancestors}, {std::string(name)},
-                 hierarchy);
+  return guessed({"ancestors", "ancestors", of_one(&Relatives::ancestors), &Hierarchy::ancestors},
+                 {std::string(name)}, hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::children(std::string_view name,
                                             const Hierarchy* hierarchy) const {
-  const auto guess = [](const Relatives& relatives, const Relatives::Rows& of) {
-    return relatives.children(of.front());
-  };
-  return guessed({"children", "children", guess, &Hierarchy::children}, {std::string(name)},
-                 hierarchy);
+  return guessed({"children", "children", of_one(&Relatives::children), &Hierarchy::children},
+                 {std::string(name)}, hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::descendants(std::string_view name,
                                                const Hierarchy* hierarchy) const {
-  const auto guess = [](const Relatives& relatives, const Relatives::Rows& of) {
-    return relatives.descendants(of.front());
-  };
-  return guessed({"descendants", "descendants", guess, &Hierarchy::descendants},
-                 {std::string(name)}, hierarchy);
+  return guessed(
+      {"descendants", "descendants", of_one(&Relatives::descendants), &Hierarchy::descendants},
+      {std::string(name)}, hierarchy);
 }
 
 EmbeddingGuess HierarchyEmbedding::lowest_common_ancestor(List<std::string> names,

@@ -145,29 +145,19 @@ void check_together(const EmbeddingOptions& o) {
   }
 }
 
-// The goal "distances" has its own trainer, without modes.
-void check_distances(const EmbeddingOptions& o) {
-  if (o.manifold != "euclidean") return;
-  fail(Errc::unsupported, kName,
-       "manifold: got 'euclidean' with the goal 'distances', expected 'poincare' or 'lorentz'");
-}
-
 // The mode "batch" has only the papers' objective, so it supports no other goal.
 void check_goal(const EmbeddingOptions& o) {
   if (o.goal == "ancestors") return;
   (void)parse_device(kName, o.device);
-  if (o.goal == "distances") return check_distances(o);
+  if (o.goal == "distances") {  // it has its own trainer, without modes
+    return require(
+        o.manifold != "euclidean", Errc::unsupported, kName,
+        "manifold: got 'euclidean' with the goal 'distances', expected 'poincare' or 'lorentz'");
+  }
   if (mode_of(o) != TrainingMode::batch) return;
   fail(Errc::unsupported, kName,
        text("goal: got '", o.goal, "' with mode '", o.mode, "' on '", o.device,
             "', expected mode 'pools' on the cpu, cuda or hip, or the goal 'ancestors'"));
-}
-
-// The goal "parent" needs grouped steps, in which a parent competes with the other ancestors.
-void check_parent(const EmbeddingOptions& o) {
-  if (o.goal != "parent" || o.grouped) return;
-  fail(Errc::unsupported, kName,
-       "goal: got 'parent' with grouped false, expected grouped true, or the goal 'ancestors'");
 }
 
 // The initial radius in 2 dimensions: about log(nodes), so that each leaf has an arc of length π,
@@ -328,7 +318,9 @@ void check_embedding_options(const EmbeddingOptions& o) {
   check_method(o);
   check_gpu_dims(o);
   check_goal(o);
-  check_parent(o);
+  // The goal "parent" needs grouped steps, in which a parent competes with the other ancestors.
+  require(o.goal != "parent" || o.grouped, Errc::unsupported, kName,
+          "goal: got 'parent' with grouped false, expected grouped true, or the goal 'ancestors'");
   if (o.goal != "distances") check_together(o);
 }
 

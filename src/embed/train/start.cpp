@@ -8,6 +8,7 @@
 
 #include "base/index.hpp"
 #include "base/process_limits.hpp"
+#include "embed/ball.hpp"
 #include "embed/train/schedule.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -35,11 +36,6 @@ void random_direction(std::uint64_t seed, std::int32_t node, std::span<double> v
     v[j] = pair[0];
     if (j + 1 < v.size()) v[j + 1] = pair[1];
   }
-}
-
-void normalise(std::span<double> v) {
-  const double norm = std::sqrt(std::inner_product(v.begin(), v.end(), v.begin(), 0.0));
-  for (double& x : v) x = norm > 0 ? x / norm : 0.0;
 }
 
 // How wide, as an angle, a subtree may be: its share of the sphere.
@@ -90,7 +86,7 @@ void direction_in_cube(std::span<const double> u, std::span<double> v) {
     return;
   }
   std::transform(u.begin(), u.end(), v.begin(), normal_quantile);
-  normalise(v);
+  ball::normalise(v);
 }
 
 // Gives every subtree a cell of the cube in proportion to its size, and so a part of the sphere of
@@ -155,7 +151,7 @@ class Cells {
     const double by = kSway * width_of(static_cast<double>(size(range.first)),
                                        static_cast<double>(forest_.preorder.size()), dim_);
     for (std::size_t j = 0; j < dim_; ++j) v[j] += by * sway[j];
-    normalise(v);
+    ball::normalise(v);
   }
 
   void split(const Range& range) {
@@ -210,7 +206,7 @@ void turn_all(const Forest& forest, std::int64_t dim, std::uint64_t seed, Wanted
                    if (rows.of(node) < 0) continue;
                    const std::span v(points.data() + rows.of(node) * dim, at(dim));
                    random_direction(seed, static_cast<std::int32_t>(node), v);
-                   normalise(v);
+                   ball::normalise(v);
                  }
                });
   std::vector<std::int32_t> sizes(at(rows.count));
@@ -229,7 +225,7 @@ void turn_all(const Forest& forest, std::int64_t dim, std::uint64_t seed, Wanted
     const double turn = widest * width_of(size, nodes, v.size());
     const double* from = points.data() + rows.of(p) * dim;
     for (std::size_t j = 0; j < v.size(); ++j) v[j] = from[j] + turn * v[j];
-    normalise(v);
+    ball::normalise(v);
   }
 }
 

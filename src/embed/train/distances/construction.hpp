@@ -18,9 +18,6 @@ namespace spiraltorch {
 [[nodiscard]] std::vector<double> spread_directions(std::size_t count, std::size_t dim,
                                                     std::uint64_t seed);
 
-/// A random unit vector that is determined by the seed and `number`.
-void random_direction(std::uint64_t seed, std::uint64_t number, std::span<double> out);
-
 /// Points of the unit ball, one a vertex, `dim` coordinates each: Sarkar's construction (2011) in
 /// any dimension along the tree of shortest paths, from its middle at the origin to `radius`.
 /// Neighbours of a vertex lie in well separated directions (van Spengler & Mettes, 2025).

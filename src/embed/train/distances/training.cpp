@@ -29,47 +29,6 @@ namespace {
 // The epochs of the goal "distances": sparse stress minimisation with random pivots, on the host or
 // on a GPU.
 
-/// Moves points of the unit ball until their distances are the paths' lengths times one scale.
-///
-/// An epoch draws vertices and finds the paths from them to all others. Each point then takes a
-/// damped Gauss-Newton step of the relative stress Σ ((d − scale·length) / length)² over its own
-/// pairs with these vertices, which stand for all, and with its nearest neighbours (the sparse
-/// stress of Ortmann, Klimenta & Brandes, 2016). All steps start from the same table, so threads
-/// change nothing.
-class DistanceRefinement {
- public:
-  /// `radius` is the largest allowed distance from the origin.
-  DistanceRefinement(const PathLengths& paths, std::int64_t dim, double radius, std::uint64_t seed);
-
-  /// Runs one epoch in place; `step` is the fraction of the Gauss-Newton step to take. Returns the
-  /// average distortion before it.
-  [[nodiscard]] double epoch(std::vector<double>& points, std::int64_t epoch, double step) const;
-  /// Copies edges and neighbours to a GPU that has a kernel for the epochs.
-  void send_to(DeviceId gpu);
-  /// Runs one epoch on that GPU.
-  [[nodiscard]] double epoch_on_gpu(EmbeddingTable& table, std::int64_t epoch, double step) const;
-  /// Pairs that an epoch looks at.
-  [[nodiscard]] std::int64_t pairs() const noexcept;
-
- private:
-  struct Pivots;
-  class GaussNewtonStep;
-  [[nodiscard]] std::vector<std::int32_t> draw_pivots(std::int64_t epoch) const;
-  [[nodiscard]] Pivots draw(std::int64_t epoch) const;
-  [[nodiscard]] double scale_of(const std::vector<double>& points, const Pivots& drawn) const;
-
-  const PathLengths& paths_;
-  std::size_t dim_;
-  double rim_;       // the largest allowed norm
-  double shortest_;  // a floor on the lengths in the stress's weights
-  std::uint64_t seed_;
-  std::vector<std::int64_t> begins_;          // CSR offsets into `near_`
-  std::vector<PathLengths::Neighbour> near_;  // by vertex
-  struct {
-    std::shared_ptr<Buffer> edge_begins, edges, near_begins, near;
-  } sent_;
-};
-
 constexpr std::int64_t kPivots = 64;                       // pivots per epoch
 constexpr std::size_t kNear = 32;                          // neighbours per node
 constexpr std::uint64_t kBlocks = std::uint64_t{6} << 60;  // random_direction draws from 5 << 60
@@ -85,7 +44,7 @@ constexpr double kLongestStep = 1.0;  // in hyperbolic distance
 std::int64_t scale_stride(std::int64_t nodes) { return std::max<std::int64_t>(1, nodes / 512); }
 
 // An epoch's pivots and their path lengths.
-struct DistanceRefinement::Pivots {
+struct Pivots {
   std::vector<std::int32_t> vertices;
   std::vector<float> lengths;  // one row per pivot, with the lengths to all nodes
   std::size_t row;             // the row stride of `lengths`
@@ -95,66 +54,8 @@ struct DistanceRefinement::Pivots {
   }
 };
 
-DistanceRefinement::DistanceRefinement(const PathLengths& paths, std::int64_t dim, double radius,
-                                       std::uint64_t seed)
-    : paths_(paths),
-      dim_(at(dim)),
-      rim_(std::tanh(radius / 2)),
-      shortest_(paths.mean_edge()),
-      seed_(seed) {
-  std::vector<std::vector<PathLengths::Neighbour>> near(at(paths.nodes()));
-  parallel_for(paths.nodes(), kGrain, [&](std::int64_t begin, std::int64_t end) {
-    for (std::int64_t i = begin; i < end; ++i) {
-      near[at(i)] = paths.find_nearest(static_cast<std::int32_t>(i), kNear);
-      std::ranges::sort(near[at(i)], {}, &PathLengths::Neighbour::vertex);
-    }
-  });
-  begins_.push_back(0);
-  for (const auto& row : near) {
-    near_.insert(near_.end(), row.begin(), row.end());
-    begins_.push_back(std::ssize(near_));
-  }
-}
-
-std::int64_t DistanceRefinement::pairs() const noexcept {
-  return std::ssize(near_) + paths_.nodes() * std::min(kPivots, paths_.nodes());
-}
-
-// Samples distinct vertices by a sparse partial Fisher-Yates shuffle.
-std::vector<std::int32_t> DistanceRefinement::draw_pivots(std::int64_t epoch) const {
-  const std::int64_t count = paths_.nodes();
-  std::vector<std::int32_t> vertices;
-  if (count <= kPivots) {
-    vertices.resize(at(count));
-    std::iota(vertices.begin(), vertices.end(), 0);
-  }
-  for (std::uint64_t block = kBlocks; std::ssize(vertices) < std::min(kPivots, count); ++block) {
-    const auto words =
-        philox_block(seed_, block, static_cast<std::uint32_t>(epoch), PhiloxDomain::embedding);
-    const auto vertex = static_cast<std::int32_t>(
-        std::uint64_t{words[0]} * static_cast<std::uint64_t>(count) >> 32);
-    if (std::ranges::find(vertices, vertex) == vertices.end()) vertices.push_back(vertex);
-  }
-  return vertices;
-}
-
-DistanceRefinement::Pivots DistanceRefinement::draw(std::int64_t epoch) const {
-  const std::int64_t count = paths_.nodes();
-  Pivots out{.vertices = draw_pivots(epoch), .lengths = {}, .row = at(count)};
-  out.lengths.resize(out.vertices.size() * out.row);
-  parallel_for(std::ssize(out.vertices), 1, [&](std::int64_t begin, std::int64_t end) {
-    std::vector<double> lengths(at(paths_.vertices()));
-    for (std::int64_t i = begin; i < end; ++i) {
-      paths_.lengths_from(out.vertices[at(i)], lengths);
-      std::ranges::transform(std::span(lengths).first(out.row), out.lengths.begin() + i * count,
-                             [](double length) { return static_cast<float>(length); });
-    }
-  });
-  return out;
-}
-
 // One node's Gauss-Newton step: accumulates its pairs, then solves the normal equations.
-class DistanceRefinement::GaussNewtonStep {
+class GaussNewtonStep {
  public:
   GaussNewtonStep(const std::vector<double>& points, std::size_t dim)
       : points_(points), dim_(dim), direction_(dim), pull_(dim), normal_(dim * dim) {}
@@ -232,118 +133,202 @@ class DistanceRefinement::GaussNewtonStep {
   double weights_ = 0.0;
 };
 
-// The scale that minimises the relative stress, on a sample of pairs.
-double DistanceRefinement::scale_of(const std::vector<double>& points, const Pivots& drawn) const {
-  const std::size_t count = drawn.row;
-  const std::size_t stride = at(scale_stride(paths_.nodes()));
-  double squares = 0.0, products = 0.0;
-  for (std::size_t d = 0; d < drawn.vertices.size(); ++d) {
-    const std::span x(points.data() + at(drawn.vertices[d]) * dim_, dim_);
-    const double gap = 1.0 - ball::square(x);
-    for (std::size_t i = d % stride; i < count; i += stride) {
-      const std::span y(points.data() + i * dim_, dim_);
-      const double length = std::max(drawn.length(d, i), shortest_);
-      const double apart = ball::squared_distance(x, y);
-      const double ratio =
-          2.0 * std::asinh(std::sqrt(apart / (gap * (1.0 - ball::square(y))))) / length;
-      squares += ratio * ratio;
-      products += ratio * (drawn.length(d, i) / length);
+/// Moves points of the unit ball until their distances are the paths' lengths times one scale.
+///
+/// An epoch draws vertices and finds the paths from them to all others. Each point then takes a
+/// damped Gauss-Newton step of the relative stress Σ ((d − scale·length) / length)² over its own
+/// pairs with these vertices, which stand for all, and with its nearest neighbours (the sparse
+/// stress of Ortmann, Klimenta & Brandes, 2016). All steps start from the same table, so threads
+/// change nothing.
+class DistanceRefinement {
+ public:
+  /// `radius` is the largest allowed distance from the origin.
+  DistanceRefinement(const PathLengths& paths, std::int64_t dim, double radius, std::uint64_t seed)
+      : paths_(paths),
+        dim_(at(dim)),
+        rim_(std::tanh(radius / 2)),
+        shortest_(paths.mean_edge()),
+        seed_(seed) {
+    std::vector<std::vector<PathLengths::Neighbour>> near(at(paths.nodes()));
+    parallel_for(paths.nodes(), kGrain, [&](std::int64_t begin, std::int64_t end) {
+      for (std::int64_t i = begin; i < end; ++i) {
+        near[at(i)] = paths.find_nearest(static_cast<std::int32_t>(i), kNear);
+        std::ranges::sort(near[at(i)], {}, &PathLengths::Neighbour::vertex);
+      }
+    });
+    begins_.push_back(0);
+    for (const auto& row : near) {
+      near_.insert(near_.end(), row.begin(), row.end());
+      begins_.push_back(std::ssize(near_));
     }
   }
-  return products > 0 && squares > 0 ? squares / products : 1.0;
-}
 
-double DistanceRefinement::epoch(std::vector<double>& points, std::int64_t epoch,
-                                 double step) const {
-  const Pivots drawn = draw(epoch);
-  const double scale = scale_of(points, drawn);
-  const std::int64_t count = paths_.nodes();
-  const auto weight = [&](double length) {
-    const double l = std::max(length, shortest_);
-    return 1.0 / (l * l);
-  };
-  std::vector<double> next(points);
-  struct Sum {
-    double distortion = 0.0, pairs = 0.0;
-  };
-  std::vector<Sum> sums(at((count + kBlock - 1) / kBlock));
-  parallel_blocks(count, kBlock, [&](std::int64_t block, std::int64_t begin, std::int64_t end) {
-    GaussNewtonStep one(points, dim_);
-    Sum& sum = sums[at(block)];
-    for (std::int64_t i = begin; i < end; ++i) {
-      const std::span near(near_.data() + begins_[at(i)], at(begins_[at(i) + 1] - begins_[at(i)]));
-      const auto add = [&](std::int32_t other, double length, double pairs) {
-        const double distance = one.add(at(other), scale * length, pairs * weight(length));
-        if (!(length > 0)) return;
-        sum.distortion += pairs * std::abs(distance / (scale * length) - 1.0);
-        sum.pairs += pairs;
-      };
-      one.begin(at(i));
-      for (const auto& [other, length] : near) add(other, length, 1.0);
-      // The pivots represent all nodes that are not neighbours.
-      std::array<std::size_t, kPivots> far{};
-      std::size_t others = 0;
-      for (std::size_t d = 0; d < drawn.vertices.size(); ++d) {
-        const std::int32_t vertex = drawn.vertices[d];
-        const auto found =
-            std::ranges::lower_bound(near, vertex, {}, &PathLengths::Neighbour::vertex);
-        if (vertex != i && (found == near.end() || found->vertex != vertex)) far[others++] = d;
+  /// Runs one epoch in place; `step` is the fraction of the Gauss-Newton step to take. Returns the
+  /// average distortion before it.
+  [[nodiscard]] double epoch(std::vector<double>& points, std::int64_t epoch, double step) const {
+    const Pivots drawn = draw(epoch);
+    const double scale = scale_of(points, drawn);
+    const std::int64_t count = paths_.nodes();
+    const auto weight = [&](double length) {
+      const double l = std::max(length, shortest_);
+      return 1.0 / (l * l);
+    };
+    std::vector<double> next(points);
+    struct Sum {
+      double distortion = 0.0, pairs = 0.0;
+    };
+    std::vector<Sum> sums(at((count + kBlock - 1) / kBlock));
+    parallel_blocks(count, kBlock, [&](std::int64_t block, std::int64_t begin, std::int64_t end) {
+      GaussNewtonStep one(points, dim_);
+      Sum& sum = sums[at(block)];
+      for (std::int64_t i = begin; i < end; ++i) {
+        const std::span near(near_.data() + begins_[at(i)],
+                             at(begins_[at(i) + 1] - begins_[at(i)]));
+        const auto add = [&](std::int32_t other, double length, double pairs) {
+          const double distance = one.add(at(other), scale * length, pairs * weight(length));
+          if (!(length > 0)) return;
+          sum.distortion += pairs * std::abs(distance / (scale * length) - 1.0);
+          sum.pairs += pairs;
+        };
+        one.begin(at(i));
+        for (const auto& [other, length] : near) add(other, length, 1.0);
+        // The pivots represent all nodes that are not neighbours.
+        std::array<std::size_t, kPivots> far{};
+        std::size_t others = 0;
+        for (std::size_t d = 0; d < drawn.vertices.size(); ++d) {
+          const std::int32_t vertex = drawn.vertices[d];
+          const auto found =
+              std::ranges::lower_bound(near, vertex, {}, &PathLengths::Neighbour::vertex);
+          if (vertex != i && (found == near.end() || found->vertex != vertex)) far[others++] = d;
+        }
+        const double stands_for =
+            static_cast<double>(count - 1 - std::ssize(near)) / static_cast<double>(others);
+        for (const std::size_t d : std::span(far).first(others)) {
+          add(drawn.vertices[d], drawn.length(d, at(i)), stands_for);
+        }
+        const std::span x(next.data() + at(i) * dim_, dim_);
+        one.apply(x, step);
+        ball::keep_within(x, rim_);
       }
-      const double stands_for =
-          static_cast<double>(count - 1 - std::ssize(near)) / static_cast<double>(others);
-      for (const std::size_t d : std::span(far).first(others)) {
-        add(drawn.vertices[d], drawn.length(d, at(i)), stands_for);
-      }
-      const std::span x(next.data() + at(i) * dim_, dim_);
-      one.apply(x, step);
-      ball::keep_within(x, rim_);
+    });
+    points.swap(next);
+    Sum all;
+    for (const Sum& sum : sums) {
+      all.distortion += sum.distortion;
+      all.pairs += sum.pairs;
     }
-  });
-  points.swap(next);
-  Sum all;
-  for (const Sum& sum : sums) {
-    all.distortion += sum.distortion;
-    all.pairs += sum.pairs;
+    return all.pairs > 0 ? all.distortion / all.pairs : 0.0;
   }
-  return all.pairs > 0 ? all.distortion / all.pairs : 0.0;
-}
 
-void DistanceRefinement::send_to(DeviceId gpu) {
-  static_assert(sizeof(PathLengths::Neighbour) == 16 && kPivots <= 64, "as in the GPU kernels");
-  sent_ = {to_buffer(gpu, paths_.begins()), to_buffer(gpu, paths_.edges()), to_buffer(gpu, begins_),
-           to_buffer(gpu, near_)};
-}
+  /// Copies edges and neighbours to a GPU that has a kernel for the epochs.
+  void send_to(DeviceId gpu) {
+    static_assert(sizeof(PathLengths::Neighbour) == 16 && kPivots <= 64, "as in the GPU kernels");
+    sent_ = {to_buffer(gpu, paths_.begins()), to_buffer(gpu, paths_.edges()),
+             to_buffer(gpu, begins_), to_buffer(gpu, near_)};
+  }
 
-double DistanceRefinement::epoch_on_gpu(EmbeddingTable& table, std::int64_t epoch,
-                                        double step) const {
-  check_interrupt();
-  const DeviceId gpu = table.narrow.device();
-  const std::vector<std::int32_t> vertices = draw_pivots(epoch);
-  const auto drawn = to_buffer(gpu, vertices);
-  const bool is_wide = !table.wide.empty();
-  const auto points = is_wide ? table.wide.on(gpu) : table.narrow.clone().buffer();
-  const auto wide = is_wide ? Buffer::allocate(gpu, points->bytes()) : nullptr;
-  const double distortion = offer_of<RunDistanceEpoch>(gpu.type)(
-      {.numbers = {.nodes = paths_.nodes(),
-                   .places = paths_.vertices(),
-                   .drawn = std::ssize(vertices),
-                   .scale_stride = scale_stride(paths_.nodes()),
-                   .shortest = shortest_,
-                   .rim = rim_,
-                   .narrow_rim = kWidestRim,
-                   .step = step,
-                   .damping = kDamping,
-                   .longest_step = kLongestStep},
-       .dim = table.narrow.cols(),
-       .edges = {sent_.edge_begins.get(), sent_.edges.get()},
-       .near = {sent_.near_begins.get(), sent_.near.get()},
-       .drawn = drawn.get(),
-       .points = points.get(),
-       .wide = wide.get(),
-       .narrow = table.narrow.buffer().get()});
-  if (is_wide) table.wide = WidePoints(wide);
-  return distortion;
-}
+  /// Runs one epoch on that GPU.
+  [[nodiscard]] double epoch_on_gpu(EmbeddingTable& table, std::int64_t epoch, double step) const {
+    check_interrupt();
+    const DeviceId gpu = table.narrow.device();
+    const std::vector<std::int32_t> vertices = draw_pivots(epoch);
+    const auto drawn = to_buffer(gpu, vertices);
+    const bool is_wide = !table.wide.empty();
+    const auto points = is_wide ? table.wide.on(gpu) : table.narrow.clone().buffer();
+    const auto wide = is_wide ? Buffer::allocate(gpu, points->bytes()) : nullptr;
+    const double distortion = offer_of<RunDistanceEpoch>(gpu.type)(
+        {.numbers = {.nodes = paths_.nodes(),
+                     .places = paths_.vertices(),
+                     .drawn = std::ssize(vertices),
+                     .scale_stride = scale_stride(paths_.nodes()),
+                     .shortest = shortest_,
+                     .rim = rim_,
+                     .narrow_rim = kWidestRim,
+                     .step = step,
+                     .damping = kDamping,
+                     .longest_step = kLongestStep},
+         .dim = table.narrow.cols(),
+         .edges = {sent_.edge_begins.get(), sent_.edges.get()},
+         .near = {sent_.near_begins.get(), sent_.near.get()},
+         .drawn = drawn.get(),
+         .points = points.get(),
+         .wide = wide.get(),
+         .narrow = table.narrow.buffer().get()});
+    if (is_wide) table.wide = WidePoints(wide);
+    return distortion;
+  }
+
+  /// Pairs that an epoch looks at.
+  [[nodiscard]] std::int64_t pairs() const noexcept {
+    return std::ssize(near_) + paths_.nodes() * std::min(kPivots, paths_.nodes());
+  }
+
+ private:
+  // Samples distinct vertices by a sparse partial Fisher-Yates shuffle.
+  [[nodiscard]] std::vector<std::int32_t> draw_pivots(std::int64_t epoch) const {
+    const std::int64_t count = paths_.nodes();
+    std::vector<std::int32_t> vertices;
+    if (count <= kPivots) {
+      vertices.resize(at(count));
+      std::iota(vertices.begin(), vertices.end(), 0);
+    }
+    for (std::uint64_t block = kBlocks; std::ssize(vertices) < std::min(kPivots, count); ++block) {
+      const auto words =
+          philox_block(seed_, block, static_cast<std::uint32_t>(epoch), PhiloxDomain::embedding);
+      const auto vertex = static_cast<std::int32_t>(
+          std::uint64_t{words[0]} * static_cast<std::uint64_t>(count) >> 32);
+      if (std::ranges::find(vertices, vertex) == vertices.end()) vertices.push_back(vertex);
+    }
+    return vertices;
+  }
+
+  [[nodiscard]] Pivots draw(std::int64_t epoch) const {
+    const std::int64_t count = paths_.nodes();
+    Pivots out{.vertices = draw_pivots(epoch), .lengths = {}, .row = at(count)};
+    out.lengths.resize(out.vertices.size() * out.row);
+    parallel_for(std::ssize(out.vertices), 1, [&](std::int64_t begin, std::int64_t end) {
+      std::vector<double> lengths(at(paths_.vertices()));
+      for (std::int64_t i = begin; i < end; ++i) {
+        paths_.lengths_from(out.vertices[at(i)], lengths);
+        std::ranges::transform(std::span(lengths).first(out.row), out.lengths.begin() + i * count,
+                               [](double length) { return static_cast<float>(length); });
+      }
+    });
+    return out;
+  }
+
+  // The scale that minimises the relative stress, on a sample of pairs.
+  [[nodiscard]] double scale_of(const std::vector<double>& points, const Pivots& drawn) const {
+    const std::size_t count = drawn.row;
+    const std::size_t stride = at(scale_stride(paths_.nodes()));
+    double squares = 0.0, products = 0.0;
+    for (std::size_t d = 0; d < drawn.vertices.size(); ++d) {
+      const std::span x(points.data() + at(drawn.vertices[d]) * dim_, dim_);
+      const double gap = 1.0 - ball::square(x);
+      for (std::size_t i = d % stride; i < count; i += stride) {
+        const std::span y(points.data() + i * dim_, dim_);
+        const double length = std::max(drawn.length(d, i), shortest_);
+        const double apart = ball::squared_distance(x, y);
+        const double ratio =
+            2.0 * std::asinh(std::sqrt(apart / (gap * (1.0 - ball::square(y))))) / length;
+        squares += ratio * ratio;
+        products += ratio * (drawn.length(d, i) / length);
+      }
+    }
+    return products > 0 && squares > 0 ? squares / products : 1.0;
+  }
+
+  const PathLengths& paths_;
+  std::size_t dim_;
+  double rim_;       // the largest allowed norm
+  double shortest_;  // a floor on the lengths in the stress's weights
+  std::uint64_t seed_;
+  std::vector<std::int64_t> begins_;          // CSR offsets into `near_`
+  std::vector<PathLengths::Neighbour> near_;  // by vertex
+  struct {
+    std::shared_ptr<Buffer> edge_begins, edges, near_begins, near;
+  } sent_;
+};
 
 constexpr std::int64_t kEpochs = 200;
 constexpr double kStep = 0.4;  // larger steps overshoot, since all points move at once
