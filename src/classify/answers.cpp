@@ -1,7 +1,9 @@
 #include "classify/answers.hpp"
 
 #include "base/json.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch {
 namespace classify {

@@ -1,6 +1,8 @@
 // The public methods of `PathClassifier` that train and predict in memory.
 #include "spiraltorch/classify/classifier.hpp"
 
+#include <numeric>
+
 #include "base/long_call.hpp"
 #include "base/number_text.hpp"
 #include "base/shown.hpp"

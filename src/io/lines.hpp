@@ -10,6 +10,7 @@
 
 #include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
 

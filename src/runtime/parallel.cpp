@@ -298,22 +298,20 @@ namespace detail {
 void run_tasks(std::int64_t count, TaskRef task) {
   // Nested calls, and callers that find the pool busy, do their own work.
   const int threads = thread_count();
-  if (!inside_task && threads > 1 && count > 1) {
+  if (!inside_task && threads > 1 && count > 1 &&
+      count <= std::numeric_limits<std::uint32_t>::max()) {
     SharedPool& shared = PerProcess<SharedPool>::get();
     static const StopAtExit stop;
     const std::unique_lock lock(shared.mutex, std::try_to_lock);
     if (lock.owns_lock()) {
-      constexpr std::int64_t kMost = std::numeric_limits<std::uint32_t>::max();
-      if (count <= kMost) {
-        const DeviceId device = default_device();
-        auto there = [&](std::int64_t i) {
-          const DeviceScope scope(device);
-          task(i);
-        };
-        shared.pool.run(threads, static_cast<std::uint32_t>(count),
-                        device.is_cpu() ? task : TaskRef(there));
-        return;
-      }
+      const DeviceId device = default_device();
+      auto there = [&](std::int64_t i) {
+        const DeviceScope scope(device);
+        task(i);
+      };
+      shared.pool.run(threads, static_cast<std::uint32_t>(count),
+                      device.is_cpu() ? task : TaskRef(there));
+      return;
     }
   }
   for (std::int64_t i = 0; i < count; ++i) {

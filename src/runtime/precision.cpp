@@ -5,15 +5,12 @@
 namespace spiraltorch {
 namespace {
 
-std::atomic<bool>& tf32_switch() noexcept {
-  static std::atomic<bool> allowed{false};
-  return allowed;
-}
+constinit std::atomic<bool> tf32_allowed{false};
 
 }  // namespace
 
-void allow_tf32(bool allowed) noexcept { tf32_switch() = allowed; }
+void allow_tf32(bool allowed) noexcept { tf32_allowed = allowed; }
 
-bool is_tf32_allowed() noexcept { return tf32_switch(); }
+bool is_tf32_allowed() noexcept { return tf32_allowed; }
 
 }  // namespace spiraltorch

@@ -29,22 +29,6 @@ Tensor rows_of(const SoT3DPlan& plan, F&& row) {
   return {plan.total_steps(), static_cast<std::int64_t>(kColumns), std::span<const double>(values)};
 }
 
-// Distances from the origin, for curvature −1, when the outermost of the steps lies at `edge`.
-class Respaced {
- public:
-  Respaced(SpiralSpacing spacing, double outermost, double edge)
-      : even_(spacing == SpiralSpacing::hyperbolic),
-        factor_(even_ ? std::sinh(0.5 * edge) / std::sinh(0.5 * outermost) : edge / outermost) {}
-  [[nodiscard]] double operator()(double radius) const {
-    // Areas grow with sinh²(r/2): scaled together, equal ones stay equal.
-    return even_ ? 2.0 * std::asinh(factor_ * std::sinh(0.5 * radius)) : factor_ * radius;
-  }
-
- private:
-  bool even_;
-  double factor_;
-};
-
 }  // namespace
 
 void SoT3DPlan::check_not_empty(std::string_view op) const {
@@ -77,7 +61,15 @@ Tensor SoT3DPlan::as_points(double curvature, std::optional<double> radius) cons
   }
   double outermost = 0.0;
   for_each([&](const SoT3DStep& s) { outermost = std::max(outermost, s.radius); });
-  const Respaced respaced(options_.spacing, outermost, radius.value_or(0.0) * root);
+  // Distances from the origin, for curvature −1, when the outermost of the steps lies at `edge`.
+  const double edge = radius.value_or(0.0) * root;
+  const bool even = options_.spacing == SpiralSpacing::hyperbolic;
+  const double factor =
+      even ? std::sinh(0.5 * edge) / std::sinh(0.5 * outermost) : edge / outermost;
+  const auto respaced = [&](double r) {
+    // Areas grow with sinh²(r/2): scaled together, equal ones stay equal.
+    return even ? 2.0 * std::asinh(factor * std::sinh(0.5 * r)) : factor * r;
+  };
   return rows_of<2>(*this, [&](const SoT3DStep& s) {
     const double distance = radius ? respaced(s.radius) : s.radius;
     const double norm = std::min(std::tanh(0.5 * distance), kBallMax) / root;

@@ -1,7 +1,6 @@
 // Reads edges written as arrows ("dog -> mammal"), as "parent: children" lines, or as a Mermaid
 // flowchart.
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -363,9 +362,7 @@ std::string_view behind_colon(std::string_view line) {
 // Each child must have one parent, and if no child is a parent, most lines must list several:
 // "Dune: Part Two,Films" is a CSV record.
 char colon_list_sign(std::string_view head) {
-  TextLines lines = first_lines(head);
-  const std::size_t all = lines.size();
-  drop_remarks(lines, ":");
+  const TextLines all = first_lines(head), lines = without_remarks(all, ":");
   std::unordered_set<std::string_view> parents, children;
   std::size_t lists = 0;
   char sign = 0;
@@ -387,14 +384,13 @@ char colon_list_sign(std::string_view head) {
       linked = linked || parents.contains(child);
     }
   }
-  const bool grouped = 2 * lists > lines.size() && lines.size() == all;
+  const bool grouped = 2 * lists > lines.size() && lines.size() == all.size();
   return lines.size() > 1 && (linked || grouped) ? sign : '\0';
 }
 
 ArrowDialect arrow_dialect(std::string_view head) {
   if (begins_mermaid(head)) return ArrowDialect::mermaid;
-  TextLines lines = first_lines(head);
-  drop_remarks(lines, "->");
+  TextLines lines = without_remarks(first_lines(head), "->");
   for (std::string_view& line : lines) line.remove_suffix(line.ends_with(';') ? 1 : 0);
   const bool arrows = all_joined(lines, false);
   if (!arrows && colon_list_sign(head) != 0) return ArrowDialect::colons;
@@ -411,8 +407,7 @@ ArrowDialect arrow_dialect(std::string_view head) {
 // Whether arrows point to lists, as in "mammal -> dog, cat": most do, or their parts occur before
 // other arrows. "Fish, bony" is one name.
 bool arrows_lead_to_lists(std::string_view head, char sign) {
-  TextLines lines = first_lines(head);
-  drop_remarks(lines, "->");
+  const TextLines lines = without_remarks(first_lines(head), "->");
   std::unordered_set<std::string_view> tails, lists;
   std::size_t listing = 0;  // number of lines with a list
   for (std::string_view line : lines) {
@@ -446,8 +441,7 @@ char list_sign(ArrowDialect dialect, std::string_view head) {
 std::string_view remark_joint(std::string_view head) {
   constexpr std::string_view kUsual = " : ";
   constexpr std::string_view kClose = ": ";
-  TextLines lines = first_lines(head);
-  drop_remarks(lines, "->");
+  const TextLines lines = without_remarks(first_lines(head), "->");
   std::unordered_set<std::string_view> tails, heads;
   for (const std::string_view line : lines) {
     const auto arrow = next_arrow(line, false);
@@ -457,9 +451,8 @@ std::string_view remark_joint(std::string_view head) {
     tails.insert(trimmed(line.substr(0, arrow->begin)));
     heads.insert(trimmed(line.substr(arrow->end, end - arrow->end)));
   }
-  const bool joined = std::any_of(heads.begin(), heads.end(),
-                                  [&tails](std::string_view name) { return tails.contains(name); });
-  return joined ? kClose : kUsual;
+  const auto is_tail = [&tails](std::string_view name) { return tails.contains(name); };
+  return std::ranges::any_of(heads, is_tail) ? kClose : kUsual;
 }
 
 class ArrowTable final : public GraphTable {
@@ -513,9 +506,7 @@ class ArrowTable final : public GraphTable {
     const std::string_view relation = remark_of(line, angles, joint_);
     if (!relation.empty()) line.remove_suffix(relation.size() + joint_.size());
     std::optional<Arrow> arrow = next_arrow(line, angles);
-    if (!arrow)
-      refuse(spiraltorch::text("'", shown(line), "'"),
-             "names joined by an arrow, such as 'a -> b'");
+    if (!arrow) refuse_line(line, "names joined by an arrow, such as 'a -> b'");
     const auto name_of = [](std::string_view text) { return without_quotes(trimmed(text)); };
     std::string_view last = name_of(line.substr(0, arrow->begin));
     while (arrow) {
@@ -537,8 +528,7 @@ class ArrowTable final : public GraphTable {
   void read_children(std::string_view line) {
     const std::size_t colon = line.find(": ");
     if (colon == 0 || colon == std::string_view::npos) {
-      refuse(spiraltorch::text("'", shown(line), "'"),
-             "a parent, a colon and its children, such as 'a: b, c'");
+      refuse_line(line, "a parent, a colon and its children, such as 'a: b, c'");
     }
     const std::string_view parent = without_mark(line.substr(0, colon), false);
     for (const std::string_view child : listed_names(behind_colon(line), list_sign_)) {
@@ -547,20 +537,17 @@ class ArrowTable final : public GraphTable {
   }
 
   void read_statements(std::string_view line) {
-    switch (mermaid_.read(line)) {
-      case MermaidLines::Kind::comment:
-        ++skipped_.comments;
-        return;
-      case MermaidLines::Kind::layout:
-        leave_out("lines on layout");
-        return;
-      case MermaidLines::Kind::bad:
-        refuse(spiraltorch::text("'", shown(line), "'"), "nodes and links of a Mermaid flowchart");
-      case MermaidLines::Kind::nodes:
-        break;
-    }
+    using Kind = MermaidLines::Kind;
+    const Kind kind = mermaid_.read(line);
+    if (kind == Kind::bad) refuse_line(line, "nodes and links of a Mermaid flowchart");
+    if (kind == Kind::comment) ++skipped_.comments;
+    if (kind == Kind::layout) leave_out("lines on layout");
     for (const MermaidNode& node : mermaid_.nodes()) add_node(node.id, node.label);
     for (const MermaidLink& link : mermaid_.links()) add_edge(link.lower, link.upper, link.text);
+  }
+
+  [[noreturn]] void refuse_line(std::string_view line, std::string_view expected) const {
+    refuse(spiraltorch::text("'", shown(line), "'"), expected);
   }
 
   LineReader lines_;

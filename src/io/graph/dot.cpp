@@ -58,18 +58,6 @@ struct DotAttributes {
   }
 };
 
-/// Consumes "strict digraph name {". Returns false if something else comes.
-bool take_dot_heading(DotTokens& tokens, bool& directed) {
-  if (tokens.is_word("strict")) tokens.next();
-  directed = tokens.is_word("digraph");
-  if (!directed && !tokens.is_word("graph")) return false;
-  tokens.next();
-  if (tokens.is_name()) tokens.next();
-  if (!tokens.is_sign('{')) return false;
-  tokens.next();
-  return true;
-}
-
 bool is_dot_number(std::string_view port) {
   return !port.empty() && port.find_first_not_of("0123456789") == std::string_view::npos;
 }
@@ -124,7 +112,14 @@ class DotTable final : public GraphTable {
   void begin_graph() {
     if (begun_) refuse_token("one graph: write each into a file of its own");
     begun_ = true;
-    if (!take_dot_heading(tokens_, directed_)) refuse_token("'digraph {' or 'graph {'");
+    constexpr std::string_view kHeading = "'digraph {' or 'graph {'";
+    if (tokens_.is_word("strict")) tokens_.next();
+    directed_ = tokens_.is_word("digraph");
+    if (!directed_ && !tokens_.is_word("graph")) refuse_token(kHeading);
+    tokens_.next();
+    if (tokens_.is_name()) tokens_.next();
+    if (!tokens_.is_sign('{')) refuse_token(kHeading);
+    tokens_.next();
     scopes_.push_back({.first_name = 0});
   }
 
@@ -170,9 +165,7 @@ class DotTable final : public GraphTable {
     std::string name = html ? dot_html_text(tokens_.text()) : tokens_.text();
     go_on();
     if (tokens_.is_sign('=') && !scopes_.back().joined) {
-      go_on();
-      if (!tokens_.is_name()) refuse_token("a value behind '='");
-      take_direction(name);
+      begin_value(name);
       go_on();
       return;
     }
@@ -243,16 +236,17 @@ class DotTable final : public GraphTable {
     const std::string name = tokens_.text();
     go_on();
     if (tokens_.is_sign('=')) {
-      go_on();
-      if (!tokens_.is_name()) refuse_token("a value behind '='");
+      begin_value(name);
       out.set(name, tokens_.text(), tokens_.kind() == DotTokens::Kind::html, node);
-      take_direction(name);
       go_on();
     }
     if (tokens_.is_sign(',') || tokens_.is_sign(';')) go_on();
   }
 
-  void take_direction(std::string_view attribute) {
+  // Advances from '=' to an attribute's value.
+  void begin_value(std::string_view attribute) {
+    go_on();
+    if (!tokens_.is_name()) refuse_token("a value behind '='");
     if (attribute == "rankdir") bottom_up_ = tokens_.text() == "BT";
   }
 

@@ -5,6 +5,7 @@
 
 #include "base/small_letters.hpp"
 #include "io/json_tokenizer.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/format_error.hpp"
 
 namespace spiraltorch::io {
@@ -65,6 +66,15 @@ std::string json_key(std::string_view name) {
     out.push_back(small_letter(c));
   }
   return out;
+}
+
+const Json* json_member(const Json& object, std::string_view keys) {
+  if (!object.is_object()) return nullptr;
+  for (const JsonMember& m : object.items()) {
+    if (const std::string key = json_key(m.name); key == keys || is_listed(keys, key))
+      return &m.value;
+  }
+  return nullptr;
 }
 
 }  // namespace spiraltorch::io

@@ -2,7 +2,6 @@
 // of case and punctuation. The XML readers match attribute names in the same way.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 
@@ -18,5 +17,7 @@ namespace spiraltorch::io {
 
 /// Normalises a key: "subCategories" and "sub_categories" become "subcategories".
 [[nodiscard]] std::string json_key(std::string_view name);
+/// The first member whose normalised key is in a list of words; null if there is none.
+[[nodiscard]] const Json* json_member(const Json& object, std::string_view keys);
 
 }  // namespace spiraltorch::io

@@ -16,7 +16,6 @@
 #include "io/graph/json_detection.hpp"
 #include "io/graph/json_tree_dialect.hpp"
 #include "io/json_tokenizer.hpp"
-#include "io/opening.hpp"
 #include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -349,20 +348,12 @@ class JsonGraphTable final : public DrawnTable {
   bool ontology_ = false;  // whether edges state which end is the parent
 };
 
-const Json* json_list(const Json& object, std::string_view keys) {
-  if (!object.is_object()) return nullptr;
-  for (const JsonMember& m : object.items()) {
-    if (is_listed(keys, json_key(m.name))) return &m.value;
-  }
-  return nullptr;
-}
-
 // Cytoscape's elements: each has its data, an edge's with source and target.
 bool holds_json_elements(const Json& list) {
   return std::any_of(list.begin(), list.end(), [](const Json& item) {
-    const Json* data = json_list(item, "data");
-    return data != nullptr && json_list(*data, "source") != nullptr &&
-           json_list(*data, "target") != nullptr;
+    const Json* data = json_member(item, "data");
+    return data != nullptr && json_member(*data, "source") != nullptr &&
+           json_member(*data, "target") != nullptr;
   });
 }
 
@@ -370,10 +361,10 @@ bool holds_json_elements(const Json& list) {
 bool holds_json_graph(const Json& value) {
   if (value.is_array()) return holds_json_elements(value);
   if (!value.is_object()) return false;
-  const Json *nodes = json_list(value, kJsonNodes), *edges = json_list(value, kJsonEdges);
-  if (edges == nullptr) edges = json_list(value, "adjacency hyperedges");
+  const Json *nodes = json_member(value, kJsonNodes), *edges = json_member(value, kJsonEdges);
+  if (edges == nullptr) edges = json_member(value, "adjacency hyperedges");
   if (nodes != nullptr && edges != nullptr && edges->is_array()) return true;
-  nodes = json_list(value, "nodes");
+  nodes = json_member(value, "nodes");
   if (nodes != nullptr && nodes->is_array() && !nodes->empty() && nodes->at(0).is_object()) {
     return true;
   }

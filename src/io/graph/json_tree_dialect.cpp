@@ -33,14 +33,6 @@ bool has_json_name(const Json& object) {
   });
 }
 
-const Json* json_member(const Json& object, std::string_view key) {
-  if (!object.is_object()) return nullptr;
-  for (const JsonMember& m : object.items()) {
-    if (json_key(m.name) == key) return &m.value;
-  }
-  return nullptr;
-}
-
 // The first key with a string or number value that ends in one of `words`.
 std::string key_ending_in(const Json& object, std::initializer_list<std::string_view> words) {
   if (!object.is_object()) return {};
@@ -139,9 +131,8 @@ class JsonChildFinder {
   // parents too, those decide.
   static bool names_children(const Json& object, const std::string& key, const Json& list) {
     if (!list.is_array() || list.empty() || !is_children_key(key)) return false;
-    const auto& members = object.items();
-    return std::all_of(list.begin(), list.end(), names_json) &&
-           std::none_of(members.begin(), members.end(), [](const JsonMember& m) {
+    return std::ranges::all_of(list, names_json) &&
+           std::ranges::none_of(object.items(), [](const JsonMember& m) {
              return json_key(m.name).find("parent") != std::string::npos;
            });
   }
@@ -150,8 +141,7 @@ class JsonChildFinder {
   static Rank rank_of_object(const std::string& key, const Json& children) {
     if (const Json* list = children.find(kAttachedJson)) return rank_of("children", *list);
     const auto& members = children.items();
-    const bool objects = std::all_of(members.begin(), members.end(),
-                                     [](const JsonMember& m) { return m.value.is_object(); });
+    const bool objects = std::ranges::all_of(members, &Json::is_object, &JsonMember::value);
     if (members.empty() || !objects) return Rank::none;
     if (is_listed(kJsonChildren, key)) return Rank::usual;
     const bool again = std::any_of(members.begin(), members.end(), [&](const JsonMember& m) {

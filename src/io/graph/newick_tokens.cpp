@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -25,6 +26,10 @@ std::size_t end_of_newick_value(std::string_view text) {
 
 constexpr std::string_view kNewickBlanks = " \t\r\n";
 constexpr std::string_view kNewickSigns = "()[]:;,";
+
+bool is_among(std::string_view set, int byte) {
+  return byte != Characters::kEnd && set.find(static_cast<char>(byte)) != std::string_view::npos;
+}
 
 // Trims a label's end, and collapses its inner white space.
 void tidy_newick_label(std::string& label) {
@@ -93,9 +98,7 @@ bool NewickTokens::read_comment() {
 bool NewickTokens::take_word(std::string_view word) {
   if (!skip_blanks()) return false;
   for (std::size_t i = 0; i < word.size(); ++i) {
-    const int byte = bytes_.peek(i);
-    const int small = byte >= 'A' && byte <= 'Z' ? byte - 'A' + 'a' : byte;
-    if (small != static_cast<unsigned char>(word[i])) return false;
+    if (small_letter(static_cast<char>(bytes_.peek(i))) != word[i]) return false;
   }
   for (std::size_t i = 0; i < word.size(); ++i) bytes_.take();
   return true;
@@ -195,13 +198,9 @@ Newick NewickTokens::read_plain(std::string_view stops) {
 // Whether the current quote closes its label.
 bool NewickTokens::closes_label() {
   std::size_t ahead = 0;
-  while (bytes_.peek(ahead) != Characters::kEnd &&
-         kNewickBlanks.find(static_cast<char>(bytes_.peek(ahead))) != std::string_view::npos) {
-    ++ahead;
-  }
+  while (is_among(kNewickBlanks, bytes_.peek(ahead))) ++ahead;
   const int byte = bytes_.peek(ahead);
-  return byte == Characters::kEnd || byte == '=' ||
-         kNewickSigns.find(static_cast<char>(byte)) != std::string_view::npos;
+  return byte == Characters::kEnd || byte == '=' || is_among(kNewickSigns, byte);
 }
 
 // Reads a quoted label, in which a quote is doubled or follows a backslash.
@@ -235,10 +234,7 @@ Newick NewickTokens::next_word() {
 void NewickTokens::skip_command() {
   constexpr std::string_view kStops = " \t\r\n[;=,()";
   const auto skip_to = [this](std::string_view stops) {
-    while (bytes_.peek() != Characters::kEnd &&
-           stops.find(static_cast<char>(bytes_.peek())) == std::string_view::npos) {
-      bytes_.take();
-    }
+    while (bytes_.peek() != Characters::kEnd && !is_among(stops, bytes_.peek())) bytes_.take();
   };
   while (skip_blanks()) {
     const int byte = bytes_.take();
@@ -246,7 +242,7 @@ void NewickTokens::skip_command() {
     if (byte == '\'') {
       skip_to("'");
       bytes_.take();
-    } else if (kStops.find(static_cast<char>(byte)) == std::string_view::npos) {
+    } else if (!is_among(kStops, byte)) {
       skip_to(kStops);
     }
   }

@@ -86,7 +86,7 @@ class OboTable final : public GraphTable {
                {.longest = o.options.longest_object, .code = o.options.code}) {}
 
  private:
-  enum class Stanza : std::uint8_t { header, term, relation, other };
+  enum class Stanza : std::uint8_t { term, relation, other };
   struct Edge {
     std::string child;
     std::string parent;
@@ -97,7 +97,7 @@ class OboTable final : public GraphTable {
   bool read() override {
     if (!lines_.next()) {
       finish();
-      stanza_ = Stanza::header;
+      stanza_ = Stanza::other;
       return emit_numbered();
     }
     const std::string_view line = this->line();
@@ -108,11 +108,9 @@ class OboTable final : public GraphTable {
       begin(line.substr(1, line.find(']') - 1));
       return true;
     }
-    if (stanza_ == Stanza::header || stanza_ == Stanza::other) return true;
+    if (stanza_ == Stanza::other) return true;
     const std::size_t colon = line.find(':');
-    if (colon == std::string_view::npos) {
-      refuse("a line without a colon", "'tag: value'");
-    }
+    if (colon == std::string_view::npos) refuse("a line without a colon", "'tag: value'");
     take(line.substr(0, colon), strip(line.substr(colon + 1), kOboBlanks));
     return true;
   }
@@ -120,8 +118,7 @@ class OboTable final : public GraphTable {
   // The current line, trimmed, and joined with the next if it ends with a backslash.
   [[nodiscard]] std::string_view line() {
     const auto goes_on = [](std::string_view text) {
-      const std::size_t last = text.find_last_not_of('\\');
-      return (text.size() - (last == std::string_view::npos ? 0 : last + 1)) % 2 == 1;
+      return (text.size() - (text.find_last_not_of('\\') + 1)) % 2 == 1;
     };
     std::string_view line = lines_.line();
     if (goes_on(line)) {
@@ -214,7 +211,7 @@ class OboTable final : public GraphTable {
   }
 
   void finish() {
-    if (stanza_ == Stanza::header || stanza_ == Stanza::other) return;
+    if (stanza_ == Stanza::other) return;
     set_line(begun_);
     if (id_.empty()) refuse("a stanza without an id", "a line 'id: …'");
     if (stanza_ == Stanza::term) {
@@ -237,8 +234,7 @@ class OboTable final : public GraphTable {
     add_definition(id_, explanation_);
     for (const std::string& synonym : synonyms_) add_synonym(id_, synonym);
     for (const std::string& synonym : related_) add_synonym(id_, synonym, Record::related);
-    const bool below = std::any_of(edges_.begin(), edges_.end(),
-                                   [](const Edge& edge) { return edge.relation == "is_a"; });
+    const bool below = std::ranges::count(edges_, "is_a", &Edge::relation) > 0;
     if (!below) edges_.insert(edges_.end(), definition_.begin(), definition_.end());
     for (Edge& edge : edges_) {
       edge.child = id_;
@@ -269,7 +265,7 @@ class OboTable final : public GraphTable {
 
   LineReader lines_;
   std::string joined_;
-  Stanza stanza_ = Stanza::header;
+  Stanza stanza_ = Stanza::other;
   std::int64_t begun_ = 0;
   std::string id_;
   std::string name_;

@@ -270,11 +270,7 @@ std::optional<OutlineDialect> outline_dialect(string_view head) {
       return OutlineDialect{.kind = OutlineKind::headings, .heading = mark, .ordered = true};
     }
   }
-  TextLines names = lines;
-  drop_remarks(names, {});
-  if (is_numbered(names)) {
-    return OutlineDialect{.kind = OutlineKind::numbered};
-  }
+  if (is_numbered(without_remarks(lines, {}))) return OutlineDialect{.kind = OutlineKind::numbered};
   return indented_dialect(lines);
 }
 

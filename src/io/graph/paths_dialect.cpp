@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
+#include "base/small_letters.hpp"
 #include "io/delimiter.hpp"
 #include "io/number.hpp"
 #include "io/word_list.hpp"
@@ -149,15 +150,8 @@ bool pairs_of_paths(const TextLines& lines, string_view separator) {
 
 // The last word of a title, in lower case.
 std::string last_word(string_view title) {
-  std::string word;
-  for (const char c : title) {
-    if (is_letter(c)) {
-      word += static_cast<char>(c | 0x20);
-    } else {
-      word.clear();
-    }
-  }
-  return word;
+  const auto before = std::find_if_not(title.rbegin(), title.rend(), is_letter);
+  return small_letters({before.base(), title.end()});
 }
 
 // Whether a title is a usual one for a single column of paths.
@@ -182,11 +176,13 @@ bool paths_have_ids(const TextLines& lines) {
   return !lines.empty();
 }
 
-// Whether a line has the separator. A ">" inside an arrow does not count.
-bool is_joined(string_view line, string_view separator) {
-  const std::size_t at = line.find(separator);
-  return at != kNone &&
-         (separator != ">" || at == 0 || (line[at - 1] != '-' && line[at - 1] != '='));
+// The number of lines that have the separator. A ">" inside an arrow does not count.
+std::size_t count_joined(const TextLines& lines, string_view separator) {
+  return static_cast<std::size_t>(std::ranges::count_if(lines, [separator](string_view line) {
+    const std::size_t at = line.find(separator);
+    return at != kNone &&
+           (separator != ">" || at == 0 || (line[at - 1] != '-' && line[at - 1] != '='));
+  }));
 }
 
 // "src/main.c" beside "LICENSE": most last names have a suffix.
@@ -246,8 +242,9 @@ bool is_remark(std::string_view line, std::string_view joint) noexcept {
   return blank || joint.empty() || line.find(joint) == kNone;
 }
 
-void drop_remarks(TextLines& lines, std::string_view joint) {
+TextLines without_remarks(TextLines lines, std::string_view joint) {
   std::erase_if(lines, [joint](std::string_view line) { return is_remark(line, joint); });
+  return lines;
 }
 
 bool have_cells(const TextLines& lines, std::string_view joint) {
@@ -351,11 +348,9 @@ PathShape path_shape(const TextLines& lines, const PathDialect& dialect) {
 std::optional<PathDialect> path_dialect(string_view head) {
   const TextLines all = first_lines(head);
   for (const PathSeparator& candidate : kPathSeparators) {
-    TextLines lines = all;
-    drop_remarks(lines, candidate.text);
-    const auto joined = std::ranges::count_if(
-        lines, [&](string_view line) { return is_joined(line, candidate.text); });
-    const bool few = 2 * static_cast<std::size_t>(joined) < lines.size();
+    TextLines lines = without_remarks(all, candidate.text);
+    const std::size_t joined = count_joined(lines, candidate.text);
+    const bool few = 2 * joined < lines.size();
     if (joined == 0 || (few && candidate.proof == PathProof::cells)) continue;
     PathDialect dialect{.separator = candidate.text};
     dialect.ranks = candidate.proof == PathProof::cells && have_ranks(lines, dialect);
@@ -374,13 +369,11 @@ std::optional<PathDialect> path_dialect(string_view head) {
 }
 
 std::optional<PathDialect> declared_path_dialect(string_view head) {
-  std::ptrdiff_t most = 0;
+  std::size_t most = 0;
   PathDialect out;
   for (const PathSeparator& candidate : kPathSeparators) {
-    TextLines lines = first_lines(head);
-    drop_remarks(lines, candidate.text);
-    const auto joined = std::ranges::count_if(
-        lines, [&](string_view line) { return is_joined(line, candidate.text); });
+    TextLines lines = without_remarks(first_lines(head), candidate.text);
+    const std::size_t joined = count_joined(lines, candidate.text);
     if (joined <= most) continue;
     most = joined;
     out = {.separator = candidate.text, .titled = has_path_title(lines, candidate.text)};

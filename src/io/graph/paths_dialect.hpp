@@ -17,7 +17,7 @@ using TextLines = std::vector<std::string_view>;
 [[nodiscard]] TextLines first_lines(std::string_view head);
 
 /// Removes comments: "# a comment", and "#comment" if it lacks the separator `joint`.
-void drop_remarks(TextLines& lines, std::string_view joint);
+[[nodiscard]] TextLines without_remarks(TextLines lines, std::string_view joint);
 [[nodiscard]] bool is_remark(std::string_view line, std::string_view joint) noexcept;
 
 /// Whether the lines form a table: they have tabs, or equally many commas, semicolons or bars,

@@ -156,11 +156,10 @@ void RdfGraph::choose_edges() {
   std::array<std::int64_t, kGroups> counts{}, dropped{};
   for (const RdfEdge& edge : edges_) ++counts[static_cast<std::size_t>(edge.group)];
   const auto count = [&](RdfGroup group) { return counts[static_cast<std::size_t>(group)]; };
-  const auto any = [&](auto is) { return std::any_of(things_.begin(), things_.end(), is); };
   const std::int64_t classes = count(RdfGroup::classes);
   const std::int64_t concepts = count(RdfGroup::concepts) + count(RdfGroup::transitive);
-  const bool has_concepts = any([](const RdfThing& t) { return t.is_concept; });
-  const bool has_classes = any([](const RdfThing& t) { return t.is_class; });
+  const bool has_concepts = std::ranges::any_of(things_, &RdfThing::is_concept);
+  const bool has_classes = std::ranges::any_of(things_, &RdfThing::is_class);
   thesaurus_ = concepts >= classes && (concepts > 0 || has_concepts);
   const std::int64_t members = count(RdfGroup::members);
   const bool related = static_cast<std::int64_t>(edges_.size()) >
@@ -219,17 +218,15 @@ void RdfGraph::name_relations() {
   const auto key = [](const RdfEdge& edge) {
     return std::tuple(edge.child, edge.parent, edge.relation);
   };
-  std::ranges::sort(edges_, [&](const RdfEdge& a, const RdfEdge& b) { return key(a) < key(b); });
-  const auto same = [&](const RdfEdge& a, const RdfEdge& b) { return key(a) == key(b); };
-  edges_.erase(std::unique(edges_.begin(), edges_.end(), same), edges_.end());
+  std::ranges::sort(edges_, {}, key);
+  edges_.erase(std::ranges::unique(edges_, {}, key).begin(), edges_.end());
 }
 
 void RdfGraph::choose_nodes() {
-  const auto in = [&](RdfGroup group) {
-    return std::any_of(edges_.begin(), edges_.end(),
-                       [group](const RdfEdge& edge) { return edge.group == group; });
-  };
-  const bool ontology = edges_.empty() || in(RdfGroup::classes) || in(RdfGroup::individuals);
+  const bool ontology =
+      edges_.empty() || std::ranges::any_of(edges_, [](const RdfEdge& edge) {
+        return edge.group == RdfGroup::classes || edge.group == RdfGroup::individuals;
+      });
   for (std::size_t i = 0; i < things_.size(); ++i) {
     RdfThing& thing = things_[i];
     thing.is_node = thesaurus_ ? thing.is_concept : thing.is_class && ontology;
@@ -238,12 +235,11 @@ void RdfGraph::choose_nodes() {
       thing.is_node = !name.starts_with(kRdfBlank) && !is_rdf_everything(name);
     }
   }
-  bool unknown = relations_.size() == 1;
+  drawn_ = relations_.size() == 1;
   for (const RdfEdge& edge : edges_) {
     thing(edge.child).is_linked = thing(edge.parent).is_linked = true;
-    unknown = unknown && edge.group == RdfGroup::others;
+    drawn_ = drawn_ && edge.group == RdfGroup::others;
   }
-  drawn_ = unknown;
 }
 
 }  // namespace spiraltorch::io

@@ -18,6 +18,11 @@ inline constexpr std::string_view kRdfBlank = "_:";
 /// The longest base, prefix or namespace. Without a limit, a short file could expand to gigabytes.
 inline constexpr std::size_t kLongestRdfBase = 1000;
 
+/// For look-ups by a view.
+struct RdfHash : std::hash<std::string_view> {
+  using is_transparent = void;
+};
+
 /// Numbers resources in the order of their first appearance.
 class RdfNames {
  public:
@@ -32,10 +37,7 @@ class RdfNames {
   [[nodiscard]] std::size_t size() const noexcept { return names_.size(); }
 
  private:
-  struct Hash : std::hash<std::string_view> {
-    using is_transparent = void;
-  };
-  std::unordered_map<std::string, std::int32_t, Hash, std::equal_to<>> numbers_;
+  std::unordered_map<std::string, std::int32_t, RdfHash, std::equal_to<>> numbers_;
   std::vector<const std::string*> names_;
 };
 

@@ -52,18 +52,150 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
   };
 
   bool parse() override { return reader_.next(); }
-  void begin(XmlName name, const XmlAttributes& attributes) override;
-  void end(XmlName name) override;
-  void text(std::string_view piece) override;
 
-  void begin_document(XmlName name);
-  void begin_thing(Level& level, XmlName name, const XmlAttributes& attributes);
-  void begin_relation(Level& level, XmlName name, const XmlAttributes& attributes);
-  void begin_object(const std::string& thing);
-  void inherit(Level& level, const XmlAttributes& attributes);
-  [[nodiscard]] Marks marks(const XmlAttributes& attributes) const;
-  void count_others(const std::string& subject, const XmlAttributes& attributes);
-  void check_base(std::string_view base) const;
+  void begin(XmlName name, const XmlAttributes& attributes) override {
+    set_line(reader_.line());
+    Level level;
+    inherit(level, attributes);
+    if (levels_.empty()) {
+      begin_document(name);
+      level.holds = Holds::things;
+    } else if (levels_.back().holds == Holds::relations) {
+      begin_relation(level, name, attributes);
+    } else if (levels_.back().holds != Holds::markup) {
+      begin_thing(level, name, attributes);
+    }
+    levels_.push_back(std::move(level));
+  }
+
+  void end(XmlName) override {
+    const Level& level = levels_.back();
+    if (level.holds == Holds::object && !level.has_object) {
+      triple(level.subject, level.predicate,
+             {.text = level.text, .literal = true, .language = languages_.back()});
+    }
+    levels_.pop_back();
+    if (levels_.empty()) return;
+    bases_.resize(levels_.back().bases);
+    languages_.resize(levels_.back().languages);
+  }
+
+  void text(std::string_view piece) override {
+    if (levels_.empty() || levels_.back().holds != Holds::object) return;
+    if (!levels_.back().has_object) levels_.back().text += piece;
+  }
+
+  void begin_document(XmlName name) {
+    if (name.space == kOwlSpace && name.local == "Ontology") {
+      refuse("an ontology in OWL/XML", "RDF/XML or Turtle, as Protégé saves it too");
+    }
+    if (name.space != kRdfSpace || name.local != "RDF") {
+      refuse(spiraltorch::text("an element '", name.local, "'"), "rdf:RDF");
+    }
+  }
+
+  void begin_thing(Level& level, XmlName name, const XmlAttributes& attributes) {
+    level.holds = Holds::relations;
+    level.subject = marks(attributes).thing.value_or("");
+    if (level.subject.empty()) level.subject = new_blank();
+    if (name.space != kRdfSpace || name.local != "Description") {
+      triple(level.subject, kRdfType, {.text = address(name)});
+    }
+    count_others(level.subject, attributes);
+    if (levels_.back().holds != Holds::things) begin_object(level.subject);
+  }
+
+  void begin_relation(Level& level, XmlName name, const XmlAttributes& attributes) {
+    level.holds = Holds::object;
+    level.subject = levels_.back().subject;
+    level.predicate = address(name);
+    Marks reported = marks(attributes);
+    const bool nested = reported.parse_type == "Resource";
+    if (!reported.object && (nested || reported.has_others)) reported.object = new_blank();
+    if (reported.object) {
+      triple(level.subject, level.predicate, {.text = *reported.object});
+      count_others(*reported.object, attributes);
+      level.has_object = true;
+    }
+    if (nested) {
+      level.holds = Holds::relations;
+      level.subject = *reported.object;
+    } else if (reported.parse_type == "Collection") {
+      level.holds = Holds::list;
+    } else if (!reported.parse_type.empty()) {
+      level.holds = Holds::markup;
+    }
+  }
+
+  // Adds a resource as the object of the current property.
+  void begin_object(const std::string& thing) {
+    Level& relation = levels_.back();
+    relation.has_object = true;
+    if (relation.holds == Holds::object) {
+      triple(relation.subject, relation.predicate, {.text = thing});
+      return;
+    }
+    const std::string cell = new_blank();
+    triple(relation.subject, relation.predicate, {.text = cell});
+    triple(cell, kRdfFirst, {.text = thing});
+    relation.subject = cell;
+    relation.predicate = kRdfRest;
+  }
+
+  // Notes what xml:base and xml:lang say inside the element.
+  void inherit(Level& level, const XmlAttributes& attributes) {
+    attributes.each([&](XmlName name, std::string_view value) {
+      if (name.space != kXmlSpace) return;
+      if (name.local == "base") {
+        bases_.push_back(resolved(bases_.back(), value));
+        check_base(bases_.back());
+      }
+      if (name.local == "lang") languages_.emplace_back(value);
+    });
+    level.bases = bases_.size();
+    level.languages = languages_.size();
+  }
+
+  [[nodiscard]] Marks marks(const XmlAttributes& attributes) const {
+    Marks out;
+    const std::string& base = bases_.back();
+    attributes.each([&](XmlName name, std::string_view value) {
+      if (name.space == kXmlSpace) return;
+      if (!is_rdf_attribute(name)) {
+        out.has_others = true;
+      } else if (name.local == "about") {
+        out.thing = resolved(base, value);
+      } else if (name.local == "ID") {
+        out.thing = resolved(base, std::string("#").append(value));
+      } else if (name.local == "nodeID") {
+        out.thing = out.object = std::string(kRdfBlank).append(value);
+      } else if (name.local == "resource") {
+        out.object = resolved(base, value);
+      } else if (name.local == "parseType") {
+        out.parse_type = value;
+      }
+    });
+    return out;
+  }
+
+  void count_others(const std::string& subject, const XmlAttributes& attributes) {
+    attributes.each([&](XmlName name, std::string_view value) {
+      if (name.space == kXmlSpace) return;
+      if (!is_rdf_attribute(name)) {
+        triple(subject, address(name),
+               {.text = value, .literal = true, .language = languages_.back()});
+      } else if (name.local == "type") {
+        triple(subject, kRdfType, {.text = resolved(bases_.back(), value)});
+      }
+    });
+  }
+
+  void check_base(std::string_view base) const {
+    if (base.size() <= kLongestRdfBase) return;
+    refuse(spiraltorch::text("a base or namespace of more than ", kLongestRdfBase, " bytes"),
+           "a shorter one");
+  }
+
   [[nodiscard]] std::string address(XmlName name) const {
     check_base(name.space);
     return std::string(name.space).append(name.local);
@@ -74,149 +206,6 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
   std::vector<std::string> languages_{""};
   XmlReader reader_;
 };
-
-void RdfXmlTable::check_base(std::string_view base) const {
-  if (base.size() <= kLongestRdfBase) return;
-  refuse(spiraltorch::text("a base or namespace of more than ", kLongestRdfBase, " bytes"),
-         "a shorter one");
-}
-
-// Notes what xml:base and xml:lang say inside the element.
-void RdfXmlTable::inherit(Level& level, const XmlAttributes& attributes) {
-  attributes.each([&](XmlName name, std::string_view value) {
-    if (name.space != kXmlSpace) return;
-    if (name.local == "base") {
-      bases_.push_back(resolved(bases_.back(), value));
-      check_base(bases_.back());
-    }
-    if (name.local == "lang") languages_.emplace_back(value);
-  });
-  level.bases = bases_.size();
-  level.languages = languages_.size();
-}
-
-RdfXmlTable::Marks RdfXmlTable::marks(const XmlAttributes& attributes) const {
-  Marks out;
-  const std::string& base = bases_.back();
-  attributes.each([&](XmlName name, std::string_view value) {
-    if (name.space == kXmlSpace) return;
-    if (!is_rdf_attribute(name)) {
-      out.has_others = true;
-    } else if (name.local == "about") {
-      out.thing = resolved(base, value);
-    } else if (name.local == "ID") {
-      out.thing = resolved(base, std::string("#").append(value));
-    } else if (name.local == "nodeID") {
-      out.thing = out.object = std::string(kRdfBlank).append(value);
-    } else if (name.local == "resource") {
-      out.object = resolved(base, value);
-    } else if (name.local == "parseType") {
-      out.parse_type = value;
-    }
-  });
-  return out;
-}
-
-void RdfXmlTable::count_others(const std::string& subject, const XmlAttributes& attributes) {
-  attributes.each([&](XmlName name, std::string_view value) {
-    if (name.space == kXmlSpace) return;
-    if (!is_rdf_attribute(name)) {
-      triple(subject, address(name),
-             {.text = value, .literal = true, .language = languages_.back()});
-    } else if (name.local == "type") {
-      triple(subject, kRdfType, {.text = resolved(bases_.back(), value)});
-    }
-  });
-}
-
-void RdfXmlTable::begin(XmlName name, const XmlAttributes& attributes) {
-  set_line(reader_.line());
-  Level level;
-  inherit(level, attributes);
-  if (levels_.empty()) {
-    begin_document(name);
-    level.holds = Holds::things;
-  } else if (levels_.back().holds == Holds::relations) {
-    begin_relation(level, name, attributes);
-  } else if (levels_.back().holds != Holds::markup) {
-    begin_thing(level, name, attributes);
-  }
-  levels_.push_back(std::move(level));
-}
-
-void RdfXmlTable::begin_document(XmlName name) {
-  if (name.space == kOwlSpace && name.local == "Ontology") {
-    refuse("an ontology in OWL/XML", "RDF/XML or Turtle, as Protégé saves it too");
-  }
-  if (name.space != kRdfSpace || name.local != "RDF") {
-    refuse(spiraltorch::text("an element '", name.local, "'"), "rdf:RDF");
-  }
-}
-
-void RdfXmlTable::begin_thing(Level& level, XmlName name, const XmlAttributes& attributes) {
-  level.holds = Holds::relations;
-  level.subject = marks(attributes).thing.value_or("");
-  if (level.subject.empty()) level.subject = new_blank();
-  if (name.space != kRdfSpace || name.local != "Description") {
-    triple(level.subject, kRdfType, {.text = address(name)});
-  }
-  count_others(level.subject, attributes);
-  if (levels_.back().holds != Holds::things) begin_object(level.subject);
-}
-
-// Adds a resource as the object of the current property.
-void RdfXmlTable::begin_object(const std::string& thing) {
-  Level& relation = levels_.back();
-  relation.has_object = true;
-  if (relation.holds == Holds::object) {
-    triple(relation.subject, relation.predicate, {.text = thing});
-    return;
-  }
-  const std::string cell = new_blank();
-  triple(relation.subject, relation.predicate, {.text = cell});
-  triple(cell, kRdfFirst, {.text = thing});
-  relation.subject = cell;
-  relation.predicate = kRdfRest;
-}
-
-void RdfXmlTable::begin_relation(Level& level, XmlName name, const XmlAttributes& attributes) {
-  level.holds = Holds::object;
-  level.subject = levels_.back().subject;
-  level.predicate = address(name);
-  Marks reported = marks(attributes);
-  const bool nested = reported.parse_type == "Resource";
-  if (!reported.object && (nested || reported.has_others)) reported.object = new_blank();
-  if (reported.object) {
-    triple(level.subject, level.predicate, {.text = *reported.object});
-    count_others(*reported.object, attributes);
-    level.has_object = true;
-  }
-  if (nested) {
-    level.holds = Holds::relations;
-    level.subject = *reported.object;
-  } else if (reported.parse_type == "Collection") {
-    level.holds = Holds::list;
-  } else if (!reported.parse_type.empty()) {
-    level.holds = Holds::markup;
-  }
-}
-
-void RdfXmlTable::end(XmlName) {
-  const Level& level = levels_.back();
-  if (level.holds == Holds::object && !level.has_object) {
-    triple(level.subject, level.predicate,
-           {.text = level.text, .literal = true, .language = languages_.back()});
-  }
-  levels_.pop_back();
-  if (levels_.empty()) return;
-  bases_.resize(levels_.back().bases);
-  languages_.resize(levels_.back().languages);
-}
-
-void RdfXmlTable::text(std::string_view piece) {
-  if (levels_.empty() || levels_.back().holds != Holds::object) return;
-  if (!levels_.back().has_object) levels_.back().text += piece;
-}
 
 }  // namespace
 

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/shown.hpp"
-#include "io/graph/rdf_words.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/unicode.hpp"

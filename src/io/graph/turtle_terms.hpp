@@ -9,6 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "io/graph/rdf_words.hpp"
 #include "io/lines.hpp"
 #include "io/table.hpp"
 
@@ -42,9 +43,6 @@ class TurtleTerms {
   [[noreturn]] void refuse_next(std::string_view expected);
 
  private:
-  struct Hash : std::hash<std::string_view> {
-    using is_transparent = void;
-  };
   void declare(bool prefix);
   void read_address(std::string& out);
   void read_literal(TurtleTerm& term);
@@ -65,7 +63,7 @@ class TurtleTerms {
   Characters text_;
   std::size_t longest_;
   std::string base_;
-  std::unordered_map<std::string, std::string, Hash, std::equal_to<>> prefixes_;
+  std::unordered_map<std::string, std::string, RdfHash, std::equal_to<>> prefixes_;
   TurtleTerm ignored_;
 };
 

@@ -40,7 +40,9 @@ struct XmlTreeDialect {
   std::string naming;              ///< the attribute or child element that names a node
   bool by_attribute = false;       ///< whether `naming` is an attribute
 
-  [[nodiscard]] bool is_node(std::string_view element) const;
+  [[nodiscard]] bool is_node(std::string_view element) const {
+    return std::find(nodes.begin(), nodes.end(), element) != nodes.end();
+  }
 };
 
 // Looks for a named element inside a named element of the same kind.
@@ -93,10 +95,6 @@ class XmlNesting final : public XmlEvents {
   std::optional<XmlTreeDialect> found_;
 };
 
-bool XmlTreeDialect::is_node(std::string_view element) const {
-  return std::find(nodes.begin(), nodes.end(), element) != nodes.end();
-}
-
 /// Detects the layout from a document's beginning; nothing if no named element nests in itself.
 std::optional<XmlTreeDialect> xml_tree_dialect(std::string_view head) {
   const std::string root = xml_root(head);
@@ -137,15 +135,91 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   void read_nodes() override {
     while (reader_.next()) continue;
   }
-  void begin(XmlName name, const XmlAttributes& attributes) override;
-  void end(XmlName name) override;
+
+  void begin(XmlName name, const XmlAttributes& attributes) override {
+    if (naming_ > 0) {
+      ++naming_;
+      return;
+    }
+    set_line(reader_.line());
+    if (begins_name(name, attributes)) {
+      naming_ = 1;
+      text_.clear();
+      return;
+    }
+    Open element;
+    element.kind = name.local;
+    if (!open_.empty()) {
+      const Open& outer = open_.back();
+      element.in_node = outer.node != kNoNode;
+      element.above = element.in_node ? outer.node : outer.above;
+    }
+    if (dialect_.is_node(name.local)) element.node = begin_node(element.above);
+    open_.push_back(std::move(element));
+    attributes.each([this](XmlName attribute, std::string_view value) {
+      take_name(json_key(attribute.local), value, true);
+    });
+  }
+
+  void end(XmlName) override {
+    if (naming_ > 0) {
+      if (--naming_ == 0) take_name(by_, text_, false);
+      return;
+    }
+    if (open_.back().node != kNoNode) tell_names(open_.back());
+    open_.pop_back();
+  }
+
   void text(std::string_view piece) override {
     if (naming_ > 0) text_ += piece;
   }
 
-  [[nodiscard]] bool begins_name(XmlName name, const XmlAttributes& attributes);
-  void take_name(const std::string& by, std::string_view text, bool attribute);
-  void tell_names(const Open& element);
+  // Whether an element's text names the enclosing node.
+  [[nodiscard]] bool begins_name(XmlName name, const XmlAttributes& attributes) {
+    if (open_.empty() || dialect_.is_node(name.local)) return false;
+    if (open_.back().node == kNoNode && !open_.back().in_node) return false;
+    by_ = json_key(name.local);
+    // Mind maps store formatted names as richcontent of type NODE; other types are notes.
+    if (by_ == "richcontent" && attributes.value("TYPE") == "NODE") by_ = "text";
+    return is_listed(kXmlNames, by_) || is_listed(kXmlIds, by_) || is_listed(kXmlNotes, by_);
+  }
+
+  void take_name(const std::string& by, std::string_view text, bool attribute) {
+    Open& element = open_.back();
+    const bool named =
+        element.in_node && by == dialect_.naming && attribute == dialect_.by_attribute;
+    if (element.node == kNoNode && named) {
+      if (is_listed(kXmlLeaves, json_key(element.kind))) {
+        element.node = begin_node(element.above);
+      } else {
+        leave_out(spiraltorch::text("'", shown(element.kind), "' elements"));
+      }
+    }
+    const auto keep = [&](Name& as, std::string_view words) {
+      const std::size_t rank = find_word(words, by);
+      if (rank < as.rank) as = {std::string(text), rank};
+    };
+    keep(element.id, kXmlIds);
+    keep(element.name, kXmlNames);
+    keep(element.note, kXmlNotes);
+  }
+
+  // Sets a node's id and name. A name such as "A00.1" or "IV" that comes with a description is a
+  // code.
+  void tell_names(const Open& element) {
+    const std::string& name = element.name.text;
+    const bool is_roman = !name.empty() && name.find_first_not_of("IVX") == std::string::npos;
+    const bool code = element.id.text.empty() && !element.note.text.empty() &&
+                      (name.find_first_of("0123456789") != std::string::npos || is_roman) &&
+                      name.find(' ') == std::string::npos;
+    if (code) {
+      set_id(element.node, name, 0);
+      set_name(element.node, element.note.text, 0);
+      return;
+    }
+    if (dialect_.naming != "text") set_id(element.node, element.id.text, 0);
+    set_name(element.node, name.empty() ? element.note.text : name, 0);
+  }
 
   XmlTreeDialect dialect_;
   XmlReader reader_;
@@ -154,86 +228,6 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
   std::string by_;  // that element's name
   std::string text_;
 };
-
-// Whether an element's text names the enclosing node.
-bool XmlTreeTable::begins_name(XmlName name, const XmlAttributes& attributes) {
-  if (open_.empty() || dialect_.is_node(name.local)) return false;
-  if (open_.back().node == kNoNode && !open_.back().in_node) return false;
-  by_ = json_key(name.local);
-  // Mind maps store formatted names as richcontent of type NODE; other types are notes.
-  if (by_ == "richcontent" && attributes.value("TYPE") == "NODE") by_ = "text";
-  return is_listed(kXmlNames, by_) || is_listed(kXmlIds, by_) || is_listed(kXmlNotes, by_);
-}
-
-void XmlTreeTable::take_name(const std::string& by, std::string_view text, bool attribute) {
-  Open& element = open_.back();
-  const bool named = element.in_node && by == dialect_.naming && attribute == dialect_.by_attribute;
-  if (element.node == kNoNode && named) {
-    if (is_listed(kXmlLeaves, json_key(element.kind))) {
-      element.node = begin_node(element.above);
-    } else {
-      leave_out(spiraltorch::text("'", shown(element.kind), "' elements"));
-    }
-  }
-  const auto keep = [&](Name& as, std::string_view words) {
-    const std::size_t rank = find_word(words, by);
-    if (rank < as.rank) as = {std::string(text), rank};
-  };
-  keep(element.id, kXmlIds);
-  keep(element.name, kXmlNames);
-  keep(element.note, kXmlNotes);
-}
-
-void XmlTreeTable::begin(XmlName name, const XmlAttributes& attributes) {
-  if (naming_ > 0) {
-    ++naming_;
-    return;
-  }
-  set_line(reader_.line());
-  if (begins_name(name, attributes)) {
-    naming_ = 1;
-    text_.clear();
-    return;
-  }
-  Open element;
-  element.kind = name.local;
-  if (!open_.empty()) {
-    const Open& outer = open_.back();
-    element.in_node = outer.node != kNoNode;
-    element.above = element.in_node ? outer.node : outer.above;
-  }
-  if (dialect_.is_node(name.local)) element.node = begin_node(element.above);
-  open_.push_back(std::move(element));
-  attributes.each([this](XmlName attribute, std::string_view value) {
-    take_name(json_key(attribute.local), value, true);
-  });
-}
-
-void XmlTreeTable::end(XmlName) {
-  if (naming_ > 0) {
-    if (--naming_ == 0) take_name(by_, text_, false);
-    return;
-  }
-  if (open_.back().node != kNoNode) tell_names(open_.back());
-  open_.pop_back();
-}
-
-// Sets a node's id and name. A name such as "A00.1" or "IV" that comes with a description is a
-// code.
-void XmlTreeTable::tell_names(const Open& element) {
-  const std::string& name = element.name.text;
-  const bool is_roman = !name.empty() && name.find_first_not_of("IVX") == std::string::npos;
-  const bool code = element.id.text.empty() && !element.note.text.empty() &&
-                    (name.find_first_of("0123456789") != std::string::npos || is_roman) &&
-                    name.find(' ') == std::string::npos;
-  if (code) {
-    set_id(element.node, name, 0);
-    set_name(element.node, element.note.text, 0);
-    return;
-  }
-  if (dialect_.naming != "text") set_id(element.node, element.id.text, 0);
-  set_name(element.node, name.empty() ? element.note.text : name, 0);
-}
 
 }  // namespace
 

@@ -1,6 +1,6 @@
 // Two embeddings beside each other: this page twice, in frames that hear of each other's selection.
 function showBeside({ beside: halves, title }) {
-  const holder = document.getElementById("data");
+  const holder = byId("data");
   const frames = halves.map((half) => {
     const frame = document.createElement("iframe"), data = { ...half, linked: location.hash };
     holder.textContent = JSON.stringify(data).replaceAll("<", "\\u003c");

@@ -1,11 +1,15 @@
 // What is known of the selected node, with ways to its relatives.
 const ROWS = 20, NEAR = 6, CRUMBS = 8;
 
+const byId = (id) => document.getElementById(id);
+const element = (tag, properties) => Object.assign(document.createElement(tag), properties);
+const buttonFor = (onclick, properties) => element("button", { type: "button", onclick, ...properties });
+
 class Card {
   constructor(graph, go) {
     this.graph = graph;
     this.go = go;
-    this.box = document.getElementById("card");
+    this.box = byId("card");
   }
 
   show(i) {
@@ -16,13 +20,13 @@ class Card {
     if (graph.ids && graph.ids[i] !== names[i]) facts.push(`id ${graph.ids[i]}`);
     if (metric.known) facts.push(`${(metric.far[i] * graph.unit).toFixed(2)} from ${graph.from ?? "the origin"}`);
     if (below > 0) facts.push(below === 1 ? "1 node below" : `${below} nodes below`);
-    document.getElementById("card-name").textContent = shortName(graph, i);
+    byId("card-name").textContent = shortName(graph, i);
     const path = pathOf(graph, i).slice(0, -1), similar = new Map(mostSimilar(graph, i, NEAR));
-    document.getElementById("card-path").replaceChildren(path.length > CRUMBS ? "… › " : "",
+    byId("card-path").replaceChildren(path.length > CRUMBS ? "… › " : "",
       ...path.slice(-CRUMBS).map((j) => this.button(j, "crumb")));
-    document.getElementById("card-facts").textContent = facts.join(", ");
+    byId("card-facts").textContent = facts.join(", ");
     const near = metric.known ? metric.nearest(i, NEAR).map(([j]) => j) : [];
-    document.getElementById("card-links").replaceChildren(...this.about(i), ...this.section("Above", parents.of(i), i),
+    byId("card-links").replaceChildren(...this.about(i), ...this.section("Above", parents.of(i), i),
       ...this.section("Below", children.of(i), i), ...this.section("Similar", [...similar.keys()], i, similar),
       ...this.section("Nearest", near, i));
     box.scrollTop = 0;
@@ -31,7 +35,7 @@ class Card {
   // What the table says: text, a picture, a link.
   about(i) {
     const { cells: { text, image, link }, names } = this.graph, parts = [];
-    const put = (tag, facts) => parts.push(Object.assign(document.createElement(tag), facts));
+    const put = (tag, facts) => parts.push(element(tag, facts));
     const picture = allowed(image?.[i], ["http:", "https:"]), target = allowed(link?.[i]);
     if (picture) put("img", { src: picture, alt: names[i], referrerPolicy: "no-referrer" });
     if (text?.[i]) put("p", { textContent: text[i] });
@@ -42,25 +46,21 @@ class Card {
 
   section(title, nodes, from, scores) {
     if (nodes.length === 0) return [];
-    const heading = document.createElement("h3");
-    heading.textContent = nodes.length > ROWS ? `${title}: ${ROWS} of ${nodes.length}` : title;
+    const heading = element("h3", { textContent: nodes.length > ROWS ? `${title}: ${ROWS} of ${nodes.length}` : title });
     return [heading, ...Array.from(nodes.slice(0, ROWS), (j) => this.link(j, from, scores?.get(j)))];
   }
 
   button(j, className) {
-    const button = Object.assign(document.createElement("button"), { type: "button", className });
-    button.append(Object.assign(document.createElement("span"), { textContent: shortName(this.graph, j) }));
-    button.addEventListener("click", () => this.go(j));
+    const button = buttonFor(() => this.go(j), { className });
+    button.append(element("span", { textContent: shortName(this.graph, j) }));
     return button;
   }
 
   link(j, from, score) {
     const { metric } = this.graph, button = this.button(j, "link");
     if (score || metric.known) {
-      const far = document.createElement("small");
-      far.textContent = (score ?? metric.between(from, j)).toFixed(2);
-      far.title = score ? "Wu-Palmer similarity" : "Distance in the embedding";
-      button.append(" ", far);
+      const title = score ? "Wu-Palmer similarity" : "Distance in the embedding";
+      button.append(" ", element("small", { textContent: (score ?? metric.between(from, j)).toFixed(2), title }));
     }
     return button;
   }

@@ -117,7 +117,7 @@ class Controls {
   }
 
   hover(i, u, v) {
-    const tip = document.getElementById("tooltip");
+    const tip = byId("tooltip");
     tip.hidden = i < 0;
     if (i < 0) return;
     tip.textContent = this.painter.graph.names[i];
@@ -148,7 +148,7 @@ class Controls {
     // A reset ends unturned: what rotation the way has left is undone evenly.
     const end = disk.compose(disk.along(-far, ux, uy), from);
     const plain = disk.inverse(disk.translation(x, y));
-    const turn = straight ? 2 * (Math.atan2(plain[1], plain[0]) - Math.atan2(...this.phase(end))) : 0;
+    const turn = straight ? 2 * (Math.atan2(plain[1], plain[0]) - Math.atan2(end[1], end[0])) : 0;
     const step = (now) => {
       if (this.flight !== flight) return;
       const t = lasts > 0 ? Math.min(1, Math.max(0, (now - start) / lasts)) : 1;
@@ -162,10 +162,6 @@ class Controls {
       this.ask(t < 1);
     };
     step(start);
-  }
-
-  phase(m) {
-    return [m[1], m[0]];
   }
 }
 

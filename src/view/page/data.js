@@ -76,6 +76,8 @@ function forest(count, parents) {
   return { up, size, order };
 }
 
+const treeChildren = ({ tree, children }, i) => Array.from(children.of(i)).filter((c) => tree.up[c] === i);
+
 // Numbers 0 to count - 1, largest key first. Equal ones are strewn, so that each part of them is a
 // sample: multiplied by a prime that `count` has no part in.
 function descending(keys) {
@@ -104,7 +106,7 @@ function fitting(far, small) {
 // The branches that get a colour, largest first: the roots, or eight children of the only one. One that holds
 // nearly everything is opened, and in large graphs the largest until five hold a part worth seeing.
 function branches(count, tree, children) {
-  const below = (i) => [...children.of(i)].filter((c) => tree.up[c] === i);
+  const below = (i) => treeChildren({ tree, children }, i);
   const bySize = (a, b) => tree.size[b] - tree.size[a] || a - b;
   let open = [];
   for (let i = 0; i < count; ++i) if (tree.up[i] < 0 && children.start[count] > 0) open.push(i);

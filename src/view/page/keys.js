@@ -30,8 +30,8 @@ class Keys {
   }
 
   walk(key) {
-    const { tree, children, count } = this.graph, from = this.view.selected, up = tree.up[from];
-    const below = (i) => Array.from(children.of(i)).filter((c) => tree.up[c] === i);
+    const { tree, count } = this.graph, from = this.view.selected, up = tree.up[from];
+    const below = (i) => treeChildren(this.graph, i);
     let to = -1;
     if (key === "ArrowUp") to = up;
     else if (key === "ArrowDown") to = this.last.get(from) ?? below(from)[0] ?? -1;

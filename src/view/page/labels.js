@@ -11,7 +11,7 @@ function drawLabels(painter, view, circles) {
   const { small, widths } = graph, most = graph.count <= 4 * SMALL ? 2 * SMALL : LABELS, [, cx] = painter.frame;
   const font = (radius) => (radius > 9 ? 14 : radius > 6 || small ? 12.5 : 11);
   const placed = [], dots = small ? circles.map((i) => boxOf(px[i], py[i], size[i])) : [];
-  const panels = ["legend", "title", "finder", "buttons"].map((id) => document.getElementById(id).getBoundingClientRect())
+  const panels = ["legend", "title", "finder", "buttons"].map((id) => byId(id).getBoundingClientRect())
     .filter((box) => box.width > 0).map((box) => [box.left, box.top, box.right, box.bottom]);
   const free = (box, taken) =>
     !taken.some((b) => box[0] < b[2] && b[0] < box[2] && box[1] < b[3] && b[1] < box[3]);

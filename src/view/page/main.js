@@ -1,12 +1,11 @@
 // Puts the parts together: one frame when something has changed, and one more, in full, at rest.
 (() => {
-  const given = JSON.parse(document.getElementById("data").textContent);
+  const given = JSON.parse(byId("data").textContent);
   if (given.beside) {
     showBeside(given);
     return;
   }
   const graph = load(given);
-  const byId = (id) => document.getElementById(id);
   byId("title").textContent = graph.title;
   const [hx, hy] = graph.home;
   const view = { isometry: disk.inverse(disk.translation(hx, hy)), zoom: 1, pan: [0, 0],
@@ -108,12 +107,9 @@
     e.preventDefault();
   });
   const dots = graph.legend.map((entry) => {
-    const [button, dot, name, size] = ["button", "i", "span", "small"].map((tag) => document.createElement(tag));
-    button.type = "button";
-    name.textContent = entry.name ?? shortName(graph, entry.node);
-    size.textContent = entry.size;
-    button.append(dot, name, size);
-    button.addEventListener("click", () => go(entry.node));
+    const button = buttonFor(() => go(entry.node)), dot = element("i");
+    const name = element("span", { textContent: entry.name ?? shortName(graph, entry.node) });
+    button.append(dot, name, element("small", { textContent: entry.size }));
     byId("legend").append(button);
     byId("legend").hidden = false;
     return dot;

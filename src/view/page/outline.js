@@ -4,10 +4,7 @@ const ITEMS = 1500, SIBLINGS = 100;
 
 class Outline {
   constructor(canvas, graph, go) {
-    this.canvas = canvas;
-    this.graph = graph;
-    this.go = go;
-    this.roots = [];
+    Object.assign(this, { canvas, graph, go, roots: [] });
     for (let i = 0; i < graph.count && this.roots.length <= SIBLINGS; ++i) {
       if (graph.tree.up[i] < 0) this.roots.push(i);
     }
@@ -15,13 +12,9 @@ class Outline {
     const queue = [...this.roots];
     for (let k = 0; k < queue.length && queue.length < ITEMS; ++k) {
       this.top.add(queue[k]);
-      queue.push(...this.below(queue[k]).slice(0, SIBLINGS));
+      queue.push(...treeChildren(graph, queue[k]).slice(0, SIBLINGS));
     }
     this.show(-1);
-  }
-
-  below(i) {
-    return Array.from(this.graph.children.of(i)).filter((c) => this.graph.tree.up[c] === i);
   }
 
   show(selected) {
@@ -36,21 +29,16 @@ class Outline {
     const list = document.createElement("ul");
     const shown = nodes.filter((i, k) => k < SIBLINGS || path.has(i));
     list.append(...shown.map((i) => {
-      const item = document.createElement("li"), button = document.createElement("button");
-      button.type = "button";
-      button.tabIndex = -1;
-      button.textContent = this.graph.names[i];
+      const item = element("li");
+      const button = buttonFor(() => this.go(i), { tabIndex: -1, textContent: this.graph.names[i] });
       if (i === selected) button.setAttribute("aria-current", "true");
-      button.addEventListener("click", () => this.go(i));
       item.append(button);
-      const below = depth < 200 && (this.top.has(i) || path.has(i)) ? this.below(i) : [];
+      const below = depth < 200 && (this.top.has(i) || path.has(i)) ? treeChildren(this.graph, i) : [];
       if (below.length > 0) item.append(this.list(below, path, selected, depth + 1));
       return item;
     }));
     if (shown.length < nodes.length) {
-      const more = document.createElement("li");
-      more.textContent = `and ${nodes.length - shown.length} more`;
-      list.append(more);
+      list.append(element("li", { textContent: `and ${nodes.length - shown.length} more` }));
     }
     return list;
   }

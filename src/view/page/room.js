@@ -4,7 +4,7 @@
 const NARROW = 760;
 
 function roomFor(width, height) {
-  const box = (id) => document.getElementById(id).getBoundingClientRect();
+  const box = (id) => byId(id).getBoundingClientRect();
   const card = box("card"), open = card.width > 0, buttons = box("buttons"), legend = box("legend");
   if (width <= NARROW) {
     const top = buttons.bottom + 8, under = Math.min(legend.top || height, box("note").top || height);

@@ -80,7 +80,7 @@ function caption({ context: g, colours, graph }) {
     g.strokeStyle = colours.page;
     g.fillText(directed(element.textContent), box.left + left, (box.top + box.bottom) / 2);
   };
-  write(document.getElementById("title"), "600 17", colours.text);
+  write(byId("title"), "600 17", colours.text);
   document.querySelectorAll("#legend button").forEach((button, k) => {
     const [dot, name, size] = button.children, box = dot.getBoundingClientRect();
     if (box.width === 0) return;

@@ -12,8 +12,8 @@ class Search {
     this.choose = choose;
     this.found = [];
     this.at = -1;
-    this.input = document.getElementById("search");
-    this.list = document.getElementById("matches");
+    this.input = byId("search");
+    this.list = byId("matches");
     this.input.addEventListener("input", () => this.look());
     this.input.addEventListener("focus", () => this.look());
     this.input.addEventListener("blur", () => setTimeout(() => this.close(), 150));
@@ -46,20 +46,16 @@ class Search {
     this.list.replaceChildren(...first.map((i, k) => this.item(i, k)));
     const rest = total - first.length, empty = this.input.value.trim() === "";
     if (rest > 0 || (total === 0 && !empty)) {
-      const note = document.createElement("li");
-      note.className = "more";
-      note.textContent = total === 0 ? "No node of this name" : `and ${rest} more`;
-      this.list.append(note);
+      const textContent = total === 0 ? "No node of this name" : `and ${rest} more`;
+      this.list.append(element("li", { className: "more", textContent }));
     }
     this.open(!empty);
     this.mark();
   }
 
   item(i, k) {
-    const li = document.createElement("li");
-    li.id = "match-" + k;
+    const li = element("li", { id: "match-" + k, textContent: this.names[i] });
     li.setAttribute("role", "option");
-    li.textContent = this.names[i];
     li.addEventListener("pointerdown", (e) => {
       e.preventDefault();
       this.take(i);
