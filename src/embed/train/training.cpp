@@ -7,7 +7,6 @@
 #include <span>
 
 #include "embed/device_copy.hpp"
-#include "embed/evaluate/evaluation.hpp"
 #include "embed/goal.hpp"
 #include "embed/query/point_table.hpp"
 #include "runtime/calls/embed.hpp"
@@ -35,9 +34,15 @@ std::vector<std::int32_t> shuffled(std::vector<std::int32_t> items, std::uint64_
 }
 
 std::vector<std::int32_t> items_of(const NodeRows& links, bool grouped) {
-  if (grouped) return linked_nodes(links);
-  std::vector<std::int32_t> items(links.ids.size());
-  std::iota(items.begin(), items.end(), 0);
+  std::vector<std::int32_t> items;
+  if (!grouped) {
+    items.resize(links.ids.size());
+    std::iota(items.begin(), items.end(), 0);
+    return items;
+  }
+  for (std::int32_t i = 0; std::cmp_less(i + 1, links.offsets.size()); ++i) {
+    if (links.size(i) > 0) items.push_back(i);
+  }
   return items;
 }
 
