@@ -73,6 +73,34 @@ class NodeCheck {
   std::vector<std::int32_t> holders_, ancestors_, stack_;
 };
 
+// A node at the origin is exact: no other cap holds it. `points` has a row for each node.
+template <class T>
+Certificate certify(const T* points, const CapIndex& index, const SpanningTree& tree,
+                    Precision precision) {
+  constexpr std::int64_t kBlock = 1024;
+  const float slack = precision.error(cap_size(std::ranges::max(index.norms))) + 2e-6F;
+  std::vector<std::pair<std::int64_t, double>> losses(at(index.scaffold.size() / kBlock + 1));
+  LongCall call("certify", index.scaffold.size());
+  parallel_blocks(index.scaffold.size(), kBlock,
+                  [&](std::int64_t block, std::int64_t begin, std::int64_t end) {
+                    NodeCheck<T> check(points, index, tree, slack);
+                    for (std::int64_t row = std::max<std::int64_t>(begin, 1); row < end; ++row) {
+                      if (index.scaffold.rows[at(row)].node < 0 || check.run(row)) continue;
+                      ++losses[at(block)].first;
+                      losses[at(block)].second += 1 - check.least_precision();
+                    }
+                    call.advance(end - begin);
+                  });
+  const auto ranked =
+      std::max<std::int64_t>(1, tree.size() - std::ranges::count(tree.parent(), -1));
+  Certificate out{.least_map = 1};
+  for (const auto& [count, loss] : losses) {
+    out.inexact += count;
+    out.least_map -= loss / static_cast<double>(ranked);
+  }
+  return out;
+}
+
 // The core of a graph with joins. A join must lie in the caps of several branches, which no rule
 // places, so directions and radii come from gradient descent (Adam; Kingma and Ba 2015) on a
 // hinge loss. Its negatives are not sampled: a range search lists all caps near a point.
@@ -417,36 +445,6 @@ class Builder {
 };
 
 }  // namespace
-
-// A node at the origin is exact: no other cap holds it.
-template <class T>
-Certificate certify(const T* points, const CapIndex& index, const SpanningTree& tree,
-                    Precision precision) {
-  constexpr std::int64_t kBlock = 1024;
-  const float slack = precision.error(cap_size(std::ranges::max(index.norms))) + 2e-6F;
-  std::vector<std::pair<std::int64_t, double>> losses(at(index.scaffold.size() / kBlock + 1));
-  LongCall call("certify", index.scaffold.size());
-  parallel_blocks(index.scaffold.size(), kBlock,
-                  [&](std::int64_t block, std::int64_t begin, std::int64_t end) {
-                    NodeCheck<T> check(points, index, tree, slack);
-                    for (std::int64_t row = std::max<std::int64_t>(begin, 1); row < end; ++row) {
-                      if (index.scaffold.rows[at(row)].node < 0 || check.run(row)) continue;
-                      ++losses[at(block)].first;
-                      losses[at(block)].second += 1 - check.least_precision();
-                    }
-                    call.advance(end - begin);
-                  });
-  const auto ranked =
-      std::max<std::int64_t>(1, tree.size() - std::ranges::count(tree.parent(), -1));
-  Certificate out{.least_map = 1};
-  for (const auto& [count, loss] : losses) {
-    out.inexact += count;
-    out.least_map -= loss / static_cast<double>(ranked);
-  }
-  return out;
-}
-template Certificate certify(const float*, const CapIndex&, const SpanningTree&, Precision);
-template Certificate certify(const double*, const CapIndex&, const SpanningTree&, Precision);
 
 bool Construction::beats_training(std::int64_t nodes) const {
   return has_points() &&

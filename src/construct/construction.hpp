@@ -17,11 +17,6 @@ struct Certificate {
   double least_map = 0;      ///< a lower bound of the mean average precision
 };
 
-/// `points` has a row for each node.
-template <class T>
-[[nodiscard]] Certificate certify(const T* points, const CapIndex& index, const SpanningTree& tree,
-                                  Precision precision);
-
 struct Options {
   std::int64_t dim;
   std::string dtype;  ///< "float32" or "float64"

@@ -246,7 +246,7 @@ std::size_t Index::bytes() const noexcept { return parts_->get()->segments.bytes
 std::int64_t Index::row(std::string_view name) const {
   const std::int64_t found = parts_->find(name);
   if (found >= 0) return found;
-  const std::vector<std::string> all = parts_->all_names();
+  const std::vector<std::string> all = parts_->all().second;
   fail(Errc::out_of_range, "row",
        text("name: got '", shown(name), "', expected ",
             all.empty() ? text("a row from 0 to ", size() - 1)

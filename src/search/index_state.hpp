@@ -66,7 +66,6 @@ class IndexParts {
   [[nodiscard]] std::shared_ptr<const IndexState> get() const;
   [[nodiscard]] std::int64_t find(std::string_view name) const;
   [[nodiscard]] std::string name(std::int64_t row) const;
-  [[nodiscard]] std::vector<std::string> all_names() const;
   /// A consistent snapshot of the state and all its names.
   [[nodiscard]] std::pair<std::shared_ptr<const IndexState>, std::vector<std::string>> all() const;
   /// Adds points, and returns the row of the first.

@@ -72,8 +72,6 @@ std::string IndexParts::name(std::int64_t row) const {
   return at < first.size() ? first[at] : added_[at - first.size()];
 }
 
-std::vector<std::string> IndexParts::all_names() const { return all().second; }
-
 std::pair<std::shared_ptr<const IndexState>, std::vector<std::string>> IndexParts::all() const {
   const std::lock_guard lock(mutex_);
   if (state_->names == nullptr) return {state_, {}};

@@ -27,7 +27,4 @@ inline void check_finite(std::string_view op, std::string_view what, const Tenso
   if (position >= 0) fail_non_finite(op, what, x, position);
 }
 
-/// The tensor as a constant.
-inline Tensor constant(const Tensor& x) { return x.detach(); }
-
 }  // namespace spiraltorch::zspace

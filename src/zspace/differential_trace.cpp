@@ -47,7 +47,7 @@ void restore_buffers(std::vector<std::pair<Tensor, Tensor>>& saved) {
 bool is_tracing() noexcept { return running_traces > 0; }
 
 SpiralDifferentialTrace::SpiralDifferentialTrace(const Tensor& seed, TraceSettings settings)
-    : seed_(zspace::constant(seed).clone()), settings_(std::move(settings)) {
+    : seed_(seed.detach().clone()), settings_(std::move(settings)) {
   zspace::check_finite("trace", "seed", seed_);
   if (settings_.topos) settings_.topos->guard_tensor("seed", seed_);
 }
@@ -62,7 +62,7 @@ Tensor SpiralDifferentialTrace::checked_copy(std::string_view op, std::string_vi
   check_same_shape(op, what, tensor.shape(), seed_.shape());
   check_same_device(op, {&seed_, &tensor});
   zspace::check_finite(op, what, tensor);
-  return zspace::constant(tensor).clone();
+  return tensor.detach().clone();
 }
 
 SpiralDifferentialTrace& SpiralDifferentialTrace::deform(const Tensor& generator,
@@ -90,7 +90,7 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::via(const Tensor& kernel,
   if (before != nullptr) {
     model_.back() = before->matmul(kernel);
   } else {
-    model_.emplace_back(zspace::constant(kernel).clone());
+    model_.emplace_back(kernel.detach().clone());
   }
   source_ = std::move(new_source);
   if (output) output_ = output;
@@ -112,7 +112,7 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::compared_with(const Tensor& re
   check_same_device("compared_with", {&seed_, &reference});
   zspace::check_finite("compared_with", "reference", reference);
   const NoGrad guard;
-  reference_ = seed_.scale(0.0).add(zspace::constant(reference));
+  reference_ = seed_.scale(0.0).add(reference.detach());
   return *this;
 }
 
@@ -128,9 +128,9 @@ SpiralDifferentialTrace& SpiralDifferentialTrace::across(const OpenTopos& topos)
 SpiralDifferentialTrace& SpiralDifferentialTrace::with_barycenter(
     const ZSpaceBarycenter& barycenter) {
   ZSpaceBarycenter copy = barycenter;  // a handle's copy shares its data, so each is cloned
-  copy.density = zspace::constant(copy.density).clone();
+  copy.density = copy.density.detach().clone();
   for (BarycenterIntermediate& stage : copy.intermediates) {
-    stage.density = zspace::constant(stage.density).clone();
+    stage.density = stage.density.detach().clone();
   }
   barycenter_ = std::move(copy);
   return *this;

@@ -1,6 +1,7 @@
 #include "zspace/fourier.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cmath>
 #include <cstdint>
 #include <kissfft.hh>
@@ -192,11 +193,7 @@ Signal make_chirp(std::size_t n) {
   return chirp;
 }
 
-std::size_t convolution_length(std::size_t n) {
-  std::size_t m = 1;
-  while (m < 2 * n - 1) m *= 2;
-  return m;
-}
+std::size_t convolution_length(std::size_t n) { return std::bit_ceil(2 * n - 1); }
 
 Signal transform(const SmoothTransform& plan, const Signal& in) {
   Signal out(in.size());
@@ -245,8 +242,6 @@ struct Fourier::Tables {
 
 Fourier::Fourier(std::size_t n) : tables_(std::make_unique<const Tables>(n)) {}
 Fourier::~Fourier() = default;
-Fourier::Fourier(Fourier&&) noexcept = default;
-Fourier& Fourier::operator=(Fourier&&) noexcept = default;
 
 Signal Fourier::operator()(const std::vector<double>& samples) const {
   if (!tables_->is_direct) return tables_->convolve(samples);

@@ -13,8 +13,6 @@ class Fourier {
  public:
   explicit Fourier(std::size_t n);
   ~Fourier();
-  Fourier(Fourier&&) noexcept;
-  Fourier& operator=(Fourier&&) noexcept;
   [[nodiscard]] std::vector<std::complex<double>> operator()(
       const std::vector<double>& samples) const;
 

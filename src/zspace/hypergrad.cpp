@@ -215,7 +215,7 @@ void Hypergrad::add(const Tensor& differential) {
   const NoGrad guard;
   const Tensor start = has_home_ ? buffer_ : buffer_.to(differential.device());
   // Finite terms: a sum may overflow, which the guard cuts, but is never NaN.
-  buffer_ = topos_.rewrite("gradient", start.add(zspace::constant(differential)));
+  buffer_ = topos_.rewrite("gradient", start.add(differential.detach()));
   has_home_ = true;
 }
 
@@ -241,14 +241,14 @@ void Hypergrad::accumulate_pair(const Tensor& prediction, const Tensor& target) 
   }
   topos_.guard_tensor("prediction", prediction);
   zspace::check_finite("accumulate_pair", "target", target);
-  Tensor goal = zspace::constant(target);
+  Tensor goal = target.detach();
   if (goal.shape() != shape()) {
     Tensor restricted(1, shape().size(), {.requires_grad = false, .device = goal.device()});
     const std::int64_t used = std::min(goal.cols(), shape().size());
     restricted.assign({}, {.start = 0, .stop = used}, goal.slice({}, {.start = 0, .stop = used}));
     goal = restricted.reshape(shape().rows, shape().cols);
   }
-  add(zspace::constant(prediction).sub(goal));
+  add(prediction.detach().sub(goal));
 }
 
 void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermediates) {
@@ -261,7 +261,7 @@ void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermed
     topos_.guard_tensor(text("stage ", k), density);
   }
   std::vector<Tensor> stages;
-  for (const auto& stage : intermediates) stages.push_back(zspace::constant(stage.density).clone());
+  for (const auto& stage : intermediates) stages.push_back(stage.density.detach().clone());
   if (curvature_ != 0.0 && !has_warned_) {
     const Tensor& target = stages.back();
     const Tensor reached = PoincareBall(curvature_, rim_).import(target);

@@ -15,7 +15,7 @@ namespace {
 // A bound beyond float32 is its largest number: infinities are cut all the same.
 Tensor cut(const Tensor& tensor, double saturation) {
   const double bound = std::min<double>(saturation, std::numeric_limits<float>::max());
-  return zspace::constant(tensor).clamp(-bound, bound);
+  return tensor.detach().clamp(-bound, bound);
 }
 
 }  // namespace

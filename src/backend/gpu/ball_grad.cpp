@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <array>
 
 #include "backend/gpu/ball.hpp"
@@ -14,57 +15,37 @@ const Shader kBackward{"ball_grad",
 
 // An operation, and the role (a, b, v or t) of each of its operands.
 struct Plan {
+  OpId id;
   BallOp op;
   const char* roles;
 };
 
+constexpr Plan kPlans[] = {
+    {OpId::ball_import, BallOp::import, "a"},
+    {OpId::ball_expmap0, BallOp::expmap0, "a"},
+    {OpId::ball_logmap0, BallOp::logmap0, "a"},
+    {OpId::ball_mobius_add, BallOp::mobius_add, "ab"},
+    {OpId::ball_mobius_scalar, BallOp::mobius_scalar, "ta"},
+    {OpId::ball_expmap, BallOp::expmap, "av"},
+    {OpId::ball_logmap, BallOp::logmap, "ab"},
+    {OpId::ball_gyration, BallOp::gyration, "abv"},
+    {OpId::ball_parallel_transport, BallOp::parallel_transport, "bav"},  // the target is a
+    {OpId::ball_dist, BallOp::dist, "ab"},
+    {OpId::ball_conformal_factor, BallOp::conformal_factor, "a"},
+    {OpId::ball_egrad2rgrad, BallOp::egrad2rgrad, "av"},
+    {OpId::ball_geodesic, BallOp::geodesic, "abt"},
+    {OpId::ball_to_lorentz, BallOp::to_lorentz, "a"},
+};
+
 Plan plan_of(OpId op, bool squared) {
-  switch (op) {
-    case OpId::ball_import:
-      return {BallOp::import, "a"};
-    case OpId::ball_expmap0:
-      return {BallOp::expmap0, "a"};
-    case OpId::ball_logmap0:
-      return {BallOp::logmap0, "a"};
-    case OpId::ball_mobius_add:
-      return {BallOp::mobius_add, "ab"};
-    case OpId::ball_mobius_scalar:
-      return {BallOp::mobius_scalar, "ta"};
-    case OpId::ball_expmap:
-      return {BallOp::expmap, "av"};
-    case OpId::ball_logmap:
-      return {BallOp::logmap, "ab"};
-    case OpId::ball_gyration:
-      return {BallOp::gyration, "abv"};
-    case OpId::ball_parallel_transport:  // the target is a
-      return {BallOp::parallel_transport, "bav"};
-    case OpId::ball_dist:
-      return {squared ? BallOp::squared_dist : BallOp::dist, "ab"};
-    case OpId::ball_conformal_factor:
-      return {BallOp::conformal_factor, "a"};
-    case OpId::ball_egrad2rgrad:
-      return {BallOp::egrad2rgrad, "av"};
-    case OpId::ball_geodesic:
-      return {BallOp::geodesic, "abt"};
-    case OpId::ball_to_lorentz:
-      return {BallOp::to_lorentz, "a"};
-    default:
-      return {BallOp::project, "a"};
-  }
+  if (op == OpId::ball_dist && squared) return {op, BallOp::squared_dist, "ab"};
+  const Plan* found = std::ranges::find(kPlans, op, &Plan::id);
+  return found != std::end(kPlans) ? *found : Plan{op, BallOp::project, "a"};
 }
 
 template <class Roles>
 const KernelOperand*& slot(Roles& roles, char role) {
-  switch (role) {
-    case 'a':
-      return roles.a;
-    case 'b':
-      return roles.b;
-    case 'v':
-      return roles.v;
-    default:
-      return roles.t;
-  }
+  return role == 'a' ? roles.a : role == 'b' ? roles.b : role == 'v' ? roles.v : roles.t;
 }
 
 void ball_grad(const KernelArgs& args) {

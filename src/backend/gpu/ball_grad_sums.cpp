@@ -31,10 +31,9 @@ void dist_slice(Device& device, const KernelArgs& args, std::int64_t begin, std:
   const Scratch sums(device, static_cast<std::uint64_t>(rows * width * 8));
   run_ball_sum(device, BallOp::dist, operands, params, rows, sums);
   constexpr std::int64_t kWorkgroup = 64;
-  const double root = std::sqrt(params.kappa);
   Task task(device, kPairs, {{"WG", kWorkgroup}});
   task.bind(x).bind(sums).bind(args.out[0]).u(rows).u(x.cols).u(begin).i(params.shift);
-  task.f(root).f(root - static_cast<double>(static_cast<float>(root))).u(0);
+  task.pair(std::sqrt(params.kappa)).u(0);
   task.run(static_cast<std::uint64_t>((rows * x.cols + kWorkgroup - 1) / kWorkgroup));
 }
 

@@ -32,8 +32,6 @@ Vector read_sums(Device& device, const Scratch& sums, std::int64_t cols) {
 
 // Means of weighted points: sums over the rows on the device, what is left in double on the host.
 
-using Vector = std::vector<double>;
-
 void store(Device& device, const Vector& row, const KernelOperand& out) {
   std::vector<float> words(row.begin(), row.end());
   device.upload(block_of(out), 0, words.data(), words.size() * sizeof(float));
@@ -62,29 +60,24 @@ void frechet(const KernelArgs& args) {
 
 }  // namespace
 
-SumBlocks::SumBlocks(std::int64_t outer, std::int64_t all_rows, std::int64_t chunk) {
-  const std::int64_t chunks = (all_rows + chunk - 1) / chunk;
-  const std::int64_t wanted = std::clamp<std::int64_t>(512 / outer, 1, chunks);
-  rows = (chunks + wanted - 1) / wanted * chunk;
-  count = (all_rows + rows - 1) / rows;
-}
-
 void run_ball_sum(Device& device, BallOp op, const BallRows& rows, BallParams params,
                   std::int64_t outer, const Scratch& sums, const Scratch* directions) {
   const BallLayout layout = ball_lanes(params.cols) == 1 ? BallLayout{128, 1} : BallLayout{256, 8};
-  const SumBlocks blocks(outer, params.rows, layout.rows());
+  // Each sum's rows are divided into blocks, which are multiples of a workgroup's rows.
+  const std::int64_t chunks = ceil_div(params.rows, layout.rows());
+  const std::int64_t wanted = std::clamp<std::int64_t>(512 / outer, 1, chunks);
+  params.block_rows = ceil_div(chunks, wanted) * layout.rows();
+  params.blocks = ceil_div(params.rows, params.block_rows);
   const std::int64_t width = params.cols + kSumNumbers;
-  const Scratch partial(device, static_cast<std::uint64_t>(outer * blocks.count * width * 8));
-  params.blocks = blocks.count;
-  params.block_rows = blocks.rows;
-  params.groups = outer * blocks.count;
+  const Scratch partial(device, static_cast<std::uint64_t>(outer * params.blocks * width * 8));
+  params.groups = outer * params.blocks;
   params.wanted = directions != nullptr ? 1 : 0;
   Task task = ball_task(device, kSum, op, params, layout);
   bind_rows(task, rows);
   task.bind(partial).bind(directions != nullptr ? *directions : sums);
   params.add_to(task);
   task.run(static_cast<std::uint64_t>(params.groups));
-  add_blocks(device, partial, sums, outer, blocks.count, width);
+  add_blocks(device, partial, sums, outer, params.blocks, width);
 }
 
 void add_blocks(Device& device, const Scratch& blocks, const Scratch& out, std::int64_t outer,
@@ -166,14 +159,14 @@ std::shared_ptr<Buffer> row_on_device(Device& device, const Vector& row, bool pa
 }
 
 Vector read_floats(Device& device, const KernelOperand& x) {
-  const auto words = read_words(device, x, 0, static_cast<std::uint64_t>(x.size()));
+  const auto words = read_words(device, block_of(x), static_cast<std::uint64_t>(x.size()));
   Vector out(words.size());
   std::transform(words.begin(), words.end(), out.begin(), as_double);
   return out;
 }
 
 Vector read_pairs(Device& device, const Scratch& from, std::int64_t count) {
-  const auto words = read_words(device, from, 0, static_cast<std::uint64_t>(2 * count));
+  const auto words = read_words(device, from.block(), static_cast<std::uint64_t>(2 * count));
   Vector out(static_cast<std::size_t>(count));
   for (std::size_t i = 0; i < out.size(); ++i) {
     out[i] = as_double(words[2 * i]) + as_double(words[2 * i + 1]);

@@ -16,13 +16,6 @@ using means::inner;
 /// Numbers behind the columns of a row of sums: on a, two more, and whether a row is not finite.
 inline constexpr std::int64_t kSumNumbers = 4;
 
-/// Blocks of `rows` rows where `outer` sums are wanted, multiples of `chunk` rows each.
-struct SumBlocks {
-  std::int64_t count;
-  std::int64_t rows;
-  SumBlocks(std::int64_t outer, std::int64_t all_rows, std::int64_t chunk);
-};
-
 /// A dispatch of wgsl/ball_sum.wgsl, its blocks added up: `outer` rows of cols pairs and
 /// kSumNumbers more. Operand t holds weights: of pair (i, j) at i·v_stride + j·t_stride.
 void run_ball_sum(Device& device, BallOp op, const BallRows& rows, BallParams params,

@@ -35,7 +35,6 @@ class Bands {
     std::int64_t n;
     [[nodiscard]] std::int64_t pieces() const { return (n + kPiece - 1) / kPiece; }
   };
-  enum class Over : std::uint8_t { part, row };
 
   RankTask task(const RankShaders& shaders, Part part, Constant more = {"UNUSED", 0}) const;
   RankTask& x(RankTask& to, Part part) const {

@@ -34,46 +34,46 @@ struct Params {
   std::int64_t wanted = 0;
 };
 
-// Dispatches a task whose operands are bound.
-void dispatch(Task& task, const Params& p, double kappa, std::int64_t group_rows) {
-  const auto groups = (p.rows + group_rows - 1) / group_rows;
-  const double root = std::sqrt(kappa);
-  const int shift = std::ilogb(root);
-  const double scaled = std::ldexp(root, -shift);
-  task.u(p.rows).u(p.cols).u(groups).u(p.x_divisor).u(p.other_modulus);
-  for (const std::int64_t stride : p.strides) task.u(stride);
-  task.u(p.wanted).i(shift).f(scaled).f(scaled - static_cast<double>(static_cast<float>(scaled)));
-  task.u(0);
-  task.run(static_cast<std::uint64_t>(groups));
-}
-
 // As many rows as 16 KiB of workgroup memory hold: one thread evaluates each.
 BallLayout layout_of(std::int64_t cols) {
   const std::int64_t lanes = ball_lanes(cols);
   return {lanes == 1 ? 64 : 128, lanes};
 }
 
-void run(const LorentzInfo& info, const KernelArgs& args, const Params& p) {
+// Dispatches a task whose operands are bound.
+void dispatch(Task& task, const Params& p, double kappa) {
+  const auto groups = ceil_div(p.rows, layout_of(p.cols).rows());
+  const double root = std::sqrt(kappa);
+  const int shift = std::ilogb(root);
+  task.u(p.rows).u(p.cols).u(groups).u(p.x_divisor).u(p.other_modulus);
+  for (const std::int64_t stride : p.strides) task.u(stride);
+  task.u(p.wanted).i(shift).pair(std::ldexp(root, -shift)).u(0);
+  task.run(static_cast<std::uint64_t>(groups));
+}
+
+Task plane_task(const LorentzInfo& info, const KernelArgs& args, const Params& p,
+                bool is_gradient) {
   const BallLayout layout = layout_of(p.cols);
-  Task task(device_of(args), kValue,
-            {{"WG", layout.threads},
-             {"LANES", layout.lanes},
-             {"OP", static_cast<std::int64_t>(info.op)},
-             {"GRADIENT", 0},
-             doubles_on(device_of(args))});
+  return {device_of(args),
+          is_gradient ? kGradient : kValue,
+          {{"WG", layout.threads},
+           {"LANES", layout.lanes},
+           {"OP", static_cast<std::int64_t>(info.op)},
+           {"GRADIENT", is_gradient},
+           doubles_on(device_of(args))}};
+}
+
+void run(const LorentzInfo& info, const KernelArgs& args, const Params& p) {
+  Task task = plane_task(info, args, p, false);
   for (std::size_t k = 0; k < 3; ++k) task.bind(args.in[k < args.in.size() ? k : 0]);
   task.bind(args.out[0]);
-  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa, layout.rows());
+  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
 Params params_of(const LorentzInfo& info, const KernelArgs& args, std::int64_t rows) {
   Params p{.rows = rows, .cols = args.in[0].cols - 1};
   for (std::size_t k = 0; k < info.roles.size(); ++k) p.strides[k] = args.in[k].row_stride;
   return p;
-}
-
-void run_lorentz_plane(const LorentzInfo& info, const KernelArgs& args) {
-  run(info, args, params_of(info, args, args.out[0].rows));
 }
 
 // Gradients by the operands whose bit is set in `wanted`.
@@ -83,18 +83,12 @@ void run_lorentz_plane_gradient(const LorentzInfo& info, const KernelArgs& args,
   Params p = params_of(info, args, g.rows);
   p.strides[3] = g.row_stride;
   p.wanted = wanted;
-  const BallLayout layout = layout_of(p.cols);
-  Task task(device_of(args), kGradient,
-            {{"WG", layout.threads},
-             {"LANES", layout.lanes},
-             {"OP", static_cast<std::int64_t>(info.op)},
-             {"GRADIENT", 1},
-             doubles_on(device_of(args))});
+  Task task = plane_task(info, args, p, true);
   for (std::size_t k = 0; k < 3; ++k) task.bind(args.in[k < info.roles.size() ? k : 0]);
   task.bind(g);
   std::size_t next = 0;
   for (std::size_t k = 0; k < 3; ++k) task.bind((wanted >> k & 1) != 0 ? args.out[next++] : g);
-  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa, layout.rows());
+  dispatch(task, p, read_call<LorentzRowsCall>(args).kappa);
 }
 
 void run_lorentz_dist_matrix(const KernelArgs& args) {
@@ -137,7 +131,7 @@ BallParams params_of(const LorentzInfo& info, const BallRows& rows, double kappa
 void lorentz_rows(const KernelArgs& args) {
   const auto call = read_call<LorentzRowsCall>(args);
   const LorentzInfo& info = lorentz_info(call.op);
-  if (lorentz_has_plane(info)) return run_lorentz_plane(info, args);
+  if (lorentz_has_plane(info)) return run(info, args, params_of(info, args, args.out[0].rows));
   const BallRows rows = rows_of(info, args);
   BallParams params = params_of(info, rows, call.kappa);
   params.rows = args.out[0].rows;

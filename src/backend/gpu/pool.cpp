@@ -45,12 +45,6 @@ Block* Pool::carve(std::uint64_t size, std::string& reason) {
   return blocks_.back().get();
 }
 
-void Pool::use(Block& block) noexcept {
-  ++block.slab->live;
-  live_ += block.capacity;
-  peak_ = std::max(peak_, live_);
-}
-
 Block* Pool::allocate(std::uint64_t bytes, std::string& reason) {
   const std::uint64_t size = std::min(size_class(bytes), largest_);
   Block* block = nullptr;
@@ -61,7 +55,10 @@ Block* Pool::allocate(std::uint64_t bytes, std::string& reason) {
   } else {
     block = carve(size, reason);
   }
-  if (block != nullptr) use(*block);
+  if (block == nullptr) return nullptr;
+  ++block->slab->live;
+  live_ += block->capacity;
+  peak_ = std::max(peak_, live_);
   return block;
 }
 

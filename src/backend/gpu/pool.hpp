@@ -38,7 +38,6 @@ class Pool {
  private:
   Slab* create(std::uint64_t bytes, std::string& reason);
   Block* carve(std::uint64_t size, std::string& reason);
-  void use(Block& block) noexcept;
 
   Obtain obtain_;
   std::uint64_t largest_;

@@ -95,7 +95,7 @@ std::int64_t scan_nan(const RankJob& job, const Launch& launch) {
         .bind_whole(found)
         .run(params.pieces);
   }
-  const auto words = read_words(job.device, found, 0, none.size());
+  const auto words = read_words(job.device, found.block(), none.size());
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     if (words[i] != kNone) return ranges[i].first * q.cols + words[i];
   }

@@ -37,19 +37,16 @@ Shader shader_of(Step step, bool grad, bool vector, bool subgroups) {
   return out;
 }
 
-struct Shaders {
-  std::array<Shader, 32> all;
-  Shaders() {
+const Shader& shader(Step step, bool grad, bool vector, bool subgroups) {
+  static const auto shaders = [] {
+    std::array<Shader, 32> all;
     for (std::size_t i = 0; i < all.size(); ++i) {
       all[i] = shader_of(static_cast<Step>(i / 8), (i & 4U) != 0, (i & 2U) != 0, (i & 1U) != 0);
     }
-  }
-};
-
-const Shader& shader(Step step, bool grad, bool vector, bool subgroups) {
-  static const Shaders shaders;
-  return shaders.all[static_cast<std::size_t>(step) * 8 + (grad ? 4 : 0) + (vector ? 2 : 0) +
-                     (subgroups ? 1 : 0)];
+    return all;
+  }();
+  return shaders[static_cast<std::size_t>(step) * 8 + (grad ? 4 : 0) + (vector ? 2 : 0) +
+                 (subgroups ? 1 : 0)];
 }
 
 // How rows are spread over threads: 4 * per elements a thread, `team` threads a row.

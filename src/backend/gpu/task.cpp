@@ -45,25 +45,10 @@ void Task::run(std::uint64_t workgroups) {
                    std::as_bytes(std::span(params_.data(), param_count_)), workgroups);
 }
 
-namespace {
-
-std::vector<std::uint32_t> read(Device& device, const Block& from, std::uint64_t first,
-                                std::uint64_t count) {
+std::vector<std::uint32_t> read_words(Device& device, const Block& from, std::uint64_t count) {
   std::vector<std::uint32_t> out(count);
-  device.download(from, first * 4, out.data(), count * 4);
+  device.download(from, 0, out.data(), count * 4);
   return out;
-}
-
-}  // namespace
-
-std::vector<std::uint32_t> read_words(Device& device, const Scratch& from, std::uint64_t first,
-                                      std::uint64_t count) {
-  return read(device, from.block(), first, count);
-}
-
-std::vector<std::uint32_t> read_words(Device& device, const KernelOperand& from,
-                                      std::uint64_t first, std::uint64_t count) {
-  return read(device, block_of(from), first, count);
 }
 
 // A kernel, because WebGPU copies only between different buffers, and its blocks share buffers.

@@ -77,9 +77,6 @@ class Task {
   Task& bind_range(const KernelOperand& x, std::uint64_t first_byte, std::uint64_t bytes) {
     return bind(block_of(x), first_byte, bytes);
   }
-  Task& bind_range(const Scratch& x, std::uint64_t first_byte, std::uint64_t bytes) {
-    return bind(x.block(), first_byte, bytes);
-  }
   Task& bind(Block& block, std::uint64_t offset, std::uint64_t bytes);
 
   /// A u32; wider numbers must fit.
@@ -112,10 +109,8 @@ class Task {
 };
 
 /// Copies words to the host: submits and waits.
-[[nodiscard]] std::vector<std::uint32_t> read_words(Device& device, const Scratch& from,
-                                                    std::uint64_t first, std::uint64_t count);
-[[nodiscard]] std::vector<std::uint32_t> read_words(Device& device, const KernelOperand& from,
-                                                    std::uint64_t first, std::uint64_t count);
+[[nodiscard]] std::vector<std::uint32_t> read_words(Device& device, const Block& from,
+                                                    std::uint64_t count);
 
 /// Copies bytes between two blocks, or within one, in stream order. Multiples of 4.
 void copy_block(Device& device, Block& from, std::uint64_t from_offset, Block& to,

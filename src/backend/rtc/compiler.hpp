@@ -8,6 +8,7 @@
 #include "backend/rtc/calls.hpp"
 #include "backend/rtc/platform.hpp"
 #include "spiraltorch/base/device.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/runtime/library.hpp"
 
 namespace spiraltorch::rtc {

@@ -1,7 +1,6 @@
 // The CUDA-specific part of the driver interface. Constants are those of cuda.h, which the ABI
 // fixes.
 #include <array>
-#include <map>
 
 #include "backend/rtc/platform.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -21,41 +20,9 @@ enum Attribute : int {
   kSharedMemoryOptIn = 97,
 };
 
-const std::map<std::string_view, const char*> kCudaNames{
-    {"init", "cuInit"},
-    {"device_count", "cuDeviceGetCount"},
-    {"device", "cuDeviceGet"},
-    {"device_name", "cuDeviceGetName"},
-    {"total_memory", "cuDeviceTotalMem_v2"},
-    {"attribute", "cuDeviceGetAttribute"},
-    {"driver_version", "cuDriverGetVersion"},
-    {"create_stream", "cuStreamCreate"},
-    {"wait", "cuStreamSynchronize"},
-    {"wait_device", "cuCtxSynchronize"},
-    {"query", "cuStreamQuery"},
-    {"destroy_stream", "cuStreamDestroy_v2"},
-    {"create_event", "cuEventCreate"},
-    {"record", "cuEventRecord"},
-    {"follow", "cuStreamWaitEvent"},
-    {"query_event", "cuEventQuery"},
-    {"wait_event", "cuEventSynchronize"},
-    {"destroy_event", "cuEventDestroy_v2"},
-    {"allocate", "cuMemAlloc_v2"},
-    {"release", "cuMemFree_v2"},
-    {"upload", "cuMemcpyHtoDAsync_v2"},
-    {"download", "cuMemcpyDtoHAsync_v2"},
-    {"load", "cuModuleLoadData"},
-    {"function", "cuModuleGetFunction"},
-    {"run", "cuLaunchKernel"},
-    {"run_together", "cuLaunchCooperativeKernel"},
-    {"set_attribute", "cuFuncSetAttribute"},
-    {"open", "cuDevicePrimaryCtxRetain"},
-    {"enter", "cuCtxPushCurrent"},
-};
-
 class Cuda final : public Platform {
  public:
-  Cuda() : library_(open_library("libcuda")) {
+  Cuda() : Platform(DeviceType::cuda), library_(open_library("libcuda")) {
     is_installed_ = static_cast<bool>(library_);
     if (!is_installed_) {
       error_ = text("libcuda: ", library_.error);
@@ -72,11 +39,6 @@ class Cuda final : public Platform {
     calls_.run_together = reinterpret_cast<decltype(calls_.run_together)>(find("run_together"));
     calls_.set_attribute = reinterpret_cast<decltype(calls_.set_attribute)>(find("set_attribute"));
     load();
-  }
-
-  std::string_view name_of(std::string_view call) const noexcept override {
-    const auto found = kCudaNames.find(call);
-    return found == kCudaNames.end() ? call : found->second;
   }
 
   DeviceCaps describe(int index) const override {

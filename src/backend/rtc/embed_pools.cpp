@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <utility>
 
 #include "backend/gpu/task.hpp"
 #include "backend/rtc/native.hpp"
@@ -38,20 +39,6 @@ constexpr std::uint64_t kWordLimit = std::uint64_t{1} << 31U;
 constexpr double kFirmPull = 3.0, kFirmPush = 4.0;
 constexpr double kMostPoolRate = 1e9;        // larger rates would be clipped to the same steps
 constexpr std::int64_t kMostPoolDim = 1024;  // a row must fit a workgroup's shared memory
-
-// Divides one allocation into parts, each aligned to 256 bytes.
-class Parts {
- public:
-  std::uint64_t take(std::uint64_t bytes) {
-    const std::uint64_t first = units_;
-    units_ += gpu::ceil_div(bytes, 256);
-    return first;
-  }
-  [[nodiscard]] std::uint64_t bytes() const { return 256 * units_; }
-
- private:
-  std::uint64_t units_ = 0;
-};
 
 // A random key derived from the seed and the epoch.
 std::uint32_t key_of(std::uint64_t seed, std::int64_t epoch) {
@@ -95,13 +82,17 @@ class Epoch {
   void run() {
     const auto dim = static_cast<std::uint64_t>(args_.out[0].cols);
     const std::uint64_t real = width_.value == 0 ? 4 : 8;
-    Parts parts;
-    parts.take(16 * nodes_);  // a Branch for each node
-    rows_ = parts.take((dim + 4) / 4 * 4 * real * nodes_);
-    sums_ = parts.take(8 * ((dim + 1) * nodes_ + 1));
-    links_ = parts.take(4 * pairs_);
-    owners_ = parts.take(call_.grouped ? 0 : 4 * pairs_);
-    const gpu::Scratch work(device_, parts.bytes());
+    // Divides one allocation into parts, each aligned to 256 bytes.
+    std::uint64_t units = 0;
+    const auto take = [&](std::uint64_t bytes) {
+      return std::exchange(units, units + gpu::ceil_div(bytes, 256));
+    };
+    take(16 * nodes_);  // a Branch for each node
+    rows_ = take((dim + 4) / 4 * 4 * real * nodes_);
+    sums_ = take(8 * ((dim + 1) * nodes_ + 1));
+    links_ = take(4 * pairs_);
+    owners_ = take(call_.grouped ? 0 : 4 * pairs_);
+    const gpu::Scratch work(device_, 256 * units);
     const gpu::Scratch cumulative(device_, call_.weighted ? 8 * nodes_ : 8);
     begin(work);
     if (call_.weighted) {
@@ -144,14 +135,8 @@ class Epoch {
     gpu::Task task(
         device_, call_.weighted ? kWeightedStep : kStep,
         {{"WG", kItemThreads}, width_, across_, flat_, grouped_, shifted, weighted, parents});
-    task.bind(work)
-        .bind(cumulative)
-        .bind(args_.in[call_.parent > 0 ? 5 : 1])
-        .u(nodes_)
-        .u(rows_)
-        .u(sums_)
-        .u(links_)
-        .u(owners_);
+    task.bind(work).bind(cumulative).bind(args_.in[call_.parent > 0 ? 5 : 1]);
+    task.u(nodes_).u(rows_).u(sums_).u(links_).u(owners_);
     task.u(items_).u(first).u(half).u(key_of(call_.seed, call_.epoch)).u(batch);
     task.f(static_cast<double>(call_.negatives));
     task.f(static_cast<double>(std::min(call_.local, call_.negatives)));

@@ -1,6 +1,5 @@
 // The HIP-specific part of the driver interface. HIP has no contexts, only a current device per
 // thread.
-#include <map>
 
 #include "backend/rtc/platform.hpp"
 #include "runtime/hip_runtime.hpp"
@@ -9,38 +8,9 @@
 namespace spiraltorch::rtc {
 namespace {
 
-const std::map<std::string_view, const char*> kHipNames{
-    {"init", "hipInit"},
-    {"device_count", "hipGetDeviceCount"},
-    {"device", "hipDeviceGet"},
-    {"device_name", "hipDeviceGetName"},
-    {"total_memory", "hipDeviceTotalMem"},
-    {"attribute", "hipDeviceGetAttribute"},
-    {"driver_version", "hipDriverGetVersion"},
-    {"create_stream", "hipStreamCreateWithFlags"},
-    {"wait", "hipStreamSynchronize"},
-    {"wait_device", "hipDeviceSynchronize"},
-    {"query", "hipStreamQuery"},
-    {"destroy_stream", "hipStreamDestroy"},
-    {"create_event", "hipEventCreateWithFlags"},
-    {"record", "hipEventRecord"},
-    {"follow", "hipStreamWaitEvent"},
-    {"query_event", "hipEventQuery"},
-    {"wait_event", "hipEventSynchronize"},
-    {"destroy_event", "hipEventDestroy"},
-    {"allocate", "hipMalloc"},
-    {"release", "hipFree"},
-    {"upload", "hipMemcpyHtoDAsync"},
-    {"download", "hipMemcpyDtoHAsync"},
-    {"load", "hipModuleLoadData"},
-    {"function", "hipModuleGetFunction"},
-    {"run", "hipModuleLaunchKernel"},
-    {"enter", "hipSetDevice"},
-};
-
 class Hip final : public Platform {
  public:
-  Hip() : runtime_(hip::open_runtime()) {
+  Hip() : Platform(DeviceType::hip), runtime_(hip::open_runtime()) {
     is_installed_ = static_cast<bool>(runtime_.library);
     error_ = runtime_.error;
     if (!error_.empty()) return;
@@ -53,10 +23,6 @@ class Hip final : public Platform {
     load();
   }
 
-  std::string_view name_of(std::string_view call) const noexcept override {
-    const auto found = kHipNames.find(call);
-    return found == kHipNames.end() ? call : found->second;
-  }
   DeviceCaps describe(int index) const override { return hip::describe(runtime_, index); }
 
   // A "context" is an address that encodes the device's number.

@@ -1,6 +1,7 @@
 #include "backend/rtc/platform.hpp"
 
 #include <chrono>
+#include <map>
 #include <mutex>
 #include <type_traits>
 
@@ -9,6 +10,39 @@
 
 namespace spiraltorch::rtc {
 namespace {
+
+// The name of each call in CUDA and in HIP.
+const std::map<std::string_view, std::pair<const char*, const char*>> kVendorNames{
+    {"init", {"cuInit", "hipInit"}},
+    {"device_count", {"cuDeviceGetCount", "hipGetDeviceCount"}},
+    {"device", {"cuDeviceGet", "hipDeviceGet"}},
+    {"device_name", {"cuDeviceGetName", "hipDeviceGetName"}},
+    {"total_memory", {"cuDeviceTotalMem_v2", "hipDeviceTotalMem"}},
+    {"attribute", {"cuDeviceGetAttribute", "hipDeviceGetAttribute"}},
+    {"driver_version", {"cuDriverGetVersion", "hipDriverGetVersion"}},
+    {"create_stream", {"cuStreamCreate", "hipStreamCreateWithFlags"}},
+    {"wait", {"cuStreamSynchronize", "hipStreamSynchronize"}},
+    {"wait_device", {"cuCtxSynchronize", "hipDeviceSynchronize"}},
+    {"query", {"cuStreamQuery", "hipStreamQuery"}},
+    {"destroy_stream", {"cuStreamDestroy_v2", "hipStreamDestroy"}},
+    {"create_event", {"cuEventCreate", "hipEventCreateWithFlags"}},
+    {"record", {"cuEventRecord", "hipEventRecord"}},
+    {"follow", {"cuStreamWaitEvent", "hipStreamWaitEvent"}},
+    {"query_event", {"cuEventQuery", "hipEventQuery"}},
+    {"wait_event", {"cuEventSynchronize", "hipEventSynchronize"}},
+    {"destroy_event", {"cuEventDestroy_v2", "hipEventDestroy"}},
+    {"allocate", {"cuMemAlloc_v2", "hipMalloc"}},
+    {"release", {"cuMemFree_v2", "hipFree"}},
+    {"upload", {"cuMemcpyHtoDAsync_v2", "hipMemcpyHtoDAsync"}},
+    {"download", {"cuMemcpyDtoHAsync_v2", "hipMemcpyDtoHAsync"}},
+    {"load", {"cuModuleLoadData", "hipModuleLoadData"}},
+    {"function", {"cuModuleGetFunction", "hipModuleGetFunction"}},
+    {"run", {"cuLaunchKernel", "hipModuleLaunchKernel"}},
+    {"run_together", {"cuLaunchCooperativeKernel", "run_together"}},
+    {"set_attribute", {"cuFuncSetAttribute", "set_attribute"}},
+    {"open", {"cuDevicePrimaryCtxRetain", "open"}},
+    {"enter", {"cuCtxPushCurrent", "hipSetDevice"}},
+};
 
 // Remembers that a driver is not installed, since the search dominates a new session's cost. It is
 // repeated after a second, or when the variable changes.
@@ -69,6 +103,12 @@ std::string words_of(const DriverFailure& failure) {
   const std::string& name = failure.status_name;
   return text(failure.call, ": ", name.empty() ? "error" : name, " (", failure.status.value_or(0),
               ')');
+}
+
+std::string_view Platform::name_of(std::string_view call) const noexcept {
+  const auto found = kVendorNames.find(call);
+  if (found == kVendorNames.end()) return call;
+  return type_ == DeviceType::hip ? found->second.second : found->second.first;
 }
 
 void Platform::load() {

@@ -17,8 +17,8 @@ namespace spiraltorch::rtc {
 /// "cuLaunchKernel: CUDA_ERROR_ILLEGAL_ADDRESS (700)".
 [[nodiscard]] std::string words_of(const DriverFailure& failure);
 
-/// CUDA or HIP on this machine: the driver, opened at run time. What the two do not have in common
-/// stands in one file each.
+/// CUDA or HIP on this machine: the driver, opened at run time. Apart from the names of functions,
+/// what the two do not have in common stands in one file each.
 class Platform : NonCopyable {
  public:
   virtual ~Platform() = default;
@@ -30,7 +30,7 @@ class Platform : NonCopyable {
   [[nodiscard]] const Calls& calls() const noexcept { return calls_; }
   [[nodiscard]] int count() const noexcept { return count_; }
   /// The name of a function as the vendor has it, for messages.
-  [[nodiscard]] virtual std::string_view name_of(std::string_view call) const noexcept = 0;
+  [[nodiscard]] std::string_view name_of(std::string_view call) const noexcept;
   /// Describes a failed call: its name, its error code and the device.
   [[nodiscard]] DriverFailure failure(std::string_view call, int code, DeviceId device) const {
     return {std::string(name_of(call)), code, error_name(code), device};
@@ -49,11 +49,13 @@ class Platform : NonCopyable {
   virtual void leave(void* former) const noexcept = 0;
 
  protected:
+  explicit Platform(DeviceType type) : type_(type) {}
   /// Finds the functions, and counts devices.
   void load();
   [[nodiscard]] virtual void* find(std::string_view call) const noexcept = 0;
   [[nodiscard]] virtual std::string error_name(int code) const = 0;
 
+  DeviceType type_;
   Calls calls_;
   bool is_installed_ = false;
   int count_ = 0;  ///< devices; 0 with the reason in `error_`

@@ -1,12 +1,11 @@
 #include "backend/wgpu/adapters.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <iterator>
-#include <mutex>
 
 #include "backend/wgpu/no_desktop.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "system/process.hpp"
 
 namespace spiraltorch::wgpu {
 namespace {
@@ -69,11 +68,6 @@ std::vector<Adapter> enumerate(const Api& w) {
   return out;
 }
 
-bool software_counts() {
-  const char* value = std::getenv("SPIRALTORCH_WGPU_SOFTWARE");
-  return value != nullptr && std::string_view(value) == "1";
-}
-
 }  // namespace
 
 const std::vector<Adapter>& adapters(std::string& reason) {
@@ -85,7 +79,7 @@ const std::vector<Adapter>& adapters(std::string& reason) {
     reason = "wgpu-native finds no adapter (no Vulkan, Metal or D3D12 driver)";
     return none;
   }
-  if (all.front().is_software() && !software_counts()) {
+  if (all.front().is_software() && system::variable("SPIRALTORCH_WGPU_SOFTWARE") != "1") {
     reason = text("only a software adapter (", all.front().name,
                   "); SPIRALTORCH_WGPU_SOFTWARE=1 lets it count");
     return none;

@@ -21,50 +21,14 @@ std::string fill(Api& api, const Library& library) {
     slot = library.function<std::remove_reference_t<decltype(slot)>>(symbol);
     if (slot == nullptr && missing.empty()) missing = symbol;
   };
-#define SPIRALTORCH_WGPU(name) get(api.name, "wgpu" #name)
-  SPIRALTORCH_WGPU(CreateInstance);
-  SPIRALTORCH_WGPU(InstanceProcessEvents);
-  SPIRALTORCH_WGPU(AdapterGetInfo);
-  SPIRALTORCH_WGPU(AdapterInfoFreeMembers);
-  SPIRALTORCH_WGPU(AdapterGetLimits);
-  SPIRALTORCH_WGPU(AdapterHasFeature);
-  SPIRALTORCH_WGPU(AdapterRequestDevice);
-  SPIRALTORCH_WGPU(DeviceGetQueue);
-  SPIRALTORCH_WGPU(DeviceCreateBuffer);
-  SPIRALTORCH_WGPU(DeviceCreateBindGroupLayout);
-  SPIRALTORCH_WGPU(DeviceCreatePipelineLayout);
-  SPIRALTORCH_WGPU(DeviceCreateComputePipeline);
-  SPIRALTORCH_WGPU(DeviceCreateBindGroup);
-  SPIRALTORCH_WGPU(DeviceCreateCommandEncoder);
-  SPIRALTORCH_WGPU(DeviceCreateShaderModule);
-  SPIRALTORCH_WGPU(DevicePushErrorScope);
-  SPIRALTORCH_WGPU(DevicePopErrorScope);
-  SPIRALTORCH_WGPU(CommandEncoderBeginComputePass);
-  SPIRALTORCH_WGPU(CommandEncoderCopyBufferToBuffer);
-  SPIRALTORCH_WGPU(CommandEncoderFinish);
-  SPIRALTORCH_WGPU(ComputePassEncoderSetPipeline);
-  SPIRALTORCH_WGPU(ComputePassEncoderSetBindGroup);
-  SPIRALTORCH_WGPU(ComputePassEncoderDispatchWorkgroups);
-  SPIRALTORCH_WGPU(ComputePassEncoderEnd);
-  SPIRALTORCH_WGPU(ComputePassEncoderRelease);
-  SPIRALTORCH_WGPU(CommandEncoderRelease);
-  SPIRALTORCH_WGPU(CommandBufferRelease);
-  SPIRALTORCH_WGPU(BufferRelease);
-  SPIRALTORCH_WGPU(BufferDestroy);
-  SPIRALTORCH_WGPU(BindGroupRelease);
-  SPIRALTORCH_WGPU(ComputePipelineRelease);
-  SPIRALTORCH_WGPU(ShaderModuleRelease);
-  SPIRALTORCH_WGPU(QueueWriteBuffer);
-  SPIRALTORCH_WGPU(BufferMapAsync);
-  SPIRALTORCH_WGPU(BufferGetConstMappedRange);
-  SPIRALTORCH_WGPU(BufferGetMappedRange);
-  SPIRALTORCH_WGPU(BufferUnmap);
-  SPIRALTORCH_WGPU(GetVersion);
-  SPIRALTORCH_WGPU(InstanceEnumerateAdapters);
-  SPIRALTORCH_WGPU(DevicePoll);
-  SPIRALTORCH_WGPU(QueueSubmitForIndex);
-  SPIRALTORCH_WGPU(DeviceCreateShaderModuleTrusted);
+#define SPIRALTORCH_WGPU(name) get(api.name, "wgpu" #name);
+  SPIRALTORCH_WEBGPU_FUNCTIONS(SPIRALTORCH_WGPU)
 #undef SPIRALTORCH_WGPU
+  get(api.GetVersion, "wgpuGetVersion");
+  get(api.InstanceEnumerateAdapters, "wgpuInstanceEnumerateAdapters");
+  get(api.DevicePoll, "wgpuDevicePoll");
+  get(api.QueueSubmitForIndex, "wgpuQueueSubmitForIndex");
+  get(api.DeviceCreateShaderModuleTrusted, "wgpuDeviceCreateShaderModuleTrusted");
   return missing;
 }
 

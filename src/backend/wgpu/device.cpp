@@ -1,7 +1,6 @@
 #include "backend/wgpu/device.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <exception>
 #include <utility>
 
@@ -17,6 +16,8 @@
 namespace spiraltorch::wgpu {
 namespace {
 
+constexpr WGPUBufferUsage kStorage =
+    WGPUBufferUsage_Storage | WGPUBufferUsage_CopySrc | WGPUBufferUsage_CopyDst;
 const Shader kSubgroupSize{"subgroup_size", {gpu::wgsl::subgroup_size}};
 
 std::string named(int index) { return to_text(DeviceId{DeviceType::wgpu, index}); }
@@ -44,10 +45,7 @@ const Adapter& adapter_at(int index, std::string_view op) {
 }  // namespace
 
 bool checked_shaders() {
-  static const bool checked = [] {
-    const char* value = std::getenv("SPIRALTORCH_WGPU_CHECKED");
-    return value != nullptr && std::string_view(value) == "1";
-  }();
+  static const bool checked = system::variable("SPIRALTORCH_WGPU_CHECKED") == "1";
   return checked;
 }
 
@@ -92,7 +90,9 @@ Device::Device(int index, const Adapter& adapter)
   limits_.buffer_bytes = l.maxBufferSize / 256 * 256;
   limits_.max_groups = l.maxComputeWorkgroupsPerDimension;
   memory_ = std::make_unique<gpu::Pool>(
-      [this](std::uint64_t bytes, std::string& reason) { return make_buffer(bytes, reason); },
+      [this](std::uint64_t bytes, std::string& reason) {
+        return stream_->create_buffer(bytes, kStorage, reason);
+      },
       limits_.buffer_bytes);
   stream_ = std::make_unique<Stream>(handle_, health_, index_);
 }
@@ -224,20 +224,6 @@ WGPUComputePipeline Device::compile(const Shader& shader, std::span<const Consta
       shader.name,
       text("kernel does not compile on ", named(index_), " (", adapter_.name, "): ", fault.message),
       fault.driver(index_));
-}
-
-void* Device::make_buffer(std::uint64_t bytes, std::string& reason) {
-  WGPUBufferDescriptor descriptor = WGPU_BUFFER_DESCRIPTOR_INIT;
-  descriptor.size = bytes;
-  descriptor.usage = WGPUBufferUsage_Storage | WGPUBufferUsage_CopySrc | WGPUBufferUsage_CopyDst;
-  WGPUBuffer buffer = nullptr;
-  const Fault caught = catch_errors(handle_, "wgpuDeviceCreateBuffer", [&] {
-    buffer = api().DeviceCreateBuffer(handle_, &descriptor);
-  });
-  if (caught.message.empty() && buffer != nullptr) return buffer;
-  reason = caught.message.empty() ? "no buffer" : caught.message;
-  if (buffer != nullptr) api().BufferRelease(buffer);
-  return nullptr;
 }
 
 void Device::shed(std::uint64_t most) {

@@ -52,7 +52,6 @@ class Device final : public gpu::Device {
  private:
   Device(int index, const Adapter& adapter);
   void open();
-  void* make_buffer(std::uint64_t bytes, std::string& reason);
   void prepare();
   void measure_subgroup();
   void start_feeder();

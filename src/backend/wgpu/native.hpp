@@ -30,47 +30,53 @@ struct EnumerateOptions {
   WGPUFlags backends = 0;
 };
 
+/// The functions of webgpu.h that are used here.
+#define SPIRALTORCH_WEBGPU_FUNCTIONS(X)   \
+  X(CreateInstance)                       \
+  X(InstanceProcessEvents)                \
+  X(AdapterGetInfo)                       \
+  X(AdapterInfoFreeMembers)               \
+  X(AdapterGetLimits)                     \
+  X(AdapterHasFeature)                    \
+  X(AdapterRequestDevice)                 \
+  X(DeviceGetQueue)                       \
+  X(DeviceCreateBuffer)                   \
+  X(DeviceCreateBindGroupLayout)          \
+  X(DeviceCreatePipelineLayout)           \
+  X(DeviceCreateComputePipeline)          \
+  X(DeviceCreateBindGroup)                \
+  X(DeviceCreateCommandEncoder)           \
+  X(DeviceCreateShaderModule)             \
+  X(DevicePushErrorScope)                 \
+  X(DevicePopErrorScope)                  \
+  X(CommandEncoderBeginComputePass)       \
+  X(CommandEncoderCopyBufferToBuffer)     \
+  X(CommandEncoderFinish)                 \
+  X(ComputePassEncoderSetPipeline)        \
+  X(ComputePassEncoderSetBindGroup)       \
+  X(ComputePassEncoderDispatchWorkgroups) \
+  X(ComputePassEncoderEnd)                \
+  X(ComputePassEncoderRelease)            \
+  X(CommandEncoderRelease)                \
+  X(CommandBufferRelease)                 \
+  X(BufferRelease)                        \
+  X(BufferDestroy)                        \
+  X(BindGroupRelease)                     \
+  X(ComputePipelineRelease)               \
+  X(ShaderModuleRelease)                  \
+  X(QueueWriteBuffer)                     \
+  X(BufferMapAsync)                       \
+  X(BufferGetConstMappedRange)            \
+  X(BufferGetMappedRange)                 \
+  X(BufferUnmap)
+
 /// The functions of the library, all present or the library is refused. Several other exports of
 /// wgpu-native abort the process (labels after creation, WaitAny, asynchronous pipelines): none of
 /// them stands here.
 struct Api {
-  WGPUProcCreateInstance CreateInstance = nullptr;
-  WGPUProcInstanceProcessEvents InstanceProcessEvents = nullptr;
-  WGPUProcAdapterGetInfo AdapterGetInfo = nullptr;
-  WGPUProcAdapterInfoFreeMembers AdapterInfoFreeMembers = nullptr;
-  WGPUProcAdapterGetLimits AdapterGetLimits = nullptr;
-  WGPUProcAdapterHasFeature AdapterHasFeature = nullptr;
-  WGPUProcAdapterRequestDevice AdapterRequestDevice = nullptr;
-  WGPUProcDeviceGetQueue DeviceGetQueue = nullptr;
-  WGPUProcDeviceCreateBuffer DeviceCreateBuffer = nullptr;
-  WGPUProcDeviceCreateBindGroupLayout DeviceCreateBindGroupLayout = nullptr;
-  WGPUProcDeviceCreatePipelineLayout DeviceCreatePipelineLayout = nullptr;
-  WGPUProcDeviceCreateComputePipeline DeviceCreateComputePipeline = nullptr;
-  WGPUProcDeviceCreateBindGroup DeviceCreateBindGroup = nullptr;
-  WGPUProcDeviceCreateCommandEncoder DeviceCreateCommandEncoder = nullptr;
-  WGPUProcDeviceCreateShaderModule DeviceCreateShaderModule = nullptr;
-  WGPUProcDevicePushErrorScope DevicePushErrorScope = nullptr;
-  WGPUProcDevicePopErrorScope DevicePopErrorScope = nullptr;
-  WGPUProcCommandEncoderBeginComputePass CommandEncoderBeginComputePass = nullptr;
-  WGPUProcCommandEncoderCopyBufferToBuffer CommandEncoderCopyBufferToBuffer = nullptr;
-  WGPUProcCommandEncoderFinish CommandEncoderFinish = nullptr;
-  WGPUProcComputePassEncoderSetPipeline ComputePassEncoderSetPipeline = nullptr;
-  WGPUProcComputePassEncoderSetBindGroup ComputePassEncoderSetBindGroup = nullptr;
-  WGPUProcComputePassEncoderDispatchWorkgroups ComputePassEncoderDispatchWorkgroups = nullptr;
-  WGPUProcComputePassEncoderEnd ComputePassEncoderEnd = nullptr;
-  WGPUProcComputePassEncoderRelease ComputePassEncoderRelease = nullptr;
-  WGPUProcCommandEncoderRelease CommandEncoderRelease = nullptr;
-  WGPUProcCommandBufferRelease CommandBufferRelease = nullptr;
-  WGPUProcBufferRelease BufferRelease = nullptr;
-  WGPUProcBufferDestroy BufferDestroy = nullptr;
-  WGPUProcBindGroupRelease BindGroupRelease = nullptr;
-  WGPUProcComputePipelineRelease ComputePipelineRelease = nullptr;
-  WGPUProcShaderModuleRelease ShaderModuleRelease = nullptr;
-  WGPUProcQueueWriteBuffer QueueWriteBuffer = nullptr;
-  WGPUProcBufferMapAsync BufferMapAsync = nullptr;
-  WGPUProcBufferGetConstMappedRange BufferGetConstMappedRange = nullptr;
-  WGPUProcBufferGetMappedRange BufferGetMappedRange = nullptr;
-  WGPUProcBufferUnmap BufferUnmap = nullptr;
+#define SPIRALTORCH_WGPU(name) WGPUProc##name name = nullptr;
+  SPIRALTORCH_WEBGPU_FUNCTIONS(SPIRALTORCH_WGPU)
+#undef SPIRALTORCH_WGPU
   // wgpu-native's own
   std::uint32_t (*GetVersion)() = nullptr;
   std::size_t (*InstanceEnumerateAdapters)(WGPUInstance, EnumerateOptions const*,

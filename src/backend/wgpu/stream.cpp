@@ -264,21 +264,18 @@ void Stream::submit_writes() {
   poll("upload", true, &index);
 }
 
-// A buffer of `bytes` that the host writes; null without memory for it.
-WGPUBuffer Stream::mapped_buffer(std::uint64_t bytes, void*& mapped, std::string& reason) {
+WGPUBuffer Stream::create_buffer(std::uint64_t bytes, WGPUBufferUsage usage, std::string& reason) {
+  const bool is_mapped = (usage & WGPUBufferUsage_MapWrite) != 0;
   WGPUBufferDescriptor descriptor = WGPU_BUFFER_DESCRIPTOR_INIT;
   descriptor.size = bytes;
-  descriptor.usage = WGPUBufferUsage_MapWrite | WGPUBufferUsage_CopySrc;
-  descriptor.mappedAtCreation = 1;
+  descriptor.usage = usage;
+  descriptor.mappedAtCreation = is_mapped ? 1 : 0;
   WGPUBuffer buffer = nullptr;
   const Fault caught = catch_errors(device_, "wgpuDeviceCreateBuffer", [&] {
     buffer = api().DeviceCreateBuffer(device_, &descriptor);
   });
-  if (caught.message.empty() && buffer != nullptr) {
-    mapped = api().BufferGetMappedRange(buffer, 0, bytes);
-    if (mapped != nullptr) return buffer;
-  }
-  reason = caught.message.empty() ? "no mapped buffer" : caught.message;
+  if (caught.message.empty() && buffer != nullptr) return buffer;
+  reason = !caught.message.empty() ? caught.message : is_mapped ? "no mapped buffer" : "no buffer";
   if (buffer != nullptr) api().BufferRelease(buffer);
   return nullptr;
 }
@@ -288,9 +285,15 @@ WGPUBuffer Stream::mapped_buffer(std::uint64_t bytes, void*& mapped, std::string
 bool Stream::write_staged(Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes,
                           std::string& reason) {
   const std::uint64_t aligned = (bytes + 3) / 4 * 4;
-  void* mapped = nullptr;
-  WGPUBuffer buffer = mapped_buffer(aligned, mapped, reason);
+  WGPUBuffer buffer =
+      create_buffer(aligned, WGPUBufferUsage_MapWrite | WGPUBufferUsage_CopySrc, reason);
   if (buffer == nullptr) return false;
+  void* mapped = api().BufferGetMappedRange(buffer, 0, aligned);
+  if (mapped == nullptr) {
+    reason = "no mapped buffer";
+    api().BufferRelease(buffer);
+    return false;
+  }
   std::memcpy(mapped, from, bytes);
   api().BufferUnmap(buffer);
   WGPUCommandEncoder encoder = api().DeviceCreateCommandEncoder(device_, nullptr);

@@ -46,6 +46,9 @@ class Stream {
   /// Bytes that are to be in `inbox` when the present batch begins: their offset, if there is room.
   [[nodiscard]] std::optional<std::uint64_t> carry(const Block& inbox, const void* from,
                                                    std::uint64_t bytes);
+  /// Null without memory for it. A buffer that the host writes is mapped at creation.
+  [[nodiscard]] WGPUBuffer create_buffer(std::uint64_t bytes, WGPUBufferUsage usage,
+                                         std::string& reason);
   /// False without memory to write through.
   [[nodiscard]] bool upload(Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes,
                             std::string& reason);
@@ -116,7 +119,6 @@ class Stream {
   void all_ended();
   void submit_writes();
   void under_way(SubmissionIndex index);
-  WGPUBuffer mapped_buffer(std::uint64_t bytes, void*& mapped, std::string& reason);
   bool write_staged(Block& to, std::uint64_t offset, const void* from, std::uint64_t bytes,
                     std::string& reason);
   void begin_read(Staging& staging, const Block& from, std::uint64_t offset, std::uint64_t bytes);

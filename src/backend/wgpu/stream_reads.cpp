@@ -32,16 +32,10 @@ bool Stream::reserve_staging(std::uint64_t bytes, std::string& reason) {
   for (Staging& staging : std::span(staging_).first(bytes > kReadPiece ? 2 : 1)) {
     if (staging.capacity >= wanted) continue;
     staging.drop();
-    WGPUBufferDescriptor descriptor = WGPU_BUFFER_DESCRIPTOR_INIT;
-    descriptor.size = staging.capacity = wanted;
-    descriptor.usage = WGPUBufferUsage_MapRead | WGPUBufferUsage_CopyDst;
-    const Fault caught = catch_errors(device_, "wgpuDeviceCreateBuffer", [&] {
-      staging.buffer = api().DeviceCreateBuffer(device_, &descriptor);
-    });
-    if (caught.message.empty() && staging.buffer != nullptr) continue;
-    reason = caught.message.empty() ? "no buffer" : caught.message;
-    staging.drop();
-    return false;
+    staging.buffer =
+        create_buffer(wanted, WGPUBufferUsage_MapRead | WGPUBufferUsage_CopyDst, reason);
+    if (staging.buffer == nullptr) return false;
+    staging.capacity = wanted;
   }
   return true;
 }

@@ -41,7 +41,6 @@ bool is_metal(int index) {
   return wgpu::adapters(ignored)[static_cast<std::size_t>(index)].backend == WGPUBackendType_Metal;
 }
 
-gpu::Block& block(void* native) { return *static_cast<gpu::Block*>(native); }
 gpu::Block& block(const void* native) {
   return *static_cast<gpu::Block*>(const_cast<void*>(native));
 }
