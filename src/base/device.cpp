@@ -19,8 +19,12 @@ constexpr std::array<std::string_view, 4> kBackends{"cpu", "wgpu", "cuda", "hip"
 
 std::optional<std::int32_t> parse_ordinal(std::string_view digits) {
   if (digits.empty() || digits.size() > 3 || (digits.size() > 1 && digits[0] == '0')) return {};
-  if (digits.find_first_not_of("0123456789") != std::string_view::npos) return {};
-  return std::stoi(std::string(digits));
+  std::int32_t value = 0;
+  for (const char c : digits) {
+    if (c < '0' || c > '9') return {};
+    value = value * 10 + (c - '0');
+  }
+  return value;
 }
 
 std::optional<DeviceRequest> try_parse(std::string_view name) {
@@ -72,21 +76,30 @@ DeviceRequest parse_device(std::string_view op, std::string_view name) {
 }
 
 DeviceCaps template_caps(DeviceId device) {
-  const auto with = [device](std::int64_t workgroup, std::int64_t shared, std::int64_t units) {
-    DeviceCaps caps;
-    caps.device = device;
-    caps.lane_width = 32;
-    caps.subgroup = true;
-    caps.max_workgroup = workgroup;
-    caps.shared_bytes = shared;
-    caps.compute_units = units;
-    return caps;
-  };
-  if (device.type == DeviceType::wgpu) return with(256, 16384, 32);
-  if (device.type == DeviceType::cuda) return with(1024, 98304, 80);
-  if (device.type == DeviceType::hip) return with(1024, 65536, 96);
-  fail(Errc::invalid_value, "template_caps",
-       text("device: got ", to_text(device), ", expected wgpu, cuda or hip"));
+  DeviceCaps caps;
+  caps.device = device;
+  caps.lane_width = 32;
+  caps.subgroup = true;
+  switch (device.type) {
+    case DeviceType::wgpu:
+      caps.max_workgroup = 256;
+      caps.shared_bytes = 16384;
+      caps.compute_units = 32;
+      return caps;
+    case DeviceType::cuda:
+      caps.max_workgroup = 1024;
+      caps.shared_bytes = 98304;
+      caps.compute_units = 80;
+      return caps;
+    case DeviceType::hip:
+      caps.max_workgroup = 1024;
+      caps.shared_bytes = 65536;
+      caps.compute_units = 96;
+      return caps;
+    default:
+      fail(Errc::invalid_value, "template_caps",
+           text("device: got ", to_text(device), ", expected wgpu, cuda or hip"));
+  }
 }
 
 std::string fingerprint(const DeviceCaps& caps) {

@@ -167,6 +167,7 @@ void check_pairs(std::string_view op, NodeRows parents, const Ids& order, std::i
     for (const std::int32_t parent : row) {
       if (marks[at(parent)] == node) continue;
       row[at(needed[at(node)]++)] = parent;
+      // A single parent's count is known, which saves the search.
       counts[at(node)] += row.size() == 1 ? counts[at(parent)] + 1 : mark_upwards(parent, node);
     }
     pairs += counts[at(node)];

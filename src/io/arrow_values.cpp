@@ -50,8 +50,16 @@ std::optional<int> scale_of(std::string_view format) {
 
 // The units per second of a timestamp or time type.
 std::int64_t units_of(std::string_view format) {
-  const char unit = format[2];
-  return unit == 'n' ? 1'000'000'000 : unit == 'u' ? 1'000'000 : unit == 'm' ? 1'000 : 1;
+  switch (format[2]) {
+    case 'n':
+      return 1'000'000'000;
+    case 'u':
+      return 1'000'000;
+    case 'm':
+      return 1'000;
+    default:
+      return 1;
+  }
 }
 
 // The decimal digits of high · 2⁶⁴ + low.

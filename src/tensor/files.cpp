@@ -18,11 +18,22 @@ constexpr const char* kName = "tensor";
 
 // Of safetensors' names; nothing for complex numbers and those of less than a byte.
 std::optional<NumberType> type_of(std::string_view name) {
-  // In the order of NumberType.
-  constexpr std::array kTypes{"F16", "BF16", "F32", "F64", "I8",  "I16", "I32",
-                              "I64", "U8",   "U16", "U32", "U64", "BOOL"};
-  for (std::size_t i = 0; i < kTypes.size(); ++i) {
-    if (kTypes[i] == name) return static_cast<NumberType>(i);
+  constexpr std::array<std::pair<std::string_view, NumberType>, 13> kTypes{
+      {{"F32", NumberType::float32},
+       {"F64", NumberType::float64},
+       {"F16", NumberType::float16},
+       {"BF16", NumberType::bfloat16},
+       {"I64", NumberType::int64},
+       {"I32", NumberType::int32},
+       {"I16", NumberType::int16},
+       {"I8", NumberType::int8},
+       {"U64", NumberType::uint64},
+       {"U32", NumberType::uint32},
+       {"U16", NumberType::uint16},
+       {"U8", NumberType::uint8},
+       {"BOOL", NumberType::boolean}}};
+  for (const auto& [known, type] : kTypes) {
+    if (known == name) return type;
   }
   return {};
 }

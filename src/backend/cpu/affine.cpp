@@ -91,7 +91,15 @@ void row_gradients(const AffineJob& job, const float* g, float* by_t, double* by
 }
 
 struct Gradients {
-  float *x, *w, *b;  // null where they are not wanted
+  float* x = nullptr;
+  float* w = nullptr;
+  float* b = nullptr;
+  Gradients(const KernelArgs& args, std::int64_t wanted) {
+    const KernelOperand* next = args.out.data();
+    if ((wanted & want_x) != 0) x = data<float>(*next++);
+    if ((wanted & want_w) != 0) w = data<float>(*next++);
+    if ((wanted & want_b) != 0) b = data<float>(*next++);
+  }
 };
 
 // Gradients by x and w from those by t.
@@ -128,10 +136,7 @@ void poincare_linear_grad(const KernelArgs& args) {
   const KernelOperand& t = args.in[has_b ? 3 : 2];
   const auto* g = data<const float>(args.in[has_b ? 4 : 3]);
   const auto [ball, wanted] = read_call<BallLayerGradCall>(args);
-  const KernelOperand* next = args.out.data();
-  const Gradients out{(wanted & want_x) != 0 ? data<float>(*next++) : nullptr,
-                      (wanted & want_w) != 0 ? data<float>(*next++) : nullptr,
-                      (wanted & want_b) != 0 ? data<float>(*next++) : nullptr};
+  const Gradients out(args, wanted);
   const Point b(has_b ? &args.in[2] : nullptr, ball);
   const AffineJob job{data<const float>(t), b.data_or_null(), t.rows, t.cols, ball.kappa, ball.rim};
   std::vector<float> by_t(static_cast<std::size_t>(t.size()));

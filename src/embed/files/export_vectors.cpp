@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <numeric>
 #include <utility>
 
 #include "base/checks.hpp"
@@ -64,8 +63,13 @@ void to_hyperboloid(std::span<const double> x, double* out) {
 }
 
 std::vector<float> to_database_vectors(const UnitPoints& unit, bool inner) {
-  if (!inner) return {unit.points.begin(), unit.points.end()};
   std::vector<float> out;
+  if (!inner) {
+    out.resize(unit.points.size());
+    std::transform(unit.points.begin(), unit.points.end(), out.begin(),
+                   [](double x) { return static_cast<float>(x); });
+    return out;
+  }
   std::vector<double> all(at(unit.count() * (unit.dim + 1)));
   double time = 0.0;
   for (std::int64_t i = 0; i < unit.count(); ++i) {
@@ -130,7 +134,8 @@ double measure_recall(const VectorGuide& guide, const UnitPoints& unit,
       }
     }
   });
-  const std::int64_t sum = std::reduce(right.begin(), right.end());
+  std::int64_t sum = 0;
+  for (const std::int64_t one : right) sum += one;
   return static_cast<double>(sum) / static_cast<double>(k * std::ssize(sample.rows));
 }
 
@@ -169,27 +174,47 @@ void append_numbers(std::string& out, const float* row, std::int64_t width) {
   out += ']';
 }
 
-// Writes an engine's import format: CSV for pgvector, a JSON list for Milvus, JSON lines for
-// Qdrant.
-void write_rows(const std::string& path, const std::string& engine,
+// An engine's import format: the text before, between and after the rows, and how a row is written.
+struct RecordFormat {
+  std::string_view engine, first, between, last;
+  void (*append)(std::string& out, std::int64_t row, const std::string& name, const float* vector,
+                 std::int64_t width);
+};
+
+constexpr std::array kRecordFormats{
+    RecordFormat{"qdrant", "", "\n", "\n",
+                 [](std::string& out, std::int64_t row, const std::string& name,
+                    const float* vector, std::int64_t width) {
+                   out += text("{\"id\":", row, ",\"payload\":{\"name\":", Json(name).dump(),
+                               "},\"vector\":");
+                   append_numbers(out, vector, width);
+                   out += '}';
+                 }},
+    RecordFormat{"milvus", "[\n", ",\n", "\n]\n",
+                 [](std::string& out, std::int64_t row, const std::string& name,
+                    const float* vector, std::int64_t width) {
+                   out += text("{\"id\":", row, ",\"name\":", Json(name).dump(), ",\"vector\":");
+                   append_numbers(out, vector, width);
+                   out += '}';
+                 }},
+    RecordFormat{"pgvector", "id,name,embedding\n", "\n", "\n",
+                 [](std::string& out, std::int64_t row, const std::string& name,
+                    const float* vector, std::int64_t width) {
+                   out += text(row, ',');
+                   io::put_quoted(out, name);
+                   out += ",\"";
+                   append_numbers(out, vector, width);
+                   out += '"';
+                 }}};
+
+void write_rows(const std::string& path, const RecordFormat& format,
                 const std::vector<std::string>& names, const std::vector<float>& all,
                 std::int64_t width) {
-  const bool is_csv = engine == "pgvector", is_list = engine == "milvus";
-  const char* first = is_csv ? "id,name,embedding\n" : is_list ? "[\n" : "";
-  write_records(kOp, path, first, names.size(), [&](std::string& out, std::size_t i) {
-    if (is_csv) {
-      out += text(i, ',');
-      io::put_quoted(out, names[i]);
-      out += ",\"";
-    } else {
-      const std::string name = "\"name\":" + Json(names[i]).dump();
-      out +=
-          text("{\"id\":", i, ',', is_list ? name : "\"payload\":{" + name + '}', ",\"vector\":");
-    }
-    append_numbers(out, &all[i * at(width)], width);
-    out += is_csv ? '"' : '}';
-    out += !is_list ? "\n" : i + 1 < names.size() ? ",\n" : "\n]\n";
-  });
+  write_records(
+      kOp, path, std::string(format.first), names.size(), [&](std::string& out, std::size_t i) {
+        format.append(out, static_cast<std::int64_t>(i), names[i], &all[i * at(width)], width);
+        out += i + 1 < names.size() ? format.between : format.last;
+      });
 }
 
 // Writes NumPy's .npy format 1.0, whose header is padded to a multiple of 64 bytes.
@@ -254,6 +279,8 @@ std::string VectorGuide::json() const {
 
 VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::string& path,
                            const std::string& engine) {
+  const auto format = std::find_if(kRecordFormats.begin(), kRecordFormats.end(),
+                                   [&](const RecordFormat& f) { return f.engine == engine; });
   check_word(kOp, "engine", engine, {"faiss", "qdrant", "milvus", "pgvector", "numpy"});
   const HierarchyEmbedding now(embedding);  // NOLINT(performance-unnecessary-copy-initialization)
   const EmbeddingOptions& options = now.options();
@@ -273,10 +300,10 @@ VectorGuide export_vectors(const HierarchyEmbedding& embedding, const std::strin
   tune_queries(now, unit, all, guide);
   guide.radius = 1.0 / std::sqrt(-options.curvature);
   guide.lorentz = options.manifold == "lorentz";
-  if (engine == "faiss" || engine == "numpy") {
+  if (format == kRecordFormats.end()) {
     write_npy(path, all, guide.width);
   } else {
-    write_rows(path, engine, now.names(), all, guide.width);
+    write_rows(path, *format, now.names(), all, guide.width);
   }
   return guide;
 }

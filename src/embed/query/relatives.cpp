@@ -268,8 +268,12 @@ std::int64_t Relatives::lowest_common_ancestor(const Rows& nodes) const {
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     Rows mine = ancestors(nodes[i]);
     mine.push_back(nodes[i]);
-    if (i == 0) common = mine;
-    std::erase_if(common, [&](std::int64_t row) { return std::ranges::count(mine, row) == 0; });
+    if (i == 0) {
+      common = std::move(mine);
+      continue;
+    }
+    std::erase_if(common,
+                  [&](std::int64_t row) { return std::ranges::find(mine, row) == mine.end(); });
   }
   std::int64_t lowest = PredictionCache::kNone;
   double least = std::numeric_limits<double>::infinity();

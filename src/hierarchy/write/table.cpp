@@ -78,7 +78,8 @@ struct RootPaths {
     }
     check_table_size(rows * static_cast<double>(levels), "cells (paths times levels)");
     // Readers look at the first rows, where isolated nodes would hide the layout.
-    std::ranges::stable_partition(roots, [&](auto root) { return children.size(root) > 0; });
+    std::stable_partition(roots.begin(), roots.end(),
+                          [&](auto root) { return children.size(root) > 0; });
     steps.resize(order.size());
     for (std::int32_t node = 0; node < h.size(); ++node) set_step(node, short_label(h, node));
     if (!h.has_labels() && !has_other_steps) return;  // names are unique

@@ -1,18 +1,32 @@
 #include "io/graph/rdf_graph.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "base/small_letters.hpp"
 
 namespace spiraltorch::io {
 
 void RdfClasses::tell(RdfSays part, std::int32_t node, std::int32_t value) {
-  // In the order of `RdfSays`.
-  constexpr std::array kParts{&Parts::property, &Parts::filler, &Parts::members,
-                              &Parts::either,   &Parts::first,  &Parts::rest};
-  const auto index = static_cast<std::size_t>(part) - static_cast<std::size_t>(RdfSays::property);
-  parts_[node].*kParts[index] = value;
+  Parts& parts = parts_[node];
+  switch (part) {
+    case RdfSays::property:
+      parts.property = value;
+      break;
+    case RdfSays::filler:
+      parts.filler = value;
+      break;
+    case RdfSays::members:
+      parts.members = value;
+      break;
+    case RdfSays::either:
+      parts.either = value;
+      break;
+    case RdfSays::first:
+      parts.first = value;
+      break;
+    default:
+      parts.rest = value;
+  }
 }
 
 // Returns a list's items and consumes it, so that a circular list ends and a shared one is walked

@@ -219,7 +219,8 @@ void RdfGraph::name_relations() {
     return std::tuple(edge.child, edge.parent, edge.relation);
   };
   std::ranges::sort(edges_, {}, key);
-  edges_.erase(std::ranges::unique(edges_, {}, key).begin(), edges_.end());
+  const auto same = [&](const RdfEdge& a, const RdfEdge& b) { return key(a) == key(b); };
+  edges_.erase(std::unique(edges_.begin(), edges_.end(), same), edges_.end());
 }
 
 void RdfGraph::choose_nodes() {

@@ -4,7 +4,6 @@
 #include <array>
 
 #include "io/number.hpp"
-#include "io/word_list.hpp"
 
 namespace spiraltorch::io {
 namespace {
@@ -56,7 +55,7 @@ constexpr std::string_view kWikidataDirectSpace = "http://www.wikidata.org/prop/
 
 struct KnownPredicate {
   std::string_view space;
-  std::string_view locals;  ///< a list of words
+  std::string_view local;
   RdfWord word;
 };
 
@@ -84,12 +83,16 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kOwlSpace, "imports", {RdfSays::file}},
     KnownPredicate{kOwlSpace, "equivalentClass", {RdfSays::definition}},
     KnownPredicate{kOwlSpace, "onProperty", {RdfSays::property}},
-    KnownPredicate{kOwlSpace, "someValuesFrom hasValue", {RdfSays::filler}},
+    KnownPredicate{kOwlSpace, "someValuesFrom", {RdfSays::filler}},
+    KnownPredicate{kOwlSpace, "hasValue", {RdfSays::filler}},
     KnownPredicate{kOwlSpace, "intersectionOf", {RdfSays::members}},
-    KnownPredicate{kOwlSpace, "unionOf disjointUnionOf", {RdfSays::either}},
+    KnownPredicate{kOwlSpace, "unionOf", {RdfSays::either}},
+    KnownPredicate{kOwlSpace, "disjointUnionOf", {RdfSays::either}},
     KnownPredicate{kSkosSpace, "prefLabel", kSaysLabel},
-    KnownPredicate{kSkosSpace, "altLabel hiddenLabel notation", kSaysSynonym},
+    KnownPredicate{kSkosSpace, "altLabel", kSaysSynonym},
+    KnownPredicate{kSkosSpace, "hiddenLabel", kSaysSynonym},
     KnownPredicate{kSkosSpace, "definition", {RdfSays::explanation}},
+    KnownPredicate{kSkosSpace, "notation", kSaysSynonym},
     KnownPredicate{kSkosSpace, "broader", kSaysBroader},
     KnownPredicate{kSkosSpace, "narrower", kSaysNarrower},
     KnownPredicate{kSkosSpace, "broaderTransitive", kSaysAncestor},
@@ -97,22 +100,30 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kSkosSpace, "member", {RdfSays::below, RdfGroup::members, "member of"}},
     KnownPredicate{kSkosSpace, "topConceptOf", {RdfSays::top}},
     KnownPredicate{kSkosSpace, "hasTopConcept", {RdfSays::tops}},
-    KnownPredicate{kSkosXlSpace, "prefLabel literalForm", kSaysLabel},
+    KnownPredicate{kSkosXlSpace, "prefLabel", kSaysLabel},
     KnownPredicate{kSkosXlSpace, "altLabel", kSaysSynonym},
-    KnownPredicate{kIsoThesaurusSpace, "broaderGeneric broaderInstantial", kSaysBroader},
+    KnownPredicate{kSkosXlSpace, "literalForm", kSaysLabel},
+    KnownPredicate{kIsoThesaurusSpace, "broaderGeneric", kSaysBroader},
+    KnownPredicate{kIsoThesaurusSpace, "broaderInstantial", kSaysBroader},
     KnownPredicate{kIsoThesaurusSpace, "broaderPartitive", kSaysBroader},
-    KnownPredicate{kIsoThesaurusSpace, "narrowerGeneric narrowerInstantial", kSaysNarrower},
+    KnownPredicate{kIsoThesaurusSpace, "narrowerGeneric", kSaysNarrower},
+    KnownPredicate{kIsoThesaurusSpace, "narrowerInstantial", kSaysNarrower},
     KnownPredicate{kIsoThesaurusSpace, "narrowerPartitive", kSaysNarrower},
-    KnownPredicate{kMadsSpace, "authoritativeLabel variantLabel", kSaysLabel},
+    KnownPredicate{kMadsSpace, "authoritativeLabel", kSaysLabel},
     KnownPredicate{kMadsSpace, "hasVariant", kSaysSynonym},
+    KnownPredicate{kMadsSpace, "variantLabel", kSaysLabel},
     KnownPredicate{kMadsSpace, "hasBroaderAuthority", kSaysBroader},
     KnownPredicate{kMadsSpace, "hasNarrowerAuthority", kSaysNarrower},
     KnownPredicate{kGermanSpace, "preferredNameForTheSubjectHeading", kSaysLabel},
     KnownPredicate{kGermanSpace, "variantNameForTheSubjectHeading", kSaysSynonym},
-    KnownPredicate{kGermanSpace, "broaderTermGeneral broaderTermGeneric", kSaysBroader},
-    KnownPredicate{kGermanSpace, "broaderTermInstantial broaderTermPartitive", kSaysBroader},
-    KnownPredicate{kOboInOwlSpace, "hasExactSynonym hasAlternativeId id", kSaysSynonym},
+    KnownPredicate{kGermanSpace, "broaderTermGeneral", kSaysBroader},
+    KnownPredicate{kGermanSpace, "broaderTermGeneric", kSaysBroader},
+    KnownPredicate{kGermanSpace, "broaderTermInstantial", kSaysBroader},
+    KnownPredicate{kGermanSpace, "broaderTermPartitive", kSaysBroader},
+    KnownPredicate{kOboInOwlSpace, "hasExactSynonym", kSaysSynonym},
     KnownPredicate{kOboInOwlSpace, "hasRelatedSynonym", {RdfSays::related}},
+    KnownPredicate{kOboInOwlSpace, "hasAlternativeId", kSaysSynonym},
+    KnownPredicate{kOboInOwlSpace, "id", kSaysSynonym},
     // The labels of these relations are usually in another file.
     KnownPredicate{kOboSpace, "BFO_0000050", {RdfSays::above, RdfGroup::things, "part of"}},
     KnownPredicate{kOboSpace, "BFO_0000051", {RdfSays::above, RdfGroup::things, "has part"}},
@@ -124,19 +135,25 @@ constexpr std::array kKnownPredicates{
     KnownPredicate{kDublinSpace, "title", kSaysTitle},
     KnownPredicate{kOldDublinSpace, "title", kSaysTitle},
     KnownPredicate{kFoafSpace, "name", kSaysTitle},
-    KnownPredicate{kOrganizationSpace, "subOrganizationOf unitOf", kSaysPartOf},
-    KnownPredicate{kOrganizationSpace, "hasSubOrganization hasUnit", kSaysHasPart},
+    KnownPredicate{kOrganizationSpace, "subOrganizationOf", kSaysPartOf},
+    KnownPredicate{kOrganizationSpace, "hasSubOrganization", kSaysHasPart},
+    KnownPredicate{kOrganizationSpace, "unitOf", kSaysPartOf},
+    KnownPredicate{kOrganizationSpace, "hasUnit", kSaysHasPart},
     KnownPredicate{kDublinSpace, "isPartOf", kSaysPartOf},
     KnownPredicate{kDublinSpace, "hasPart", kSaysHasPart},
     KnownPredicate{kSchemaSpace, "name", kSaysLabel},
     KnownPredicate{kSchemaSpace, "alternateName", kSaysSynonym},
-    KnownPredicate{kSchemaSpace, "isPartOf parentOrganization", kSaysPartOf},
-    KnownPredicate{kSchemaSpace, "hasPart subOrganization", kSaysHasPart},
+    KnownPredicate{kSchemaSpace, "isPartOf", kSaysPartOf},
+    KnownPredicate{kSchemaSpace, "hasPart", kSaysHasPart},
     KnownPredicate{kSchemaSpace, "containedInPlace", kSaysLocatedIn},
     KnownPredicate{kSchemaSpace, "containsPlace", kSaysLocationOf},
+    KnownPredicate{kSchemaSpace, "parentOrganization", kSaysPartOf},
+    KnownPredicate{kSchemaSpace, "subOrganization", kSaysHasPart},
     KnownPredicate{kWikidataDirectSpace, "P31", {RdfSays::above, RdfGroup::instances}},
-    KnownPredicate{kWikidataDirectSpace, "P279 P171", {RdfSays::above, RdfGroup::subclasses}},
-    KnownPredicate{kWikidataDirectSpace, "P361 P131", {RdfSays::above, RdfGroup::things}},
+    KnownPredicate{kWikidataDirectSpace, "P279", {RdfSays::above, RdfGroup::subclasses}},
+    KnownPredicate{kWikidataDirectSpace, "P171", {RdfSays::above, RdfGroup::subclasses}},
+    KnownPredicate{kWikidataDirectSpace, "P361", {RdfSays::above, RdfGroup::things}},
+    KnownPredicate{kWikidataDirectSpace, "P131", {RdfSays::above, RdfGroup::things}},
 };
 
 // Vocabularies of metadata. Their predicates are not hierarchical, unless the table above lists
@@ -215,9 +232,9 @@ RdfWord understand_predicate(std::string_view address) {
   const std::string_view local = address.substr(address.find_last_of("#/") + 1);
   const std::string_view space =
       safe ? kSchemaSpace : address.substr(0, address.size() - local.size());
-  const auto* known = std::ranges::find_if(kKnownPredicates, [&](const KnownPredicate& p) {
-    return p.space == space && is_listed(p.locals, local);
-  });
+  const auto* known =
+      std::find_if(kKnownPredicates.begin(), kKnownPredicates.end(),
+                   [&](const KnownPredicate& p) { return p.local == local && p.space == space; });
   if (known != kKnownPredicates.end()) return known->word;
   return {safe || describes_rdf(address) ? RdfSays::nothing : RdfSays::above};
 }

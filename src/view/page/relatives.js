@@ -16,7 +16,7 @@ function pathOf({ tree }, i) {
 
 // The node with this id, label or path, or -1.
 function nodeCalled(graph, text) {
-  const byId = graph.ids?.indexOf(text) ?? -1, i = byId >= 0 ? byId : graph.names.indexOf(text);
+  const ofId = graph.ids?.indexOf(text) ?? -1, i = ofId >= 0 ? ofId : graph.names.indexOf(text);
   const parts = text.split(">").map((part) => part.trim()).reverse();
   if (i >= 0 || parts.length < 2) return i;
   const follows = (j) => parts.every((part, k) => (j = k ? graph.tree.up[j] : j) >= 0 && shortName(graph, j) === part);
