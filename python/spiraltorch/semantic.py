@@ -49,7 +49,8 @@ class Audit(NamedTuple):
 
     def to_pandas(self) -> Any:
         """A data frame with a row for each suspect node, then for each pair of duplicates."""
-        return importlib.import_module("pandas").DataFrame(self.to_columns())
+        frame = importlib.import_module("pandas").DataFrame(self.to_columns())
+        return frame if len(frame) else frame.astype(dict.fromkeys(frame.columns[:-1], str))
 
 
 def _filled(cells: Iterable[object]) -> list[object]:

@@ -166,6 +166,7 @@ def test_too_many_rows_and_cycles_are_refused_before_writing(tmp_path):
         ("h.csv", {"language": "de"}, "language applies only to skos"),
         ("h.csv", {"base_iri": "urn:x:"}, "base_iri applies only to skos"),
         ("h.ttl", {"base_iri": "my words"}, "expected an IRI"),
+        ("h.ttl", {"base_iri": "https://x.org"}, "ends in / or #"),
         *(
             ("h.ttl", {"language": tag}, "expected a tag")
             for tag in ("", "en_US", "1", "de-", "a b")
@@ -316,3 +317,23 @@ def test_skosify_finds_nothing_to_repair(organs, tmp_path, caplog):
             repaired = skosify.skosify(str(path), break_cycles=True, eliminate_redundancy=True)
         assert not [record.message for record in caplog.records]
         assert set(repaired) == set(rdflib.Graph().parse(path))
+
+
+@pytest.mark.parametrize("layout", ["levels", "paths"])
+def test_a_label_like_a_distinguished_step_keeps_its_node(tmp_path, layout):
+    (tmp_path / "in.csv").write_text("id,label,parent\n1,All,\n2,O,1\n3,O,1\n4,O (2),1\n")
+    Hierarchy.read(tmp_path / "in.csv").write(tmp_path / "out.csv", layout=layout)
+    back = Hierarchy.read(tmp_path / "out.csv")
+    assert [back.label(name) for name in "1234"] == ["All", "O", "O", "O (2)"]
+
+
+def test_a_tab_in_a_definition_becomes_a_space(tmp_path):
+    (tmp_path / "in.csv").write_text('id,parent,definition\na,,top\nb,a,"x\ty"\n')
+    Hierarchy.read(tmp_path / "in.csv").write(tmp_path / "out.tsv")
+    assert Hierarchy.read(tmp_path / "out.tsv").definition("b") == "x y"
+
+
+@pytest.mark.parametrize("other", ["https://x.org/b", "https://x.org/"])
+def test_skos_refuses_two_things_with_one_iri(tmp_path, other):
+    with pytest.raises(ValueError, match="IRI of its own"):
+        Hierarchy.from_edges([("b", other)]).write(tmp_path / "h.ttl", base_iri="https://x.org/")

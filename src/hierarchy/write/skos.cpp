@@ -1,4 +1,6 @@
 // Writes a SKOS concept scheme (W3C 2009) in Turtle, whose string escapes include those of JSON.
+#include <unordered_set>
+
 #include "base/checksum.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
@@ -50,9 +52,10 @@ std::string percent_encoded(std::string_view text, std::string_view allowed) {
 std::string skos_text(const Hierarchy& h, const WriteOptions& options) {
   const std::string base = options.base_iri.value_or("https://example.org/thesaurus/"),
                     tag = options.language.value_or("en");
-  require(
-      is_absolute_iri(base), Errc::invalid_value, kWrite,
-      text("base_iri: got '", shown(base), "', expected an IRI such as 'https://example.org/'"));
+  require(is_absolute_iri(base) && base.find_last_of("/#:_=") + 1 == base.size(),
+          Errc::invalid_value, kWrite,
+          text("base_iri: got '", shown(base),
+               "', expected an IRI that ends in / or #, such as 'https://example.org/'"));
   require(is_language_tag(tag), Errc::invalid_value, kWrite,
           text("language: got '", shown(tag), "', expected a tag such as 'de' or 'pt-BR'"));
   const NodeGraph& graph = acyclic_graph_of(kWrite, h);
@@ -67,9 +70,12 @@ std::string skos_text(const Hierarchy& h, const WriteOptions& options) {
   add("prefLabel", literal(graph.roots.size() == 1 ? h.label(graph.roots[0]) : "Thesaurus"));
   for (const std::int32_t root : graph.roots) add("hasTopConcept", iri(root));
   const NodeNotes notes = notes_of(h);
+  std::unordered_set<std::string> used{scheme};
   for (std::int32_t node = 0; node < h.size(); ++node) {
     check_interrupt();
     const std::string& name = h.nodes()[at(node)];
+    if (!used.insert(iri(node)).second)
+      refuse_name(name, "one with an IRI of its own: choose another base_iri");
     out += text(" .\n\n", iri(node), " a skos:Concept");
     add("prefLabel", literal(h.label(node)));
     if (name != h.label(node) && !is_absolute_iri(name)) add("notation", Json(name).dump());

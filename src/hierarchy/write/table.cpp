@@ -46,6 +46,7 @@ ResultTable edge_table(const Hierarchy& h) {
       std::vector<std::string> lists;
       for (const auto& [key, texts] : notes)
         lists.push_back(texts.contains(child) ? join(texts.at(child), "|") : "");
+      for (std::string& list : lists) std::ranges::replace(list, '\t', ' ');  // it would end a cell
       row.insert(row.end(), lists.begin(), lists.end());
       visit(row);
     }
@@ -107,12 +108,17 @@ struct RootPaths {
     sorted.reserve(siblings.size());
     for (const std::int32_t node : siblings) sorted.emplace_back(hashes[at(node)], node);
     std::ranges::sort(sorted);
-    for (std::size_t i = 1; i < sorted.size(); ++i) {
-      if (sorted[i - 1].first != sorted[i].first) continue;
-      for (const std::int32_t node : {sorted[i - 1].second, sorted[i].second}) {
-        const std::string step = text(short_label(h, node), " (", h.nodes()[at(node)], ')');
-        set_step(node, other_steps.emplace_back(step));
-      }
+    const auto is_repeated = [&](std::size_t i) {
+      return i > 0 && i < sorted.size() && sorted[i - 1].first == sorted[i].first;
+    };
+    if (std::ranges::adjacent_find(sorted, {}, [](auto s) { return s.first; }) == sorted.end())
+      return;
+    for (std::size_t i = 0; i < sorted.size(); ++i) {
+      const std::int32_t node = sorted[i].second;
+      // A label that ends in a bracket could equal one of the new steps.
+      if (!is_repeated(i) && !is_repeated(i + 1) && !steps[at(node)].ends_with(')')) continue;
+      const std::string step = text(short_label(h, node), " (", h.nodes()[at(node)], ')');
+      set_step(node, other_steps.emplace_back(step));
     }
   }
 
