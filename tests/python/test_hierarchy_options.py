@@ -379,11 +379,6 @@ def test_ids_that_do_not_identify_the_nodes_are_refused(write, table, name):
         Hierarchy.read(write(table, name), id="id")
 
 
-def test_decimal_codes_below_whole_ones_are_no_measurements(write):
-    table = "account,name / 1000,Assets / 1000.10,Cash / 1000.20,Bank / 2000,Debts / 2000.10,Loans"
-    assert edges(Hierarchy.read(write(table))) == "Bank<Assets Cash<Assets Loans<Debts"
-
-
 def test_an_empty_label_leaves_levels_without_labels(write):
     table = (
         "sku,category,subcategory,name / s1,F,Fr,Apple / s2,F,Fr,Pear / s3,F,V,Kale / s4,T,S,Jig"

@@ -45,15 +45,14 @@ bool is_quantity(std::string_view value) {
   return is_number(number) && !(number.size() > 1 && number[0] == '0' && is_digit(number[1]));
 }
 
-// Whether nearly all decimals extend another record or count up from .1, as codes do.
+// Whether nearly all decimals count up from .1, as the numbers of sections do.
 bool are_section_numbers(const Evidence& e, std::size_t column) {
   std::unordered_set<std::string_view> all;
   for (std::size_t r = 0; r < e.rows(); ++r) all.insert(e.value(r, column));
   const auto follows = [&all](std::string_view value) {
     const std::size_t point = value.find('.');
     if (point == std::string_view::npos) return true;
-    const std::string_view whole = value.substr(0, point);
-    return (all.contains(whole) || all.contains(text(whole, ".1"))) && value[0] != '0';
+    return all.contains(text(value.substr(0, point), ".1")) && value[0] != '0';
   };
   return 10 * all.size() >= 9 * e.rows() && std::ranges::all_of(all, follows);
 }

@@ -289,6 +289,7 @@ struct Pair {
       x_along = pick(of_x == set(1.0), e, xa / xx);
       y_along = e + radial * c, y_across = 1.0 - radial;
     }
+    for (std::size_t k = 0; k < 2; ++k) store(0.0 * one, block.time[k], i);
     store(by_x * x_along * of_x * of_x, block.on[0][0], i);
     store(-by_x * per_p * of_x * of_y, block.on[0][1], i);
     store(-by_y * y_along * of_x * of_y, block.on[1][0], i);
@@ -517,7 +518,7 @@ void run_pairs(const LorentzPairs& job, std::int64_t begin, std::int64_t end) {
     }
     for (std::int64_t j = 0; job.g != nullptr && j < rows; ++j) {
       float* to = job.out + (first + j) * job.cols;
-      to[0] = 0;
+      to[0] = std::isnan(sums.data()[j]) ? NAN : 0;
       for (std::int64_t k = 0; k < space; ++k)
         to[k + 1] = static_cast<float>(sums.data()[k * height + j]);
     }
