@@ -62,7 +62,8 @@ std::string_view find_value_type(const Evidence& e, const TableLayout& layout, s
   if (holds_booleans(e, c)) return "Booleans";
   const ColumnTitle& title = e.words[c];
   const bool is_coded = title.kind == NameKind::id || title.role != Role::none ||
-                        title.has("wbs") || title.has("cod") || title.has("digit");
+                        title.has("wbs") || title.has("cod") || title.has("digit") ||
+                        title.word == "account";
   if (is_coded) return {};
   if (mostly(e, c, is_date)) return "dates";
   if (!mostly(e, c, is_quantity)) return {};

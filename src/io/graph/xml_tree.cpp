@@ -116,7 +116,8 @@ class XmlTreeTable final : public NestedTable, private XmlEvents {
       : NestedTable(o),
         dialect_(std::move(dialect)),
         reader_(o.op, o.path, std::move(bytes), o.options, *this) {
-    skips_unnamed_ = dialect_.naming == "text";  // a mind map's node may be an image alone
+    // A mind map's node may be an image alone.
+    skips_unnamed_ = dialect_.naming == "text" && !dialect_.is_node("outline");
   }
 
  private:

@@ -13,7 +13,7 @@ TEST_CASE("convert offers the forms that the library writes") {
   const CLI::App* convert = find_command(parser.program(), "convert");
   REQUIRE(convert != nullptr);
   const std::vector<std::string> forms = listed_values(*convert->get_option("--to"));
-  CHECK(forms.size() == 10);
+  CHECK(forms.size() == 11);
   const auto tree = spiraltorch::Hierarchy::from_edges({{"dog", "mammal"}});
   for (const std::string& format : forms) {
     if (format == "parquet" || format == "feather") {
