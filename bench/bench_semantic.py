@@ -200,7 +200,11 @@ def speed(folder: Path, encoder: SentenceEncoder) -> None:
     for kind, batch_size, some in (("single", 1, names[::10]), ("batched", 64, names)):
         runs = [partial(run, some, batch_size) for run in (with_onnx, with_ours)]
         onnx, ours = len(some) / np.min([list(map(cpu_seconds, runs)) for _ in range(3)], axis=0)
-        cells = {"ONNX Runtime": f"{onnx:.0f}", "ours": f"{ours:.0f}", "ratio": f"{ours / onnx:.2f}"}
+        cells = {
+            "ONNX Runtime": f"{onnx:.0f}",
+            "ours": f"{ours:.0f}",
+            "ratio": f"{ours / onnx:.2f}",
+        }
         report(f"{kind} names a CPU second", cells)
     theirs /= np.linalg.norm(theirs, axis=1, keepdims=True)
     difference = np.abs(encoder.encode(names).numpy() - theirs).max()

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "base/checksum.hpp"
+#include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/long_call.hpp"
 #include "base/process_limits.hpp"
@@ -283,14 +284,15 @@ class Intake {
     }
   }
 
+  // Many texts get few epochs, so n-gram models see the names repeatedly, up to 5% of the texts.
   bool next_leaf(Item& item, Facts& facts) {
-    if (leaf_ == leaves_.size()) return false;
-    item = {
-        std::vector<std::string_view>(task_.options.encoder ? 1 : columns, leaves_[leaf_].second)};
-    facts = {.row = -1,
-             .weight = mean_weight_ > 0.0 ? mean_weight_ : 1.0,
-             .label = leaves_[leaf_].first};
-    ++leaf_;
+    const std::size_t count = leaves_.size(), all = task_.options.encoder ? 0 : at(texts());
+    if (count == 0) return false;
+    if (leaf_ == count * std::max<std::size_t>(1, std::min(all / 1000, all / (20 * count))))
+      return false;
+    const auto& [label, name] = leaves_[leaf_++ % count];
+    item = {std::vector<std::string_view>(task_.options.encoder ? 1 : columns, name)};
+    facts = {.row = -1, .weight = mean_weight_ > 0.0 ? mean_weight_ : 1.0, .label = label};
     return true;
   }
 

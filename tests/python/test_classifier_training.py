@@ -59,7 +59,7 @@ def test_an_update_of_a_full_vocabulary_replaces_rare_ngrams(head):
     assert classifier.evaluate(texts, labels).accuracy > 0.95
 
 
-@pytest.mark.parametrize(("rows", "ngrams"), [(4000, 1000000), (400, 300)])
+@pytest.mark.parametrize(("rows", "ngrams"), [(4000, 1000000), (8000, 1000000), (400, 300)])
 def test_a_leaf_without_texts_keeps_the_ngrams_of_its_name(rows, ngrams):
     leaves, noise = ["緑茶", "чай", "καφές"], iter(words(3 * rows))
     tree = st.Hierarchy.from_edges([(name, "all") for name in [*"abcdefghij", *leaves]])

@@ -334,7 +334,8 @@ def test_labels_of_yfiles_and_empty_nodes_of_mind_maps(write):
         '<edge source="b" target="a"/></graph></graphml>'
     )
     assert sorted(Hierarchy.read(write(graph, "t.graphml")).labels) == ["Low", "Top"]
-    mind = '<map><node TEXT="A"><node TEXT="B"><node TEXT=""><node TEXT="C"/></node></node></node></map>'
+    mind = '<map><node TEXT="A"><node TEXT="B"><node TEXT=""><node TEXT="C"/>'
+    mind += "</node></node></node></map>"
     assert edges(Hierarchy.read(write(mind, "t.mm"))) == "B<A C<B"
 
 

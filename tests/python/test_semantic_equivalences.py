@@ -184,7 +184,7 @@ def test_equal_surroundings_do_not_outweigh_contradicting_names(ours, theirs):
 def test_inflections_and_short_acronyms():
     ours = [(name, "a") for name in ("Cars", "Boxes", "Human Resources")]
     theirs = [(name, "b") for name in ("Care", "Box", "HR")]
-    found = pairs(ours, theirs)
+    found = pairs(ours, theirs, threshold=0.8)
     assert (found["Boxes"], found["Human Resources"], found.get("Cars")) == ("Box", "HR", None)
 
 
