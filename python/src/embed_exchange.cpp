@@ -13,7 +13,8 @@ using Values = std::shared_ptr<std::vector<double>>;
 
 // Each consumer gets a copy of its own.
 int get_buffer(const HierarchyEmbedding& embedding, PyObject* self, Py_buffer* view, int flags) {
-  const HierarchyEmbedding e(embedding);  // as it is now
+  // A snapshot, which a training does not change. NOLINTNEXTLINE(performance-unnecessary-copy-*)
+  const HierarchyEmbedding e(embedding);
   if (!e.is_fitted()) return refuse_buffer(view, "the embedding has no vectors: fit it first");
   try {
     const auto values = std::make_shared<std::vector<double>>(e.coordinates());
