@@ -1,10 +1,11 @@
+#include "backend/cpu/matmul.hpp"
+
 #include <dlfcn.h>
 
 #include <cmath>
 #include <cstdlib>
 #include <thread>
 
-#include "backend/cpu/matmul.hpp"
 #include "check_error.hpp"
 #include "kernel_test.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -98,7 +99,8 @@ TEST_CASE("a matrix that is packed once gives the products of the plain one") {
       std::vector<float> c(static_cast<std::size_t>(m * n));
       every_level(
           [&] {
-            cpu::PackedMatrix(view, k, n).multiply(a.values.data(), m, bias.values.data(), c.data());
+            cpu::PackedMatrix(view, k, n)
+                .multiply(a.values.data(), m, bias.values.data(), c.data());
             return c;
           },
           [&](const std::vector<float>& got) {
