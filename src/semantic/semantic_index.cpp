@@ -402,6 +402,7 @@ std::vector<RankedNodes> SemanticIndex::suggest_parents(List<std::string> names,
   const std::array found{s.suggest(std::move(plain), {}), s.suggest(std::move(defined), meanings)};
   std::array next{found[0].begin(), found[1].begin()};
   std::vector<semantic::RankedIds> rankings;
+  rankings.reserve(is_defined.size());
   for (const bool has_definition : is_defined) rankings.push_back(*next[has_definition ? 1 : 0]++);
   return named(hierarchy(), rankings, k);
 }

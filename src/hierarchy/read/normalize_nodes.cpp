@@ -340,6 +340,18 @@ class NodeNormalizer {
     }
   }
 
+  // Definitions and synonyms follow their nodes.
+  void copy_texts(const std::vector<std::int32_t>& ids, HierarchyBuilder& out) {
+    const NodeNames& names = builder_.names();
+    for (const auto& [node, definition] : names.definitions) {
+      if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);
+    }
+    for (const auto& [alias, node] : names.synonyms()) {
+      if (layout_.kind == TableLayout::Kind::pairs || ids[at(node)] == kGone) continue;
+      out.names().add_alias(ids[at(node)], names.others()[alias]);
+    }
+  }
+
   HierarchyBuilder rebuilt() {
     if (into_.empty()) move(0, 0);
     for (const auto& [list, parts] : lists_) move(list, kGone);
@@ -362,13 +374,7 @@ class NodeNormalizer {
         out.names().set_label(ids[at(i)], names.label(i));
       if (names.has_id_record()) out.names().set_has_id(ids[at(i)], names.has_id(i));
     }
-    for (const auto& [node, definition] : names.definitions) {
-      if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);
-    }
-    for (const auto& [alias, node] : names.synonyms()) {
-      if (layout_.kind == TableLayout::Kind::pairs || ids[at(node)] == kGone) continue;
-      out.names().add_alias(ids[at(node)], names.others()[alias]);
-    }
+    copy_texts(ids, out);
     // The nodes that a name stands for: none, itself, or those of a list.
     const auto meant = [&](std::int32_t node) {
       std::vector<std::int32_t> nodes;

@@ -218,7 +218,7 @@ void refuse_link(const Evidence& e, const Link& link, const char* other) {
 std::string suggest_options(const Evidence& e) {
   ReadOptions options = e.options;
   if (e.likely_header().skip > e.skip) options.header = true;
-  const std::string out = suggest_children(e.sample) + suggest_layouts({e.sample, options});
+  std::string out = suggest_children(e.sample) + suggest_layouts({e.sample, options});
   if (e.usable.size() < 2) return out;
   return text(out,
               "columns=(child, parent), by name or number, if two columns are edges (--columns",
