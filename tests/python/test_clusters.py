@@ -59,7 +59,7 @@ def prepare(folder, model, titles):
         items.loc[rows].to_parquet(folder / "items.parquet" / f"{i}.parquet", index=False)
     found = model.predict_many(titles)
     paths = [" > ".join(path) for path in found.paths]
-    return items[["id"]].assign(path=paths, confidence=found.confidences)
+    return pd.DataFrame({"path": paths, "confidence": found.confidences, "id": items["id"]})
 
 
 @pytest.mark.parametrize("engine", ["spark", "dask"])
