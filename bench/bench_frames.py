@@ -143,7 +143,8 @@ def products(rows: int) -> tuple[PathClassifier, pd.DataFrame]:
 
 
 def classify(part: pd.DataFrame, model: PathClassifier) -> pd.DataFrame:
-    return part[["id"]].join(model.predict_many(part["title"]).to_pandas()[["path", "confidence"]])
+    found = model.predict_many(part["title"]).to_pandas()
+    return part[["id"]].assign(path=found["path"].array, confidence=found["confidence"].array)
 
 
 def on_spark(model: PathClassifier, source: str, out: str) -> float:
