@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "spiraltorch/base/api.hpp"
+#include "spiraltorch/geometry/lorentz.hpp"
 #include "spiraltorch/geometry/poincare_ball.hpp"
 
 namespace spiraltorch {
@@ -14,15 +15,15 @@ struct Euclidean {
 };
 
 /// Where the rows of a parameter live.
-using Manifold = std::variant<Euclidean, PoincareBall>;
+using Manifold = std::variant<Euclidean, PoincareBall, Lorentz>;
 
 /// 0 for flat space.
 [[nodiscard]] SPIRALTORCH_API double curvature_of(const Manifold& manifold) noexcept;
-/// The ball's rim (`PoincareBall::rim`), 1 for flat space.
+/// The ball's rim (`PoincareBall::rim`), 1 for the other manifolds.
 [[nodiscard]] SPIRALTORCH_API double rim_of(const Manifold& manifold) noexcept;
 /// ", rim=0.999999" of a ball whose rim is not the usual one, else nothing.
 [[nodiscard]] SPIRALTORCH_API std::string shown_rim(const PoincareBall& ball);
-/// "Euclidean()", "PoincareBall(curvature=-1)".
+/// "Euclidean()", "PoincareBall(curvature=-1)", "Lorentz(curvature=-1)".
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const Manifold& manifold);
 
 }  // namespace spiraltorch

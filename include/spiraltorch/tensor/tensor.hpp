@@ -220,6 +220,21 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] Tensor relu() const;
   [[nodiscard]] Tensor sqrt() const;
   [[nodiscard]] Tensor abs() const;
+  // ops/elementwise.hpp gives the domains of these functions and their derivatives.
+  [[nodiscard]] Tensor sinh() const;
+  [[nodiscard]] Tensor cosh() const;
+  [[nodiscard]] Tensor asinh() const;
+  [[nodiscard]] Tensor acosh() const;
+  [[nodiscard]] Tensor atanh() const;
+  [[nodiscard]] Tensor asin() const;
+  [[nodiscard]] Tensor acos() const;
+  [[nodiscard]] Tensor softplus() const;
+  [[nodiscard]] Tensor log1p() const;
+  [[nodiscard]] Tensor expm1() const;
+  [[nodiscard]] Tensor leaky_relu(double negative_slope = 0.01) const;
+  [[nodiscard]] Tensor atan2(const Tensor& o) const;
+  [[nodiscard]] Tensor maximum(const Tensor& o) const;
+  [[nodiscard]] Tensor minimum(const Tensor& o) const;
   /// At least one bound, min ≤ max, else `invalid_value`.
   [[nodiscard]] Tensor clamp(std::optional<double> min, std::optional<double> max) const;
   [[nodiscard]] Tensor softmax() const;

@@ -50,6 +50,9 @@ class SPIRALTORCH_API Hypergrad {
   /// Points of `apply` may lie up to this ball's rim; of the tape's curvature
   /// (`curvature_mismatch`). A parameter's tape has the parameter's own.
   void set_ball(const PoincareBall& ball);
+  /// Makes `apply` step on the hyperboloid, as the tape of a parameter on it does. Throws
+  /// `curvature_mismatch` if its curvature is not the tape's.
+  void set_hyperboloid(const Lorentz& hyperboloid);
   [[nodiscard]] double learning_rate() const noexcept { return learning_rate_; }
   [[nodiscard]] Shape shape() const noexcept { return buffer_.shape(); }
   /// Flat row-major copy of the buffer. For a path to follow the difference of its ends is added,
@@ -107,6 +110,7 @@ class SPIRALTORCH_API Hypergrad {
   [[nodiscard]] Tensor zeros_on(DeviceId device) const;
   double curvature_;
   double rim_ = kBallMax;
+  bool on_hyperboloid_ = false;
   double learning_rate_;
   double base_rate_;
   OpenTopos topos_;
