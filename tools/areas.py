@@ -26,12 +26,15 @@ AREAS = {
     ),
     "tensor": Area(
         "cpu tensor ops",
-        "array_arguments everyday_gradients exchange foreign_arrays gather golden masks tensor",
+        "array_arguments everyday_gradients exchange foreign_arrays gather golden masks tensor "
+        "custom_functions sparse special_functions",
     ),
     "rank": Area("rank", "empty_selections rank"),
     "geometry": Area("geometry", "ball_view geometry* group_means lorentz* wrapped_normal"),
     "zspace": Area("zspace sot session", "paths sot text_encoders trace transport zspace*"),
-    "nn": Area("nn optim", "copies learnable_ball losses nn* optim schedules state_files"),
+    "nn": Area(
+        "nn optim", "copies graph_layers learnable_ball losses nn* optim schedules state_files"
+    ),
     "data": Area("data", "cells dataset* table_cells tables"),
     "train": Area("train", "fit* metrics prediction roundtable table_rules table_training train*"),
     "io": Area("io formats", "formats* reader_values"),

@@ -3,7 +3,7 @@
 from ._namesake import Watch
 
 with Watch():
-    from . import _copies, _core, _signature
+    from . import _copies, _core, _shape, _signature
     from ._autograd import no_grad
     from ._core import (
         BarycenterIntermediate,
@@ -38,6 +38,7 @@ with Watch():
         RankPlan,
         RankResult,
         SemanticIndex,
+        SparseMatrix,
         SpiralDifferentialTrace,
         SpiralSession,
         SpiralSessionBuilder,
@@ -100,6 +101,7 @@ with Watch():
     # For programs that name the types which callbacks get.
     from ._core import FitState as FitState, ProgressEvent as ProgressEvent
     from . import (
+        autograd,
         classify,
         dataset,
         dist,
@@ -148,6 +150,7 @@ __all__ = [
     "RankPlan",
     "RankResult",
     "SemanticIndex",
+    "SparseMatrix",
     "SpiralDifferentialTrace",
     "SpiralSession",
     "SpiralSessionBuilder",
@@ -181,6 +184,7 @@ __all__ = [
     "allow_tf32",
     "backends",
     "attention",
+    "autograd",
     "band_split",
     "bottomk",
     "compact_range",
@@ -222,5 +226,6 @@ __all__ = [
 ]
 
 _signature.install(_core)
+_shape.install(_core)
 _copies.install()
-del _copies, _core, _signature, Watch
+del _copies, _core, _shape, _signature, Watch

@@ -28,6 +28,8 @@ _PLAN = ("total_steps", "base_radius", "radial_growth", "base_height", "meso_gai
 # Layers that are made from other modules, and layers that make their own.
 _CONTAINERS = (_core.Sequential, _core.ModuleList, _core.Residual, _core.Packed)
 _COMPOSITES = (_core.MultiheadAttention, _core.TransformerBlock)
+# Layers whose balls may be modules, which they share with others.
+_WITH_BALLS = (_core.HyperbolicGraphConv, _core.HyperbolicGraphAttention)
 
 # Why the others stay where they are, and what to do instead.
 _REASONS = {
@@ -69,12 +71,17 @@ def _arguments(thing: Any, name: str | None = None) -> tuple[list[Any], dict[str
     import ast
 
     text = repr(thing)
+    if isinstance(thing, _WITH_BALLS):  # the balls are passed as objects
+        text = text.replace(f", ball={thing.ball!r}", "", 1)
+        text = text.replace(f", output_ball={thing.output_ball!r}", "", 1)
     if name is not None:
         text = text.replace(f", name='{name}'", "", 1)
     call: Any = ast.parse(text, mode="eval").body
     options = {option.arg: _value(option.value) for option in call.keywords}
     if name is not None:
         options["name"] = name
+    if isinstance(thing, _WITH_BALLS):
+        options |= {"ball": thing.ball, "output_ball": thing.output_ball}
     return [_value(argument) for argument in call.args], options
 
 
@@ -135,6 +142,8 @@ def _module_state(self: Module) -> dict[str, Any]:
     native = type(self).__module__ == _core.__name__ and type(self) is not _core.Module
     holds = isinstance(self, _CONTAINERS + _COMPOSITES)
     own = self.named_parameters() if native and not holds else []
+    if isinstance(self, _WITH_BALLS):  # the balls' curvatures come last, and are their own state
+        own = own[: len(own) - len(self.children())]
     state: dict[str, Any] = {
         "training": self.training,
         "metadata": self.metadata(),

@@ -88,6 +88,14 @@ void refuse_dual(const char* op, nb::handle object) {
   if (is_dual(object)) fail_tracked(op, object, "with a tangent of forward mode");
 }
 
+void refuse_sparse(const char* op, nb::handle object) {
+  if (!has_method(object, "nnz")) return;
+  const bool is_own = nb::inst_check(object);
+  st::fail(st::Errc::dtype, op,
+           st::text("got a sparse ", class_name(object), " where a dense array is expected: call ",
+                    is_own ? "to_dense()" : "toarray(), or convert it by SparseMatrix.from_scipy"));
+}
+
 nb::object written_out(nb::handle object, CopyPolicy copy) {
   const nb::object filled = with_missing_as_nan(object);
   nb::object values = filled.is_valid() ? filled : with_signs(object);

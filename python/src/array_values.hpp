@@ -48,6 +48,9 @@ void refuse_dual(const char* op, nb::handle object);
 /// `graph` also for a tensor that another library's autograd tracks.
 void check_untracked(const char* op, nb::handle object);
 
+/// Throws `dtype` for a sparse matrix of SciPy or of this library, where a dense array is expected.
+void refuse_sparse(const char* op, nb::handle object);
+
 /// A plain copy of a masked, conjugated or negated array; null for any other object. Throws
 /// `no_copy` if the policy forbids the copy.
 [[nodiscard]] nb::object written_out(nb::handle object,

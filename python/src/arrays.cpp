@@ -194,6 +194,7 @@ st::Tensor from_sequence(nb::handle object) {
     const double value = number("from_array", object);
     return {1, 1, std::span<const double>(&value, 1)};
   }
+  refuse_sparse("from_array", object);
   if (!is_sequence(object)) fail_type("from_array", object, "an array or a sequence of numbers");
   const auto count = static_cast<std::int64_t>(nb::len(object));
   if (count > 0 && is_sequence(object[0])) {

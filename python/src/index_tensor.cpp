@@ -1,5 +1,6 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
+#include <spiraltorch/ops/indices.hpp>
 #include <spiraltorch/runtime/backend.hpp>
 #include <spiraltorch/tensor/index_tensor.hpp>
 #include <tuple>
@@ -8,9 +9,11 @@
 
 #include "buffer.hpp"
 #include "dlpack.hpp"
+#include "integer_arrays.hpp"
 #include "lists.hpp"
 #include "numpy_calls.hpp"
 #include "rank.hpp"
+#include "tensor_parts.hpp"
 
 using st::IndexTensor;
 
@@ -37,6 +40,20 @@ std::int64_t get_item(const IndexTensor& t, const std::pair<std::int64_t, std::i
   return t.at(key.first, key.second);
 }
 
+// A key of two numbers has the overload above.
+IndexTensor get_part(const IndexTensor& t,
+                     Given<"int | slice | tuple[int | slice, slice] | tuple[slice, int]"> key) {
+  const auto [rows, cols] = read_key(key, t.shape());
+  return st::ops::slice_indices(t, rows.slice, cols.slice);
+}
+
+void construct_indices(IndexTensor* self, Given<"Tensor | spiraltorch.typing.RowNumbers"> data,
+                       const std::optional<std::string>& device) {
+  const IndexTensor given = index_tensor_of("IndexTensor", "data", data);
+  const bool stays = !device && !given.device().is_cpu();
+  new (self) IndexTensor(stays ? given : given.to(new_device("IndexTensor", device)));
+}
+
 auto row_lists(const IndexTensor& t) {
   const std::vector<std::int64_t> values = t.data();
   return NumberLists<std::int64_t>().rows(std::span(values), t.rows());
@@ -55,10 +72,15 @@ void set_state(IndexTensor& self, const State& state) {
 }  // namespace
 
 void bind_index_tensor(nb::module_& m) {
-  nb::class_<IndexTensor> c(m, "IndexTensor",
-                            "A two-dimensional, row-major matrix of integers: columns found by "
-                            "rank selection, counts.",
-                            nb::type_slots(buffer_slots<IndexTensor, IndexTensor, get_buffer>));
+  nb::class_<IndexTensor> c(
+      m, "IndexTensor",
+      "A two-dimensional, row-major matrix of integers: rows to select, edges, or the "
+      "columns that top-k selection found.",
+      nb::type_slots(buffer_slots<IndexTensor, IndexTensor, get_buffer>));
+  c.def("__init__", construct_indices, "data"_a, nb::kw_only(), "device"_a = nb::none(),
+        "Copies an integer array, a list, a list of rows, or a Tensor of whole numbers. One axis "
+        "becomes one row.");
+  c.def("to_tensor", st::ops::to_tensor, Unlocked(), "The indices as a Tensor; at most 2^24.");
   c.def_prop_ro(
       "device", [](const IndexTensor& t) { return st::to_text(t.device()); },
       "Where the elements live.");
@@ -80,6 +102,7 @@ void bind_index_tensor(nb::module_& m) {
           return nb::iter(row_lists(t));
         });
   c.def("__getitem__", get_item, "key"_a);
+  c.def("__getitem__", get_part, "key"_a);
   c.def(
       "to",
       [](const IndexTensor& t, const std::string& device) {

@@ -6,7 +6,7 @@
 #include "arrays.hpp"
 #include "scalars.hpp"
 
-// The bindings that PoincareBall, Lorentz and LearnableBall share.
+// The bindings that PoincareBall, Lorentz and their learnable twins share.
 
 /// The maps between points and tangent vectors, geodesics and distances.
 template <class Space, class... Bases>
@@ -37,9 +37,9 @@ struct ModelDocs {
   const char* frechet_mean;
 };
 
-/// The other methods that both models of constant curvature have.
+/// The curvature, equality and text of a model of constant curvature.
 template <class Space>
-void def_model(nb::class_<Space>& c, const ModelDocs& docs) {
+void def_value(nb::class_<Space>& c) {
   c.def("curvature", &Space::curvature, "The curvature.");
   c.def("radius", &Space::radius, "1/√κ.");
   c.def("__repr__", &Space::repr);
@@ -47,6 +47,11 @@ void def_model(nb::class_<Space>& c, const ModelDocs& docs) {
       "__eq__", [](const Space& a, const Space& b) { return a == b; }, nb::is_operator(),
       nb::sig(kEquals));
   c.def("__hash__", [](const Space& space) { return std::hash<double>()(space.curvature()); });
+}
+
+/// The other operations that both models have.
+template <class Space, class... Bases>
+void def_model(nb::class_<Space, Bases...>& c, const ModelDocs& docs) {
   c.def("parallel_transport", &Space::parallel_transport, "x"_a, "y"_a, "v"_a, Unlocked(),
         "v carried along the geodesic from x to y.");
   c.def("egrad2rgrad", &Space::egrad2rgrad, "x"_a, "g"_a, Unlocked(),

@@ -10,6 +10,7 @@
 
 #include "arrays.hpp"
 #include "buffer.hpp"
+#include "integer_arrays.hpp"
 #include "numpy_calls.hpp"
 #include "objects.hpp"
 #include "rank.hpp"
@@ -187,6 +188,8 @@ std::vector<std::int64_t> positions_in(nb::handle key, const char* axis, std::in
     out = nb::cast<const st::IndexTensor&>(key).data();
   } else if (tensor_in(key) != nullptr || !is_array_like(key)) {
     fail_type("index", key, "numbers, a slice, a list of numbers or a mask");
+  } else if (const auto array = try_integer_array("index", key); array && axes_of(key) != 2U) {
+    out = array->data();
   } else {
     if (PyList_Check(key.ptr()) == 0) return positions_in(items_of(unframed(key)), axis, length);
     for (const nb::handle item : key) out.push_back(integer("index", axis, item));

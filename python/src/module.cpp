@@ -12,6 +12,7 @@ NB_MODULE(_core, m) {
   bind_progress(m);
   bind_device(m);
   bind_tensor(m);
+  bind_autograd(m);
   bind_bridge_call(m);
   bind_torch_kernels(m);
   bind_complex_tensor(m);
@@ -20,11 +21,14 @@ NB_MODULE(_core, m) {
   bind_zspace(m);
   bind_trace(m);
   bind_rank(m);
+  bind_sparse(m);
   bind_nn(m);
   bind_nn_layers(m);
   bind_nn_ball(m);
   bind_nn_sequences(m);
   bind_nn_losses(m);
+  bind_nn_lorentz(m);
+  bind_nn_graph(m);
   bind_optim(m);
   bind_sot(m);
   bind_dataset(m);

@@ -106,7 +106,8 @@ void set_plain(nb::handle self, nb::handle name, nb::handle value) {
   if (PyObject_GenericSetAttr(self.ptr(), name.ptr(), value.ptr()) != 0) nb::raise_python_error();
 }
 
-// Pickled: as a tensor, then curvature and rim of its ball; a curvature of 0 is flat space.
+// Pickled: as a tensor, then the curvature and the rim of its ball. A curvature of 0 is flat space,
+// and a rim of 1, which no ball has, is the hyperboloid.
 AnyTuple parameter_state(const Parameter& p) {
   const auto values = p.data();
   return nb::make_tuple(p.rows(), p.cols(), nb::bytes(values.data(), values.size() * sizeof(float)),
@@ -122,7 +123,9 @@ void set_parameter_state(Parameter& self, const AnyTuple& state) {
                       std::span<const float>(values));
   st::Manifold manifold;
   if (state.size() > 4 && nb::cast<double>(state[4]) != 0.0) {
-    manifold = st::PoincareBall(nb::cast<double>(state[4]), nb::cast<double>(state[5]));
+    const auto curvature = nb::cast<double>(state[4]);
+    const auto rim = nb::cast<double>(state[5]);
+    manifold = rim == 1.0 ? st::Manifold(st::Lorentz(curvature)) : st::PoincareBall(curvature, rim);
   }
   new (&self) Parameter(tensor, manifold, nb::cast<bool>(state[3]));
 }
@@ -218,7 +221,7 @@ void bind_parameter(nb::module_& m) {
                                 "A leaf tensor that knows its manifold and may have a tape.")
       .def(nb::init<const Tensor&, const st::Manifold&, bool>(), "tensor"_a,
            "manifold"_a = st::Manifold(st::Euclidean()), "requires_grad"_a = true)
-      .def_prop_ro("manifold", &Parameter::manifold, "Euclidean() or a PoincareBall.")
+      .def_prop_ro("manifold", &Parameter::manifold, "Euclidean(), a PoincareBall or a Lorentz.")
       .def_prop_ro("tape", &Parameter::tape, nb::sig("def tape(self) -> Hypergrad | None"),
                    "The tape that takes gradients, or None.")
       .def("attach_tape", &Parameter::attach_tape, "tape"_a,

@@ -2,7 +2,8 @@
 #include <spiraltorch/nn/poincare_batch_norm.hpp>
 #include <spiraltorch/nn/poincare_fc.hpp>
 
-#include "manifold.hpp"
+#include "ball_operations.hpp"
+#include "learnable_curvature.hpp"
 #include "nn.hpp"
 
 using st::nn::LearnableBall;
@@ -19,19 +20,10 @@ void bind_learnable_ball(nb::module_& m) {
       "gradients "
       "by the curvature too; called as a layer it is expmap0.\n\n"
       "from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.");
-  def_geodesics(c, "Exponential map at the origin.");
-  c.def(nb::init<double, std::string>(), "curvature"_a = -1.0, "name"_a = "ball", Unlocked())
-      .def_prop_ro("log_curvature", &LearnableBall::log_curvature,
-                   "The parameter p of the curvature -exp(p).")
-      .def("curvature", &LearnableBall::curvature, Unlocked(),
-           "The current curvature, as a (1, 1) tensor with a gradient.")
-      .def("to_unit", &LearnableBall::to_unit, "x"_a, Unlocked(),
-           "Points, tangent vectors or distances in the ball of curvature -1.")
-      .def("from_unit", &LearnableBall::from_unit, "x"_a, Unlocked(), "The inverse of to_unit.")
-      .def("project", &LearnableBall::project, "x"_a, Unlocked(),
-           "x, or its radial projection to the boundary.")
-
-      .def("mobius_add", &LearnableBall::mobius_add, "x"_a, "y"_a, Unlocked(), "x ⊕ y.");
+  c.def(nb::init<double, std::string, double>(), "curvature"_a = -1.0, "name"_a = "ball",
+        nb::kw_only(), "rim"_a = st::kBallMax, Unlocked());
+  def_learnable_curvature(c);
+  def_ball_operations(c);
 }
 
 }  // namespace

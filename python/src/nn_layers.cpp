@@ -8,6 +8,7 @@
 #include <spiraltorch/nn/regularise.hpp>
 #include <spiraltorch/nn/sequential.hpp>
 
+#include "integer_arrays.hpp"
 #include "nn.hpp"
 #include "numpy_calls.hpp"
 #include "rank.hpp"
@@ -161,6 +162,7 @@ void bind_regularisers(nb::module_& m) {
 
 // A (nested) sequence of integers: one row, or rows of equal length.
 st::IndexTensor integers_of(nb::handle object, std::int64_t rows) {
+  if (auto array = try_integer_array("Embedding", object)) return *std::move(array);
   if (PySequence_Check(object.ptr()) == 0 || PyUnicode_Check(object.ptr())) {
     throw nb::type_error(
         "[Embedding] input: expected a Tensor, an IndexTensor or a sequence of integers");

@@ -204,6 +204,9 @@ void bind_functions(nb::class_<Tensor>& c) {
   named("add", &Tensor::add, "Elementwise sum with a tensor or a number.");
   named("sub", &Tensor::sub, "Elementwise difference.");
   named("hadamard", &Tensor::hadamard, "Elementwise product.");
+  named("maximum", &Tensor::maximum, "Elementwise maximum; equal elements share the gradient.");
+  named("minimum", &Tensor::minimum, "Elementwise minimum; equal elements share the gradient.");
+  named("atan2", &Tensor::atan2, "The angle of each point (other, self), in radians.");
   c.def(
       "scale",
       [](const Tensor& t, GivenFactor value) {
@@ -229,6 +232,23 @@ void bind_functions(nb::class_<Tensor>& c) {
   c.def("log_softmax", &Tensor::log_softmax, Unlocked(), "Logarithm of the softmax of each row.");
 }
 
+void bind_special_functions(nb::class_<Tensor>& c) {
+  c.def("sinh", &Tensor::sinh, Unlocked(), "Elementwise hyperbolic sine.");
+  c.def("cosh", &Tensor::cosh, Unlocked(), "Elementwise hyperbolic cosine.");
+  c.def("asinh", &Tensor::asinh, Unlocked(), "Elementwise inverse hyperbolic sine.");
+  c.def("acosh", &Tensor::acosh, Unlocked(), "Elementwise inverse hyperbolic cosine; NaN below 1.");
+  c.def("atanh", &Tensor::atanh, Unlocked(),
+        "Elementwise inverse hyperbolic tangent; NaN outside [-1, 1].");
+  c.def("asin", &Tensor::asin, Unlocked(), "Elementwise arcsine; NaN outside [-1, 1].");
+  c.def("acos", &Tensor::acos, Unlocked(), "Elementwise arccosine; NaN outside [-1, 1].");
+  c.def("log1p", &Tensor::log1p, Unlocked(), "Elementwise log(1 + x), accurate near 0.");
+  c.def("expm1", &Tensor::expm1, Unlocked(), "Elementwise exp(x) - 1, accurate near 0.");
+  c.def("softplus", &Tensor::softplus, Unlocked(),
+        "Elementwise log(1 + exp(x)), without overflow.");
+  c.def("leaky_relu", &Tensor::leaky_relu, "negative_slope"_a = 0.01, Unlocked(),
+        "x where x > 0, and negative_slope·x elsewhere.");
+}
+
 // An array of NumPy's own, which asks __array_ufunc__.
 bool is_ndarray(nb::handle object) {
   return nb::hasattr(object, "__array_ufunc__") &&
@@ -251,6 +271,7 @@ template <class F>
 nb::object binary(const Tensor& self, nb::handle other, F f, const char* reflected) {
   auto operand = try_operand(other, self);
   if (!operand && !is_ndarray(other)) {
+    refuse_sparse("operator", other);
     nb::object answer =
         reflected == nullptr ? not_implemented() : answer_of(self, other, reflected);
     if (!answer.is(not_implemented())) return answer;
@@ -378,6 +399,7 @@ void bind_tensor(nb::module_& m) {
   bind_constructors(c);
   bind_facts(c);
   bind_functions(c);
+  bind_special_functions(c);
   bind_operators(c);
   c.def("add_scaled_inplace", &Tensor::add_scaled_inplace, "other"_a, "scale"_a, Unlocked(),
         "self += scale·other.");

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "arrays.hpp"
+#include "integer_arrays.hpp"
 #include "masks.hpp"
 #include "numpy_calls.hpp"
 #include "rank.hpp"
@@ -188,6 +189,7 @@ void set(Tensor& t,
 // An IndexTensor as it is; integers are copied to the device.
 IndexTensor rows_of(const char* op, nb::handle object, const Tensor& table) {
   if (nb::isinstance<IndexTensor>(object)) return nb::cast<const IndexTensor&>(object);
+  if (const auto array = try_integer_array(op, object)) return array->to(table.device());
   if (PySequence_Check(object.ptr()) == 0 || PyUnicode_Check(object.ptr())) {
     raise_type_error("[", op, "] rows: expected an IndexTensor or a sequence of integers");
   }
@@ -223,7 +225,8 @@ void bind_tensor_index(nb::class_<Tensor>& c) {
         const Unlock unlock;
         return st::ops::index_select(t, numbers);
       },
-      "rows"_a, "The rows that an IndexTensor, (1, m) or (m, 1), or a sequence of integers names.");
+      "rows"_a,
+      "The rows that an IndexTensor, (1, m) or (m, 1), or an array or list of integers names.");
   c.def(
       "index_add",
       [](const Tensor& t, Given<"spiraltorch.typing.Indices"> rows, const Tensor& source) {

@@ -234,7 +234,7 @@ void bind_tape(nb::module_& m) {
       .def_static("euclidean", &Hypergrad::euclidean, "learning_rate"_a, "rows"_a, "cols"_a,
                   "topos"_a = nb::none(), "A Euclidean tape, whose apply is a plain gradient step.")
       .def("curvature", &Hypergrad::curvature, "The curvature; 0 in Euclidean space.")
-      .def_prop_ro("manifold", &Hypergrad::manifold, "Euclidean() or a PoincareBall.")
+      .def_prop_ro("manifold", &Hypergrad::manifold, "Euclidean(), a PoincareBall or a Lorentz.")
       .def("learning_rate", &Hypergrad::learning_rate, "Step size.")
       .def(
           "shape", [](const Hypergrad& h) { return std::pair(h.shape().rows, h.shape().cols); },

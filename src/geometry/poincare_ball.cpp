@@ -240,6 +240,7 @@ double PoincareBall::product_dist(const Tensor& x, const Tensor& y) const {
 }
 
 double curvature_of(const Manifold& manifold) noexcept {
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold)) return hyperboloid->curvature();
   const auto* ball = std::get_if<PoincareBall>(&manifold);
   return ball == nullptr ? 0.0 : ball->curvature();
 }
@@ -254,6 +255,7 @@ std::string shown_rim(const PoincareBall& ball) {
 }
 
 std::string to_text(const Manifold& manifold) {
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold)) return hyperboloid->repr();
   const auto* ball = std::get_if<PoincareBall>(&manifold);
   return ball == nullptr ? "Euclidean()" : ball->repr();
 }

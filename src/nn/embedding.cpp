@@ -8,14 +8,14 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/indices.hpp"
 #include "spiraltorch/ops/matrix.hpp"
 #include "spiraltorch/ops/reduce.hpp"
 
 namespace spiraltorch::nn {
 namespace {
 
-constexpr std::int64_t kExactIntegers = std::int64_t{1} << 24;  // of float32
-constexpr double kInitRadius = 1e-3;                            // what a repr shows without one
+constexpr double kInitRadius = 1e-3;  // what a repr shows without one
 
 Tensor normal_table(std::int64_t count, std::int64_t dim) {
   check_size("Embedding", "count", count);
@@ -28,20 +28,6 @@ Tensor point_table(std::int64_t count, std::int64_t dim, const PoincareBall& bal
   check_size("PoincareEmbedding", "dim", dim);
   check_positive("PoincareEmbedding", "init_radius", radius);
   return symmetric(count, dim, radius / std::sqrt(-ball.curvature()));
-}
-
-IndexTensor integers(std::string_view op, const Tensor& x) {
-  const auto data = x.data();
-  std::vector<std::int64_t> numbers(data.size());
-  for (std::size_t i = 0; i < data.size(); ++i) {
-    const double value = data[i];
-    if (value != std::floor(value) || std::abs(value) > static_cast<double>(kExactIntegers)) {
-      fail(Errc::invalid_value, op,
-           text("input, position ", i, ": got ", value, ", expected an integer of at most 2^24"));
-    }
-    numbers[i] = static_cast<std::int64_t>(value);
-  }
-  return IndexTensor::from_values(x.rows(), x.cols(), numbers, ElementType::i32, DeviceId{});
 }
 
 Tensor look_up(const Parameter& table, const IndexTensor& input) {
@@ -61,7 +47,9 @@ Embedding::Embedding(std::int64_t count, std::int64_t dim, std::string name)
   register_parameter(name_ + "::weight", weight_);
 }
 
-Tensor Embedding::forward(const Tensor& input) { return forward(integers("Embedding", input)); }
+Tensor Embedding::forward(const Tensor& input) {
+  return forward(detail::integers_of("Embedding", input, {}));
+}
 Tensor Embedding::forward(const IndexTensor& input) { return look_up(weight_, input); }
 
 std::string Embedding::repr() const {
@@ -103,7 +91,7 @@ std::shared_ptr<PoincareEmbedding> PoincareEmbedding::from_pretrained(const Tens
 }
 
 Tensor PoincareEmbedding::forward(const Tensor& input) {
-  return forward(integers("PoincareEmbedding", input));
+  return forward(detail::integers_of("PoincareEmbedding", input, {}));
 }
 Tensor PoincareEmbedding::forward(const IndexTensor& input) { return look_up(weight_, input); }
 

@@ -30,13 +30,7 @@ LossResult huber(const Tensor& prediction, const Tensor& target, const Tensor* w
 
 void check_labels(const Tensor& prediction, const Tensor& target) {
   check_same_shape("BinaryCrossEntropy", "target", target.shape(), prediction.shape());
-  const auto labels = target.host();
-  for (std::int64_t i = 0; i < target.size(); ++i) {
-    const float label = labels.get()[i];
-    if (label >= 0 && label <= 1) continue;
-    fail(Errc::invalid_value, "BinaryCrossEntropy",
-         text("target, row ", i / target.cols(), ": got ", label, ", expected labels in [0, 1]"));
-  }
+  check_unit_labels("BinaryCrossEntropy", target);
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "nn/hyperplanes.hpp"
 #include "nn/init.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/limits.hpp"
@@ -19,26 +20,16 @@
 namespace spiraltorch::nn {
 namespace {
 
-Tensor initial(std::string_view op, std::int64_t in, std::int64_t out, double gain,
-               double factor = 1.0) {
-  check_size(op, "input size", in);
-  check_size(op, "output size", out);
-  check_positive(op, "gain", gain);
-  return symmetric(in, out, factor * gain / std::sqrt(static_cast<double>(in)));
-}
+// `PoincareFC` multiplies in float32 while its planes are this near the origin. Farther out, the
+// terms of a distance cancel, and the kernel of `PoincareMLR` computes them in double.
+constexpr double kNearPlanes = 4.0;
 
-// The point that lies as far from the hyperplanes through 0 across the axes as v says. The point
-// half way there, and that one doubled in double: near the rim float32 has no room for the formula.
-Tensor point_at(const Tensor& v, const PoincareBall& ball) {
-  const Tensor one = Tensor::ones(1, 1, {.requires_grad = false, .device = v.device()});
-  const Tensor length = ops::clamp(ops::scale(v, 1.0 / ball.radius()), -kLorentzMax, kLorentzMax);
-  const Tensor cosh = ops::scale(ops::add(ops::exp(length), ops::exp(ops::neg(length))), 0.5);
-  const Tensor sinh = ops::mul(ops::tanh(length), cosh);
-  const Tensor time = ops::sqrt(ops::add(ops::sum(ops::mul(sinh, sinh), Axis::cols), one));
-  const Tensor half_time = ops::sqrt(ops::scale(ops::add(time, one), 0.5));
-  const Tensor divisor = ops::mul(half_time, ops::add(half_time, one));
-  const Tensor half = ops::scale(ops::div(sinh, divisor), 0.5 * ball.radius());
-  return ball.mobius_scalar(2.0, half);
+// The point whose distances from the hyperplanes through 0 across the axes are `lengths`·radius.
+// On the hyperboloid, its spatial coordinates are their hyperbolic sines.
+Tensor point_at(const Tensor& lengths, const PoincareBall& ball) {
+  const Lorentz unit;
+  const Tensor space = lengths.clamp(-kLorentzMax, kLorentzMax).sinh();
+  return ball.project(unit.to_poincare(unit.lift(space)) * ball.radius());
 }
 
 constexpr std::string_view kBatchNorm = "PoincareBatchNorm";
@@ -60,7 +51,7 @@ PoincareLinear::PoincareLinear(std::int64_t input_dim, std::int64_t output_dim, 
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(initial("PoincareLinear", input_dim, output_dim, options.gain)) {
+      weight_(uniform_weight("PoincareLinear", input_dim, output_dim, options.gain)) {
   register_parameter(name_ + "::weight", weight_);
   if (!options.bias) return;
   bias_.emplace(Tensor(1, output_dim), ball_);
@@ -89,7 +80,7 @@ PoincareMLR::PoincareMLR(std::int64_t dim, std::int64_t classes, double curvatur
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(initial("PoincareMLR", dim, classes, options.gain)),
+      weight_(uniform_weight("PoincareMLR", dim, classes, options.gain)),
       offset_(Tensor(1, classes)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
@@ -112,7 +103,7 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
     : ball_(curvature, options.rim),
       name_(std::move(name)),
       options_(options),
-      weight_(initial("PoincareFC", input_dim, output_dim, options.gain, 0.5)),
+      weight_(uniform_weight("PoincareFC", input_dim, output_dim, options.gain, 0.5)),
       offset_(Tensor(1, output_dim)) {
   register_parameter(name_ + "::weight", weight_);
   register_parameter(name_ + "::offset", offset_);
@@ -121,7 +112,14 @@ PoincareFC::PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double c
 Tensor PoincareFC::forward(const Tensor& input) {
   check_columns("PoincareFC", input, weight_.rows());
   check_same_device("PoincareFC", {&input, &weight_});
-  return point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_), ball_);
+  const double radius = ball_.radius();
+  const Tensor planes = offset_ * (2.0 / radius);
+  // A GPU would have to wait for this test, and its kernel is quick.
+  if (!input.device().is_cpu() || !(planes.detach().abs().max().item() <= kNearPlanes)) {
+    return point_at(geometry::hyperplane_logits(ball_, input, weight_, offset_) / radius, ball_);
+  }
+  const Tensor points = ball_.to_lorentz(input) / radius;
+  return point_at(hyperplane_distances(points, weight_, planes) * 2.0, ball_);
 }
 
 std::string PoincareFC::repr() const {

@@ -12,7 +12,6 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
 #include "spiraltorch/tensor/detail.hpp"
-#include "spiraltorch/tensor/recording.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -93,16 +92,8 @@ Tensor PoincareDistanceLoss::forward(const Tensor& prediction, const Tensor& tar
 LossResult PoincareDistanceLoss::weighted(const Tensor& prediction, const Tensor& target,
                                           const Tensor& weight) const {
   check_same_shape("PoincareDistanceLoss", "target", target.shape(), prediction.shape());
-  check_weight("PoincareDistanceLoss", prediction, weight);
-  double sum = 0.0;
-  for (const float w : weight.data()) sum += w;
-  const Recording recording;
-  Tensor leaf = prediction.detach();
-  leaf.requires_grad_();
-  const Tensor shares = weight.detach().to(prediction.device()).scale(sum == 0.0 ? 0.0 : 1.0 / sum);
-  const Tensor value = ops::sum(ops::mul(ball_.dist(leaf, target.detach(), true), shares));
-  value.backward();
-  return {value.detach(), *leaf.grad()};
+  return weighted_mean("PoincareDistanceLoss", prediction, weight,
+                       [&](const Tensor& leaf) { return ball_.dist(leaf, target.detach(), true); });
 }
 
 std::string PoincareDistanceLoss::repr() const {

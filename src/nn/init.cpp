@@ -1,5 +1,6 @@
 #include "nn/init.hpp"
 
+#include <cmath>
 #include <vector>
 
 #include "base/process_limits.hpp"
@@ -30,6 +31,19 @@ Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound) {
     }
   }
   return {rows, cols, std::span<const float>(values)};
+}
+
+Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out, double gain,
+                      double factor) {
+  check_size(op, "input size", in);
+  check_size(op, "output size", out);
+  check_positive(op, "gain", gain);
+  return symmetric(in, out, factor * gain / std::sqrt(static_cast<double>(in)));
+}
+
+void check_dropout(std::string_view op, std::string_view what, double p) {
+  if (p >= 0 && p < 1) return;
+  fail(Errc::invalid_value, op, text(what, ": got ", p, ", expected a number in [0, 1)"));
 }
 
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols) {

@@ -11,10 +11,16 @@ namespace spiraltorch::nn {
 /// (rows, cols) symmetric about 0 within `bound`: fl32(bound·k·2⁻²³), k from the words of one
 /// request to the process-wide generator, row-major.
 [[nodiscard]] Tensor symmetric(std::int64_t rows, std::int64_t cols, double bound);
+/// An (in, out) weight within factor·gain/√in. Throws `invalid_value` if a size or the gain is not
+/// positive.
+[[nodiscard]] Tensor uniform_weight(std::string_view op, std::int64_t in, std::int64_t out,
+                                    double gain, double factor = 1.0);
 /// `invalid_value` unless ≥ 1.
 inline void check_size(std::string_view op, std::string_view what, std::int64_t value) {
   check_count(op, what, value, 1);
 }
+/// Throws `invalid_value` if a probability of dropout is outside [0, 1).
+void check_dropout(std::string_view op, std::string_view what, double p);
 /// `shape_mismatch` unless x has `cols` columns.
 void check_columns(std::string_view op, const Tensor& x, std::int64_t cols);
 /// The same for a layer that takes one row per token.

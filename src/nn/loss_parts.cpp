@@ -7,6 +7,7 @@
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "spiraltorch/tensor/recording.hpp"
 
 namespace spiraltorch::nn {
 namespace {
@@ -75,6 +76,31 @@ LossResult weighted_logistic(std::string_view op, const Tensor& prediction, cons
     const double share = (z >= 0 ? 1.0 : small) / (1.0 + small);
     return EntryValue{softplus - label * z, options.slope * (share - label)};
   });
+}
+
+LossResult weighted_mean(std::string_view op, const Tensor& prediction, const Tensor& weight,
+                         const std::function<Tensor(const Tensor&)>& row_losses) {
+  check_weight(op, prediction, weight);
+  double sum = 0.0;
+  for (const float w : weight.data()) sum += w;
+  const Tensor shares = weight.detach().to(prediction.device()).scale(sum == 0.0 ? 0.0 : 1.0 / sum);
+
+  const Recording recording;
+  Tensor leaf = prediction.detach();
+  leaf.requires_grad_();
+  const Tensor value = (row_losses(leaf) * shares).sum();
+  value.backward();
+  return {value.detach(), *leaf.grad()};
+}
+
+void check_unit_labels(std::string_view op, const Tensor& target) {
+  const auto labels = target.host();
+  for (std::int64_t i = 0; i < target.size(); ++i) {
+    const float label = labels.get()[i];
+    if (label >= 0 && label <= 1) continue;
+    fail(Errc::invalid_value, op,
+         text("target, row ", i / target.cols(), ": got ", label, ", expected labels in [0, 1]"));
+  }
 }
 
 }  // namespace spiraltorch::nn

@@ -73,6 +73,15 @@ template <class Entry>
                                            const Tensor& target, const Tensor& weight,
                                            const ops::LogisticOptions& options);
 
+/// Σw_i·ℓ_i/Σw_i and its derivative, for the column ℓ that recorded operations compute from the
+/// prediction.
+[[nodiscard]] LossResult weighted_mean(std::string_view op, const Tensor& prediction,
+                                       const Tensor& weight,
+                                       const std::function<Tensor(const Tensor&)>& row_losses);
+
+/// Throws `invalid_value` if a label is outside [0, 1].
+void check_unit_labels(std::string_view op, const Tensor& target);
+
 /// Checks a column of sample weights: `shape_mismatch`, or `invalid_value` for a negative or
 /// non-finite one.
 void check_weight(std::string_view op, const Tensor& prediction, const Tensor& weight);

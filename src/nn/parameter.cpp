@@ -44,6 +44,8 @@ State& state_of(const Tensor& x) { return static_cast<State&>(*x.impl()->sink); 
 
 Tensor own_copy(const Tensor& tensor, const Manifold& manifold) {
   const NoGrad guard;
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold))
+    return hyperboloid->project(tensor);
   const auto* ball = std::get_if<PoincareBall>(&manifold);
   return ball == nullptr ? tensor.clone() : ball->project(tensor);
 }
@@ -75,6 +77,8 @@ void Parameter::attach_tape(std::shared_ptr<Hypergrad> tape) {
          text("tape: got curvature ", tape->curvature(), ", expected the parameter's, ", own));
   }
   if (const auto* ball = std::get_if<PoincareBall>(&manifold())) tape->set_ball(*ball);
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&manifold()))
+    tape->set_hyperboloid(*hyperboloid);
   impl()->grad.reset();
   impl()->row_grad.reset();
   state_of(*this).tape = std::move(tape);

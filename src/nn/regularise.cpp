@@ -33,10 +33,7 @@ Tensor dropout_mask(Shape shape, double p, DeviceId device) {
 
 }  // namespace
 
-Dropout::Dropout(double p) : p_(p) {
-  if (p >= 0 && p < 1) return;
-  fail(Errc::invalid_value, "Dropout", text("p: got ", p, ", expected a number in [0, 1)"));
-}
+Dropout::Dropout(double p) : p_(p) { check_dropout("Dropout", "p", p); }
 
 Tensor Dropout::forward(const Tensor& input) {
   if (p_ == 0 || !training() || input.size() == 0) return input;

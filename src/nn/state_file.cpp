@@ -68,6 +68,8 @@ Tensor checked_value(const std::string& name, const Parameter& parameter, const 
   }
   check_inplace("load_state_dict", parameter);
   Tensor here = value.detach().to(parameter.device());
+  if (const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold()))
+    return hyperboloid->project(here);
   const auto* ball = std::get_if<PoincareBall>(&parameter.manifold());
   if (ball == nullptr) return here;
   Tensor points = ball->project(here);
@@ -175,6 +177,7 @@ std::vector<std::string> names_below(std::string_view op, std::string_view prefi
 // Stores a state as a safetensors file.
 
 constexpr const char* kManifolds = "manifolds";
+constexpr const char* kHyperboloids = "hyperboloids";
 constexpr const char* kRims = "rims";
 constexpr const char* kModules = "modules";  // texts by module and key
 
@@ -231,6 +234,36 @@ Tensor tensor_of(std::string_view op, const SafetensorsEntry& entry, bool cast) 
   const Shape shape = shape_of(op, entry);
   return from_array({entry.bytes.data(), type_of(op, entry, cast), shape.rows, shape.cols},
                     kOnHost);
+}
+
+template <class Space>
+std::map<std::string, double> curvatures_on(const NamedParameters& named, std::string_view prefix) {
+  std::map<std::string, double> out;
+  for (const auto& [name, parameter] : named) {
+    const auto* space = std::get_if<Space>(&parameter.manifold());
+    if (space != nullptr) out.emplace(text(prefix, name), space->curvature());
+  }
+  return out;
+}
+
+template <class Space>
+void check_curvatures_on(std::string_view op, const std::map<std::string, double>& recorded,
+                         const NamedParameters& named, std::string_view prefix) {
+  for (const auto& [name, parameter] : named) {
+    const auto found = recorded.find(text(prefix, name));
+    if (found == recorded.end()) continue;
+    const double own = curvature_of(parameter.manifold());
+    if (own != 0.0 && !std::holds_alternative<Space>(parameter.manifold())) {
+      fail(Errc::curvature_mismatch, op,
+           text("parameter '", name, "': got points of ",
+                std::is_same_v<Space, Lorentz> ? "a hyperboloid" : "a ball", ", expected those of ",
+                to_text(parameter.manifold())));
+    }
+    if (own != 0.0 && curvatures_match(found->second, own)) continue;
+    fail(Errc::curvature_mismatch, op,
+         text("parameter '", name, "': got recorded curvature ", found->second, ", expected ",
+              own == 0.0 ? "none" : text(own)));
+  }
 }
 
 }  // namespace
@@ -295,6 +328,7 @@ void write_state_file(std::string_view op, const std::string& path, std::string_
   metadata["kind"] = std::string(kind);
   metadata[kSafetensorsChecksum];  // filled in on writing
   metadata[kManifolds] = to_json(file.manifolds);
+  if (!file.hyperboloids.empty()) metadata[kHyperboloids] = to_json(file.hyperboloids);
   if (!file.rims.empty()) metadata[kRims] = to_json(file.rims);
   if (!file.modules.empty()) metadata[kModules] = Json(file.modules).dump();
   std::vector<SafetensorsEntry> entries;
@@ -321,6 +355,7 @@ StateFile read_state_file(std::string_view op, const std::string& path, std::str
   expect("kind", kind);
   StateFile out;
   out.manifolds = numbers_in(op, path, raw, kManifolds);
+  out.hyperboloids = numbers_in(op, path, raw, kHyperboloids);
   out.rims = numbers_in(op, path, raw, kRims);
   out.modules =
       json_in<MetadataByPlace>(op, path, raw.metadata, kModules, "texts by module and key");
@@ -332,12 +367,12 @@ StateFile read_state_file(std::string_view op, const std::string& path, std::str
 }
 
 std::map<std::string, double> manifolds_of(const NamedParameters& named, std::string_view prefix) {
-  std::map<std::string, double> out;
-  for (const auto& [name, parameter] : named) {
-    const double curvature = curvature_of(parameter.manifold());
-    if (curvature != 0.0) out.emplace(text(prefix, name), curvature);
-  }
-  return out;
+  return curvatures_on<PoincareBall>(named, prefix);
+}
+
+std::map<std::string, double> hyperboloids_of(const NamedParameters& named,
+                                              std::string_view prefix) {
+  return curvatures_on<Lorentz>(named, prefix);
 }
 
 std::map<std::string, double> rims_of(const NamedParameters& named, std::string_view prefix) {
@@ -363,15 +398,12 @@ void check_rims(std::string_view op, const std::map<std::string, double>& rims,
 
 void check_manifolds(std::string_view op, const std::map<std::string, double>& manifolds,
                      const NamedParameters& named, std::string_view prefix) {
-  for (const auto& [name, parameter] : named) {
-    const auto found = manifolds.find(text(prefix, name));
-    if (found == manifolds.end()) continue;
-    const double own = curvature_of(parameter.manifold());
-    if (own != 0.0 && curvatures_match(found->second, own)) continue;
-    fail(Errc::curvature_mismatch, op,
-         text("parameter '", name, "': got recorded curvature ", found->second, ", expected ",
-              own == 0.0 ? "none" : text(own)));
-  }
+  check_curvatures_on<PoincareBall>(op, manifolds, named, prefix);
+}
+
+void check_hyperboloids(std::string_view op, const std::map<std::string, double>& hyperboloids,
+                        const NamedParameters& named, std::string_view prefix) {
+  check_curvatures_on<Lorentz>(op, hyperboloids, named, prefix);
 }
 
 MetadataByPlace metadata_of(const Module& module) {
@@ -400,6 +432,7 @@ void Module::save(const std::string& path) const {
   for (const auto& [name, parameter] : named) file.tensors.emplace_back(name, parameter);
   for (const auto& [name, buffer] : named_buffers()) file.tensors.emplace_back(name, buffer);
   file.modules = metadata_of(*this);
+  file.hyperboloids = hyperboloids_of(named);
   write_state_file("save", path, "state_dict", file);
 }
 
@@ -425,6 +458,7 @@ LoadReport Module::load(const std::string& path, bool strict, bool cast, std::st
                                   names_below("load", scope, names), strict);
   const NamedParameters named = named_parameters();
   check_manifolds("load", numbers_in("load", path, raw, kManifolds), named, scope);
+  check_hyperboloids("load", numbers_in("load", path, raw, kHyperboloids), named, scope);
   check_rims("load", numbers_in("load", path, raw, kRims), named, scope);
   const std::set<std::string, std::less<>> foreign(left.unexpected.begin(), left.unexpected.end());
   StateDict state;

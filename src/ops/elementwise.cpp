@@ -3,6 +3,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/checks.hpp"
 #include "ops/launch.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -33,6 +34,23 @@ Tensor unary(OpId op, const Tensor& x, Keep keep, Tensor (*gradient)(const Backw
 template <OpId op>
 Tensor by_kernel(const BackwardContext& c) {
   return run_like(op, c.saved[0], c.gradient);
+}
+
+// The maximum or the minimum. An operand that was not chosen gets 0, even of an infinite gradient.
+Tensor extremum(OpId op, const Tensor& a, const Tensor& b) {
+  return record(run_binary(op, a, b), op_info(op).name, {a, b}, {a, b},
+                [op](const BackwardContext& c) {
+                  Gradients out(2);
+                  for (std::size_t i = 0; i < 2; ++i) {
+                    if (!c.needed[i]) continue;
+                    const std::size_t larger = op == OpId::maximum ? i : 1 - i;
+                    const Tensor share =
+                        run_binary(OpId::maximum_slope, c.saved[larger], c.saved[1 - larger]);
+                    const Tensor passed = run_like(OpId::relu_grad, share, mul(c.gradient, share));
+                    out[i] = sum_to_shape(passed, c.saved[i].shape());
+                  }
+                  return out;
+                });
 }
 
 }  // namespace
@@ -195,21 +213,82 @@ Tensor clamp(const Tensor& x, std::optional<double> min, std::optional<double> m
                 });
 }
 
-namespace {
-void refuse_recording(std::string_view op, const Tensor& a, const Tensor& b) {
-  require(!is_recorded({&a, &b}), Errc::unsupported, op,
-          "operands: got a tracked tensor, expected constants: not differentiable");
-}
-}  // namespace
-
 Tensor hypot(const Tensor& a, const Tensor& b) {
-  refuse_recording("hypot", a, b);
+  require(!is_recorded({&a, &b}), Errc::unsupported, "hypot",
+          "operands: got a tracked tensor, expected constants: not differentiable");
   return run_binary(OpId::hypot, a, b);
 }
 
 Tensor atan2(const Tensor& a, const Tensor& b) {
-  refuse_recording("atan2", a, b);
-  return run_binary(OpId::atan2, a, b);
+  return record(run_binary(OpId::atan2, a, b), "atan2", {a, b}, {a, b},
+                [](const BackwardContext& c) {
+                  const auto by = [&c](const Tensor& own, const Tensor& other) {
+                    return sum_to_shape(mul(c.gradient, run_binary(OpId::atan2_slope, own, other)),
+                                        own.shape());
+                  };
+                  Gradients out(2);
+                  if (c.needed[0]) out[0] = by(c.saved[0], c.saved[1]);
+                  if (c.needed[1]) out[1] = neg(by(c.saved[1], c.saved[0]));
+                  return out;
+                });
 }
+
+Tensor sinh(const Tensor& x) {
+  return unary(OpId::sinh, x, Keep::input,
+               [](const BackwardContext& c) { return mul(c.gradient, cosh(c.saved[0])); });
+}
+
+Tensor cosh(const Tensor& x) {
+  return unary(OpId::cosh, x, Keep::input,
+               [](const BackwardContext& c) { return mul(c.gradient, sinh(c.saved[0])); });
+}
+
+Tensor asinh(const Tensor& x) {
+  return unary(OpId::asinh, x, Keep::input, by_kernel<OpId::asinh_grad>);
+}
+
+Tensor acosh(const Tensor& x) {
+  return unary(OpId::acosh, x, Keep::input, by_kernel<OpId::acosh_grad>);
+}
+
+Tensor atanh(const Tensor& x) {
+  return unary(OpId::atanh, x, Keep::input, by_kernel<OpId::atanh_grad>);
+}
+
+Tensor asin(const Tensor& x) {
+  return unary(OpId::asin, x, Keep::input, by_kernel<OpId::asin_grad>);
+}
+
+Tensor acos(const Tensor& x) {
+  return unary(OpId::acos, x, Keep::input,
+               [](const BackwardContext& c) { return neg(by_kernel<OpId::asin_grad>(c)); });
+}
+
+Tensor log1p(const Tensor& x) {
+  return unary(OpId::log1p, x, Keep::input,
+               [](const BackwardContext& c) { return div(c.gradient, c.saved[0] + 1.0); });
+}
+
+Tensor expm1(const Tensor& x) {
+  return unary(OpId::expm1, x, Keep::input,
+               [](const BackwardContext& c) { return mul(c.gradient, exp(c.saved[0])); });
+}
+
+Tensor softplus(const Tensor& x) {
+  return unary(OpId::softplus, x, Keep::input,
+               [](const BackwardContext& c) { return mul(c.gradient, sigmoid(c.saved[0])); });
+}
+
+Tensor leaky_relu(const Tensor& x, double negative_slope) {
+  check_finite("leaky_relu", "negative_slope", negative_slope);
+  return record(
+      run_like(OpId::leaky_relu, x, {negative_slope}), "leaky_relu", {x}, {x},
+      [negative_slope](const BackwardContext& c) {
+        return Gradients{run_like(OpId::leaky_relu_grad, c.saved[0], c.gradient, {negative_slope})};
+      });
+}
+
+Tensor maximum(const Tensor& a, const Tensor& b) { return extremum(OpId::maximum, a, b); }
+Tensor minimum(const Tensor& a, const Tensor& b) { return extremum(OpId::minimum, a, b); }
 
 }  // namespace spiraltorch::ops

@@ -42,6 +42,20 @@ Tensor Tensor::sigmoid() const { return ops::sigmoid(*this); }
 Tensor Tensor::relu() const { return ops::relu(*this); }
 Tensor Tensor::sqrt() const { return ops::sqrt(*this); }
 Tensor Tensor::abs() const { return ops::abs(*this); }
+Tensor Tensor::sinh() const { return ops::sinh(*this); }
+Tensor Tensor::cosh() const { return ops::cosh(*this); }
+Tensor Tensor::asinh() const { return ops::asinh(*this); }
+Tensor Tensor::acosh() const { return ops::acosh(*this); }
+Tensor Tensor::atanh() const { return ops::atanh(*this); }
+Tensor Tensor::asin() const { return ops::asin(*this); }
+Tensor Tensor::acos() const { return ops::acos(*this); }
+Tensor Tensor::softplus() const { return ops::softplus(*this); }
+Tensor Tensor::log1p() const { return ops::log1p(*this); }
+Tensor Tensor::expm1() const { return ops::expm1(*this); }
+Tensor Tensor::leaky_relu(double slope) const { return ops::leaky_relu(*this, slope); }
+Tensor Tensor::atan2(const Tensor& o) const { return ops::atan2(*this, o); }
+Tensor Tensor::maximum(const Tensor& o) const { return ops::maximum(*this, o); }
+Tensor Tensor::minimum(const Tensor& o) const { return ops::minimum(*this, o); }
 Tensor Tensor::clamp(std::optional<double> lo, std::optional<double> hi) const {
   return ops::clamp(*this, lo, hi);
 }

@@ -8,6 +8,7 @@
 #include "base/checks.hpp"
 #include "optim/checks.hpp"
 #include "optim/gradient.hpp"
+#include "optim/hyperboloid.hpp"
 #include "runtime/calls/optim.hpp"
 #include "spiraltorch/ops/gather.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
@@ -25,12 +26,22 @@ struct Term {
   bool watched = false;  // not part of the norm
 };
 
-Term term_of(const nn::Parameter& p, const Tensor& gradient) { return {gradient, p, p.manifold()}; }
+// On the hyperboloid, the Riemannian gradient is carried to the origin and measured there.
+Term term_at(const Tensor& points, const Manifold& manifold, const Tensor& gradient) {
+  const auto* hyperboloid = std::get_if<Lorentz>(&manifold);
+  if (hyperboloid == nullptr) return {gradient, points, manifold};
+  return {vectors_at_origin(*hyperboloid, points, hyperboloid->egrad2rgrad(points, gradient)),
+          points};
+}
+
+Term term_of(const nn::Parameter& p, const Tensor& gradient) {
+  return term_at(p, p.manifold(), gradient);
+}
 
 Term term_of(const nn::Parameter& p, const detail::RowGradient& gradient) {
   const bool flat = std::holds_alternative<Euclidean>(p.manifold());
-  return {gradient.values, flat ? gradient.values : ops::index_select(p, gradient.rows),
-          p.manifold()};
+  return term_at(flat ? gradient.values : ops::index_select(p, gradient.rows), p.manifold(),
+                 gradient.values);
 }
 
 // Sums of squares of one device's gradients, side by side in one buffer that the host reads once.

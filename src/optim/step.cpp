@@ -9,6 +9,7 @@
 #include "optim/checks.hpp"
 #include "optim/fused_step_access.hpp"
 #include "optim/gradient.hpp"
+#include "optim/hyperboloid.hpp"
 #include "runtime/calls/optim.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/ops/reduce.hpp"
@@ -24,10 +25,10 @@
 namespace spiraltorch::optim {
 namespace {
 
-// The shape of a parameter's slot: a row on the ball has one second moment.
+// The shape of a parameter's slot: a hyperbolic point has one second moment.
 Shape slot_shape(const nn::Parameter& p, std::string_view slot) {
-  const bool ball = std::holds_alternative<PoincareBall>(p.manifold());
-  return {p.rows(), ball && slot.starts_with("second") ? 1 : p.cols()};
+  const bool points = !std::holds_alternative<Euclidean>(p.manifold());
+  return {p.rows(), points && slot.starts_with("second") ? 1 : p.cols()};
 }
 
 // The slots that a rule uses, in the order of the kernel's operands.
@@ -99,6 +100,23 @@ struct Optimizer::Work {
   Tensor gradient;
   std::optional<IndexTensor> rows;  // of the parameter, where the gradient is of these alone
   Slots slots;
+  std::optional<HyperboloidStep> on_hyperboloid{};
+
+  // Computes step t of a parameter on the hyperboloid, which has no fused kernel.
+  void plan_hyperboloid_step(Rule rule, double t) {
+    const auto* hyperboloid = std::get_if<Lorentz>(&parameter.manifold());
+    if (hyperboloid == nullptr) return;
+    std::vector<Tensor> state{parameter};
+    for (const std::string_view slot : slots_used(rule, *group))
+      state.push_back(slots.at(std::string(slot)));
+    on_hyperboloid.emplace(*hyperboloid, call_of(rule, *group, t), gradient, rows,
+                           std::move(state));
+    if (on_hyperboloid->is_finite()) return;
+    fail(Errc::non_finite, "step",
+         text("the step of parameter ", index,
+              " on the hyperboloid overflows float32: clip the gradients, or lower the learning "
+              "rate"));
+  }
 
   void check_finite() const {
     const std::int64_t at = ops::first_non_finite(gradient);
@@ -139,6 +157,7 @@ std::vector<Optimizer::Work> Optimizer::prepare(bool trusted) const {
   for (Work& w : all) {
     if (!trusted) w.check_finite();
     make_slots(rule_, *w.group, w.parameter, w.slots);
+    w.plan_hyperboloid_step(rule_, static_cast<double>(steps_ + 1));
   }
   return all;
 }
@@ -160,7 +179,9 @@ void Optimizer::run(bool trusted) {
     for (const std::string_view slot : slots_used(rule_, g)) {
       out.push_back(detail::operand_of(w.slots.at(std::string(slot))));
     }
-    if (kappa > 0.0) {
+    if (w.on_hyperboloid) {
+      w.on_hyperboloid->apply();
+    } else if (kappa > 0.0) {
       launch(OpId::ball_optim_step, in, out,
              BallOptimStepCall{call, {kappa, rim_of(w.parameter.manifold())}});
     } else {

@@ -307,6 +307,7 @@ Changes gather(const std::string& path, const nn::StateFile& file, const Checkpo
   Reader reader(path, file);
   const auto named = module.named_parameters();
   nn::check_manifolds("resume", file.manifolds, named, "model/");
+  nn::check_hyperboloids("resume", file.hyperboloids, named, "model/");
   nn::check_rims("resume", file.rims, named, "model/");
   for (const auto& [name, parameter] : named) {
     gather_parameter(reader, facts, name, parameter, changes);
@@ -420,6 +421,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
   if (state_->module == nullptr || state_->module == module) state_->attach_scheduler(*module);
   const auto named = module->named_parameters();
   nn::StateFile file{nn::manifolds_of(named, "model/"), nn::rims_of(named, "model/"), {}, {}};
+  file.hyperboloids = nn::hyperboloids_of(named, "model/");
   CheckpointFacts facts;
   facts.epoch = state_->epoch;
   facts.step = state_->step;

@@ -25,6 +25,9 @@ namespace {
 // In mean legs: enough for rounding, too little to cut a corner that anyone would see.
 constexpr double kRoom = 0.1;
 
+constexpr std::string_view kBallOnly =
+    "texts and barycenter paths are points of the ball: use a tape that is not on the hyperboloid";
+
 using Pair = std::pair<const Tensor*, const Tensor*>;
 
 // Distances over all rows; a device is asked once for all of them.
@@ -141,6 +144,7 @@ Hypergrad Hypergrad::euclidean(double learning_rate, std::int64_t rows, std::int
 
 Manifold Hypergrad::manifold() const {
   if (curvature_ == 0.0) return Euclidean();
+  if (on_hyperboloid_) return Lorentz(curvature_);
   return PoincareBall(curvature_, rim_);
 }
 
@@ -150,6 +154,16 @@ void Hypergrad::set_ball(const PoincareBall& ball) {
          text("ball: got curvature ", ball.curvature(), ", expected ", curvature_));
   }
   rim_ = ball.rim();
+  on_hyperboloid_ = false;
+}
+
+void Hypergrad::set_hyperboloid(const Lorentz& hyperboloid) {
+  if (!curvatures_match(hyperboloid.curvature(), curvature_)) {
+    fail(Errc::curvature_mismatch, "set_hyperboloid",
+         text("hyperboloid: got curvature ", hyperboloid.curvature(), ", expected ", curvature_));
+  }
+  require(ways_.empty(), Errc::unsupported, "set_hyperboloid", kBallOnly);
+  on_hyperboloid_ = true;
 }
 
 std::string Hypergrad::repr() const {
@@ -254,6 +268,7 @@ void Hypergrad::accumulate_pair(const Tensor& prediction, const Tensor& target) 
 void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermediates) {
   const NoGrad guard;
   constexpr const char* kName = "accumulate_barycenter_path";
+  require(!on_hyperboloid_, Errc::unsupported, kName, kBallOnly);
   require(!intermediates.empty(), Errc::empty_input, kName, "stages must not be empty");
   for (std::size_t k = 0; k < intermediates.size(); ++k) {
     const Tensor& density = intermediates[k].density;
@@ -276,6 +291,7 @@ void Hypergrad::accumulate_barycenter_path(List<BarycenterIntermediate> intermed
 
 Tensor Hypergrad::point_of(std::string_view op, const TextEncoder& encoder,
                            std::string_view text) const {
+  require(!on_hyperboloid_, Errc::unsupported, op, kBallOnly);
   const bool is_flat = curvature_ == 0.0;  // takes the point's coordinates as they are
   if (!is_flat && !curvatures_match(encoder.curvature(), curvature_, topos_.tolerance())) {
     fail(Errc::curvature_mismatch, op,
@@ -312,6 +328,10 @@ Tensor Hypergrad::stepped(const Tensor& weights) const {
   if (curvature_ == 0.0) {
     const std::array scalars{-learning_rate_};
     launch(OpId::add_scaled, {.in = in, .out = {&out, 1}, .scalars = scalars, .ints = {}});
+  } else if (on_hyperboloid_) {
+    const Lorentz hyperboloid(curvature_);
+    const Tensor slope = hyperboloid.egrad2rgrad(weights, gradient);
+    next = hyperboloid.expmap(weights, slope.scale(-learning_rate_));
   } else {
     launch(OpId::ball_sgd_step, in, {&out, 1},
            BallSgdStepCall{.ball = {-curvature_, rim_}, .rate = learning_rate_});

@@ -17,16 +17,20 @@ from conftest import skip_without
         ("check_api.py", "--include", "include", "--api", "tests/compat/071f44b1/api.json"),
         ("92e4bbac/files.py",),
         ("check_api.py", "--include", "include", "--api", "tests/compat/92e4bbac/api.json"),
+        ("88310570/files.py",),
+        ("check_api.py", "--include", "include", "--api", "tests/compat/88310570/api.json"),
     ],
     ids=[
         *("997f6e4-files", "997f6e4-api", "997f6e4-program"),
         *("071f44b1-files", "071f44b1-api", "92e4bbac-files", "92e4bbac-api"),
+        *("88310570-files", "88310570-api"),
     ],
 )
 def test_what_is_released_keeps_working(root, check):
     script, *arguments = check
     if script == "92e4bbac/files.py":
         skip_without("server")
+    if script in ("92e4bbac/files.py", "88310570/files.py"):
         skip_without("encoder")
     done = subprocess.run(
         [sys.executable, root / "tests" / "compat" / script, *arguments],

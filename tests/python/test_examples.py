@@ -39,6 +39,20 @@ def test_links_of_mammals_are_found_in_the_ball(root):
     assert rank[0] < 0.6 * rank[1] and rank[0] < 150
 
 
+def test_a_graph_network_predicts_links_and_classifies_mammals(root):
+    _, links, nodes = run(root, "graph_network.py", "--epochs", "60").splitlines()
+    assert float(links.split()[3]) > 0.85  # chance is 0.5
+    assert float(nodes.split()[2]) > 0.8  # the largest class has 0.42
+
+
+def test_a_graph_network_reads_an_edge_list_with_labels(root, tmp_path):
+    cliques = [(a, b) for a in range(40) for b in range(40) if a // 20 == b // 20]
+    (tmp_path / "edges").write_text("# two cliques\n" + "".join(f"{a}  {b}\n" for a, b in cliques))
+    (tmp_path / "labels").write_text("".join(f"{a},c{a // 20}\n" for a in range(40)))
+    out = run(root, "graph_network.py", tmp_path / "edges", "--labels", tmp_path / "labels")
+    assert out.splitlines()[::2] == ["40 nodes, 380 edges", "nodes: accuracy 1.000 in 2 classes"]
+
+
 def test_wrong_targets_are_left_out(root):
     pytest.importorskip("sklearn", reason="scikit-learn is not installed")
     lines = run(root, "wrong_targets.py", "1").splitlines()

@@ -116,6 +116,7 @@ MAKERS = [
     lambda rng, n: nn.MultiheadAttention(4, 2, causal=True),
     lambda rng, n: [TOPOS, WAVES, st.plan_topk(4, n, 3)],
     lambda rng, n: [st.dist.cost("training", 4), st.ModuleTrainer().traffic],
+    lambda rng, n: st.SparseMatrix.from_edges([(i, rng.randrange(n)) for i in range(n)]),
     lambda rng, n: core.WrappedNormal(tensor_of(rng, n), 0.5),
 ]  # fmt: skip
 
@@ -179,6 +180,8 @@ def facts(thing):
         if hasattr(thing, method):
             value = getattr(thing, method)()
             seen[method] = value.tobytes() if isinstance(value, np.ndarray) else facts(value)
+    if isinstance(thing, core.SparseMatrix):
+        seen["entries"] = facts([thing.row_indices(), thing.col_indices(), thing.values()])
     if isinstance(thing, core.Index):
         seen["nearest"] = [thing.nearest(thing.name(row), 3) for row in range(0, len(thing), 37)]
     if isinstance(thing, core.SemanticIndex):

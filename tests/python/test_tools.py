@@ -47,12 +47,28 @@ def test_findings(check, path, text, expected):
 
 
 def test_the_line_budget_counts_the_library_without_its_stubs(check):
-    texts = {"src/a.cpp": 100_000, "include/b.hpp": 70_000, "python/c.py": 8_000}
+    budget = check.LINE_BUDGET
+    texts = {"src/a.cpp": budget - 9_000, "include/b.hpp": 8_000, "python/c.py": 1_000}
     texts |= {"python/spiraltorch/_core.pyi": 6_000, "tests/d.py": 9_000}
-    texts = {pathlib.Path(name): "\n" * lines for name, lines in texts.items()}
+    texts = {pathlib.Path(name): "x\n" * lines for name, lines in texts.items()}
     assert list(check.over_budget(texts)) == []
-    (finding,) = check.over_budget(texts | {pathlib.Path("src/e.wgsl"): "\n"})
-    assert "178,001 lines" in finding
+    (finding,) = check.over_budget(texts | {pathlib.Path("src/e.wgsl"): "x\n"})
+    assert f"{budget + 1:,} lines" in finding
+
+
+@pytest.mark.parametrize(
+    ("name", "text"),
+    [
+        (
+            "a.cpp",
+            '#include "b.hpp"\n\nnamespace a::b {\n/// x\nint x;  // y\nint y;\n}  // namespace\n',
+        ),
+        ("a.hpp", "/* x\n   y */\nnamespace {\nnamespace nb = nanobind;\n#define X 1\n"),
+        ("a.py", '''"""x\n\ny"""\n# x\ndef f():\n    """x"""\n\n    return "y"\n'''),
+    ],
+)
+def test_the_line_budget_counts_only_lines_with_code(check, name, text):
+    assert check.lines_of_code(pathlib.Path(name), text) == 2
 
 
 def test_modules_may_not_include_each_other(check):

@@ -80,6 +80,15 @@ def sigmoid(z: np.ndarray) -> np.ndarray:
     return number(real, real * (1 - real) * z.imag)
 
 
+def real_function(function: Callable, slope: Callable, ulps: float = 4) -> tuple:
+    """An entry of UNARY from a real function and its derivative."""
+
+    def on_complex(z: np.ndarray) -> np.ndarray:
+        return number(function(z.real), np.where(z.imag == 0, 0, slope(z.real) * z.imag))
+
+    return on_complex, lambda x, y: slope(x) + 0 * y, ulps
+
+
 # name: (function of complex numbers, size of its derivative from x and y with what its formula
 # in the backward pass may cancel, ulps of the result)
 UNARY = {
@@ -91,6 +100,19 @@ UNARY = {
     "sqrt": (lambda z: np.sqrt(positive(z)), lambda x, y: 0.5 / np.sqrt(x), 1),
     "abs": (lambda z: number(np.abs(z.real), np.sign(z.real) * z.imag), lambda x, y: 1.0, 0),
     "neg": (lambda z: -z, lambda x, y: 1.0, 0),
+    "sinh": real_function(np.sinh, np.cosh),
+    "cosh": real_function(np.cosh, np.sinh),
+    "asinh": real_function(np.arcsinh, lambda x: 1 / np.hypot(x, 1)),
+    "acosh": real_function(np.arccosh, lambda x: 1 / np.sqrt(x * x - 1)),
+    "atanh": real_function(np.arctanh, lambda x: 1 / (1 - x * x)),
+    "asin": real_function(np.arcsin, lambda x: 1 / np.sqrt(1 - x * x)),
+    "acos": real_function(np.arccos, lambda x: -1 / np.sqrt(1 - x * x)),
+    "log1p": real_function(np.log1p, lambda x: 1 / (1 + x)),
+    "expm1": real_function(np.expm1, np.exp),
+    "softplus": real_function(lambda x: np.logaddexp(x, 0), lambda x: 1 / (1 + np.exp(-x))),
+    "leaky_relu": real_function(
+        lambda x: np.where(x > 0, x, x / 100), lambda x: np.where(x > 0, 1, 0.01), 2
+    ),
 }
 
 
@@ -117,6 +139,20 @@ def binary(sign: str, a: Cells, b: Cells) -> Cells:
         value = number(x / y, (a.value.imag - x / y * b.value.imag) / y)
         return Cells.of(value, 1, (a.sway + np.abs(x / y) * b.sway) * steep(1 / y))
     return Cells.of(a.value + b.value if sign == "+" else a.value - b.value, 1, a.sway + b.sway)
+
+
+def pairwise(name: str, a: Cells, b: Cells) -> Cells:
+    """atan2, maximum or minimum, from its derivatives by both operands."""
+    x, y = a.value.real, b.value.real
+    if name == "atan2":
+        squares = np.where((x == 0) & (y == 0), 1, x * x + y * y)
+        value, by_a, by_b = np.arctan2(x, y), y / squares, -x / squares
+    else:
+        value = getattr(np, name)(x, y)
+        by_a = np.where(x == y, 0.5, value == x) + 0 * value
+        by_b = 1 - by_a
+    derivative = by_a * a.value.imag + by_b * b.value.imag
+    return Cells.of(number(value, derivative), 3, steep(by_a) * a.sway + steep(by_b) * b.sway)
 
 
 def matmul(a: Cells, b: Cells) -> Cells:

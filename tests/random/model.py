@@ -141,6 +141,10 @@ class Tensor:
         return found
 
     @property
+    def rows(self) -> int:
+        return self.memory.shape[0]
+
+    @property
     def cols(self) -> int:
         return self.memory.shape[1]
 
@@ -318,6 +322,12 @@ def _define_operations() -> None:
             return Tensor.made(c.unary(name, a.read()), a)
 
         setattr(Tensor, "__neg__" if name == "neg" else name, function)
+    for name in ("atan2", "maximum", "minimum"):
+
+        def of_pairs(a: Tensor, b: object, name: str = name) -> Tensor:
+            return Tensor.made(c.pairwise(name, a.read(), operand(b)), a, b)
+
+        setattr(Tensor, name, of_pairs)
     for name in ("sum", "mean", "max", "min", "norm"):
 
         def reduction(a: Tensor, axis: int | None = None, name: str = name) -> Tensor:
@@ -362,10 +372,23 @@ class Layers:
         return loss
 
 
+class Sparse:
+    """In the place of SparseMatrix: row i of a product sums the rows that entry i lists."""
+
+    def __init__(self, rows: list[int], cols: list[int], values: Tensor, shape: tuple) -> None:
+        self.rows, self.cols, self.values, self.shape = rows, cols, values, shape
+
+    from_coo = classmethod(lambda cls, *given: cls(*given))
+
+    def __matmul__(self, x: Tensor) -> Tensor:
+        terms = x.index_select(self.cols) * self.values
+        return Tensor(self.shape[0], x.cols).index_add(self.rows, terms)
+
+
 class Library:
     """In the place of `st`."""
 
-    Tensor, PoincareBall, nn = Tensor, Ball, Layers
+    Tensor, PoincareBall, nn, SparseMatrix = Tensor, Ball, Layers, Sparse
 
     @staticmethod
     def topk(x: Tensor, k: int, sign: int = -1) -> Selected:

@@ -31,6 +31,11 @@ USE = [
         "{x}.sqrt()",
         "{x}.abs()",
     ),
+    *(f"{{x}}.{f}()" for f in ("sinh", "cosh", "asinh", "acosh", "atanh", "asin", "acos")),
+    *(f"{{x}}.{f}()" for f in ("log1p", "expm1", "softplus", "leaky_relu")),
+    *(f"{{x}}.{f}({{y}})" for f in ("atan2", "maximum", "minimum")),
+    "(lambda x, r: st.SparseMatrix.from_coo(list(range(len(r))), r, x.index_select(r)[:, :1], "
+    "(len(r), x.rows)) @ x)({x}, {r})",
     *("-{x}", "{x}.T", "{x}.softmax()", "{x}.log_softmax()", "{x}.clone()", "{x}.detach()"),
     *("{x}.clamp(-0.5, 0.75)", "{x} ** 2.0", "{x} ** -1.0", "{x} ** 0.5", "{x}.scale({n})"),
     *(["{x}.{f}"] * 4),

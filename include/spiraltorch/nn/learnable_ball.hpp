@@ -5,6 +5,7 @@
 #include <string>
 
 #include "spiraltorch/base/api.hpp"
+#include "spiraltorch/geometry/group_means.hpp"
 #include "spiraltorch/nn/module.hpp"
 
 namespace spiraltorch::nn {
@@ -14,8 +15,8 @@ namespace spiraltorch::nn {
 /// it is `expmap0`, which makes points of features.
 ///
 /// All curvatures are one ball in different units: √κ·x is x in the ball of curvature −1. So
-/// `from_unit(layer(to_unit(x)))` runs layers of curvature −1, and operations that are missing
-/// here, in this ball. float32 rounds once more on either way.
+/// `from_unit(layer(to_unit(x)))` runs layers of curvature −1 in this ball. float32 rounds once
+/// more on either way.
 ///
 /// @code
 ///   LearnableBall ball(-1.0);
@@ -24,12 +25,17 @@ namespace spiraltorch::nn {
 /// @endcode
 class SPIRALTORCH_API LearnableBall final : public Module {
  public:
-  /// `curvature` is the initial value, as for `PoincareBall`.
-  explicit LearnableBall(double curvature = -1.0, std::string name = "ball");
+  /// `curvature` is the initial value. It and `rim` are as for `PoincareBall`.
+  explicit LearnableBall(double curvature = -1.0, std::string name = "ball", double rim = kBallMax);
   Tensor forward(const Tensor& input) override { return expmap0(input); }
   [[nodiscard]] const Parameter& log_curvature() const noexcept { return log_curvature_; }
   /// The current curvature as a tracked (1,1) tensor.
   [[nodiscard]] Tensor curvature() const;
+  /// Returns 1/√κ as a tracked (1,1) tensor.
+  [[nodiscard]] Tensor radius() const;
+  [[nodiscard]] double rim() const noexcept { return unit_.rim(); }
+  /// Returns the ball of the current curvature, for operations without gradients such as `view`.
+  [[nodiscard]] PoincareBall frozen() const;
   [[nodiscard]] std::string repr() const override;
 
   /// Rescales points, tangent vectors or distances to the ball of curvature −1.
@@ -56,13 +62,28 @@ class SPIRALTORCH_API LearnableBall final : public Module {
   /// (r,s) distances of all pairs of rows; without y of x to itself.
   [[nodiscard]] Tensor dist_matrix(const Tensor& x, const std::optional<Tensor>& y = {}) const;
 
+  // `PoincareBall` and `geometry::group_means` document the following operations.
+  [[nodiscard]] Tensor mobius_scalar(const Scalars& t, const Tensor& x) const;
+  [[nodiscard]] Tensor mobius_matvec(const Tensor& m, const Tensor& x) const;
+  [[nodiscard]] Tensor gyration(const Tensor& a, const Tensor& b, const Tensor& v) const;
+  [[nodiscard]] Tensor parallel_transport(const Tensor& x, const Tensor& y, const Tensor& v) const;
+  [[nodiscard]] Tensor conformal_factor(const Tensor& x) const;
+  [[nodiscard]] Tensor egrad2rgrad(const Tensor& x, const Tensor& g) const;
+  [[nodiscard]] Tensor gyromidpoint(const Tensor& x, const Weights& weights = {}) const;
+  [[nodiscard]] Tensor frechet_mean(const Tensor& x, const Weights& weights = {}, double tol = 1e-9,
+                                    std::int64_t max_iter = 1000) const;
+  [[nodiscard]] Tensor group_means(const Tensor& x, const IndexTensor& groups,
+                                   const geometry::GroupMeansOptions& options = {}) const;
+  [[nodiscard]] Tensor to_lorentz(const Tensor& x) const;
+  [[nodiscard]] Tensor import(const Tensor& x) const;
+  [[nodiscard]] double product_dist(const Tensor& x, const Tensor& y) const;
+
  private:
   [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&log_curvature_}; }
-  [[nodiscard]] Tensor root() const;
-  PoincareBall unit_{-1.0};
   double first_;
   std::string name_;
   Parameter log_curvature_;
+  PoincareBall unit_;
 };
 
 }  // namespace spiraltorch::nn

@@ -16,13 +16,15 @@ using MetadataByPlace = std::map<std::string, std::map<std::string, std::string>
 /// Tensors with what a state file records beside them. On disk: safetensors in canonical form, F32
 /// of shape [rows, cols], with metadata `format` "spiraltorch", `format_version` "1", `kind` and
 /// `manifolds`, a JSON object of the ball parameters' curvatures; `rims` has those of their rims
-/// that are not the usual ones, `modules` the modules' own metadata.
+/// that are not the usual ones, `modules` the modules' own metadata, and `hyperboloids` the
+/// curvatures of the parameters on hyperboloids.
 struct StateFile {
   std::map<std::string, double> manifolds{};
   std::map<std::string, double> rims{};
   StateDict tensors{};
   SafetensorsMetadata metadata{};  ///< further entries
   MetadataByPlace modules{};
+  std::map<std::string, double> hyperboloids{};
 };
 
 /// `kind` is "state_dict" or "checkpoint"; `io`.
@@ -36,6 +38,9 @@ SPIRALTORCH_API void write_state_file(std::string_view op, const std::string& pa
 /// The curvatures of the parameters on balls, by name after `prefix`.
 [[nodiscard]] SPIRALTORCH_API std::map<std::string, double> manifolds_of(
     const NamedParameters& named, std::string_view prefix = {});
+/// Returns the curvatures of the parameters on hyperboloids, by name after `prefix`.
+[[nodiscard]] SPIRALTORCH_API std::map<std::string, double> hyperboloids_of(
+    const NamedParameters& named, std::string_view prefix = {});
 /// Their balls' rims, of those that have one of their own.
 [[nodiscard]] SPIRALTORCH_API std::map<std::string, double> rims_of(const NamedParameters& named,
                                                                     std::string_view prefix = {});
@@ -48,6 +53,10 @@ SPIRALTORCH_API void set_metadata_of(Module& module, const MetadataByPlace& meta
 SPIRALTORCH_API void check_manifolds(std::string_view op,
                                      const std::map<std::string, double>& manifolds,
                                      const NamedParameters& named, std::string_view prefix = {});
+/// Throws `curvature_mismatch` if a parameter is not on the hyperboloid that is recorded for it.
+SPIRALTORCH_API void check_hyperboloids(std::string_view op,
+                                        const std::map<std::string, double>& hyperboloids,
+                                        const NamedParameters& named, std::string_view prefix = {});
 /// `invalid_value` where a parameter's ball ends before a recorded rim, so that points would move.
 SPIRALTORCH_API void check_rims(std::string_view op, const std::map<std::string, double>& rims,
                                 const NamedParameters& named, std::string_view prefix = {});

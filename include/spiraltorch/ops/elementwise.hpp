@@ -54,7 +54,38 @@ namespace spiraltorch::ops {
                                            std::optional<double> max);
 /// √(a² + b²) without overflow. Not differentiable.
 [[nodiscard]] SPIRALTORCH_API Tensor hypot(const Tensor& a, const Tensor& b);
-/// The angle of the point (b, a), in radians. Not differentiable.
+/// Returns the angle of the point (b, a) in [−π, π]. Both derivatives are 0 at the origin.
 [[nodiscard]] SPIRALTORCH_API Tensor atan2(const Tensor& a, const Tensor& b);
+
+// Outside its domain each of these functions is NaN, and at the ends its derivative is infinite.
+
+/// Returns the hyperbolic sine.
+[[nodiscard]] SPIRALTORCH_API Tensor sinh(const Tensor& x);
+/// Returns the hyperbolic cosine.
+[[nodiscard]] SPIRALTORCH_API Tensor cosh(const Tensor& x);
+/// Returns the inverse hyperbolic sine.
+[[nodiscard]] SPIRALTORCH_API Tensor asinh(const Tensor& x);
+/// Returns the inverse hyperbolic cosine of x ≥ 1.
+[[nodiscard]] SPIRALTORCH_API Tensor acosh(const Tensor& x);
+/// Returns the inverse hyperbolic tangent of x in [−1, 1].
+[[nodiscard]] SPIRALTORCH_API Tensor atanh(const Tensor& x);
+/// Returns the arcsine of x in [−1, 1].
+[[nodiscard]] SPIRALTORCH_API Tensor asin(const Tensor& x);
+/// Returns the arccosine of x in [−1, 1].
+[[nodiscard]] SPIRALTORCH_API Tensor acos(const Tensor& x);
+/// Returns ln(1 + x) for x ≥ −1, accurately near 0.
+[[nodiscard]] SPIRALTORCH_API Tensor log1p(const Tensor& x);
+/// Returns eˣ − 1, accurately near 0.
+[[nodiscard]] SPIRALTORCH_API Tensor expm1(const Tensor& x);
+/// Returns ln(1 + eˣ), without overflow for any x.
+[[nodiscard]] SPIRALTORCH_API Tensor softplus(const Tensor& x);
+
+/// Returns x where x > 0, and negative_slope·x elsewhere; the derivative at 0 is the slope. Throws
+/// `non_finite` if the slope is not finite.
+[[nodiscard]] SPIRALTORCH_API Tensor leaky_relu(const Tensor& x, double negative_slope = 0.01);
+/// Returns the larger element of each pair; NaN propagates. Equal elements share the gradient.
+[[nodiscard]] SPIRALTORCH_API Tensor maximum(const Tensor& a, const Tensor& b);
+/// Returns the smaller element of each pair, by the same rules.
+[[nodiscard]] SPIRALTORCH_API Tensor minimum(const Tensor& a, const Tensor& b);
 
 }  // namespace spiraltorch::ops

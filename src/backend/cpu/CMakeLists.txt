@@ -28,6 +28,7 @@ target_sources(spiraltorch PRIVATE
   rank_range.cpp
   reduce.cpp
   softmax.cpp
+  sparse.cpp
   simd/level.cpp
   simd/machine_level.cpp)
 spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp reduce.cpp)
@@ -38,6 +39,7 @@ spiraltorch_kernels(attention simd/attention.cpp)
 spiraltorch_kernels(ranks simd/embed_ranks.cpp)
 spiraltorch_kernels(rows simd/mlr.cpp simd/norm.cpp simd/loss.cpp)
 spiraltorch_kernels(elements simd/elementwise.cpp simd/reduce.cpp simd/affine.cpp)
+spiraltorch_kernels(row_sums simd/row_sums.cpp)
 spiraltorch_kernels(selection simd/select.cpp)
 spiraltorch_kernels(slopes simd/ball_grad.cpp)
 spiraltorch_kernels(hyperboloid simd/lorentz_rows.cpp)

@@ -20,6 +20,7 @@ KernelTable make_table() {
   cpu::register_softmax(table);
   cpu::register_data(table);
   cpu::register_gather(table);
+  cpu::register_sparse(table);
   cpu::register_matmul(table);
   cpu::register_linear(table);
   cpu::register_attention(table);

@@ -14,6 +14,7 @@ void register_reduce(KernelTable& table);
 void register_softmax(KernelTable& table);
 void register_data(KernelTable& table);
 void register_gather(KernelTable& table);
+void register_sparse(KernelTable& table);
 void register_matmul(KernelTable& table);
 void register_linear(KernelTable& table);
 void register_attention(KernelTable& table);

@@ -1,9 +1,9 @@
 #include <algorithm>
-#include <array>
 #include <numeric>
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/simd/row_sums.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 // Rows by number: gather_rows and scatter_add_rows.
@@ -54,25 +54,6 @@ Numbers order_by_target(const I* rows, std::int64_t count, std::int64_t table_ro
   return order;
 }
 
-// One row of out: x's and those of the sources begin … end, in that order.
-void add_segment(const float* x, const float* source, const std::int64_t* begin,
-                 const std::int64_t* end, std::int64_t cols, float* out) {
-  constexpr std::int64_t kBlock = 64;
-  std::array<double, kBlock> sum;
-  for (std::int64_t first = 0; first < cols; first += kBlock) {
-    const std::int64_t n = std::min(kBlock, cols - first);
-    std::copy(x + first, x + first + n, sum.begin());
-    for (const std::int64_t* i = begin; i != end; ++i) {
-      const float* from = source + *i * cols + first;
-      for (std::int64_t j = 0; j < n; ++j) {
-        sum[static_cast<std::size_t>(j)] += static_cast<double>(from[j]);
-      }
-    }
-    std::transform(sum.begin(), sum.begin() + n, out + first,
-                   [](double v) { return static_cast<float>(v); });
-  }
-}
-
 // A thread takes the targets whose first source row lies in its part of the order.
 template <class I>
 void scatter_add(const KernelArgs& args) {
@@ -89,6 +70,7 @@ void scatter_add(const KernelArgs& args) {
       std::copy(x + begin, x + end, out + begin);
     });
   }
+  const auto add = row_sums_table().add;
   const auto target = [&](std::int64_t i) { return rows[order[static_cast<std::size_t>(i)]]; };
   parallel_for(count, rows_grain(cols), [&](std::int64_t begin, std::int64_t end) {
     while (begin > 0 && begin < end && target(begin) == target(begin - 1)) ++begin;
@@ -96,7 +78,7 @@ void scatter_add(const KernelArgs& args) {
       std::int64_t last = begin + 1;
       while (last < count && target(last) == target(begin)) ++last;
       const std::int64_t at = static_cast<std::int64_t>(target(begin)) * cols;
-      add_segment(x + at, source, order.data() + begin, order.data() + last, cols, out + at);
+      add({x + at, source, order.data() + begin, order.data() + last, cols, out + at});
       begin = last;
     }
   });

@@ -19,7 +19,6 @@ enum class Expression : std::uint8_t {
   sin,
   cos,
   hypot,
-  atan2,
   norm_grad,
   pow_scalar,
   pow_scalar_grad,
@@ -39,7 +38,6 @@ constexpr std::array<Named, kExpressions> kTexts{{
     {"sin", "st_sine(a, 0u)"},
     {"cos", "st_sine(a, 1u)"},
     {"hypot", "st_hypot(a, b)"},
-    {"atan2", "st_atan2(a, b)"},
     {"norm_grad", "select(a / b * c, 0.0, b == 0.0)"},
     {"pow_scalar", "st_pow(a, p0)"},
     {"pow_scalar_grad", "st_pow_grad(a, b, p0, p1)"},
@@ -55,8 +53,12 @@ struct Shaders {
       functions[i] =
           text("fn combine(a: f32, b: f32, c: f32, p0: f32, p1: f32) -> f32 {\n  return ",
                kTexts[i].text, ";\n}\n");
-      strided[i] = {kTexts[i].name, {wgsl::bits, wgsl::math, functions[i], wgsl::elementwise}};
-      runs[i] = {kTexts[i].name, {wgsl::bits, wgsl::math, functions[i], wgsl::elementwise_run}};
+      strided[i] = {
+          kTexts[i].name,
+          {wgsl::bits, wgsl::math, wgsl::math_hyperbolic, functions[i], wgsl::elementwise}};
+      runs[i] = {
+          kTexts[i].name,
+          {wgsl::bits, wgsl::math, wgsl::math_hyperbolic, functions[i], wgsl::elementwise_run}};
     }
   }
 };
@@ -137,7 +139,8 @@ void pow_scalar(const KernelArgs& args) {
 }
 
 void pow_scalar_grad(const KernelArgs& args) {
-  compute(Expression::pow_scalar_grad, args, args.scalars[0], args.scalars[0] - 1.0);
+  const double e = args.scalars[0];
+  compute(e == 2.0 ? Expression::square_grad : Expression::pow_scalar_grad, args, e, e - 1.0);
 }
 
 const Shader kFill{"fill", {wgsl::fill}};
@@ -161,7 +164,6 @@ void register_elementwise(KernelTable& table) {
   set_kernel(table, OpId::sin, kernel<Expression::sin>);
   set_kernel(table, OpId::cos, kernel<Expression::cos>);
   set_kernel(table, OpId::hypot, kernel<Expression::hypot>);
-  set_kernel(table, OpId::atan2, kernel<Expression::atan2>);
   set_kernel(table, OpId::norm_grad, kernel<Expression::norm_grad>);
   set_kernel(table, OpId::pow_scalar, pow_scalar);
   set_kernel(table, OpId::pow_scalar_grad, pow_scalar_grad);

@@ -327,7 +327,8 @@ Replica::Replica(distributed::Group& group, ModuleTrainer::State& state, const n
     facts +=
         text('\'', name, "' of ", to_text(x.shape()), x.requires_grad() ? "" : ", not trained");
     if (const auto p = nn::Parameter::of(x); p && curvature_of(p->manifold()) != 0) {
-      facts += text(", curvature ", curvature_of(p->manifold()),
+      facts += text(std::holds_alternative<Lorentz>(p->manifold()) ? ", hyperboloid" : "",
+                    ", curvature ", curvature_of(p->manifold()),
                     p->tape() ? text(", tape's rate ", p->tape()->learning_rate()) : "");
     }
     facts += '\n';

@@ -93,7 +93,12 @@ TEST_CASE("arithmetic with every kind of broadcasting") {
   check_binary(OpId::mul, [](double a, double b) { return a * b; });
   check_binary(OpId::div, [](double a, double b) { return a / b; });
   check_binary(OpId::hypot, [](double a, double b) { return std::hypot(a, b); });
-  check_binary(OpId::atan2, [](double a, double b) { return std::atan2(a, b); });
+  check_binary(
+      OpId::atan2, [](double a, double b) { return std::atan2(a, b); }, 3);
+  check_binary(
+      OpId::maximum, [](double a, double b) { return std::max(a, b); }, 0);
+  check_binary(
+      OpId::minimum, [](double a, double b) { return std::min(a, b); }, 0);
 }
 
 TEST_CASE("gradient kernels") {
@@ -129,6 +134,24 @@ TEST_CASE("functions, edge cases included") {
   check_unary(OpId::clamp,
               [](double x) { return std::isnan(x) ? x : std::min(std::max(x, -1.0), 2.0); }, 0, 3,
               {-1.0, 2.0});
+}
+
+TEST_CASE("hyperbolic and inverse functions are within 4 ulp, edge cases included") {
+  const std::vector<std::pair<OpId, double (*)(double)>> functions{
+      {OpId::sinh, [](double x) { return std::sinh(x); }},
+      {OpId::cosh, [](double x) { return std::cosh(x); }},
+      {OpId::asinh, [](double x) { return std::asinh(x); }},
+      {OpId::acosh, [](double x) { return std::acosh(x); }},
+      {OpId::atanh, [](double x) { return std::atanh(x); }},
+      {OpId::asin, [](double x) { return std::asin(x); }},
+      {OpId::acos, [](double x) { return std::acos(x); }},
+      {OpId::log1p, [](double x) { return std::log1p(x); }},
+      {OpId::expm1, [](double x) { return std::expm1(x); }},
+      {OpId::softplus, [](double x) { return x > 40 ? x : std::log1p(std::exp(x)); }}};
+  for (const auto& [op, oracle] : functions) {
+    CAPTURE(std::string(op_info(op).name));
+    for (const float scale : {1.0F, 30.0F}) check_unary(op, oracle, 4, scale);
+  }
 }
 
 TEST_CASE("gelu and its derivatives within 2e-7, by erfc and by tanh") {

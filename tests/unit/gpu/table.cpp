@@ -1,7 +1,8 @@
 #include "conformance.hpp"
 
 // CUDA and HIP have a kernel for every operation. WebGPU has no double, so it leaves neighbours to
-// the host (embed_nearest), and trains embeddings in batches, not in pools.
+// the host (embed_nearest), and trains embeddings in batches, not in pools. Sparse operations are
+// composed from other kernels on all GPUs.
 TEST_CASE("the op table is complete on GPUs") {
   using namespace spiraltorch;
   using conformance::kGpu;
@@ -11,6 +12,6 @@ TEST_CASE("the op table is complete on GPUs") {
     CAPTURE(std::string(op.name));
     const bool on_host = kGpu.type == DeviceType::wgpu &&
                          (op.id == OpId::embed_nearest || op.id == OpId::embed_pools);
-    CHECK(supports(*backend, op.id) == !on_host);
+    CHECK(supports(*backend, op.id) == (!on_host && !op.name.starts_with("sparse_")));
   }
 }

@@ -79,10 +79,9 @@ TEST_CASE("clamp's conditions") {
   check_error(Errc::invalid_value, [&] { (void)x.clamp(NAN, 0.0); });
 }
 
-TEST_CASE("hypot and atan2 refuse tracked operands") {
+TEST_CASE("hypot refuses tracked operands") {
   const Tensor x(1, 1, {3}, {.requires_grad = true});
   check_error(Errc::unsupported, [&] { (void)ops::hypot(x, x); });
-  check_error(Errc::unsupported, [&] { (void)ops::atan2(x, x); });
   CHECK(ops::hypot(Tensor(1, 1, {3e30F}), Tensor(1, 1, {4e30F})).item() ==
         doctest::Approx(5e30).epsilon(1e-6));
 }

@@ -80,6 +80,66 @@ HWY_INLINE Lanes st_gelu_tanh_slope(Lanes x) {
   return fma(select(1.0, e, u < 0.0), below, more);
 }
 HWY_INLINE Lanes st_sqrt(Lanes a) { return hn::Sqrt(a.v); }
+HWY_INLINE Lanes st_copysign(Lanes a, Lanes b) { return hn::CopySign(a.v, b.v); }
+
+// The functions below have twins in gpu/wgsl/math_hyperbolic.wgsl.
+
+// Goldberg (1991), theorem 4: the quotient undoes the rounding of 1 + x.
+HWY_INLINE Lanes st_log1p(Lanes x) {
+  const Lanes sum = 1.0 + x;
+  return select(st_log(sum) * select(x / (sum - 1.0), 1.0, x > 1.0e9), x, sum == 1.0);
+}
+HWY_INLINE Lanes st_expm1(Lanes x) {
+  const Lanes y = hn::Expm1(D(), select(x, 89.0, x > 89.0).v);
+  return select(x, y, st_abs(x) > 1.0e-9);  // also passes a NaN
+}
+
+// Above 20, e^−|x| is lost in rounding, and e^|x| is taken by halves: it overflows before ½e^|x|.
+HWY_INLINE Lanes st_sinh(Lanes x) {
+  const Lanes a = st_abs(x);
+  const Where large = a > 20.0;
+  const Lanes m = st_expm1(select(a, 0.5 * a, large));
+  const Lanes e = m + 1.0;
+  return st_copysign(select(0.5 * (m + m / e), 0.5 * e * e, large), x);
+}
+HWY_INLINE Lanes st_cosh(Lanes x) {
+  const Lanes a = st_abs(x);
+  const Where large = a > 20.0;
+  const Lanes e = st_exp(select(a, 0.5 * a, large));
+  return select(0.5 * (e + 1.0 / e), 0.5 * e * e, large);
+}
+
+// Above 10⁹ both are ln x + ln 2, which avoids the overflow of x².
+HWY_INLINE Lanes st_asinh(Lanes x) {
+  const Lanes a = st_abs(x);
+  const Where large = a > 1.0e9;
+  const Lanes rest = a + a * a / (1.0 + st_sqrt(fma(a, a, 1.0)));
+  return st_copysign(st_log1p(select(rest, a, large)) + select(0.0, 0.69314718056, large), x);
+}
+HWY_INLINE Lanes st_acosh(Lanes x) {
+  const Where large = x > 1.0e9;
+  const Lanes rest = fma(st_sqrt(x - 1.0), st_sqrt(x + 1.0), x - 1.0);
+  return st_log1p(select(rest, x, large)) + select(0.0, 0.69314718056, large);
+}
+
+// The angle within the first octant, reflected to where (x, y) lies.
+HWY_INLINE Lanes st_atan2(Lanes y, Lanes x) {
+  const Where steep = st_abs(y) > st_abs(x);
+  const Lanes low = st_abs(select(y, x, steep));
+  const Lanes high = st_abs(select(x, y, steep));
+  const Lanes slope = select(select(low / high, 1.0, low == high), 0.0, high == 0.0);
+  Lanes angle = hn::Atan(D(), slope.v);
+  angle = select(angle, 1.57079632679 - angle, steep);
+  angle = select(angle, 3.14159265359 - angle, st_copysign(1.0, x) < 0.0);
+  return select(x + y, st_copysign(angle, y), low <= high);  // unordered: one is NaN
+}
+// x/(x² + y²), the derivative of atan2 by y, without overflow; 0 at the origin.
+HWY_INLINE Lanes st_atan2_slope(Lanes y, Lanes x) {
+  const Lanes high = st_abs(select(x, y, st_abs(y) > st_abs(x)));
+  const Lanes u = x / high;
+  const Lanes v = y / high;
+  return select(u / fma(u, u, v * v) / high, 0.0, both(x == 0.0, y == 0.0));
+}
 
 namespace expression {
 #define SPIRALTORCH_UNARY(name, ...)                               \

@@ -1,0 +1,241 @@
+"""Graph networks and hyperbolic layers: bench_graph.py [--data FOLDER] [--device DEVICE] [PART …]
+
+    speed     an epoch of HGCN's link prediction, against graph_in_pytorch.py
+    scaling   its time and memory for ten times the edges
+    accuracy  ROC AUC of links by HGCN and the Euclidean GCN, for five seeds
+    layers    PoincareFC against Linear
+
+Needs SciPy, and PyTorch for `speed`. Times are medians of runs that take turns, in CPU time on one
+thread, or in wall time on a GPU. The networks have two layers of 16 columns.
+"""
+
+# mypy: disable-error-code="import-untyped,import-not-found"
+
+import argparse
+import functools
+import multiprocessing
+import pathlib
+import resource
+import statistics
+import time
+import warnings
+from collections.abc import Callable, Sequence
+from concurrent.futures import ProcessPoolExecutor
+
+import graph_sets
+import numpy as np
+from graph_sets import Edges, Graph
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+
+# The dropout and weight decay that the authors state for HGCN. The GCN takes its own from there.
+SETTINGS = {"Cora": (0.5, 0.001), "Airport": (0.0, 0.0)}
+GCN_SETTINGS = {"Cora": (0.2, 0.0), "Airport": (0.0, 0.0)}
+
+
+class HGCN(nn.Module):
+    def __init__(self, features: int, learnable: bool, dropout: float) -> None:
+        super().__init__()
+        self.ball = nn.LearnableBall() if learnable else st.PoincareBall()
+        self.first = nn.HyperbolicGraphConv(
+            features, 16, self.ball, euclidean_input=True, dropout=dropout
+        )
+        self.second = nn.HyperbolicGraphConv(16, 16, self.ball, dropout=dropout)
+
+    def forward(self, x: st.Tensor, adjacency: st.SparseMatrix) -> st.Tensor:
+        return self.second(self.first(x, adjacency), adjacency)
+
+    def squared_distances(self, a: st.Tensor, b: st.Tensor) -> st.Tensor:
+        return self.ball.dist(a, b, squared=True)
+
+
+class GCN(nn.Module):
+    def __init__(self, features: int, dropout: float) -> None:
+        super().__init__()
+        self.first, self.second = nn.GraphConv(features, 16), nn.GraphConv(16, 16)
+        self.dropout = nn.Dropout(dropout)
+
+    def forward(self, x: st.Tensor, adjacency: st.SparseMatrix) -> st.Tensor:
+        return self.second(self.dropout(self.first(x, adjacency).relu()), adjacency)
+
+    def squared_distances(self, a: st.Tensor, b: st.Tensor) -> st.Tensor:
+        return ((a - b) ** 2).sum(axis=1)
+
+
+class Training:
+    def __init__(self, graph: Graph, model: HGCN | GCN, decay: float = 0.0) -> None:
+        self.model, self.features = model, st.Tensor(graph.features)
+        self.adjacency = st.SparseMatrix.from_edges(
+            graph.train, len(graph.features), self_loops=True, normalize="row"
+        )
+        self.edges = [st.IndexTensor(ends) for ends in graph.train.T]
+        self.ones, self.zeros = st.Tensor.ones(len(graph.train), 1), st.Tensor(len(graph.train), 1)
+        self.optimizer = optim.Adam(model.parameters(), lr=0.01, weight_decay=decay)
+
+    def distances(self, points: st.Tensor, ends: Sequence[st.IndexTensor]) -> st.Tensor:
+        return self.model.squared_distances(*map(points.index_select, ends))
+
+    def epoch(self) -> float:
+        self.optimizer.zero_grad()
+        points = self.model(self.features, self.adjacency)
+        negative = self.adjacency.sample_negative_edges(self.ones.rows)
+        near = self.distances(points, self.edges)
+        far = self.distances(points, [negative[:, 0], negative[:, 1]])
+        loss = nn.FermiDiracLoss()(near, self.ones) + nn.FermiDiracLoss()(far, self.zeros)
+        loss.backward()
+        self.optimizer.step()
+        return loss.item()
+
+    def roc_aucs(self, splits: Sequence[tuple[Edges, Edges]]) -> list[float]:
+        with st.no_grad():
+            points = self.model.eval()(self.features, self.adjacency)
+        self.model.train()
+
+        found = []
+        for split in splits:
+            ends = ([st.IndexTensor(column) for column in pairs.T] for pairs in split)
+            near, far = (np.sort(self.distances(points, both).numpy().ravel()) for both in ends)
+            ranks = np.searchsorted(far, near, "left") + np.searchsorted(far, near, "right")
+            found.append(float(1 - ranks.mean() / (2 * len(far))))
+        return found
+
+
+def milliseconds(steps: Sequence[Callable[[], object]], rounds: int, device: str) -> list[float]:
+    clock = time.process_time if device == "cpu" else time.perf_counter
+    times = np.zeros((rounds + 3, len(steps)))
+    for row in times:
+        for i, step in enumerate(steps):
+            start = clock()
+            step()
+            row[i] = clock() - start
+    return list(1e3 * np.median(times[3:], axis=0))
+
+
+def real_graphs(folder: pathlib.Path) -> dict[str, Graph]:
+    return {"Airport": graph_sets.airport(folder), "Cora": graph_sets.cora(folder)}
+
+
+def compare_epochs(graphs: dict[str, Graph], device: str, torch_device: str) -> None:
+    import graph_in_pytorch
+    import torch
+
+    torch.set_num_threads(1)
+    warnings.filterwarnings("ignore", "Sparse")
+    print("| graph | curvature | SpiralTorch, ms | PyTorch, ms | speedup |\n|---|---|--:|--:|--:|")
+    for name, graph in graphs.items():
+        dropout = SETTINGS.get(name, (0.0, 0.0))[0]
+        for learnable in (False, True):
+            ours = Training(graph, HGCN(graph.features.shape[1], learnable, dropout))
+            matrix = ours.adjacency.to_scipy()
+            theirs = graph_in_pytorch.Training(graph, matrix, learnable, dropout, torch_device)
+            own, peer = milliseconds([ours.epoch, theirs.epoch], 15, device)
+            kind = "learnable" if learnable else "fixed"
+            print(f"| {name} | {kind} | {own:.1f} | {peer:.1f} | {peer / own:.2f} |", flush=True)
+
+
+def speed(options: argparse.Namespace) -> None:
+    if options.device == "cpu":
+        graphs = real_graphs(options.data) | {"random": graph_sets.random_graph(300_000)}
+        compare_epochs(graphs, "cpu", "cpu")
+    elif options.rehearse:
+        compare_epochs({"random": graph_sets.random_graph(300)}, options.device, "cpu")
+    else:
+        compare_epochs(
+            {"a million edges": graph_sets.random_graph(2_143_000)}, options.device, "cuda"
+        )
+
+
+def cost_of(entries: int) -> tuple[float, float]:
+    """Milliseconds of an epoch, and the MiB that the graph and its training add to a process."""
+    st.set_num_threads(1)
+    before = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+    training = Training(graph_sets.random_graph(entries), HGCN(16, False, 0.0))
+    (took,) = milliseconds([training.epoch], 5, "cpu")
+    return took, (resource.getrusage(resource.RUSAGE_SELF).ru_maxrss - before) / 1024
+
+
+def scaling(_: argparse.Namespace) -> None:
+    print("| entries | ms | MiB |\n|--:|--:|--:|")
+    for entries in (30_000, 300_000, 3_000_000):
+        with ProcessPoolExecutor(1, multiprocessing.get_context("forkserver")) as process:
+            took, memory = process.submit(cost_of, entries).result()
+        print(f"| {entries:,} | {took:.1f} | {memory:.0f} |", flush=True)
+
+
+def best_test_score(graph: Graph, model: HGCN | GCN, decay: float) -> float:
+    """The test score at the best validation score, which may pause for 100 of 5,000 epochs."""
+    whole = st.SparseMatrix.from_edges(np.concatenate(graph[1:]), len(graph.features))
+    splits = [
+        (edges, whole.sample_negative_edges(len(edges), seed=i).numpy().astype(np.int64))
+        for i, edges in enumerate([graph.validation, graph.test])
+    ]
+
+    training, best, best_epoch = Training(graph, model, decay), [0.0, 0.0], 0
+    for epoch in range(1, 5001):
+        training.epoch()
+        if epoch % 5 == 0 and (scores := training.roc_aucs(splits))[0] > best[0]:
+            best, best_epoch = scores, epoch
+        if epoch - best_epoch >= 100:
+            break
+    return best[1]
+
+
+def accuracy(options: argparse.Namespace) -> None:
+    print("| graph | model | ROC AUC |\n|---|---|--:|")
+    for name, graph in real_graphs(options.data).items():
+        columns = graph.features.shape[1]
+        models: dict[str, tuple[Callable[[float], HGCN | GCN], tuple[float, float]]] = {
+            "HGCN": (functools.partial(HGCN, columns, True), SETTINGS[name]),
+            "GCN": (functools.partial(GCN, columns), GCN_SETTINGS[name]),
+        }
+        for kind, (make, (dropout, decay)) in models.items():
+            scores = []
+            for seed in range(5):
+                st.manual_seed(seed)
+                scores.append(best_test_score(graph, make(dropout), decay))
+            mean, deviation = statistics.mean(scores), statistics.stdev(scores)
+            print(f"| {name} | {kind} | {mean:.3f} ± {deviation:.3f} |", flush=True)
+
+
+def layers(options: argparse.Namespace) -> None:
+    """A training step of three layers of 512 columns, on a batch of 256."""
+    x, target = (st.PoincareBall().expmap0(st.Tensor.randn(256, 512) / 32) for _ in range(2))
+
+    def step_of(layer: Callable[[int, int], nn.Module]) -> Callable[[], float]:
+        model = nn.Sequential([layer(512, 512) for _ in range(3)])
+        optimizer = optim.Adam(model.parameters())
+
+        def step() -> float:
+            optimizer.zero_grad()
+            loss = nn.MeanSquaredError()(model(x), target)
+            loss.backward()
+            optimizer.step()
+            return loss.item()
+
+        return step
+
+    kinds = (nn.Linear, nn.PoincareLinear, nn.PoincareFC)
+    times = milliseconds([step_of(kind) for kind in kinds], 15, options.device)
+    print("| layer | ms | times `Linear` |\n|---|--:|--:|")
+    for kind, took in zip(kinds, times, strict=True):
+        print(f"| `{kind.__name__}` | {took:.1f} | {took / times[0]:.2f} |")
+
+
+def main() -> None:
+    parts = {part.__name__: part for part in (speed, scaling, accuracy, layers)}
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("parts", nargs="*", default=list(parts), help=", ".join(parts))
+    parser.add_argument("--data", type=pathlib.Path, default="build/graphs")
+    parser.add_argument("--device", default="cpu")
+    parser.add_argument("--rehearse", action="store_true", help="a tiny graph, for an emulated GPU")
+    options = parser.parse_args()
+
+    st.set_num_threads(1 if options.device == "cpu" else st.num_threads())
+    with st.SpiralSession(device=options.device, strict=True, seed=0):
+        for name in options.parts:
+            parts[name](options)
+
+
+if __name__ == "__main__":
+    main()

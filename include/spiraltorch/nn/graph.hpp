@@ -1,0 +1,163 @@
+// Graph convolution and graph attention, in Euclidean space and in the Poincaré ball.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/nn/learnable_ball.hpp"
+#include "spiraltorch/nn/module.hpp"
+#include "spiraltorch/ops/sparse.hpp"
+
+namespace spiraltorch::nn {
+
+/// A layer that takes one row per node and a square adjacency matrix, whose row i lists the nodes
+/// that node i aggregates. It uses the matrix as it is given: add self-loops and normalise it when
+/// you build it. The weight is (input_dim, output_dim), initialised as by Glorot & Bengio (2010).
+class SPIRALTORCH_API GraphLayer : public Module {
+ public:
+  /// Returns one row per node. Throws `shape_mismatch` if the input does not fit the layer or the
+  /// matrix, and `device` if the three are not on one device.
+  Tensor forward(const Tensor& input, const SparseMatrix& adjacency);
+  Tensor operator()(const Tensor& input, const SparseMatrix& adjacency) {
+    return forward(input, adjacency);
+  }
+  /// Throws `unsupported`: call the layer from a module that holds the graph.
+  Tensor forward(const Tensor& input) final;
+
+  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
+
+ protected:
+  GraphLayer(const char* type, Shape weight, std::string name, bool bias);
+  /// Registers the vectors that score the two ends of an edge, one column per head.
+  void add_attention(std::int64_t heads);
+  /// Returns each row's softmax of leaky_relu(⟨a, h_i⟩ + ⟨b, h_j⟩), for the vectors of a head.
+  [[nodiscard]] SparseMatrix attention(const Tensor& h, const SparseMatrix& adjacency,
+                                       std::int64_t head, double negative_slope) const;
+  /// Returns the constructor call, with `more` after the name.
+  [[nodiscard]] std::string constructor_text(const std::string& more) const;
+
+ private:
+  virtual Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) = 0;
+  [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
+
+  const char* type_;
+  std::string name_;
+  Parameter weight_;
+  std::optional<Parameter> bias_;
+  std::optional<Parameter> own_scores_;
+  std::optional<Parameter> neighbour_scores_;
+};
+
+/// Settings of `GraphConv`.
+struct GraphConvOptions {
+  bool bias = true;  ///< whether there is a b
+};
+
+/// The graph convolution A·X·W + b (Kipf & Welling 2017).
+class SPIRALTORCH_API GraphConv final : public GraphLayer {
+ public:
+  /// Throws `invalid_value` if a size is not positive.
+  GraphConv(std::int64_t input_dim, std::int64_t output_dim, std::string name = "graph_conv",
+            GraphConvOptions options = {});
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) override;
+};
+
+/// Settings of `GraphAttention`.
+struct GraphAttentionOptions {
+  bool bias = true;             ///< whether there is a b
+  std::int64_t heads = 1;       ///< each computes output_dim/heads of the columns
+  double negative_slope = 0.2;  ///< of the scores' leaky ReLU
+  double dropout = 0.0;         ///< the probability of dropping an attention weight in training
+};
+
+/// Graph attention (Veličković et al. 2018): node i gets Σ_j α_ij·h_j + b, with h = X·W and α the
+/// softmax of leaky_relu(⟨a, h_i⟩ + ⟨a', h_j⟩) over its neighbours. The matrix's values are
+/// ignored.
+class SPIRALTORCH_API GraphAttention final : public GraphLayer {
+ public:
+  /// Throws `invalid_value` if a size is not positive, `heads` does not divide `output_dim`, or
+  /// `dropout` is outside [0, 1).
+  GraphAttention(std::int64_t input_dim, std::int64_t output_dim,
+                 std::string name = "graph_attention", GraphAttentionOptions options = {});
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) override;
+  GraphAttentionOptions options_;
+};
+
+/// A ball of fixed curvature, or a shared one whose curvature is trained.
+using AnyBall = std::variant<PoincareBall, std::shared_ptr<LearnableBall>>;
+
+/// Settings of the hyperbolic graph layers.
+struct HyperbolicGraphOptions {
+  std::optional<AnyBall> output_ball{};  ///< the ball of the result; by default that of the input
+  bool bias = true;                      ///< whether there is a b
+  bool relu = true;                      ///< whether σ is the ReLU or the identity
+  bool euclidean_input = false;  ///< the input holds features v, which stand for the points exp₀(v)
+  double dropout = 0.0;          ///< the probability of dropping a weight in training (DropConnect)
+};
+
+/// A layer of Chami et al. (2019), from points to points. It transforms each point to
+/// h = (W ⊗ x) ⊕ exp₀(b), aggregates the neighbours to y, and returns exp₀(σ(log₀(y))) in the
+/// output ball. A `LearnableBall` becomes a child of the layer, so its curvature is trained and
+/// saved.
+class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
+ public:
+  [[nodiscard]] AnyBall ball() const { return ball_; }
+  [[nodiscard]] AnyBall output_ball() const { return options_.output_ball.value_or(ball_); }
+  [[nodiscard]] std::string repr() const override;
+
+ protected:
+  HyperbolicGraphLayer(const char* type, Shape weight, AnyBall ball, std::string name,
+                       HyperbolicGraphOptions options);
+
+ private:
+  Tensor propagate(const Tensor& input, const SparseMatrix& adjacency) final;
+  /// Returns log₀(y) for the points h of `ball`.
+  [[nodiscard]] virtual Tensor aggregate(const PoincareBall& ball, const Tensor& h,
+                                         const SparseMatrix& adjacency) const = 0;
+  AnyBall ball_;
+  HyperbolicGraphOptions options_;
+};
+
+/// The hyperbolic graph convolution (HGCN), which aggregates in the tangent space at the origin:
+/// log₀(y) = A·log₀(h).
+class SPIRALTORCH_API HyperbolicGraphConv final : public HyperbolicGraphLayer {
+ public:
+  /// Throws `invalid_value` if a size is not positive, a ball is null, or `dropout` is outside
+  /// [0, 1).
+  HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim,
+                      AnyBall ball = PoincareBall(), std::string name = "hyperbolic_graph_conv",
+                      HyperbolicGraphOptions options = {});
+
+ private:
+  [[nodiscard]] Tensor aggregate(const PoincareBall& ball, const Tensor& h,
+                                 const SparseMatrix& adjacency) const override;
+};
+
+/// Hyperbolic graph attention, which aggregates in each node's own tangent space:
+/// y_i = exp_{h_i}(Σ_j α_ij·log_{h_i}(h_j)). The weights α are those of `GraphAttention` with one
+/// head, for log₀(h) in units of the ball's radius. The matrix's values are ignored.
+class SPIRALTORCH_API HyperbolicGraphAttention final : public HyperbolicGraphLayer {
+ public:
+  /// Throws as `HyperbolicGraphConv` does.
+  HyperbolicGraphAttention(std::int64_t input_dim, std::int64_t output_dim,
+                           AnyBall ball = PoincareBall(),
+                           std::string name = "hyperbolic_graph_attention",
+                           HyperbolicGraphOptions options = {});
+
+ private:
+  [[nodiscard]] Tensor aggregate(const PoincareBall& ball, const Tensor& h,
+                                 const SparseMatrix& adjacency) const override;
+};
+
+}  // namespace spiraltorch::nn

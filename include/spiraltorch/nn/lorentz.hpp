@@ -1,0 +1,76 @@
+// Linear and classification layers on the hyperboloid.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/geometry/lorentz.hpp"
+#include "spiraltorch/nn/module.hpp"
+
+namespace spiraltorch::nn {
+
+/// Settings of `LorentzLinear`.
+struct LorentzLinearOptions {
+  bool bias = true;   ///< whether there is a b
+  double gain = 1.0;  ///< scales the initial weights
+};
+
+/// The fully hyperbolic linear layer (Chen et al. 2022; Bdeir et al. 2024): the result has the
+/// spatial coordinates xW + b, and the time that puts it on the hyperboloid.
+///
+/// Sizes count spatial coordinates, so a point has one more column. W is (input_dim + 1,
+/// output_dim), and its first row multiplies the time.
+class SPIRALTORCH_API LorentzLinear final : public Module {
+ public:
+  /// Throws `invalid_value` if a size or the gain is not positive, and `curvature` as `Lorentz`.
+  LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,
+                std::string name = "lorentz_linear", LorentzLinearOptions options = {});
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
+  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  [[nodiscard]] std::vector<Parameter*> kept_parameters() override;
+  Lorentz hyperboloid_;
+  std::string name_;
+  double gain_;
+  Parameter weight_;
+  std::optional<Parameter> bias_;
+};
+
+/// Settings of `LorentzMLR`.
+struct LorentzMLROptions {
+  double gain = 1.0;  ///< scales the initial weights
+};
+
+/// Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024). Column z of the weight
+/// is the normal of a hyperplane, and its offset a is the plane's signed distance from the origin.
+/// The logit is ‖z‖ times the signed distance of x from that plane,
+/// (‖z‖/√κ)·asinh(√κ·(cosh(√κa)·⟨x_s, ẑ⟩ − sinh(√κa)·x₀)), or 0 where z = 0.
+///
+/// `dim` counts spatial coordinates. Train it with `CrossEntropy`.
+class SPIRALTORCH_API LorentzMLR final : public Module {
+ public:
+  /// Throws `invalid_value` if a size or the gain is not positive, and `curvature` as `Lorentz`.
+  LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature = -1.0,
+             std::string name = "lorentz_mlr", LorentzMLROptions options = {});
+  Tensor forward(const Tensor& input) override;
+  [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
+  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& offset() const noexcept { return offset_; }
+  [[nodiscard]] std::string repr() const override;
+
+ private:
+  [[nodiscard]] std::vector<Parameter*> kept_parameters() override { return {&weight_, &offset_}; }
+  Lorentz hyperboloid_;
+  std::string name_;
+  double gain_;
+  Parameter weight_;
+  Parameter offset_;
+};
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,142 @@
+// Sparse matrices, such as the adjacency matrices of graphs, and their differentiable operations.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/list.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch {
+
+namespace detail {
+struct SparsePattern;
+}
+
+/// How a matrix A is scaled by the diagonal matrices R and C of its row and column sums. A row or
+/// column whose sum is 0 is left as it is.
+enum class Normalization : std::uint8_t {
+  none,
+  row,       ///< R⁻¹·A, which averages the neighbours
+  symmetric  ///< R^−½·A·C^−½ (Kipf & Welling 2017)
+};
+
+/// Settings of `SparseMatrix::from_edges` and `SparseMatrix::from_hierarchy`.
+struct GraphOptions {
+  bool directed = false;    ///< the edge (i, j) sets the entry (i, j) alone, and not (j, i)
+  bool self_loops = false;  ///< see `SparseMatrix::with_self_loops`
+  Normalization normalize = Normalization::none;  ///< applied last
+};
+
+/// A float32 matrix in compressed sparse row (CSR) format.
+///
+/// The positions of its entries are immutable, and sorted by row and then by column. Its values
+/// are a tensor, which may require a gradient. Copies share both. Rows, columns and entries number
+/// less than 2³¹ each. Results are deterministic for any number of threads.
+///
+/// @code
+///   const auto a = SparseMatrix::from_edges({{0, 1}, {1, 2}}, 3,
+///                                           {.self_loops = true, .normalize =
+///                                           Normalization::row});
+///   const Tensor means = a.matmul(Tensor::randn(3, 8));
+/// @endcode
+class SPIRALTORCH_API SparseMatrix {
+ public:
+  using NodePair = std::pair<std::int64_t, std::int64_t>;
+
+  /// Builds a matrix from the row, the column and the value of each entry, in any order. Each
+  /// argument is one row or one column. Values at one position are summed. The matrix is on the
+  /// device of `values`, and is differentiable by them.
+  /// Throws `invalid_shape` if an axis is below 1 or too long, `length_mismatch` if the lengths
+  /// differ, `out_of_range` if an index is outside the shape, and `non_finite` if a value is.
+  [[nodiscard]] static SparseMatrix from_coo(const IndexTensor& rows, const IndexTensor& cols,
+                                             const Tensor& values, Shape shape);
+  /// Builds a matrix from SciPy's three arrays: row i has the entries from indptr[i] to
+  /// indptr[i + 1]. Throws as `from_coo`, and `invalid_value` if `indptr` does not rise from 0 to
+  /// the number of entries.
+  [[nodiscard]] static SparseMatrix from_csr(const IndexTensor& indptr, const IndexTensor& indices,
+                                             const Tensor& values, Shape shape);
+  /// Builds the (nodes, nodes) adjacency matrix of the edges in the rows of an (m,2) tensor.
+  /// Without `nodes`, the largest index is the last node. Without `weights`, a repeated edge counts
+  /// once; with them, its weights are summed. The matrix is on the device of `weights`, or else on
+  /// the default device. Throws as `from_coo`, and `shape_mismatch` if `edges` is not (m,2).
+  [[nodiscard]] static SparseMatrix from_edges(const IndexTensor& edges,
+                                               std::optional<std::int64_t> nodes = {},
+                                               const GraphOptions& options = {},
+                                               const std::optional<Tensor>& weights = {});
+  /// Builds it from a list of pairs.
+  [[nodiscard]] static SparseMatrix from_edges(List<NodePair> edges,
+                                               std::optional<std::int64_t> nodes = {},
+                                               const GraphOptions& options = {},
+                                               const std::optional<Tensor>& weights = {});
+  /// Builds the adjacency matrix of a `Hierarchy` from its weighted edges (child, parent). Row i
+  /// belongs to `nodes()[i]`. It is a template so that tensors do not depend on hierarchies.
+  template <class Graph>
+  [[nodiscard]] static SparseMatrix from_hierarchy(const Graph& hierarchy,
+                                                   const GraphOptions& options = {}) {
+    std::vector<NodePair> edges;
+    std::vector<double> weights;
+    for (const auto& edge : hierarchy.edges()) {
+      edges.emplace_back(edge.child, edge.parent);
+      weights.push_back(edge.weight);
+    }
+    if (edges.empty()) return from_edges(edges, hierarchy.size(), options);
+    return from_edges(edges, hierarchy.size(), options,
+                      Tensor(std::ssize(weights), 1, std::span<const double>(weights)));
+  }
+
+  [[nodiscard]] Shape shape() const noexcept;
+  [[nodiscard]] std::int64_t rows() const noexcept { return shape().rows; }
+  [[nodiscard]] std::int64_t cols() const noexcept { return shape().cols; }
+  /// Returns the number of stored entries, zeros included.
+  [[nodiscard]] std::int64_t nnz() const noexcept { return values_.rows(); }
+  [[nodiscard]] DeviceId device() const noexcept { return values_.device(); }
+  /// Returns the (nnz,1) values, which it shares with the matrix.
+  [[nodiscard]] Tensor values() const { return values_; }
+  /// Returns the (1,nnz) row of each entry.
+  [[nodiscard]] IndexTensor row_indices() const;
+  /// Returns the (1,nnz) column of each entry.
+  [[nodiscard]] IndexTensor col_indices() const;
+  [[nodiscard]] std::string repr() const;
+
+  /// Returns a matrix with the same positions and other values, such as attention scores, in
+  /// constant time. Throws `shape_mismatch` if they are not (nnz,1), and `device` if they are on
+  /// another device.
+  [[nodiscard]] SparseMatrix with_values(const Tensor& values) const;
+  /// Returns the matrix with a 1 at each place of the diagonal that has no entry. Throws
+  /// `shape_mismatch` if it is not square.
+  [[nodiscard]] SparseMatrix with_self_loops() const;
+  /// Returns the scaled matrix. Throws `invalid_value` if a value is negative or NaN.
+  [[nodiscard]] SparseMatrix normalize(Normalization kind = Normalization::symmetric) const;
+  /// Returns the matrix with the softmax of the stored entries of each row.
+  [[nodiscard]] SparseMatrix softmax() const;
+  [[nodiscard]] SparseMatrix transpose() const;
+  [[nodiscard]] SparseMatrix to(DeviceId device) const;
+  [[nodiscard]] Tensor to_dense() const;
+
+  /// Returns the product with a dense (cols,c) tensor, in O(nnz·c). It is differentiable by x and
+  /// by the values. The CPU sums in double; a GPU needs memory for nnz·c numbers. Throws
+  /// `shape_mismatch` if x has another number of rows, and `device` if it is on another device.
+  [[nodiscard]] Tensor matmul(const Tensor& x) const;
+
+  /// Draws `count` positions without an entry, uniformly and with replacement, as a (count,2)
+  /// tensor on the matrix's device. The diagonal of a square matrix is never drawn. Without a seed
+  /// it uses the process-wide generator. Throws `invalid_value` if no position is free.
+  [[nodiscard]] IndexTensor sample_negative_edges(std::int64_t count,
+                                                  std::optional<std::uint64_t> seed = {}) const;
+
+ private:
+  SparseMatrix(std::shared_ptr<const detail::SparsePattern> pattern, Tensor values) noexcept
+      : pattern_(std::move(pattern)), values_(std::move(values)) {}
+
+  std::shared_ptr<const detail::SparsePattern> pattern_;
+  Tensor values_;
+};
+
+}  // namespace spiraltorch

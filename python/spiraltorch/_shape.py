@@ -1,0 +1,51 @@
+"""Makes `x.shape` a tuple, as in NumPy, while `x.shape()` keeps working."""
+
+from __future__ import annotations
+
+TYPE_CHECKING = False  # typing takes a while to import
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from types import ModuleType
+    from typing import Any, overload
+
+
+class Shape(tuple[int, int]):
+    """(rows, cols). Calling it returns the plain tuple."""
+
+    __slots__ = ()
+
+    def __call__(self) -> tuple[int, int]:
+        return self[0], self[1]
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return tuple, (self(),)
+
+
+class ShapeAttribute:
+    """A `Shape` on instances, and the method that it wraps on the class."""
+
+    def __init__(self, method: Callable[[Any], tuple[int, int]]) -> None:
+        self.method = method
+        self.__doc__ = method.__doc__
+
+    if TYPE_CHECKING:
+
+        @overload
+        def __get__(self, instance: None, owner: type) -> Callable[[Any], tuple[int, int]]: ...
+        @overload
+        def __get__(self, instance: object, owner: type) -> Shape: ...
+        def __get__(self, instance: Any, owner: type) -> Any: ...
+
+    else:
+
+        def __get__(self, instance: Any, owner: type | None = None) -> Any:
+            return self.method if instance is None else Shape(self.method(instance))
+
+
+def install(core: ModuleType) -> None:
+    for thing in vars(core).values():
+        if isinstance(thing, type) and "shape" in vars(thing):
+            thing.shape = ShapeAttribute(vars(thing)["shape"])  # type: ignore[attr-defined]
+
+    # Python's errors name this type when a method is used as a value, as in `ball.curvature * 2`.
+    type(core.PoincareBall().curvature).__name__ = "method"

@@ -1,0 +1,118 @@
+// Binds the graph layers and the entailment cones.
+#include <spiraltorch/nn/entailment_cones.hpp>
+#include <spiraltorch/nn/graph.hpp>
+
+#include "nn.hpp"
+#include "objects.hpp"
+
+using st::nn::AnyBall;
+using st::nn::GraphAttention;
+using st::nn::GraphConv;
+
+namespace {
+
+template <class Layer>
+st::Tensor forward_on_graph(Layer& layer, const st::Tensor& input,
+                            Given<"SparseMatrix"> adjacency) {
+  if (!nb::isinstance<st::SparseMatrix>(adjacency)) {
+    fail_type("forward", adjacency, "a SparseMatrix, as from SparseMatrix.from_edges or from_scipy",
+              "adjacency");
+  }
+  const auto& matrix = nb::cast<const st::SparseMatrix&>(adjacency);
+  const Unlock unlock;
+  return layer.forward(input, matrix);
+}
+
+template <class Layer>
+nb::class_<Layer, st::nn::Module> graph_layer_class(nb::module_& m, const char* name,
+                                                    const char* doc) {
+  nb::class_<Layer, st::nn::Module> c(m, name, nb::is_final(), doc);
+  c.def("forward", forward_on_graph<Layer>, "input"_a, "adjacency"_a,
+        "One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; "
+        "add self-loops and normalise it when you build it.");
+  c.def_prop_ro("weight", [](const Layer& layer) { return layer.weight(); });
+  c.def_prop_ro("bias", [](const Layer& layer) { return layer.bias(); });
+  return c;
+}
+
+template <class Layer>
+void bind_hyperbolic_graph_layer(nb::module_& m, const char* name, const char* default_name,
+                                 const char* doc) {
+  graph_layer_class<Layer>(m, name, doc)
+      .def(
+          "__init__",
+          [](Layer* self, std::int64_t in, std::int64_t out, const std::optional<AnyBall>& ball,
+             std::string layer, const std::optional<AnyBall>& output_ball, bool bias, bool relu,
+             bool euclidean_input, double dropout) {
+            construct_layer(
+                self, in, out, ball.value_or(st::PoincareBall()), std::move(layer),
+                st::nn::HyperbolicGraphOptions{output_ball, bias, relu, euclidean_input, dropout});
+          },
+          "input_dim"_a, "output_dim"_a, "ball"_a = nb::none(), "name"_a = default_name,
+          nb::kw_only(), "output_ball"_a = nb::none(), "bias"_a = true, "relu"_a = true,
+          "euclidean_input"_a = false, "dropout"_a = 0.0,
+          "ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the "
+          "input holds features and not points. dropout drops weights (DropConnect).")
+      .def_prop_ro(
+          "ball", [](const Layer& layer) { return layer.ball(); }, "The ball of the input.")
+      .def_prop_ro(
+          "output_ball", [](const Layer& layer) { return layer.output_ball(); },
+          "The ball of the result.");
+}
+
+void bind_entailment_cones(nb::module_& m) {
+  nb::class_<st::nn::EntailmentConeLoss, st::nn::Loss>(
+      m, "EntailmentConeLoss", nb::is_final(),
+      "The margin loss of entailment cones (Ganea et al. 2018). Each row holds a parent's point "
+      "and "
+      "then its child's; the target is 1 for a true pair and 0 for a negative one.")
+      .def(nb::init<double, double, double, double>(), "curvature"_a = -1.0, nb::kw_only(),
+           "aperture"_a = 0.1, "margin"_a = 1.0, "rim"_a = st::kBallMax);
+  m.def(
+      "entailment_energy",
+      [](const st::Tensor& parent, const st::Tensor& child,
+         const std::optional<st::PoincareBall>& ball, double aperture) {
+        return st::nn::entailment_energy(parent, child, ball.value_or(st::PoincareBall()),
+                                         aperture);
+      },
+      "parent"_a, "child"_a, "ball"_a = nb::none(), "aperture"_a = 0.1, Unlocked(),
+      "(r, 1): the angle by which each child lies outside its parent's cone, and 0 inside it.");
+}
+
+}  // namespace
+
+void bind_nn_graph(nb::module_& m) {
+  graph_layer_class<GraphConv>(m, "GraphConv",
+                               "The graph convolution A·X·W + b (Kipf and Welling 2017).")
+      .def(
+          "__init__",
+          [](GraphConv* self, std::int64_t in, std::int64_t out, std::string name, bool bias) {
+            construct_layer(self, in, out, std::move(name), st::nn::GraphConvOptions{bias});
+          },
+          "input_dim"_a, "output_dim"_a, "name"_a = "graph_conv", nb::kw_only(), "bias"_a = true);
+
+  graph_layer_class<GraphAttention>(
+      m, "GraphAttention",
+      "Graph attention (Veličković et al. 2018). Each head computes output_dim/heads of the "
+      "columns, "
+      "and dropout drops attention weights. The values of the adjacency matrix are ignored.")
+      .def(
+          "__init__",
+          [](GraphAttention* self, std::int64_t in, std::int64_t out, std::string name, bool bias,
+             std::int64_t heads, double negative_slope, double dropout) {
+            construct_layer(self, in, out, std::move(name),
+                            st::nn::GraphAttentionOptions{bias, heads, negative_slope, dropout});
+          },
+          "input_dim"_a, "output_dim"_a, "name"_a = "graph_attention", nb::kw_only(),
+          "bias"_a = true, "heads"_a = 1, "negative_slope"_a = 0.2, "dropout"_a = 0.0);
+
+  bind_hyperbolic_graph_layer<st::nn::HyperbolicGraphConv>(
+      m, "HyperbolicGraphConv", "hyperbolic_graph_conv",
+      "The hyperbolic graph convolution (HGCN, Chami et al. 2019): a linear map in the ball, "
+      "aggregation in the tangent space at the origin, and a ReLU.");
+  bind_hyperbolic_graph_layer<st::nn::HyperbolicGraphAttention>(
+      m, "HyperbolicGraphAttention", "hyperbolic_graph_attention",
+      "Hyperbolic graph attention (Chami et al. 2019): a linear map in the ball, attention in each "
+      "node's own tangent space, and a ReLU. The values of the adjacency matrix are ignored.");
+  bind_entailment_cones(m);
+}

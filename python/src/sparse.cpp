@@ -1,0 +1,203 @@
+// Binds SparseMatrix, and converts between it and SciPy's sparse matrices.
+#include <spiraltorch/hierarchy/hierarchy.hpp>
+#include <spiraltorch/ops/sparse.hpp>
+#include <spiraltorch/runtime/backend.hpp>
+#include <spiraltorch/tensor/autograd.hpp>
+#include <tuple>
+
+#include "arrays.hpp"
+#include "integer_arrays.hpp"
+#include "numpy_calls.hpp"
+#include "objects.hpp"
+
+using st::IndexTensor;
+using st::SparseMatrix;
+using st::Tensor;
+
+namespace {
+
+using GivenIndices = Given<"spiraltorch.typing.Indices">;
+using ShapePair = std::pair<std::int64_t, std::int64_t>;
+using OptionalText = std::optional<std::string>;
+
+st::Normalization normalization_of(const OptionalText& word) {
+  if (!word) return st::Normalization::none;
+  return parse_option<st::Normalization>(
+      "SparseMatrix", "normalize", *word,
+      {{"row", st::Normalization::row}, {"symmetric", st::Normalization::symmetric}});
+}
+
+// A Tensor keeps its device and its gradient. Other values go to the default device.
+Tensor sparse_values_of(nb::handle values) {
+  if (const Tensor* tensor = tensor_in(values)) return *tensor;
+  if (is_sequence(values) && nb::len(values) == 0) return Tensor::empty(0, 1, st::default_device());
+  return import_placed(values, true);
+}
+
+template <auto build>
+SparseMatrix from_arrays(const char* first_name, const char* second_name, nb::handle first,
+                         nb::handle second, nb::handle values, ShapePair shape) {
+  const IndexTensor a = index_tensor_of("SparseMatrix", first_name, first);
+  const IndexTensor b = index_tensor_of("SparseMatrix", second_name, second);
+  const Tensor numbers = sparse_values_of(values);
+  const Unlock unlock;
+  return build(a, b, numbers, st::Shape{shape.first, shape.second});
+}
+
+SparseMatrix from_coo(GivenIndices rows, GivenIndices cols, GivenTensor values, ShapePair shape) {
+  return from_arrays<SparseMatrix::from_coo>("rows", "cols", rows, cols, values, shape);
+}
+
+SparseMatrix from_csr(GivenIndices indptr, GivenIndices indices, GivenTensor values,
+                      ShapePair shape) {
+  return from_arrays<SparseMatrix::from_csr>("indptr", "indices", indptr, indices, values, shape);
+}
+
+SparseMatrix from_scipy(Given<"typing.Any"> matrix) {
+  ShapePair shape;
+  if (!nb::hasattr(matrix, "tocoo") || !nb::try_cast(matrix.attr("shape"), shape)) {
+    fail_type("from_scipy", matrix, "a two-dimensional sparse matrix or array of SciPy", "matrix");
+  }
+
+  // Compressed arrays are validated here: SciPy's conversions trust them.
+  const auto format = nb::cast<std::string>(matrix.attr("format"));
+  if (format == "csr" || format == "csc") {
+    if (format == "csc") std::swap(shape.first, shape.second);
+    const SparseMatrix rows =
+        from_arrays<SparseMatrix::from_csr>("indptr", "indices", matrix.attr("indptr"),
+                                            matrix.attr("indices"), matrix.attr("data"), shape);
+    return format == "csr" ? rows : rows.transpose();
+  }
+  const nb::object coo = matrix.attr("tocoo")();
+  return from_arrays<SparseMatrix::from_coo>("row", "col", coo.attr("row"), coo.attr("col"),
+                                             coo.attr("data"), shape);
+}
+
+AnyResult to_scipy(const SparseMatrix& a) {
+  const auto flat = [](const auto& x) { return nb::cast(x).attr("numpy")().attr("flatten")(); };
+  const nb::tuple positions = nb::make_tuple(flat(a.row_indices()), flat(a.col_indices()));
+  return nb::module_::import_("scipy.sparse")
+      .attr("csr_array")(nb::make_tuple(flat(a.values().detach().clone()), positions),
+                         nb::arg("shape") = nb::make_tuple(a.rows(), a.cols()));
+}
+
+SparseMatrix from_edges(Given<"Tensor | spiraltorch.typing.RowNumbers"> edges,
+                        std::optional<std::int64_t> nodes,
+                        Given<"spiraltorch.typing.TensorLike | None"> weights, bool directed,
+                        bool self_loops, const OptionalText& normalize) {
+  const IndexTensor pairs = index_tensor_of("SparseMatrix", "edges", edges);
+  const auto values = weights.is_none() ? std::nullopt : std::optional(sparse_values_of(weights));
+  const st::GraphOptions options{directed, self_loops, normalization_of(normalize)};
+  const Unlock unlock;
+  return SparseMatrix::from_edges(pairs, nodes, options, values);
+}
+
+SparseMatrix from_hierarchy(const st::Hierarchy& hierarchy, bool directed, bool self_loops,
+                            const OptionalText& normalize) {
+  const st::GraphOptions options{directed, self_loops, normalization_of(normalize)};
+  const Unlock unlock;
+  return SparseMatrix::from_hierarchy(hierarchy, options);
+}
+
+using SparseState = std::tuple<IndexTensor, IndexTensor, Tensor, ShapePair>;
+
+SparseState sparse_state(const SparseMatrix& a) {
+  return {a.row_indices(), a.col_indices(), a.values(), {a.rows(), a.cols()}};
+}
+
+void set_sparse_state(SparseMatrix& self, const SparseState& state) {
+  const auto& [rows, cols, values, shape] = state;
+  const SparseMatrix sorted =
+      SparseMatrix::from_coo(rows, cols, values.detach(), {shape.first, shape.second});
+  new (&self) SparseMatrix(sorted.with_values(values));
+}
+
+void bind_sparse_constructors(nb::class_<SparseMatrix>& c) {
+  c.def_static(
+      "from_edges", from_edges, "edges"_a, "nodes"_a = nb::none(), nb::kw_only(),
+      "weights"_a = nb::none(), "directed"_a = false, "self_loops"_a = false,
+      "normalize"_a = nb::none(),
+      "The adjacency matrix of an (m, 2) array or list of node numbers. Without nodes, the "
+      "largest number is the last node. A repeated edge counts once, or with the sum of its "
+      "weights. A directed edge (i, j) sets only the entry (i, j). normalize is 'row' or "
+      "'symmetric', and follows the self-loops.");
+  c.def_static(
+      "from_hierarchy", from_hierarchy, "hierarchy"_a, nb::kw_only(), "directed"_a = false,
+      "self_loops"_a = false, "normalize"_a = nb::none(),
+      "The adjacency matrix of the weighted edges (child, parent), in the order of its nodes.");
+  c.def_static("from_coo", from_coo, "rows"_a, "cols"_a, "values"_a, "shape"_a,
+               "From the row, column and value of each entry; values at one position are summed.");
+  c.def_static("from_csr", from_csr, "indptr"_a, "indices"_a, "values"_a, "shape"_a,
+               "From the three arrays of the compressed sparse row format.");
+  c.def_static("from_scipy", from_scipy, "matrix"_a, "A copy of a SciPy sparse matrix or array.");
+}
+
+void bind_sparse_operations(nb::class_<SparseMatrix>& c) {
+  c.def("matmul", &SparseMatrix::matmul, "x"_a, Unlocked(),
+        "The product with a dense tensor, differentiable by it and by the values.");
+  c.def("__matmul__", &SparseMatrix::matmul, "x"_a, Unlocked());
+  c.def(
+      "__rmatmul__",
+      [](const SparseMatrix& a, const Tensor& x) {
+        st::check_same_shape("matmul", "tensor", x.shape(), {x.rows(), a.rows()});
+        return a.transpose().matmul(x.transpose()).transpose();
+      },
+      "x"_a, Unlocked());
+  c.attr("__array_ufunc__") = nb::none();  // makes NumPy defer `array @ matrix`
+  c.def("with_values", &SparseMatrix::with_values, "values"_a,
+        "The same positions with other (nnz, 1) values, such as attention scores.");
+  c.def("with_self_loops", &SparseMatrix::with_self_loops, Unlocked(),
+        "The matrix with a 1 at each place of the diagonal that has no entry.");
+  c.def(
+      "normalize",
+      [](const SparseMatrix& a, const std::string& kind) {
+        return a.normalize(normalization_of(kind));
+      },
+      "kind"_a = "symmetric", Unlocked(),
+      "Divides by the row sums ('row'), or by the roots of the row and column sums ('symmetric').");
+  c.def("softmax", &SparseMatrix::softmax, Unlocked(), "The softmax of each row's stored entries.");
+  c.def("transpose", &SparseMatrix::transpose, Unlocked(), "The transposed matrix.");
+  c.def_prop_ro("T", &SparseMatrix::transpose, Unlocked(), "The transposed matrix.");
+  c.def("sample_negative_edges", &SparseMatrix::sample_negative_edges, "count"_a,
+        "seed"_a = nb::none(), Unlocked(),
+        "(count, 2) positions without an entry, drawn uniformly with replacement, and never from "
+        "the diagonal of a square matrix. Without a seed it uses the process-wide generator.");
+}
+
+}  // namespace
+
+void bind_sparse(nb::module_& m) {
+  nb::class_<SparseMatrix> c(
+      m, "SparseMatrix", nb::is_final(),
+      "A float32 matrix in compressed sparse row format, whose values may require a gradient.\n\n"
+      ">>> a = SparseMatrix.from_edges([(0, 1), (1, 2)], normalize='row')\n"
+      ">>> (a @ Tensor(3, 1, [1, 2, 4])).data()\n[2.0, 2.5, 2.0]");
+  bind_sparse_constructors(c);
+  bind_sparse_operations(c);
+
+  c.def_prop_ro("rows", &SparseMatrix::rows, "Number of rows.");
+  c.def_prop_ro("cols", &SparseMatrix::cols, "Number of columns.");
+  c.def(
+      "shape", [](const SparseMatrix& a) { return ShapePair(a.rows(), a.cols()); },
+      "(rows, cols).");
+  c.def_prop_ro("nnz", &SparseMatrix::nnz, "Number of stored entries.");
+  c.def_prop_ro(
+      "device", [](const SparseMatrix& a) { return st::to_text(a.device()); },
+      "Where the matrix lives.");
+  c.def("values", &SparseMatrix::values, "The (nnz, 1) values, sorted by row and then by column.");
+  c.def("row_indices", &SparseMatrix::row_indices, "The (1, nnz) row of each entry.");
+  c.def("col_indices", &SparseMatrix::col_indices, "The (1, nnz) column of each entry.");
+  c.def("__repr__", &SparseMatrix::repr);
+
+  c.def(
+      "to",
+      [](const SparseMatrix& a, const std::string& device) {
+        return a.to(st::resolve_device("to", device));
+      },
+      "device"_a, Unlocked(),
+      "The matrix itself if it is there already, else a copy on the device.");
+  c.def("to_dense", &SparseMatrix::to_dense, Unlocked(), "The matrix as a Tensor.");
+  c.def("to_scipy", to_scipy, "A copy as a scipy.sparse.csr_array.");
+  c.def("__getstate__", sparse_state);
+  c.def("__setstate__", set_sparse_state);
+}

@@ -1,0 +1,106 @@
+#include "backend/cpu/simd/row_sums.hpp"
+
+#include "backend/cpu/simd/level.hpp"
+#include "backend/cpu/simd/targets.hpp"
+
+#undef HWY_TARGET_INCLUDE
+#define HWY_TARGET_INCLUDE "backend/cpu/simd/row_sums.cpp"
+#include "hwy/foreach_target.h"
+// Highway's header follows foreach_target, which sets its target.
+#include "hwy/highway.h"
+
+HWY_BEFORE_NAMESPACE();
+namespace spiraltorch::cpu::HWY_NAMESPACE {
+namespace {
+
+namespace hn = hwy::HWY_NAMESPACE;
+
+// The terms of one row of a sparse product.
+struct WeightedRows {
+  const SparseProduct& product;
+  std::int64_t first;
+  std::int64_t count;
+
+  [[nodiscard]] HWY_INLINE const float* row(std::int64_t i) const {
+    return product.table + product.columns[first + i] * product.cols;
+  }
+  [[nodiscard]] HWY_INLINE double weight(std::int64_t i) const {
+    return product.values[product.order != nullptr ? product.order[first + i] : first + i];
+  }
+};
+
+// The terms of one row of a scatter.
+struct ListedRows {
+  const RowSegment& segment;
+  std::int64_t count;
+
+  [[nodiscard]] HWY_INLINE const float* row(std::int64_t i) const {
+    return segment.table + segment.begin[i] * segment.cols;
+  }
+  [[nodiscard]] HWY_INLINE static double weight(std::int64_t /*i*/) { return 1.0; }
+};
+
+// Sums the columns from `at` on while `vectors` vectors fit, and returns the first column left.
+template <int vectors, class Wide, class Terms>
+HWY_INLINE std::int64_t sum_columns(const Terms& terms, const float* start, std::int64_t at,
+                                    std::int64_t cols, float* out) {
+  const Wide wide;
+  const hn::Rebind<float, Wide> narrow;
+  constexpr auto kStep = static_cast<std::int64_t>(hn::MaxLanes(Wide()));
+  for (; at + vectors * kStep <= cols; at += vectors * kStep) {
+    hn::Vec<Wide> sums[vectors];
+    HWY_UNROLL(4)
+    for (int v = 0; v < vectors; ++v) {
+      sums[v] = start == nullptr ? hn::Zero(wide)
+                                 : hn::PromoteTo(wide, hn::LoadU(narrow, start + at + v * kStep));
+    }
+
+    for (std::int64_t i = 0; i < terms.count; ++i) {
+      const float* row = terms.row(i) + at;
+      const auto weight = hn::Set(wide, terms.weight(i));
+      HWY_UNROLL(4)
+      for (int v = 0; v < vectors; ++v) {
+        sums[v] =
+            hn::MulAdd(weight, hn::PromoteTo(wide, hn::LoadU(narrow, row + v * kStep)), sums[v]);
+      }
+    }
+
+    HWY_UNROLL(4)
+    for (int v = 0; v < vectors; ++v) {
+      hn::StoreU(hn::DemoteTo(narrow, sums[v]), narrow, out + at + v * kStep);
+    }
+  }
+  return at;
+}
+
+template <class Terms>
+HWY_INLINE void sum_terms(const Terms& terms, const float* start, std::int64_t cols, float* out) {
+  using Full = hn::ScalableTag<double>;
+  std::int64_t at = sum_columns<4, Full>(terms, start, 0, cols, out);
+  at = sum_columns<2, Full>(terms, start, at, cols, out);
+  at = sum_columns<1, Full>(terms, start, at, cols, out);
+  at = sum_columns<1, hn::CappedTag<double, 2>>(terms, start, at, cols, out);
+  sum_columns<1, hn::CappedTag<double, 1>>(terms, start, at, cols, out);
+}
+
+void multiply_rows(const SparseProduct& product, std::int64_t first, std::int64_t last) {
+  const SparseProduct own = product;  // stores to the result cannot alias a copy
+  for (std::int64_t i = first; i < last; ++i) {
+    const WeightedRows terms{own, own.offsets[i], own.offsets[i + 1] - own.offsets[i]};
+    sum_terms(terms, nullptr, own.cols, own.out + i * own.cols);
+  }
+}
+
+void add_listed_rows(const RowSegment& segment) {
+  const ListedRows terms{segment, segment.end - segment.begin};
+  sum_terms(terms, segment.start, segment.cols, segment.out);
+}
+
+}  // namespace
+const RowSumsTable kRowSums{multiply_rows, add_listed_rows};
+}  // namespace spiraltorch::cpu::HWY_NAMESPACE
+HWY_AFTER_NAMESPACE();
+
+#define SPIRALTORCH_SIMD_TABLE kRowSums
+#define SPIRALTORCH_SIMD_GETTER row_sums_table
+#include "backend/cpu/simd/getter.inc"

@@ -1,0 +1,78 @@
+#include "spiraltorch/nn/entailment_cones.hpp"
+
+#include "base/checks.hpp"
+#include "nn/loss_parts.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/geometry/manifold.hpp"
+
+namespace spiraltorch::nn {
+namespace {
+
+constexpr std::string_view kConeLoss = "EntailmentConeLoss";
+
+// A parent this near the origin has no axis.
+constexpr double kLeastAxisNorm = 1e-15;
+
+}  // namespace
+
+// Both angles come from atan2. The paper's acos and asin lose half the digits near their ends, and
+// have infinite derivatives there.
+Tensor entailment_energy(const Tensor& parent, const Tensor& child, const PoincareBall& ball,
+                         double aperture) {
+  check_positive("entailment_energy", "aperture", aperture);
+  check_same_shape("entailment_energy", "child", child.shape(), parent.shape());
+  const Tensor x = ball.project(parent);
+  const Tensor norm = x.norm(Axis::cols);
+
+  // The ball is conformal, so the angle between the axis and the geodesic to the child is
+  // Euclidean.
+  const Tensor axis = x / norm.clamp(kLeastAxisNorm, {});
+  const Tensor heading = ball.mobius_add(-x, child);
+  const Tensor along = (heading * axis).sum(Axis::cols);
+  const Tensor angle = (heading - along * axis).norm(Axis::cols).atan2(along);
+
+  const Tensor hypotenuse = norm / ball.radius();
+  const Tensor opposite = 2.0 * aperture / ball.conformal_factor(x);
+  const Tensor adjacent = ((hypotenuse - opposite) * (hypotenuse + opposite)).relu().sqrt();
+  return (angle - opposite.atan2(adjacent)).relu();
+}
+
+EntailmentConeLoss::EntailmentConeLoss(double curvature, double aperture, double margin, double rim)
+    : ball_(curvature, rim), aperture_(aperture), margin_(margin) {
+  check_positive(kConeLoss, "aperture", aperture);
+  check_positive(kConeLoss, "margin", margin);
+}
+
+Tensor EntailmentConeLoss::row_losses(const Tensor& prediction, const Tensor& target) const {
+  if (prediction.cols() % 2 != 0) {
+    fail(Errc::shape_mismatch, kConeLoss,
+         text("prediction: got ", to_text(prediction.shape()),
+              ", expected a parent's and a child's point side by side in each row"));
+  }
+  check_same_shape(kConeLoss, "target", target.shape(), {prediction.rows(), 1});
+  check_unit_labels(kConeLoss, target);
+
+  const std::int64_t dim = prediction.cols() / 2;
+  const Tensor energy = entailment_energy(prediction.slice({}, {.stop = dim}),
+                                          prediction.slice({}, {.start = dim}), ball_, aperture_);
+  return target * energy + (1.0 - target) * (margin_ - energy).relu();
+}
+
+Tensor EntailmentConeLoss::forward(const Tensor& prediction, const Tensor& target) const {
+  check_target(kConeLoss, prediction, target, false);
+  return row_losses(prediction, target).mean();
+}
+
+LossResult EntailmentConeLoss::weighted(const Tensor& prediction, const Tensor& target,
+                                        const Tensor& weight) const {
+  return weighted_mean(kConeLoss, prediction, weight,
+                       [&](const Tensor& leaf) { return row_losses(leaf, target.detach()); });
+}
+
+std::string EntailmentConeLoss::repr() const {
+  return text("EntailmentConeLoss(", ball_.curvature(), ", aperture=", aperture_,
+              ", margin=", margin_, shown_rim(ball_), ")");
+}
+
+}  // namespace spiraltorch::nn

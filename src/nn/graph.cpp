@@ -1,0 +1,134 @@
+// What all graph layers share, and the Euclidean ones.
+#include "spiraltorch/nn/graph.hpp"
+
+#include <cmath>
+#include <utility>
+#include <vector>
+
+#include "nn/init.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/nn/regularise.hpp"
+#include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+
+namespace spiraltorch::nn {
+namespace {
+
+Tensor glorot_weight(std::string_view op, Shape shape) {
+  check_size(op, "input_dim", shape.rows);
+  check_size(op, "output_dim", shape.cols);
+  const double fans = static_cast<double>(shape.rows) + static_cast<double>(shape.cols);
+  return symmetric(shape.rows, shape.cols, std::sqrt(6.0 / fans));
+}
+
+}  // namespace
+
+GraphLayer::GraphLayer(const char* type, Shape weight, std::string name, bool bias)
+    : type_(type), name_(std::move(name)), weight_(glorot_weight(type, weight)) {
+  register_parameter(name_ + "::weight", weight_);
+  if (bias) bias_ = register_parameter(name_ + "::bias", Parameter(Tensor(1, weight.cols)));
+}
+
+Tensor GraphLayer::forward(const Tensor& input, const SparseMatrix& adjacency) {
+  check_columns(type_, input, weight_.rows());
+  check_same_device(type_, {&input, &weight_});
+  check_same_shape(type_, "adjacency matrix, with one row and column per input row",
+                   adjacency.shape(), {input.rows(), input.rows()});
+  if (adjacency.device() != input.device()) {
+    fail(Errc::device, type_,
+         text("the adjacency matrix is on '", to_text(adjacency.device()), "' and the input on '",
+              to_text(input.device()), "': move the matrix with to()"));
+  }
+  return propagate(input, adjacency);
+}
+
+Tensor GraphLayer::forward(const Tensor& /*input*/) {
+  fail(Errc::unsupported, type_,
+       "the layer needs an adjacency matrix: call layer(x, adjacency) in a module of your own");
+}
+
+void GraphLayer::add_attention(std::int64_t heads) {
+  const Shape shape{weight_.cols() / heads, heads};
+  own_scores_ =
+      register_parameter(name_ + "::attention_self", Parameter(glorot_weight(type_, shape)));
+  neighbour_scores_ =
+      register_parameter(name_ + "::attention_neighbour", Parameter(glorot_weight(type_, shape)));
+}
+
+SparseMatrix GraphLayer::attention(const Tensor& h, const SparseMatrix& adjacency,
+                                   std::int64_t head, double negative_slope) const {
+  const auto of_ends = [&](const Parameter& vectors, const IndexTensor& nodes) {
+    return ops::index_select(h.matmul(vectors.slice({}, {head, head + 1})), nodes);
+  };
+  const Tensor scores = of_ends(*own_scores_, adjacency.row_indices()) +
+                        of_ends(*neighbour_scores_, adjacency.col_indices());
+  return adjacency.with_values(scores.leaky_relu(negative_slope)).softmax();
+}
+
+std::string GraphLayer::constructor_text(const std::string& more) const {
+  return text(type_, "(", weight_.rows(), ", ", weight_.cols(), ", name='", name_, "'",
+              bias_ ? "" : ", bias=False", more, ")");
+}
+
+std::vector<Parameter*> GraphLayer::kept_parameters() {
+  std::vector<Parameter*> all{&weight_};
+  for (std::optional<Parameter>* parameter : {&bias_, &own_scores_, &neighbour_scores_}) {
+    if (*parameter) all.push_back(&**parameter);
+  }
+  return all;
+}
+
+GraphConv::GraphConv(std::int64_t input_dim, std::int64_t output_dim, std::string name,
+                     GraphConvOptions options)
+    : GraphLayer("GraphConv", {input_dim, output_dim}, std::move(name), options.bias) {}
+
+Tensor GraphConv::propagate(const Tensor& input, const SparseMatrix& adjacency) {
+  // The sparse product takes the narrower operand.
+  const Tensor sums = weight().rows() < weight().cols() ? adjacency.matmul(input).matmul(weight())
+                                                        : adjacency.matmul(input.matmul(weight()));
+  return bias() ? sums + *bias() : sums;
+}
+
+std::string GraphConv::repr() const { return constructor_text({}); }
+
+GraphAttention::GraphAttention(std::int64_t input_dim, std::int64_t output_dim, std::string name,
+                               GraphAttentionOptions options)
+    : GraphLayer("GraphAttention", {input_dim, output_dim}, std::move(name), options.bias),
+      options_(options) {
+  if (options.heads < 1 || output_dim % options.heads != 0) {
+    fail(Errc::invalid_value, "GraphAttention",
+         text("cannot divide ", output_dim, " output columns among ", options.heads, " heads"));
+  }
+  check_finite("GraphAttention", "negative_slope", options.negative_slope);
+  check_dropout("GraphAttention", "dropout", options.dropout);
+  add_attention(options.heads);
+}
+
+Tensor GraphAttention::propagate(const Tensor& input, const SparseMatrix& adjacency) {
+  const Tensor all = input.matmul(weight());
+  const std::int64_t width = all.cols() / options_.heads;
+  Dropout dropout(training() ? options_.dropout : 0.0);
+
+  std::vector<Tensor> parts;
+  for (std::int64_t head = 0; head < options_.heads; ++head) {
+    const Tensor h = all.slice({}, {head * width, (head + 1) * width});
+    const SparseMatrix weights = attention(h, adjacency, head, options_.negative_slope);
+    parts.push_back(weights.with_values(dropout(weights.values())).matmul(h));
+  }
+
+  const Tensor sums = Tensor::cat_cols(parts);
+  return bias() ? sums + *bias() : sums;
+}
+
+std::string GraphAttention::repr() const {
+  const GraphAttentionOptions usual;
+  return constructor_text(
+      text(options_.heads == usual.heads ? "" : text(", heads=", options_.heads),
+           options_.negative_slope == usual.negative_slope
+               ? ""
+               : text(", negative_slope=", options_.negative_slope),
+           options_.dropout == usual.dropout ? "" : text(", dropout=", options_.dropout)));
+}
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,127 @@
+// The graph layers in the Poincaré ball. They compute in the ball of curvature −1, so a trainable
+// curvature costs one change of units on the way in and one on the way out.
+#include <utility>
+
+#include "nn/init.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/geometry/layers.hpp"
+#include "spiraltorch/nn/graph.hpp"
+#include "spiraltorch/nn/regularise.hpp"
+#include "spiraltorch/ops/gather.hpp"
+
+namespace spiraltorch::nn {
+namespace {
+
+// The slope of the scores' leaky ReLU in Veličković et al. (2018).
+constexpr double kScoreSlope = 0.2;
+
+// Either kind of ball, as the ball of curvature −1 in other units.
+class BallUnits {
+ public:
+  explicit BallUnits(const AnyBall& ball) : fixed_(std::get_if<PoincareBall>(&ball)) {
+    if (fixed_ == nullptr) learned_ = std::get<std::shared_ptr<LearnableBall>>(ball).get();
+  }
+
+  [[nodiscard]] PoincareBall unit() const {
+    return PoincareBall(-1.0, fixed_ != nullptr ? fixed_->rim() : learned_->rim());
+  }
+  [[nodiscard]] Tensor to_unit(const Tensor& x) const {
+    if (fixed_ == nullptr) return learned_->to_unit(x);
+    return fixed_->radius() == 1.0 ? x : x / fixed_->radius();
+  }
+  [[nodiscard]] Tensor from_unit(const Tensor& x) const {
+    if (fixed_ == nullptr) return learned_->from_unit(x);
+    return fixed_->radius() == 1.0 ? x : x * fixed_->radius();
+  }
+  [[nodiscard]] std::string repr() const {
+    return fixed_ != nullptr ? fixed_->repr() : learned_->repr();
+  }
+
+ private:
+  const PoincareBall* fixed_;
+  const LearnableBall* learned_ = nullptr;
+};
+
+}  // namespace
+
+HyperbolicGraphLayer::HyperbolicGraphLayer(const char* type, Shape weight, AnyBall ball,
+                                           std::string name, HyperbolicGraphOptions options)
+    : GraphLayer(type, weight, std::move(name), options.bias),
+      ball_(std::move(ball)),
+      options_(std::move(options)) {
+  check_dropout(type, "dropout", options_.dropout);
+  if (options_.output_ball == ball_) options_.output_ball.reset();
+
+  const auto register_ball = [this](std::string_view place, const AnyBall& any) {
+    const auto* learned = std::get_if<std::shared_ptr<LearnableBall>>(&any);
+    if (learned != nullptr) register_module(place, ModulePtr(*learned));
+  };
+  register_ball("ball", ball_);
+  if (options_.output_ball) register_ball("output_ball", *options_.output_ball);
+}
+
+Tensor HyperbolicGraphLayer::propagate(const Tensor& input, const SparseMatrix& adjacency) {
+  const BallUnits from(ball_);
+  const PoincareBall unit = from.unit();
+
+  // Transform the points. Features are their own logarithms, so they are multiplied directly.
+  const Tensor matrix = Dropout(training() ? options_.dropout : 0.0)(weight());
+  const Tensor shift = bias() ? unit.expmap0(from.to_unit(*bias())) : Tensor();
+  Tensor h;
+  if (options_.euclidean_input) {
+    h = unit.expmap0(from.to_unit(input.matmul(matrix)));
+    if (bias()) h = unit.mobius_add(h, shift);
+  } else {
+    h = geometry::mobius_affine(unit, from.to_unit(input), matrix, bias() ? &shift : nullptr);
+  }
+
+  // Aggregate and activate in the tangent space at the origin, which all balls share.
+  Tensor tangent = aggregate(unit, h, adjacency);
+  if (options_.relu) tangent = tangent.relu();
+  if (!options_.output_ball) return from.from_unit(unit.expmap0(tangent));
+  const BallUnits to(*options_.output_ball);
+  return to.from_unit(to.unit().expmap0(to.to_unit(from.from_unit(tangent))));
+}
+
+std::string HyperbolicGraphLayer::repr() const {
+  return constructor_text(text(
+      ", ball=", BallUnits(ball_).repr(),
+      options_.output_ball ? text(", output_ball=", BallUnits(*options_.output_ball).repr()) : "",
+      options_.relu ? "" : ", relu=False", options_.euclidean_input ? ", euclidean_input=True" : "",
+      options_.dropout == 0.0 ? "" : text(", dropout=", options_.dropout)));
+}
+
+HyperbolicGraphConv::HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim,
+                                         AnyBall ball, std::string name,
+                                         HyperbolicGraphOptions options)
+    : HyperbolicGraphLayer("HyperbolicGraphConv", {input_dim, output_dim}, std::move(ball),
+                           std::move(name), std::move(options)) {}
+
+Tensor HyperbolicGraphConv::aggregate(const PoincareBall& ball, const Tensor& h,
+                                      const SparseMatrix& adjacency) const {
+  return adjacency.matmul(ball.logmap0(h));
+}
+
+HyperbolicGraphAttention::HyperbolicGraphAttention(std::int64_t input_dim, std::int64_t output_dim,
+                                                   AnyBall ball, std::string name,
+                                                   HyperbolicGraphOptions options)
+    : HyperbolicGraphLayer("HyperbolicGraphAttention", {input_dim, output_dim}, std::move(ball),
+                           std::move(name), std::move(options)) {
+  add_attention(1);
+}
+
+Tensor HyperbolicGraphAttention::aggregate(const PoincareBall& ball, const Tensor& h,
+                                           const SparseMatrix& adjacency) const {
+  Tensor at_origin = ball.logmap0(h);
+  if (adjacency.nnz() == 0) return at_origin;
+  const Tensor weights = attention(at_origin, adjacency, 0, kScoreSlope).values();
+
+  const IndexTensor own = adjacency.row_indices();
+  const Tensor towards =
+      ball.logmap(ops::index_select(h, own), ops::index_select(h, adjacency.col_indices()));
+  const Tensor zeros(h.rows(), h.cols(), {.device = h.device()});
+  return ball.logmap0(ball.expmap(h, ops::index_add(zeros, own, towards * weights)));
+}
+
+}  // namespace spiraltorch::nn

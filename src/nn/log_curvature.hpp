@@ -1,0 +1,22 @@
+// The parameter p of a trainable curvature −exp(p), and the change of units that it implies.
+#pragma once
+
+#include <cmath>
+#include <string_view>
+
+#include "spiraltorch/geometry/poincare_ball.hpp"
+#include "spiraltorch/tensor/tensor.hpp"
+
+namespace spiraltorch::nn {
+
+[[nodiscard]] inline Tensor initial_log_curvature(std::string_view op, double curvature) {
+  check_curvature(op, curvature);
+  return Tensor::full(1, 1, std::log(-curvature));
+}
+
+/// √κ, the factor that takes lengths to the manifold of curvature −1.
+[[nodiscard]] inline Tensor unit_factor(const Tensor& log_curvature) {
+  return log_curvature.scale(0.5).exp();
+}
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,84 @@
+#include "spiraltorch/nn/lorentz.hpp"
+
+#include <utility>
+
+#include "nn/hyperplanes.hpp"
+#include "nn/init.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/linear.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+
+namespace spiraltorch::nn {
+namespace {
+
+void check_points(std::string_view op, const Tensor& input, const Tensor& weight,
+                  std::int64_t dim) {
+  check_same_device(op, {&input, &weight});
+  if (input.cols() == dim + 1) return;
+  fail(Errc::shape_mismatch, op,
+       text("input: got ", to_text(input.shape()), ", expected points with time and ", dim,
+            " spatial columns; expmap0(lift(x)) makes points of features"));
+}
+
+// The weight has a row for the time coordinate too.
+Tensor lorentz_weight(std::int64_t in, std::int64_t out, double gain) {
+  check_size("LorentzLinear", "input size", in);
+  check_shape("LorentzLinear", in, 1);
+  return uniform_weight("LorentzLinear", in + 1, out, gain);
+}
+
+}  // namespace
+
+LorentzLinear::LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature,
+                             std::string name, LorentzLinearOptions options)
+    : hyperboloid_(curvature),
+      name_(std::move(name)),
+      gain_(options.gain),
+      weight_(lorentz_weight(input_dim, output_dim, options.gain)) {
+  register_parameter(name_ + "::weight", weight_);
+  if (options.bias) bias_ = register_parameter(name_ + "::bias", Parameter(Tensor(1, output_dim)));
+}
+
+Tensor LorentzLinear::forward(const Tensor& input) {
+  check_points("LorentzLinear", input, weight_, weight_.rows() - 1);
+  const Tensor space =
+      ops::linear(hyperboloid_.project(input), weight_, bias_ ? &*bias_ : nullptr, false);
+  return hyperboloid_.project(hyperboloid_.lift(space));
+}
+
+std::vector<Parameter*> LorentzLinear::kept_parameters() {
+  if (!bias_) return {&weight_};
+  return {&weight_, &*bias_};
+}
+
+std::string LorentzLinear::repr() const {
+  return text("LorentzLinear(", weight_.rows() - 1, ", ", weight_.cols(), ", ", curvature(),
+              ", name='", name_, "'", bias_ ? "" : ", bias=False",
+              gain_ == 1.0 ? "" : text(", gain=", gain_), ")");
+}
+
+LorentzMLR::LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature, std::string name,
+                       LorentzMLROptions options)
+    : hyperboloid_(curvature),
+      name_(std::move(name)),
+      gain_(options.gain),
+      weight_(uniform_weight("LorentzMLR", dim, classes, options.gain)),
+      offset_(Tensor(1, classes)) {
+  register_parameter(name_ + "::weight", weight_);
+  register_parameter(name_ + "::offset", offset_);
+}
+
+Tensor LorentzMLR::forward(const Tensor& input) {
+  check_points("LorentzMLR", input, weight_, weight_.rows());
+  const double radius = hyperboloid_.radius();
+  return hyperplane_distances(hyperboloid_.project(input) / radius, weight_, offset_ / radius) *
+         radius;
+}
+
+std::string LorentzMLR::repr() const {
+  return text("LorentzMLR(", weight_.rows(), ", ", weight_.cols(), ", ", curvature(), ", name='",
+              name_, "'", gain_ == 1.0 ? "" : text(", gain=", gain_), ")");
+}
+
+}  // namespace spiraltorch::nn

@@ -1,0 +1,109 @@
+#include "spiraltorch/ops/indices.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstring>
+#include <utility>
+#include <vector>
+
+#include "ops/range.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+
+namespace spiraltorch {
+namespace {
+
+constexpr std::int64_t kExactIntegers = std::int64_t{1} << 24;  // of float32
+
+// Copies the array's elements of type From to the host, or returns nullopt if one does not fit To.
+template <class To, class From>
+std::optional<IndexTensor> converted_integers(const ArrayView& array) {
+  IndexTensor out = IndexTensor::empty(array.rows, array.cols,
+                                       sizeof(To) == 4 ? ElementType::i32 : ElementType::i64);
+  auto* next = static_cast<To*>(host_view(*out.buffer()));
+  for (std::int64_t i = 0; i < array.rows; ++i) {
+    const char* row = static_cast<const char*>(array.data) + i * array.row_stride;
+    for (std::int64_t j = 0, cols = array.cols, stride = array.col_stride; j < cols; ++j) {
+      From value;
+      std::memcpy(&value, row + j * stride, sizeof value);  // it may be unaligned
+      if (!std::in_range<To>(value)) return {};
+      *next++ = static_cast<To>(+value);
+    }
+  }
+  return out;
+}
+
+template <class From>
+IndexTensor copied_integers(const ArrayView& array) {
+  auto out = converted_integers<std::int32_t, From>(array);
+  if (!out) out = converted_integers<std::int64_t, From>(array);
+  require(out.has_value(), Errc::invalid_value, "IndexTensor",
+          "an index exceeds the range of int64");
+  return *std::move(out);
+}
+
+}  // namespace
+
+IndexTensor detail::integers_of(std::string_view op, const Tensor& x, DeviceId device) {
+  const auto host = x.host();
+  std::vector<std::int64_t> numbers(static_cast<std::size_t>(x.size()));
+  for (std::size_t i = 0; i < numbers.size(); ++i) {
+    const double value = host.get()[i];
+    if (std::abs(value) <= kExactIntegers) numbers[i] = static_cast<std::int64_t>(value);
+    if (static_cast<double>(numbers[i]) == value) continue;
+    fail(Errc::invalid_value, op,
+         text("input, position ", i, ": got ", value, ", expected an integer of at most 2^24"));
+  }
+  return IndexTensor::from_values(x.rows(), x.cols(), numbers, ElementType::i32, device);
+}
+
+IndexTensor ops::to_indices(const Tensor& x) {
+  return detail::integers_of("IndexTensor", x, x.device());
+}
+
+IndexTensor ops::to_indices(const ArrayView& array, DeviceId device) {
+  // In the order of NumberType, from int8 on.
+  constexpr std::array kCopies{copied_integers<std::int8_t>,   copied_integers<std::int16_t>,
+                               copied_integers<std::int32_t>,  copied_integers<std::int64_t>,
+                               copied_integers<std::uint8_t>,  copied_integers<std::uint16_t>,
+                               copied_integers<std::uint32_t>, copied_integers<std::uint64_t>};
+  require(array.type >= NumberType::int8 && array.type <= NumberType::uint64, Errc::dtype,
+          "IndexTensor", "the elements are no integers: convert the array to an integer type");
+  const auto kind =
+      static_cast<std::size_t>(array.type) - static_cast<std::size_t>(NumberType::int8);
+  return kCopies[kind](array).to(device);
+}
+
+Tensor ops::to_tensor(const IndexTensor& x) {
+  const auto [low, high] = x.bounds();
+  if (low < -kExactIntegers || high > kExactIntegers) {
+    fail(Errc::invalid_value, "to_tensor",
+         text("index: got ", high > kExactIntegers ? high : low,
+              ", expected at most 2^24, beyond which float32 skips integers"));
+  }
+  if (x.size() == 0) return Tensor::empty(x.rows(), x.cols(), x.device());
+
+  const std::vector<std::int64_t> indices = x.data();
+  std::vector<float> values(indices.size());
+  std::ranges::transform(indices, values.begin(),
+                         [](std::int64_t i) { return static_cast<float>(i); });
+  return {x.rows(), x.cols(), std::span<const float>(values), {.device = x.device()}};
+}
+
+IndexTensor ops::slice_indices(const IndexTensor& x, Slice rows, Slice cols) {
+  const Range down = resolve("slice", rows, x.rows());
+  const Range across = resolve("slice", cols, x.cols());
+  const std::vector<std::int64_t> all = x.data();
+  std::vector<std::int64_t> part(static_cast<std::size_t>(down.length * across.length));
+  auto next = part.begin();
+  for (std::int64_t i = 0; i < down.length; ++i) {
+    const std::int64_t first = (down.start + i * down.step) * x.cols() + across.start;
+    for (std::int64_t j = 0; j < across.length; ++j) {
+      *next++ = all[static_cast<std::size_t>(first + j * across.step)];
+    }
+  }
+  return IndexTensor::from_values(down.length, across.length, part, x.type(), x.device());
+}
+
+}  // namespace spiraltorch

@@ -1,0 +1,210 @@
+// Builds sparse matrices from users' input, and converts them.
+#include <algorithm>
+#include <limits>
+#include <string_view>
+
+#include "ops/launch.hpp"
+#include "ops/sparse_pattern.hpp"
+#include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/reduce.hpp"
+#include "spiraltorch/ops/sparse.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
+
+namespace spiraltorch {
+namespace {
+
+using Indices = std::vector<std::int64_t>;
+
+constexpr std::string_view kSparse = "SparseMatrix";
+constexpr std::int64_t kMostIndices = std::numeric_limits<std::int32_t>::max();
+
+void check_sparse_shape(Shape shape) {
+  if (std::min(shape.rows, shape.cols) >= 1 && std::max(shape.rows, shape.cols) <= kMostIndices)
+    return;
+  fail(Errc::invalid_shape, kSparse,
+       text("shape: got ", to_text(shape), ", expected axes from 1 to ", kMostIndices));
+}
+
+void check_vector(std::string_view name, Shape shape, std::int64_t length) {
+  if (shape.size() == length && (length == 0 || shape.rows == 1 || shape.cols == 1)) return;
+  fail(Errc::length_mismatch, kSparse,
+       text(name, ": got shape ", to_text(shape), ", expected one row or column of ", length));
+}
+
+// `width` indices belong to each entry or edge, which the message calls `name`.
+void check_indices(std::string_view name, const Indices& indices, std::int64_t length,
+                   std::int64_t width = 1) {
+  const auto bad =
+      std::ranges::find_if(indices, [=](std::int64_t i) { return i < 0 || i >= length; });
+  if (bad == indices.end()) return;
+  fail(Errc::out_of_range, kSparse,
+       text(name, ' ', (bad - indices.begin()) / width, ": got ", *bad,
+            ", expected an index in [0, ", length, ")"));
+}
+
+// The finite values of `length` entries, as a column.
+Tensor value_column(std::string_view name, const Tensor& values, std::int64_t length) {
+  check_same_device(kSparse, {&values});
+  check_vector(name, values.shape(), length);
+  if (length == 0) return Tensor::empty(0, 1, values.device());
+  if (const std::int64_t bad = ops::first_non_finite(values); bad >= 0) {
+    fail(Errc::non_finite, kSparse,
+         text(name, ", position ", bad, ": got ",
+              values.at(bad / values.cols(), bad % values.cols()), ", expected a finite number"));
+  }
+  return values.cols() == 1 ? values : values.reshape(length, 1);
+}
+
+Tensor column_of_ones(std::int64_t length, DeviceId device) {
+  return ops::run_new(OpId::fill, {length, 1}, device, {}, {1.0});
+}
+
+IndexTensor index_row(const Indices& indices, DeviceId device = {}) {
+  return IndexTensor::from_values(1, std::ssize(indices), indices, ElementType::i64, device);
+}
+
+}  // namespace
+
+SparseMatrix SparseMatrix::from_coo(const IndexTensor& rows, const IndexTensor& cols,
+                                    const Tensor& values, Shape shape) {
+  check_sparse_shape(shape);
+  require(rows.size() <= kMostIndices, Errc::invalid_shape, kSparse,
+          "a sparse matrix holds fewer than 2^31 entries: split the graph");
+  check_vector("rows", rows.shape(), rows.size());
+  check_vector("cols", cols.shape(), rows.size());
+  const Tensor given = value_column("values", values, rows.size());
+  const Indices row_list = rows.data();
+  const Indices col_list = cols.data();
+  check_indices("row of entry", row_list, shape.rows);
+  check_indices("column of entry", col_list, shape.cols);
+
+  auto [pattern, entry_of] = detail::compress_positions(shape, row_list, col_list, given.device());
+  const Tensor zeros = ops::zeros({pattern->entries(), 1}, given.device());
+  return {std::move(pattern), ops::index_add(zeros, entry_of.to(given.device()), given)};
+}
+
+SparseMatrix SparseMatrix::from_csr(const IndexTensor& indptr, const IndexTensor& indices,
+                                    const Tensor& values, Shape shape) {
+  check_sparse_shape(shape);
+  check_vector("indptr", indptr.shape(), shape.rows + 1);
+  const Indices offsets = indptr.data();
+  if (offsets.front() != 0 || offsets.back() != indices.size() ||
+      !std::ranges::is_sorted(offsets)) {
+    fail(Errc::invalid_value, kSparse,
+         text("indptr must begin with 0, never fall, and end with the number of indices, ",
+              indices.size()));
+  }
+
+  Indices rows;
+  for (std::int64_t i = 0; i < shape.rows; ++i) {
+    rows.resize(static_cast<std::size_t>(offsets[static_cast<std::size_t>(i) + 1]), i);
+  }
+  return from_coo(index_row(rows), indices, values, shape);
+}
+
+SparseMatrix SparseMatrix::from_edges(const IndexTensor& edges, std::optional<std::int64_t> nodes,
+                                      const GraphOptions& options,
+                                      const std::optional<Tensor>& weights) {
+  if (edges.cols() != 2 && edges.size() != 0) {
+    fail(Errc::shape_mismatch, kSparse,
+         text("edges: got shape ", to_text(edges.shape()),
+              ", expected one row of two nodes per edge",
+              edges.rows() == 2 ? " (transpose an edge_index)" : ""));
+  }
+  require(nodes || edges.size() != 0, Errc::empty_input, kSparse,
+          "a graph without edges needs its number of nodes");
+  const Indices ends = edges.data();
+  const std::int64_t size =
+      nodes ? *nodes : std::clamp<std::int64_t>(edges.bounds().second, 0, kMostIndices - 1) + 1;
+  check_sparse_shape({size, size});
+  check_indices("edge", ends, size, 2);
+
+  // List the entries, with the edge that each comes from.
+  Indices rows;
+  Indices cols;
+  Indices sources;
+  for (std::size_t i = 0; i < ends.size(); i += 2) {
+    const std::size_t directions = options.directed || ends[i] == ends[i + 1] ? 1 : 2;
+    for (std::size_t from = 0; from < directions; ++from) {
+      rows.push_back(ends[i + from]);
+      cols.push_back(ends[i + 1 - from]);
+      sources.push_back(static_cast<std::int64_t>(i / 2));
+    }
+  }
+
+  const DeviceId device = weights ? weights->device() : default_device();
+  const Tensor values = weights
+                            ? ops::index_select(value_column("weights", *weights, edges.size() / 2),
+                                                index_row(sources, device))
+                            : column_of_ones(std::ssize(rows), device);
+  SparseMatrix out = from_coo(index_row(rows), index_row(cols), values, {size, size});
+  if (!weights) out.values_ = column_of_ones(out.nnz(), device);  // repeated edges count once
+  return (options.self_loops ? out.with_self_loops() : out).normalize(options.normalize);
+}
+
+SparseMatrix SparseMatrix::from_edges(List<NodePair> edges, std::optional<std::int64_t> nodes,
+                                      const GraphOptions& options,
+                                      const std::optional<Tensor>& weights) {
+  Indices ends;
+  for (const auto& [from, to] : edges) ends.insert(ends.end(), {from, to});
+  return from_edges(IndexTensor::from_values(std::ssize(edges), 2, ends, ElementType::i64, {}),
+                    nodes, options, weights);
+}
+
+Shape SparseMatrix::shape() const noexcept { return pattern_ ? pattern_->shape : Shape{}; }
+IndexTensor SparseMatrix::row_indices() const { return pattern_->rows; }
+IndexTensor SparseMatrix::col_indices() const { return pattern_->columns; }
+
+std::string SparseMatrix::repr() const {
+  return text("SparseMatrix(shape=", to_text(shape()), ", nnz=", nnz(), ", device='",
+              to_text(device()), "')");
+}
+
+SparseMatrix SparseMatrix::with_values(const Tensor& values) const {
+  check_same_shape("with_values", "values", values.shape(), values_.shape());
+  check_same_device("with_values", {&values_, &values});
+  return {pattern_, values};
+}
+
+SparseMatrix SparseMatrix::with_self_loops() const {
+  if (rows() != cols()) {
+    fail(Errc::shape_mismatch, "with_self_loops",
+         text("matrix: got shape ", to_text(shape()), ", expected a square one"));
+  }
+  Indices row_list = pattern_->rows.data();
+  Indices col_list = pattern_->host_columns.data();
+  for (std::int64_t i = 0; i < rows(); ++i) {
+    if (std::ranges::binary_search(pattern_->columns_of(i), i)) continue;
+    row_list.push_back(i);
+    col_list.push_back(i);
+  }
+
+  const std::int64_t added = std::ssize(row_list) - nnz();
+  if (added == 0) return *this;
+  const Tensor ones = column_of_ones(added, device());
+  return from_coo(index_row(row_list), index_row(col_list),
+                  nnz() == 0 ? ones : Tensor::cat_rows({values_, ones}), shape());
+}
+
+SparseMatrix SparseMatrix::transpose() const {
+  const auto& [pattern, order] = pattern_->transposed();
+  return {pattern, ops::index_select(values_, order)};
+}
+
+SparseMatrix SparseMatrix::to(DeviceId device) const {
+  if (device == this->device()) return *this;
+  return {pattern_->to(device), values_.to(device)};
+}
+
+Tensor SparseMatrix::to_dense() const {
+  check_shape("to_dense", rows(), cols());
+  Indices places = pattern_->rows.data();
+  const Indices col_list = pattern_->host_columns.data();
+  for (std::size_t e = 0; e < places.size(); ++e) places[e] = places[e] * cols() + col_list[e];
+  const Tensor zeros = ops::zeros({shape().size(), 1}, device());
+  return ops::index_add(zeros, index_row(places, device()), values_).reshape(rows(), cols());
+}
+
+}  // namespace spiraltorch

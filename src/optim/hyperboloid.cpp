@@ -1,0 +1,104 @@
+#include "optim/hyperboloid.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "ops/launch.hpp"
+#include "spiraltorch/ops/compare.hpp"
+#include "spiraltorch/ops/elementwise.hpp"
+#include "spiraltorch/ops/gather.hpp"
+#include "spiraltorch/ops/reduce.hpp"
+
+namespace spiraltorch::optim {
+namespace {
+
+// Operations recompute the time coordinate, so a row of zeros is the origin.
+Tensor origin_beside(const Tensor& x) { return {1, x.cols(), {.device = x.device()}}; }
+
+// Updates the moments in state[1…] by the Riemannian gradient h, and returns the step's direction.
+Tensor update_moments(const Lorentz& hyperboloid, const OptimStepCall& rule, const Tensor& h,
+                      std::vector<Tensor>& state) {
+  if (state.size() == 1) return h;
+  Tensor& first = state[1];
+  if (!rule.adam) {
+    first = rule.beta1 * first + h;
+    return rule.nesterov ? h + rule.beta1 * first : first;
+  }
+
+  const Tensor length = vectors_at_origin(hyperboloid, state[0], h).norm(Axis::cols);
+  first = rule.beta1 * first + (1.0 - rule.beta1) * h;
+  state[2] = rule.beta2 * state[2] + (1.0 - rule.beta2) * length * length;
+  if (state.size() > 3) state[3] = ops::maximum(state[3], state[2]);  // AMSGrad
+  const Tensor divisor = (state.back() / rule.correction2).sqrt() + rule.narrow_eps();
+  return first / (rule.correction1 * divisor);
+}
+
+std::vector<Tensor> stepped_state(const Lorentz& hyperboloid, const OptimStepCall& rule,
+                                  const Tensor& gradient, std::vector<Tensor> state) {
+  Tensor x = state[0];
+  Tensor h = hyperboloid.egrad2rgrad(x, gradient);
+  if (rule.decay != 0.0 && !rule.decoupled)
+    h = h - rule.decay * hyperboloid.logmap(x, origin_beside(x));
+  Tensor direction = update_moments(hyperboloid, rule, h, state);
+
+  // AdamW first moves the point towards the origin, and its vectors with it.
+  if (rule.decay != 0.0 && rule.decoupled) {
+    const Tensor nearer =
+        hyperboloid.expmap0(hyperboloid.logmap0(x) * (1.0 - rule.rate * rule.decay));
+    direction = hyperboloid.parallel_transport(x, nearer, direction);
+    state[1] = hyperboloid.parallel_transport(x, nearer, state[1]);
+    x = nearer;
+  }
+
+  state[0] = hyperboloid.expmap(x, direction * -rule.rate);
+  if (state.size() > 1) state[1] = hyperboloid.parallel_transport(x, state[0], state[1]);
+  return state;
+}
+
+}  // namespace
+
+Tensor vectors_at_origin(const Lorentz& hyperboloid, const Tensor& x, const Tensor& v) {
+  return hyperboloid.parallel_transport(x, origin_beside(x), v);
+}
+
+HyperboloidStep::HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall& rule,
+                                 Tensor gradient, std::optional<IndexTensor> rows,
+                                 std::vector<Tensor> state)
+    : rows_(std::move(rows)), state_(std::move(state)) {
+  // A lazy rule skips the rows whose gradient is zero.
+  if (rule.lazy) {
+    const IndexTensor moving = (gradient.abs().max(Axis::cols) > 0.0).positions();
+    if (moving.size() == 0) return;
+    std::vector<std::int64_t> listed = moving.data();
+    if (rows_) {
+      const std::vector<std::int64_t> given = rows_->data();
+      for (std::int64_t& row : listed) row = given[static_cast<std::size_t>(row)];
+    }
+    rows_ = IndexTensor::from_values(1, moving.size(), listed, ElementType::i64, gradient.device());
+    gradient = ops::index_select(gradient, moving.to(gradient.device()));
+  }
+
+  for (const Tensor& x : state_) before_.push_back(rows_ ? ops::index_select(x, *rows_) : x);
+  after_ = stepped_state(hyperboloid, rule, gradient, before_);
+}
+
+bool HyperboloidStep::is_finite() const {
+  return std::ranges::all_of(after_, [](const Tensor& x) { return ops::first_non_finite(x) < 0; });
+}
+
+void HyperboloidStep::apply() {
+  for (std::size_t i = 0; i < after_.size(); ++i) {
+    if (!rows_) {
+      state_[i].copy_(after_[i]);
+      continue;
+    }
+    // Two scatters replace the rows exactly: the first leaves zeros.
+    const KernelOperand table = detail::operand_of(state_[i]);
+    for (const Tensor& change : {-before_[i], after_[i]}) {
+      ops::run(OpId::scatter_add_rows, {table, detail::operand_of(change), rows_->operand()},
+               table);
+    }
+  }
+}
+
+}  // namespace spiraltorch::optim

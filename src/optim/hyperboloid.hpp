@@ -1,0 +1,39 @@
+// Optimiser steps on the hyperboloid. They follow the rules of the ball (Bécigneul & Ganea 2019),
+// and are composed from the operations of `Lorentz`, so they run on every device.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "runtime/calls/optim.hpp"
+#include "spiraltorch/geometry/lorentz.hpp"
+#include "spiraltorch/tensor/index_tensor.hpp"
+
+namespace spiraltorch::optim {
+
+/// Carries tangent vectors at x to the origin, where their Euclidean norm is their length. At x,
+/// the Minkowski product would cancel.
+[[nodiscard]] Tensor vectors_at_origin(const Lorentz& hyperboloid, const Tensor& x,
+                                       const Tensor& v);
+
+/// The step of one parameter. It is computed first and applied later, so that an optimiser can
+/// refuse before it changes anything.
+class HyperboloidStep {
+ public:
+  /// `state` holds the parameter, then its slots in the order of `ball_optim_step`. With `rows`,
+  /// the gradient has these rows alone.
+  HyperboloidStep(const Lorentz& hyperboloid, const OptimStepCall& rule, Tensor gradient,
+                  std::optional<IndexTensor> rows, std::vector<Tensor> state);
+
+  [[nodiscard]] bool is_finite() const;
+  /// Writes the new rows into the state.
+  void apply();
+
+ private:
+  std::optional<IndexTensor> rows_;
+  std::vector<Tensor> state_;
+  std::vector<Tensor> before_;  // the rows of the state that change
+  std::vector<Tensor> after_;
+};
+
+}  // namespace spiraltorch::optim
