@@ -46,6 +46,3 @@ def install(core: ModuleType) -> None:
     for thing in vars(core).values():
         if isinstance(thing, type) and "shape" in vars(thing):
             thing.shape = ShapeAttribute(vars(thing)["shape"])  # type: ignore[attr-defined]
-
-    # Python's errors name this type when a method is used as a value, as in `ball.curvature * 2`.
-    type(core.PoincareBall().curvature).__name__ = "method"

@@ -26,14 +26,16 @@ Tensor entailment_energy(const Tensor& parent, const Tensor& child, const Poinca
   const Tensor norm = x.norm(Axis::cols);
 
   // The ball is conformal, so the angle between the axis and the geodesic to the child is
-  // Euclidean.
+  // Euclidean. The heading is the numerator of (−x) ⊕ child, in a form that does not cancel.
   const Tensor axis = x / norm.clamp(kLeastAxisNorm, {});
-  const Tensor heading = ball.mobius_add(-x, child);
+  const Tensor room = 2.0 / ball.conformal_factor(x);
+  const Tensor gap = ball.project(child) - x;
+  const Tensor heading = room * gap + ball.curvature() * (gap * gap).sum(Axis::cols) * x;
   const Tensor along = (heading * axis).sum(Axis::cols);
   const Tensor angle = (heading - along * axis).norm(Axis::cols).atan2(along);
 
   const Tensor hypotenuse = norm / ball.radius();
-  const Tensor opposite = 2.0 * aperture / ball.conformal_factor(x);
+  const Tensor opposite = aperture * room;
   const Tensor adjacent = ((hypotenuse - opposite) * (hypotenuse + opposite)).relu().sqrt();
   return (angle - opposite.atan2(adjacent)).relu();
 }

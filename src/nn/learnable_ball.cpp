@@ -5,8 +5,26 @@
 
 #include "nn/log_curvature.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/tensor/autograd.hpp"
 
 namespace spiraltorch::nn {
+namespace {
+
+// Within this range, a `PoincareBall` accepts the curvature.
+constexpr float kMostFrozenLog = 27.0F;
+
+// x itself, with the gradients of x·exp(power·(p − p₀)) at p = p₀.
+Tensor with_unit_slope(const Tensor& x, const Tensor& p, double power) {
+  if (!is_recorded({&p})) return x;
+  return record(x.detach(), "scale", {x, p}, {x}, [power](const BackwardContext& c) {
+    std::vector<std::optional<Tensor>> gradients(2);
+    if (c.needed[0]) gradients[0] = c.gradient;
+    if (c.needed[1]) gradients[1] = (c.gradient * c.saved[0]).sum().scale(power);
+    return gradients;
+  });
+}
+
+}  // namespace
 
 LearnableBall::LearnableBall(double curvature, std::string name, double rim)
     : first_(curvature),
@@ -50,6 +68,15 @@ Tensor LearnableBall::geodesic(const Tensor& x, const Tensor& y, const Scalars& 
   return from_unit(unit_.geodesic(to_unit(x), to_unit(y), t));
 }
 Tensor LearnableBall::dist(const Tensor& x, const Tensor& y, bool squared) const {
+  // Operands are often a row for each edge. On the CPU, where reading the curvature waits for
+  // nothing, they are not rescaled.
+  if (log_curvature_.device().is_cpu() && std::abs(log_curvature_.item()) < kMostFrozenLog) {
+    const auto operand = [this](const Tensor& z) {
+      return with_unit_slope(z, log_curvature_, 0.5);
+    };
+    const Tensor distance = frozen().dist(operand(x), operand(y), squared);
+    return with_unit_slope(distance, log_curvature_, squared ? -1.0 : -0.5);
+  }
   const Tensor once = from_unit(unit_.dist(to_unit(x), to_unit(y), squared));
   return squared ? from_unit(once) : once;
 }

@@ -25,8 +25,13 @@ std::vector<std::int64_t> widened(const Buffer& buffer, std::int64_t n) {
 template <class T>
 std::pair<std::int64_t, std::int64_t> bounds_of(std::span<const T> values) {
   if (values.empty()) return {0, -1};
-  const auto [low, high] = std::minmax_element(values.begin(), values.end());
-  return {*low, *high};
+  T low = values[0];
+  T high = low;
+  for (const T value : values) {  // vectorised, unlike std::minmax_element
+    low = std::min(low, value);
+    high = std::max(high, value);
+  }
+  return {low, high};
 }
 
 // Of a long list only the ends.

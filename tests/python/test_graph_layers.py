@@ -134,7 +134,8 @@ def test_layers_are_copied_pickled_and_saved(name, tmp_path):
     make = LAYERS[name][0]
     layer, loaded = make(), make()
     x, adjacency = 0.2 * st.Tensor.randn(6, 3), st.SparseMatrix.from_edges(EDGES, 6)
-    optim.SGD(layer.parameters(), 0.1).step(lambda: layer(x, adjacency).sum())
+    layer(x, adjacency).sum().backward()
+    optim.SGD(layer.parameters(), 0.1).step()
     layer.save(tmp_path / "layer")
     loaded.load(tmp_path / "layer")
     for twin in (loaded, copy.deepcopy(layer), pickle.loads(pickle.dumps(layer))):

@@ -224,8 +224,3 @@ def test_shape_is_a_tuple_and_a_method():
     ):
         assert x.shape == x.shape() == type(x).shape(x) == np.shape(x) == (2, 1)
         assert (x.shape[0], repr(x.shape)) == (2, "(2, 1)")
-
-
-def test_a_method_that_is_used_as_a_value_raises_pythons_usual_error():
-    with pytest.raises(TypeError, match="^'method' object is not subscriptable"):
-        st.Tensor(1, 1).tolist[0]

@@ -70,8 +70,8 @@ def test_special_values_equal_numpys(name):
 
 def test_atan2_is_right_in_all_quadrants_and_at_all_scales():
     sizes = both_signs(np.array([1e-30, 1e-3, 0.7, 1.0, 3.0, 1e30], "f4")).astype(float)
-    a, b = st.Tensor(sizes[:, None], requires_grad=True), st.Tensor(sizes, requires_grad=True)
-    assert_rounded(a.atan2(b), np.arctan2(sizes[:, None], sizes).ravel())
+    ys, xs = np.meshgrid(sizes, sizes)
+    assert_rounded(st.Tensor(ys).atan2(st.Tensor(xs)), np.arctan2(ys, xs).ravel())
 
     for y, x in [(3.0, 4.0), (-1e30, 2e30), (1e-30, -1e-30), (0.0, 0.0)]:
         a, b = (st.Tensor(1, 1, [value], requires_grad=True) for value in (y, x))

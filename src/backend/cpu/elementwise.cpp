@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 #include "backend/cpu/cpu.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -19,6 +20,14 @@ bool is_row_run(const KernelOperand& x) { return x.col_stride == 1; }
 bool is_one_run(const KernelOperand& x) {
   if (x.rows == 1) return true;
   return is_row_run(x) ? x.row_stride == x.cols : x.row_stride == 0;
+}
+
+// A column as a row, so that it is one run and not a run for each element.
+KernelOperand as_row(KernelOperand x) {
+  if (x.cols != 1) return x;
+  std::swap(x.rows, x.cols);
+  std::swap(x.row_stride, x.col_stride);
+  return x;
 }
 
 bool aligned(const float* p) { return reinterpret_cast<std::uintptr_t>(p) % 64 == 0; }
@@ -39,9 +48,9 @@ void run_split(RunKernel kernel, const Run& whole, std::int64_t grain) {
 }
 
 void run_binary(RunKernel kernel, const KernelArgs& args, const float* params) {
-  const KernelOperand& a = args.in[0];
-  const KernelOperand& b = args.in[1];
-  const KernelOperand& out = args.out[0];
+  const KernelOperand a = as_row(args.in[0]);
+  const KernelOperand b = as_row(args.in[1]);
+  const KernelOperand out = as_row(args.out[0]);
   const auto* pa = data<const float>(a);
   const auto* pb = data<const float>(b);
   auto* po = data<float>(out);

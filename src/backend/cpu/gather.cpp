@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cstring>
 #include <numeric>
 #include <vector>
 
@@ -12,8 +13,23 @@ namespace {
 
 using Numbers = std::vector<std::int64_t>;
 
+constexpr std::int64_t kAhead = 16;  // rows between a prefetch and its use
+
 std::int64_t rows_grain(std::int64_t cols) {
   return std::max<std::int64_t>(1, kParallelGrain / cols);
+}
+
+// A short row is copied in chunks of constant size, which cost no call.
+void copy_row(const float* from, std::int64_t cols, float* to) {
+  constexpr std::int64_t kChunk = 8;
+  if (cols < kChunk || cols > 4 * kChunk) {
+    std::copy_n(from, cols, to);
+    return;
+  }
+  for (std::int64_t j = 0; j < cols; j += kChunk) {
+    const std::int64_t at = std::min(j, cols - kChunk);
+    std::memcpy(to + at, from + at, kChunk * sizeof(float));
+  }
 }
 
 template <class I>
@@ -24,8 +40,9 @@ void gather(const KernelArgs& args) {
   auto* out = data<float>(args.out[0]);
   parallel_for(args.out[0].rows, rows_grain(cols), [&](std::int64_t begin, std::int64_t end) {
     for (std::int64_t i = begin; i < end; ++i) {
-      const float* from = x + static_cast<std::int64_t>(rows[i]) * cols;
-      std::copy(from, from + cols, out + i * cols);
+      if (i + kAhead < end)
+        __builtin_prefetch(x + static_cast<std::int64_t>(rows[i + kAhead]) * cols);
+      copy_row(x + static_cast<std::int64_t>(rows[i]) * cols, cols, out + i * cols);
     }
   });
 }
@@ -77,6 +94,10 @@ void scatter_add(const KernelArgs& args) {
     while (begin < end) {
       std::int64_t last = begin + 1;
       while (last < count && target(last) == target(begin)) ++last;
+      for (std::int64_t i = begin + kAhead;
+           i < std::min(count, std::min(last, begin + kAhead) + kAhead); ++i) {
+        __builtin_prefetch(source + order[static_cast<std::size_t>(i)] * cols);
+      }
       const std::int64_t at = static_cast<std::int64_t>(target(begin)) * cols;
       add({x + at, source, order.data() + begin, order.data() + last, cols, out + at});
       begin = last;

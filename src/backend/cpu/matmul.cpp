@@ -322,6 +322,50 @@ void multiply_prepacked(const Product& p, const GemmTable& table) {
   });
 }
 
+// Rows [i0, i1) of a result of one panel, for the terms [k_begin, k_end). Each number of a is used
+// once, so a is read in place while each tile prefetches what a later one reads.
+void multiply_narrow_rows(const Product& p, std::array<std::int64_t, 2> rows,
+                          std::array<std::int64_t, 2> terms) {
+  const GemmTable& table = gemm_table();
+  const std::int64_t mr = table.tile_rows, nr = table.tile_cols, most = depth_of(p.k);
+  const auto [i0, i1] = rows;
+  const auto [k_begin, k_end] = terms;
+  float* packed = own_scratch().get((k_end - k_begin) * nr);
+  table.pack_b({p.b.data + k_begin * p.b.row_stride, p.b.row_stride, p.b.col_stride},
+               k_end - k_begin, p.n, packed);
+
+  for (std::int64_t i = i0; i < i1; i += mr) {
+    for (std::int64_t k0 = k_begin; k0 < k_end; k0 += most) {
+      MicroTile tile = tile_at(p, i, 0, std::min(mr, i1 - i), nr, k0, std::min(most, k_end - k0));
+      tile.a = p.a.data + i * p.a.row_stride + k0 * p.a.col_stride;
+      tile.a_row_stride = p.a.row_stride;
+      tile.a_k_stride = p.a.col_stride;
+      tile.b = packed + (k0 - k_begin) * nr;
+      if (i + 3 * mr <= p.m) {
+        const bool by_rows = p.a.col_stride == 1;
+        tile.ahead = by_rows ? p.a.data + (i + mr) * p.a.row_stride + k0 * mr : tile.a + 2 * mr;
+        tile.ahead_stride = by_rows ? mr : p.a.col_stride;
+      }
+      table.tile(tile);
+    }
+  }
+}
+
+// The product of a layer with few outputs, or its weight's gradient. a is read in its own order.
+void multiply_narrow(const Product& p) {
+  const std::int64_t mr = gemm_table().tile_rows, most = depth_of(p.k);
+  const std::int64_t span =
+      p.a.col_stride == 1 ? 2 * kStripFloats / gemm_table().tile_cols / most * most : most;
+  const auto threads = std::clamp<std::int64_t>(p.m * p.n * p.k / kStripWork, 1, thread_count());
+  const std::int64_t block = round_up(std::min(kStripRows, (p.m + threads - 1) / threads), mr);
+  parallel_blocks(p.m, block, [&](std::int64_t, std::int64_t i0, std::int64_t i1) {
+    for (std::int64_t k0 = 0; k0 < p.k; k0 += span) {
+      check_interrupt();
+      multiply_narrow_rows(p, {i0, i1}, {k0, std::min(p.k, k0 + span)});
+    }
+  });
+}
+
 void multiply_any(const Product& p) {
   const std::int64_t work = p.m * p.n * p.k;
   const bool plain_b = p.b.col_stride == 1;
@@ -329,6 +373,8 @@ void multiply_any(const Product& p) {
     return multiply_plain(p);
   }
   // Rows that lie a power of two apart share a set of the first-level cache, which holds eight.
+  const bool crowds = std::max(p.a.row_stride, p.a.col_stride) % 512 == 0;
+  if (p.n <= gemm_table().tile_cols && !crowds) return multiply_narrow(p);
   if (p.a.col_stride == 1 && gemm_table().tile_rows < 8) return multiply_strips(p);
   multiply_packed(p);
 }

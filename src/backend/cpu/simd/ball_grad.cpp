@@ -305,6 +305,19 @@ void differentiate(const BallGradJob& job, const Block& b, std::int64_t r, std::
   }
 }
 
+// Prefetches a vector's worth of short rows: results of this block, and operands of the next.
+template <class Op>
+HWY_INLINE void prefetch_rows(const BallGradJob& job, std::int64_t written, std::int64_t read) {
+  constexpr std::int64_t kLine = 16;
+  if (job.cols > kMostBlockRows || read + kWideLanes > job.rows) return;
+  for (std::size_t k = 0; k < Op::kRows; ++k) {
+    for (std::int64_t j = 0; j < kWideLanes * job.cols; j += kLine) {
+      if (job.out[k] != nullptr) __builtin_prefetch(job.out[k] + written * job.cols + j, 1);
+      if (job.stride[k] != 0) __builtin_prefetch(job.in[k] + read * job.stride[k] + j);
+    }
+  }
+}
+
 template <class Op>
 void run(const BallGradJob& job) {
   const std::int64_t size = block_rows(job.cols);
@@ -320,6 +333,7 @@ void run(const BallGradJob& job) {
     if constexpr (Op::kRows == 2) load(job.in[1], job.stride[1], job.cols, b.q);
     load(job.g, job.g_stride, Op::kNumber ? 1 : job.cols, b.g);
     for (std::int64_t r = 0; r < rows; r += kWideLanes) {
+      prefetch_rows<Op>(job, first + r, first + r + size);
       differentiate<Op>(job, b, r, job.left + first);
     }
     for (std::size_t k = 0; k < Op::kRows; ++k) {
