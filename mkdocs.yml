@@ -44,6 +44,7 @@ nav:
       - session.md
       - tensors.md
       - nn.md
+      - graphs.md
       - training.md
       - top-k.md
       - zspace.md

@@ -17,6 +17,7 @@ from typing_extensions import Self
 from spiraltorch._copies import _copy_table_model as __copy__
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
+from spiraltorch._shape import ShapeAttribute
 import spiraltorch.semantic
 import spiraltorch.torch
 import spiraltorch.typing
@@ -301,6 +302,15 @@ class Tensor:
     def hadamard(self, other: spiraltorch.typing.TensorLike | float) -> Tensor:
         """Elementwise product."""
 
+    def maximum(self, other: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """Elementwise maximum; equal elements share the gradient."""
+
+    def minimum(self, other: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """Elementwise minimum; equal elements share the gradient."""
+
+    def atan2(self, other: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """The angle of each point (other, self), in radians."""
+
     def scale(self, value: Tensor | float) -> Tensor:
         """Every element times a number."""
 
@@ -342,6 +352,39 @@ class Tensor:
 
     def log_softmax(self) -> Tensor:
         """Logarithm of the softmax of each row."""
+
+    def sinh(self) -> Tensor:
+        """Elementwise hyperbolic sine."""
+
+    def cosh(self) -> Tensor:
+        """Elementwise hyperbolic cosine."""
+
+    def asinh(self) -> Tensor:
+        """Elementwise inverse hyperbolic sine."""
+
+    def acosh(self) -> Tensor:
+        """Elementwise inverse hyperbolic cosine; NaN below 1."""
+
+    def atanh(self) -> Tensor:
+        """Elementwise inverse hyperbolic tangent; NaN outside [-1, 1]."""
+
+    def asin(self) -> Tensor:
+        """Elementwise arcsine; NaN outside [-1, 1]."""
+
+    def acos(self) -> Tensor:
+        """Elementwise arccosine; NaN outside [-1, 1]."""
+
+    def log1p(self) -> Tensor:
+        """Elementwise log(1 + x), accurate near 0."""
+
+    def expm1(self) -> Tensor:
+        """Elementwise exp(x) - 1, accurate near 0."""
+
+    def softplus(self) -> Tensor:
+        """Elementwise log(1 + exp(x)), without overflow."""
+
+    def leaky_relu(self, negative_slope: float = 0.01) -> Tensor:
+        """x where x > 0, and negative_slope·x elsewhere."""
 
     def __array_ufunc__(self, ufunc: Any, method: str, *inputs: Any, **options: Any) -> Any: ...
 
@@ -505,7 +548,7 @@ class Tensor:
 
     def index_select(self, rows: spiraltorch.typing.Indices) -> Tensor:
         """
-        The rows that an IndexTensor, (1, m) or (m, 1), or a sequence of integers names.
+        The rows that an IndexTensor, (1, m) or (m, 1), or an array or list of integers names.
         """
 
     def index_add(self, rows: spiraltorch.typing.Indices, source: spiraltorch.typing.TensorLike) -> Tensor:
@@ -532,8 +575,9 @@ class Tensor:
     def cols(self) -> int:
         """Number of columns."""
 
+    @ShapeAttribute
     def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
+        """(rows, cols), also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -620,8 +664,9 @@ class Mask:
     def cols(self) -> int:
         """Number of columns."""
 
+    @ShapeAttribute
     def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
+        """(rows, cols), also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -781,8 +826,9 @@ class ComplexTensor:
     def cols(self) -> int:
         """Number of columns."""
 
+    @ShapeAttribute
     def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
+        """(rows, cols), also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -811,10 +857,22 @@ class PoincareBall:
 
     def __init__(self, curvature: float = -1.0, rim: float = 0.99999) -> None: ...
 
+    def __reduce__(self) -> tuple[Any, ...]: ...
+
+    def curvature(self) -> float:
+        """The curvature."""
+
+    def radius(self) -> float:
+        """1/√κ."""
+
+    def __repr__(self) -> str: ...
+
+    def __eq__(self, other: object, /) -> bool: ...
+
+    def __hash__(self) -> int: ...
+
     def rim(self) -> float:
         """The largest √κ‖x‖ of a point."""
-
-    def __reduce__(self) -> tuple[Any, ...]: ...
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
         """Exponential map at the origin: tanh(√κ‖v‖)/(√κ‖v‖)·v."""
@@ -836,18 +894,6 @@ class PoincareBall:
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
         """(r, s) distances of all pairs of rows; without y of x to itself."""
-
-    def curvature(self) -> float:
-        """The curvature."""
-
-    def radius(self) -> float:
-        """1/√κ."""
-
-    def __repr__(self) -> str: ...
-
-    def __eq__(self, other: object, /) -> bool: ...
-
-    def __hash__(self) -> int: ...
 
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """v carried along the geodesic from x to y."""
@@ -947,6 +993,18 @@ class Lorentz:
 
     def __reduce__(self) -> tuple[Any, ...]: ...
 
+    def curvature(self) -> float:
+        """The curvature."""
+
+    def radius(self) -> float:
+        """1/√κ."""
+
+    def __repr__(self) -> str: ...
+
+    def __eq__(self, other: object, /) -> bool: ...
+
+    def __hash__(self) -> int: ...
+
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
         """Exponential map at the origin."""
 
@@ -967,18 +1025,6 @@ class Lorentz:
 
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
         """(r, s) distances of all pairs of rows; without y of x to itself."""
-
-    def curvature(self) -> float:
-        """The curvature."""
-
-    def radius(self) -> float:
-        """1/√κ."""
-
-    def __repr__(self) -> str: ...
-
-    def __eq__(self, other: object, /) -> bool: ...
-
-    def __hash__(self) -> int: ...
 
     def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
         """v carried along the geodesic from x to y."""
@@ -1277,14 +1323,15 @@ class Hypergrad:
         """The curvature; 0 in Euclidean space."""
 
     @property
-    def manifold(self) -> Euclidean | PoincareBall:
-        """Euclidean() or a PoincareBall."""
+    def manifold(self) -> Euclidean | PoincareBall | Lorentz:
+        """Euclidean(), a PoincareBall or a Lorentz."""
 
     def learning_rate(self) -> float:
         """Step size."""
 
+    @ShapeAttribute
     def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
+        """(rows, cols), also as shape()."""
 
     def gradient(self) -> list[float]:
         """Flat row-major copy of the buffer."""
@@ -1676,8 +1723,16 @@ def plan_topk(rows: int, cols: int, k: int, device: str | None = None) -> RankPl
 
 class IndexTensor:
     """
-    A two-dimensional, row-major matrix of integers: columns found by rank selection, counts.
+    A two-dimensional, row-major matrix of integers: rows to select, edges, or the columns that top-k selection found.
     """
+
+    def __init__(self, data: Tensor | spiraltorch.typing.RowNumbers, *, device: str | None = None) -> None:
+        """
+        Copies an integer array, a list, a list of rows, or a Tensor of whole numbers. One axis becomes one row.
+        """
+
+    def to_tensor(self) -> Tensor:
+        """The indices as a Tensor; at most 2^24."""
 
     @property
     def device(self) -> str:
@@ -1704,7 +1759,11 @@ class IndexTensor:
 
     def __iter__(self) -> Iterator[list[int]]: ...
 
+    @overload
     def __getitem__(self, key: tuple[int, int]) -> int: ...
+
+    @overload
+    def __getitem__(self, key: int | slice | tuple[int | slice, slice] | tuple[slice, int]) -> IndexTensor: ...
 
     def to(self, device: str) -> IndexTensor:
         """The same tensor on a device."""
@@ -1724,8 +1783,9 @@ class IndexTensor:
     def cols(self) -> int:
         """Number of columns."""
 
+    @ShapeAttribute
     def shape(self) -> tuple[int, int]:
-        """(rows, cols)."""
+        """(rows, cols), also as shape()."""
 
     def __len__(self) -> int: ...
 
@@ -1801,6 +1861,122 @@ def band_split(gradient: spiraltorch.typing.TensorLike, above: int, beneath: int
     Splits a gradient by |g|: a string of A (the first `above`), B (the last `beneath`) and H (the rest, and every |g| <= tolerance), one letter an element, and the sums of |g| of A, H and B.
     """
 
+class SparseMatrix:
+    """
+    A float32 matrix in compressed sparse row format, whose values may require a gradient.
+
+    >>> a = SparseMatrix.from_edges([(0, 1), (1, 2)], normalize='row')
+    >>> (a @ Tensor(3, 1, [1, 2, 4])).data()
+    [2.0, 2.5, 2.0]
+    """
+
+    @staticmethod
+    def from_edges(edges: Tensor | spiraltorch.typing.RowNumbers, nodes: int | None = None, *, weights: spiraltorch.typing.TensorLike | None | None = None, directed: bool = False, self_loops: bool = False, normalize: str | None = None) -> SparseMatrix:
+        """
+        The adjacency matrix of an (m, 2) array or list of node numbers. Without nodes, the largest number is the last node. A repeated edge counts once, or with the sum of its weights. A directed edge (i, j) sets only the entry (i, j). normalize is 'row' or 'symmetric', and follows the self-loops.
+        """
+
+    @staticmethod
+    def from_hierarchy(hierarchy: Hierarchy, *, directed: bool = False, self_loops: bool = False, normalize: str | None = None) -> SparseMatrix:
+        """
+        The adjacency matrix of the weighted edges (child, parent), in the order of its nodes.
+        """
+
+    @staticmethod
+    def from_coo(rows: spiraltorch.typing.Indices, cols: spiraltorch.typing.Indices, values: spiraltorch.typing.TensorLike, shape: tuple[int, int]) -> SparseMatrix:
+        """
+        From the row, column and value of each entry; values at one position are summed.
+        """
+
+    @staticmethod
+    def from_csr(indptr: spiraltorch.typing.Indices, indices: spiraltorch.typing.Indices, values: spiraltorch.typing.TensorLike, shape: tuple[int, int]) -> SparseMatrix:
+        """From the three arrays of the compressed sparse row format."""
+
+    @staticmethod
+    def from_scipy(matrix: Any) -> SparseMatrix:
+        """A copy of a SciPy sparse matrix or array."""
+
+    def matmul(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """
+        The product with a dense tensor, differentiable by it and by the values.
+        """
+
+    def __matmul__(self, x: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+    def __rmatmul__(self, x: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+    def with_values(self, values: spiraltorch.typing.TensorLike) -> SparseMatrix:
+        """
+        The same positions with other (nnz, 1) values, such as attention scores.
+        """
+
+    def with_self_loops(self) -> SparseMatrix:
+        """The matrix with a 1 at each place of the diagonal that has no entry."""
+
+    def normalize(self, kind: str = 'symmetric') -> SparseMatrix:
+        """
+        Divides by the row sums ('row'), or by the roots of the row and column sums ('symmetric').
+        """
+
+    def softmax(self) -> SparseMatrix:
+        """The softmax of each row's stored entries."""
+
+    def transpose(self) -> SparseMatrix:
+        """The transposed matrix."""
+
+    @property
+    def T(self) -> SparseMatrix:
+        """The transposed matrix."""
+
+    def sample_negative_edges(self, count: int, seed: int | None = None) -> IndexTensor:
+        """
+        (count, 2) positions without an entry, drawn uniformly with replacement, and never from the diagonal of a square matrix. Without a seed it uses the process-wide generator.
+        """
+
+    @property
+    def rows(self) -> int:
+        """Number of rows."""
+
+    @property
+    def cols(self) -> int:
+        """Number of columns."""
+
+    @ShapeAttribute
+    def shape(self) -> tuple[int, int]:
+        """(rows, cols), also as shape()."""
+
+    @property
+    def nnz(self) -> int:
+        """Number of stored entries."""
+
+    @property
+    def device(self) -> str:
+        """Where the matrix lives."""
+
+    def values(self) -> Tensor:
+        """The (nnz, 1) values, sorted by row and then by column."""
+
+    def row_indices(self) -> IndexTensor:
+        """The (1, nnz) row of each entry."""
+
+    def col_indices(self) -> IndexTensor:
+        """The (1, nnz) column of each entry."""
+
+    def __repr__(self) -> str: ...
+
+    def to(self, device: str) -> SparseMatrix:
+        """The matrix itself if it is there already, else a copy on the device."""
+
+    def to_dense(self) -> Tensor:
+        """The matrix as a Tensor."""
+
+    def to_scipy(self) -> Any:
+        """A copy as a scipy.sparse.csr_array."""
+
+    def __getstate__(self) -> tuple[IndexTensor, IndexTensor, Tensor, tuple[int, int]]: ...
+
+    def __setstate__(self, arg: tuple[IndexTensor, IndexTensor, spiraltorch.typing.TensorLike, tuple[int, int]], /) -> None: ...
+
 class Euclidean:
     """Euclidean space, as a parameter's manifold."""
 
@@ -1815,11 +1991,11 @@ class Euclidean:
 class Parameter(Tensor):
     """A leaf tensor that knows its manifold and may have a tape."""
 
-    def __init__(self, tensor: spiraltorch.typing.TensorLike, manifold: Euclidean | PoincareBall = ..., requires_grad: bool = True) -> None: ...
+    def __init__(self, tensor: spiraltorch.typing.TensorLike, manifold: Euclidean | PoincareBall | Lorentz = ..., requires_grad: bool = True) -> None: ...
 
     @property
-    def manifold(self) -> Euclidean | PoincareBall:
-        """Euclidean() or a PoincareBall."""
+    def manifold(self) -> Euclidean | PoincareBall | Lorentz:
+        """Euclidean(), a PoincareBall or a Lorentz."""
 
     @property
     def tape(self) -> Hypergrad | None:
@@ -2133,10 +2309,32 @@ class LearnableBall(Module):
     from_unit(layer(to_unit(x))) runs a layer of curvature -1 in this ball.
     """
 
-    def __init__(self, curvature: float = -1.0, name: str = 'ball') -> None: ...
+    def __init__(self, curvature: float = -1.0, name: str = 'ball', *, rim: float = 0.99999) -> None: ...
+
+    @property
+    def log_curvature(self) -> Parameter:
+        """The parameter p of the curvature -exp(p)."""
+
+    def curvature(self) -> Tensor:
+        """The current curvature, as a (1, 1) tensor with a gradient."""
+
+    def radius(self) -> Tensor:
+        """1/√κ, as a (1, 1) tensor with a gradient."""
+
+    def frozen(self) -> PoincareBall:
+        """The manifold of the current curvature, as a constant."""
+
+    def to_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """Points, tangent vectors or distances in the manifold of curvature -1."""
+
+    def from_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """The inverse of to_unit."""
+
+    def rim(self) -> float:
+        """The largest √κ‖x‖ of a point."""
 
     def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
-        """Exponential map at the origin."""
+        """Exponential map at the origin: tanh(√κ‖v‖)/(√κ‖v‖)·v."""
 
     def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
         """Its inverse."""
@@ -2156,24 +2354,51 @@ class LearnableBall(Module):
     def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
         """(r, s) distances of all pairs of rows; without y of x to itself."""
 
-    @property
-    def log_curvature(self) -> Parameter:
-        """The parameter p of the curvature -exp(p)."""
+    def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """v carried along the geodesic from x to y."""
 
-    def curvature(self) -> Tensor:
-        """The current curvature, as a (1, 1) tensor with a gradient."""
+    def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
+        """Riemannian gradient of a Euclidean differential."""
 
-    def to_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """Points, tangent vectors or distances in the ball of curvature -1."""
+    def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """t ⊗ x; t a number or an (r, 1) tensor."""
 
-    def from_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
-        """The inverse of to_unit."""
+    def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
+        """(1, c) normalised Lorentz centroid."""
+
+    def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
+        """(1, c) minimiser of the weighted squared distances."""
 
     def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
         """x, or its radial projection to the boundary."""
 
     def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
         """x ⊕ y."""
+
+    def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """exp_0(log_0(x)·m), m of shape (c, q)."""
+
+    def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """The rotation gyr[a, b]v."""
+
+    def product_dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> float:
+        """Distance in the product of balls, one a row, as a number in double."""
+
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """(r, 1): 2/(1 - κ‖x‖²)."""
+
+    def to_lorentz(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """(r, c + 1) points of the hyperboloid, time first."""
+
+    def group_means(self, x: spiraltorch.typing.TensorLike, groups: IndexTensor | spiraltorch.typing.Numbers, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
+        """
+        (g, c): row k is the Fréchet mean of the rows whose group is k. groups has one number a row, from 0 to g - 1 with none left out.
+        """
+
+    def view(self, points: spiraltorch.typing.TensorLike, path: spiraltorch.typing.AnyPath, names: Sequence[str] | None = None, values: spiraltorch.typing.Numbers | None = None, line: bool = False, size: float = 640.0) -> None:
+        """
+        Draws the first two coordinates of points in the unit disc, as an SVG file. Names and values (colours) are one a row; line joins the rows by geodesics. A name that would cover another one or a point is left out; resting the pointer on a point shows every name.
+        """
 
     def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
 
@@ -2394,6 +2619,245 @@ class FermiDiracLoss(Loss):
 
 def fermi_dirac(distance: spiraltorch.typing.TensorLike, radius: float = 2.0, temperature: float = 1.0) -> Tensor:
     """1/(1 + exp((distance - radius)/temperature))."""
+
+class LearnableLorentz(Module):
+    """
+    A hyperboloid whose curvature is trained. Its operations are Lorentz's, with gradients by the curvature too; called as a layer it is expmap0(lift(x)).
+
+    from_unit(layer(to_unit(x))) runs a layer of curvature -1 on this hyperboloid.
+    """
+
+    def __init__(self, curvature: float = -1.0, name: str = 'lorentz') -> None: ...
+
+    @property
+    def log_curvature(self) -> Parameter:
+        """The parameter p of the curvature -exp(p)."""
+
+    def curvature(self) -> Tensor:
+        """The current curvature, as a (1, 1) tensor with a gradient."""
+
+    def radius(self) -> Tensor:
+        """1/√κ, as a (1, 1) tensor with a gradient."""
+
+    def frozen(self) -> Lorentz:
+        """The manifold of the current curvature, as a constant."""
+
+    def to_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """Points, tangent vectors or distances in the manifold of curvature -1."""
+
+    def from_unit(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """The inverse of to_unit."""
+
+    def expmap0(self, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """Exponential map at the origin."""
+
+    def logmap0(self, y: spiraltorch.typing.TensorLike) -> Tensor:
+        """Its inverse."""
+
+    def expmap(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """Exponential map at x."""
+
+    def logmap(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
+        """The tangent vector at x whose exponential is y."""
+
+    def geodesic(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, t: spiraltorch.typing.TensorLike | float) -> Tensor:
+        """The point at t of the geodesic from x (0) to y (1)."""
+
+    def dist(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, squared: bool = False) -> Tensor:
+        """(r, 1) geodesic distances."""
+
+    def dist_matrix(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike | None = None) -> Tensor:
+        """(r, s) distances of all pairs of rows; without y of x to itself."""
+
+    def parallel_transport(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """v carried along the geodesic from x to y."""
+
+    def egrad2rgrad(self, x: spiraltorch.typing.TensorLike, g: spiraltorch.typing.TensorLike) -> Tensor:
+        """Riemannian gradient of a Euclidean differential."""
+
+    def mobius_scalar(self, t: spiraltorch.typing.TensorLike | float, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """t ⊗ x of the ball's points; t a number or an (r, 1) tensor."""
+
+    def gyromidpoint(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None) -> Tensor:
+        """(1, c + 1) normalised centroid."""
+
+    def frechet_mean(self, x: spiraltorch.typing.TensorLike, weights: spiraltorch.typing.Numbers | None = None, tol: float = 1e-09, max_iter: int = 1000) -> Tensor:
+        """(1, c + 1) minimiser of the weighted squared distances."""
+
+    def project(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """X with its time recomputed; beyond radius 40/√κ scaled back."""
+
+    def lift(self, t: spiraltorch.typing.TensorLike) -> Tensor:
+        """A column of zeros before t."""
+
+    def drop(self, t: spiraltorch.typing.TensorLike) -> Tensor:
+        """t without its time column."""
+
+    def from_poincare(self, p: spiraltorch.typing.TensorLike) -> Tensor:
+        """Points of the ball, as points of the hyperboloid."""
+
+    def to_poincare(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """Its inverse."""
+
+    def from_poincare_tangent(self, p: spiraltorch.typing.TensorLike, w: spiraltorch.typing.TensorLike) -> Tensor:
+        """Tangent vectors w at points p of the ball, carried to the hyperboloid."""
+
+    def to_poincare_tangent(self, x: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """Tangent vectors v at x, carried to the ball."""
+
+    def mobius_add(self, x: spiraltorch.typing.TensorLike, y: spiraltorch.typing.TensorLike) -> Tensor:
+        """x ⊕ y of the ball's points."""
+
+    def mobius_matvec(self, m: spiraltorch.typing.TensorLike, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """exp_0(log_0(x)·m) of the ball's points, m of shape (c, q)."""
+
+    def gyration(self, a: spiraltorch.typing.TensorLike, b: spiraltorch.typing.TensorLike, v: spiraltorch.typing.TensorLike) -> Tensor:
+        """The rotation gyr[a, b]v of the ball's points."""
+
+    def conformal_factor(self, x: spiraltorch.typing.TensorLike) -> Tensor:
+        """(r, 1): 1 + √κx₀, that of the ball's point."""
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class LorentzLinear(Module):
+    """
+    The point of the hyperboloid whose spatial coordinates are xW + b. Sizes count spatial coordinates, so points have one more column.
+    """
+
+    def __init__(self, input_dim: int, output_dim: int, curvature: float = -1.0, name: str = 'lorentz_linear', *, bias: bool = True, gain: float = 1.0) -> None: ...
+
+    def curvature(self) -> float:
+        """The curvature of the hyperboloid."""
+
+    @property
+    def weight(self) -> Parameter: ...
+
+    @property
+    def bias(self) -> Parameter | None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class LorentzMLR(Module):
+    """
+    Logits from signed distances to hyperplanes of the hyperboloid. dim counts spatial coordinates.
+    """
+
+    def __init__(self, dim: int, classes: int, curvature: float = -1.0, name: str = 'lorentz_mlr', *, gain: float = 1.0) -> None: ...
+
+    def curvature(self) -> float:
+        """The curvature of the hyperboloid."""
+
+    @property
+    def weight(self) -> Parameter: ...
+
+    @property
+    def offset(self) -> Parameter: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike) -> Tensor: ...
+
+class GraphConv(Module):
+    """The graph convolution A·X·W + b (Kipf and Welling 2017)."""
+
+    def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_conv', *, bias: bool = True) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+        """
+        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        """
+
+    @property
+    def weight(self) -> Parameter: ...
+
+    @property
+    def bias(self) -> Parameter | None: ...
+
+class GraphAttention(Module):
+    """
+    Graph attention (Veličković et al. 2018). Each head computes output_dim/heads of the columns, and dropout drops attention weights. The values of the adjacency matrix are ignored.
+    """
+
+    def __init__(self, input_dim: int, output_dim: int, name: str = 'graph_attention', *, bias: bool = True, heads: int = 1, negative_slope: float = 0.2, dropout: float = 0.0) -> None: ...
+
+    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+        """
+        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        """
+
+    @property
+    def weight(self) -> Parameter: ...
+
+    @property
+    def bias(self) -> Parameter | None: ...
+
+class HyperbolicGraphConv(Module):
+    """
+    The hyperbolic graph convolution (HGCN, Chami et al. 2019): a linear map in the ball, aggregation in the tangent space at the origin, and a ReLU.
+    """
+
+    def __init__(self, input_dim: int, output_dim: int, ball: PoincareBall | LearnableBall | None = None, name: str = 'hyperbolic_graph_conv', *, output_ball: PoincareBall | LearnableBall | None = None, bias: bool = True, relu: bool = True, euclidean_input: bool = False, dropout: float = 0.0) -> None:
+        """
+        ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the input holds features and not points. dropout drops weights (DropConnect).
+        """
+
+    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+        """
+        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        """
+
+    @property
+    def weight(self) -> Parameter: ...
+
+    @property
+    def bias(self) -> Parameter | None: ...
+
+    @property
+    def ball(self) -> PoincareBall | LearnableBall:
+        """The ball of the input."""
+
+    @property
+    def output_ball(self) -> PoincareBall | LearnableBall:
+        """The ball of the result."""
+
+class HyperbolicGraphAttention(Module):
+    """
+    Hyperbolic graph attention (Chami et al. 2019): a linear map in the ball, attention in each node's own tangent space, and a ReLU. The values of the adjacency matrix are ignored.
+    """
+
+    def __init__(self, input_dim: int, output_dim: int, ball: PoincareBall | LearnableBall | None = None, name: str = 'hyperbolic_graph_attention', *, output_ball: PoincareBall | LearnableBall | None = None, bias: bool = True, relu: bool = True, euclidean_input: bool = False, dropout: float = 0.0) -> None:
+        """
+        ball and output_ball are a PoincareBall or a LearnableBall. With euclidean_input, the input holds features and not points. dropout drops weights (DropConnect).
+        """
+
+    def forward(self, input: spiraltorch.typing.TensorLike, adjacency: SparseMatrix) -> Tensor:
+        """
+        One row per node. Row i of the adjacency matrix lists the nodes that node i aggregates; add self-loops and normalise it when you build it.
+        """
+
+    @property
+    def weight(self) -> Parameter: ...
+
+    @property
+    def bias(self) -> Parameter | None: ...
+
+    @property
+    def ball(self) -> PoincareBall | LearnableBall:
+        """The ball of the input."""
+
+    @property
+    def output_ball(self) -> PoincareBall | LearnableBall:
+        """The ball of the result."""
+
+class EntailmentConeLoss(Loss):
+    """
+    The margin loss of entailment cones (Ganea et al. 2018). Each row holds a parent's point and then its child's; the target is 1 for a true pair and 0 for a negative one.
+    """
+
+    def __init__(self, curvature: float = -1.0, *, aperture: float = 0.1, margin: float = 1.0, rim: float = 0.99999) -> None: ...
+
+def entailment_energy(parent: spiraltorch.typing.TensorLike, child: spiraltorch.typing.TensorLike, ball: PoincareBall | None = None, aperture: float = 0.1) -> Tensor:
+    """
+    (r, 1): the angle by which each child lies outside its parent's cone, and 0 inside it.
+    """
 
 class ParamGroup:
     """Settings of a group of parameters as a mapping; "lr" may be set."""

@@ -42,7 +42,7 @@ def test_links_of_mammals_are_found_in_the_ball(root):
 def test_a_graph_network_predicts_links_and_classifies_mammals(root):
     _, links, nodes = run(root, "graph_network.py", "--epochs", "60").splitlines()
     assert float(links.split()[3]) > 0.85  # chance is 0.5
-    assert float(nodes.split()[2]) > 0.8  # the largest class has 0.42
+    assert float(nodes.split()[2]) > 0.8  # of five classes
 
 
 def test_a_graph_network_reads_an_edge_list_with_labels(root, tmp_path):
