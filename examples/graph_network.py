@@ -12,6 +12,7 @@ import bisect
 import csv
 import pathlib
 import random
+import statistics
 import sys
 
 import spiraltorch as st
@@ -110,7 +111,8 @@ def classify_nodes(
         session.train_epoch(trainer, model, nn.CrossEntropy(), [(train[:, :1], train[:, 1:])])
 
     with st.no_grad():
-        return st.confusion_matrix(model(test[:, :1]), test[:, 1:]).accuracy
+        predicted = model(test[:, :1]).argmax(axis=1).data()
+    return statistics.fmean(a == b for a, b in zip(predicted, test[:, 1:].data(), strict=True))
 
 
 def read_pairs(path: pathlib.Path, has_header: bool) -> list[tuple[str, str]]:

@@ -142,8 +142,8 @@ def _module_state(self: Module) -> dict[str, Any]:
     native = type(self).__module__ == _core.__name__ and type(self) is not _core.Module
     holds = isinstance(self, _CONTAINERS + _COMPOSITES)
     own = self.named_parameters() if native and not holds else []
-    if isinstance(self, _WITH_BALLS):  # the balls' curvatures come last, and are their own state
-        own = own[: len(own) - len(self.children())]
+    if isinstance(self, _WITH_BALLS):  # the balls' curvatures are their own state
+        own = [pair for pair in own if not pair[0].endswith("::log_curvature")]
     state: dict[str, Any] = {
         "training": self.training,
         "metadata": self.metadata(),

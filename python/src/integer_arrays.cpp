@@ -52,7 +52,8 @@ std::optional<st::IndexTensor> try_integer_array(const char* op, nb::handle obje
   if (!nb::try_cast(object, array, false)) {
     PyErr_Clear();
     // Columns of data frames offer an array on request.
-    const bool is_column = nb::hasattr(object, "to_numpy") && nb::hasattr(object, "__array__");
+    const bool is_column = nb::hasattr(object, "to_numpy") && nb::hasattr(object, "__array__") &&
+                           !nb::hasattr(object, "columns");
     return is_column ? try_integer_array(op, nb::object(object.attr("__array__")())) : std::nullopt;
   }
   const auto code = static_cast<nb::dlpack::dtype_code>(array.dtype().code);

@@ -3,6 +3,7 @@
 import ast
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -246,6 +247,41 @@ for name in [
 ]:
     CASES[f"LearnableBall.{name}"] = Case(lambda: st.nn.LearnableBall(-0.5), POINTS)
 CASES["PoincareBall.group_means"] = Case(lambda: ball, {"x": X}, {"groups": [0, 1, 0]})
+
+# A learnable manifold has the operations of the fixed one.
+for name, case in list(CASES.items()):
+    kind, _, method = name.partition(".")
+    if learnable := {"PoincareBall": "LearnableBall", "Lorentz": "LearnableLorentz"}.get(kind):
+        CASES[f"{learnable}.{method}"] = Case(getattr(st.nn, learnable), case.tensors, case.others)
+for name in ("to_unit", "from_unit"):
+    CASES[f"LearnableLorentz.{name}"] = Case(st.nn.LearnableLorentz, ON_LORENTZ)
+CASES["LearnableLorentz.forward"] = Case(st.nn.LearnableLorentz, {"input": X})
+for name in ("LorentzLinear", "LorentzMLR"):
+    CASES[f"{name}.forward"] = Case(layer(partial(getattr(st.nn, name), 2, 3)), {"input": H})
+for name in ("atan2", "maximum", "minimum"):
+    CASES[f"Tensor.{name}"] = Case(tensor, {"other": Y})
+CASES["entailment_energy"] = Case(lambda: st.nn, {"parent": X, "child": Y})
+
+# Graphs.
+CYCLE = [(0, 1), (1, 2), (2, 0)]
+graph = st.SparseMatrix.from_edges(CYCLE, directed=True)
+for name in ("GraphConv", "GraphAttention", "HyperbolicGraphConv", "HyperbolicGraphAttention"):
+    CASES[f"{name}.forward"] = Case(
+        layer(partial(getattr(st.nn, name), 2, 3)), {"input": X}, {"adjacency": graph}
+    )
+CASES["SparseMatrix.matmul"] = Case(lambda: graph, {"x": X})
+CASES["SparseMatrix.__matmul__"] = Case(lambda: graph, {"x": X})
+CASES["SparseMatrix.__rmatmul__"] = Case(lambda: graph, {"x": [[1.0, 2.0, 3.0]]})
+CASES["SparseMatrix.with_values"] = Case(lambda: graph, {"values": T})
+CASES["SparseMatrix.from_edges"] = Case(lambda: st.SparseMatrix, {"weights": T}, {"edges": CYCLE})
+CASES["SparseMatrix.from_coo"] = Case(
+    lambda: st.SparseMatrix, {"values": T}, {"rows": [0, 1, 2], "cols": [1, 2, 0], "shape": (3, 3)}
+)
+CASES["SparseMatrix.from_csr"] = Case(
+    lambda: st.SparseMatrix,
+    {"values": T},
+    {"indptr": [0, 1, 2, 3], "indices": [1, 2, 0], "shape": (3, 3)},
+)
 CASES["WrappedNormal.__init__"] = Case(
     lambda: st.geometry,
     {"mean": X, "scale": P},
@@ -377,6 +413,8 @@ def values(result):
         return [result.path, result.confidences]
     if isinstance(result, st.filing.PathReport):
         return result.text()
+    if isinstance(result, st.SparseMatrix):
+        return values(result.to_dense())
     if isinstance(result, st.Prediction):
         return values(result.outputs)
     if isinstance(result, st.nn.Module):
