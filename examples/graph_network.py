@@ -115,6 +115,12 @@ def classify_nodes(
     return statistics.fmean(a == b for a, b in zip(predicted, test[:, 1:].data(), strict=True))
 
 
+def closure_of_mammals() -> list[tuple[str, str]]:
+    """Each node with each ancestor. In the tree itself, nothing would tell of a held-out edge."""
+    mammals = st.Hierarchy.read(MAMMALS)
+    return [(node, above) for node in mammals.nodes for above in mammals.ancestors(node)]
+
+
 def read_pairs(path: pathlib.Path, has_header: bool) -> list[tuple[str, str]]:
     lines = path.read_text(encoding="utf-8-sig").splitlines()
     lines = [line.strip() for line in lines if line.strip() and line[0] not in "#%"][has_header:]
@@ -127,14 +133,14 @@ def read_pairs(path: pathlib.Path, has_header: bool) -> list[tuple[str, str]]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("edges", type=pathlib.Path, nargs="?", default=MAMMALS)
+    parser.add_argument("edges", type=pathlib.Path, nargs="?")
     parser.add_argument("--labels", type=pathlib.Path)
     parser.add_argument("--header", action="store_true", help="the files begin with column titles")
     parser.add_argument("--epochs", type=int, default=200)
     options = parser.parse_args()
 
     # Number the nodes, and list each undirected edge once.
-    pairs = read_pairs(options.edges, options.header)
+    pairs = read_pairs(options.edges, options.header) if options.edges else closure_of_mammals()
     number = {name: i for i, name in enumerate(sorted({name for pair in pairs for name in pair}))}
     edges = sorted({(number[min(a, b)], number[max(a, b)]) for a, b in pairs if a != b})
     print(f"{len(number)} nodes, {len(edges)} edges")

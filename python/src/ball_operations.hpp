@@ -26,6 +26,7 @@ inline st::IndexTensor groups_of(nb::handle object, std::int64_t rows) {
 }
 
 template <class Space>
+// NOLINTNEXTLINE(readability-function-size): one parameter for each keyword argument
 void view_points(const Space& ball, const st::Tensor& points, GivenPath path,
                  std::optional<std::vector<std::string>> names, GivenNumbers values, bool line,
                  double size) {

@@ -29,7 +29,12 @@ constexpr double kNearPlanes = 4.0;
 Tensor point_at(const Tensor& lengths, const PoincareBall& ball) {
   const Lorentz unit;
   const Tensor space = lengths.clamp(-kLorentzMax, kLorentzMax).sinh();
-  return ball.project(unit.to_poincare(unit.lift(space)) * ball.radius());
+  const Tensor point = unit.lift(space);
+  if (ball.rim() <= kBallMax) return ball.project(unit.to_poincare(point) * ball.radius());
+
+  // `to_poincare` clips at the default rim. A wider one is reached from the point half way there.
+  const Tensor twice_cosh = ((point.slice({}, {.stop = 1}) + 1.0) * 2.0).sqrt();
+  return ball.mobius_scalar(2.0, unit.to_poincare(unit.lift(space / twice_cosh)) * ball.radius());
 }
 
 constexpr std::string_view kBatchNorm = "PoincareBatchNorm";

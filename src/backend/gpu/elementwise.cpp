@@ -140,7 +140,8 @@ void pow_scalar(const KernelArgs& args) {
 
 void pow_scalar_grad(const KernelArgs& args) {
   const double e = args.scalars[0];
-  compute(e == 2.0 ? Expression::square_grad : Expression::pow_scalar_grad, args, e, e - 1.0);
+  // Not `square_grad`: a shader compiler may regroup 2·(a·b), and 2·a can overflow.
+  compute(Expression::pow_scalar_grad, args, e, e - 1.0);
 }
 
 const Shader kFill{"fill", {wgsl::fill}};
