@@ -329,7 +329,7 @@ fn st_pow_grad(x: f32, g: f32, e: f32, f: f32) -> f32 {
     return g * 0.0;
   }
   let slope = st_pow(x, f);
-  if ((is_finite(slope) && slope != 0.0) || is_nan(slope) || x == 0.0 || !is_finite(x)) {
+  if ((is_finite(e * slope) && slope != 0.0) || is_nan(slope) || x == 0.0 || !is_finite(x)) {
     return g * (e * slope);
   }
   let half = positive_power(abs(x), 0.5 * f);
