@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,13 @@
 
 namespace spiraltorch::detail {
 namespace {
+
+// The one argument of `lorentz_dist_matrix`.
+struct LorentzPairsCall {
+  double kappa = 1.0;
+
+  auto fields() { return std::tie(kappa); }
+};
 
 OpId ball_op_named(std::string_view name) {
   if (name == "squared_dist") return OpId::ball_dist;
@@ -40,11 +48,37 @@ std::vector<KernelOperand> operands_with_rows(const GeometryCall& call, std::int
   return in;
 }
 
+// The gradient by the first operand of `dist_matrix` becomes that by the second, and the reverse.
+void swap_sets(std::vector<KernelOperand>& in) {
+  std::swap(in[0], in[1]);
+  std::swap(in[2].rows, in[2].cols);
+  std::swap(in[2].row_stride, in[2].col_stride);
+}
+
+// The ball's kernel gives the gradient by its first operand, the hyperboloid's by its second.
+void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> in,
+                          std::span<const std::optional<KernelOperand>> gradients) {
+  if (!call.rim) swap_sets(in);
+  for (const std::optional<KernelOperand>& gradient : gradients) {
+    if (gradient && call.rim) {
+      launch(OpId::ball_dist_matrix_grad, in, std::array{*gradient},
+             BallSpace{-call.curvature, *call.rim});
+    } else if (gradient) {
+      launch(OpId::lorentz_dist_matrix, in, std::array{*gradient},
+             LorentzPairsCall{-call.curvature});
+    }
+    swap_sets(in);
+  }
+}
+
 }  // namespace
 
 void geometry_forward(const GeometryCall& call, const KernelOperand& result) {
   const std::vector<KernelOperand> in = operands_with_rows(call, result.rows);
   const std::array out{result};
+  if (!call.rim && call.name == "dist_matrix") {
+    return launch(OpId::lorentz_dist_matrix, in, out, LorentzPairsCall{-call.curvature});
+  }
   if (!call.rim) {
     return launch(OpId::lorentz_rows, in, out,
                   LorentzRowsCall{-call.curvature, lorentz_op_named(call.name)});
@@ -60,6 +94,7 @@ void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
                        std::span<const std::optional<KernelOperand>> gradients) {
   std::vector<KernelOperand> in = operands_with_rows(call, arriving.rows);
   in.push_back(arriving);
+  if (call.name == "dist_matrix") return dist_matrix_backward(call, std::move(in), gradients);
   std::vector<KernelOperand> out;
   std::int64_t wanted = 0;
   for (std::size_t k = 0; const std::optional<KernelOperand>& gradient : gradients) {
@@ -72,16 +107,8 @@ void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
                   LorentzRowsGradCall{-call.curvature, lorentz_op_named(call.name), wanted});
   }
   const BallSpace ball{-call.curvature, *call.rim};
-  if (call.name != "dist_matrix") {
-    return launch(
-        OpId::ball_grad, in, out,
-        BallGradCall{ball, ball_op_named(call.name), call.name == "squared_dist", wanted});
-  }
-  if (gradients[0]) launch(OpId::ball_dist_matrix_grad, in, {&out.front(), 1}, ball);
-  std::swap(in[0], in[1]);
-  std::swap(in[2].rows, in[2].cols);
-  std::swap(in[2].row_stride, in[2].col_stride);
-  if (gradients[1]) launch(OpId::ball_dist_matrix_grad, in, {&out.back(), 1}, ball);
+  launch(OpId::ball_grad, in, out,
+         BallGradCall{ball, ball_op_named(call.name), call.name == "squared_dist", wanted});
 }
 
 }  // namespace spiraltorch::detail

@@ -11,7 +11,8 @@
 /// the stable API: nothing is recorded, and the caller checks shapes and devices.
 namespace spiraltorch::detail {
 
-/// A row-wise operation, or `dist_matrix` of the ball. An operand of one row is repeated.
+/// A row-wise operation, or `dist_matrix`, whose gradient on the hyperboloid needs the CPU. An
+/// operand of one row is repeated.
 /// Operands are float32; on the CPU, those of the ball's row-wise operations other than
 /// `to_lorentz` may be float64.
 struct GeometryCall {

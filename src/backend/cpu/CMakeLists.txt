@@ -23,6 +23,7 @@ target_sources(spiraltorch PRIVATE
   mlr.cpp
   norm.cpp
   optim.cpp
+  pair_distances.cpp
   rank.cpp
   rank_radix.cpp
   rank_range.cpp
@@ -30,7 +31,8 @@ target_sources(spiraltorch PRIVATE
   softmax.cpp
   simd/level.cpp
   simd/machine_level.cpp)
-spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp reduce.cpp)
+spiraltorch_apart(ball.cpp ball_mean.cpp linear.cpp mlr.cpp optim.cpp pair_distances.cpp
+  reduce.cpp)
 # Two files whose private names collide stand in different units.
 spiraltorch_kernels(points simd/ball.cpp)
 spiraltorch_kernels(steps simd/gemm.cpp simd/optim.cpp simd/embed.cpp)
@@ -41,6 +43,7 @@ spiraltorch_kernels(elements simd/elementwise.cpp simd/reduce.cpp simd/affine.cp
 spiraltorch_kernels(selection simd/select.cpp)
 spiraltorch_kernels(slopes simd/ball_grad.cpp)
 spiraltorch_kernels(hyperboloid simd/lorentz_rows.cpp)
+spiraltorch_kernels(pairs simd/pair_distances.cpp)
 # Ranks and neighbours are those of unfused arithmetic on every machine.
 set_source_files_properties(embed_nearest.cpp embed_ranks.cpp TARGET_DIRECTORY spiraltorch PROPERTIES
   COMPILE_OPTIONS -ffp-contract=off SPIRALTORCH_APART ON)

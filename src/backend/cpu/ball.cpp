@@ -5,6 +5,7 @@
 
 #include "backend/cpu/ball_mean.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/pair_distances.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -99,6 +100,8 @@ void dist_matrix(const KernelArgs& args) {
   job.stride[1] = 0;  // every part of the rows meets all of the others
   const std::int64_t others = args.in[1].rows;
   auto* out = static_cast<float*>(job.out);
+  const PointSets sets{args.in[0], args.in[1], call.ball.kappa, call.ball.rim};
+  if (distances_by_product(sets, out)) return;
   const auto work = std::max<std::int64_t>(1, 8192 / (others * (job.cols + 8)) + 1);
   parallel_for(job.rows, work, [&](std::int64_t begin, std::int64_t end) {
     ball_table().dist_matrix(part_of(job, begin, end, others), others);

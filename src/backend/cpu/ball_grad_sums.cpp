@@ -8,6 +8,7 @@
 #include "backend/cpu/ball_mean.hpp"
 #include "backend/cpu/ball_stage.hpp"
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/pair_distances.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -22,6 +23,9 @@ void dist_matrix_grad(const KernelArgs& args) {
   const KernelOperand& y = args.in[1];
   const KernelOperand& g = args.in[2];
   const auto ball = read_call<BallSpace>(args);
+  const MatrixView arriving{data<const float>(g), g.row_stride, g.col_stride};
+  const PointSets sets{x, y, ball.kappa, ball.rim};
+  if (distance_gradient_by_product(sets, arriving, data<float>(args.out[0]))) return;
   const auto cols = static_cast<std::size_t>(x.cols);
   parallel_for(x.rows, 1, [&](std::int64_t begin, std::int64_t end) {
     Stage stage(x.cols);

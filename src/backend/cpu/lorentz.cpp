@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "backend/cpu/cpu.hpp"
+#include "backend/cpu/pair_distances.hpp"
 #include "backend/cpu/simd/lorentz_rows.hpp"
 #include "runtime/calls/ball.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
@@ -43,8 +44,19 @@ void ball_to_lorentz(const KernelArgs& args) {
   run_lorentz(kFromPoincare, read_call<BallSpace>(args), args);
 }
 
+// `lorentz_dist_matrix` by matrix products, if they can serve these operands.
+bool lorentz_pairs_by_product(const KernelArgs& args) {
+  auto* out = data<float>(args.out[0]);
+  const double kappa = args.scalars[0];
+  if (args.in.size() == 2) return distances_by_product({args.in[0], args.in[1], kappa, {}}, out);
+  const KernelOperand& g = args.in[2];
+  const MatrixView transposed{data<const float>(g), g.col_stride, g.row_stride};
+  return distance_gradient_by_product({args.in[1], args.in[0], kappa, {}}, transposed, out);
+}
+
 // The distances of all pairs, or with the gradient by them as third operand the gradient by y.
 void lorentz_dist_matrix(const KernelArgs& args) {
+  if (lorentz_pairs_by_product(args)) return;
   const bool has_g = args.in.size() > 2;
   const bool is_swapped = !has_g && args.in[1].rows < args.in[0].rows;  // y's rows fill the lanes
   const KernelOperand& x = args.in[is_swapped ? 1 : 0];

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+// The steps of pair_distances.hpp that visit every pair, a version per instruction set.
+namespace spiraltorch::cpu {
+
+/// Rows are padded to a multiple of this many numbers, so that they consist of whole vectors.
+inline constexpr std::int64_t kPairPadding = 8;
+
+/// One point p of the unit ball and `count` others q, all moved by the same vector.
+struct PairRow {
+  float* products;  ///< ⟨p, q⟩, replaced by the results
+  std::int64_t count;
+  double square;               ///< ‖p‖²
+  double inverse_gap;          ///< 1/(1 − ‖p‖²) before the move
+  const double* squares;       ///< of the others
+  const double* inverse_gaps;  ///< of the others
+  /// Receives the others that are too close to p for a product. Their results are 0.
+  std::vector<std::int64_t>* close;
+};
+
+/// Sums over a row of pairs. With z = sinh²(d/2), the gradient by log z is h = g·√(z/(1 + z)).
+struct PairSums {
+  double weights = 0.0;  ///< Σ 2h/‖p − q‖²
+  double slopes = 0.0;   ///< Σ h
+};
+
+struct PairTable {
+  /// The results are the distances times `unit`.
+  void (*distances)(const PairRow& row, double unit);
+  /// The results are the weights 2h/‖p − q‖², for the gradients g by the distances.
+  PairSums (*weights)(const PairRow& row, const float* g);
+  /// Returns ‖a − b‖² of padded rows.
+  double (*squared_difference)(const double* a, const double* b, std::int64_t cols);
+  /// Adds weight·(a − b) of padded rows to `sum`.
+  void (*add_difference)(const double* a, const double* b, std::int64_t cols, double weight,
+                         double* sum);
+};
+
+[[nodiscard]] const PairTable& pair_table();
+
+}  // namespace spiraltorch::cpu
