@@ -58,6 +58,7 @@ class _Riemannian(torch.optim.Optimizer):
         with torch.no_grad():
             for group, x, gradient in held:
                 self._move(group, x, -gradient if group["maximize"] else gradient)
+            self._finish()
         return loss
 
     def _step_euclidean(self, held: list[Any]) -> None:
@@ -104,6 +105,9 @@ class _Riemannian(torch.optim.Optimizer):
 
     def _prepare(self, parameters: list[tuple[Group, Any]]) -> None:
         """Called with all parameters that have a gradient, before any of them moves."""
+
+    def _finish(self) -> None:
+        """Called when all parameters have moved."""
 
     def _move(self, group: Group, x: Any, gradient: torch.Tensor) -> None:
         raise NotImplementedError

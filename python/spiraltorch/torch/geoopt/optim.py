@@ -40,11 +40,14 @@ class _Geoopt(_optim._Riemannian):
             gradient = gradient.add(x, alpha=group["weight_decay"])
             group = group | {"weight_decay": 0.0}
         super()._move(group, x, gradient)
-        if group.get("stabilize") and not _optim.steps_by_kernels(x.manifold.__class__):
-            state = self.state[x]
-            state["unstabilized"] = (state.get("unstabilized", 0) + 1) % group["stabilize"]
-            if not state["unstabilized"]:
-                self._project(x)
+
+    def _finish(self) -> None:
+        """Projects a group's points every `stabilize` steps, also those without a gradient."""
+        for group in (group for group in self.param_groups if group.get("stabilize")):
+            group["unstabilized"] = (group.get("unstabilized", 0) + 1) % group["stabilize"]
+            for x in () if group["unstabilized"] else filter(self._is_curved, group["params"]):
+                if x.grad is None or not _optim.steps_by_kernels(x.manifold.__class__):
+                    self._project(x)
 
     def _project(self, x: Any) -> None:
         state = self.state.get(x, {})
@@ -55,7 +58,7 @@ class _Geoopt(_optim._Riemannian):
 
 
 class RiemannianSGD(_Geoopt, _optim.RiemannianSGD):
-    """Every `stabilize` steps, points of geoopt's own manifolds are projected. Ours always are."""
+    """Every `stabilize` steps, all points are projected onto their manifolds."""
 
     def _prepare(self, parameters: list[tuple[_optim.Group, Any]]) -> None:
         for group, x in parameters:

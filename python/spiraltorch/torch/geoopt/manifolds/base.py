@@ -14,6 +14,8 @@ from torch import Tensor
 from ...._core import InvalidArgument
 from ... import _manifolds
 from .._borrowed import THEIRS, fallback
+from ..utils import size2shape
+from ._scaling import ScalingRules
 
 Verdict = tuple[bool, str | None]  # and the reason against
 
@@ -24,6 +26,7 @@ class Manifold(torch.nn.Module, abc.ABC):
     name: Any = None
     ndim: Any = None
     reversible: Any = None
+    __scaling__ = ScalingRules("Manifold")
 
     def __init__(self, **options: Any) -> None:
         torch.nn.Module.__init__(self)
@@ -53,6 +56,12 @@ class Manifold(torch.nn.Module, abc.ABC):
         dtype = dtype or torch.promote_types(self.dtype or default, default)
         return {"dtype": dtype, "device": self.device if device is None else device} | others
 
+    def _shape(self, size: tuple[Any, ...]) -> tuple[int, ...]:
+        """The shape of new points, from its sizes or one sequence of them."""
+        shape = size2shape(*size)
+        self._assert_check_shape(shape, "size")
+        return shape
+
     def _points(self, x: Tensor) -> Tensor:
         from ..tensor import ManifoldTensor  # noqa: PLC0415  # which imports the manifolds
 
@@ -60,7 +69,8 @@ class Manifold(torch.nn.Module, abc.ABC):
 
     def origin(self: Any, *size: Any, dtype: Any = None, device: Any = None, seed: int = 42) -> Any:
         """Copies of the origin."""
-        return self._points(self.projx(torch.zeros(*size, **self._placed(dtype, device))))
+        zeros = torch.zeros(self._shape(size), **self._placed(dtype, device))
+        return self._points(self.projx(zeros))
 
     def dist2(self: Any, x: Tensor, y: Tensor, **options: Any) -> Any:
         """The squared distance."""

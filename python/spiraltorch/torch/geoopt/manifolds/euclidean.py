@@ -9,6 +9,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ._scaling import ScalingRules
 from .base import Manifold
 
 
@@ -16,6 +17,7 @@ class Euclidean(Manifold):
     """A point is the last `ndim` axes of a tensor; by default each number is one."""
 
     name, reversible = "Euclidean", True
+    __scaling__ = ScalingRules("Euclidean")
 
     def __init__(self, ndim: int = 0) -> None:
         super().__init__()
@@ -61,7 +63,8 @@ class Euclidean(Manifold):
         self, *size: Any, mean: Any = 0.0, std: Any = 1.0, device: Any = None, dtype: Any = None
     ) -> Tensor:
         """Normally distributed points."""
-        return self._points(torch.randn(*size, device=device, dtype=dtype) * std + mean)
+        noise = torch.randn(self._shape(size), device=device, dtype=dtype)
+        return self._points(noise * std + mean)
 
     retr, egrad2rgrad, random = expmap, proju, random_normal
 

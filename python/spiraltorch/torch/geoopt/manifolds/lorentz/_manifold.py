@@ -14,6 +14,7 @@ from ...._curvature import constant
 from ...._formulas import is_readable
 from ...._operands import checked
 from .._hyperbolic import Hyperbolic, Operations, keep_released_keywords
+from .._scaling import ScalingRules
 
 
 def norm(u: Tensor, *, keepdim: bool = False, dim: int = -1) -> Tensor:
@@ -83,6 +84,7 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
 
     _stored = "k"
     name = "Lorentz"
+    __scaling__ = ScalingRules("Lorentz")
     component_inner = _manifolds.Lorentz.component_inner
 
     def __init__(self, k: float | Tensor = 1.0, learnable: bool = False) -> None:
@@ -96,7 +98,7 @@ class Lorentz(HyperboloidOperations, Hyperbolic, _manifolds.Lorentz):
         self, *size: Any, mean: Any = 0, std: Any = 1, dtype: Any = None, device: Any = None
     ) -> Tensor:
         """The images of normal vectors, scaled to the Euclidean length 1 as in geoopt."""
-        noise = torch.randn(*size, **self._placed(dtype, device)) * std + mean
+        noise = torch.randn(self._shape(size), **self._placed(dtype, device)) * std + mean
         return self._points(self.expmap0(torch.nn.functional.normalize(noise, dim=-1)))
 
 

@@ -18,6 +18,7 @@ from ...._operands import checked
 from ...._operations import matvec
 from ..._borrowed import THEIRS, fallback
 from .._hyperbolic import Hyperbolic, Operations, along, keep_released_keywords
+from .._scaling import ScalingRules
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Sequence
@@ -205,6 +206,7 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
     isp_c: Tensor
     _stored = "isp_c"
     name = "PoincareBall"
+    __scaling__ = ScalingRules("PoincareBall")
 
     def __init__(self, c: float | Tensor = 1.0, learnable: bool = False) -> None:
         super().__init__()
@@ -243,14 +245,14 @@ class PoincareBall(BallOperations, Hyperbolic, _manifolds.PoincareBall):
 
     def random_normal(self, *size: Any, mean: Any = 0, std: Any = 1, **placement: Any) -> Tensor:
         """The images of normal tangent vectors at the origin, whose expected length is `std`."""
-        noise = torch.randn(*size, **self._placed(**placement))
+        noise = torch.randn(self._shape(size), **self._placed(**placement))
         return self._points(self.expmap0(noise * std / noise.shape[-1] ** 0.5 + mean))
 
     def wrapped_normal(
         self, *size: Any, mean: Tensor, std: Any = 1, dtype: Any = None, device: Any = None
     ) -> Tensor:
         """The images of normal tangent vectors at `mean` (Mathieu et al. 2019)."""
-        noise = torch.randn(*size, **self._placed(dtype, device)) * std
+        noise = torch.randn(self._shape(size), **self._placed(dtype, device)) * std
         return self._points(self.expmap(mean, noise / self.lambda_x(mean, keepdim=True)))
 
     random = random_normal

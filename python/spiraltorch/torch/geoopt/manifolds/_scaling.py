@@ -1,0 +1,25 @@
+"""How `geoopt.Scaled` rescales the arguments and results of a manifold's methods."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from .._borrowed import THEIRS
+
+
+class ScalingRules:
+    """The `__scaling__` of geoopt's class of this name, for the methods that a manifold has.
+
+    Without geoopt there is no `Scaled` either, and the attribute is missing.
+    """
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def __get__(self, manifold: Any, kind: type) -> Any:
+        if "geoopt" not in THEIRS:
+            raise AttributeError("[spiraltorch.torch.geoopt] __scaling__ needs geoopt: install it")
+        rules = getattr(THEIRS["geoopt"], self._name).__scaling__.copy()
+        for method in [method for method in rules if not hasattr(kind, method)]:
+            del rules[method]
+        return rules
