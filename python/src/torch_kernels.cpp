@@ -1,6 +1,8 @@
 // Kernels on contiguous tensors of PyTorch, for spiraltorch.torch, which checks the
 // operands and allocates the results. A capsule for each tensor would cost more than most kernels.
+#include <array>
 #include <memory>
+#include <numeric>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/geometry/detail.hpp>
@@ -124,6 +126,41 @@ void torch_step(const TorchGpu& gpu, double rim, double curvature, nb::handle gr
                            st::PoincareBall(curvature, rim), g, out);
 }
 
+// The sum of the inner products of the rows of two tensors on the CPU, in double. `b` may have one
+// row, which is repeated. `rows`, unless None, is a float64 tensor that receives each product.
+template <class T>
+double sum_of_products(const st::KernelOperand& a, const st::KernelOperand& b, double* rows) {
+  constexpr std::int64_t kLanes = 8;  // independent sums, which the compiler keeps in vectors
+  double total = 0.0;
+  for (std::int64_t i = 0; i < a.rows; ++i) {
+    const T* x = static_cast<const T*>(a.buffer->native()) + i * a.cols;
+    const T* y = static_cast<const T*>(b.buffer->native()) + (b.rows == 1 ? 0 : i * a.cols);
+    std::array<double, kLanes> sums{};
+    std::int64_t j = 0;
+    for (; j + kLanes <= a.cols; j += kLanes) {
+      for (std::int64_t k = 0; k < kLanes; ++k) sums.data()[k] += double{x[j + k]} * y[j + k];
+    }
+    double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
+    for (; j < a.cols; ++j) sum += double{x[j]} * y[j];
+    if (rows != nullptr) rows[i] = sum;
+    total += sum;
+  }
+  return total;
+}
+
+double torch_dot(nb::handle first, nb::handle second, nb::handle rows) {
+  TorchPlace place(std::nullopt);
+  const st::KernelOperand a = place.matrix(first, kRead);
+  const st::KernelOperand b = place.matrix(second, kRead);
+  st::require(a.type == b.type && a.cols == b.cols && (b.rows == a.rows || b.rows == 1),
+              st::Errc::internal, "spiraltorch.torch", "the factors of a product do not fit");
+  auto* out = rows.is_none() ? nullptr
+                             : static_cast<double*>(place.matrix(rows, kWritten).buffer->native());
+  const Unlock unlock;
+  return a.type == st::ElementType::f64 ? sum_of_products<double>(a, b, out)
+                                        : sum_of_products<float>(a, b, out);
+}
+
 }  // namespace
 
 void bind_torch_kernels(nb::module_& m) {
@@ -131,6 +168,7 @@ void bind_torch_kernels(nb::module_& m) {
         "operands"_a, "result"_a);
   m.def("_torch_backward", torch_backward, "gpu"_a.none(), "name"_a, "rim"_a.none(), "curvature"_a,
         "operands"_a, "arriving"_a, "gradients"_a);
+  m.def("_torch_dot", torch_dot, "a"_a, "b"_a, "rows"_a = nb::none());
   m.def("_torch_step", torch_step, "gpu"_a.none(), "rim"_a, "curvature"_a, "gradient"_a,
         "changed"_a, "lr"_a, "decay"_a, "beta1"_a, "nesterov"_a = false, "beta2"_a = 0.0,
         "eps"_a = 0.0, "count"_a = 0.0, "decoupled"_a = false);

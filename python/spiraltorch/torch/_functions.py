@@ -18,8 +18,10 @@ from .._core import (  # type: ignore[attr-defined]
     _torch_backward,
     _torch_forward,
 )
+from ._curvature_gradient import curvature_gradient, radial_parts
 from ._formulas import by_formula
 from ._native import call, dense, gpu_of
+from ._operands import layout_of
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -29,6 +31,7 @@ if TYPE_CHECKING:
     # The name, the ball's rim, the curvature, and the layout if one kernel computes the operation.
     Call = tuple[str, float | None, float, Layout | None]
 
+_RADIAL = ("expmap0", "logmap0", "project")  # in the ball they only change norms
 HAS_CUSTOM_OPS = hasattr(torch.library, "custom_op")  # from PyTorch 2.4 on
 
 
@@ -86,7 +89,7 @@ def gradients(
 ) -> list[torch.Tensor | None]:
     """By the operands, not summed over broadcast axes; None where not wanted."""
     name, rim, curvature, layout = operation
-    if layout is None:
+    if layout is None or (name == "dist_matrix" and rim is None and arriving.is_cuda):
         space = _bridge.space_of(rim, curvature)
 
         def run(own: list[Tensor]) -> list[Tensor | None]:
@@ -102,15 +105,29 @@ def gradients(
 
 
 def _with_curvature_gradient(
-    operation: Call, operands: Sequence[torch.Tensor], arriving: torch.Tensor
+    operation: Call,
+    operands: Sequence[torch.Tensor],
+    wanted: Sequence[bool],
+    arriving: torch.Tensor,
+    result: torch.Tensor | None,
 ) -> list[Any]:
-    """The gradient by the curvature, then the others, from which it follows by homogeneity."""
-    powers = _bridge.OPERATIONS[operation[0]]
-    found: list[Any] = gradients(operation, operands, [True] * len(operands), arriving)
-    terms = [*zip(powers.operands, found, operands, strict=True)]
-    terms.append((-powers.result, arriving, evaluate(operation, operands)))
-    total = sum(n * (a * b).sum(dtype=torch.float64).item() for n, a, b in terms if n)
-    return [total / (2 * operation[2]), *found]
+    """The gradient by the curvature, then the wanted others. `result` saves a forward pass."""
+    name, rim, curvature, layout = operation
+    if name in _RADIAL and rim and layout and not wanted[0] and operands[0].shape[-1] > 1:
+        norms, along = radial_parts(operands[0], arriving)
+        on_ray = name, rim, curvature, layout_of(name, False, norms.shape)
+        return [_with_curvature_gradient(on_ray, [norms], wanted, along, None)[0], None]
+
+    powers = _bridge.OPERATIONS[name]
+    needed = [bool(n) or is_wanted for n, is_wanted in zip(powers.operands, wanted, strict=True)]
+    found = gradients(operation, operands, needed, arriving)
+    if result is None:
+        result = evaluate(operation, operands) if powers.result else arriving
+    slope = curvature_gradient(name, curvature, (*operands, result), (*found, arriving))
+    return [
+        slope,
+        *(by if is_wanted else None for by, is_wanted in zip(found, wanted, strict=True)),
+    ]
 
 
 def _differentiable_gradients(operation: Call, inputs: Sequence[Any], arriving: Any) -> list[Any]:
@@ -145,7 +162,10 @@ class _Apply(torch.autograd.Function):
         given = laid_out(operation, operands)
         is_copied = any(map(operator.is_not, given, operands))
         ctx.save_for_backward(*operands, *(given if is_copied else ()))
-        return evaluate(operation, given)
+        result = evaluate(operation, given)
+        # Not saved either, so that the caller may change it in place; then it is computed again.
+        ctx.result = (result.detach(), result._version) if ctx.needs_input_grad[1] else None
+        return result
 
     @staticmethod
     def backward(ctx: Any, arriving: torch.Tensor) -> Any:
@@ -158,7 +178,9 @@ class _Apply(torch.autograd.Function):
         def make() -> tuple[torch.Tensor | None, ...]:
             if not ctx.needs_input_grad[1]:
                 return None, *gradients(operation, given, wanted, arriving)
-            slope, *found = _with_curvature_gradient(operation, given, arriving)
+            (result, version), ctx.result = ctx.result or (None, 0), None
+            result = result if result is not None and result._version == version else None
+            slope, *found = _with_curvature_gradient(operation, given, wanted, arriving, result)
             return torch.full_like(curvature, slope), *found
 
         if not torch.is_grad_enabled():

@@ -42,6 +42,13 @@ def checked(name: str, x: Any) -> torch.Tensor:
     )
 
 
+def can_wait_for(x: torch.Tensor) -> bool:
+    """Whether a branch may depend on the values of x, if need be by waiting for a GPU."""
+    if torch.compiler.is_compiling() or torch._C._is_tracing() or x.is_meta:
+        return False
+    return not (torch.cuda.is_initialized() and torch.cuda.is_current_stream_capturing())
+
+
 def misfit(name: str, shapes: Sequence[Sequence[int]]) -> InvalidArgument:
     """The error for operands of these shapes."""
     found = ", ".join(str(tuple(shape)) for shape in shapes)
@@ -83,7 +90,7 @@ def layout_of(name: str, has_time: bool, *shapes: tuple[int, ...]) -> Layout | N
     leading = leading_axes(name, has_time, shapes)
     if any(0 in shape for shape in shapes):
         return None
-    if name == "dist_matrix" and not has_time:
+    if name == "dist_matrix":
         return Layout((shapes[0][0], shapes[1][0]), shapes, (False, False))
     if name in OF_MATRICES or (has_time and name.startswith(("mobius", "from"))):
         return None

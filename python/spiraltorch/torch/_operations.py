@@ -14,13 +14,17 @@ from .._core import DeviceError, Unsupported
 from ._curvature import constant, rescaled
 from ._formulas import by_formula
 from ._functions import HAS_CUSTOM_OPS, apply, is_compiling
-from ._operands import OF_MATRICES, checked, layout_of, leading_axes, misfit, rows_of
+from ._operands import OF_MATRICES, Layout, checked, layout_of, leading_axes, misfit, rows_of
+from ._pairs import distances_by_product
 
 if HAS_CUSTOM_OPS:
     from ._compiled import geometry
 
 # Where a ball's points are clipped, or that for float32 and for float64. The hyperboloid has none.
 Rim = float | tuple[float, float] | None
+
+_kernel_calls: dict[tuple[Any, ...], tuple[float | None, Layout]] = {}
+_MOST_KERNEL_CALLS = 4096
 
 
 def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -> torch.Tensor:
@@ -31,6 +35,40 @@ def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -
             f"[{name}] torch.func transformations are not supported: call this "
             "with whole batches, and use backward() for gradients"
         )
+    if compiling or torch._C._is_tracing():
+        return _check_and_operate(name, rim, curvature, given, compiling)
+
+    # Operands like those of an earlier call that went straight to a kernel need no checks.
+    try:
+        key = name, rim, *[(x.shape, x.dtype, x.device, x.layout, type(x)) for x in given]
+    except (AttributeError, RuntimeError):
+        return _check_and_operate(name, rim, curvature, given, compiling)
+    known = _kernel_calls.get(key)
+    if known is None:
+        result = _check_and_operate(name, rim, curvature, given, compiling)
+        _remember(key, given)
+        return result
+    if isinstance(curvature, torch.Tensor):
+        curvature = constant(curvature) or curvature
+        if isinstance(curvature, torch.Tensor) and given[0].is_cuda:
+            return _check_and_operate(name, rim, curvature, given, compiling)
+    return apply(name, known[0], curvature, known[1], given)
+
+
+def _remember(key: tuple[Any, ...], given: tuple[Any, ...]) -> None:
+    """Notes the rim and the layout of a checked call, if it is one kernel in float32."""
+    name, rim = key[:2]
+    if name in OF_MATRICES or not all(x.dtype is torch.float32 and x.ndim for x in given):
+        return
+    if layout := layout_of(name, rim is None, *(x.shape for x in given)):
+        if len(_kernel_calls) >= _MOST_KERNEL_CALLS:
+            _kernel_calls.clear()
+        _kernel_calls[key] = rim[0] if isinstance(rim, tuple) else rim, layout
+
+
+def _check_and_operate(
+    name: str, rim: Rim, curvature: float | torch.Tensor, given: tuple[Any, ...], compiling: bool
+) -> torch.Tensor:
     operands, shapes, is_double = [], [], False
     for x in given:
         x = checked(name, x)
@@ -50,6 +88,10 @@ def operate(name: str, rim: Rim, curvature: float | torch.Tensor, *given: Any) -
     leading = () if layout else leading_axes(name, rim is None, shapes)
     if isinstance(curvature, torch.Tensor):
         curvature = constant(curvature) or curvature
+    if name == "dist_matrix" and (is_double or is_cuda) and not compiling:
+        distances = distances_by_product(rim, curvature, operands, dtype)
+        if distances is not None:
+            return distances
     if is_double and layout and rim and not is_cuda and _has_float64_kernel(name):
         return apply(name, rim, curvature, layout, [x.double() for x in operands])
     if is_double or (is_cuda and name == "gyromidpoint"):  # the core reads its weights

@@ -1,0 +1,42 @@
+"""The gradient by the curvature, from the gradients by the operands.
+
+A change of the curvature is a change of the unit of length. So by Euler's theorem on homogeneous
+functions the gradient is a sum of inner products of each length with its own gradient.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import torch
+
+from .. import _bridge
+from .._core import _torch_dot  # type: ignore[attr-defined]
+from ._native import dense
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+
+def curvature_gradient(
+    name: str,
+    curvature: float,
+    tensors: Sequence[torch.Tensor],
+    gradients: Sequence[torch.Tensor | None],
+) -> float:
+    """`tensors` are the operands and then the result, on the CPU. Each length has its gradient."""
+    operation = _bridge.OPERATIONS[name]
+    terms = zip((*operation.operands, -operation.result), gradients, tensors, strict=True)
+    total = sum(n * _torch_dot(dense(by), dense(x)) for n, by, x in terms if n and by is not None)
+    return float(total) / (2 * curvature)
+
+
+def radial_parts(x: torch.Tensor, arriving: torch.Tensor) -> tuple[torch.Tensor, torch.Tensor]:
+    """The norms of the rows of x, and the gradient's components along them, in float64."""
+    squares, products = (x.new_empty((*x.shape[:-1], 1), dtype=torch.float64) for _ in range(2))
+    _torch_dot(x, x, squares)
+    _torch_dot(dense(arriving), x, products)
+    norms = squares.sqrt_()
+    return norms, products.div_(norms).masked_fill_(norms == 0, 0)

@@ -1,0 +1,64 @@
+"""The distances of all pairs by a matrix product in float64, where no kernel of the CPU serves."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import torch
+from torch import Tensor
+
+from ._curvature import rescaled
+from ._formulas import Ball, Hyperboloid
+from ._operands import can_wait_for
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+_LEAST_WORK = 2**22  # pairs times coordinates: below it, waiting for a GPU costs more than it saves
+_LEAST_WIDTH = 16
+_RESOLUTION = 1e-12  # of squared chords: coordinates in the ball are rounded to float64
+
+
+class _TooManyClosePairs(Exception):  # noqa: N818
+    """Their coordinates would take more memory than a few matrices of distances."""
+
+
+def _at_unit_curvature(space: Ball | Hyperboloid, loss: float, x: Tensor, y: Tensor) -> Tensor:
+    """Pairs whose squared chord in the ball is below the fraction `loss` of its terms are computed
+    again from their coordinates."""
+    (p, of_p), (q, of_q) = space._in_ball(x), space._in_ball(y)
+    centre = (p.detach().nanmean(0) + q.detach().nanmean(0)) / 2
+    p, q = p - centre, q - centre
+    terms = p.square().sum(-1, keepdim=True) + q.square().sum(-1)
+    square = torch.addmm(terms, p, q.T, alpha=-2)
+
+    is_close = square < terms * loss + _RESOLUTION
+    rows, columns = is_close.nonzero(as_tuple=True)
+    if len(rows) * x.shape[1] > 4 * (square.numel() + x.numel() + y.numel()):
+        raise _TooManyClosePairs
+    distances = 2 * (square.masked_fill(is_close, 1) / (of_p * of_q.T)).sqrt().asinh()
+    return distances.index_put((rows, columns), space.dist(x[rows], y[columns])[:, 0])
+
+
+def distances_by_product(
+    rim: float | None, curvature: float | Tensor, operands: Sequence[Tensor], dtype: torch.dtype
+) -> Tensor | None:
+    """`dist_matrix`, or None where the direct computation is better. It waits for a GPU once."""
+    x, y = operands
+    if x.shape[1] < _LEAST_WIDTH or x.numel() * len(y) < _LEAST_WORK or not can_wait_for(x):
+        return None
+    if not isinstance(curvature, Tensor) and not curvature < 0:
+        return None  # the direct computation raises the error
+    space = Hyperboloid() if rim is None else Ball(rim)
+    loss = 1e-2 if dtype is torch.float64 else 1e-7
+    try:
+        return rescaled(
+            lambda a, b: _at_unit_curvature(space, loss, a, b),
+            "dist_matrix",
+            curvature,
+            [x.double(), y.double()],
+        ).to(dtype)
+    except _TooManyClosePairs:
+        return None
