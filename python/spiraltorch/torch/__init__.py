@@ -10,7 +10,7 @@ except ImportError as error:
     ) from error
 
 from .._core import _expect_leaks  # type: ignore[attr-defined]
-from . import geoopt
+from . import geoopt, nn
 from ._embedding import HyperbolicEmbedding, embedding_module
 from ._manifolds import Lorentz, Manifold, PoincareBall
 from ._optim import RiemannianAdam, RiemannianSGD
@@ -28,6 +28,7 @@ __all__ = [
     "RiemannianSGD",
     "embedding_module",
     "geoopt",
+    "nn",
     "state_from_torch",
     "state_to_torch",
     "topk",

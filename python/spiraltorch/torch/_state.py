@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from collections.abc import Iterator, Mapping
 
 # Matrices that PyTorch has the other way round: (outputs, inputs).
-_TURNED = (nn.Linear, nn.PoincareLinear, nn.PoincareMLR, nn.PoincareFC)
+_TURNED = {"Linear", "LorentzLinear", "LorentzMLR", "PoincareFC", "PoincareLinear", "PoincareMLR"}
 
 
 class _Place(NamedTuple):
@@ -42,12 +42,11 @@ class _Place(NamedTuple):
 
 def _layer_places(layer: nn.Module, prefix: str) -> Iterator[_Place]:
     """The parameters of a native layer, whose names are "layer::weight"."""
+    is_turned = type(layer).__name__ in _TURNED
     for name, parameter in layer.named_parameters():
         short = name.rpartition("::")[2]
         is_matrix = short == "weight" and not isinstance(layer, nn.LayerNorm)
-        yield _Place(
-            prefix + short, parameter, is_matrix and isinstance(layer, _TURNED), not is_matrix
-        )
+        yield _Place(prefix + short, parameter, is_matrix and is_turned, not is_matrix)
 
 
 def _named_children(model: nn.Module) -> Iterator[tuple[str, nn.Module]]:

@@ -1,0 +1,352 @@
+"""Attention on the hyperboloid (Chen et al. 2022).
+
+The weights are a softmax of −‖q − k‖²/temperature in the Minkowski norm, which is 2⟨q, k⟩ up to a
+constant. The result is the values' centroid (Law et al. 2019). So PyTorch's fused attention does
+the work, on queries whose time is negated, and its sums are scaled back onto the hyperboloid.
+"""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import math
+import warnings
+from typing import Any, NamedTuple
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from ..._core import DTypeError, InvalidArgument
+from .._manifolds import Lorentz
+from .._operands import can_wait_for
+from ._layer import (
+    Layer,
+    checked_fraction,
+    checked_manifold,
+    checked_points,
+    checked_positive,
+    checked_size,
+    kappa_of,
+)
+from ._linear import for_weight
+from ._points import lift, norm, normalize
+from ._precision import (
+    checked_compute_dtype,
+    in_sufficient_precision,
+    largest,
+    widest_type,
+    without_autocast,
+)
+
+# Bounds on `_amplification`, up to which gradients have an error of less than about 0.1%.
+_FLOAT32_LIMIT = 5e3
+_FLOAT64_LIMIT = 2e13
+
+
+class _Options(NamedTuple):
+    gain: Tensor  # 2/temperature
+    kappa: float | Tensor
+    mask: Tensor | None  # added to the scores
+    dropout: float
+    is_causal: bool
+    compute_dtype: torch.dtype | None
+
+
+def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
+    """By how much the gradients can magnify rounding errors. Scores are differences of products of
+    two times; the gradient by a weight is a difference of products of three."""
+    q, k, v = ((largest(norm(x.detach())).square() * options.kappa + 1).sqrt() for x in (q, k, v))
+    gain = options.gain.abs() / options.kappa
+    return torch.maximum(gain * q * k, v * v * (1 + gain * v)).detach()
+
+
+def _signed_queries(q: Tensor, options: _Options) -> Tensor:
+    """Rows whose Euclidean products with the keys are the scores."""
+    signs = torch.cat((-q.new_ones(1), q.new_ones(q.shape[-1])))
+    return lift(q, options.kappa) * (signs * options.gain.to(q.dtype))
+
+
+def _weighted_sums(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
+    """Of points (batch, tokens, heads, coordinates)."""
+    width = v.shape[-1]
+    if q.is_cuda:  # its fused kernels need rows of a multiple of 16 bytes
+        q, k, v = (functional.pad(x, (0, -x.shape[-1] % 4)) for x in (q, k, v))
+    with without_autocast(q):
+        sums = functional.scaled_dot_product_attention(
+            *(x.transpose(1, 2) for x in (q, k, v)),
+            attn_mask=None if options.mask is None else options.mask.to(q.dtype),
+            dropout_p=options.dropout,
+            is_causal=options.is_causal,
+            scale=1.0,
+        )
+    return (sums if sums.shape[-1] == width else sums[..., :width]).transpose(1, 2)
+
+
+def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
+    """Points (batch, queries, heads, 1 + n) from spatial coordinates (batch, tokens, heads, n)."""
+    result_type = torch.float64 if torch.float64 in (q.dtype, k.dtype, v.dtype) else torch.float32
+
+    def compute(dtype: torch.dtype) -> Tensor:
+        kappa = options.kappa
+        typed = options._replace(kappa=kappa.to(dtype) if isinstance(kappa, Tensor) else kappa)
+        keys, values = lift(k.to(dtype), typed.kappa), lift(v.to(dtype), typed.kappa)
+        sums = _weighted_sums(_signed_queries(q.to(dtype), typed), keys, values, typed)
+        return normalize(sums, typed.kappa).to(result_type).contiguous()
+
+    if options.compute_dtype is not None:
+        return compute(options.compute_dtype)
+    amplification = _amplification(q, k, v, options)
+    if can_wait_for(amplification) and (amplification := amplification.cpu()) > _FLOAT64_LIMIT:
+        warnings.warn(
+            "[lorentz_attention] points are so far from the origin that gradients may be wrong "
+            "even in float64: normalise the inputs, for example with LorentzLayerNorm",
+            RuntimeWarning,
+            stacklevel=3,
+        )
+    if result_type is torch.float64 or q.is_mps:
+        return compute(result_type)
+    return in_sufficient_precision(compute, amplification > _FLOAT32_LIMIT, options.dropout > 0)
+
+
+def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
+    """(batch, heads, queries, keys), before dropout. A query that sees no key has zeros."""
+    wide = widest_type(q)
+    queries, keys = _signed_queries(q.to(wide), options), lift(k.to(wide), options.kappa)
+    scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
+    scores = scores + (_future(*scores.shape[2:], q) if options.is_causal else 0)
+    scores = scores if options.mask is None else scores + options.mask
+    is_blind = scores.isneginf().all(-1, keepdim=True)
+    return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0).to(q.dtype)
+
+
+def _future(queries: int, keys: int, like: Tensor) -> Tensor:
+    """The additive causal mask."""
+    return like.new_full((queries, keys), -math.inf).triu(1)
+
+
+def _additive(name: str, argument: str, mask: Any, like: Tensor, hides: bool = True) -> Tensor:
+    """A mask as numbers to add to the scores; `hides` is the boolean value that excludes a key."""
+    if not isinstance(mask, Tensor) or not (mask.dtype is torch.bool or mask.is_floating_point()):
+        found = mask.dtype if isinstance(mask, Tensor) else type(mask).__name__
+        raise DTypeError(f"[{name}] {argument}: got {found}, expected booleans or floats")
+    if mask.dtype is not torch.bool:
+        return mask
+    return like.new_zeros(mask.shape).masked_fill(mask if hides else ~mask, -math.inf)
+
+
+def _check_sequences(name: str, query: Tensor, key: Tensor, value: Tensor) -> None:
+    if query.shape[:-2] != key.shape[:-2] or key.shape[:-1] != value.shape[:-1]:
+        shapes = ", ".join(str(tuple(x.shape)) for x in (query, key, value))
+        raise InvalidArgument(
+            f"[{name}] query, key and value: got shapes {shapes}, expected equal batch axes, and "
+            "as many keys as values"
+        )
+
+
+def _per_head(name: str, mask: Tensor, shape: tuple[int, ...]) -> Tensor:
+    """A mask for scores (…, heads, queries, keys), with one batch axis."""
+    sizes = zip(reversed(mask.shape), reversed(shape), strict=False)
+    if mask.ndim > len(shape) or not all(size == 1 or size == full for size, full in sizes):
+        raise InvalidArgument(
+            f"[{name}] attn_mask: got shape {tuple(mask.shape)}, expected one that can be "
+            f"broadcast to {tuple(shape)}"
+        )
+    mask = mask[(None,) * (max(4, len(shape)) - mask.ndim)]
+    return mask if mask.ndim == 4 else mask.expand(*shape[:-3], -1, -1, -1).flatten(0, -4)
+
+
+def lorentz_attention(
+    query: Tensor,
+    key: Tensor,
+    value: Tensor,
+    attn_mask: Tensor | None = None,
+    dropout_p: float = 0.0,
+    is_causal: bool = False,
+    *,
+    temperature: float | Tensor | None = None,
+    manifold: Lorentz | None = None,
+    compute_dtype: torch.dtype | None = None,
+) -> Tensor:
+    """Attention between points (…, tokens, n + 1), without projections.
+
+    The arguments are those of `scaled_dot_product_attention`: a boolean `attn_mask` is True where
+    a query may attend. `temperature` is by default 2√n. Accuracy is as in
+    `LorentzMultiheadAttention`.
+    """
+    name = "lorentz_attention"
+    space = checked_manifold(name, manifold, Lorentz)
+    named = (("query", query), ("key", key), ("value", value))
+    query, key, value = (checked_points(name, argument, x, space, 2) for argument, x in named)
+    _check_sequences(name, query, key, value)
+    if query.shape[-1] != key.shape[-1]:
+        raise InvalidArgument(
+            f"[{name}] key: got {key.shape[-1]} coordinates, expected the query's {query.shape[-1]}"
+        )
+    if not isinstance(temperature, Tensor):
+        given = 2 * (key.shape[-1] - 1) ** 0.5 if temperature is None else temperature
+        temperature = query.new_full((), checked_positive(name, "temperature", given))
+
+    if attn_mask is not None:
+        mask = _additive(name, "attn_mask", attn_mask, query, hides=False)
+        attn_mask = _per_head(name, mask, (*query.shape[:-1], key.shape[-2]))
+        if is_causal:
+            attn_mask = attn_mask + _future(query.shape[-2], key.shape[-2], query)
+    options = _Options(
+        gain=2 / temperature.reshape(()),
+        kappa=kappa_of(space),
+        mask=attn_mask,
+        dropout=checked_fraction(name, "dropout_p", dropout_p),
+        is_causal=is_causal and attn_mask is None,
+        compute_dtype=checked_compute_dtype(name, compute_dtype),
+    )
+    heads = (x[None, None, ..., 1:] for x in (query, key, value))
+    result = _attend(*(x.flatten(0, -4).transpose(1, 2) for x in heads), options)
+    return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
+
+
+class LorentzMultiheadAttention(Layer):
+    """Multi-head attention on the hyperboloid (Chen et al. 2022).
+
+    Maps sequences of points (…, tokens, embed_dim + 1) to such sequences. Each head has a
+    hyperboloid of `head_dim` dimensions, by default embed_dim / num_heads. `q_proj`, `k_proj` and
+    `v_proj` give the heads' spatial coordinates, and `out_proj` reads all coordinates of their
+    results. `temperature` is trained. The other options, the masks and the pair that `forward`
+    returns are those of `torch.nn.MultiheadAttention`, but `batch_first` is True by default and
+    `need_weights` False. A query without any key gives the origin in each head.
+
+    With `compute_dtype=None` it attends in float64 where float32 would lose digits, from about
+    radius 4 of the heads' points. It is accurate up to radius 10, and warns beyond about 11.
+    `torch.float32` is accurate up to radius 4. Under autocast only the projections have half
+    precision, as in `LorentzLinear`.
+    """
+
+    def __init__(
+        self,
+        embed_dim: int,
+        num_heads: int,
+        dropout: float = 0.0,
+        bias: bool = True,
+        *,
+        kdim: int | None = None,
+        vdim: int | None = None,
+        head_dim: int | None = None,
+        batch_first: bool = True,
+        manifold: Lorentz | None = None,
+        compute_dtype: torch.dtype | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, Lorentz)
+        name = self._name
+        self.embed_dim = checked_size(name, "embed_dim", embed_dim)
+        self.num_heads = checked_size(name, "num_heads", num_heads)
+        self.kdim = embed_dim if kdim is None else checked_size(name, "kdim", kdim)
+        self.vdim = embed_dim if vdim is None else checked_size(name, "vdim", vdim)
+        if head_dim is None and embed_dim % num_heads:
+            raise InvalidArgument(
+                f"[{name}] embed_dim: got {embed_dim}, expected a multiple of num_heads "
+                f"({num_heads}), or pass head_dim"
+            )
+        head_dim = embed_dim // num_heads if head_dim is None else head_dim
+        self.head_dim = checked_size(name, "head_dim", head_dim)
+        self.dropout = checked_fraction(name, "dropout", dropout)
+        self.batch_first = batch_first
+        self.compute_dtype = checked_compute_dtype(name, compute_dtype)
+
+        inner, placement = num_heads * head_dim, {"device": device, "dtype": dtype}
+        self.q_proj = torch.nn.Linear(embed_dim + 1, inner, bias, **placement)
+        self.k_proj = torch.nn.Linear(self.kdim + 1, inner, bias, **placement)
+        self.v_proj = torch.nn.Linear(self.vdim + 1, inner, bias, **placement)
+        self.out_proj = torch.nn.Linear(inner + num_heads, embed_dim, bias, **placement)
+        self.temperature = torch.nn.Parameter(torch.empty((), **placement))
+        self.reset_parameters()
+
+    def reset_parameters(self) -> None:
+        """Sets the temperature at which scores are those of Euclidean attention near the origin."""
+        torch.nn.init.constant_(self.temperature, 2 * self.head_dim**0.5)
+
+    def forward(
+        self,
+        query: Tensor,
+        key: Tensor | None = None,
+        value: Tensor | None = None,
+        key_padding_mask: Tensor | None = None,
+        need_weights: bool = False,
+        attn_mask: Tensor | None = None,
+        average_attn_weights: bool = True,
+        is_causal: bool = False,
+    ) -> tuple[Tensor, Tensor | None]:
+        """The points, and with `need_weights` the weights before dropout. `key` is by default the
+        query, and `value` the key. Boolean masks are True where a key is hidden."""
+        query, key, value = self._sequences(query, key, value)
+        mask = self._mask(query, key, key_padding_mask, attn_mask)
+        if is_causal and mask is not None:
+            mask = mask + _future(query.shape[-2], key.shape[-2], query)
+        options = _Options(
+            gain=2 / self.temperature.to(query.dtype),
+            kappa=kappa_of(self.manifold),
+            mask=mask,
+            dropout=self.dropout if self.training else 0.0,
+            is_causal=is_causal and mask is None,
+            compute_dtype=self.compute_dtype,
+        )
+
+        q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)
+        heads = _attend(q, k, self._heads(self.v_proj, value), options).flatten(2)
+        space = self.out_proj(for_weight(heads, self.out_proj.weight))
+        result = lift(space.reshape(*query.shape[:-1], self.embed_dim), options.kappa)
+        result = result if self.batch_first else result.movedim(-2, 0)
+        if not need_weights:
+            return result, None
+        weights = _weights(q, k, options)
+        weights = weights.reshape(*query.shape[:-2], *weights.shape[1:])
+        return result, weights.mean(-3) if average_attn_weights else weights
+
+    def _sequences(self, query: Any, key: Any, value: Any) -> tuple[Tensor, Tensor, Tensor]:
+        """The checked inputs, with the tokens along the last axis but one."""
+        key = query if key is None else key
+        value = key if value is None else value
+        q = self._points("query", query, self.embed_dim, 2)
+        is_known = key is query and self.kdim == self.embed_dim
+        k = q if is_known else self._points("key", key, self.kdim, 2)
+        is_known = value is key and self.vdim == self.kdim
+        v = k if is_known else self._points("value", value, self.vdim, 2)
+        if not self.batch_first:
+            q, k, v = (x.movedim(0, -2) for x in (q, k, v))
+        _check_sequences(self._name, q, k, v)
+        return q, k, v
+
+    def _heads(self, projection: torch.nn.Linear, x: Tensor) -> Tensor:
+        """Spatial coordinates (batch, tokens, heads, head_dim)."""
+        space: Tensor = projection(for_weight(x, projection.weight)).to(x.dtype)
+        return space.reshape(math.prod(x.shape[:-2]), x.shape[-2], self.num_heads, self.head_dim)
+
+    def _mask(self, query: Tensor, key: Tensor, padding: Any, attn_mask: Any) -> Tensor | None:
+        """Both masks as one, to add to scores (batch, heads, queries, keys)."""
+        batch, mask = query.shape[:-2], None
+        if attn_mask is not None:
+            mask = _additive(self._name, "attn_mask", attn_mask, query)
+            if mask.ndim == 3:
+                if len(mask) != math.prod(batch) * self.num_heads:
+                    raise InvalidArgument(
+                        f"[{self._name}] attn_mask: got shape {tuple(mask.shape)}, expected batch "
+                        f"size × num_heads = {math.prod(batch) * self.num_heads} matrices"
+                    )
+                mask = mask.unflatten(0, (*batch, self.num_heads))
+            shape = (*batch, self.num_heads, query.shape[-2], key.shape[-2])
+            mask = _per_head(self._name, mask, shape)
+        if padding is None:
+            return mask
+
+        padding = _additive(self._name, "key_padding_mask", padding, query)
+        if padding.shape != key.shape[:-1]:
+            raise InvalidArgument(
+                f"[{self._name}] key_padding_mask: got shape {tuple(padding.shape)}, expected "
+                f"{tuple(key.shape[:-1])}"
+            )
+        hidden: Tensor = padding.reshape(math.prod(batch), 1, 1, key.shape[-2])
+        return hidden if mask is None else mask + hidden
+
+    def extra_repr(self) -> str:
+        return f"{self.embed_dim}, {self.num_heads}, dropout={self.dropout:g}"

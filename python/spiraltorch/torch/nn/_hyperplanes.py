@@ -1,0 +1,239 @@
+"""Layers of signed distances to hyperplanes (Shimizu et al. 2021; Bdeir et al. 2024).
+
+At curvature −1 the point (t, s) of the hyperboloid has the distance asinh(⟨s, ẑ⟩ cosh a − t sinh a)
+from the hyperplane with the normal z that is a from the origin. Points of the ball are mapped to
+the hyperboloid first.
+"""
+
+# mypy: disable-error-code="import-not-found, misc, no-untyped-call"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from ._layer import Layer, checked_positive, checked_size, kappa_of
+from ._points import dot, norm, squared_norm, times
+from ._precision import (
+    checked_compute_dtype,
+    in_sufficient_precision,
+    largest,
+    refuse_second_derivative,
+    without_autocast,
+)
+
+# Both terms under the asinh are as large as t·cosh a. Up to here float32 leaves their difference
+# an error of 3e-5.
+_FLOAT32_LIMIT = 500.0
+_FARTHEST = 40.0  # the largest distance whose sinh has a square in float32
+
+
+class _Logits(torch.autograd.Function):
+    """gain·‖z‖ times the distances of the rows (t, s) from the hyperplanes (z, a)."""
+
+    @staticmethod
+    def forward(ctx: Any, s: Tensor, t: Tensor, z: Tensor, a: Tensor, gain: Tensor) -> Tensor:
+        length = norm(z)[:, 0]
+        inverse = length.reciprocal().masked_fill(length == 0, 0)
+        with without_autocast(s):
+            u = (s @ z.T).mul_(a.cosh() * inverse).addcmul_(t, -a.sinh())
+
+        # asinh|u| = ½ log1p(2|u|(|u| + √(1 + u²))), several times as fast as torch.asinh on a CPU.
+        root = torch.addcmul(u.new_ones(()), u, u).sqrt_()
+        logits = torch.mul(u, root).abs_().addcmul_(u, u).mul_(2).log1p_().copysign_(u)
+        logits.mul_(length * (gain / 2))
+        ctx.save_for_backward(s, t, z, a, gain, length, inverse, root, logits)
+        return logits
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        refuse_second_derivative()
+        s, t, z, a, gain, length, inverse, root, logits = ctx.saved_tensors
+        by_scale = (arriving * logits).sum(0)  # by the logarithm of gain·‖z‖
+        by_product = (arriving / root).mul_(gain * a.cosh() * (length > 0))
+        slope = length * a.tanh()
+        with without_autocast(s):
+            by_s = by_product @ z if ctx.needs_input_grad[0] else None
+            by_t = by_product @ -slope[:, None] if ctx.needs_input_grad[1] else None
+            by_z, with_time = by_product.T @ s, (t.T @ by_product)[0]
+
+        along = dot(by_z, z)[:, 0]
+        by_z.addcmul_(z, ((by_scale - along) * inverse * inverse)[:, None])
+        return by_s, by_t, by_z, along * a.tanh() - length * with_time, by_scale.sum() / gain
+
+
+class _Sinh(torch.autograd.Function):
+    """sinh by expm1, and its derivative by a square root: faster than PyTorch's on a CPU."""
+
+    @staticmethod
+    def forward(ctx: Any, x: Tensor) -> Tensor:
+        growth = x.abs().expm1_()
+        sinh = growth.addcdiv_(growth, growth + 1).mul_(0.5).copysign_(x)
+        ctx.save_for_backward(sinh)
+        return sinh
+
+    @staticmethod
+    def backward(ctx: Any, arriving: Tensor) -> Any:
+        refuse_second_derivative()
+        (sinh,) = ctx.saved_tensors
+        return torch.addcmul(sinh.new_ones(()), sinh, sinh).sqrt_().mul_(arriving)
+
+
+def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
+    """The norm at curvature −1 to which this ball clips its points."""
+    rim: Any = ball._step_rim()
+    return float(rim[dtype is torch.float64] if isinstance(rim, tuple) else rim)
+
+
+def on_unit_hyperboloid(x: Tensor, manifold: Manifold) -> tuple[Tensor, float | Tensor, Tensor]:
+    """(coordinates, factor, time) of points of either model, where coordinates · factor are their
+    spatial coordinates on the hyperboloid of curvature −1. Factor and time are float64."""
+    kappa = kappa_of(manifold)
+    kappa = kappa.to(torch.float64) if isinstance(kappa, Tensor) and not x.is_mps else kappa
+    if isinstance(manifold, Lorentz):
+        space = x[..., 1:]
+        return space, kappa**0.5, (times(squared_norm(space), kappa) + 1).sqrt()
+    square, most = times(squared_norm(x), kappa), rim_of(manifold, x.dtype) ** 2
+    conformal = 2 / (1 - square.clamp_max(most))
+    return x, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
+
+
+class _Hyperplanes(Layer):
+    """A hyperplane for each output: a row of `weight` is its normal, `offset` its position."""
+
+    _kind: type[Manifold]
+    _initial_gain = 1.0
+
+    def __init__(
+        self, in_features: int, outputs: int, manifold: Any, gain: float, **options: Any
+    ) -> None:
+        super().__init__(manifold, self._kind)
+        self.in_features = checked_size(self._name, "in_features", in_features)
+        self.gain = checked_positive(self._name, "gain", gain)
+        self.compute_dtype = checked_compute_dtype(self._name, options.pop("compute_dtype"))
+        self.weight = torch.nn.Parameter(torch.empty(outputs, in_features, **options))
+        self.offset = torch.nn.Parameter(torch.empty(outputs, **options))
+        self.reset_parameters()
+
+    def reset_parameters(self) -> None:
+        """Draws the normals, and puts all hyperplanes through the origin."""
+        bound = self._initial_gain * self.gain * self.in_features**-0.5
+        torch.nn.init.uniform_(self.weight, -bound, bound)
+        torch.nn.init.zeros_(self.offset)
+
+    def _from_logits(self, logits: Tensor, dtype: torch.dtype) -> Tensor:
+        """The layer's result from logits in the unit `_unit`."""
+        return logits
+
+    def _unit(self) -> float | Tensor:
+        return kappa_of(self.manifold) ** -0.5
+
+    def forward(self, x: Tensor) -> Tensor:
+        x = self._points("x", x, self.in_features)
+        result_type = torch.promote_types(x.dtype, self.weight.dtype)
+        rows, factor, time = on_unit_hyperboloid(x.reshape(-1, x.shape[-1]), self.manifold)
+        twice = 2 if self._kind is PoincareBall else 1  # the ball's metric at the origin
+        offset = self.offset.to(time.dtype) * (twice * kappa_of(self.manifold) ** 0.5)
+        gain = time.new_ones(()) * (twice * self._unit())
+
+        def compute(dtype: torch.dtype) -> Tensor:
+            space = times(rows.to(dtype), factor.to(dtype) if torch.is_tensor(factor) else factor)
+            logits = _Logits.apply(space, *(t.to(dtype) for t in (time, self.weight, offset, gain)))
+            return self._from_logits(logits, result_type).to(result_type)
+
+        if self.compute_dtype is not None or result_type is torch.float64:
+            result = compute(self.compute_dtype or result_type)
+        else:
+            size = largest(time) * largest(offset.abs()).cosh()
+            result = in_sufficient_precision(compute, size > _FLOAT32_LIMIT)
+        return result.reshape(*x.shape[:-1], result.shape[-1])
+
+    def extra_repr(self) -> str:
+        return f"{self.in_features}, {len(self.weight)}"
+
+
+class _MLR(_Hyperplanes):
+    def __init__(
+        self,
+        in_features: int,
+        num_classes: int,
+        *,
+        manifold: Manifold | None = None,
+        gain: float = 1.0,
+        compute_dtype: torch.dtype | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        outputs = checked_size(type(self).__name__, "num_classes", num_classes)
+        options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
+        super().__init__(in_features, outputs, manifold, gain, **options)
+        self.num_classes = outputs
+
+
+class LorentzMLR(_MLR):
+    """Multinomial logistic regression on the hyperboloid (Bdeir et al. 2024).
+
+    Maps points (…, in_features + 1) to logits (…, num_classes) for `torch.nn.CrossEntropyLoss`. A
+    logit is the signed distance from a class's hyperplane, times the norm of its normal. `weight`
+    (num_classes, in_features) has the normals, and `offset` the distances from the origin. `gain`
+    scales the initial normals.
+
+    With `compute_dtype=None` it computes in float64 where float32 would lose digits, also under
+    autocast, and is accurate up to radius 12. `torch.float32` is accurate while the radius and the
+    largest offset sum to at most 10.
+    """
+
+    _kind = Lorentz
+
+
+class PoincareMLR(_MLR):
+    """Multinomial logistic regression in the Poincaré ball (Shimizu et al. 2021).
+
+    Maps points (…, in_features) to logits (…, num_classes). Parameters, options and accuracy are
+    those of `LorentzMLR`, except that logits are twice as large and `offset` is half the distance.
+    """
+
+    _kind = PoincareBall
+
+
+class PoincareFC(_Hyperplanes):
+    """The fully connected layer of the Poincaré ball (Shimizu et al. 2021).
+
+    Maps points (…, in_features) to points (…, out_features), whose signed distances from the
+    coordinate hyperplanes are the logits of `PoincareMLR`. Parameters, options and accuracy are
+    those of that layer. Results are clipped at the ball's `rim`.
+    """
+
+    _kind = PoincareBall
+    _initial_gain = 0.5  # near the origin the layer is x ↦ 2·weight·x
+
+    def __init__(
+        self,
+        in_features: int,
+        out_features: int,
+        *,
+        manifold: PoincareBall | None = None,
+        gain: float = 1.0,
+        compute_dtype: torch.dtype | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        outputs = checked_size(type(self).__name__, "out_features", out_features)
+        options = {"compute_dtype": compute_dtype, "device": device, "dtype": dtype}
+        super().__init__(in_features, outputs, manifold, gain, **options)
+        self.out_features = outputs
+
+    def _unit(self) -> float:
+        return 1.0
+
+    def _from_logits(self, logits: Tensor, dtype: torch.dtype) -> Tensor:
+        space = _Sinh.apply(torch.nn.functional.hardtanh(logits, -_FARTHEST, _FARTHEST))
+        square, rim = squared_norm(space), rim_of(self.manifold, dtype)
+        at_rim = (2 * rim / (1 - rim**2)) ** 2
+        clipped = rim * square.clamp_min(at_rim).rsqrt()
+        factor = torch.where(square > at_rim, clipped, 1 / (1 + (1 + square).sqrt()))
+        point: Tensor = space * times(factor, kappa_of(self.manifold) ** -0.5).to(space.dtype)
+        return point

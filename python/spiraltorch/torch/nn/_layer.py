@@ -1,0 +1,161 @@
+"""What all layers share: their manifold, and the checks of arguments and points."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import numbers
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ..._core import DTypeError, InvalidArgument
+from .._curvature import constant
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from .._operands import can_wait_for
+
+HALF_TYPES = (torch.float16, torch.bfloat16)
+_TOLERANCE = 0.02  # of a point's distance from its manifold: a few roundings to bfloat16
+
+
+def checked_size(name: str, argument: str, size: Any) -> int:
+    """A positive integer."""
+    if isinstance(size, bool) or not isinstance(size, numbers.Integral) or int(size) < 1:
+        raise InvalidArgument(f"[{name}] {argument}: got {size!r}, expected a positive integer")
+    return int(size)
+
+
+def checked_positive(name: str, argument: str, value: Any) -> float:
+    """A positive, finite number."""
+    if not isinstance(value, numbers.Real) or not 0 < float(value) < float("inf"):
+        raise InvalidArgument(f"[{name}] {argument}: got {value!r}, expected a positive number")
+    return float(value)
+
+
+def checked_fraction(name: str, argument: str, value: Any) -> float:
+    """A number in [0, 1]."""
+    if not isinstance(value, numbers.Real) or not 0 <= float(value) <= 1:
+        raise InvalidArgument(f"[{name}] {argument}: got {value!r}, expected a number in [0, 1]")
+    return float(value)
+
+
+def checked_manifold(name: str, manifold: Any, *kinds: type[Manifold]) -> Manifold:
+    """A manifold of one of these kinds; for None the first kind at curvature −1."""
+    if manifold is None:
+        return kinds[0]()
+    if not isinstance(manifold, kinds):
+        found = f"{type(manifold).__module__}.{type(manifold).__name__}"
+        expected = " or ".join(f"spiraltorch.torch.{kind.__name__}" for kind in kinds)
+        raise TypeError(f"[{name}] manifold: got {found}, expected {expected}")
+    return manifold
+
+
+def checked_tensor(name: str, argument: str, x: Any, axes: int = 1) -> Tensor:
+    """x in float32 or float64, with at least this many axes."""
+    if not isinstance(x, Tensor):
+        raise TypeError(f"[{name}] {argument}: got {type(x).__name__}, expected a torch.Tensor")
+    if x.dtype not in (torch.float32, torch.float64, *HALF_TYPES):
+        raise DTypeError(
+            f"[{name}] {argument}: got {x.dtype}, expected a floating-point tensor (x.float())"
+        )
+    if x.layout is not torch.strided or x.is_nested:
+        raise InvalidArgument(
+            f"[{name}] {argument}: got a sparse or nested tensor, expected a dense one"
+        )
+    if x.ndim < axes:
+        raise InvalidArgument(
+            f"[{name}] {argument}: got shape {tuple(x.shape)}, expected at least {axes} axes"
+        )
+    return x.float() if x.dtype in HALF_TYPES else x
+
+
+def check_broadcast(name: str, x: Tensor, y: Tensor) -> None:
+    """Raises an error unless the shapes can be broadcast."""
+    sizes = zip(reversed(x.shape), reversed(y.shape), strict=False)
+    if not all(m == n or m == 1 or n == 1 for m, n in sizes):
+        raise InvalidArgument(
+            f"[{name}] points: got shapes {tuple(x.shape)} and {tuple(y.shape)}, expected shapes "
+            "that can be broadcast"
+        )
+
+
+def kappa_of(manifold: Manifold) -> float | Tensor:
+    """κ, the negated curvature: a number, unless PyTorch has to follow it."""
+    curvature = manifold._curvature()
+    value = constant(curvature)
+    if value is not None:
+        return -value
+    kappa = -torch.as_tensor(curvature).reshape(())
+    return kappa.float() if kappa.dtype in HALF_TYPES else kappa
+
+
+def check_on_manifold(name: str, argument: str, x: Tensor, manifold: Manifold) -> None:
+    """Raises an error for points off the manifold; NaN passes. Stored points lag behind a curvature
+    that is trained, so then only the light cone is checked, and nothing in the ball."""
+    curvature, x = manifold._curvature(), x.detach()
+    is_trained = any(p.requires_grad for p in manifold.parameters())
+    is_trained = is_trained or getattr(curvature, "requires_grad", False)
+    radius = (-(curvature.item() if isinstance(curvature, Tensor) else curvature)) ** -0.5
+
+    if isinstance(manifold, PoincareBall):
+        norm = torch.linalg.vector_norm(x, dim=-1)
+        if not is_trained and (norm > radius * (1 + _TOLERANCE)).any():
+            raise InvalidArgument(
+                f"[{name}] {argument}: got a point of norm {norm.nan_to_num().max():.4g}, expected "
+                f"less than {radius:.4g}: map features into the ball with manifold.expmap0"
+            )
+        return
+
+    time, norm = x[..., 0], torch.linalg.vector_norm(x[..., 1:], dim=-1)
+    expected = (norm * norm + radius**2).sqrt()
+    if is_trained:
+        is_off = time < norm * (1 - _TOLERANCE)
+    else:
+        is_off = (time - expected).abs() > expected * _TOLERANCE
+    if is_off.any():
+        raise InvalidArgument(
+            f"[{name}] {argument}: got a point with time {time[is_off][0]:.4g}, expected "
+            f"{expected[is_off][0]:.4g} on the hyperboloid: make points with add_time or "
+            "manifold.expmap0, and give all layers the same manifold"
+        )
+
+
+def checked_points(name: str, argument: str, x: Any, manifold: Manifold, axes: int = 1) -> Tensor:
+    """Points for a function. Their values are checked where that needs no wait for a GPU."""
+    points = checked_tensor(name, argument, x, axes)
+    if points.shape[-1] < 1 + isinstance(manifold, Lorentz):
+        raise InvalidArgument(
+            f"[{name}] {argument}: got shape {tuple(points.shape)}, expected at least one spatial "
+            "coordinate"
+        )
+    if points.is_cpu and can_wait_for(points):
+        check_on_manifold(name, argument, points, manifold)
+    return points
+
+
+class Layer(torch.nn.Module):
+    """A module whose inputs are points of `manifold`."""
+
+    def __init__(self, manifold: Any, *kinds: type[Manifold]) -> None:
+        super().__init__()
+        self._name = type(self).__name__
+        self.manifold = checked_manifold(self._name, manifold, *kinds)
+        self._checked_arguments: set[str] = set()
+
+    def _points(self, argument: str, x: Any, dim: int | None = None, axes: int = 1) -> Tensor:
+        """An input with `dim` spatial coordinates, in float32 or float64. On a GPU its values are
+        checked in the first call only, because the host has to wait for them."""
+        points = checked_tensor(self._name, argument, x, axes)
+        has_time = isinstance(self.manifold, Lorentz)
+        if dim is not None and points.shape[-1] != dim + has_time:
+            parts = f" (time and {dim} of space)" if has_time else ""
+            raise InvalidArgument(
+                f"[{self._name}] {argument}: got shape {tuple(points.shape)}, expected "
+                f"{dim + has_time} coordinates{parts} along the last axis"
+            )
+        checked_points(self._name, argument, points, self.manifold)
+        if not points.is_cpu and can_wait_for(points) and argument not in self._checked_arguments:
+            check_on_manifold(self._name, argument, points, self.manifold)
+            self._checked_arguments.add(argument)
+        return points

@@ -1,0 +1,164 @@
+"""Losses on points of the hyperboloid or the ball."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import math
+from typing import Any
+
+import torch
+from torch import Tensor
+from torch.nn import functional
+
+from ..._core import InvalidArgument
+from .._formulas import LEAST_NORM
+from .._manifolds import Lorentz, Manifold, PoincareBall
+from ._hyperplanes import on_unit_hyperboloid
+from ._layer import Layer, check_broadcast, checked_positive
+from ._points import dot, norm, times
+from ._precision import widest_type
+
+_LOWEST_TEMPERATURE = 0.01  # of one that is trained, as in CLIP (Radford et al. 2021)
+
+
+class _Loss(Layer):
+    def __init__(self, manifold: Manifold | None, reduction: str) -> None:
+        super().__init__(manifold, Lorentz, PoincareBall)
+        if reduction not in ("mean", "sum", "none"):
+            raise InvalidArgument(
+                f"[{self._name}] reduction: got {reduction!r}, expected 'mean', 'sum' or 'none'"
+            )
+        self.reduction = reduction
+
+    def _pair(self, names: tuple[str, str], x: Any, y: Any, axes: int) -> tuple[Tensor, Tensor]:
+        first = self._points(names[0], x, axes=axes)
+        dim = first.shape[-1] - isinstance(self.manifold, Lorentz)
+        return first, self._points(names[1], y, dim, axes)
+
+    def _reduced(self, losses: Tensor) -> Tensor:
+        if self.reduction == "none":
+            return losses
+        return losses.mean() if self.reduction == "mean" else losses.sum()
+
+
+class HyperbolicContrastiveLoss(_Loss):
+    """The InfoNCE loss whose logits are −distance/temperature (Desai et al. 2023).
+
+    `forward(x, y)` takes points (…, pairs, coordinates) of `manifold`, by default the hyperboloid.
+    Row i of x matches row i of y, and the loss is the mean of both directions. With a `target` of
+    indices (…, rows of x), x is matched to these rows of y, in that direction only; y may then have
+    more rows, such as those gathered from other processes.
+
+    With `learn_temperature` the parameter `logit_scale` is log(1/temperature), and the temperature
+    stays above 0.01. The distances are those of `manifold.dist_matrix`: accurate at any radius in
+    float32, also under autocast.
+    """
+
+    def __init__(
+        self,
+        temperature: float = 0.07,
+        *,
+        learn_temperature: bool = False,
+        reduction: str = "mean",
+        manifold: Manifold | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, reduction)
+        self.temperature = checked_positive(self._name, "temperature", temperature)
+        if learn_temperature and temperature <= _LOWEST_TEMPERATURE:
+            raise InvalidArgument(
+                f"[{self._name}] temperature: got {temperature}, expected more than "
+                f"{_LOWEST_TEMPERATURE} for one that is trained"
+            )
+        start = torch.full((), -math.log(temperature), device=device, dtype=dtype)
+        self.logit_scale = torch.nn.Parameter(start) if learn_temperature else None
+
+    def forward(self, x: Tensor, y: Tensor, target: Tensor | None = None) -> Tensor:
+        x, y = self._pair(("x", "y"), x, y, 2)
+        fits = x.shape == y.shape if target is None else target.shape == x.shape[:-1]
+        if not fits or x.shape[:-2] != y.shape[:-2] or 0 in (*x.shape, *y.shape):
+            shapes = ", ".join(str(tuple(t.shape)) for t in (x, y, target) if t is not None)
+            raise InvalidArgument(
+                f"[{self._name}] inputs: got shapes {shapes}, expected one or more rows of x, each "
+                "with its row of y or with an index in target"
+            )
+
+        scale: float | Tensor = 1 / self.temperature
+        if self.logit_scale is not None:
+            scale = self.logit_scale.to(x.dtype).clamp_max(-math.log(_LOWEST_TEMPERATURE)).exp()
+        logits = self._distances(x, y) * -scale
+        if target is not None:
+            losses = functional.cross_entropy(
+                logits.flatten(0, -2), target.flatten(), reduction="none"
+            )
+            return self._reduced(losses.reshape(target.shape))
+        of_x, of_y = (logits.log_softmax(axis).diagonal(0, -2, -1) for axis in (-1, -2))
+        return self._reduced((of_x + of_y) * -0.5)
+
+    def _distances(self, x: Tensor, y: Tensor) -> Tensor:
+        if x.ndim > 2:
+            return torch.stack([self._distances(a, b) for a, b in zip(x, y, strict=True)])
+        if x.is_cpu or x.is_cuda:
+            return self.manifold.dist_matrix(x, y)
+        return self.manifold.dist_matrix(x.cpu(), y.cpu()).to(x.device)
+
+
+class EntailmentConeLoss(_Loss):
+    """The loss of entailment cones (Ganea et al. 2018; Desai et al. 2023).
+
+    `forward(parent, child)` takes points of `manifold`, by default the hyperboloid, and broadcasts
+    their leading axes. The loss of a pair is its `energy`. Where a boolean `target` is False the
+    child should be outside the cone, and the loss is max(0, margin − energy).
+
+    `aperture` is the constant K of both papers. A parent of norm r in the ball of curvature −1 has
+    a cone of half-angle asin(min(1, K(1 − r²)/r)), and both models give the same loss for the same
+    points. Computed in float64, also under autocast, and accurate up to radius 12.
+    """
+
+    def __init__(
+        self,
+        aperture: float = 0.1,
+        margin: float = 1.0,
+        *,
+        reduction: str = "mean",
+        manifold: Manifold | None = None,
+    ) -> None:
+        super().__init__(manifold, reduction)
+        self.aperture = checked_positive(self._name, "aperture", aperture)
+        self.margin = checked_positive(self._name, "margin", margin)
+
+    def energy(self, parent: Tensor, child: Tensor) -> Tensor:
+        """The angle by which each child lies outside its parent's cone; 0 inside."""
+        parent, child = self._pair(("parent", "child"), parent, child, 1)
+        check_broadcast(self._name, parent, child)
+        (x, x_factor, x_time), (y, y_factor, y_time) = (
+            on_unit_hyperboloid(point.to(widest_type(point)), self.manifold)
+            for point in (parent, child)
+        )
+        x, y = times(x, x_factor), times(y, y_factor)
+
+        # The direction from x to y in the tangent space at x: outward, and across the ray.
+        length, step = norm(x).clamp_min(LEAST_NORM), y - x
+        rise = dot(step, x) / length
+        across = norm(torch.addcmul(step, x, -rise / length))
+        later = (rise * (2 * length + rise) + across * across) / (x_time + y_time)
+        outward = x_time * rise - length * later
+        angle = torch.atan2(across, outward.masked_fill((across == 0) & (outward == 0), 1))
+
+        sine = 2 * self.aperture  # times 1/length
+        cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
+        energy = (angle - (sine / cosine).atan()).relu().squeeze(-1)
+        return energy.to(torch.promote_types(parent.dtype, child.dtype))
+
+    def forward(self, parent: Tensor, child: Tensor, target: Tensor | None = None) -> Tensor:
+        energy = self.energy(parent, child)
+        if target is None:
+            return self._reduced(energy)
+        if target.dtype is not torch.bool or target.shape != energy.shape:
+            raise InvalidArgument(
+                f"[{self._name}] target: got {target.dtype} of shape {tuple(target.shape)}, "
+                f"expected booleans of shape {tuple(energy.shape)}"
+            )
+        return self._reduced(torch.where(target, energy, (self.margin - energy).relu()))

@@ -1,0 +1,153 @@
+"""Layer and batch normalisation on the hyperboloid."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import Any
+
+import torch
+from torch import Tensor
+
+from ..._core import InvalidArgument
+from .._formulas import LEAST_NORM
+from .._manifolds import Lorentz
+from ._layer import Layer, checked_fraction, checked_positive, checked_size, kappa_of
+from ._points import dot, lift, norm, normalize, times
+from ._precision import widest_type, without_autocast
+
+_FARTHEST = 30.0  # of a normalised point from the bias, so that its squared norm stays finite
+
+
+class LorentzLayerNorm(Layer):
+    """Layer normalisation of the spatial coordinates (Yang et al. 2024); the time follows.
+
+    Maps points (…, num_features + 1) to such points, at first at the radius asinh √num_features
+    for curvature −1. The options are those of `torch.nn.LayerNorm`.
+
+    Accurate at any radius in float32, in which it also computes under autocast.
+    """
+
+    def __init__(
+        self,
+        num_features: int,
+        eps: float = 1e-5,
+        elementwise_affine: bool = True,
+        bias: bool = True,
+        *,
+        manifold: Lorentz | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, Lorentz)
+        self.num_features = checked_size(self._name, "num_features", num_features)
+        self.eps = checked_positive(self._name, "eps", eps)
+        ones = torch.ones(num_features, device=device, dtype=dtype)
+        self.weight = torch.nn.Parameter(ones) if elementwise_affine else None
+        self.bias = torch.nn.Parameter(ones * 0) if elementwise_affine and bias else None
+
+    def reset_parameters(self) -> None:
+        """Sets the weight to 1 and the bias to 0."""
+        for parameter, value in ((self.weight, 1), (self.bias, 0)):
+            if parameter is not None:
+                torch.nn.init.constant_(parameter, value)
+
+    def forward(self, x: Tensor) -> Tensor:
+        x = self._points("x", x, self.num_features)
+        weight, bias = (p if p is None else p.to(x.dtype) for p in (self.weight, self.bias))
+        shape = (self.num_features,)
+        space = torch.nn.functional.layer_norm(x[..., 1:], shape, weight, bias, self.eps)
+        return lift(space, kappa_of(self.manifold))
+
+    def extra_repr(self) -> str:
+        return f"{self.num_features}, eps={self.eps:g}"
+
+
+def _translated(points: Tensor, target: Tensor) -> Tensor:
+    """The spatial coordinates of rows of points after the translation that takes the origin to the
+    spatial coordinates `target`, at curvature −1."""
+    row = torch.cat((target.new_ones(1), target / (1 + (1 + dot(target, target)).sqrt())))
+    with without_autocast(points):
+        return torch.addcmul(points[:, 1:], points @ row[:, None], target)
+
+
+class LorentzBatchNorm(Layer):
+    """Batch normalisation on the hyperboloid (Bdeir et al. 2024).
+
+    Maps points (…, num_features + 1) to such points, with statistics over all leading axes. The
+    batch's centroid is translated to the point `expmap0(bias)`, and the distances from it are
+    scaled so that their root mean square is `weight`. In evaluation mode it uses `running_mean`,
+    the spatial coordinates of a centroid, and `running_var`, a mean squared distance.
+
+    The points are centred in float64, also under autocast. Accurate up to radius 10.
+    """
+
+    running_mean: Tensor
+    running_var: Tensor
+
+    def __init__(
+        self,
+        num_features: int,
+        eps: float = 1e-5,
+        momentum: float = 0.1,
+        *,
+        manifold: Lorentz | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, Lorentz)
+        self.num_features = checked_size(self._name, "num_features", num_features)
+        self.eps = checked_positive(self._name, "eps", eps)
+        self.momentum = checked_fraction(self._name, "momentum", momentum)
+        self.weight = torch.nn.Parameter(torch.ones(1, device=device, dtype=dtype))
+        self.bias = torch.nn.Parameter(torch.zeros(num_features, device=device, dtype=dtype))
+        self.register_buffer("running_mean", torch.zeros_like(self.bias))
+        self.register_buffer("running_var", torch.ones_like(self.weight))
+
+    def reset_parameters(self) -> None:
+        """Restores the initial parameters and running statistics."""
+        for ones, zeros in ((self.weight, self.bias), (self.running_var, self.running_mean)):
+            torch.nn.init.ones_(ones)
+            torch.nn.init.zeros_(zeros)
+
+    def forward(self, x: Tensor) -> Tensor:
+        x, kappa = self._points("x", x, self.num_features), kappa_of(self.manifold)
+        rows, wide = x.reshape(-1, x.shape[-1])[:, 1:], widest_type(x)
+        if self.training and len(rows) < 2:
+            raise InvalidArgument(
+                f"[{self._name}] x: got shape {tuple(x.shape)}, expected at least 2 points in "
+                "training mode"
+            )
+
+        # Centre the points, in units in which the curvature is −1.
+        root = kappa.to(wide).sqrt() if isinstance(kappa, Tensor) else kappa**0.5
+        points = lift(times(rows.to(wide), root), 1.0)
+        mean = normalize(points.mean(0), 1.0)[1:] if self.training else self._running_mean(root)
+        centred = _translated(points, -mean).to(x.dtype)
+
+        # Scale their distances from the origin.
+        length = norm(centred).clamp_min(LEAST_NORM)
+        radius = length.asinh()
+        variance = radius.square().mean() / kappa if self.training else self.running_var
+        if self.training:
+            self._update(mean.detach(), variance.detach(), root)
+        stretch = self.weight.to(x.dtype) * (variance.to(x.dtype) + self.eps).rsqrt()
+        scaled = centred * ((radius * stretch).clamp(-_FARTHEST, _FARTHEST).sinh() / length)
+
+        # Move them to the bias.
+        bias = times(self.bias.to(x.dtype), root)
+        distance = norm(bias).clamp_min(LEAST_NORM)
+        moved = _translated(lift(scaled, 1.0), bias * (distance.sinh() / distance))
+        return lift(times(moved, 1 / root), kappa).reshape(x.shape)
+
+    def _running_mean(self, root: float | Tensor) -> Tensor:
+        return self.running_mean.to(widest_type(self.running_mean)) * root
+
+    def _update(self, mean: Tensor, variance: Tensor, root: float | Tensor) -> None:
+        with torch.no_grad():
+            total = lift(self._running_mean(root), 1.0).lerp(lift(mean, 1.0), self.momentum)
+            self.running_mean.copy_(normalize(total, 1.0)[1:] / root)
+            self.running_var.lerp_(variance.to(self.running_var.dtype), self.momentum)
+
+    def extra_repr(self) -> str:
+        return f"{self.num_features}, eps={self.eps:g}, momentum={self.momentum:g}"

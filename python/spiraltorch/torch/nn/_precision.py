@@ -1,0 +1,71 @@
+"""Chooses the floating-point type of a computation from its operands."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+
+from ..._core import InvalidArgument, Unsupported
+from .._operands import can_wait_for
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+
+def widest_type(x: Tensor) -> torch.dtype:
+    """float64, unless the device lacks it."""
+    return torch.float32 if x.device.type == "mps" else torch.float64
+
+
+def without_autocast(x: Tensor) -> Any:
+    """A context in which products keep the type of their operands."""
+    return contextlib.nullcontext() if x.is_meta else torch.autocast(x.device.type, enabled=False)
+
+
+def checked_compute_dtype(name: str, dtype: Any) -> torch.dtype | None:
+    """The value of an option `compute_dtype`."""
+    if dtype not in (None, torch.float32, torch.float64):
+        raise InvalidArgument(
+            f"[{name}] compute_dtype: got {dtype!r}, expected None (chosen from the operands), "
+            "torch.float32 or torch.float64"
+        )
+    checked: torch.dtype | None = dtype
+    return checked
+
+
+def largest(x: Tensor) -> Tensor:
+    """The maximum as a constant; 0 of no numbers."""
+    return x.detach().amax() if x.numel() else x.new_zeros(())
+
+
+def in_sufficient_precision(
+    function: Callable[[torch.dtype], Tensor], is_ill_conditioned: Tensor, is_random: bool = False
+) -> Tensor:
+    """`function` of float64 if the flag is set or cannot be read, and else of float32."""
+    wide = widest_type(is_ill_conditioned)
+    if can_wait_for(is_ill_conditioned):
+        return function(wide if is_ill_conditioned.item() else torch.float32)
+    # The backward pass of `cond` repeats the forward pass, and would draw other random numbers.
+    if torch.compiler.is_compiling() and _COND_HAS_GRADIENTS and not is_random:
+        result: Tensor = torch.cond(
+            is_ill_conditioned, lambda: function(wide), lambda: function(torch.float32), ()
+        )
+        return result
+    return function(wide)
+
+
+_COND_HAS_GRADIENTS = torch.__version__ >= "2.9"
+
+
+def refuse_second_derivative() -> None:
+    """For a backward pass that is written by hand, which autograd would take for a constant."""
+    if torch.is_grad_enabled() and not torch.compiler.is_compiling():
+        raise Unsupported(
+            "[spiraltorch.torch.nn] create_graph: got True, expected False: the layers have first "
+            "derivatives only"
+        )

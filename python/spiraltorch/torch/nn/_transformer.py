@@ -1,0 +1,113 @@
+"""A transformer's encoder layer on the hyperboloid."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+import torch
+from torch import Tensor
+
+from ..._core import InvalidArgument
+from .._manifolds import Lorentz
+from ._attention import LorentzMultiheadAttention
+from ._layer import Layer, kappa_of
+from ._linear import LorentzLinear
+from ._normalization import LorentzLayerNorm
+from ._points import lift
+from ._residual import LorentzResidual
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+_ACTIVATIONS = {"relu": torch.nn.functional.relu, "gelu": torch.nn.functional.gelu}
+
+
+class _Activation(torch.nn.Dropout):
+    """A function, then dropout."""
+
+    def __init__(self, function: Callable[[Tensor], Tensor], dropout: float) -> None:
+        super().__init__(dropout)
+        self.function = function
+
+    def forward(self, space: Tensor) -> Tensor:
+        result: Tensor = super().forward(self.function(space))
+        return result
+
+
+class LorentzTransformerEncoderLayer(Layer):
+    """Self-attention and a feed-forward network on the hyperboloid, each with a residual connection
+    and layer normalisation.
+
+    Maps sequences of points (…, tokens, d_model + 1) to such sequences. The options and masks are
+    those of `torch.nn.TransformerEncoderLayer`, but `batch_first` is True by default. Activation
+    and dropout act on spatial coordinates. `residual_scale` is the `scale` of `LorentzResidual`.
+    `head_dim`, `compute_dtype` and the accuracy are those of `LorentzMultiheadAttention`.
+    """
+
+    def __init__(
+        self,
+        d_model: int,
+        nhead: int,
+        dim_feedforward: int = 2048,
+        dropout: float = 0.1,
+        activation: str | Callable[[Tensor], Tensor] = "relu",
+        layer_norm_eps: float = 1e-5,
+        batch_first: bool = True,
+        norm_first: bool = False,
+        bias: bool = True,
+        *,
+        head_dim: int | None = None,
+        residual_scale: float = 1.0,
+        manifold: Lorentz | None = None,
+        compute_dtype: torch.dtype | None = None,
+        device: Any = None,
+        dtype: Any = None,
+    ) -> None:
+        super().__init__(manifold, Lorentz)
+        function = _ACTIVATIONS.get(activation) if isinstance(activation, str) else activation
+        if not callable(function):
+            raise InvalidArgument(
+                f"[{self._name}] activation: got {activation!r}, expected 'relu', 'gelu' or a "
+                "function"
+            )
+        shared: dict[str, Any] = {"manifold": self.manifold, "device": device, "dtype": dtype}
+        attention: dict[str, Any] = {"head_dim": head_dim, "compute_dtype": compute_dtype}
+        self.self_attn = LorentzMultiheadAttention(
+            d_model, nhead, dropout, bias, batch_first=batch_first, **attention, **shared
+        )
+        hidden = _Activation(function, dropout)
+        self.linear1 = LorentzLinear(d_model, dim_feedforward, bias, activation=hidden, **shared)
+        self.linear2 = LorentzLinear(dim_feedforward, d_model, bias, **shared)
+        self.norm1 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
+        self.norm2 = LorentzLayerNorm(d_model, layer_norm_eps, bias=bias, **shared)
+        self.residual1 = LorentzResidual(scale=residual_scale, **shared)
+        self.residual2 = LorentzResidual(scale=residual_scale, **shared)
+        self.dropout = torch.nn.Dropout(dropout)
+        self.norm_first = norm_first
+
+    def forward(
+        self,
+        src: Tensor,
+        src_mask: Tensor | None = None,
+        src_key_padding_mask: Tensor | None = None,
+        is_causal: bool = False,
+    ) -> Tensor:
+        x = self._points("src", src, self.self_attn.embed_dim, 2)
+        masks = {"attn_mask": src_mask, "key_padding_mask": src_key_padding_mask}
+        attended, _ = self.self_attn(
+            self.norm1(x) if self.norm_first else x, is_causal=is_causal, **masks
+        )
+        x = self.residual1(x, self._dropped(attended))
+        x = x if self.norm_first else self.norm1(x)
+
+        fed = self.linear2(self.linear1(self.norm2(x) if self.norm_first else x))
+        x = self.residual2(x, self._dropped(fed))
+        result: Tensor = x if self.norm_first else self.norm2(x)
+        return result
+
+    def _dropped(self, x: Tensor) -> Tensor:
+        if not (self.dropout.training and self.dropout.p):
+            return x
+        return lift(self.dropout(x[..., 1:]), kappa_of(self.manifold))
