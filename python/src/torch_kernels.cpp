@@ -1,8 +1,6 @@
 // Kernels on contiguous tensors of PyTorch, for spiraltorch.torch, which checks the
 // operands and allocates the results. A capsule for each tensor would cost more than most kernels.
-#include <array>
 #include <memory>
-#include <numeric>
 #include <optional>
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/geometry/detail.hpp>
@@ -126,28 +124,7 @@ void torch_step(const TorchGpu& gpu, double rim, double curvature, nb::handle gr
                            st::PoincareBall(curvature, rim), g, out);
 }
 
-// The sum of the inner products of the rows of two tensors on the CPU, in double. `b` may have one
-// row, which is repeated. `rows`, unless None, is a float64 tensor that receives each product.
-template <class T>
-double sum_of_products(const st::KernelOperand& a, const st::KernelOperand& b, double* rows) {
-  constexpr std::int64_t kLanes = 8;  // independent sums, which the compiler keeps in vectors
-  double total = 0.0;
-  for (std::int64_t i = 0; i < a.rows; ++i) {
-    const T* x = static_cast<const T*>(a.buffer->native()) + i * a.cols;
-    const T* y = static_cast<const T*>(b.buffer->native()) + (b.rows == 1 ? 0 : i * a.cols);
-    std::array<double, kLanes> sums{};
-    std::int64_t j = 0;
-    for (; j + kLanes <= a.cols; j += kLanes) {
-      for (std::int64_t k = 0; k < kLanes; ++k) sums.data()[k] += double{x[j + k]} * y[j + k];
-    }
-    double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
-    for (; j < a.cols; ++j) sum += double{x[j]} * y[j];
-    if (rows != nullptr) rows[i] = sum;
-    total += sum;
-  }
-  return total;
-}
-
+// `rows`, unless None, is a float64 tensor that receives the product of each row.
 double torch_dot(nb::handle first, nb::handle second, nb::handle rows) {
   TorchPlace place(std::nullopt);
   const st::KernelOperand a = place.matrix(first, kRead);
@@ -157,8 +134,7 @@ double torch_dot(nb::handle first, nb::handle second, nb::handle rows) {
   auto* out = rows.is_none() ? nullptr
                              : static_cast<double*>(place.matrix(rows, kWritten).buffer->native());
   const Unlock unlock;
-  return a.type == st::ElementType::f64 ? sum_of_products<double>(a, b, out)
-                                        : sum_of_products<float>(a, b, out);
+  return st::detail::sum_of_products(a, b, out);
 }
 
 }  // namespace

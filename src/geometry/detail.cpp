@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -51,13 +52,16 @@ std::vector<KernelOperand> operands_with_rows(const GeometryCall& call, std::int
 // The gradient by the first operand of `dist_matrix` becomes that by the second, and the reverse.
 void swap_sets(std::vector<KernelOperand>& in) {
   std::swap(in[0], in[1]);
-  std::swap(in[2].rows, in[2].cols);
-  std::swap(in[2].row_stride, in[2].col_stride);
+  for (KernelOperand& matrix : std::span(in).subspan(2)) {
+    std::swap(matrix.rows, matrix.cols);
+    std::swap(matrix.row_stride, matrix.col_stride);
+  }
 }
 
 // The ball's kernel gives the gradient by its first operand, the hyperboloid's by its second.
 void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> in,
                           std::span<const std::optional<KernelOperand>> gradients) {
+  std::swap(in[2], in.back());  // the distances, if given, follow their gradient
   if (!call.rim) swap_sets(in);
   for (const std::optional<KernelOperand>& gradient : gradients) {
     if (gradient && call.rim) {
@@ -69,6 +73,26 @@ void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> i
     }
     swap_sets(in);
   }
+}
+
+template <class T>
+double sum_of_typed_products(const KernelOperand& a, const KernelOperand& b, double* rows) {
+  constexpr std::int64_t kLanes = 8;  // independent sums, which the compiler keeps in vectors
+  double total = 0.0;
+  for (std::int64_t i = 0; i < a.rows; ++i) {
+    const T* x = static_cast<const T*>(a.buffer->native()) + i * a.cols;
+    const T* y = static_cast<const T*>(b.buffer->native()) + (b.rows == 1 ? 0 : i * a.cols);
+    std::array<double, kLanes> sums{};
+    std::int64_t j = 0;
+    for (; j + kLanes <= a.cols; j += kLanes) {
+      for (std::int64_t k = 0; k < kLanes; ++k) sums.data()[k] += double{x[j + k]} * y[j + k];
+    }
+    double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
+    for (; j < a.cols; ++j) sum += double{x[j]} * y[j];
+    if (rows != nullptr) rows[i] = sum;
+    total += sum;
+  }
+  return total;
 }
 
 }  // namespace
@@ -109,6 +133,11 @@ void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
   const BallSpace ball{-call.curvature, *call.rim};
   launch(OpId::ball_grad, in, out,
          BallGradCall{ball, ball_op_named(call.name), call.name == "squared_dist", wanted});
+}
+
+double sum_of_products(const KernelOperand& a, const KernelOperand& b, double* rows) {
+  return a.type == ElementType::f64 ? sum_of_typed_products<double>(a, b, rows)
+                                    : sum_of_typed_products<float>(a, b, rows);
 }
 
 }  // namespace spiraltorch::detail

@@ -12,9 +12,8 @@
 namespace spiraltorch::detail {
 
 /// A row-wise operation, or `dist_matrix`, whose gradient on the hyperboloid needs the CPU. An
-/// operand of one row is repeated.
-/// Operands are float32; on the CPU, those of the ball's row-wise operations other than
-/// `to_lorentz` may be float64.
+/// operand of one row is repeated. Operands are float32; on the CPU, those of the ball's row-wise
+/// operations other than `to_lorentz` may be float64.
 struct GeometryCall {
   std::string_view name;  ///< as in Python; `squared_dist` for the square of `dist`
   double curvature = -1.0;
@@ -26,8 +25,15 @@ struct GeometryCall {
 SPIRALTORCH_API void geometry_forward(const GeometryCall& call, const KernelOperand& result);
 
 /// Writes the gradients by those operands that have a place in `gradients`, without the forward
-/// pass. A repeated operand has a row for each row of the result.
+/// pass. A repeated operand has a row for each row of the result. On the CPU `dist_matrix` is
+/// faster with its result as a third operand.
 SPIRALTORCH_API void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
                                        std::span<const std::optional<KernelOperand>> gradients);
+
+/// Returns the sum of the inner products of the rows of two contiguous matrices on the CPU,
+/// computed in double. `b` may have one row, which is repeated. `rows`, unless null, receives each
+/// product.
+SPIRALTORCH_API double sum_of_products(const KernelOperand& a, const KernelOperand& b,
+                                       double* rows);
 
 }  // namespace spiraltorch::detail

@@ -81,11 +81,17 @@ def evaluate(operation: Call, operands: Sequence[torch.Tensor]) -> torch.Tensor:
     return result
 
 
+def _is_faster_with_result(name: str, x: torch.Tensor) -> bool:
+    """Whether the backward pass saves a large matrix product by reading the result."""
+    return name == "dist_matrix" and x.is_cpu and x.shape[1] >= 128
+
+
 def gradients(
     operation: Call,
     operands: Sequence[torch.Tensor],
     wanted: Sequence[bool],
     arriving: torch.Tensor,
+    result: torch.Tensor | None = None,
 ) -> list[torch.Tensor | None]:
     """By the operands, not summed over broadcast axes; None where not wanted."""
     name, rim, curvature, layout = operation
@@ -100,6 +106,8 @@ def gradients(
         arriving.new_empty(shape) if is_wanted else None
         for shape, is_wanted in zip(layout.gradients, wanted, strict=True)
     ]
+    if result is not None and _is_faster_with_result(name, operands[0]):
+        operands = (*operands, result)
     _torch_backward(gpu_of(arriving), name, rim, curvature, operands, dense(arriving), found)
     return found
 
@@ -120,7 +128,7 @@ def _with_curvature_gradient(
 
     powers = _bridge.OPERATIONS[name]
     needed = [bool(n) or is_wanted for n, is_wanted in zip(powers.operands, wanted, strict=True)]
-    found = gradients(operation, operands, needed, arriving)
+    found = gradients(operation, operands, needed, arriving, result)
     if result is None:
         result = evaluate(operation, operands) if powers.result else arriving
     slope = curvature_gradient(name, curvature, (*operands, result), (*found, arriving))
@@ -164,7 +172,8 @@ class _Apply(torch.autograd.Function):
         ctx.save_for_backward(*operands, *(given if is_copied else ()))
         result = evaluate(operation, given)
         # Not saved either, so that the caller may change it in place; then it is computed again.
-        ctx.result = (result.detach(), result._version) if ctx.needs_input_grad[1] else None
+        is_kept = ctx.needs_input_grad[1] or _is_faster_with_result(operation[0], given[0])
+        ctx.result = (result.detach(), result._version) if is_kept else None
         return result
 
     @staticmethod
@@ -176,10 +185,10 @@ class _Apply(torch.autograd.Function):
             _refuse_tangents(operation[0], "gradient", arriving)
 
         def make() -> tuple[torch.Tensor | None, ...]:
-            if not ctx.needs_input_grad[1]:
-                return None, *gradients(operation, given, wanted, arriving)
             (result, version), ctx.result = ctx.result or (None, 0), None
             result = result if result is not None and result._version == version else None
+            if not ctx.needs_input_grad[1]:
+                return None, *gradients(operation, given, wanted, arriving, result)
             slope, *found = _with_curvature_gradient(operation, given, wanted, arriving, result)
             return torch.full_like(curvature, slope), *found
 

@@ -23,9 +23,8 @@ void dist_matrix_grad(const KernelArgs& args) {
   const KernelOperand& y = args.in[1];
   const KernelOperand& g = args.in[2];
   const auto ball = read_call<BallSpace>(args);
-  const MatrixView arriving{data<const float>(g), g.row_stride, g.col_stride};
   const PointSets sets{x, y, ball.kappa, ball.rim};
-  if (distance_gradient_by_product(sets, arriving, data<float>(args.out[0]))) return;
+  if (distance_gradient_by_product(sets, args.in.subspan(2), data<float>(args.out[0]))) return;
   const auto cols = static_cast<std::size_t>(x.cols);
   parallel_for(x.rows, 1, [&](std::int64_t begin, std::int64_t end) {
     Stage stage(x.cols);

@@ -1,6 +1,8 @@
 #include "runtime/calls/lorentz.hpp"
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "backend/cpu/cpu.hpp"
 #include "backend/cpu/pair_distances.hpp"
@@ -49,8 +51,8 @@ bool lorentz_pairs_by_product(const KernelArgs& args) {
   auto* out = data<float>(args.out[0]);
   const double kappa = args.scalars[0];
   if (args.in.size() == 2) return distances_by_product({args.in[0], args.in[1], kappa, {}}, out);
-  const KernelOperand& g = args.in[2];
-  const MatrixView transposed{data<const float>(g), g.col_stride, g.row_stride};
+  std::vector<KernelOperand> transposed(args.in.begin() + 2, args.in.end());
+  for (KernelOperand& matrix : transposed) std::swap(matrix.row_stride, matrix.col_stride);
   return distance_gradient_by_product({args.in[1], args.in[0], kappa, {}}, transposed, out);
 }
 

@@ -4,7 +4,8 @@
 #include <array>
 #include <cmath>
 #include <cstdint>
-#include <memory>
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "backend/cpu/cpu.hpp"
@@ -13,7 +14,6 @@
 #include "backend/cpu/simd/pair_distances.hpp"
 #include "backend/means.hpp"
 #include "spiraltorch/base/limits.hpp"
-#include "spiraltorch/runtime/buffer.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::cpu {
@@ -22,7 +22,7 @@ namespace {
 constexpr std::int64_t kLeastRows = 24;  // of both sets; with fewer, preparing them costs too much
 constexpr std::int64_t kLeastDim = 16;
 constexpr std::int64_t kBlockRows = 96;    // of x: one task
-constexpr std::int64_t kChunkRows = 2048;  // of y: what is held in double at a time
+constexpr std::int64_t kChunkRows = 2048;  // of y: what is packed at a time
 constexpr double kFarthestSquare = 1e33;  // κ‖x‖² of the hyperboloid, a little before kLorentzMax
 // In the ball a point of the hyperboloid is rounded to double. A difference whose square is below
 // this fraction of the point's has fewer than nine digits.
@@ -32,30 +32,15 @@ std::int64_t padded_count(std::int64_t count) {
   return (count + kPairPadding - 1) / kPairPadding * kPairPadding;
 }
 
-// Zeroed memory that the allocator keeps between calls.
-template <class T>
-class Zeros {
- public:
-  explicit Zeros(std::int64_t count)
-      : buffer_(Buffer::allocate({}, static_cast<std::size_t>(count) * sizeof(T))) {
-    std::fill_n(at(0), count, T{});
-  }
-  [[nodiscard]] T* at(std::int64_t i) const { return static_cast<T*>(buffer_->native()) + i; }
-
- private:
-  std::shared_ptr<Buffer> buffer_;
-};
-
 // ⟨a, b⟩ in double, in several sums that the compiler keeps in vectors.
-template <class A, class B>
-double inner_product(const A* a, const B* b, std::int64_t count) {
+double inner_product(const double* a, const float* b, std::int64_t count) {
   std::array<double, 8> sums{};
   std::int64_t j = 0;
   for (; j + 8 <= count; j += 8) {
-    for (std::int64_t k = 0; k < 8; ++k) sums.data()[k] += static_cast<double>(a[j + k]) * b[j + k];
+    for (std::int64_t k = 0; k < 8; ++k) sums.data()[k] += a[j + k] * b[j + k];
   }
   double total = 0.0;
-  for (; j < count; ++j) total += static_cast<double>(a[j]) * b[j];
+  for (; j < count; ++j) total += a[j] * b[j];
   for (const double sum : sums) total += sum;
   return total;
 }
@@ -93,12 +78,11 @@ class PointSet {
         mean_(static_cast<std::size_t>(dim_)) {
     embeddings_.reserve(static_cast<std::size_t>(x.rows));
     for (std::int64_t i = 0; i < x.rows && is_regular_; ++i) {
-      const float* from = space(i);
-      const double square = inner_product(from, from, dim_);
+      const double square = pair_table().squared_norm({space(i), 1.0, dim_});
       is_regular_ = sets.rim ? std::isfinite(square) : sets.kappa * square < kFarthestSquare;
       embeddings_.push_back(embedding_of(square, sets));
       const double weight = embeddings_.back().factor / static_cast<double>(x.rows);
-      for (std::int64_t j = 0; j < dim_; ++j) mean_.data()[j] += weight * from[j];
+      pair_table().add({space(i), weight, dim_}, mean_.data());
     }
   }
 
@@ -107,6 +91,9 @@ class PointSet {
   [[nodiscard]] const float* row(std::int64_t i) const { return data_ + i * cols_; }
   [[nodiscard]] const float* space(std::int64_t i) const { return row(i) + (cols_ - dim_); }
   [[nodiscard]] const Embedding& embedding(std::int64_t i) const { return embeddings_.data()[i]; }
+  [[nodiscard]] ScaledRow point(std::int64_t i) const {
+    return {space(i), embedding(i).factor, dim_};
+  }
   [[nodiscard]] const std::vector<double>& mean() const { return mean_; }
 
  private:
@@ -117,37 +104,28 @@ class PointSet {
   bool is_regular_ = true;
 };
 
-// Rows [first, first + count) of a set in the unit ball, with padding.
+// Rows [first, first + count) of a set in the unit ball, minus a centre, and rows of padding.
 struct Panel {
   Panel(const PointSet& set, std::int64_t begin, std::int64_t end, const double* centre)
       : first(begin),
         count(end - begin),
-        width(padded_count(set.dim())),
-        exact(count * width),
         centred(padded_count(count) * set.dim()),
-        squares(padded_count(count)),
-        inverse_gaps(padded_count(count)) {
+        squares(static_cast<std::size_t>(padded_count(count))),
+        inverse_gaps(squares.size(), 1.0) {
     const std::int64_t dim = set.dim();
     for (std::int64_t i = 0; i < count; ++i) {
-      const Embedding embedding = set.embedding(first + i);
-      const float* from = set.space(first + i);
-      double* point = exact.at(i * width);
-      float* moved = centred.at(i * dim);
-      for (std::int64_t j = 0; j < dim; ++j) {
-        point[j] = embedding.factor * from[j];
-        moved[j] = static_cast<float>(point[j] - centre[j]);
-      }
-      *squares.at(i) = inner_product(moved, moved, dim);
-      *inverse_gaps.at(i) = embedding.inverse_gap;
+      float* moved = centred.get() + i * dim;
+      pair_table().move(set.point(first + i), centre, moved);
+      squares.data()[i] = pair_table().squared_norm({moved, 1.0, dim});
+      inverse_gaps.data()[i] = set.embedding(first + i).inverse_gap;
     }
-    std::fill(inverse_gaps.at(count), inverse_gaps.at(padded_count(count)), 1.0);
+    std::fill(centred.get() + count * dim, centred.get() + padded_count(count) * dim, 0.0F);
   }
 
-  std::int64_t first, count, width;
-  Zeros<double> exact;
-  Zeros<float> centred;
-  Zeros<double> squares;  // of the centred rows
-  Zeros<double> inverse_gaps;
+  std::int64_t first, count;
+  Temporary centred;
+  std::vector<double> squares;  // of the centred rows
+  std::vector<double> inverse_gaps;
 };
 
 // A block of x against a chunk of y.
@@ -164,7 +142,7 @@ class Tile {
         products_(x.count * stride_) {}
 
   void multiply(const PackedMatrix& transposed_y) {
-    transposed_y.multiply(x_.centred.at(0), x_.count, nullptr, products_.get());
+    transposed_y.multiply(x_.centred.get(), x_.count, nullptr, products_.get());
   }
 
   void write_distances(float* out) {
@@ -176,26 +154,35 @@ class Tile {
     }
   }
 
-  // The gradient by p is Σ w·(p − q) over the others q, so a second product gives it.
-  void add_gradient(const MatrixView& g, const PackedMatrix& y, float* out) {
-    const Zeros<float> arriving = part_of(g);
-    const Zeros<double> by_points(x_.count * x_.width);
+  // The gradient by p is Σ w·(p − q) over the others q, so a second product gives it. Without the
+  // distances as the second of `matrices`, `multiply` comes first.
+  void add_gradient(std::span<const KernelOperand> matrices, const PackedMatrix& y, float* out) {
+    const bool has_distances = matrices.size() > 1;
+    const Temporary arriving(x_.count * stride_);
+    copy_part(matrices[0], arriving.get());
+    if (has_distances) copy_part(matrices[1], products_.get());
+
+    // The weights w, and the gradients of close pairs.
+    std::vector<double> by_points(static_cast<std::size_t>(x_.count * dim_));
     std::vector<PairSums> sums;
     for (std::int64_t i = 0; i < x_.count; ++i) {
-      const float* by_distance = arriving.at(i * stride_);
-      PairSums& sum = sums.emplace_back(table_.weights(pairs_of(i), by_distance));
+      const float* g = arriving.get() + i * stride_;
+      PairSums& sum =
+          sums.emplace_back(has_distances ? table_.weights_from_distances(pairs_of(i), g, unit_)
+                                          : table_.weights(pairs_of(i), g));
       for (const std::int64_t j : close_) {
-        sum.slopes += add_close_gradient({i, j}, by_distance[j], by_points.at(i * x_.width), out);
+        sum.slopes += add_close_gradient({i, j}, g[j], by_points.data() + i * dim_, out);
       }
     }
 
+    // The sums over all other pairs.
     const Temporary pulls(x_.count * dim_);
     y.multiply(products_.get(), x_.count, nullptr, pulls.get());
     for (std::int64_t i = 0; i < x_.count; ++i) {
       const PairSums sum = sums.data()[i];
-      const float* moved = x_.centred.at(i * dim_);
+      const float* moved = x_.centred.get() + i * dim_;
       const float* pull = pulls.get() + i * dim_;
-      double* by_point = by_points.at(i * x_.width);
+      double* by_point = by_points.data() + i * dim_;
       for (std::int64_t j = 0; j < dim_; ++j) by_point[j] += sum.weights * moved[j] - pull[j];
       add_by_row(x_.first + i, by_point, sum.slopes, out);
     }
@@ -210,46 +197,48 @@ class Tile {
     close_.clear();
     return {products_.get() + i * stride_,
             y_.count,
-            *x_.squares.at(i),
-            *x_.inverse_gaps.at(i),
-            y_.squares.at(0),
-            y_.inverse_gaps.at(0),
+            x_.squares.data()[i],
+            x_.inverse_gaps.data()[i],
+            y_.squares.data(),
+            y_.inverse_gaps.data(),
             &close_};
   }
 
-  // This tile's part of g, in padded rows. g is read along its memory, also if it is transposed.
-  [[nodiscard]] Zeros<float> part_of(const MatrixView& g) const {
-    Zeros<float> part(x_.count * stride_);
-    const float* from = g.data + x_.first * g.row_stride + y_.first * g.col_stride;
-    float* to = part.at(0);
-    const std::int64_t step = g.col_stride == 1 ? y_.count : 16;
-    for (std::int64_t begin = 0; begin < y_.count; begin += step) {
-      const std::int64_t end = std::min(y_.count, begin + step);
+  // This tile's part of a matrix, in padded rows. A transposed one is read in narrow strips.
+  void copy_part(const KernelOperand& matrix, float* to) const {
+    const std::int64_t down = matrix.row_stride;
+    const std::int64_t across = matrix.col_stride;
+    const float* from = data<const float>(matrix) + x_.first * down + y_.first * across;
+    for (std::int64_t i = 0; i < x_.count; ++i) {
+      std::fill(to + i * stride_ + y_.count, to + (i + 1) * stride_, 0.0F);
+      if (across == 1) std::copy_n(from + i * down, y_.count, to + i * stride_);
+    }
+    for (std::int64_t begin = 0; across != 1 && begin < y_.count; begin += kPairPadding) {
+      const std::int64_t end = std::min(y_.count, begin + kPairPadding);
       for (std::int64_t i = 0; i < x_.count; ++i) {
-        for (std::int64_t j = begin; j < end; ++j) {
-          to[i * stride_ + j] = from[i * g.row_stride + j * g.col_stride];
-        }
+        for (std::int64_t j = begin; j < end; ++j)
+          to[i * stride_ + j] = from[i * down + j * across];
       }
     }
-    return part;
   }
 
+  [[nodiscard]] ScaledRow first_of(Pair pair) const { return points_[0].point(x_.first + pair.i); }
+  [[nodiscard]] ScaledRow second_of(Pair pair) const { return points_[1].point(y_.first + pair.j); }
+
   [[nodiscard]] double squared_chord(Pair pair) const {
-    return table_.squared_difference(x_.exact.at(pair.i * x_.width), y_.exact.at(pair.j * y_.width),
-                                     x_.width);
+    return table_.squared_difference(first_of(pair), second_of(pair));
   }
 
   [[nodiscard]] double inverse_gaps(Pair pair) const {
-    return *x_.inverse_gaps.at(pair.i) * *y_.inverse_gaps.at(pair.j);
+    return x_.inverse_gaps.data()[pair.i] * y_.inverse_gaps.data()[pair.j];
   }
 
   // Whether two different points of the hyperboloid are closer than the ball resolves.
   [[nodiscard]] bool is_unresolved(Pair pair, double square) const {
     if (sets_.rim || square > kResolution) return false;
-    const double* point = x_.exact.at(pair.i * x_.width);
-    const float* a = points_[0].space(x_.first + pair.i);
-    return !std::equal(a, a + dim_, points_[1].space(y_.first + pair.j)) &&
-           square <= kResolution * inner_product(point, point, dim_);
+    const ScaledRow p = first_of(pair);
+    return !std::equal(p.row, p.row + dim_, second_of(pair).row) &&
+           square <= kResolution * table_.squared_norm(p);
   }
 
   // The hyperboloid's own kernel for one pair: the distance, or with g the gradient by x.
@@ -282,8 +271,7 @@ class Tile {
     if (square == 0.0) return 0.0;
     const double z = square * inverse_gaps(pair);
     const double slope = g * std::sqrt(z / (1.0 + z));
-    table_.add_difference(x_.exact.at(pair.i * x_.width), y_.exact.at(pair.j * y_.width), x_.width,
-                          2.0 * slope / square, by_point);
+    table_.add_difference(first_of(pair), second_of(pair), 2.0 * slope / square, by_point);
     return slope;
   }
 
@@ -309,31 +297,34 @@ class Tile {
   std::vector<std::int64_t> close_;
 };
 
-// The distances, or with g the gradient by x. The tiles do not depend on the number of threads.
-bool by_product(const PointSets& sets, const MatrixView* g, float* out) {
+// The distances, or with `matrices` the gradient by x. The tiles do not depend on the number of
+// threads.
+bool by_product(const PointSets& sets, std::span<const KernelOperand> matrices, float* out) {
   // The ball's direct gradient is slow enough for the product to win in any dimension.
+  const bool is_gradient = !matrices.empty();
   const std::int64_t dim = sets.rim ? sets.x.cols : sets.x.cols - 1;
-  const std::int64_t least_dim = sets.rim && g != nullptr ? 2 : kLeastDim;
+  const std::int64_t least_dim = sets.rim && is_gradient ? 2 : kLeastDim;
   if (dim < least_dim || std::min(sets.x.rows, sets.y.rows) < kLeastRows) return false;
   const std::array points{PointSet(sets.x, sets), PointSet(sets.y, sets)};
   if (!points[0].is_regular() || !points[1].is_regular()) return false;
 
   std::vector<double> centre = points[0].mean();
   for (std::size_t j = 0; j < centre.size(); ++j) centre[j] = (centre[j] + points[1].mean()[j]) / 2;
-  if (g != nullptr) std::fill_n(out, sets.x.rows * sets.x.cols, 0.0F);
+  if (is_gradient) std::fill_n(out, sets.x.rows * sets.x.cols, 0.0F);
 
   for (std::int64_t first = 0; first < sets.y.rows; first += kChunkRows) {
     const Panel y(points[1], first, std::min(sets.y.rows, first + kChunkRows), centre.data());
     const std::int64_t rows = padded_count(y.count);
-    const PackedMatrix transposed(view_of(y.centred.at(0), dim, true), dim, rows);
+    std::optional<PackedMatrix> transposed;
     std::optional<PackedMatrix> upright;
-    if (g != nullptr) upright.emplace(view_of(y.centred.at(0), dim, false), rows, dim);
+    if (matrices.size() < 2) transposed.emplace(view_of(y.centred.get(), dim, true), dim, rows);
+    if (is_gradient) upright.emplace(view_of(y.centred.get(), dim, false), rows, dim);
 
     const auto run_block = [&](std::int64_t, std::int64_t begin, std::int64_t end) {
       const Panel x(points[0], begin, end, centre.data());
       Tile tile(sets, points, x, y);
-      tile.multiply(transposed);
-      if (upright) return tile.add_gradient(*g, *upright, out);
+      if (transposed) tile.multiply(*transposed);
+      if (upright) return tile.add_gradient(matrices, *upright, out);
       tile.write_distances(out);
     };
     check_interrupt();
@@ -344,12 +335,11 @@ bool by_product(const PointSets& sets, const MatrixView* g, float* out) {
 
 }  // namespace
 
-bool distances_by_product(const PointSets& sets, float* out) {
-  return by_product(sets, nullptr, out);
-}
+bool distances_by_product(const PointSets& sets, float* out) { return by_product(sets, {}, out); }
 
-bool distance_gradient_by_product(const PointSets& sets, const MatrixView& g, float* out) {
-  return by_product(sets, &g, out);
+bool distance_gradient_by_product(const PointSets& sets, std::span<const KernelOperand> matrices,
+                                  float* out) {
+  return by_product(sets, matrices, out);
 }
 
 }  // namespace spiraltorch::cpu

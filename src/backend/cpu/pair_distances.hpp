@@ -1,8 +1,8 @@
 #pragma once
 
 #include <optional>
+#include <span>
 
-#include "backend/cpu/simd/gemm.hpp"
 #include "spiraltorch/runtime/kernel.hpp"
 
 // The distances of all pairs of two sets of points, and their gradient, by matrix products.
@@ -26,8 +26,11 @@ struct PointSets {
 /// end.
 [[nodiscard]] bool distances_by_product(const PointSets& sets, float* out);
 
-/// Writes the gradient by x, given the one `g` by the distances. Returns false in the same cases.
-[[nodiscard]] bool distance_gradient_by_product(const PointSets& sets, const MatrixView& g,
+/// Writes the gradient by x. `matrices` are the gradient by the distances and optionally the
+/// distances themselves, which save a product; both may have strides. Returns false in the same
+/// cases.
+[[nodiscard]] bool distance_gradient_by_product(const PointSets& sets,
+                                                std::span<const KernelOperand> matrices,
                                                 float* out);
 
 }  // namespace spiraltorch::cpu

@@ -4,14 +4,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, ClassVar
 
 import torch
 from torch import Tensor
 
 from .. import _parameters
 from ._borrowed import fallback
-from .manifolds import euclidean
 
 
 def _at_point(name: str) -> Any:
@@ -23,6 +22,7 @@ class ManifoldTensor(Tensor):
     Euclidean space. The data are not projected."""
 
     manifold: Any
+    _default_manifold: ClassVar[type]  # `Euclidean`, whose module imports this one
     __torch_function__ = torch._C._disabled_torch_function_impl
     __deepcopy__ = _parameters.ManifoldParameter.__deepcopy__
     __reduce_ex__ = _parameters.ManifoldParameter.__reduce_ex__
@@ -32,7 +32,7 @@ class ManifoldTensor(Tensor):
     ) -> Any:
         values = data[0] if len(data) == 1 and isinstance(data[0], Tensor) else Tensor(*data)
         if manifold is None:
-            manifold = getattr(values, "manifold", None) or euclidean.Euclidean()
+            manifold = getattr(values, "manifold", None) or cls._default_manifold()
         return _parameters.on_manifold(cls, values.to(**to), manifold, requires_grad)
 
     def proj_(self) -> Any:

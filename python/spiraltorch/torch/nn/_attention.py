@@ -40,7 +40,8 @@ from ._precision import (
 )
 
 # Bounds on `_amplification`, up to which gradients have an error of less than about 0.1%.
-_FLOAT32_LIMIT = 5e3
+_FLOAT32_LIMIT = 2e3
+_PROJECTED_LIMIT = 1e9  # in float64, of operands that a projection has rounded to float32
 _FLOAT64_LIMIT = 2e13
 
 
@@ -51,6 +52,7 @@ class _Options(NamedTuple):
     dropout: float
     is_causal: bool
     compute_dtype: torch.dtype | None
+    limit: float = _FLOAT64_LIMIT  # of the amplification, beyond which there is a warning
 
 
 def _amplification(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
@@ -97,10 +99,10 @@ def _attend(q: Tensor, k: Tensor, v: Tensor, options: _Options) -> Tensor:
     if options.compute_dtype is not None:
         return compute(options.compute_dtype)
     amplification = _amplification(q, k, v, options)
-    if can_wait_for(amplification) and (amplification := amplification.cpu()) > _FLOAT64_LIMIT:
+    if can_wait_for(amplification) and (amplification := amplification.cpu()) > options.limit:
         warnings.warn(
-            "[lorentz_attention] points are so far from the origin that gradients may be wrong "
-            "even in float64: normalise the inputs, for example with LorentzLayerNorm",
+            "[lorentz_attention] points are so far from the origin that gradients may be wrong: "
+            "normalise the inputs, for example with LorentzLayerNorm",
             RuntimeWarning,
             stacklevel=3,
         )
@@ -171,8 +173,8 @@ def lorentz_attention(
     """Attention between points (…, tokens, n + 1), without projections.
 
     The arguments are those of `scaled_dot_product_attention`: a boolean `attn_mask` is True where
-    a query may attend. `temperature` is by default 2√n. Accuracy is as in
-    `LorentzMultiheadAttention`.
+    a query may attend. `temperature` is by default 2√n. `compute_dtype` is as in
+    `LorentzMultiheadAttention`. Accurate up to radius 10, also under autocast, and warns beyond 11.
     """
     name = "lorentz_attention"
     space = checked_manifold(name, manifold, Lorentz)
@@ -216,9 +218,9 @@ class LorentzMultiheadAttention(Layer):
     `need_weights` False. A query without any key gives the origin in each head.
 
     With `compute_dtype=None` it attends in float64 where float32 would lose digits, from about
-    radius 4 of the heads' points. It is accurate up to radius 10, and warns beyond about 11.
-    `torch.float32` is accurate up to radius 4. Under autocast only the projections have half
-    precision, as in `LorentzLinear`.
+    radius 3.5 of the heads' points. It is accurate up to radius 8, and warns beyond that.
+    `torch.float32` is accurate up to radius 3.5. Under autocast only the projections have half
+    precision; in bfloat16 gradients then have an error of 1% at radius 2 and of 10% at radius 4.
     """
 
     def __init__(
@@ -290,6 +292,7 @@ class LorentzMultiheadAttention(Layer):
             dropout=self.dropout if self.training else 0.0,
             is_causal=is_causal and mask is None,
             compute_dtype=self.compute_dtype,
+            limit=_FLOAT64_LIMIT if query.dtype is torch.float64 else _PROJECTED_LIMIT,
         )
 
         q, k = self._heads(self.q_proj, query), self._heads(self.k_proj, key)

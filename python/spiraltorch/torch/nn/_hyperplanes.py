@@ -22,6 +22,7 @@ from ._precision import (
     in_sufficient_precision,
     largest,
     refuse_second_derivative,
+    widest_type,
     without_autocast,
 )
 
@@ -88,17 +89,28 @@ def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
     return float(rim[dtype is torch.float64] if isinstance(rim, tuple) else rim)
 
 
-def on_unit_hyperboloid(x: Tensor, manifold: Manifold) -> tuple[Tensor, float | Tensor, Tensor]:
+def on_unit_hyperboloid(
+    x: Tensor, manifold: Manifold, dtype: torch.dtype
+) -> tuple[Tensor, float | Tensor, Tensor]:
     """(coordinates, factor, time) of points of either model, where coordinates · factor are their
     spatial coordinates on the hyperboloid of curvature −1. Factor and time are float64."""
     kappa = kappa_of(manifold)
-    kappa = kappa.to(torch.float64) if isinstance(kappa, Tensor) and not x.is_mps else kappa
+    kappa = kappa.to(widest_type(x)) if isinstance(kappa, Tensor) else kappa
     if isinstance(manifold, Lorentz):
-        space = x[..., 1:]
+        space = x[..., 1:].to(dtype)
         return space, kappa**0.5, (times(squared_norm(space), kappa) + 1).sqrt()
-    square, most = times(squared_norm(x), kappa), rim_of(manifold, x.dtype) ** 2
+    most, x = rim_of(manifold, x.dtype) ** 2, x.to(dtype)
+    square = times(squared_norm(x), kappa)
     conformal = 2 / (1 - square.clamp_max(most))
     return x, conformal * (kappa * most / square.clamp_min(most)).sqrt(), conformal - 1
+
+
+def _largest_time(x: Tensor, manifold: Manifold) -> Tensor:
+    """An estimate of the cosh of the largest radius, at curvature −1."""
+    if isinstance(manifold, Lorentz):
+        return (largest(norm(x[..., 1:])).square() * kappa_of(manifold) + 1).sqrt().detach()
+    gap = 1 - largest(norm(x)).square() * kappa_of(manifold)
+    return 2 / gap.detach().clamp_min(1e-7) - 1
 
 
 class _Hyperplanes(Layer):
@@ -134,20 +146,21 @@ class _Hyperplanes(Layer):
     def forward(self, x: Tensor) -> Tensor:
         x = self._points("x", x, self.in_features)
         result_type = torch.promote_types(x.dtype, self.weight.dtype)
-        rows, factor, time = on_unit_hyperboloid(x.reshape(-1, x.shape[-1]), self.manifold)
+        points = x.reshape(-1, x.shape[-1])
         twice = 2 if self._kind is PoincareBall else 1  # the ball's metric at the origin
-        offset = self.offset.to(time.dtype) * (twice * kappa_of(self.manifold) ** 0.5)
-        gain = time.new_ones(()) * (twice * self._unit())
+        offset = self.offset.to(widest_type(x)) * (twice * kappa_of(self.manifold) ** 0.5)
+        gain = offset.new_ones(()) * (twice * self._unit())
 
         def compute(dtype: torch.dtype) -> Tensor:
-            space = times(rows.to(dtype), factor.to(dtype) if torch.is_tensor(factor) else factor)
+            rows, factor, time = on_unit_hyperboloid(points, self.manifold, dtype)
+            space = times(rows, factor.to(dtype) if isinstance(factor, Tensor) else factor)
             logits = _Logits.apply(space, *(t.to(dtype) for t in (time, self.weight, offset, gain)))
             return self._from_logits(logits, result_type).to(result_type)
 
         if self.compute_dtype is not None or result_type is torch.float64:
             result = compute(self.compute_dtype or result_type)
         else:
-            size = largest(time) * largest(offset.abs()).cosh()
+            size = _largest_time(points.detach(), self.manifold) * largest(offset.abs()).cosh()
             result = in_sufficient_precision(compute, size > _FLOAT32_LIMIT)
         return result.reshape(*x.shape[:-1], result.shape[-1])
 

@@ -134,7 +134,7 @@ class EntailmentConeLoss(_Loss):
         parent, child = self._pair(("parent", "child"), parent, child, 1)
         check_broadcast(self._name, parent, child)
         (x, x_factor, x_time), (y, y_factor, y_time) = (
-            on_unit_hyperboloid(point.to(widest_type(point)), self.manifold)
+            on_unit_hyperboloid(point, self.manifold, widest_type(point))
             for point in (parent, child)
         )
         x, y = times(x, x_factor), times(y, y_factor)

@@ -11,7 +11,7 @@ inline constexpr std::int64_t kPairPadding = 8;
 
 /// One point p of the unit ball and `count` others q, all moved by the same vector.
 struct PairRow {
-  float* products;  ///< ⟨p, q⟩, replaced by the results
+  float* products;  ///< ⟨p, q⟩ or the distances, replaced by the results
   std::int64_t count;
   double square;               ///< ‖p‖²
   double inverse_gap;          ///< 1/(1 − ‖p‖²) before the move
@@ -27,16 +27,30 @@ struct PairSums {
   double slopes = 0.0;   ///< Σ h
 };
 
+/// A point of the unit ball, as a multiple of a row.
+struct ScaledRow {
+  const float* row;
+  double factor;
+  std::int64_t dim;
+};
+
 struct PairTable {
   /// The results are the distances times `unit`.
   void (*distances)(const PairRow& row, double unit);
   /// The results are the weights 2h/‖p − q‖², for the gradients g by the distances.
   PairSums (*weights)(const PairRow& row, const float* g);
-  /// Returns ‖a − b‖² of padded rows.
-  double (*squared_difference)(const double* a, const double* b, std::int64_t cols);
-  /// Adds weight·(a − b) of padded rows to `sum`.
-  void (*add_difference)(const double* a, const double* b, std::int64_t cols, double weight,
-                         double* sum);
+  /// The same for a row that holds the results of `distances` in place of the products.
+  PairSums (*weights_from_distances)(const PairRow& row, const float* g, double unit);
+  /// Returns ‖p‖².
+  double (*squared_norm)(const ScaledRow& p);
+  /// Returns ‖p − q‖².
+  double (*squared_difference)(const ScaledRow& p, const ScaledRow& q);
+  /// Adds p to `sum`.
+  void (*add)(const ScaledRow& p, double* sum);
+  /// Adds weight·(p − q) to `sum`.
+  void (*add_difference)(const ScaledRow& p, const ScaledRow& q, double weight, double* sum);
+  /// Writes p − centre.
+  void (*move)(const ScaledRow& p, const double* centre, float* moved);
 };
 
 [[nodiscard]] const PairTable& pair_table();

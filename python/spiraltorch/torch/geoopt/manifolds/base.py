@@ -14,6 +14,7 @@ from torch import Tensor
 from ...._core import InvalidArgument
 from ... import _manifolds
 from .._borrowed import THEIRS, fallback
+from ..tensor import ManifoldTensor
 from ..utils import size2shape
 from ._scaling import ScalingRules
 
@@ -63,8 +64,6 @@ class Manifold(torch.nn.Module, abc.ABC):
         return shape
 
     def _points(self, x: Tensor) -> Tensor:
-        from ..tensor import ManifoldTensor  # noqa: PLC0415  # which imports the manifolds
-
         return ManifoldTensor(x, manifold=self)
 
     def origin(self: Any, *size: Any, dtype: Any = None, device: Any = None, seed: int = 42) -> Any:

@@ -9,6 +9,7 @@ from typing import Any
 import torch
 from torch import Tensor
 
+from ..tensor import ManifoldTensor
 from ._scaling import ScalingRules
 from .base import Manifold
 
@@ -70,3 +71,6 @@ class Euclidean(Manifold):
 
     def extra_repr(self) -> str:
         return f"ndim={self.ndim}"
+
+
+ManifoldTensor._default_manifold = Euclidean

@@ -1,0 +1,294 @@
+"""The layers of spiraltorch.torch.nn against their formulas in mpmath, and their conventions."""
+
+# mypy: disable-error-code="import-not-found, misc"
+
+from __future__ import annotations
+
+import copy
+import io
+import math
+import warnings
+from typing import Any
+
+import pytest
+
+import spiraltorch as st
+
+torch = pytest.importorskip("torch", reason="PyTorch is not installed")
+
+from torch_nn_cases import (  # noqa: E402
+    DEVICE,
+    KINDS,
+    LAYERS,
+    case_of,
+    gradient_error,
+    outcome,
+    relative_error,
+)
+from torch_nn_formulas import errors  # noqa: E402
+
+from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
+
+assert_close = torch.testing.assert_close
+# The radius up to which the guide states that gradients are within 1%.
+RADII = dict.fromkeys(LAYERS, 10) | {"multihead": 8, "encoder": 8}
+
+
+@pytest.fixture(autouse=True)
+def seeded() -> None:
+    torch.manual_seed(0)
+
+
+def points(*shape: int) -> Any:
+    """Points of the hyperboloid; the last size counts spatial coordinates."""
+    return nn.add_time(torch.randn(shape))
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.parametrize("learnable", [False, True])
+def test_float64_equals_the_formula_at_any_curvature(name: str, learnable: bool) -> None:
+    case = case_of(name, "clustered", 1.5, curvature=-0.7, learnable=learnable).double()
+    assert max(errors(case, outcome(case))) < 1e-11
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.parametrize("radius", [1, 3, 5, 7])
+def test_float32_is_within_a_percent_of_the_formula(name: str, radius: float) -> None:
+    for kind in KINDS:
+        case = case_of(name, kind, radius)
+        assert max(errors(case, outcome(case))) < 0.01, kind
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.filterwarnings("ignore:.*far from the origin")
+def test_float32_gradients_hold_up_to_the_documented_radius(name: str) -> None:
+    for seed, kind in enumerate(KINDS * 2):
+        for radius in range(2, RADII[name] + 1, 2):
+            case = case_of(name, kind, radius, seed=seed, learnable=True)
+            assert gradient_error(case, outcome(case), outcome(case.double())) < 0.01, (
+                kind,
+                radius,
+            )
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.filterwarnings("ignore:.*far from the origin")
+def test_results_and_gradients_are_finite_from_the_origin_to_radius_15(name: str) -> None:
+    for kind in KINDS:
+        for radius in (9, 12, 15):
+            case = case_of(name, kind, radius, learnable=True)
+            assert all(x.isfinite().all() for x in outcome(case)), (kind, radius)
+    for rows in (case.inputs[0] * 0, case.inputs[0][:1].expand_as(case.inputs[0])):
+        coinciding = case._replace(inputs=[rows] * len(case.inputs))
+        assert all(x.isfinite().all() for x in outcome(coinciding))
+
+
+@pytest.mark.parametrize("name", ["attention", "multihead", "encoder"])
+def test_attention_is_accurate_or_warns(name: str) -> None:
+    for seed, kind in enumerate(KINDS * 2):
+        for radius in range(7, 16):
+            case = case_of(name, kind, radius, seed=seed)
+            with warnings.catch_warnings(record=True) as caught:
+                warnings.simplefilter("always")
+                found = outcome(case)
+            if caught:
+                assert radius > 7
+                assert "LorentzLayerNorm" in str(caught[0].message)
+            else:
+                assert gradient_error(case, found, outcome(case.double())) < 0.01, (kind, radius)
+
+
+@pytest.mark.parametrize("name", [name for name in LAYERS if name != "batch_norm"])
+def test_leading_axes_are_independent(name: str) -> None:
+    first, second = (case_of(name, seed=seed) for seed in (0, 1))
+    pairs = zip(first.inputs, second.inputs, strict=True)
+    found = first(*(torch.stack(pair).expand(3, -1, -1, -1) for pair in pairs))
+    assert_close(found[2], torch.stack([first(*first.inputs), first(*second.inputs)]))
+
+
+@pytest.mark.parametrize("name", [name for name in LAYERS if name != "attention"])
+def test_state_dict_restores_weights_and_curvature(name: str) -> None:
+    case, other = case_of(name, curvature=-0.5), case_of(name, seed=1)
+    case(*case.inputs)  # changes the running statistics
+    stored = io.BytesIO()
+    torch.save(case.layer.state_dict(), stored)
+    other.layer.load_state_dict(torch.load(io.BytesIO(stored.getvalue())))
+    for one in (case, other):
+        one.layer.eval()
+    assert_close(other(*case.inputs), case(*case.inputs))
+
+
+@pytest.mark.parametrize("name", LAYERS)
+def test_autocast_keeps_float32_results(name: str) -> None:
+    case = case_of(name, "clustered", 2, learnable=True)
+
+    def in_half_precision(*inputs: Any) -> Any:
+        with torch.autocast(DEVICE, torch.bfloat16):
+            return case(*inputs)
+
+    found, expected = outcome(case, in_half_precision), outcome(case)
+    has_half_products = name in ("linear", "multihead", "encoder")
+    assert found[0].dtype is torch.float32
+    assert relative_error(found, expected) < (0.1 if has_half_products else 1e-6)
+
+
+@pytest.mark.parametrize("name", LAYERS)
+@pytest.mark.filterwarnings("ignore::DeprecationWarning:torch")
+def test_compile_makes_one_graph_that_is_accurate_near_and_far(name: str) -> None:
+    torch._dynamo.reset()
+    case = case_of(name, "peaked", 1, learnable=True)
+    compiled = torch.compile(case.__call__, backend="aot_eager", fullgraph=True)
+    for radius in (1, 7):
+        moved = case._replace(inputs=case_of(name, "peaked", radius).inputs)
+        assert gradient_error(moved, outcome(moved, compiled), outcome(moved.double())) < 0.01
+
+
+def test_distributed_data_parallel_reduces_every_parameter() -> None:
+    space = Lorentz(learnable=True)
+    block = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.0, manifold=space)
+    head = nn.LorentzMLR(4, 3, manifold=space)
+    model = torch.nn.Sequential(block, nn.LorentzBatchNorm(4, manifold=space), head)
+    alone, x, group = copy.deepcopy(model), points(2, 5, 4), torch.distributed
+    group.init_process_group("gloo", store=group.HashStore(), rank=0, world_size=1)
+    try:
+        for module in (torch.nn.parallel.DistributedDataParallel(model), alone) * 2:
+            module(x).square().sum().backward()
+    finally:
+        group.destroy_process_group()
+    assert_close(*([p.grad for p in module.parameters()] for module in (model, alone)))
+
+
+@pytest.mark.parametrize("name", ["encoder", "lorentz_mlr", "poincare_fc", "contrastive", "cones"])
+def test_manifolds_of_the_geoopt_interface_give_the_same_results(name: str) -> None:
+    case = case_of(name, curvature=-0.5)
+    other = copy.deepcopy(case)
+    space = geoopt.PoincareBall(0.5) if name == "poincare_fc" else geoopt.Lorentz(2.0)
+    for module in list(other.layer.modules()):
+        if hasattr(module, "manifold"):
+            module.manifold = space.to(DEVICE)
+    assert_close(other(*case.inputs), case(*case.inputs))
+
+
+def test_masks_hide_keys_as_if_they_were_absent() -> None:
+    layer = nn.LorentzMultiheadAttention(4, 2, kdim=3, vdim=5)
+    query, key, value = points(2, 4, 4), points(2, 6, 3), points(2, 6, 5)
+    hidden = torch.arange(6) >= 4
+    expected = layer(query, key[:, :4], value[:, :4])[0]
+    masks = [
+        {"key_padding_mask": hidden.expand(2, 6)},
+        {"attn_mask": hidden.expand(4, 6)},
+        {"attn_mask": hidden.expand(2 * 2, 4, 6)},
+        {"attn_mask": torch.zeros(4, 6).masked_fill(hidden, -math.inf)},
+    ]
+    for mask in masks:
+        assert_close(layer(query, key, value, **mask)[0], expected)
+    found = nn.lorentz_attention(key, key, value, ~hidden)
+    assert_close(found, nn.lorentz_attention(key, key[:, :4], value[:, :4]))
+
+
+@pytest.mark.parametrize("padding", [None, torch.zeros(2, 5, dtype=torch.bool)])
+def test_causal_attention_sees_only_the_past(padding: Any) -> None:
+    layer, x = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.0, norm_first=True), points(2, 5, 4)
+    found = layer(x, src_key_padding_mask=padding, is_causal=True)
+    assert_close(found[:, 2], layer(x[:, :3])[:, 2])
+
+
+def test_a_query_without_keys_has_finite_gradients() -> None:
+    layer, x = nn.LorentzMultiheadAttention(4, 2), points(2, 3, 4).requires_grad_()
+    padding = torch.tensor([[False] * 3, [True] * 3])
+    result, weights = layer(x, key_padding_mask=padding, need_weights=True)
+    result.sum().backward()
+    assert_close(weights.sum(-1), (~padding).float())
+    assert all(t.grad.isfinite().all() for t in (x, *layer.parameters()))
+
+
+def test_attention_weights_are_a_softmax_of_squared_minkowski_distances() -> None:
+    layer, x = nn.LorentzMultiheadAttention(4, 1, batch_first=False), points(5, 2, 4)
+    q, k = (nn.add_time(project(x[:, 0])) for project in (layer.q_proj, layer.k_proj))
+    squares = (q[:, None] - k).square()
+    expected = ((2 * squares[..., 0] - squares.sum(-1)) / layer.temperature).softmax(-1)
+    result, weights = layer(x, need_weights=True)
+    assert_close(weights[0], expected)
+    assert_close(result[:, 1], layer(x[:, 1])[0])
+
+
+def test_dropout_acts_in_training_only_and_stays_on_the_hyperboloid() -> None:
+    layer, x = nn.LorentzTransformerEncoderLayer(4, 2, 8, 0.5), points(2, 5, 4)
+    first, second = layer(x), layer(x)
+    assert not torch.allclose(first, second)
+    assert_close(first, nn.add_time(first[..., 1:]))
+    assert_close(layer.eval()(x), layer(x))
+
+
+def test_batch_norm_in_evaluation_uses_the_running_statistics() -> None:
+    layer, x = nn.LorentzBatchNorm(4, momentum=1.0), nn.add_time(torch.randn(3, 7, 4) + 2)
+    trained = layer(x)
+    assert_close(layer.running_mean, nn.lorentz_centroid(x.flatten(0, 1))[1:])
+    assert_close(layer.eval()(x[:1, :1]), trained[:1, :1])
+
+
+def test_the_centroid_of_two_points_is_their_midpoint() -> None:
+    x = points(3, 4)
+    found = nn.lorentz_centroid(x, torch.tensor([True, True, False]))
+    assert_close(found, Lorentz().geodesic(x[0], x[1], 0.5))
+
+
+def test_the_contrastive_loss_with_targets_is_a_cross_entropy() -> None:
+    x, y, target = points(3, 4), points(7, 4), torch.tensor([6, 0, 2])
+    logits = -(x[:, :1] * y[:, 0] - x[:, 1:] @ y[:, 1:].T).acosh() / 0.5
+    expected = torch.nn.functional.cross_entropy(logits, target)
+    assert_close(nn.HyperbolicContrastiveLoss(0.5)(x, y, target), expected)
+
+
+@pytest.mark.parametrize("loss", [nn.EntailmentConeLoss, nn.HyperbolicContrastiveLoss])
+def test_losses_are_equal_in_both_models(loss: Any) -> None:
+    x, y = points(5, 3), points(5, 3)
+    in_ball = loss(manifold=PoincareBall())(*map(Lorentz().to_poincare, (x, y)))
+    assert_close(in_ball, loss()(x, y))
+
+
+def test_the_cone_loss_pushes_negative_pairs_to_the_margin() -> None:
+    parent = nn.add_time(torch.tensor([2.0, 0]))
+    children = nn.add_time(torch.tensor([[5.0, 0], [1, 0]]))  # straight outward, and inward
+    loss, inward = nn.EntailmentConeLoss(0.1, 0.5, reduction="none"), math.pi - math.asin(0.1)
+    assert_close(loss(parent, children), torch.tensor([0, inward]))
+    assert_close(loss(parent, children, torch.tensor([False, False])), torch.tensor([0.5, 0]))
+
+
+@pytest.mark.parametrize("name", ["linear", "lorentz_mlr", "encoder", "residual", "layer_norm"])
+def test_an_empty_batch_gives_an_empty_result(name: str) -> None:
+    case = case_of(name)
+    assert len(case(*(x.expand(0, -1, -1) for x in case.inputs))) == 0
+
+
+@pytest.mark.parametrize(
+    ("call", "error", "message"),
+    [
+        ("nn.LorentzLinear(4, 2)(points(2, 3))", ValueError, "5 coordinates .time and 4 of space"),
+        ("nn.LorentzLinear(3, 2)(torch.randn(9, 4))", ValueError, "make points with add_time"),
+        ("nn.LorentzMLR(3, 2, manifold=Lorentz(-0.1))(points(9, 3))", ValueError, "same manifold"),
+        ("nn.PoincareFC(3, 2)(torch.ones(2, 3))", ValueError, "norm 1.732.*expmap0"),
+        ("nn.PoincareMLR(3, 2, manifold=Lorentz())", TypeError, "expected .*PoincareBall"),
+        ("nn.LorentzLayerNorm(3)(torch.ones(2, 4).long())", st.DTypeError, "floating-point"),
+        ("nn.LorentzLayerNorm(3)([1.0, 0, 0, 0])", TypeError, "got list"),
+        ("nn.LorentzLinear(0, 2)", ValueError, "in_features: got 0"),
+        ("nn.LorentzMultiheadAttention(5, 2)", ValueError, "multiple of num_heads"),
+        ("nn.LorentzMLR(3, 2, compute_dtype=torch.half)", ValueError, "compute_dtype"),
+        ("nn.LorentzBatchNorm(3)(points(1, 3))", ValueError, "at least 2 points"),
+        ("nn.LorentzResidual()(points(2, 3), points(3, 3))", ValueError, "broadcast"),
+        ("nn.lorentz_attention(points(2, 3), points(2, 3), points(4, 3))", ValueError, "as many"),
+        ("nn.lorentz_attention(*[points(2, 3)] * 3, torch.ones(3, 3))", ValueError, "attn_mask"),
+        ("nn.HyperbolicContrastiveLoss()(points(2, 3), points(3, 3))", ValueError, "its row of y"),
+        ("nn.EntailmentConeLoss()(*points(2, 3), torch.ones(()))", ValueError, "booleans"),
+        ("nn.lorentz_centroid(points(2, 3), -torch.ones(2))", ValueError, "at least 0"),
+    ],
+)
+def test_bad_input_raises_a_clear_error(call: str, error: type[Exception], message: str) -> None:
+    with pytest.raises(error, match=message):
+        eval(call)
+
+
+def test_second_derivatives_raise_an_error() -> None:
+    x = torch.randn(2, 3, requires_grad=True)
+    with pytest.raises(st.Unsupported, match="create_graph"):
+        torch.autograd.grad(nn.add_time(x).sum(), x, create_graph=True)
