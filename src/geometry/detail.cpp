@@ -75,20 +75,27 @@ void dist_matrix_backward(const GeometryCall& call, std::vector<KernelOperand> i
   }
 }
 
+// ⟨x, y⟩ in double, in several sums that the compiler keeps in vectors.
+template <class T>
+double inner_product(const T* x, const T* y, std::int64_t count) {
+  constexpr std::int64_t kLanes = 8;
+  std::array<double, kLanes> sums{};
+  std::int64_t j = 0;
+  for (; j + kLanes <= count; j += kLanes) {
+    for (std::int64_t k = 0; k < kLanes; ++k) sums.data()[k] += double{x[j + k]} * y[j + k];
+  }
+  double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
+  for (; j < count; ++j) sum += double{x[j]} * y[j];
+  return sum;
+}
+
 template <class T>
 double sum_of_typed_products(const KernelOperand& a, const KernelOperand& b, double* rows) {
-  constexpr std::int64_t kLanes = 8;  // independent sums, which the compiler keeps in vectors
+  const auto* x = static_cast<const T*>(a.buffer->native());
+  const auto* y = static_cast<const T*>(b.buffer->native());
   double total = 0.0;
   for (std::int64_t i = 0; i < a.rows; ++i) {
-    const T* x = static_cast<const T*>(a.buffer->native()) + i * a.cols;
-    const T* y = static_cast<const T*>(b.buffer->native()) + (b.rows == 1 ? 0 : i * a.cols);
-    std::array<double, kLanes> sums{};
-    std::int64_t j = 0;
-    for (; j + kLanes <= a.cols; j += kLanes) {
-      for (std::int64_t k = 0; k < kLanes; ++k) sums.data()[k] += double{x[j + k]} * y[j + k];
-    }
-    double sum = std::accumulate(sums.begin(), sums.end(), 0.0);
-    for (; j < a.cols; ++j) sum += double{x[j]} * y[j];
+    const double sum = inner_product(x + i * a.cols, y + (b.rows == 1 ? 0 : i * a.cols), a.cols);
     if (rows != nullptr) rows[i] = sum;
     total += sum;
   }

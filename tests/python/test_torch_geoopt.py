@@ -412,3 +412,31 @@ except AttributeError as error:
 def test_install_with_and_without_geoopt(before, printed):
     command = [sys.executable, "-c", before + INSTALLED]
     assert printed in subprocess.run(command, capture_output=True, text=True, check=True).stdout
+
+
+@pytest.mark.parametrize("kind", ["Lorentz", "PoincareBall", "Euclidean"])
+def test_scaled_manifolds_have_geoopts_results(kind):
+    v = torch.tensor([[0.0, 0.3, 0.1], [0.0, -0.2, 0.4]])
+    x, y = v if kind == "Euclidean" else getattr(peer, kind)().expmap0(v)
+    spaces = [library.Scaled(getattr(library, kind)(), 2.0) for library in (geoopt, peer)]
+    found, expected = (
+        [m.dist(x, y), m.dist2(x, y), m.logmap(x, y), m.expmap(x, m.logmap(x, y) / 2)]
+        for m in spaces
+    )
+    torch.testing.assert_close(found, expected)
+
+
+@pytest.mark.parametrize("rule", ["RiemannianSGD", "RiemannianAdam"])
+def test_stabilize_projects_points_without_a_gradient(rule):
+    point = geoopt.ManifoldParameter(torch.tensor([9.0, 0.75]), manifold=geoopt.Lorentz())
+    optimizer = getattr(geoopt.optim, rule)([point], lr=1, stabilize=2)
+    for time in (9.0, 1.25):
+        optimizer.step()
+        assert point.tolist() == [time, 0.75]
+
+
+@pytest.mark.parametrize("kind", MODULES)
+@pytest.mark.parametrize("method", ["origin", "random_normal"])
+def test_a_point_needs_an_axis(kind, method):
+    with pytest.raises(ValueError, match="at least 1 axes"):
+        getattr(getattr(geoopt, kind)(), method)(())

@@ -33,10 +33,16 @@ def curvature_gradient(
     return float(total) / (2 * curvature)
 
 
-def radial_parts(x: torch.Tensor, arriving: torch.Tensor) -> tuple[torch.Tensor, torch.Tensor]:
-    """The norms of the rows of x, and the gradient's components along them, in float64."""
-    squares, products = (x.new_empty((*x.shape[:-1], 1), dtype=torch.float64) for _ in range(2))
-    _torch_dot(x, x, squares)
+def radial_parts(
+    x: torch.Tensor, arriving: torch.Tensor, are_points: bool
+) -> tuple[torch.Tensor, torch.Tensor]:
+    """The norms of the rows of x, and the gradient's components along them, in float64. Only points
+    need exact norms, because they can be near the boundary."""
+    norms, products = (x.new_empty((*x.shape[:-1], 1), dtype=torch.float64) for _ in range(2))
+    if are_points:
+        _torch_dot(x, x, norms)
+        norms.sqrt_()
+    else:
+        norms.copy_(torch.linalg.vector_norm(x, dim=-1, keepdim=True))
     _torch_dot(dense(arriving), x, products)
-    norms = squares.sqrt_()
     return norms, products.div_(norms).masked_fill_(norms == 0, 0)

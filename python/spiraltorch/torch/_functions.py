@@ -122,7 +122,7 @@ def _with_curvature_gradient(
     """The gradient by the curvature, then the wanted others. `result` saves a forward pass."""
     name, rim, curvature, layout = operation
     if name in _RADIAL and rim and layout and not wanted[0] and operands[0].shape[-1] > 1:
-        norms, along = radial_parts(operands[0], arriving)
+        norms, along = radial_parts(operands[0], arriving, name != "expmap0")
         on_ray = name, rim, curvature, layout_of(name, False, norms.shape)
         return [_with_curvature_gradient(on_ray, [norms], wanted, along, None)[0], None]
 

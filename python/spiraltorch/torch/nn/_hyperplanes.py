@@ -29,7 +29,7 @@ from ._precision import (
 # Both terms under the asinh are as large as t·cosh a. Up to here float32 leaves their difference
 # an error of 3e-5.
 _FLOAT32_LIMIT = 500.0
-_FARTHEST = 40.0  # the largest distance whose sinh has a square in float32
+_FARTHEST = 35.0  # a distance beyond any rim, whose sinh still has a square in float32
 
 
 class _Logits(torch.autograd.Function):
@@ -66,21 +66,33 @@ class _Logits(torch.autograd.Function):
         return by_s, by_t, by_z, along * a.tanh() - length * with_time, by_scale.sum() / gain
 
 
-class _Sinh(torch.autograd.Function):
-    """sinh by expm1, and its derivative by a square root: faster than PyTorch's on a CPU."""
+class _BallPoint(torch.autograd.Function):
+    """The point of the unit ball with these signed distances from the coordinate hyperplanes. Their
+    sinh are its spatial coordinates on the hyperboloid."""
 
     @staticmethod
-    def forward(ctx: Any, x: Tensor) -> Tensor:
-        growth = x.abs().expm1_()
-        sinh = growth.addcdiv_(growth, growth + 1).mul_(0.5).copysign_(x)
-        ctx.save_for_backward(sinh)
-        return sinh
+    def forward(ctx: Any, distances: Tensor, rim: float) -> Tensor:
+        # Of a point beyond the rim only the direction counts, which a common shift keeps.
+        sizes = distances.abs()
+        sizes.sub_((sizes.amax(-1, keepdim=True) - _FARTHEST).relu_()).relu_()
+
+        # Twice the sinh, by expm1: several times as fast as torch.sinh on a CPU.
+        growth = sizes.expm1_()
+        doubled = growth.addcdiv_(growth, growth + 1).copysign_(distances)
+        length = norm(doubled) / 2
+        time, is_clipped = (length * length + 1).sqrt(), length > 2 * rim / (1 - rim**2)
+        factor = torch.where(is_clipped, rim / length, 1 / (1 + time))
+        point = doubled.mul_(factor / 2)
+        ctx.save_for_backward(point, factor, torch.where(is_clipped, rim**-2, 1 + 1 / time))
+        return point
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
         refuse_second_derivative()
-        (sinh,) = ctx.saved_tensors
-        return torch.addcmul(sinh.new_ones(()), sinh, sinh).sqrt_().mul_(arriving)
+        point, factor, bend = ctx.saved_tensors
+        along = dot(arriving, point) * bend
+        scaled_cosh = torch.addcmul(factor * factor, point, point).sqrt_()
+        return torch.addcmul(arriving, point, -along).mul_(scaled_cosh), None
 
 
 def rim_of(ball: Manifold, dtype: torch.dtype) -> float:
@@ -243,10 +255,5 @@ class PoincareFC(_Hyperplanes):
         return 1.0
 
     def _from_logits(self, logits: Tensor, dtype: torch.dtype) -> Tensor:
-        space = _Sinh.apply(torch.nn.functional.hardtanh(logits, -_FARTHEST, _FARTHEST))
-        square, rim = squared_norm(space), rim_of(self.manifold, dtype)
-        at_rim = (2 * rim / (1 - rim**2)) ** 2
-        clipped = rim * square.clamp_min(at_rim).rsqrt()
-        factor = torch.where(square > at_rim, clipped, 1 / (1 + (1 + square).sqrt()))
-        point: Tensor = space * times(factor, kappa_of(self.manifold) ** -0.5).to(space.dtype)
-        return point
+        point = _BallPoint.apply(logits, rim_of(self.manifold, dtype))
+        return times(point, kappa_of(self.manifold) ** -0.5)

@@ -35,7 +35,7 @@ class _SquaredNorm(torch.autograd.Function):
     @staticmethod
     def forward(ctx: Any, x: Tensor) -> Tensor:
         ctx.save_for_backward(x)
-        return norm(x.to(widest_type(x))).square()
+        return norm(x).to(widest_type(x)).square()
 
     @staticmethod
     def backward(ctx: Any, arriving: Tensor) -> Any:
@@ -45,7 +45,7 @@ class _SquaredNorm(torch.autograd.Function):
 
 
 def squared_norm(x: Tensor) -> Tensor:
-    """‖x‖² in float64 with the last axis kept. The backward pass stays in the type of x."""
+    """‖x‖² as float64, with the last axis kept. The backward pass is one product."""
     result: Tensor = _SquaredNorm.apply(x)
     return result
 
