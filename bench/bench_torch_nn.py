@@ -57,7 +57,7 @@ def error_of(name: str, kind: str, radius: float, options: Any, is_half: bool = 
     found = [x.cpu() for x in outcome(case, function)]
     if not all(x.isfinite().all() for x in found):
         return float("inf")
-    return gradient_error(case, found, outcome(reference.double()))
+    return float(gradient_error(case, found, outcome(reference.double())))
 
 
 def accuracy(options: Any) -> bool:
@@ -194,11 +194,11 @@ def distances(options: Any) -> bool:
     difference = relative_error([ours().detach()], [plain().detach()])
     title = f"distances: {rows} × {dim}; results differ by {difference:.0e}"
     compare(title, {"dist_matrix": ours, "plain formula": plain}, [x, y, *spaces])
-    return difference < TOLERANCE
+    return bool(difference < TOLERANCE)
 
 
 def main() -> None:
-    parts = {"accuracy": accuracy, "block": block, "distances": distances}
+    parts = {"block": block, "distances": distances, "accuracy": accuracy}
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("parts", nargs="*", metavar="PART", help=", ".join(parts))
     parser.add_argument("--device", choices=list(BLOCKS), default="cpu")

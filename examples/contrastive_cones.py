@@ -74,7 +74,8 @@ def main(steps: int = 300, seed: int = 0) -> None:
         for _ in range(steps):
             batch = train[torch.randperm(len(train))[:128]]
             optimizer.zero_grad()
-            loss_of(*model(features[batch]), labels[batch]).backward()
+            names, categories = model(features[batch])
+            loss_of(names, categories, labels[batch]).backward()
             optimizer.step()
 
         names, (segments, _, classes) = model.eval()(features[test])
@@ -87,10 +88,9 @@ def main(steps: int = 300, seed: int = 0) -> None:
         energies = cones.energy(nn.add_time(segments), points[:, None])
         is_right, is_inside = nearest == labels[test, -1], energies == 0
         is_own = functional.one_hot(labels[test, 0], len(segments)).bool()
-        print(
-            f"hyperbolic: accuracy {is_right.float().mean():.3f}; in their segment's cone "
-            f"{is_inside[is_own].float().mean():.3f}, in another's {is_inside[~is_own].float().mean():.3f}"
-        )
+        own, other = (is_inside[pairs].float().mean() for pairs in (is_own, ~is_own))
+        print(f"hyperbolic: accuracy {is_right.float().mean():.3f}", end="; ")
+        print(f"in their segment's cone {own:.3f}, in another's {other:.3f}")
 
 
 if __name__ == "__main__":

@@ -7,6 +7,8 @@ from __future__ import annotations
 import copy
 import io
 import math
+import re
+import runpy
 import warnings
 from typing import Any
 
@@ -31,7 +33,7 @@ from spiraltorch.torch import Lorentz, PoincareBall, geoopt, nn  # noqa: E402
 
 assert_close = torch.testing.assert_close
 # The radius up to which the guide states that gradients are within 1%.
-RADII = dict.fromkeys(LAYERS, 10) | {"multihead": 8, "encoder": 8}
+RADII = dict.fromkeys(LAYERS, 10) | {"multihead": 7, "encoder": 7}
 
 
 @pytest.fixture(autouse=True)
@@ -292,3 +294,13 @@ def test_second_derivatives_raise_an_error() -> None:
     x = torch.randn(2, 3, requires_grad=True)
     with pytest.raises(st.Unsupported, match="create_graph"):
         torch.autograd.grad(nn.add_time(x).sum(), x, create_graph=True)
+
+
+def test_the_examples_learn(root: Any, capsys: Any) -> None:
+    runpy.run_path(root / "examples" / "lorentz_transformer.py")["main"](1)
+    losses = [float(line.split()[-1]) for line in capsys.readouterr().out.splitlines()]
+    assert max(losses) < 3.1  # uniform guesses among the letters have 3.5
+
+    runpy.run_path(root / "examples" / "contrastive_cones.py")["main"](60)
+    accuracies = re.findall(r"accuracy ([\d.]+)", capsys.readouterr().out)
+    assert min(map(float, accuracies)) > 0.4

@@ -104,7 +104,7 @@ def layer_of(name: str, dim: int, **options: Any) -> Any:
 def case_of(
     name: str, kind: str = "diffuse", radius: float = 1, size: Any = (ROWS, DIM), **options: Any
 ) -> Case:
-    """`curvature`, `learnable`, `seed` and `device` are options too. The radius is at curvature −1."""
+    """`curvature`, `learnable`, `seed` and `device` are options too."""
     torch.manual_seed(options.pop("seed", 0))
     device = options.pop("device", DEVICE)
     curvature, is_ball = options.pop("curvature", -1.0), name.startswith("poincare")

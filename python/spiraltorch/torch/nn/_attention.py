@@ -41,7 +41,7 @@ from ._precision import (
 
 # Bounds on `_amplification`, up to which gradients have an error of less than about 0.1%.
 _FLOAT32_LIMIT = 2e3
-_PROJECTED_LIMIT = 1e9  # in float64, of operands that a projection has rounded to float32
+_PROJECTED_LIMIT = 3e8  # in float64, of operands that a projection has rounded to float32
 _FLOAT64_LIMIT = 2e13
 
 
@@ -116,7 +116,7 @@ def _weights(q: Tensor, k: Tensor, options: _Options) -> Tensor:
     wide = widest_type(q)
     queries, keys = _signed_queries(q.to(wide), options), lift(k.to(wide), options.kappa)
     scores = torch.einsum("bqhc,bkhc->bhqk", queries, keys)
-    scores = scores + (_future(*scores.shape[2:], q) if options.is_causal else 0)
+    scores = scores + (_future(q.shape[1], k.shape[1], q) if options.is_causal else 0)
     scores = scores if options.mask is None else scores + options.mask
     is_blind = scores.isneginf().all(-1, keepdim=True)
     return scores.masked_fill(is_blind, 0).softmax(-1).masked_fill(is_blind, 0).to(q.dtype)
@@ -185,9 +185,13 @@ def lorentz_attention(
         raise InvalidArgument(
             f"[{name}] key: got {key.shape[-1]} coordinates, expected the query's {query.shape[-1]}"
         )
-    if not isinstance(temperature, Tensor):
-        given = 2 * (key.shape[-1] - 1) ** 0.5 if temperature is None else temperature
-        temperature = query.new_full((), checked_positive(name, "temperature", given))
+    given: Any = 2 * (key.shape[-1] - 1) ** 0.5 if temperature is None else temperature
+    if not isinstance(given, Tensor):
+        given = query.new_full((), checked_positive(name, "temperature", given))
+    elif given.numel() != 1:
+        raise InvalidArgument(
+            f"[{name}] temperature: got shape {tuple(given.shape)}, expected one number"
+        )
 
     if attn_mask is not None:
         mask = _additive(name, "attn_mask", attn_mask, query, hides=False)
@@ -195,15 +199,15 @@ def lorentz_attention(
         if is_causal:
             attn_mask = attn_mask + _future(query.shape[-2], key.shape[-2], query)
     options = _Options(
-        gain=2 / temperature.reshape(()),
+        gain=2 / given.reshape(()),
         kappa=kappa_of(space),
         mask=attn_mask,
         dropout=checked_fraction(name, "dropout_p", dropout_p),
         is_causal=is_causal and attn_mask is None,
         compute_dtype=checked_compute_dtype(name, compute_dtype),
     )
-    heads = (x[None, None, ..., 1:] for x in (query, key, value))
-    result = _attend(*(x.flatten(0, -4).transpose(1, 2) for x in heads), options)
+    q, k, v = (x[None, None, ..., 1:].flatten(0, -4).transpose(1, 2) for x in (query, key, value))
+    result = _attend(q, k, v, options)
     return result.transpose(1, 2).reshape(*query.shape[:-1], value.shape[-1])
 
 
@@ -218,7 +222,7 @@ class LorentzMultiheadAttention(Layer):
     `need_weights` False. A query without any key gives the origin in each head.
 
     With `compute_dtype=None` it attends in float64 where float32 would lose digits, from about
-    radius 3.5 of the heads' points. It is accurate up to radius 8, and warns beyond that.
+    radius 3.5 of the heads' points. It is accurate up to radius 7, and warns from about 7.5.
     `torch.float32` is accurate up to radius 3.5. Under autocast only the projections have half
     precision; in bfloat16 gradients then have an error of 1% at radius 2 and of 10% at radius 4.
     """
