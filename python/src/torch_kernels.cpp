@@ -124,6 +124,19 @@ void torch_step(const TorchGpu& gpu, double rim, double curvature, nb::handle gr
                            st::PoincareBall(curvature, rim), g, out);
 }
 
+// `rows`, unless None, is a float64 tensor that receives the product of each row.
+double torch_dot(nb::handle first, nb::handle second, nb::handle rows) {
+  TorchPlace place(std::nullopt);
+  const st::KernelOperand a = place.matrix(first, kRead);
+  const st::KernelOperand b = place.matrix(second, kRead);
+  st::require(a.type == b.type && a.cols == b.cols && (b.rows == a.rows || b.rows == 1),
+              st::Errc::internal, "spiraltorch.torch", "the factors of a product do not fit");
+  auto* out = rows.is_none() ? nullptr
+                             : static_cast<double*>(place.matrix(rows, kWritten).buffer->native());
+  const Unlock unlock;
+  return st::detail::sum_of_products(a, b, out);
+}
+
 }  // namespace
 
 void bind_torch_kernels(nb::module_& m) {
@@ -131,6 +144,7 @@ void bind_torch_kernels(nb::module_& m) {
         "operands"_a, "result"_a);
   m.def("_torch_backward", torch_backward, "gpu"_a.none(), "name"_a, "rim"_a.none(), "curvature"_a,
         "operands"_a, "arriving"_a, "gradients"_a);
+  m.def("_torch_dot", torch_dot, "a"_a, "b"_a, "rows"_a = nb::none());
   m.def("_torch_step", torch_step, "gpu"_a.none(), "rim"_a, "curvature"_a, "gradient"_a,
         "changed"_a, "lr"_a, "decay"_a, "beta1"_a, "nesterov"_a = false, "beta2"_a = 0.0,
         "eps"_a = 0.0, "count"_a = 0.0, "decoupled"_a = false);
