@@ -1,6 +1,8 @@
 // `Hierarchy::diff`, and its result as text, JSON and CSV.
 #include "spiraltorch/hierarchy/diff.hpp"
 
+#include <set>
+
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
@@ -36,6 +38,22 @@ std::vector<std::string> synonyms_of(const Hierarchy& h, std::int32_t node) {
   return out;
 }
 
+// A text as tables keep it, which have no tabs, and no line breaks in lists.
+std::string comparable_text(std::string_view given) {
+  std::string out;
+  for (const char c : composed(given)) {
+    const bool is_space = kWhiteSpace.find(c) != std::string_view::npos;
+    if (!is_space || !out.ends_with(' ')) out += is_space ? ' ' : c;
+  }
+  return out;
+}
+
+std::set<std::string> comparable_texts(const std::vector<std::string>& texts) {
+  std::set<std::string> out;
+  for (const std::string& one : texts) out.insert(comparable_text(one));
+  return out;
+}
+
 // Which texts differ: "definition", "synonyms", both or none. The id of a replaced node does not
 // count as a new synonym.
 std::string edited_texts(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
@@ -45,14 +63,14 @@ std::string edited_texts(const HierarchyDiff& diff, std::int32_t old, std::int32
       before->definitions.empty()
           ? !after->definitions.empty() && HierarchyBuilder::was_read(diff.older)
           : !after->definitions.empty() || HierarchyBuilder::was_read(diff.newer);
-  const bool is_redefined = has_definitions && composed(diff.older.definition((*before)[old])) !=
-                                                   composed(diff.newer.definition((*after)[node]));
+  const bool is_redefined = has_definitions && comparable_text(diff.older.definition((*before)[old])) !=
+                                                   comparable_text(diff.newer.definition((*after)[node]));
   const auto were = synonyms_of(diff.older, old);
   auto are = synonyms_of(diff.newer, node);
   std::erase_if(are, [&](const std::string& name) {
     return before->find(name) >= 0 && after->find(name) < 0 && std::ranges::count(were, name) == 0;
   });
-  if (were == are) return is_redefined ? "definition" : "";
+  if (comparable_texts(were) == comparable_texts(are)) return is_redefined ? "definition" : "";
   return is_redefined ? "definition and synonyms" : "synonyms";
 }
 

@@ -7,6 +7,7 @@
 #include "base/large_lists.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -43,6 +44,13 @@ void NodeNames::set_label(std::int32_t node, std::string_view label) {
   const std::int32_t id = intern_alias(node, label);
   if (labels_[position] < 0) labels_[position] = id;
   if (labels_[position] != id) synonyms_.emplace_back(id, node);
+}
+
+void NodeNames::replace_label(std::int32_t node, std::string_view label) {
+  if (label == this->label(node)) return;
+  if (at(node) < labels_.size() && labels_[at(node)] >= 0)
+    synonyms_.emplace_back(std::exchange(labels_[at(node)], -1), node);
+  set_label(node, label);
 }
 
 const std::string& NodeNames::label(std::int32_t node) const {
@@ -224,6 +232,7 @@ void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
     if (ids[i] >= 0 && names()[ids[i]] == parts.nodes[i])
       names().set_has_id(ids[i], parts.has_id[i]);
   }
+  if (parts.statements) add_statements(names(), *parts.statements, parts.nodes, ids);
 }
 
 }  // namespace spiraltorch

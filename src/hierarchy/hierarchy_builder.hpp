@@ -23,6 +23,8 @@ class NodeNames : public NameTable {
  public:
   /// Gives a node a label. A second one is another name of the node.
   void set_label(std::int32_t node, std::string_view label);
+  /// Gives a node another label, and makes the former one a synonym.
+  void replace_label(std::int32_t node, std::string_view label);
   /// Another name of a node.
   void add_alias(std::int32_t node, std::string_view name) {
     synonyms_.emplace_back(intern_alias(node, name), node);
@@ -58,6 +60,7 @@ class NodeNames : public NameTable {
   /// By node; the first one of a node counts.
   std::map<std::int32_t, std::string> definitions;
   std::vector<std::pair<std::string, std::int32_t>> related_synonyms;  ///< with their nodes
+  std::shared_ptr<const Statements> statements;  ///< see statements.hpp; null without any
 
  private:
   std::int32_t intern_alias(std::int32_t node, std::string_view name);
@@ -120,8 +123,10 @@ class HierarchyBuilder {
   void edge(std::int32_t child, std::int32_t parent, double weight = 1.0);
   /// The same where the caller knows that no such edge was added.
   void distinct_edge(std::int32_t child, std::int32_t parent, double weight = 1.0);
-  /// The aliases, definitions and `has_id` of another hierarchy, whose node i is ids[i] here, or
-  /// -1.
+  /// Replaces the edges by some of them. No `edge` may follow.
+  void replace_edges(std::vector<Edge> edges) { out_.edges_ = std::move(edges); }
+  /// The aliases, definitions, statements and `has_id` of another hierarchy, whose node i is ids[i]
+  /// here, or -1.
   void add_further_texts(const HierarchyParts& parts, const std::vector<std::int32_t>& ids);
   /// Adds a warning to the report, from the arguments of `text`.
   void add_warning(const auto&... parts) { out_.report_.warnings.push_back(text(parts...)); }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "hierarchy/name_table.hpp"
@@ -55,11 +56,18 @@ struct LabelIndex {
 /// whose label changed, by their children.
 [[nodiscard]] NodeIds match_nodes(const Hierarchy& older, const Hierarchy& newer, bool renames);
 
+/// The synonyms and related synonyms, sorted by node.
+struct OtherTexts {
+  using Text = std::pair<std::int32_t, std::string_view>;
+  std::vector<Text> aliases, related;
+};
+
 /// What a hierarchy computes on first use.
 struct HierarchyCache {
   Lazy<NodeGraph> graph;
   Lazy<LabelIndex> labels;
   Lazy<WordIndex> words;
+  Lazy<OtherTexts> other_texts;
 
   [[nodiscard]] static HierarchyCache& of(const Hierarchy& hierarchy) {
     static auto* const moved_from = new HierarchyCache;

@@ -50,6 +50,43 @@ void add_named_children(const Hierarchy& h, std::int32_t parent, std::string_vie
   }
 }
 
+// A step of a written path has "›" for a label's '>'.
+std::string with_plain_angles(std::string_view step) {
+  constexpr std::string_view kAngle = "›";
+  std::string out = composed(step);
+  for (auto i = out.find(kAngle); i != out.npos; i = out.find(kAngle, i)) out.replace(i, kAngle.size(), ">");
+  return out;
+}
+
+// Also understands the steps that `Hierarchy::table` writes: "Other (17)" and "Weight › 5 kg".
+void add_step_ends(const Hierarchy& h, std::int32_t parent, std::string_view step, StepKinds kinds,
+                   NodeIds& out) {
+  const std::size_t before = out.size();
+  add_named_children(h, parent, step, kinds, out);
+  const bool has_angle = step.find("›") != step.npos;
+  if (kinds == StepKinds::ids || parent == kAtAnyNode || (!has_angle && !step.ends_with(')'))) return;
+
+  const std::string plain = with_plain_angles(step);
+  NodeIds found;
+  for (auto open = step.find(" ("); open != step.npos && step.ends_with(')'); open = step.find(" (", open + 1)) {
+    const std::string_view id = step.substr(open + 2, step.size() - open - 3);
+    add_named_children(h, parent, id, StepKinds::ids, found);
+    if (has_angle) add_named_children(h, parent, with_plain_angles(id), StepKinds::ids, found);
+  }
+  for (const std::int32_t node : found) {
+    const std::string written = text(short_label(h, node), " (", h.nodes()[at(node)], ')');
+    if (with_plain_angles(written) != plain || (out.size() > before && !labels_of(h).has_twin[at(node)])) continue;
+    out.resize(before);
+    return out.push_back(node);
+  }
+
+  if (!has_angle || out.size() > before) return;
+  const NodeGraph& graph = graph_of(h);
+  for (const std::int32_t node : parent == kAtRoot ? std::span(graph.roots) : graph.children.row(parent)) {
+    if (with_plain_angles(short_label(h, node)) == plain) out.push_back(node);
+  }
+}
+
 // A name may contain a separator, so up to `most` consecutive parts of one text are tried as a
 // step.
 NodeIds follow_path(const Hierarchy& h, List<std::string_view> parts, std::size_t most,
@@ -64,7 +101,7 @@ NodeIds follow_path(const Hierarchy& h, List<std::string_view> parts, std::size_
     for (std::size_t j = i; j < std::min(i + most, parts.size()) && !nodes.empty(); ++j) {
       if (i == 0 && j + 1 == parts.size()) break;  // a path has at least two steps
       const auto step = io::trimmed({parts[i].data(), parts[j].data() + parts[j].size()});
-      for (const auto parent : nodes) add_named_children(h, parent, step, kinds, reached[j + 1]);
+      for (const auto parent : nodes) add_step_ends(h, parent, step, kinds, reached[j + 1]);
     }
   }
   return std::move(reached.back());
@@ -145,7 +182,12 @@ std::vector<NodeMatch> Hierarchy::resolve(std::string_view text) const {
   for (const std::int32_t node : row_of_text(known.synonyms, known.synonym_nodes, text)) {
     if (node != id) out.push_back({node, MatchKind::synonym});
   }
-  if (text.find('>') == std::string_view::npos) return out;
+  if (text.find('>') == std::string_view::npos) {
+    NodeIds roots;  // whose written paths have one step
+    if (out.empty()) add_step_ends(*this, kAtRoot, text, StepKinds::labels, roots);
+    for (const std::int32_t root : roots) out.push_back({root, MatchKind::path});
+    return out;
+  }
   const auto before = std::ssize(out);
   for (const auto node : best_path_ends(*this, path_parts(text, {">"}), known.most_parts)) {
     if (std::ranges::count(out.begin(), out.begin() + before, node, &NodeMatch::node) == 0)

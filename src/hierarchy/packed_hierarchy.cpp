@@ -8,7 +8,9 @@
 
 #include "base/json.hpp"
 #include "base/stored_arrays.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/hierarchy/concept.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -68,6 +70,8 @@ void unpack_texts(const SafetensorsEntry& entry, HierarchyParts& parts) {
   if (const Json* texts = json.find("related")) get_pairs(*texts, parts.related_synonyms);
   for (const char digit : json.value<std::string>("has_id", ""))
     parts.has_id.push_back(digit == '1');
+  if (const Json* statements = json.find("statements"))
+    parts.statements = statements_from_json(statements->string());
   if (!json.contains("read_as")) return;
   json.at("duplicate_edges").get_to(parts.report.duplicate_edges);
   json.at("self_edges").get_to(parts.report.self_edges);
@@ -98,6 +102,11 @@ PackedHierarchy::PackedHierarchy(const Hierarchy& hierarchy, const std::vector<s
   std::string digits;
   for (const bool is_id : parts.has_id) digits += is_id ? '1' : '0';
   if (!digits.empty()) texts.set("has_id", digits);
+  if (parts.statements) {
+    const Statements& all = *parts.statements;
+    texts.set("statements", with_report ? statements_json(all)
+                                        : statements_json(all.up_to(TextRole::identifier)));
+  }
   if (with_report) {
     if (!parts.definitions.empty()) texts.set("definitions", json_of_pairs(parts.definitions));
     if (!parts.related_synonyms.empty())

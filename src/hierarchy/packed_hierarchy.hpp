@@ -18,7 +18,7 @@ namespace spiraltorch {
 class PackedHierarchy {
  public:
   /// `labels` are those that the file has already; they are not stored again. `with_report` also
-  /// stores how the hierarchy was read, and its definitions.
+  /// stores how the hierarchy was read, its definitions, and the statements that name no node.
   PackedHierarchy(const Hierarchy& hierarchy, const std::vector<std::string>& labels,
                   bool with_report);
   /// The entries point into this object.

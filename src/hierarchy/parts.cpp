@@ -4,6 +4,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -24,6 +25,7 @@ HierarchyParts Hierarchy::parts() const {
   for (const auto& [node, definition] : names_->definitions)
     out.definitions.emplace_back(definition, node);
   out.related_synonyms = names_->related_synonyms;
+  out.statements = names_->statements;
   bool is_implied = true;
   for (std::int32_t i = 0; i < size() && names_->has_id_record(); ++i) {
     out.has_id.push_back(names_->has_id(i));
@@ -88,6 +90,9 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
   }
   for (const auto& synonym : parts.related_synonyms) check(synonym.second, "related_synonyms");
   builder.names().related_synonyms = std::move(parts.related_synonyms);
+  if (parts.statements && !parts.statements->rows.empty())
+    check(std::max(parts.statements->rows.back().node, 0), "statements");
+  builder.names().statements = std::move(parts.statements);
   HierarchyReport& report = builder.report();
   parts.report.duplicate_edges += report.duplicate_edges;
   parts.report.self_edges += report.self_edges;

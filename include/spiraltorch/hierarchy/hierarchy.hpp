@@ -27,6 +27,8 @@ namespace spiraltorch {
 using ArrowEdgeColumn = std::variant<std::int64_t, std::string>;
 
 class NodeNames;
+class Statements;
+struct Concept;
 struct HierarchyCache;
 struct HierarchyDiff;
 struct HierarchySplit;
@@ -97,6 +99,9 @@ struct HierarchyParts {
   std::vector<bool> has_id{};
   /// With their nodes. They serve `SemanticIndex`, and do not name a node in queries.
   std::vector<std::pair<std::string, std::int32_t>> related_synonyms{};
+  /// What the source says beyond these, such as language tags and mappings; may be null. It refers
+  /// to nodes by their positions. spiraltorch/hierarchy/concept.hpp converts it to a text.
+  std::shared_ptr<const Statements> statements{};
 };
 
 /// How a text names a node. `id` is its entry in `Hierarchy::nodes`.
@@ -127,7 +132,7 @@ struct WriteOptions {
   std::string layout = "edges";  ///< of a table: see `Hierarchy::table`
   bool guard_formulas = false;
   std::optional<std::string> base_iri{};  ///< SKOS: precedes the names that are no IRIs
-  std::optional<std::string> language{};  ///< SKOS: the language tag of all texts; by default "en"
+  std::optional<std::string> language{};  ///< SKOS: the tag of the texts that have none
 };
 
 /// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.
@@ -248,6 +253,16 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] const std::string& label(std::int32_t node) const;
   /// The node's definition where the file has one, else empty.
   [[nodiscard]] std::string definition(std::string_view node) const;
+  /// Returns all that the source says about a node (spiraltorch/hierarchy/concept.hpp). Throws
+  /// `out_of_range` if `index` does not find it.
+  [[nodiscard]] Concept concept_of(std::string_view node) const;
+  /// Returns the concept schemes that the source names, with their titles as labels.
+  [[nodiscard]] std::vector<Concept> schemes() const;
+  /// Returns the language tags of the preferred labels, in lower case and sorted.
+  [[nodiscard]] std::vector<std::string> languages() const;
+  /// Returns a copy with labels and definitions in this language. A node without it gets English,
+  /// else an untagged text, else another. Throws `invalid_value` if no label has the language.
+  [[nodiscard]] Hierarchy with_language(std::string_view language) const;
   /// Whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
   /// The labels along `path`, joined by " > ". A label that repeats its parent's path is shortened.

@@ -36,8 +36,8 @@ struct ReadOptions {
   /// length has weight 1, and one of length 0 has 1e-307, which adds nothing to a path.
   bool lengths = false;
   /// How a table holds the hierarchy: "edges", "levels", "paths", "parent_paths", "codes", "depth",
-  /// "indented", "stairs", "children", "triples" or "parent_rows". `columns` then names that
-  /// layout's columns.
+  /// "indented", "stairs", "children", "triples", "parent_rows", "closure" or "prefixed_paths".
+  /// `columns` then names that layout's columns.
   std::optional<std::string> layout{};
   /// For each level of `columns` that holds codes, the column of its labels.
   std::vector<std::optional<Column>> level_labels{};
@@ -48,7 +48,7 @@ struct ReadOptions {
   bool no_label = false;                ///< reads no column of labels, even if one is detected
   std::optional<Column> definition{};   ///< the column of each record's definition
   std::vector<std::string> children{};  ///< the keys of the children in nested JSON or YAML
-  /// The language of the labels and definitions in RDF, such as "de"; by default English.
+  /// The language of the labels and definitions, such as "de"; by default English.
   std::optional<std::string> language{};
   std::optional<char> quotechar{};  ///< the character that encloses cells; by default detected
 

@@ -44,6 +44,7 @@ struct ViewOptions {
   ReadOptions reading{};  ///< of the table's file: its part, encoding, delimiter and header
   /// Of several marks of a node the first gives the colour. They replace `columns.colour`.
   std::vector<NodeMark> marks{};
+  std::optional<std::string> language{};  ///< of the labels: see `Hierarchy::with_language`
 };
 
 /// Writes the Poincaré disk of an embedding as one HTML file that needs no network: drag to

@@ -22,6 +22,13 @@ constexpr int kMostPrefixes = 64;  // looked up per code, so that the time is li
 bool is_code_separator(char c) { return kCodeSeparators.find(c) != string_view::npos; }
 bool is_code_capital(char c) { return c >= 'A' && c <= 'Z'; }
 
+// Four letters in a row are the rest of a word: "Chapter" is not below "C".
+bool begins_word(string_view rest) {
+  constexpr std::size_t kLetters = 4;
+  const auto is_other = [](char c) { return is_digit(c) || is_code_separator(c); };
+  return rest.size() >= kLetters && std::ranges::none_of(rest.substr(0, kLetters), is_other);
+}
+
 // Strips trailing zeros and separators: "41000000" becomes "41", and "11-0000" "11".
 string_view without_padding(string_view code) {
   return code.substr(0, std::max<std::size_t>(code.find_last_not_of("0.-_/: ") + 1, 1));
@@ -163,7 +170,7 @@ class CodeTreeFinder {
       if (is_code_separator(last)) continue;
       const bool apart = is_code_separator(next);
       const bool in_run = is_digit(last) ? is_digit(next) : !apart && !is_digit(next);
-      const bool in_word = !apart && !is_digit(last) && !is_code_capital(last);
+      const bool in_word = !apart && !is_digit(last) && (!is_code_capital(last) || begins_word(key.substr(length)));
       segments += apart ? 1 : 0;
       if (!has_length_[length] || in_word || (in_run && !inside)) continue;
       out_.parents[i] = find(key.substr(0, length));

@@ -6,6 +6,7 @@
 #include "base/small_letters.hpp"
 #include "base/strings.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/read/word_lists.hpp"
 #include "io/word_list.hpp"
 
@@ -189,6 +190,30 @@ void find_level(const Words& words, ColumnTitle& out) {
   }
 }
 
+// Moves the word for id or label to the end of "code_level_1", "level_name_2" and "label_section".
+void put_kind_last(Words& words) {
+  const auto kind = std::ranges::find_if(words, [](const std::string& word) {
+    return is_listed("code name label title desc description", word) || word == "id";
+  });
+  if (kind == words.end() || kind + 1 == words.end() || words == Words{"id", words.back()}) return;
+  if (is_listed(kIds, words.back()) || is_listed(kLabels, words.back())) return;
+  const bool is_numbered = is_digit(words.back()[0]) && words.back().size() < 3;
+  if (is_numbered || (words.size() == 2 && is_level(words.back()))) std::rotate(kind, kind + 1, words.end());
+}
+
+// Columns that describe a concept are never its parent or its level. Returns false for other titles.
+bool read_concept_title(string_view name, ColumnTitle& out) {
+  const auto column = parse_concept_title(name);
+  const bool is_tag = name == kLabelLanguage || name == kDefinitionLanguage;
+  if (!is_tag && (!column || column->is_common_word)) return false;
+  const TextRole role = is_tag ? TextRole::other : column->property->role;
+  if (role == TextRole::preferred) out.kind = NameKind::label;
+  if (role == TextRole::notation) out.kind = NameKind::id;
+  out.is_unrelated = out.kind == NameKind::plain;
+  out.known = true;
+  return true;
+}
+
 }  // namespace
 
 ColumnTitle parse_title(string_view name) {
@@ -198,6 +223,7 @@ ColumnTitle parse_title(string_view name) {
   }
   ColumnTitle out;
   out.word = join(split_words(name), "");
+  if (read_concept_title(name, out)) return out;
   Words words = without_qualifier(name);
   if (words.empty()) return out;
   const auto any_in = [&words](string_view list) {
@@ -220,6 +246,7 @@ ColumnTitle parse_title(string_view name) {
   } else {
     out.is_kind_first = words.size() > 1 && is_listed(kLeadingKinds, words[0]);
     if (out.is_kind_first) std::rotate(words.begin(), words.begin() + 1, words.end());
+    if (!out.is_kind_first) put_kind_last(words);
     out.kind = extract_kind(words);
     out.is_pedigree = out.is_pedigree || any_in(kOfTwo);  // "fatherid"
     out.is_thing = !any_in(kPersons) && (any_in(kLed) || std::ranges::any_of(words, is_level));

@@ -254,7 +254,11 @@ void choose_relations(const Evidence& e, TableLayout& layout) {
 Match match_untitled_parents(const Evidence& e) {
   if (e.parents_refer || (e.parents.empty() && e.levels.empty())) return {};
   const Columns referring = find_referring_columns(e);
-  return referring.empty() ? Match() : parent_layout(e, referring);
+  if (referring.empty()) return {};
+  TableLayout out = parent_layout(e, referring);
+  const ColumnTitle& parent = e.words[out.parents[0]];
+  out.by_values = e[out.parents[0]].numbers && parent.role == Role::none && parent.kind == NameKind::plain;
+  return out;
 }
 
 // "Parent industry, category, subcategory, product" is a path: nothing refers to such a parent.

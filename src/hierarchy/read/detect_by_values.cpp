@@ -92,7 +92,15 @@ void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) 
   if (lists || labelled || (e[first].numbers && find_depth_column(e) == first) || sizes ||
       names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
       (titled && (wide || attribute))) {
-    refuse_table(e, ", none of which refers to another");
+    const Columns compared = e.compared();
+    const bool refers = std::ranges::any_of(compared, [&](std::size_t c) {
+      return std::ranges::any_of(compared, [&](std::size_t p) {
+        const bool are_names = !e[c].numbers || (e.words[c].kind == NameKind::id && e.words[p].kind == NameKind::id);
+        return p != c && are_names && e.found(p, c) > 0;
+      });
+    });
+    refuse_table(e, refers ? "" : e.sample.is_complete() ? ", none of which refers to another"
+                                                         : ", none of which refers to another in the first records");
   }
 }
 

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "hierarchy/name_table.hpp"
 #include "hierarchy/read/code_tree.hpp"
@@ -82,6 +83,23 @@ CodeTree code_tree_of(const Evidence& e, std::size_t column) {
   return 2 * phrases > e.rows() ? CodeTree{} : find_code_tree(codes.names());
 }
 
+// Titles and a header in any language are the first records, if these fit no other code. The header
+// is the first of them with a label and a code without digits.
+void find_code_header(const Evidence& e, TableLayout& layout) {
+  const std::vector<std::int32_t> doubtful = code_tree_of(e, layout.child).doubtful;
+  std::size_t code = 0;
+  for (std::size_t r = 0; r < e.rows(); ++r) {
+    const std::string_view cell = e.value(r, layout.child);
+    if (cell.empty()) continue;
+    if (code == doubtful.size() || std::cmp_not_equal(doubtful[code], code)) return;
+    ++code;
+    if (has_digit(cell) || (layout.label && e.value(r, *layout.label).empty())) continue;
+    layout.titles = e.sample.values(r);
+    layout.skip = r + 1;
+    return;
+  }
+}
+
 }  // namespace
 
 std::optional<std::size_t> find_depth_column(const Evidence& e) {
@@ -131,10 +149,7 @@ Match match_codes(const Evidence& e) {
   // Without titles, codes beside a column of groups are a list of edges.
   if (!out.label && !e.options.layout && (has_other_text(e, *code) || e.is_measurement(*code)))
     return {};
-  const std::vector<std::int32_t> doubtful = code_tree_of(e, *code).doubtful;
-  if (e.maybe_header && !doubtful.empty() && doubtful[0] == 0 && !has_digit(e.value(0, *code))) {
-    use_first_record_as_header(e, out);
-  }
+  if (e.maybe_header) find_code_header(e, out);
   return out;
 }
 

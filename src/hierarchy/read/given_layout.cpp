@@ -27,6 +27,13 @@ TableLayout given_edges(const Evidence& e, const Columns& c) {
   return out;
 }
 
+TableLayout given_closure(const Evidence& e, const Columns& c) {
+  TableLayout out = labelled_pair_layout(e, {c[0], c[1]});
+  out.is_closure = true;
+  out.depth = optional_column(c, 2);
+  return out;
+}
+
 TableLayout given_levels(const Evidence& e, const Columns& c) {
   TableLayout out = level_layout(c);
   out.fill_down = fills_down(e, out.levels[0].id);
@@ -83,6 +90,8 @@ constexpr auto kNamedLayouts = std::to_array<NamedLayout>({
     {"children", "the parent's", 1, 1, given_nodes<LayoutKind::children>},
     {"triples", "child, relation and parent", 3, 3, given_triples},
     {"parent_rows", "node and the row number of its parent", 2, 2, given_parent_rows},
+    {"closure", "descendant, ancestor and optionally distance", 2, 3, given_closure, match_closure},
+    {"prefixed_paths", "one for each level above the paths, then the paths", 2, kAnyNumber, given_prefixed_paths},
 });
 
 const NamedLayout& find_named_layout(const Evidence& e, std::string_view name) {
@@ -169,7 +178,7 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
       return *found;
     }
     columns = e.usable;
-    const bool takes_fewest = io::is_listed("edges paths", named.name);
+    const bool takes_fewest = io::is_listed("edges paths closure", named.name);
     columns.resize(std::min(columns.size(), takes_fewest ? named.fewest : named.most));
   }
   Columns sorted = columns;
@@ -218,6 +227,7 @@ void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& lay
   if (options.definition) {
     layout.given_definition = find_given_column(e, "definition", *options.definition);
   }
+  find_concept_columns(options, layout);
 }
 
 }  // namespace spiraltorch::read

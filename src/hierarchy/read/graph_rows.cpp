@@ -12,6 +12,7 @@
 #include "hierarchy/ancestors.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/rdf_statements.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -34,6 +35,7 @@ class GraphRows {
   explicit GraphRows(std::string_view op) : builder_(op) {}
 
   void take(const GraphTable& record) {
+    if (triples_.take(record)) return;
     const std::string_view key = stripped(record.text(GraphTable::kNode));
     const std::string_view label = stripped(record.text(GraphTable::kLabel));
     const GraphTable::Record kind = record.record_kind();
@@ -100,6 +102,7 @@ class GraphRows {
     builder_.report().read_as = text(table.title(), read_as_);
     if (table.node_names() == GraphTable::Names::keys) {
       name_by_keys();
+      triples_.finish(table, options.language.value_or(""), builder_.names());
     } else {
       name_by_labels(table.node_names());
     }
@@ -362,9 +365,11 @@ class GraphRows {
         builder_.names().add_alias(ids[at(places[at(node)])], texts_[text]);
       }
     }
+    if (!synonyms_.empty()) set_trait(builder_.names(), &Statements::Traits::aliases_are_ids);
   }
 
   HierarchyBuilder builder_;
+  TripleRows triples_;
   NameTable keys_;
   std::vector<Node> nodes_;  // indexed like the keys
   NameTable texts_;

@@ -7,6 +7,7 @@
 #include <optional>
 #include <vector>
 
+#include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/evidence.hpp"
 #include "hierarchy/read/table_layout.hpp"
 
@@ -28,7 +29,21 @@ void complete_layout(const Evidence& e, TableLayout& layout);
 /// Applies the options `id`, `label` and `definition`.
 void apply_roles(const Evidence& e, const ReadOptions& options, TableLayout& layout);
 
-// veto.cpp: each says why a layout is no hierarchy, or returns an empty text
+// concept_rows.cpp
+/// Finds the columns that describe concepts, such as "altLabel@fr", among those without a role.
+void find_concept_columns(const ReadOptions& options, TableLayout& layout);
+
+// closure_rows.cpp
+Rule match_closure;
+[[nodiscard]] std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& link);
+
+// omissions.cpp
+/// Warns of what a detected layout leaves out: levels, labels of codes, rows, and direct edges.
+void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result);
+
+// veto.cpp
+[[nodiscard]] bool holds_booleans(const Evidence& e, std::size_t column);
+// Each of these says why a layout is no hierarchy, or returns an empty text
 [[nodiscard]] std::string find_type_fault(const Evidence& e, const TableLayout& layout);
 [[nodiscard]] std::string find_shape_fault(const Evidence& e, const TableLayout& layout,
                                            const Hierarchy& result);
@@ -52,6 +67,7 @@ Rule match_parent_paths, match_paths;
 Rule match_node_table;
 /// The layout of a column of paths: that of `given`, or the first with separators.
 [[nodiscard]] TableLayout given_paths(const Evidence& e, const Columns& given);
+[[nodiscard]] TableLayout given_prefixed_paths(const Evidence& e, const Columns& given);
 [[nodiscard]] TableLayout given_parent_paths(const Evidence& e, const Columns& given);
 
 // detect_nodes.cpp

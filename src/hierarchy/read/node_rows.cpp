@@ -53,6 +53,7 @@ void CodeRows::take(const io::Table& record) {
   const std::int32_t code = builder_.node(node.first);
   count_record(code);
   if (!definition(record).empty()) builder_.names().definitions.emplace(code, definition(record));
+  if (layout_.has_statements()) take_statements(code, record);
   if (node.second.empty()) return;
   builder_.names().set_label(code, node.second);
   if (builder_.names().label(code) != node.second && builder_.report().warnings.empty()) {
@@ -72,6 +73,7 @@ HierarchyBuilder CodeRows::finish() {
                          shown(builder_.names()[tree.doubtful[0]]),
                          "', skip a level or have neither a parent nor children");
   }
+  finish_statements();
   return std::move(builder_);
 }
 
@@ -117,6 +119,7 @@ void TreeRows::describe(std::int32_t node, const io::Table& record) {
   const std::string_view alias = layout_.alias ? names_(record, *layout_.alias) : "";
   if (!alias.empty()) aliases_.emplace_back(node, alias);
   if (!definition(record).empty()) definitions_.emplace_back(node, definition(record));
+  if (layout_.has_statements()) take_statements(node, record);
 }
 
 HierarchyBuilder TreeRows::finish() {
@@ -127,6 +130,7 @@ HierarchyBuilder TreeRows::finish() {
   for (const auto& [node, alias] : aliases_) names.add_alias(ids[at(node)], alias);
   for (const auto& [node, meaning] : definitions_)
     names.definitions.emplace(ids[at(node)], meaning);
+  finish_statements(ids);
   return std::move(builder_);
 }
 
@@ -144,13 +148,50 @@ void LevelRows::take(const io::Table& record) {
 
 std::int32_t LevelRows::follow_path(const io::Table& record) {
   io::split_path(names_(record, layout_.child), layout_.dialect, path_);
-  if (!layout_.levels.empty()) {
-    path_.push_back(names_(record, layout_.levels[0].id));
-    if (path_.back().empty()) return TreeNames::kNoParent;
-  }
+  if (!layout_.levels.empty()) return follow_parent_path(names_(record, layout_.levels[0].id));
   std::int32_t last = TreeNames::kNoParent;
+  for (const std::size_t column : layout_.prefix) {
+    const std::string_view name = record.missing(column) ? "" : stripped(record.text(column));
+    if (!name.empty()) last = nodes_.path(last, name);
+  }
   for (const std::string_view name : path_) last = nodes_.path(last, name);
   return last;
+}
+
+// A name such as "AC/DC" stays whole in the paths of later records.
+std::int32_t LevelRows::follow_parent_path(std::string_view name) {
+  if (name.empty()) return TreeNames::kNoParent;
+  std::int32_t parent = TreeNames::kNoParent;
+  for (std::size_t i = 0; i < path_.size();) {
+    std::pair<std::size_t, std::int32_t> longest{1, TreeNames::kNoParent};  // parts, and their node
+    std::string parts;
+    for (std::size_t j = i; j < std::min(i + most_parts_, path_.size()); ++j) {
+      const auto found = split_names_.find({parent, parts.append(path_[j]) += '\n'});
+      if (found != split_names_.end()) longest = {j + 1 - i, found->second};
+    }
+    parent = longest.second >= 0 ? longest.second : nodes_.path(parent, path_[i]);
+    i += longest.first;
+  }
+  const std::int32_t node = nodes_.path(parent, name);
+  if (name.find(layout_.dialect.separator) == std::string_view::npos) return node;
+
+  // Earlier records may have split this name, or may mean two nodes by it.
+  io::split_path(name, layout_.dialect, name_parts_);
+  if (name_parts_.size() < 2) return node;
+  std::string parts;
+  std::int32_t split = parent;
+  bool was_split = true;
+  for (const std::string_view part : name_parts_) {
+    parts.append(part) += '\n';
+    was_split = was_split && (split = nodes_.find(split, part)) >= 0;
+  }
+  split_names_.emplace(std::pair(parent, parts), node);
+  most_parts_ = std::max(most_parts_, name_parts_.size());
+  if (was_split && !std::exchange(has_split_name_, true)) {
+    builder_.add_warning("the name '", shown(name), "' contains the separator, and earlier paths were split inside it: "
+                         "list it before its children");
+  }
+  return node;
 }
 
 std::int32_t LevelRows::follow_levels(const io::Table& record) {

@@ -350,6 +350,7 @@ class NodeNormalizer {
       if (layout_.kind == TableLayout::Kind::pairs || ids[at(node)] == kGone) continue;
       out.names().add_alias(ids[at(node)], names.others()[alias]);
     }
+    if (names.statements) add_statements(out.names(), *names.statements, names.names(), ids);
   }
 
   HierarchyBuilder rebuilt() {

@@ -49,6 +49,17 @@ void warn_of_keys_among_items(HierarchyBuilder& builder);
 /// For staircases, whose first column may hold both sections and divisions.
 void warn_of_childless_roots(HierarchyBuilder& builder);
 
+/// For paths: warns if each has a root of its own and they share their ends, as "dog > mammal" and
+/// "cat > mammal" do.
+void warn_of_rising_paths(HierarchyBuilder& builder);
+
+/// The weight of an edge of a closure that is not known to be direct.
+inline constexpr double kIndirectWeight = 1e-12;
+/// Reduces a closure to its direct edges, of weight 1.
+void keep_direct_edges(HierarchyBuilder& builder);
+/// Whether every parent's parent is a parent too, and there is such a one.
+[[nodiscard]] bool is_transitive_closure(const HierarchyBuilder& builder);
+
 /// Adds the warnings of a report: names that differ only in case, spacing or Unicode form, a
 /// hierarchy that looks upside down or torn apart.
 void add_warnings(HierarchyBuilder& builder);

@@ -7,6 +7,7 @@
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/read/rows.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -134,7 +135,9 @@ void PairRows::check_keys(const io::Table& record) const {
 }
 
 void PairRows::edges(const io::Table& record, std::int32_t child) {
-  const double weight = layout_.weight ? this->weight(record) : 1.0;
+  double weight = layout_.weight ? this->weight(record) : 1.0;
+  if (layout_.is_closure && (!layout_.depth || depth_of(cell_text(record, *layout_.depth)) != 1U))
+    weight = kIndirectWeight;
   bool root = true;
   const auto add = [&](std::string_view name, std::size_t column) {
     if (name.empty()) return;
@@ -260,6 +263,7 @@ bool PairRows::take_relation(const io::Table& record) {
 void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.label) set_label(node, label(record));
   if (!definition(record).empty()) builder_.names().definitions.emplace(node, definition(record));
+  if (layout_.has_statements()) take_statements(node, record);
 }
 
 void PairRows::set_label(std::int32_t node, std::string_view label) {

@@ -139,7 +139,23 @@ Match find_paths(const Evidence& e, const Columns& given, bool stated) {
 
 TableLayout given_paths(const Evidence& e, const Columns& given) {
   if (Match found = find_paths(e, given, true)) return *found;
+  if (!given.empty()) {  // most of its paths may be roots
+    const auto dialect = io::declared_path_dialect(column_as_lines(e.sample, given[0], e.skip));
+    if (dialect) {
+      return {.kind = TableLayout::Kind::paths, .child = given[0],
+              .alias = given.size() > 1 ? std::optional(given[1]) : std::nullopt, .dialect = *dialect};
+    }
+  }
   e.sample.fail_file("no column of paths, such as 'Food > Fruit', was found");
+}
+
+TableLayout given_prefixed_paths(const Evidence& e, const Columns& given) {
+  const std::string lines = column_as_lines(e.sample, given.back(), e.skip);
+  TableLayout out{.kind = TableLayout::Kind::paths, .child = given.back()};
+  out.dialect = io::declared_path_dialect(lines).value_or(io::PathDialect{" > "});
+  out.dialect.titled = false;
+  out.prefix.assign(given.begin(), given.end() - 1);
+  return out;
 }
 
 TableLayout given_parent_paths(const Evidence& e, const Columns& given) {

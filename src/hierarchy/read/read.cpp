@@ -27,9 +27,10 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   columns.push_back(layout.child);
   columns.insert(columns.end(), layout.more_labels.begin(), layout.more_labels.end());
   for (const auto& more : {layout.weight, layout.relation, layout.label, layout.parent_label,
-                           layout.alias, layout.definition()}) {
+                           layout.alias, layout.definition(), layout.depth, layout.label_language, layout.definition_language}) {
     if (more) columns.push_back(*more);
   }
+  for (const read::ConceptColumn& one : layout.concept_columns) columns.push_back(one.column);
   table.only(columns);
 }
 
@@ -104,6 +105,8 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
                        "one of those in the table");
   }
   if (builder.edges().empty()) fail_empty({sample.op(), sample.path()});
+  if (layout.is_closure) read::keep_direct_edges(builder);
+  read::show_table_texts(sample, layout, builder.names());
   if (layout.among_records && !layout.given) refuse_unknown_parents(sample, layout, builder);
   if (layout.by_position) {
     refuse_inverted(sample, layout, builder);
@@ -129,6 +132,7 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   if (builder.edges().empty()) fail_empty(origin);
   report_on(builder.report(), 0, table.skipped(), {});
   if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
+  if (table.title().starts_with("paths,")) read::warn_of_rising_paths(builder);
   if (table.is_mapping()) read::warn_of_keys_among_items(builder);
   read::record_ids(builder);
   read::add_warnings(builder);
@@ -181,15 +185,16 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   const read::Evidence evidence(sample, options);
   TableLayout layout = read::detect_layout(evidence);
   const bool is_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
-  const bool has_roles = layout.label || layout.id || layout.definition();
+  const bool has_roles = layout.label || layout.id || layout.definition() || layout.has_statements() || !layout.prefix.empty();
   TableLayout read_by = layout;
   if (is_paths && has_roles && !layout.id) std::swap(read_by.id, read_by.alias);
   HierarchyBuilder builder = is_paths && !has_roles
                                  ? read_paths(origin, sample, table, layout, options)
                                  : read::read_rows(sample, table, read_by);
   report_options(evidence, layout, builder.report());
+  if (options.layout || !options.columns.empty()) return builder.finish();
+  read::warn_of_omissions(evidence, layout, builder);
   Hierarchy out = builder.finish();
-  if (options.layout || !options.columns.empty()) return out;
   const std::string fault = read::find_shape_fault(evidence, layout, out);
   if (!fault.empty()) read::refuse_table(evidence, ": " + fault);
   return out;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/rdf_statements.hpp"
 #include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/read/tree_names.hpp"
 
@@ -51,6 +53,10 @@ class Rows {
   [[nodiscard]] std::string_view definition(const io::Table& record) const;
   /// Counts a record as a repeat if its node had one before.
   void count_record(std::int32_t node);
+  /// Reads the record's concept columns.
+  void take_statements(std::int32_t node, const io::Table& record);
+  /// Hands the statements to the builder, in which node i is `ids[i]`, or i if `ids` is empty.
+  void finish_statements(const std::vector<std::int32_t>& ids = {});
 
   const TableLayout& layout_;
   std::optional<std::size_t> definition_;
@@ -59,6 +65,7 @@ class Rows {
   std::size_t width_ = 0;  // of the first record
   HierarchyBuilder builder_;
   LeftOut left_out_;
+  Statements statements_;
 
  private:
   void other_width(const io::Table& record);
@@ -96,7 +103,9 @@ class PairRows : public Rows {
     }
   }
   void take(const io::Table& record);
-  [[nodiscard]] HierarchyBuilder finish() { return std::move(builder_); }
+  [[nodiscard]] HierarchyBuilder finish() {
+ finish_statements();
+ return std::move(builder_); }
 
  private:
   void check_keys(const io::Table& record) const;
@@ -128,9 +137,14 @@ class LevelRows : public TreeRows {
  private:
   [[nodiscard]] std::int32_t follow_path(const io::Table& record);
   [[nodiscard]] std::int32_t follow_levels(const io::Table& record);
+  [[nodiscard]] std::int32_t follow_parent_path(std::string_view name);
 
   std::vector<std::string> above_;  // cells of the record before, to fill down
-  io::TextLines path_;
+  io::TextLines path_, name_parts_;
+  // The nodes whose names contain the separator, by their parent and the parts of their name.
+  std::map<std::pair<std::int32_t, std::string>, std::int32_t> split_names_;
+  std::size_t most_parts_ = 0;  // of such a name
+  bool has_split_name_ = false;
   bool is_title_ = layout_.dialect.titled;
 };
 
@@ -160,6 +174,9 @@ class DepthRows : public TreeRows {
 /// has everything but the options.
 [[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
                                          const TableLayout& layout);
+
+/// Gives the nodes of a table that was read the labels, synonyms and definitions of its statements.
+void show_table_texts(const io::TableHead& sample, const TableLayout& layout, NodeNames& names);
 
 /// Code and title of a line such as "111 Crop production".
 [[nodiscard]] std::pair<std::string_view, std::string_view> split_code(std::string_view cell);

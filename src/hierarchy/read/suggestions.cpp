@@ -76,6 +76,27 @@ Columns find_id_link(const Evidence& e) {
   return best;
 }
 
+// Two columns that share names and both repeat them, as assemblies and their parts do. Such lists
+// are grouped by parent, so the column that changes less often comes second.
+Columns find_shared_parts(const Evidence& e) {
+  Columns columns = e.compared();
+  std::erase_if(columns, [&](std::size_t c) {
+    return e[c].distinct == e[c].filled || !e.is_filled(c) || e.holds_dates(c) || holds_booleans(e, c) ||
+           (e[c].numbers && e.words[c].kind != NameKind::id);
+  });
+  const auto changes = [&](std::size_t c) {
+    return std::pair(e.count_rows([&](std::size_t r) { return r > 0 && e.value(r, c) != e.value(r - 1, c); }), e[c].distinct);
+  };
+  for (const std::size_t one : columns) {
+    for (const std::size_t other : columns) {
+      if (other <= one || !e.overlap(one, other) || e.has_equal_cells(one, other)) continue;
+      const Link link = changes(one) <= changes(other) ? Link{other, one} : Link{one, other};
+      if (!suggest_link(e, link).empty()) return {link.child, link.parent};
+    }
+  }
+  return {};
+}
+
 std::string suggest_layouts(const Evidence& e) {
   constexpr int kMost = 3;
   std::string out;
@@ -102,6 +123,11 @@ std::string suggest_layouts(const Evidence& e) {
       return !v.starts_with('/') || v.find_first_not_of("/0123456789") != std::string_view::npos;
     };
     if (!e.any_value(c, is_other)) add("paths", {c}, "these are paths of ids", name);
+    const auto extends_another = [&](std::string_view v) {
+      const std::size_t colon = v.rfind(':');
+      return colon != v.npos && colon > 0 && e.count(c, stripped(v.substr(0, colon))) > 0;
+    };
+    if (is_text(c) && e.any_value(c, extends_another)) add("paths", {c}, "these are paths");
   }
   if (const auto code = find_code_column(e, false)) {
     const auto other = std::ranges::find_if(names, [&](std::size_t c) { return c != code; });
@@ -112,7 +138,12 @@ std::string suggest_layouts(const Evidence& e) {
   if (const auto depth = find_depth_column(e); depth && name && depth != name) {
     add("depth", {*depth, *name}, "each record follows its parent");
   }
-  add("edges", find_id_link(e), "the second holds the parents of the first");
+  const Columns link = find_id_link(e);
+  add("edges", link, "the second holds the parents of the first");
+  if (const Columns parts = link.empty() ? find_shared_parts(e) : Columns(); !parts.empty()) {
+    return text(out, e.columns_option(parts), " if the second holds the parents of the first; ",
+                e.columns_option({parts[1], parts[0]}), " for the reverse; ");
+  }
   add("levels", find_level_chain(e, false), "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
     return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
@@ -131,7 +162,7 @@ std::string suggest_layouts(const Evidence& e) {
 auto roles_of(const TableLayout& l) {
   return std::tie(l.kind, l.child, l.parents, l.weight, l.relation, l.label, l.more_labels,
                   l.parent_label, l.alias, l.id, l.depth, l.levels, l.relations, l.own_records,
-                  l.by_label, l.fill_down, l.padded);
+                  l.by_label, l.fill_down, l.padded, l.is_closure, l.prefix);
 }
 
 // The name of a layout and its columns, as `given_layout` takes them.
@@ -144,6 +175,11 @@ std::pair<const char*, Columns> name_layout(const TableLayout& l) {
       columns.push_back(*l.label);
       return {"stairs", columns};
     case Kind::paths:
+      if (!l.prefix.empty()) {
+        columns = l.prefix;
+        columns.push_back(l.child);
+        return {"prefixed_paths", columns};
+      }
       if (!columns.empty()) return {"parent_paths", {l.child, columns[0]}};
       return {"paths", l.alias ? Columns{l.child, *l.alias} : Columns{l.child}};
     case Kind::codes:
@@ -159,6 +195,7 @@ std::pair<const char*, Columns> name_layout(const TableLayout& l) {
       break;
   }
   const std::size_t child = l.by_label ? l.alias.value_or(l.label.value_or(l.child)) : l.child;
+  if (l.is_closure) return {"closure", l.depth ? Columns{child, l.parents[0], *l.depth} : Columns{child, l.parents[0]}};
   if (l.relation) return {"triples", {child, *l.relation, l.parents[0]}};
   return {"edges",
           l.weight ? Columns{child, l.parents[0], *l.weight} : Columns{child, l.parents[0]}};
@@ -184,7 +221,7 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
   if (layout.skip > 0) out.header = true;
   if (layout.titles.empty() && layout.kind != Kind::paths) out.header = false;
   if (layout.own_records || layout.among_records) out.id = column(layout.child);
-  if (layout.label && out.label.empty() && out.layout != "stairs")
+  if (layout.label && out.label.empty() && out.layout != "stairs" && !layout.chooses_label)
     out.label = {column(*layout.label)};
   if (!layout.label && layout.kind == Kind::pairs && e.find_label(layout.child))
     out.no_label = true;

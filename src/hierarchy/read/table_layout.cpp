@@ -30,8 +30,9 @@ std::optional<std::size_t> TableLayout::definition() const {
 
 bool TableLayout::uses(std::size_t column) const {
   const auto has_it = [column](const Level& l) { return l.id == column || l.label == column; };
-  const std::array single{label, parent_label, alias, id, depth, weight, relation, definition()};
-  return std::ranges::count(single, column) > 0 || std::ranges::count(parents, column) > 0 ||
+  const std::array single{label, parent_label, alias, id, depth, weight, relation, definition(), label_language, definition_language};
+  return std::ranges::count(single, column) > 0 || std::ranges::count(prefix, column) > 0 ||
+ std::ranges::count(concept_columns, column, &ConceptColumn::column) > 0 || std::ranges::count(parents, column) > 0 ||
          std::ranges::count(more_labels, column) > 0 || std::ranges::any_of(levels, has_it) ||
          (kind != Kind::levels && child == column) || (kind == Kind::children && column > child);
 }
@@ -61,6 +62,7 @@ std::string TableLayout::text() const {
   } else if (kind == Kind::paths) {
     out = std::string("paths in ") + (header.title(child).empty() ? "" : "column ") + name(child);
     if (!levels.empty()) out += " to the parents of " + name(levels[0].id);
+    for (const std::size_t column : prefix) out += (column == prefix[0] ? " below " : ", ") + name(column);
   } else if (kind == Kind::codes) {
     out = "codes in " + name(child);
   } else if (kind == Kind::depth) {
@@ -69,6 +71,7 @@ std::string TableLayout::text() const {
     out = "child " + name(child) + ", parent " + name(parents[0]);
   }
   for (std::size_t i = 1; i < parents.size(); ++i) out += " and " + name(parents[i]);
+  if (is_closure) out += ", a closure" + (depth ? " with distance " + name(*depth) : "");
   if (label) out += ", label " + name(*label);
   for (const std::size_t column : more_labels) out += " and " + name(column);
   if (id) out += ", id " + name(*id);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "hierarchy/read/concept_columns.hpp"
 #include "io/graph/paths_dialect.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/hierarchy/hierarchy.hpp"
@@ -48,6 +49,13 @@ struct TableLayout {
   std::optional<std::size_t> id{};  ///< the given name of a node that its position identifies
   std::optional<std::size_t> given_definition{};
   io::PathDialect dialect{};
+  std::vector<std::size_t> prefix{};  ///< the levels above the paths, from the root down
+
+  std::vector<ConceptColumn> concept_columns{};
+  std::optional<std::size_t> label_language{}, definition_language{};  ///< columns of tags
+  std::string language{};      ///< the wanted one, or empty
+  bool chooses_label = false;  ///< `label` is one of the preferred labels: the language decides
+  bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
   bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
   int relations = 0;              ///< rank of the relations that are read; 0: all
@@ -69,6 +77,9 @@ struct TableLayout {
 
   /// The given column, or else "definition" or "description" beside pairs if it has no other role.
   [[nodiscard]] std::optional<std::size_t> definition() const;
+  [[nodiscard]] bool has_statements() const {
+    return !concept_columns.empty() || label_language || definition_language;
+  }
   [[nodiscard]] bool uses(std::size_t column) const;
   /// The columns that are not read: "'price'", or "column 2" in a table without titles.
   [[nodiscard]] std::vector<std::string> unused(std::size_t columns) const;

@@ -1,9 +1,12 @@
 #include "hierarchy/read/tree_names.hpp"
 
+#include <array>
+#include <bit>
 #include <cstring>
 #include <set>
 
 #include "base/index.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::read {
@@ -22,6 +25,13 @@ std::int32_t TreeNames::path(std::int32_t parent, std::string_view text, std::st
   const std::size_t number = at(paths_.intern({bytes, sizeof bytes}));
   if (number == path_nodes_.size()) path_nodes_.push_back(add(parent, text, label));
   return path_nodes_[number];
+}
+
+std::int32_t TreeNames::find(std::int32_t parent, std::string_view text) const {
+  const std::array path{parent, texts_.find(text)};
+  const auto bytes = std::bit_cast<std::array<char, sizeof path>>(path);
+  const std::int32_t number = paths_.find({bytes.data(), bytes.size()});
+  return number < 0 ? kNoParent : path_nodes_[at(number)];
 }
 
 bool TreeNames::set_id(std::int32_t node, std::string_view id) {
@@ -133,6 +143,7 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
       builder.edge(ids[i], ids[at(n.parent)], n.weight);
     }
   }
+  set_trait(builder.names(), &Statements::Traits::names_are_paths);
   return ids;
 }
 

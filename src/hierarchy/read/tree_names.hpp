@@ -24,6 +24,8 @@ class TreeNames {
                    double weight = 1.0);
   /// Like `add`, but returns the parent's existing child with this text if there is one.
   std::int32_t path(std::int32_t parent, std::string_view text, std::string_view label = {});
+  /// The node that `path` has added for this parent and text, or `kNoParent`.
+  [[nodiscard]] std::int32_t find(std::int32_t parent, std::string_view text) const;
   void set_label(std::int32_t node, std::string_view label) {
     nodes_[static_cast<std::size_t>(node)].label = texts_.intern(label);
   }

@@ -25,15 +25,6 @@ bool mostly(const Evidence& e, std::size_t column, const Predicate& holds) {
   return 5 * fitting > 4 * filled;
 }
 
-bool holds_booleans(const Evidence& e, std::size_t column) {
-  const bool letters = e[column].distinct == 2 && e.rows() > kShortTable;
-  return mostly(e, column, [letters](std::string_view value) {
-    const std::string word = small_letters(value);
-    return io::is_listed("true false yes no wahr falsch vrai faux ja nein oui non", word) ||
-           (letters && io::is_listed("y n t f", word));
-  });
-}
-
 // "4.2", "-3", "$1,200", "51%" and "1991-2014", but no code such as "01.1" or "1.2.3".
 bool is_quantity(std::string_view value) {
   constexpr std::size_t kYears = 9;
@@ -85,6 +76,15 @@ bool has_parent_title(const Evidence& e, const TableLayout& layout) {
 }
 
 }  // namespace
+
+bool holds_booleans(const Evidence& e, std::size_t column) {
+  const bool letters = e[column].distinct == 2 && e.rows() > kShortTable;
+  return mostly(e, column, [letters](std::string_view value) {
+    const std::string word = small_letters(value);
+    return io::is_listed("true false yes no wahr falsch vrai faux ja nein oui non", word) ||
+           (letters && io::is_listed("y n t f", word));
+  });
+}
 
 std::string find_type_fault(const Evidence& e, const TableLayout& layout) {
   if (has_parent_title(e, layout) || layout.kind == TableLayout::Kind::lines || layout.is_verbatim)

@@ -207,6 +207,21 @@ void warn_of_stray_root(HierarchyBuilder& builder) {
                       "', is the only node without an edge: remove its line if it is a header");
 }
 
+void warn_of_rising_paths(HierarchyBuilder& builder) {
+  const Shape shape = shape_of(builder);
+  const NodeNames& names = builder.names();
+  if (shape.roots != shape.leaves || shape.isolated > 0 || !names.has_labels()) return;
+  std::vector<bool> is_parent(at(shape.nodes), false);
+  for (const Edge& e : builder.edges()) is_parent[at(e.parent)] = true;
+  std::unordered_set<std::string_view> ends;
+  for (const Edge& e : builder.edges()) {
+    if (is_parent[at(e.child)] || ends.insert(names.label(e.child)).second) continue;
+    return builder.add_warning("paths are read from the root down, so '", shown(names.label(e.child)),
+                               "' is below '", shown(names.label(e.parent)),
+                               "' and below other roots. If it is their parent, pass format='arrows'");
+  }
+}
+
 void warn_of_keys_among_items(HierarchyBuilder& builder) {
   const Shape shape = shape_of(builder);
   const std::int64_t inner = shape.nodes - shape.roots - shape.leaves + shape.isolated;

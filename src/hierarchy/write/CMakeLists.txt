@@ -1,2 +1,2 @@
 target_sources(spiraltorch
-  PRIVATE dot.cpp json.cpp newick.cpp pairs.cpp skos.cpp table.cpp round_trip.cpp write.cpp)
+  PRIVATE dot.cpp json.cpp newick.cpp notes.cpp pairs.cpp skos.cpp table.cpp round_trip.cpp write.cpp)

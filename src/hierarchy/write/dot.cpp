@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "base/index.hpp"
-#include "base/strings.hpp"
 #include "hierarchy/write/formats.hpp"
+#include "hierarchy/write/notes.hpp"
 #include "spiraltorch/base/escape_xml.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -99,11 +99,18 @@ std::string dot_text(const Hierarchy& h) {
 std::string graphml_text(const Hierarchy& h) {
   const bool weighted = is_weighted(h);
   NodeNotes notes = notes_of(h);
-  for (std::int32_t i = 0; h.has_labels() && i < h.size(); ++i) notes["label"][i] = {h.label(i)};
+  if (h.has_labels()) notes.insert(notes.begin(), {"label"});
+  for (std::int32_t i = 0; h.has_labels() && i < h.size(); ++i) notes[0].cells[i] = h.label(i);
+  const auto key_id = [](const std::string& title) {  // which must be a name token
+    std::string id = percent_encoded(title);
+    std::ranges::replace(id, '%', '.');
+    return id;
+  };
   std::string out(kBegin);
-  for (const auto& [key, texts] : notes)
-    out +=
-        text("<key id=\"", key, "\" for=\"node\" attr.name=\"", key, "\" attr.type=\"string\"/>\n");
+  for (const auto& [key, texts] : notes) {
+    put_xml(out += text("<key id=\"", key_id(key), "\" for=\"node\" attr.name=\""), key);
+    out += "\" attr.type=\"string\"/>\n";
+  }
   if (weighted) out += kWeightKey;
   out += kRelationKey;
   out += "<graph edgedefault=\"directed\">\n";
@@ -113,7 +120,7 @@ std::string graphml_text(const Hierarchy& h) {
     out += notes.empty() ? "\"/>\n" : "\">";
     for (const auto& [key, texts] : notes) {
       if (!texts.contains(i)) continue;
-      put_xml(out += text("<data key=\"", key, "\">"), join(texts.at(i), "|"));
+      put_xml(out += text("<data key=\"", key_id(key), "\">"), texts.at(i));
       out += "</data>";
     }
     if (!notes.empty()) out += "</node>\n";

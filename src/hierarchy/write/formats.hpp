@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "hierarchy/ancestors.hpp"
+#include "hierarchy/node_iris.hpp"
 #include "io/csv.hpp"
 
 /// The formats that hierarchies are written in: one function each, which returns the whole text.
@@ -25,15 +26,12 @@ void check_options(const std::string& path, const std::optional<std::string>& fo
     const Hierarchy& h, const std::string& path, const std::optional<std::string>& format,
     const WriteOptions& options);
 
-/// A hierarchy's definitions and synonyms by node, under the keys that files give them.
-using NodeNotes = std::map<std::string_view, std::map<std::int32_t, std::vector<std::string>>>;
-[[nodiscard]] NodeNotes notes_of(const Hierarchy& h);
-
 /// Throws `invalid_value` for a layout that `Hierarchy::table` does not know.
 void check_layout(std::string_view layout);
-[[nodiscard]] std::string skos_text(const Hierarchy& h, const WriteOptions& options);
-/// Encodes all bytes but letters, digits, "_-." and those in `allowed`.
-[[nodiscard]] std::string percent_encoded(std::string_view text, std::string_view allowed = {});
+/// Counts in `left_out` what SKOS cannot hold, by kind.
+[[nodiscard]] std::string skos_text(const Hierarchy& h, const WriteOptions& options,
+                                    std::map<std::string, std::int64_t>& left_out);
+using spiraltorch::percent_encoded;
 /// Nested objects if they can represent the hierarchy, else lists of nodes and edges.
 [[nodiscard]] std::string json_text(const Hierarchy& h);
 [[nodiscard]] std::string json_tree_text(const Hierarchy& h);

@@ -1,8 +1,8 @@
 #include "base/json.hpp"
 
 #include "base/index.hpp"
-#include "base/strings.hpp"
 #include "hierarchy/write/formats.hpp"
+#include "hierarchy/write/notes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -32,7 +32,7 @@ void put_member(std::string& out, std::string_view name, std::string_view value)
 
 void put_notes(std::string& out, const NodeNotes& notes, std::int32_t node) {
   for (const auto& [key, texts] : notes) {
-    if (texts.contains(node)) put_member(out += ',', key, join(texts.at(node), "|"));
+    if (texts.contains(node)) put_member(out += ',', key, texts.at(node));
   }
 }
 

@@ -1,97 +1,239 @@
-// Writes a SKOS concept scheme (W3C 2009) in Turtle, whose string escapes include those of JSON.
+// Writes SKOS (W3C 2009) in Turtle, whose string escapes include those of JSON. A thesaurus that was
+// read from RDF gets its own triples back. Other hierarchies get their texts in the terms of SKOS.
+#include <map>
+#include <unordered_map>
 #include <unordered_set>
 
-#include "base/checksum.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
-#include "hierarchy/node_graph.hpp"
+#include "hierarchy/node_iris.hpp"
+#include "hierarchy/node_lookup.hpp"
+#include "hierarchy/vocabulary.hpp"
 #include "hierarchy/write/formats.hpp"
+#include "io/graph/rdf_words.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::write {
 namespace {
 
-bool is_absolute_iri(std::string_view name) {
-  const auto is_forbidden = [](unsigned char c) {
-    return c <= ' ' ||
-           std::string_view("<>\"{}|^`\\").find(static_cast<char>(c)) != std::string::npos;
-  };
-  return (name.starts_with("http://") || name.starts_with("https://") ||
-          name.starts_with("urn:")) &&
-         std::ranges::none_of(name, is_forbidden);
-}
+constexpr const char* kDefaultBase = "https://example.org/thesaurus/";
 
-bool is_language_tag(const std::string& tag) {
-  return percent_encoded(tag) == tag && tag.find_first_of("_.") == tag.npos &&
-         tag.find_first_of("0123456789") >= tag.find('-') &&
-         text('-', tag, '-').find("--") == tag.npos;
-}
-
-std::string concept_iri(const std::string& name, const std::string& base) {
-  if (is_absolute_iri(name)) return text('<', name, '>');
-  // Parsers would resolve "." and ".." as in a file's path.
-  return text('<', base,
-              name == "."    ? "%2E"
-              : name == ".." ? "%2E%2E"
-                             : percent_encoded(name),
-              '>');
-}
-
-}  // namespace
-
-std::string percent_encoded(std::string_view text, std::string_view allowed) {
-  std::string out;
-  for (const char c : text) {
-    const bool stays = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '_' || c == '-' || c == '.' || allowed.find(c) != allowed.npos;
-    out += stays ? std::string(1, c) : '%' + hex_digits(static_cast<unsigned char>(c), 2);
-  }
-  return out;
-}
-
-std::string skos_text(const Hierarchy& h, const WriteOptions& options) {
-  const std::string base = options.base_iri.value_or("https://example.org/thesaurus/"),
-                    tag = options.language.value_or("en");
-  require(is_absolute_iri(base) && base.find_last_of("/#:_=") + 1 == base.size(),
+void check_skos_options(const WriteOptions& options) {
+  const std::string base = options.base_iri.value_or(kDefaultBase);
+  require(is_absolute_iri(base) && valid_iri(base) == base && base.find_last_of("/#:_=") + 1 == base.size(),
           Errc::invalid_value, kWrite,
           text("base_iri: got '", shown(base),
                "', expected an IRI that ends in / or #, such as 'https://example.org/'"));
-  require(is_language_tag(tag), Errc::invalid_value, kWrite,
+  const std::string tag = options.language.value_or("en");
+  require(vocabulary::is_language_tag(tag), Errc::invalid_value, kWrite,
           text("language: got '", shown(tag), "', expected a tag such as 'de' or 'pt-BR'"));
-  const NodeGraph& graph = acyclic_graph_of(kWrite, h);
-  const auto iri = [&](std::int32_t node) { return concept_iri(h.nodes()[at(node)], base); };
-  const auto literal = [&](std::string_view value) { return text(Json(value).dump(), '@', tag); };
-  const std::string scheme = text('<', base, '>');
-  std::string out = text("@prefix skos: <http://www.w3.org/2004/02/skos/core#> .\n\n", scheme,
-                         " a skos:ConceptScheme");
-  const auto add = [&out](std::string_view property, const std::string& object) {
-    out += text(" ;\n  skos:", property, ' ', object);
-  };
-  add("prefLabel", literal(graph.roots.size() == 1 ? h.label(graph.roots[0]) : "Thesaurus"));
-  for (const std::int32_t root : graph.roots) add("hasTopConcept", iri(root));
-  const NodeNotes notes = notes_of(h);
-  std::unordered_set<std::string> used{scheme};
-  for (std::int32_t node = 0; node < h.size(); ++node) {
-    check_interrupt();
-    const std::string& name = h.nodes()[at(node)];
-    if (!used.insert(iri(node)).second)
-      refuse_name(name, "one with an IRI of its own: choose another base_iri");
-    out += text(" .\n\n", iri(node), " a skos:Concept");
-    add("prefLabel", literal(h.label(node)));
-    if (name != h.label(node) && !is_absolute_iri(name)) add("notation", Json(name).dump());
-    for (const auto& [key, texts] : notes) {
-      if (!texts.contains(node)) continue;
-      const auto property = key == "definition" ? key
-                            : key == "synonyms" ? "altLabel"
-                                                : "hiddenLabel";
-      for (const std::string& value : texts.at(node)) add(property, literal(value));
-    }
-    add("inScheme", scheme);
-    if (graph.parents.size(node) == 0) add("topConceptOf", scheme);
-    for (const std::int32_t parent : graph.parents.row(node)) add("broader", iri(parent));
-    for (const std::int32_t child : graph.children.row(node)) add("narrower", iri(child));
+}
+
+class SkosWriter {
+ public:
+  SkosWriter(const Hierarchy& h, const WriteOptions& options, StatementCounts& left_out)
+      : h_(h),
+        names_(*HierarchyBuilder::names_of(h)),
+        statements_(statements_of(h)),
+        is_verbatim_(statements_.traits.is_verbatim),
+        graph_(is_verbatim_ ? graph_of(h) : acyclic_graph_of(kWrite, h)),
+        language_(options.language.value_or("")),
+        base_(options.base_iri.value_or(kDefaultBase)),
+        iris_(node_iris(h, base_, !options.base_iri)),
+        left_out_(left_out) {
+    // Concepts that get their IRIs here get a scheme too, unless the source names one.
+    const auto is_new = [this](const std::string& iri) { return iri.starts_with(base_); };
+    has_own_scheme_ = !is_verbatim_ && (options.base_iri || std::ranges::any_of(iris_, is_new)) &&
+                      statements_.terms.find(vocabulary::kInScheme) < 0 && statements_.terms.find(vocabulary::kTopOf) < 0;
+    has_notations_ = std::ranges::count(statements_.rows, TextRole::notation, &Statements::Row::role) > 0;
   }
-  return out + " .\n";
+
+  std::string run() {
+    check_distinct_iris();
+    find_stated_edges();
+    if (has_own_scheme_) {
+      begin(bracketed(base_));
+      put(vocabulary::kType, name_of(vocabulary::kScheme));
+      for (const std::int32_t root : graph_.roots) put(kHasTop, iri_of(root));
+    }
+    put_other_subjects();
+    for (std::int32_t node = 0; node < h_.size(); ++node) {
+      check_interrupt();
+      put_concept(node);
+    }
+    put_named_schemes();
+
+    std::string head;
+    for (const auto& [prefix, space] : vocabulary::kPrefixes) {
+      if (prefix == "skos:" || used_prefixes_.contains(std::string(prefix))) head += text("@prefix ", prefix, " <", space, "> .\n");
+    }
+    out_.insert(0, head);
+    return std::move(out_ += " .\n");
+  }
+
+ private:
+  static constexpr std::string_view kHasTop = "http://www.w3.org/2004/02/skos/core#hasTopConcept";
+
+  static std::string bracketed(std::string_view iri) { return text('<', iri, '>'); }
+  [[nodiscard]] std::string iri_of(std::int32_t node) const { return bracketed(iris_[at(node)]); }
+
+  std::string name_of(std::string_view iri) {
+    const std::string compact = vocabulary::compact_iri(iri);
+    if (compact == iri) return bracketed(valid_iri(iri.find(':') == iri.npos ? text(base_, iri) : std::string(iri)));
+    used_prefixes_.insert(compact.substr(0, compact.find(':') + 1));
+    return compact;
+  }
+
+  // A table refers to a node by any of its names. Empty if the value is neither a node nor an IRI.
+  std::string resource(std::string_view value) {
+    if (is_verbatim_ && value.starts_with(io::kRdfBlank))
+      return text("_:b", blanks_.try_emplace(value, blanks_.size()).first->second);
+    if (const std::int32_t node = names_.find(value); node >= 0) return iri_of(node);
+    if (is_verbatim_ || is_absolute_iri(value)) return name_of(value);
+    if (const std::string obo = obo_iri(value); !obo.empty()) return bracketed(obo);
+    const std::int32_t node = names_.find_any(value);
+    return node >= 0 ? iri_of(node) : std::string();
+  }
+
+  std::string literal(const Fact& fact) {
+    const std::string quoted = Json(fact.value).dump({.repair = true});
+    if (fact.kind == ValueKind::typed) return text(quoted, "^^", name_of(fact.tag));
+    const bool is_words = fact.role == TextRole::other ? !is_verbatim_ : fact.role != TextRole::notation && fact.role != TextRole::identifier;
+    std::string tag(fact.tag.empty() && is_words ? language_ : fact.tag);
+    std::ranges::replace(tag, '_', '-');
+    if (vocabulary::is_language_tag(tag)) return text(quoted, '@', tag);
+    if (!tag.empty()) ++left_out_["invalid language tags"];
+    return quoted;
+  }
+
+  void begin(std::string subject) {
+    subject_ = std::move(subject);
+    written_.clear();
+  }
+
+  void put(std::string_view property, const std::string& object) {
+    const std::string line = text(property == vocabulary::kType ? "a" : name_of(property), ' ', object);
+    const bool is_first = written_.empty();
+    if (!written_.insert(line).second) return;
+    out_ += is_first ? text(out_.empty() ? "\n" : " .\n\n", subject_, ' ', line) : " ;\n  " + line;
+  }
+
+  void put_fact(const Fact& fact) {
+    if (is_verbatim_ && fact.is_implied) return;
+    const std::string_view property = is_verbatim_ && !fact.property.empty() ? fact.property : vocabulary::skos_property(fact);
+    const std::string object = fact.kind == ValueKind::resource ? resource(fact.value) : literal(fact);
+    if (object.empty() || property.find(':') == std::string_view::npos) {
+      ++left_out_[vocabulary::compact_iri(property) + " without an IRI"];
+      return;
+    }
+    put(property, object);
+    if (is_verbatim_ || (property != vocabulary::kInScheme && property != vocabulary::kTopOf)) return;
+    std::vector<std::string>& tops = named_schemes_[object];
+    if (property == vocabulary::kTopOf) tops.push_back(subject_);
+  }
+
+  void check_distinct_iris() const {
+    std::unordered_set<std::string_view> used;
+    if (has_own_scheme_) used.insert(base_);
+    for (std::int32_t node = 0; node < h_.size(); ++node) {
+      if (!used.insert(iris_[at(node)]).second)
+        refuse_name(names_[node], "one with an IRI of its own: choose another base_iri");
+    }
+  }
+
+  // An edge that the source states in other words, such as skos:member, is not skos:broader.
+  void find_stated_edges() {
+    std::unordered_map<std::int32_t, io::RdfSays> words;  // by property
+    for (const Statements::Row& row : statements_.rows) {
+      if (!is_verbatim_ || row.node < 0 || row.kind != ValueKind::resource) continue;
+      const Fact fact = statements_.fact(row);
+      const std::int32_t other = names_.find(fact.value);
+      if (other < 0) continue;
+      if (!words.contains(row.property)) words[row.property] = io::understand_predicate(fact.property).says;
+      if (words[row.property] != io::RdfSays::above && words[row.property] != io::RdfSays::below) continue;
+      is_broader_[std::minmax(row.node, other)] |= vocabulary::is_structural(fact);
+    }
+  }
+
+  [[nodiscard]] bool writes_edge(std::int32_t one, std::int32_t other) const {
+    const auto stated = is_broader_.find(std::minmax(one, other));
+    return stated == is_broader_.end() || stated->second;
+  }
+
+  void put_concept(std::int32_t node) {
+    const std::vector<Fact> facts = facts_of(h_, node);
+    begin(iri_of(node));
+    if (std::ranges::count(facts, vocabulary::kType, &Fact::property) == 0)
+      put(vocabulary::kType, name_of(vocabulary::kConcept));
+    for (const Fact& fact : facts) {
+      const bool is_edge = vocabulary::is_structural(fact) && fact.property != vocabulary::kType;
+      const std::int32_t other = is_edge ? names_.find(fact.value) : -1;
+      if (other < 0 || other == node) {
+        put_fact(fact);
+        continue;
+      }
+      const auto [child, parent] = fact.property == vocabulary::kBroader ? std::pair(node, other) : std::pair(other, node);
+      if (std::ranges::count(graph_.parents.row(child), parent) == 0) ++left_out_["edges that the hierarchy lacks"];
+    }
+
+    // A table's id is its notation. A name that a reader derived from the label is none.
+    const std::string& name = names_[node];
+    const bool has_words = std::ranges::any_of(facts, [&](const Fact& f) { return f.role == TextRole::preferred && f.value == name; });
+    const bool is_id = names_.has_id(node) || name == names_.label(node);
+    if (is_id && !has_words && !has_notations_ && !is_absolute_iri(name) && !statements_.traits.names_are_iris)
+      put_fact({TextRole::notation, {}, name});
+
+    if (has_own_scheme_) put(vocabulary::kInScheme, bracketed(base_));
+    if (has_own_scheme_ && graph_.parents.size(node) == 0) put(vocabulary::kTopOf, bracketed(base_));
+    for (const std::int32_t parent : graph_.parents.row(node)) {
+      if (writes_edge(node, parent)) put(vocabulary::kBroader, iri_of(parent));
+    }
+    for (const std::int32_t child : graph_.children.row(node)) {
+      if (writes_edge(node, child)) put(vocabulary::kNarrower, iri_of(child));
+    }
+  }
+
+  // The scheme, collections, SKOS-XL labels, deprecated concepts and whatever else the source has.
+  void put_other_subjects() {
+    std::int32_t subject = -1;
+    for (const Statements::Row& row : statements_.rows_of(Statements::kNoNode)) {
+      check_interrupt();
+      if (std::exchange(subject, row.subject) != row.subject) begin(resource(statements_.terms[row.subject]));
+      put_fact(statements_.fact(row));
+    }
+  }
+
+  // The schemes that the columns of a table name.
+  void put_named_schemes() {
+    for (const auto& [scheme, tops] : named_schemes_) {
+      begin(scheme);
+      put(vocabulary::kType, name_of(vocabulary::kScheme));
+      for (const std::string& top : tops) put(kHasTop, top);
+    }
+  }
+
+  const Hierarchy& h_;
+  const NodeNames& names_;
+  const Statements& statements_;
+  bool is_verbatim_;
+  const NodeGraph& graph_;
+  std::string language_, base_;
+  std::vector<std::string> iris_;
+  StatementCounts& left_out_;
+  bool has_own_scheme_ = false, has_notations_ = false;
+  std::map<std::pair<std::int32_t, std::int32_t>, bool> is_broader_;  // of the linked pairs of nodes
+  std::map<std::string, std::vector<std::string>> named_schemes_;     // with their top concepts
+  std::unordered_map<std::string_view, std::size_t> blanks_;
+  std::unordered_set<std::string> used_prefixes_;
+  std::string out_, subject_;
+  std::unordered_set<std::string> written_;  // the subject's statements so far
+};
+
+}  // namespace
+
+std::string skos_text(const Hierarchy& h, const WriteOptions& options, StatementCounts& left_out) {
+  check_skos_options(options);
+  return SkosWriter(h, options, left_out).run();
 }
 
 }  // namespace spiraltorch::write

@@ -2,13 +2,15 @@
 #include <algorithm>
 #include <deque>
 #include <numeric>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "base/shown.hpp"
-#include "base/strings.hpp"
+#include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/write/formats.hpp"
+#include "hierarchy/write/notes.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch {
@@ -30,12 +32,12 @@ ResultTable edge_table(const Hierarchy& h) {
       edges, [&h](const Edge& e) { return h.label(e.child) != h.nodes()[at(e.child)]; });
   const bool has_labels = labelled != edges.end(), has_weights = is_weighted(h);
   if (has_labels) std::rotate(edges.begin(), labelled, labelled + 1);
-  const NodeNotes notes = notes_of(h);
+  NodeNotes notes = notes_of(h);
   ResultTable out{{{"id"}, {"parent"}}};
   if (has_labels) out.columns.insert(out.columns.begin() + 1, {"label"});
   if (has_weights) out.columns.push_back({"weight", ResultTable::Type::number});
-  for (const auto& [key, texts] : notes) out.columns.push_back({std::string(key)});
-  out.for_each_row = [=](const Visitor& visit) {
+  for (const auto& [key, texts] : notes) out.columns.push_back({key});
+  out.for_each_row = [=, edges = std::move(edges), notes = std::move(notes)](const Visitor& visit) {
     Row row;
     for (const auto& [child, parent, weight] : edges) {
       check_interrupt();
@@ -45,7 +47,7 @@ ResultTable edge_table(const Hierarchy& h) {
       if (has_weights) row.emplace_back(weight);
       std::vector<std::string> lists;
       for (const auto& [key, texts] : notes)
-        lists.push_back(texts.contains(child) ? join(texts.at(child), "|") : "");
+        lists.push_back(texts.contains(child) ? texts.at(child) : "");
       for (std::string& list : lists) std::ranges::replace(list, '\t', ' ');  // it would end a cell
       row.insert(row.end(), lists.begin(), lists.end());
       visit(row);
@@ -85,7 +87,9 @@ struct RootPaths {
     for (std::int32_t node = 0; node < h.size(); ++node) set_step(node, short_label(h, node));
     if (!h.has_labels() && !has_other_steps) return;  // names are unique
     std::vector<std::size_t> hashes(steps.size());
-    std::ranges::transform(steps, hashes.begin(), std::hash<std::string_view>());
+    std::ranges::transform(steps, hashes.begin(), [](std::string_view step) {
+      return std::hash<std::string_view>()(may_compose(step) ? composed(step) : step);
+    });
     distinguish(roots, hashes);
     for (std::int32_t node = 0; node < h.size(); ++node) distinguish(children.row(node), hashes);
   }
@@ -113,12 +117,20 @@ struct RootPaths {
     };
     if (std::ranges::adjacent_find(sorted, {}, [](auto s) { return s.first; }) == sorted.end())
       return;
+    std::unordered_set<std::string_view> new_steps;
+    const auto add_id = [&](std::int32_t node) {
+      set_step(node, other_steps.emplace_back(text(short_label(h, node), " (", h.nodes()[at(node)], ')')));
+      new_steps.insert(steps[at(node)]);
+    };
+    NodeIds unique;
     for (std::size_t i = 0; i < sorted.size(); ++i) {
-      const std::int32_t node = sorted[i].second;
-      // A label that ends in a bracket could equal one of the new steps.
-      if (!is_repeated(i) && !is_repeated(i + 1) && !steps[at(node)].ends_with(')')) continue;
-      const std::string step = text(short_label(h, node), " (", h.nodes()[at(node)], ')');
-      set_step(node, other_steps.emplace_back(step));
+      is_repeated(i) || is_repeated(i + 1) ? add_id(sorted[i].second) : unique.push_back(sorted[i].second);
+    }
+
+    // A label may equal one of the new steps, and then its own new step a longer label.
+    std::ranges::sort(unique, {}, [this](std::int32_t node) { return steps[at(node)].size(); });
+    for (const std::int32_t node : unique) {
+      if (new_steps.contains(steps[at(node)])) add_id(node);
     }
   }
 

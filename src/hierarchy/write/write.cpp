@@ -1,6 +1,5 @@
 #include <algorithm>
 #include <array>
-#include <set>
 #include <span>
 
 #include "base/index.hpp"
@@ -11,6 +10,7 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/write/formats.hpp"
+#include "hierarchy/write/notes.hpp"
 #include "io/columnar.hpp"
 #include "io/formats.hpp"
 #include "io/word_list.hpp"
@@ -112,17 +112,39 @@ void check_names(const Hierarchy& h, const OutputFormat& form) {
   }
 }
 
-void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options) {
+// One warning counts all that the file lacks, the most frequent kinds first.
+void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
+                    StatementCounts left_out) {
+  constexpr std::size_t kMostKinds = 20;
   const bool has_edges = options.layout == "edges";
-  if ((!has_edges || form.name == "skos") && is_weighted(h))
-    warn("write: the weights of the edges are left out; a table of edges keeps them");
-  if ((!has_edges || io::is_listed("dot newick", form.name)) && !notes_of(h).empty())
-    warn("write: synonyms and definitions are left out; SKOS and a table of edges keep them");
+  if (!has_edges || form.name == "skos")
+    left_out["weights"] = std::ranges::count_if(h.edges(), [](const Edge& e) { return e.weight != 1.0; });
+  if (form.name != "skos") count_left_out(h, has_edges && !io::is_listed("dot newick", form.name), left_out);
+  for (const auto& [kind, count] : statements_of(h).left_out) left_out[kind] += count;
+
+  std::vector<std::pair<std::string, std::int64_t>> kinds(left_out.begin(), left_out.end());
+  std::erase_if(kinds, [](const auto& kind) { return kind.second == 0; });
+  if (kinds.empty()) return;
+  std::ranges::stable_sort(kinds, std::greater(), [](const auto& kind) { return kind.second; });
+  std::vector<std::string> items;
+  std::int64_t others = 0;
+  for (const auto& [kind, count] : kinds) {
+    if (items.size() < kMostKinds) {
+      items.push_back(text(printable(kind), " (", count, ')'));
+    } else {
+      others += count;
+    }
+  }
+  if (others > 0) items.push_back(text("other statements (", others, ')'));
+  const bool has_better = statements_of(h).traits.is_verbatim && form.name != "skos";
+  const bool holds_less = !has_edges || io::is_listed("dot newick", form.name);
+  warn(text("write: the file leaves out ", join(items, ", "),
+            has_better ? ". SKOS keeps all statements" : holds_less ? ". A table of edges keeps weights and texts" : ""));
 }
 
 std::string whole_content(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
-                          const io::CsvStyle& style) {
-  if (!form.is_table()) return form.text != nullptr ? form.text(h) : skos_text(h, options);
+                          const io::CsvStyle& style, StatementCounts& left_out) {
+  if (!form.is_table()) return form.text != nullptr ? form.text(h) : skos_text(h, options, left_out);
   const ResultTable table = h.table(options.layout);
   std::string csv = io::csv_text(table, style);
   if (options.layout == "edges" && !options.guard_formulas) {
@@ -157,28 +179,13 @@ std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, cons
   const io::CsvStyle style{form.delimiter != 0 ? form.delimiter : ',', options.guard_formulas,
                            put_cell};
   std::function<void(const io::PutText&)> out;
+  StatementCounts left_out;
   if (form.delimiter != 0 && options.layout != "edges") {
     out = std::bind_front(io::write_csv, h.table(options.layout), style);
   } else {
-    out = [whole = whole_content(h, form, options, style)](const io::PutText& put) { put(whole); };
+    out = [whole = whole_content(h, form, options, style, left_out)](const io::PutText& put) { put(whole); };
   }
-  warn_of_losses(h, form, options);
-  return out;
-}
-
-NodeNotes notes_of(const Hierarchy& h) {
-  const auto names = HierarchyBuilder::names_of(h);
-  NodeNotes out;
-  std::set<std::pair<std::int32_t, std::string_view>> known;
-  const auto add = [&](std::string_view key, std::int32_t node, const std::string& synonym) {
-    if (synonym != h.label(node) && synonym != (*names)[node] &&
-        known.emplace(node, synonym).second)
-      out[key][node].push_back(synonym);
-  };
-  for (const auto& [node, definition] : names->definitions) out["definition"][node] = {definition};
-  for (const auto& [other, node] : names->synonyms()) add("synonyms", node, names->others()[other]);
-  for (const auto& [synonym, node] : names->related_synonyms)
-    add("related_synonyms", node, synonym);
+  warn_of_losses(h, form, options, std::move(left_out));
   return out;
 }
 

@@ -62,6 +62,15 @@ void GraphTable::add_child(std::string_view node, std::string_view parent, std::
   put(reported, kLabel, label);
 }
 
+void GraphTable::add_statement(Record kind, std::string_view subject, std::string_view property,
+                               std::string_view value, std::string_view tag) {
+  StoredRecord& reported = add(kind, {});
+  reported.texts[kNode] = subject;
+  reported.texts[kRelation] = property;
+  reported.texts[kLabel] = value;
+  reported.texts[kWeight] = tag;
+}
+
 void GraphTable::leave_out(std::string_view what, std::int64_t count) {
   auto& others = skipped_.others;
   const auto found = std::ranges::find_if(others, [&](const auto& o) { return o.first == what; });

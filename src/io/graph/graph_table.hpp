@@ -28,7 +28,13 @@ class GraphTable : public Table {
     synonym,     ///< gives it a synonym
     related,     ///< gives it a related synonym, which does not name it
     definition,  ///< gives it a definition
-    removed      ///< removes a node whatever other records say: an obsolete term
+    removed,     ///< removes a node whatever other records say: an obsolete term
+    replaces,    ///< gives it the id of an obsolete term that it replaces
+    // Statements about any resource, whose property is `kRelation` and whose value is `kLabel`.
+    // Their texts are unchecked.
+    text,   ///< `kWeight` is its language tag
+    typed,  ///< `kWeight` is its datatype
+    link    ///< the value is a resource
   };
 
   /// Where the nodes' names come from.
@@ -57,6 +63,10 @@ class GraphTable : public Table {
   [[nodiscard]] virtual Ends ends() const noexcept { return Ends::known; }
   /// Whether the file maps each name to a list of names, which may also be meant as two levels.
   [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
+  /// Whether the names are IRIs.
+  [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }
+  /// Whether the nodes are SKOS concepts; valid once `next` has returned false.
+  [[nodiscard]] virtual bool is_thesaurus() const noexcept { return false; }
 
  protected:
   /// How many records a `read` adds at most from what was parsed before.
@@ -84,6 +94,8 @@ class GraphTable : public Table {
   void add_definition(std::string_view node, std::string_view definition) {
     if (!definition.empty()) put(add(Record::definition, node), kLabel, definition);
   }
+  void add_statement(Record kind, std::string_view subject, std::string_view property,
+                     std::string_view value, std::string_view tag = {});
   void remove_node(std::string_view node) { (void)add(Record::removed, node); }
 
   /// Counts skipped content for the report, such as "obsolete terms".

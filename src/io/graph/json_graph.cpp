@@ -260,7 +260,7 @@ class JsonGraphTable final : public DrawnTable {
         std::ranges::replace(other, ':', '_');
         other.insert(0, kObo);
       }
-      add_synonym(other, key);
+      add_synonym(other, key, Record::replaces);
     }
   }
 

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -31,9 +32,15 @@ class JsonLdTable final : public RdfTable {
               {"label", {"rdfs:label"}},
               {"name", {"rdfs:label"}},
               {"subClassOf", {"rdfs:subClassOf"}}};
-    for (const char* term : {"prefLabel", "altLabel", "notation", "broader", "narrower",
-                             "definition", "topConceptOf", "hasTopConcept", "Concept"}) {
+    for (const char* term :
+         {"prefLabel",     "altLabel",     "notation",      "broader",     "narrower",
+          "definition",    "topConceptOf", "hasTopConcept", "Concept",     "ConceptScheme",
+          "hiddenLabel",   "note",         "scopeNote",     "example",     "historyNote",
+          "editorialNote", "changeNote",   "inScheme",      "related",     "exactMatch",
+          "closeMatch",    "broadMatch",   "narrowMatch",   "relatedMatch"}) {
       terms_[term] = {spiraltorch::text("skos:", term)};
+      terms_[term].refers = std::string_view(term).ends_with("Match") ||
+                            is_listed("topConceptOf hasTopConcept inScheme related", term);
     }
   }
 
@@ -41,7 +48,10 @@ class JsonLdTable final : public RdfTable {
   struct Term {
     std::string address;
     bool is_reverse = false;
-    bool refers = false;  ///< whether its strings are IRIs
+    bool refers = false;          ///< whether its strings are IRIs
+    bool is_by_language = false;  ///< whether its objects map languages to texts
+    std::string datatype{};
+    std::optional<std::string> language{};  ///< replaces the default one
   };
 
   bool parse() override {
@@ -65,6 +75,13 @@ class JsonLdTable final : public RdfTable {
       if (value.is_string()) id = &value;
       Term term{id != nullptr && id->is_string() ? id->string() : name, reverse != nullptr,
                 type != nullptr && type->is_string() && is_listed("@id @vocab", type->string())};
+      if (type != nullptr && type->is_string() && !term.refers) term.datatype = type->string();
+      if (const Json* tag = value.find("@language"))
+        term.language = tag->is_string() ? tag->string() : "";
+      const Json* container = value.find("@container");
+      term.is_by_language =
+          container != nullptr && container->dump().find("@language") != std::string::npos;
+      if (name == "@language") language_ = value.is_string() ? value.string() : "";
       if (term.address.size() > kLongestRdfBase)
         refuse("an address of over 1000 bytes in a context", "a shorter one");
       if (name == "@vocab" && id != nullptr) vocabulary_ = term.address;
@@ -116,23 +133,45 @@ class JsonLdTable final : public RdfTable {
     return subject;
   }
 
-  void add_values(const std::string& subject, const Term& term, const Json& value,
-                  std::string_view language = {}) {
+  // Adds {"@value": …} with its language or its type.
+  void add_literal(const std::string& subject, const Term& term, const Json& object) {
+    const auto member = [&object](const char* key) {
+      const Json* value = object.find(key);
+      return value != nullptr && value->is_string() ? value->string() : std::string();
+    };
+    const Term plain{
+        .address = term.address, .datatype = member("@type"), .language = member("@language")};
+    add_values(subject, plain, object.at("@value"));
+  }
+
+  void add_scalar(const std::string& subject, const Term& term, const Json& value) {
+    std::string datatype = expanded(term.datatype);
+    if (datatype.empty() && !value.is_string()) {
+      datatype = spiraltorch::text(kXsdSpace, value.is_boolean()          ? "boolean"
+                                              : value.is_number_integer() ? "integer"
+                                                                          : "double");
+    }
+    triple(subject, term.address,
+           {value.is_string() ? value.string() : value.dump(), true,
+            term.language.value_or(language_), datatype});
+  }
+
+  void add_values(const std::string& subject, const Term& term, const Json& value) {
     const RdfSays says = understand_predicate(term.address).says;
-    const bool is_name = says == RdfSays::label || says == RdfSays::title ||
-                         says == RdfSays::synonym || says == RdfSays::related ||
-                         says == RdfSays::explanation;
+    const bool is_name =
+        says == RdfSays::label || says == RdfSays::title || says == RdfSays::synonym ||
+        says == RdfSays::related || says == RdfSays::explanation || term.is_by_language ||
+        term.address.ends_with("Note") || is_listed("note example", rdf_local_name(term.address));
     if (value.is_array()) {
-      for (const Json& one : value) add_values(subject, term, one, language);
-    } else if (const Json* literal = value.find("@value")) {
-      const Json* tag = value.find("@language");
-      add_values(subject, {term.address}, *literal,
-                 tag != nullptr && tag->is_string() ? std::string_view(tag->string()) : "");
+      for (const Json& one : value) add_values(subject, term, one);
+    } else if (value.contains("@value")) {
+      add_literal(subject, term, value);
     } else if (const Json* list =
                    value.contains("@set") ? value.find("@set") : value.find("@list")) {
       add_values(subject, term, *list);
-    } else if (value.is_object() && is_name && !value.contains("@id")) {  // {"en": …, "de": …}
-      for (const auto& [tag, name] : value.items()) add_values(subject, term, name, tag);
+    } else if (is_name && is_language_map(value)) {
+      for (const auto& [tag, name] : value.items())
+        add_values(subject, {.address = term.address, .language = tag == "@none" ? "" : tag}, name);
     } else if (value.is_object()) {
       add_link(subject, term, add_node(value));
     } else if (value.is_string() && term.address == "@type") {
@@ -140,9 +179,15 @@ class JsonLdTable final : public RdfTable {
     } else if (value.is_string() && term.refers) {
       add_link(subject, term, address_of(value.string()));
     } else if (!value.is_null() && is_property(term)) {
-      triple(subject, term.address,
-             {value.is_string() ? value.string() : value.dump(), true, language});
+      add_scalar(subject, term, value);
     }
+  }
+
+  // {"en": …, "de": …}, rather than a resource.
+  static bool is_language_map(const Json& value) {
+    return value.is_object() && std::ranges::none_of(value.items(), [](const JsonMember& member) {
+             return member.name != "@none" && member.name.find_first_of("@:") != std::string::npos;
+           });
   }
 
   static bool is_property(const Term& term) {
@@ -156,7 +201,7 @@ class JsonLdTable final : public RdfTable {
 
   JsonTokenizer json_;
   std::unordered_map<std::string, Term> terms_;
-  std::string vocabulary_, base_;
+  std::string vocabulary_, base_, language_;
 };
 
 // A thesaurus lists each term once. Its "narrower" and "broader" objects only refer to other terms.

@@ -1,6 +1,7 @@
 // Reads ontologies in the OBO flat file format.
 #include <algorithm>
 #include <memory>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -15,6 +16,8 @@ namespace spiraltorch::io {
 namespace {
 
 constexpr std::string_view kOboBlanks = " \t";
+constexpr std::string_view kOboAlternativeId =
+    "http://www.geneontology.org/formats/oboInOwl#hasAlternativeId";
 
 // Removes and returns the first word, an id. A modifier in braces or a comment may follow without a
 // space.
@@ -144,6 +147,7 @@ class OboTable final : public GraphTable {
     obsolete_ = false;
     synonyms_.clear();
     related_.clear();
+    other_ids_.clear();
     replacements_.clear();
     edges_.clear();
     definition_.clear();
@@ -170,7 +174,7 @@ class OboTable final : public GraphTable {
     } else if (tag == "def" && value.starts_with('"')) {
       explanation_ = obo_text(value.substr(1), true);
     } else if (tag == "alt_id") {
-      synonyms_.push_back(take_obo_word(value));
+      other_ids_.push_back(take_obo_word(value));
     } else if (tag == "synonym" || tag == "exact_synonym" || tag == "related_synonym") {
       take_synonym(value, tag == "related_synonym");
     }
@@ -227,16 +231,20 @@ class OboTable final : public GraphTable {
     if (obsolete_) {
       remove_node(id_);
       leave_out("obsolete terms");
-      for (const std::string& other : replacements_) add_synonym(other, id_);
+      for (const std::string& other : replacements_) add_synonym(other, id_, Record::replaces);
       return;
     }
     add_node(id_, name_);
     add_definition(id_, explanation_);
     for (const std::string& synonym : synonyms_) add_synonym(id_, synonym);
     for (const std::string& synonym : related_) add_synonym(id_, synonym, Record::related);
+    for (const std::string& id : other_ids_)
+      add_statement(Record::text, id_, kOboAlternativeId, id);
     const bool below = std::ranges::count(edges_, "is_a", &Edge::relation) > 0;
     if (!below) edges_.insert(edges_.end(), definition_.begin(), definition_.end());
+    std::set<std::pair<std::string, std::string>> known;  // a repeated line adds no weight
     for (Edge& edge : edges_) {
+      if (edges_.size() > 1 && !known.emplace(edge.relation, edge.parent).second) continue;
       edge.child = id_;
       if (is_obo_number(edge.relation)) {
         numbered_.push_back(std::move(edge));
@@ -271,7 +279,7 @@ class OboTable final : public GraphTable {
   std::string name_;
   bool obsolete_ = false;
   std::string explanation_;
-  std::vector<std::string> synonyms_, related_;
+  std::vector<std::string> synonyms_, related_, other_ids_;
   std::vector<std::string> replacements_;
   std::vector<Edge> edges_;
   std::vector<Edge> definition_;

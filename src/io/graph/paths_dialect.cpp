@@ -217,11 +217,27 @@ bool are_paths(const TextLines& lines, const PathDialect& dialect, PathProof pro
   }
   // Folders have the names of others at any depth.
   if (s.chained() && (proof != PathProof::branches || s.longest == 2)) return false;
-  if (proof == PathProof::itself) return !s.rises();
+  if (proof == PathProof::itself) return true;
   if (s.lines > 1 && s.firsts + s.lasts == 2) return false;  // all lines are equal, such as "N/A"
   // The first line of a table names its columns.
   if (proof == PathProof::cells && (s.shortest == s.longest || !s.first_shared)) return false;
   return 3 * s.alone <= s.lines && 3 * s.shared >= 2 * s.joined;
+}
+
+// "Assets : Cash" and "Assets:Cash" in charts of accounts. Since ids and times have colons too, the
+// path to some parent must have a line of its own or, with spaces, begin several lines.
+std::optional<PathDialect> colon_dialect(const TextLines& lines) {
+  const std::unordered_set<string_view> all(lines.begin(), lines.end());
+  for (const string_view separator : {" : ", ":"}) {
+    const auto has_parent = [&](string_view line) {
+      const std::size_t last = line.rfind(separator);
+      return last != kNone && all.contains(line.substr(0, last));
+    };
+    const PathShape shape = path_shape(lines, {.separator = separator});
+    if (std::ranges::any_of(lines, has_parent) || (separator.size() > 1 && 2 * shape.shared > shape.lines))
+      return PathDialect{.separator = separator, .titled = has_path_title(lines, separator)};
+  }
+  return {};
 }
 
 }  // namespace
@@ -380,7 +396,7 @@ std::optional<PathDialect> declared_path_dialect(string_view head) {
     if (out.titled) lines.erase(lines.begin());
     out.shares = have_shares(lines, out);
   }
-  return most > 0 ? std::optional(out) : std::nullopt;
+  return most > 0 ? std::optional(out) : colon_dialect(first_lines(head));
 }
 
 }  // namespace spiraltorch::io

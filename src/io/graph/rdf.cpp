@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/shown.hpp"
 #include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::io {
@@ -15,6 +14,10 @@ void RdfTable::triple(std::string_view subject, std::string_view predicate,
     refuse(spiraltorch::text("an address of more than ", kLongest, " bytes"), "a shorter one");
   }
   graph_.tell(subject, predicate, object, place().line);
+  if (!object.literal) return add_statement(Record::link, subject, predicate, object.text);
+  const bool is_typed = !object.datatype.empty();
+  add_statement(is_typed ? Record::typed : Record::text, subject, predicate, object.text,
+                is_typed ? object.datatype : object.language);
 }
 
 std::string RdfTable::new_blank() { return spiraltorch::text(kRdfBlank, "[", blanks_++); }
@@ -23,14 +26,6 @@ bool RdfTable::read() {
   if (!parsed_) {
     parsed_ = !parse();
     if (!parsed_) return true;
-    if (graph_.lacks_language()) {
-      std::vector<std::string> tags;
-      for (std::int32_t i = 0; std::cmp_less(i, graph_.languages().size()); ++i) {
-        tags.emplace_back(graph_.languages()[i]);
-      }
-      fail_file("no label has the given language. The file has " +
-                (tags.empty() ? "no language tags" : shown_names(tags)));
-    }
     graph_.settle();
     for (const auto& [what, count] : graph_.left_out()) leave_out(what, count);
   }
@@ -56,14 +51,9 @@ void RdfTable::emit_thing(std::size_t number) {
     leave_out("obsolete terms");
     return;
   }
-  if (thing.is_node) {
-    add_node(name, thing.label);
-  } else {
-    add_label(name, thing.label);
-  }
-  add_definition(name, thing.explanation);
-  for (const std::string& synonym : thing.synonyms) add_synonym(name, synonym);
-  for (const std::string& synonym : thing.related) add_synonym(name, synonym, Record::related);
+  if (thing.is_node) add_node(name);
+  for (const std::int32_t old : thing.replaced)
+    add_synonym(name, graph_.names()[old], Record::replaces);
 }
 
 void RdfTable::emit_edge(const RdfEdge& edge) {

@@ -11,12 +11,15 @@
 
 namespace spiraltorch::io {
 
-/// Triples come in any order, so the records are yielded after the whole file is parsed.
+/// Triples come in any order, so nodes and edges are yielded after the whole file is parsed. Each
+/// triple is also yielded as a statement when it is met.
 class RdfTable : public GraphTable {
  public:
   [[nodiscard]] Ends ends() const noexcept final {
     return graph_.is_drawn() ? Ends::drawn : Ends::known;
   }
+  [[nodiscard]] bool is_rdf() const noexcept final { return true; }
+  [[nodiscard]] bool is_thesaurus() const noexcept final { return graph_.is_thesaurus(); }
 
  protected:
   explicit RdfTable(const Opening& opening)

@@ -119,12 +119,12 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
     case RdfSays::definition:
       definitions_.emplace_back(from, to);
       break;
+    case RdfSays::replaced:
+      replacements_.emplace_back(from, to);
+      break;
     case RdfSays::label:
     case RdfSays::synonym:
     case RdfSays::related:
-    case RdfSays::replaced:
-      spelled_.push_back({from, to, word.says});
-      break;
     case RdfSays::nothing:
     case RdfSays::title:
     case RdfSays::explanation:
@@ -139,37 +139,13 @@ void RdfGraph::tell(std::string_view subject, std::string_view predicate, const 
   }
 }
 
-// Ranks a label's language: the given one, another variety of it, none, English, and then in order
-// of first appearance, so that all nodes use the same one. "de-AT" counts as German.
-std::uint16_t RdfGraph::language_rank(std::string_view language) {
-  constexpr std::int32_t kMost = 1000;
-  const auto primary = [](std::string_view tag) {
-    return small_letters(tag.substr(0, tag.find_first_of("-_")));
-  };
-  if (language.empty()) return 2;
-  const std::string name = primary(language);
-  const std::int32_t number = languages_.number(name);
-  if (name == primary(language_)) {
-    has_language_ = true;
-    return small_letters(language) == small_letters(language_) ? 0 : 1;
-  }
-  return static_cast<std::uint16_t>(name == "en" ? 3 : 4 + std::min(number, kMost));
-}
-
 void RdfGraph::literal(RdfSays says, std::string_view subject, const RdfObject& object) {
   if (says == RdfSays::label || says == RdfSays::title) {
-    constexpr int kBehindLabels = 0x8000;
-    const int rank = language_rank(object.language) + (says == RdfSays::title ? kBehindLabels : 0);
-    label(thing(number(subject)), std::string(object.text), static_cast<std::uint16_t>(rank));
-  } else if (says == RdfSays::synonym) {
-    thing(number(subject)).synonyms.emplace_back(object.text);
-  } else if (says == RdfSays::related) {
-    thing(number(subject)).related.emplace_back(object.text);
-  } else if (says == RdfSays::explanation) {
-    std::string& explanation = thing(number(subject)).explanation;
     const std::string wanted = language_.empty() ? "en" : small_letters(language_.substr(0, 2));
-    if (explanation.empty() || small_letters(object.language.substr(0, 2)) == wanted)
-      explanation = object.text;
+    std::string& label = thing(number(subject)).label;
+    if (label.empty() || small_letters(object.language.substr(0, 2)) == wanted) label = object.text;
+  } else if (says == RdfSays::synonym || says == RdfSays::related || says == RdfSays::explanation) {
+    (void)number(subject);  // nodes are in the order of their first mention
   } else if (says == RdfSays::deprecated && (object.text == "true" || object.text == "1")) {
     thing(number(subject)).is_removed = true;
   }
@@ -193,16 +169,6 @@ void RdfGraph::type(std::int32_t subject, std::int32_t type, std::int32_t predic
     case RdfType::named:
       edges_.push_back({subject, type, predicate, RdfGroup::individuals});
   }
-}
-
-// The best label is stored as the label, and the others become synonyms.
-void RdfGraph::label(RdfThing& thing, std::string text, std::uint16_t rank) {
-  if (text.empty() || text == thing.label) return;
-  if (rank < thing.label_rank) {
-    thing.label_rank = rank;
-    std::swap(thing.label, text);
-  }
-  if (!text.empty()) thing.synonyms.push_back(std::move(text));
 }
 
 }  // namespace spiraltorch::io

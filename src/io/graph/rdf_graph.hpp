@@ -48,15 +48,14 @@ struct RdfObject {
   std::string_view text;  ///< an IRI, a blank node's name, or a literal's text
   bool literal = false;
   std::string_view language{};
+  std::string_view datatype{};
 };
 
 /// What the triples say about one resource.
 struct RdfThing {
-  std::string label;
-  std::string explanation;
-  std::vector<std::string> synonyms, related;
-  std::int64_t line = 0;              ///< the line of its first mention
-  std::uint16_t label_rank = 0xFFFF;  ///< preference of the current label; lower is better
+  std::string label;                   ///< names a relation
+  std::vector<std::int32_t> replaced;  ///< the obsolete terms that it replaces
+  std::int64_t line = 0;               ///< the line of its first mention
   bool is_concept = false;
   bool is_class = false;
   bool is_removed = false;
@@ -76,7 +75,7 @@ struct RdfEdge {
 class RdfGraph {
  public:
   /// With `all_relations`, non-hierarchical relations are retained too.
-  /// `language` is the preferred one for labels, or empty.
+  /// `language` is the preferred one for the names of relations, or empty.
   RdfGraph(bool all_relations, std::string language)
       : language_(std::move(language)), all_relations_(all_relations) {}
   /// Takes a triple, in any order. Names of blank nodes begin with `kRdfBlank`.
@@ -89,8 +88,7 @@ class RdfGraph {
   [[nodiscard]] const std::vector<RdfThing>& things() const noexcept { return things_; }
   [[nodiscard]] const std::vector<RdfEdge>& edges() const noexcept { return edges_; }
   [[nodiscard]] const RdfNames& relations() const noexcept { return relations_; }
-  [[nodiscard]] const RdfNames& languages() const noexcept { return languages_; }
-  [[nodiscard]] bool lacks_language() const { return !language_.empty() && !has_language_; }
+  [[nodiscard]] bool is_thesaurus() const noexcept { return thesaurus_; }
   /// Whether the only relation is an unknown one, whose direction must be inferred.
   [[nodiscard]] bool is_drawn() const noexcept { return drawn_; }
   [[nodiscard]] const std::vector<std::pair<std::string_view, std::int64_t>>& left_out() const {
@@ -99,21 +97,14 @@ class RdfGraph {
 
  private:
   static constexpr std::size_t kGroups = static_cast<std::size_t>(RdfGroup::others) + 1;
-  struct Spelled {
-    std::int32_t thing;
-    std::int32_t label;  // the SKOS-XL label resource that holds the text
-    RdfSays says;
-  };
 
   std::int32_t number(std::string_view name);
   std::int32_t predicate(std::string_view address);
   RdfThing& thing(std::int32_t number) { return things_[static_cast<std::size_t>(number)]; }
   void literal(RdfSays says, std::string_view subject, const RdfObject& object);
   void type(std::int32_t subject, std::int32_t type, std::int32_t predicate);
-  [[nodiscard]] std::uint16_t language_rank(std::string_view language);
-  static void label(RdfThing& thing, std::string text, std::uint16_t rank);
 
-  void spell_labels();
+  void find_replacements();
   void describe_classes();
   void join_equal(std::int32_t one, std::int32_t other);
   void drop_nameless();
@@ -125,7 +116,6 @@ class RdfGraph {
 
   RdfNames names_;
   std::vector<RdfThing> things_;  // indexed like `names_`
-  RdfNames languages_;
   RdfNames predicates_;
   std::vector<RdfWord> words_;  // indexed like `predicates_`
   RdfNames relations_;
@@ -134,12 +124,11 @@ class RdfGraph {
   RdfClasses classes_;
   // a class and its equivalent class expression
   std::vector<std::pair<std::int32_t, std::int32_t>> definitions_;
-  std::vector<Spelled> spelled_;
+  std::vector<std::pair<std::int32_t, std::int32_t>> replacements_;  // a term and its successor
   std::vector<std::pair<std::string_view, std::int64_t>> left_out_;
   std::int64_t line_ = 0;
   std::int64_t imports_ = 0;
   std::string language_;
-  bool has_language_ = false;
   bool all_relations_;
   bool thesaurus_ = false;
   bool drawn_ = false;

@@ -56,7 +56,7 @@ bool is_rdf_number(std::string_view name) {
 }  // namespace
 
 void RdfGraph::settle() {
-  spell_labels();
+  find_replacements();
   describe_classes();
   drop_nameless();
   choose_edges();
@@ -69,22 +69,9 @@ void RdfGraph::leave_out(std::string_view what, std::int64_t count) {
   if (count > 0) left_out_.emplace_back(what, count);
 }
 
-// Resolves SKOS-XL labels, which are resources of their own, and adds the IRIs of replaced terms as
-// synonyms.
-void RdfGraph::spell_labels() {
-  for (const Spelled& spelled : spelled_) {
-    RdfThing& text = thing(spelled.label);
-    if (spelled.says == RdfSays::replaced) {
-      if (thing(spelled.thing).is_removed) text.synonyms.push_back(names_[spelled.thing]);
-      continue;
-    }
-    if (text.label.empty()) continue;
-    if (spelled.says == RdfSays::label) {
-      label(thing(spelled.thing), text.label, text.label_rank);
-    } else {
-      RdfThing& own = thing(spelled.thing);
-      (spelled.says == RdfSays::related ? own.related : own.synonyms).push_back(text.label);
-    }
+void RdfGraph::find_replacements() {
+  for (const auto& [old, successor] : replacements_) {
+    if (thing(old).is_removed) thing(successor).replaced.push_back(old);
   }
 }
 

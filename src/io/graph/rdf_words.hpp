@@ -50,6 +50,7 @@ inline constexpr std::string_view kRdfType = "http://www.w3.org/1999/02/22-rdf-s
 inline constexpr std::string_view kRdfFirst = "http://www.w3.org/1999/02/22-rdf-syntax-ns#first";
 inline constexpr std::string_view kRdfRest = "http://www.w3.org/1999/02/22-rdf-syntax-ns#rest";
 inline constexpr std::string_view kRdfNil = "http://www.w3.org/1999/02/22-rdf-syntax-ns#nil";
+inline constexpr std::string_view kXsdSpace = "http://www.w3.org/2001/XMLSchema#";
 inline constexpr std::string_view kOwlSpace = "http://www.w3.org/2002/07/owl#";
 
 /// What a predicate means for a hierarchy.

@@ -32,13 +32,15 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
     relations,  // properties of `subject`
     object,     // the object of `predicate`: a resource or a literal
     list,       // a collection of resources
-    markup      // an XML literal, which is ignored
+    markup      // an XML literal, of which only the property is noted
   };
   struct Level {
     Holds holds = Holds::markup;
     std::string subject{};    // in a list, its last cell
     std::string predicate{};  // in a list, the predicate that links the next cell
     std::string text{};
+    std::string datatype{};
+    std::int64_t items = 0;  // the rdf:li elements so far
     bool has_object = false;
     std::size_t bases = 0;  // the sizes of bases_ and languages_ inside the element
     std::size_t languages = 0;
@@ -47,7 +49,7 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
   struct Marks {
     std::optional<std::string> thing;   // a resource's about, ID or nodeID
     std::optional<std::string> object;  // a property's resource or nodeID
-    std::string_view parse_type;
+    std::string_view parse_type, datatype;
     bool has_others = false;
   };
 
@@ -71,8 +73,9 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
   void end(XmlName) override {
     const Level& level = levels_.back();
     if (level.holds == Holds::object && !level.has_object) {
-      triple(level.subject, level.predicate,
-             {.text = level.text, .literal = true, .language = languages_.back()});
+      triple(level.subject, level.predicate, {level.text, true, languages_.back(), level.datatype});
+    } else if (level.holds == Holds::list) {
+      triple(level.subject, level.predicate, {.text = kRdfNil});
     }
     levels_.pop_back();
     if (levels_.empty()) return;
@@ -109,7 +112,10 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
     level.holds = Holds::object;
     level.subject = levels_.back().subject;
     level.predicate = address(name);
+    if (name.space == kRdfSpace && name.local == "li")
+      level.predicate = spiraltorch::text(kRdfSpace, '_', ++levels_.back().items);
     Marks reported = marks(attributes);
+    if (!reported.datatype.empty()) level.datatype = resolved(bases_.back(), reported.datatype);
     const bool nested = reported.parse_type == "Resource";
     if (!reported.object && (nested || reported.has_others)) reported.object = new_blank();
     if (reported.object) {
@@ -124,6 +130,8 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
       level.holds = Holds::list;
     } else if (!reported.parse_type.empty()) {
       level.holds = Holds::markup;
+      add_statement(Record::typed, level.subject, level.predicate, {},
+                    spiraltorch::text(kRdfSpace, "XMLLiteral"));
     }
   }
 
@@ -173,6 +181,8 @@ class RdfXmlTable final : public RdfTable, private XmlEvents {
         out.object = resolved(base, value);
       } else if (name.local == "parseType") {
         out.parse_type = value;
+      } else if (name.local == "datatype") {
+        out.datatype = value;
       }
     });
     return out;

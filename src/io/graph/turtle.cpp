@@ -139,6 +139,7 @@ class TurtleTable final : public RdfTable {
     Level closed = std::move(levels_.back());
     levels_.pop_back();
     if (levels_.empty()) return;
+    if (closed.closing == ')' && !closed.first.empty()) triple(closed.subject, kRdfRest, {kRdfNil});
     TurtleTerm node{std::move(closed.closing == ')' ? closed.first : closed.subject)};
     if (node.text.empty()) node.text = kRdfNil;
     take_node(node);
@@ -172,7 +173,7 @@ class TurtleTable final : public RdfTable {
   }
 
   void tell(const std::string& subject, std::string_view predicate, const TurtleTerm& object) {
-    triple(subject, predicate, {object.text, object.literal, object.language});
+    triple(subject, predicate, {object.text, object.literal, object.language, object.datatype});
   }
 
   TurtleTerms terms_;

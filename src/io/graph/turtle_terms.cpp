@@ -106,6 +106,7 @@ void TurtleTerms::declare(bool prefix) {
 void TurtleTerms::read(TurtleTerm& term) {
   term.text.clear();
   term.language.clear();
+  term.datatype.clear();
   term.literal = false;
   const int c = peek();
   if (c == '<') {
@@ -115,10 +116,15 @@ void TurtleTerms::read(TurtleTerm& term) {
   } else if (is_digit(c) || c == '+' || c == '-' || (c == '.' && is_digit(text_.peek(1)))) {
     term.literal = true;
     read_number(term.text);
+    const auto has = [&](const char* any) {
+      return term.text.find_first_of(any) != std::string::npos;
+    };
+    term.datatype = text(kXsdSpace, has("eE") ? "double" : has(".") ? "decimal" : "integer");
   } else if (is_turtle_name(c)) {
     read_name(term.text);
     term.literal = term.text == "true" || term.text == "false";
-    if (!term.literal) expand(term.text);
+    if (!term.literal) return expand(term.text);
+    term.datatype = text(kXsdSpace, "boolean");
   } else {
     refuse_next("an address, a name with a prefix, or a text in quotes");
   }
@@ -162,7 +168,7 @@ void TurtleTerms::read_literal(TurtleTerm& term) {
     text_.take();
     while (is_turtle_name(text_.peek())) term.language.push_back(static_cast<char>(text_.take()));
   } else if (text_.take("^^")) {
-    read_predicate(ignored_.text);
+    read_predicate(term.datatype);
   }
 }
 

@@ -20,6 +20,7 @@ struct TurtleTerm {
   std::string text;  ///< an absolute IRI, a blank node ("_:a"), or a literal's text
   bool literal = false;
   std::string language{};
+  std::string datatype{};
 };
 
 /// Reads terms, and resolves prefixes and escapes. Syntax errors are FormatErrors of `table`.
@@ -64,7 +65,6 @@ class TurtleTerms {
   std::size_t longest_;
   std::string base_;
   std::unordered_map<std::string, std::string, RdfHash, std::equal_to<>> prefixes_;
-  TurtleTerm ignored_;
 };
 
 }  // namespace spiraltorch::io

@@ -1,0 +1,292 @@
+// The check of a finished reading: what did it leave out? It looks at values and at the order of the
+// columns, never at titles. It warns and names the options that include it, but changes nothing.
+#include <algorithm>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "base/shown.hpp"
+#include "base/strings.hpp"
+#include "hierarchy/name_table.hpp"
+#include "hierarchy/read/layout_rules.hpp"
+#include "hierarchy/read/normalize_nodes.hpp"
+#include "hierarchy/read/rows.hpp"
+#include "hierarchy/readers.hpp"
+
+namespace spiraltorch::read {
+namespace {
+
+using Keys = std::vector<std::int32_t>;  // for each record a number for its value; -1 without one
+
+// How far the values of one column determine those of another.
+struct Dependency {
+  std::size_t values = 0;     // of the first column, in the records that have both
+  std::size_t conflicts = 0;  // values that go with several of the other
+  std::size_t repeats = 0;    // records that repeat a value without a conflict
+
+  // `tolerance` is the percentage of values that may be namesakes, such as "Other".
+  [[nodiscard]] bool holds(std::size_t tolerance) const {
+    return values > 0 && 100 * conflicts <= tolerance * values;
+  }
+};
+
+Dependency dependency(const Keys& from, const Keys& to) {
+  struct Use {
+    std::int32_t other;
+    std::size_t records = 0;
+    bool is_conflict = false;
+  };
+  std::map<std::int32_t, Use> uses;
+  for (std::size_t r = 0; r < from.size(); ++r) {
+    if (from[r] < 0 || to[r] < 0) continue;
+    Use& use = uses.try_emplace(from[r], Use{to[r]}).first->second;
+    ++use.records;
+    use.is_conflict = use.is_conflict || use.other != to[r];
+  }
+  Dependency out{uses.size()};
+  for (const auto& [value, use] : uses) {
+    out.conflicts += use.is_conflict ? 1 : 0;
+    out.repeats += use.is_conflict ? 0 : use.records - 1;
+  }
+  return out;
+}
+
+// Compares unused columns with the levels that were read.
+class LevelSearch {
+ public:
+  LevelSearch(const Evidence& e, const TableLayout& layout, Columns levels)
+      : e_(e), layout_(layout), first_(layout.skip - std::min(layout.skip, e.skip)), levels_(std::move(levels)) {}
+
+  [[nodiscard]] const Columns& levels() const { return levels_; }
+
+  /// Inserts the unused columns that nest among the levels, and returns them.
+  Columns insert_omitted() {
+    constexpr std::size_t kMostOmitted = 6;
+    Columns candidates = e_.compared(), out;
+    std::erase_if(candidates, [&](std::size_t c) { return layout_.uses(c) || !may_hold_names(c); });
+    for (bool found = true; found && out.size() < kMostOmitted;) {
+      found = false;
+      for (const std::size_t c : candidates) {
+        const auto position = contains(out, c) ? std::nullopt : find_position(c);
+        if (!position) continue;
+        levels_.insert(levels_.begin() + static_cast<std::ptrdiff_t>(*position), c);
+        out.push_back(c);
+        found = true;
+      }
+    }
+    return out;
+  }
+
+  /// An unused column of words beside a level of codes, with one value for each code.
+  [[nodiscard]] std::optional<std::size_t> find_labels(std::size_t level) const {
+    const auto count = [this](std::size_t c, auto holds) {
+      return e_.count_rows([&](std::size_t r) { return r >= first_ && holds(e_.value(r, c)); });
+    };
+    const auto is_code = [](std::string_view v) { return has_digit(v) && v.find(' ') == v.npos; };
+    const auto is_words = [](std::string_view v) { return has_letter(v) && !has_digit(v); };
+    if (10 * count(level, is_code) < 9 * e_[level].filled) return {};
+    for (const std::size_t c : {level + 1, level - 1}) {
+      if (c >= e_.sample.columns() || layout_.uses(c) || contains(levels_, c)) continue;
+      const Dependency back = dependency(keys(c), keys(level));
+      if (2 * count(c, is_words) > e_[level].filled && dependency(keys(level), keys(c)).holds(2) && back.holds(20)) return c;
+    }
+    return {};
+  }
+
+ private:
+  // Neither measurements, dates nor flags.
+  [[nodiscard]] bool may_hold_names(std::size_t c) const {
+    return e_[c].distinct > 1 && (!e_[c].numbers || e_[c].whole) && !e_.holds_dates(c) && !holds_booleans(e_, c);
+  }
+
+  [[nodiscard]] Keys keys(std::size_t column) const {
+    NameTable values;
+    Keys out;
+    const bool is_top = layout_.kind == TableLayout::Kind::paths && column == layout_.child;
+    const bool fills = layout_.fill_down && contains(levels_, column) && column != levels_.back();
+    for (std::size_t r = first_; r < e_.rows(); ++r) {
+      std::string_view value = e_.value(r, column);
+      if (is_top) value = value.substr(0, value.find(layout_.dialect.separator));
+      const bool is_empty = !has_letter_or_digit(value) || is_missing_level(value);
+      out.push_back(!is_empty ? values.intern(value) : fills && !out.empty() ? out.back() : -1);
+    }
+    return out;
+  }
+
+  // Whether a column is where a table would have this level: between its neighbours, or next to the
+  // first or the last level on the side that the others leave free.
+  [[nodiscard]] bool is_in_place(std::size_t c, std::size_t position) const {
+    if (position > 0 && position < levels_.size()) {
+      const auto [left, right] = std::minmax(levels_[position - 1], levels_[position]);
+      return left < c && c < right;
+    }
+    const bool is_rightwards = levels_.front() <= levels_.back();
+    const std::size_t end = position == 0 ? levels_.front() : levels_.back();
+    return (position == 0) == is_rightwards ? c + 1 == end : c == end + 1;
+  }
+
+  [[nodiscard]] bool fits_between(const Keys& own, std::size_t position, bool in_place) const {
+    const Keys above = keys(levels_[position - 1]);
+    const Dependency up = dependency(own, above), sideways = dependency(above, own);
+    if (sideways.conflicts == 0 || !up.holds(in_place ? 34 : 5)) return false;
+
+    // Names that recur below several parents, such as "Other", are no evidence against a level.
+    Keys below = keys(levels_[position]);
+    const Dependency down = dependency(own, below);
+    std::map<std::int32_t, std::set<std::int32_t>> parents;
+    for (std::size_t r = 0; r < below.size(); ++r) parents[below[r]].insert(above[r]);
+    for (std::int32_t& key : below) key = parents[key].size() > 1 ? -1 : key;
+    const Dependency groups = dependency(below, own);
+    if (in_place) return down.conflicts > 0 ? groups.conflicts * 4 <= groups.values : lacks_lower_level(own, position);
+    return 5 * down.conflicts >= down.values && groups.holds(2) && up.repeats >= kFewestRepeats && 2 * sideways.conflicts >= sideways.values;
+  }
+
+  // Rows for inner nodes have this column, but not the level below.
+  [[nodiscard]] bool lacks_lower_level(const Keys& own, std::size_t position) const {
+    const Keys below = keys(levels_[position]);
+    std::size_t alone = 0;
+    for (std::size_t r = 0; r < own.size(); ++r) alone += own[r] >= 0 && below[r] < 0 ? 1 : 0;
+    return alone > 1;
+  }
+
+  [[nodiscard]] bool fits_above(const Keys& own, bool in_place) const {
+    const Keys roots = keys(levels_[0]);
+    const Dependency groups = dependency(roots, own), down = dependency(own, roots);
+    if (down.values < 2 || down.conflicts == 0) return false;
+    if (in_place) return groups.holds(20) && groups.repeats >= 2;
+    return groups.holds(2) && groups.repeats >= kFewestRepeats && 2 * down.conflicts >= down.values;
+  }
+
+  [[nodiscard]] bool fits_below(const Keys& own, bool in_place) const {
+    const Keys leaves = keys(levels_.back());
+    const Dependency up = dependency(own, leaves), sideways = dependency(leaves, own);
+    if (sideways.conflicts == 0) return false;
+    if (in_place) return up.holds(20) && 10 * sideways.conflicts >= sideways.values;
+    return up.holds(5) && 2 * sideways.conflicts >= sideways.values;
+  }
+
+  [[nodiscard]] std::optional<std::size_t> find_position(std::size_t c) const {
+    const Keys own = keys(c);
+    const bool ends_in_paths = layout_.kind == TableLayout::Kind::paths;
+    for (const bool in_place : {true, false}) {
+      for (std::size_t position = 0; position < levels_.size() + (ends_in_paths ? 0 : 1); ++position) {
+        const bool is_inner = position > 0 && position < levels_.size();
+        if (is_in_place(c, position) != in_place || (e_[c].numbers && !(in_place && is_inner))) continue;
+        // One level below the records is enough: further columns of theirs are attributes.
+        if (position == levels_.size() && !layout_.uses(levels_.back()) && !in_place) continue;
+        const bool fits = is_inner        ? fits_between(own, position, in_place)
+                          : position == 0 ? fits_above(own, in_place)
+                                          : fits_below(own, in_place);
+        if (fits) return position;
+      }
+    }
+    return {};
+  }
+
+  static constexpr std::size_t kFewestRepeats = 10;  // with fewer, a dependency may be chance
+
+  const Evidence& e_;
+  const TableLayout& layout_;
+  std::size_t first_;  // the first record below the header
+  Columns levels_;
+};
+
+// The columns that a reading takes as levels, from the root down; none if it has any depth.
+Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
+  Columns out;
+  if (layout.kind == TableLayout::Kind::levels) {
+    for (const TableLayout::Level& level : layout.levels) out.push_back(level.id);
+  } else if (layout.kind == TableLayout::Kind::paths && layout.levels.empty()) {
+    out = {layout.child};
+  } else if (layout.kind == TableLayout::Kind::pairs && !layout.relation && shape_of(result).is_flat()) {
+    out = {layout.parents[0], layout.child};
+  }
+  return out;
+}
+
+void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+  const Columns read = levels_read(layout, result);
+  if (read.empty() || layout.is_verbatim || (layout.fill_down && layout.label)) return;
+  LevelSearch search(e, layout, read);
+  const Columns levels = search.insert_omitted();
+  const Header header{.skip = layout.skip, .titles = layout.titles};
+  const bool has_paths = layout.kind == TableLayout::Kind::paths;
+  ReadOptions options{.layout = has_paths ? "prefixed_paths" : "levels"};
+
+  std::vector<std::string> omitted;
+  for (const std::size_t c : search.levels()) {
+    std::optional<std::size_t> label;
+    if (layout.kind == TableLayout::Kind::pairs) label = c == layout.child ? layout.label : layout.parent_label;
+    for (const TableLayout::Level& level : layout.levels) label = level.id == c ? level.label : label;
+    if (contains(levels, c)) {
+      label.reset();
+      omitted.push_back(header.describe(c) + " nests among the levels");
+    } else if (!label && !has_paths && (label = search.find_labels(c))) {
+      omitted.push_back(text(header.describe(*label), " names the codes in ", header.describe(c)));
+    }
+    options.columns.push_back(header.column(c));
+    options.level_labels.push_back(label ? std::optional(header.column(*label)) : std::nullopt);
+  }
+  if (omitted.empty()) return;
+  result.add_warning(omitted.size() == 1 ? "a column was not read, although " : "columns were not read, although ",
+                     join(omitted, " and "), ". To include ", omitted.size() == 1 ? "it" : "them", ", pass ",
+                     python_arguments(options));
+}
+
+std::int64_t skipped_count(const HierarchyReport& report, std::string_view what) {
+  const auto found = std::ranges::find_if(report.skipped, [=](const auto& one) { return one.first == what; });
+  return found == report.skipped.end() ? 0 : found->second;
+}
+
+void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+  const Header header{.skip = layout.skip, .titles = layout.titles};
+  const std::int64_t others = skipped_count(result.report(), "other relations");
+  if (others >= std::ssize(result.edges()) && layout.relation && e.options.relations.empty()) {
+    result.add_warning(others, " rows were skipped, and ", result.edges().size(), " read, because ",
+                       header.describe(*layout.relation), " was taken for their relation. To read all rows, pass ",
+                       header.columns_option({layout.child, layout.parents[0]}), ", or choose some by relation=");
+  }
+
+  // Records whose only names are in columns that were not read.
+  std::size_t skipped = 0;
+  std::optional<std::size_t> example;
+  for (std::size_t r = layout.skip - std::min(layout.skip, e.skip); r < e.rows(); ++r) {
+    const Columns filled = e.select_columns([&](std::size_t c) { return !e.value(r, c).empty(); });
+    const auto name = std::ranges::find_if(filled, [&](std::size_t c) { return has_letter(e.value(r, c)); });
+    if (name == filled.end() || std::ranges::any_of(filled, [&](auto c) { return layout.uses(c); })) continue;
+    ++skipped;
+    example = example.value_or(*name);
+  }
+  if (skipped > 1 && 20 * skipped >= e.rows() && !layout.unused(e.sample.columns()).empty()) {
+    result.add_warning(skipped, " of the first ", e.rows(), " rows were skipped, since their names are in columns that were not read, such as ",
+                       header.describe(*example), ". To include it, add it to columns=");
+  }
+}
+
+// A list with another separator than the expected one would silently become one synonym.
+void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+  for (const ConceptColumn& column : layout.concept_columns) {
+    if (column.property->role != TextRole::alternative || column.separator != '|') continue;
+    const auto cells_with = [&](char sign) {
+      return e.count_rows([&](std::size_t r) { return e.value(r, column.column).find(sign) != std::string_view::npos; });
+    };
+    if (cells_with('|') > 0 || 4 * cells_with(';') <= e[column.column].filled) continue;
+    result.add_warning("each cell of ", e.describe(column.column), " is read as one name. If ';' separates names, add (separator=\";\") to the title");
+  }
+}
+
+}  // namespace
+
+void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+  const std::size_t before = result.report().warnings.size();
+  warn_of_omitted_columns(e, layout, result);
+  if (result.report().warnings.size() == before) warn_of_skipped_rows(e, layout, result);
+  warn_of_unsplit_lists(e, layout, result);
+  if (layout.kind != TableLayout::Kind::pairs || layout.is_closure || !is_transitive_closure(result)) return;
+  const Header header{.skip = layout.skip, .titles = layout.titles};
+  const ReadOptions options{.columns = {header.column(layout.child), header.column(layout.parents[0])}, .layout = "closure"};
+  result.add_warning("the edges are a transitive closure, so every ancestor became a parent. For the direct edges, pass ",
+                     python_arguments(options));
+}
+
+}  // namespace spiraltorch::read

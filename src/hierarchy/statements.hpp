@@ -1,0 +1,110 @@
+// The concept model: what a source says about its nodes besides their edges, as statements in the
+// manner of RDF. A node's label, synonyms and definition are views of them in one language.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/name_table.hpp"
+
+namespace spiraltorch {
+
+/// What a statement's value is to its node. The roles up to `identifier` name the node in queries.
+/// Stored files contain these numbers.
+enum class TextRole : std::uint8_t {
+  preferred,
+  title,  ///< a label of last resort
+  alternative,
+  hidden,
+  notation,
+  identifier,  ///< another or a former id
+  related,     ///< a related synonym
+  definition,
+  other
+};
+
+/// Stored files contain these numbers.
+enum class ValueKind : std::uint8_t { text, typed, resource };
+
+/// A statement without its subject. The views point into a hierarchy or a record.
+struct Fact {
+  TextRole role = TextRole::other;
+  std::string_view property{};  ///< an IRI; empty where the role alone is known
+  std::string_view value{};
+  std::string_view tag{};  ///< a text's language, or a typed value's datatype
+  ValueKind kind = ValueKind::text;
+  bool is_implied = false;  ///< whether other statements say it, as those of a SKOS-XL label do
+
+  [[nodiscard]] std::string_view language() const { return kind == ValueKind::text ? tag : ""; }
+};
+
+/// Numbers of statements by their kind, such as "skos:note".
+using StatementCounts = std::map<std::string, std::int64_t>;
+
+class Statements {
+ public:
+  static constexpr std::int32_t kNoNode = -1;
+
+  /// A `Fact` whose texts are positions in `terms`. Without a node, it is about `subject`.
+  struct Row {
+    std::int32_t node, subject, property, value, tag;
+    TextRole role;
+    ValueKind kind;
+    bool is_implied;
+  };
+  /// What holds for the whole hierarchy.
+  struct Traits {
+    bool is_verbatim = false;      ///< the rows are all triples of a SKOS file
+    bool names_are_iris = false;   ///< whatever they look like
+    bool names_are_paths = false;  ///< a node without an id is identified by its path
+    bool aliases_are_ids = false;  ///< other names without a row are notations, not synonyms
+  };
+
+  Statements() { (void)terms.add(""); }
+
+  void add(std::int32_t node, const Fact& fact, std::string_view subject = {});
+  /// Orders the rows by node and subject, and removes repeated ones.
+  void sort();
+  /// The rows of a node, or of `kNoNode`. They must be sorted.
+  [[nodiscard]] std::span<const Row> rows_of(std::int32_t node) const;
+  [[nodiscard]] Fact fact(const Row& row) const;
+  /// The nodes' rows with a role up to `last`. The others are counted in `left_out`.
+  [[nodiscard]] Statements up_to(TextRole last) const;
+  /// The tags of the labels in lower case, sorted.
+  [[nodiscard]] std::vector<std::string> languages() const;
+
+  NameTable terms;
+  std::vector<Row> rows;
+  Traits traits;
+  StatementCounts left_out;  ///< what the source has and the rows lack
+};
+
+/// The statements of a hierarchy; empty ones if it has none.
+[[nodiscard]] const Statements& statements_of(const NodeNames& names);
+[[nodiscard]] const Statements& statements_of(const Hierarchy& hierarchy);
+/// Sets one of the traits.
+void set_trait(NodeNames& names, bool Statements::Traits::*trait);
+/// Adds the statements of another hierarchy, whose node i has the name `old_names[i]` and is
+/// `ids[i]` here, or -1.
+void add_statements(NodeNames& to, const Statements& from,
+                    const std::vector<std::string>& old_names,
+                    const std::vector<std::int32_t>& ids);
+
+// concept.cpp
+
+/// Derives labels, synonyms and definitions from the statements, after reading. With
+/// `keeps_texts`, a label or a definition that a node has already stays.
+void show_statements(NodeNames& names, std::string_view language, bool keeps_texts);
+/// Says which languages there are if none of them is `language` or a variety of it; else empty.
+[[nodiscard]] std::string find_language_fault(const Statements& statements,
+                                              std::string_view language);
+/// All that a hierarchy knows of a node: its statements, and the texts that it has without one. At
+/// most one label for each language has the role `preferred`, and none has the role `title`.
+[[nodiscard]] std::vector<Fact> facts_of(const Hierarchy& hierarchy, std::int32_t node);
+
+}  // namespace spiraltorch

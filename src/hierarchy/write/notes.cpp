@@ -1,0 +1,157 @@
+#include "hierarchy/write/notes.hpp"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/index.hpp"
+#include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/read/concept_columns.hpp"
+#include "hierarchy/vocabulary.hpp"
+#include "io/graph/rdf_words.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+
+namespace spiraltorch::write {
+namespace {
+
+bool has_more_than_labels(const Hierarchy& h) {
+  const auto names = HierarchyBuilder::names_of(h);
+  return !statements_of(*names).rows.empty() || !names->synonyms().empty() ||
+         !names->definitions.empty() || !names->related_synonyms.empty();
+}
+
+// The property of the column that holds a fact; null if there is none.
+const vocabulary::Property* column_property(const Fact& fact) {
+  const bool is_link = fact.kind == ValueKind::resource;
+  const auto* found = std::ranges::find(vocabulary::kProperties, vocabulary::skos_property(fact), &vocabulary::Property::iri);
+  const bool fits = found != vocabulary::kProperties.end() && found->role == fact.role && found->is_link == is_link &&
+                    !(is_link && fact.value.starts_with(io::kRdfBlank)) && !read::stripped(fact.value).empty();
+  return fits ? found : nullptr;
+}
+
+// Escapes an item of a list: see `read::split_items`.
+std::string list_item(std::string_view value, bool keeps_lines) {
+  std::string out;
+  for (const char c : value) {
+    if (c == '|') out += '\\';
+    out += !keeps_lines && (c == '\n' || c == '\r') ? ' ' : c;
+  }
+  return out;
+}
+
+// Sorts the facts of one node after the other into columns.
+class NoteCollector {
+ public:
+  explicit NoteCollector(const Hierarchy& h) : h_(h), names_(HierarchyBuilder::names_of(h)) {}
+
+  void add(std::int32_t node) {
+    std::vector<Fact> facts = facts_of(h_, node);
+    for (Fact& fact : facts) fact.value = read::stripped(fact.value);
+    node_ = node;
+    known_.clear();
+
+    // The label and the definition have plain columns, and their tags columns of their own.
+    const std::string& label = h_.label(node);
+    const bool has_label = label != h_.nodes()[at(node)];
+    const std::string_view language = take_view(facts, TextRole::preferred, label, has_label, read::kLabelLanguage);
+    if (const auto found = names_->definitions.find(node); found != names_->definitions.end()) {
+      columns_[{kPlain, "definition"}][node] = found->second;
+      (void)take_view(facts, TextRole::definition, found->second, true, read::kDefinitionLanguage);
+    }
+    for (const Fact& fact : facts) add_fact(fact, language);
+  }
+
+  [[nodiscard]] NodeNotes finish() {
+    NodeNotes out;
+    for (auto& [key, cells] : columns_) out.push_back({key.second, std::move(cells)});
+    return out;
+  }
+
+ private:
+  static constexpr std::ptrdiff_t kPlain = -2, kLanguage = -1;  // the columns that come first
+
+  // Removes the fact that a plain column holds, and returns its language.
+  std::string_view take_view(std::vector<Fact>& facts, TextRole role, std::string_view value,
+                             bool has_column, std::string_view title) {
+    const auto view = std::ranges::find_if(facts, [&](const Fact& fact) {
+      return fact.role == role && fact.value == value && (has_column || fact.tag.empty());
+    });
+    if (view == facts.end()) return {};
+    const Fact fact = *view;
+    std::erase_if(facts, [&](const Fact& f) { return f.role == role && f.value == value && f.tag == fact.tag; });
+    if (!fact.language().empty()) columns_[{kLanguage, std::string(title)}][node_] = fact.language();
+    return fact.language();
+  }
+
+  void add_fact(const Fact& fact, std::string_view label_language) {
+    const vocabulary::Property* property = column_property(fact);
+    if (property == nullptr) return;
+    std::pair key(property - vocabulary::kProperties.data(), std::string(property->title));
+    const bool is_synonym = fact.role == TextRole::alternative || fact.role == TextRole::related;
+    if (is_synonym && fact.language() == label_language) {
+      key = {kPlain, fact.role == TextRole::related ? "related_synonyms" : "synonyms"};
+    } else if (fact.kind == ValueKind::typed) {
+      key.second += text("^^<", fact.tag, '>');
+    } else if (!fact.language().empty()) {
+      if (fact.role == TextRole::definition) key.second = "definition";
+      key.second += text('@', fact.tag);
+    }
+    if (!known_.emplace(key.second, fact.value).second) return;
+
+    std::string& cell = columns_[key][node_];
+    if (!cell.empty()) cell += cell.ends_with('\\') ? " |" : "|";
+    const bool is_text = fact.role >= TextRole::definition && !property->is_link;
+    cell += fact.role == TextRole::preferred ? std::string(fact.value) : list_item(fact.value, is_text);
+  }
+
+  const Hierarchy& h_;
+  std::shared_ptr<const NodeNames> names_;
+  std::map<std::pair<std::ptrdiff_t, std::string>, std::map<std::int32_t, std::string>> columns_;
+  std::int32_t node_ = 0;
+  std::set<std::pair<std::string, std::string_view>> known_;  // the node's titles and values
+};
+
+// What to call a fact that is left out.
+std::string kind_of_fact(const Fact& fact) {
+  if (!fact.property.empty()) return vocabulary::compact_iri(fact.property);
+  if (fact.role == TextRole::definition) return "definitions";
+  return fact.role == TextRole::notation || fact.role == TextRole::identifier ? "other ids" : "synonyms";
+}
+
+}  // namespace
+
+NodeNotes notes_of(const Hierarchy& h) {
+  if (!has_more_than_labels(h)) return {};
+  NoteCollector collector(h);
+  for (std::int32_t node = 0; node < h.size(); ++node) {
+    check_interrupt();
+    collector.add(node);
+  }
+  return collector.finish();
+}
+
+void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_out) {
+  if (!has_more_than_labels(h)) return;
+  const Statements& statements = statements_of(h);
+  const auto names = HierarchyBuilder::names_of(h);
+  if (const auto others = std::ssize(statements.rows_of(Statements::kNoNode)); others > 0)
+    left_out["statements about schemes and other resources"] += others;
+  for (std::int32_t node = 0; node < h.size(); ++node) {
+    check_interrupt();
+    for (const Fact& fact : facts_of(h, node)) {
+      const bool is_edge = fact.property == vocabulary::kType || names->find(fact.value) >= 0;
+      if ((vocabulary::is_structural(fact) && is_edge) || (has_notes && fact.is_implied)) continue;
+      const bool is_label = fact.role == TextRole::preferred && read::stripped(fact.value) == h.label(node);
+      // A table of a thesaurus would turn rdfs:label into skos:prefLabel.
+      const bool is_changed = statements.traits.is_verbatim && !fact.property.empty() &&
+                              fact.property != vocabulary::skos_property(fact);
+      if (has_notes ? column_property(fact) == nullptr || is_changed : !is_label) {
+        ++left_out[kind_of_fact(fact)];
+      } else if (!has_notes && !fact.language().empty()) {
+        ++left_out["language tags of labels"];
+      }
+    }
+  }
+}
+
+}  // namespace spiraltorch::write

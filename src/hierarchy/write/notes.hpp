@@ -1,0 +1,26 @@
+// The columns in which tables, JSON and GraphML hold a node's texts and links.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "hierarchy/statements.hpp"
+
+namespace spiraltorch::write {
+
+/// A column, or a key of a node: "definition", "synonyms", "prefLabel@fr", "exactMatch".
+struct NoteColumn {
+  std::string title;
+  std::map<std::int32_t, std::string> cells{};  ///< by node; '|' separates the items of a list
+};
+using NodeNotes = std::vector<NoteColumn>;
+
+/// The columns that the hierarchy needs besides ids, labels and parents.
+[[nodiscard]] NodeNotes notes_of(const Hierarchy& h);
+/// Counts by kind what these columns cannot hold or, without `has_notes`, all that a format of
+/// names, labels and edges cannot.
+void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_out);
+
+}  // namespace spiraltorch::write
