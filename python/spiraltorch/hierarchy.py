@@ -2,9 +2,28 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from ._core import Hierarchy, HierarchyDiff, file_info
 
-__all__ = ["Hierarchy", "HierarchyDiff", "NodeName", "file_info"]
+__all__ = ["Concept", "Hierarchy", "HierarchyDiff", "NodeName", "file_info"]
+
+
+class Concept(NamedTuple):
+    """What a source says about a node, in the terms of SKOS: see `Hierarchy.concept_of`.
+
+    `preferred_labels` maps language tags to labels. The other labels and the definitions are
+    (text, tag) pairs, and `statements` are (property, value, tag). A missing tag is "".
+    """
+
+    name: str
+    preferred_labels: dict[str, str]
+    alternative_labels: list[tuple[str, str]]
+    hidden_labels: list[tuple[str, str]]
+    definitions: list[tuple[str, str]]
+    notations: list[str]
+    schemes: list[str]
+    statements: list[tuple[str, str, str]]
 
 
 class NodeName(str):

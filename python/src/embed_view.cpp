@@ -28,15 +28,16 @@ struct Shown : NonCopyable {
 
   // NOLINTNEXTLINE(readability-function-size): a parameter for each keyword
   Shown(Text title, GivenNodes table, Text link, Text image, Text text, const Text& colour,
-        Text size, const Text& color, const Marks& marks)
+        Text size, const Text& color, const Marks& marks, Text language)
       : options{.title = std::move(title),
-                .columns = {
-                    .link = std::move(link),
-                    .image = std::move(image),
-                    .text = std::move(text),
-                    .colour = color ? either_keyword("color", color, "colour", colour.value_or(""))
-                                    : colour,
-                    .size = std::move(size)}} {
+                .columns = {.link = std::move(link),
+                            .image = std::move(image),
+                            .text = std::move(text),
+                            .colour = color ? either_keyword("color", color, "colour",
+                                                             colour.value_or(""))
+                                            : colour,
+                            .size = std::move(size)},
+                .language = std::move(language)} {
     for (const auto& [node, mark] : marks.value_or(Marks::value_type())) {
       const auto [category, note] =
           mark.index() == 0 ? std::pair(std::get<0>(mark), std::string()) : std::get<1>(mark);
@@ -65,19 +66,20 @@ template <class Of, class... First, class... Names>
 void bind_views(nb::class_<Of>& c, const char* doc, const Names&... first) {
   const auto view = [](const Of& shown, GivenPath path, First... before, GivenNodes table,
                        Text link, Text image, Text text, Text colour, Text size, Text color,
-                       Marks marks) {
-    const Shown how(before..., table, link, image, text, colour, size, color, marks);
+                       Marks marks, Text language) {
+    const Shown how(before..., table, link, image, text, colour, size, color, marks, language);
     unlocked([&, file = path_of(path)] { st::write_view(shown, file, how.options); });
   };
   const auto html = [](const Of& shown, First... before, GivenNodes table, Text link, Text image,
-                       Text text, Text colour, Text size, Text color, Marks marks) {
-    const Shown how(before..., table, link, image, text, colour, size, color, marks);
+                       Text text, Text colour, Text size, Text color, Marks marks, Text language) {
+    const Shown how(before..., table, link, image, text, colour, size, color, marks, language);
     return unlocked([&] { return st::view_html(shown, how.options); });
   };
   const auto define = [&](const char* name, auto function, const char* about, auto... path) {
     c.def(name, function, path..., first..., "table"_a = nb::none(), "link"_a = nb::none(),
           "image"_a = nb::none(), "text"_a = nb::none(), "colour"_a = nb::none(),
-          "size"_a = nb::none(), "color"_a = nb::none(), "marks"_a = nb::none(), about);
+          "size"_a = nb::none(), "color"_a = nb::none(), "marks"_a = nb::none(),
+          "language"_a = nb::none(), about);
   };
   define("view", view, doc, "path"_a);
   define("view_html", html, "The page of `view` as a text.");
@@ -127,7 +129,8 @@ void bind_embed_view(nb::class_<HierarchyEmbedding>& c) {
       "Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default "
       "the embedding's own, gives edges. table: a file or a data frame with a row for each node, "
       "whose columns link, image, text, colour (or color) and size are shown. marks: nodes to "
-      "highlight, each with a category or (category, text). beside: a second embedding.",
+      "highlight, each with a category or (category, text). beside: a second embedding. language: "
+      "that of the labels.",
       "hierarchy"_a = nb::none(), "title"_a = nb::none(), nb::kw_only(), "beside"_a = nb::none());
   c.def("_repr_html_", cell_of, "What a notebook shows: the disk, in a frame of its own.");
   c.def_prop_ro(

@@ -4,6 +4,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/base/warning.hpp>
+#include <spiraltorch/hierarchy/concept.hpp>
 #include <spiraltorch/hierarchy/hierarchy.hpp>
 
 #include "aliases.hpp"
@@ -232,8 +233,8 @@ constexpr int kStateVersion = 1;
 // The options of a file that was read, its unused columns and its records without a node.
 using ReadingState = std::tuple<std::string, std::vector<std::string>, std::int64_t>;
 
-// Definitions, `has_id`, related synonyms and the reading follow the state, up to the last that is
-// not empty.
+// Definitions, `has_id`, related synonyms, the reading and the statements follow the state, up to
+// the last that is not empty.
 AnyTuple state_of(const Hierarchy& h) {
   st::HierarchyParts p = h.parts();
   const bool was_read = !p.report.read_as.empty();
@@ -243,10 +244,13 @@ AnyTuple state_of(const Hierarchy& h) {
       std::move(p.aliases), p.report.duplicate_edges, p.report.self_edges,
       std::move(p.report.read_as), std::move(p.report.skipped), std::move(p.report.warnings)});
   const std::vector<int> has_id(p.has_id.begin(), p.has_id.end());
-  if (was_read) {
+  if (was_read || p.statements) {
     const ReadingState reading{p.report.options.json(), p.report.unused_columns,
                                p.report.records_without_node};
-    return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms, reading)};
+    if (!p.statements)
+      return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms, reading)};
+    return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms, reading,
+                           st::statements_json(*p.statements))};
   }
   if (!p.related_synonyms.empty())
     return {nb::make_tuple(state, p.definitions, has_id, p.related_synonyms)};
@@ -259,11 +263,13 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   decltype(st::HierarchyParts::definitions) definitions, related;
   std::vector<int> has_id;
   ReadingState reading{"{}", {}, 0};
-  const bool fits = stored.size() >= 2 && stored.size() <= 5
+  std::string statements;
+  const bool fits = stored.size() >= 2 && stored.size() <= 6
                         ? nb::try_cast(stored[0], state) && nb::try_cast(stored[1], definitions) &&
                               (stored.size() < 3 || nb::try_cast(stored[2], has_id)) &&
                               (stored.size() < 4 || nb::try_cast(stored[3], related)) &&
-                              (stored.size() < 5 || nb::try_cast(stored[4], reading))
+                              (stored.size() < 5 || nb::try_cast(stored[4], reading)) &&
+                              (stored.size() < 6 || nb::try_cast(stored[5], statements))
                         : nb::try_cast(stored, state);
   st::require(fits, st::Errc::dtype, "Hierarchy", "the pickled state is damaged");
   auto& [version, nodes, edges, labels, aliases, duplicates, loops, read_as, skipped, warnings] =
@@ -278,6 +284,7 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   p.definitions = std::move(definitions);
   p.related_synonyms = std::move(related);
   p.has_id.assign(has_id.begin(), has_id.end());
+  if (!statements.empty()) p.statements = st::statements_from_json(statements);
   p.report.duplicate_edges = duplicates;
   p.report.self_edges = loops;
   p.report.read_as = std::move(read_as);
@@ -324,12 +331,14 @@ void bind_hierarchy(nb::module_& m) {
           "them (child, parent and perhaps weight, by number or name), reverse=True takes the "
           "first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', "
           "'depth', 'indented', "
-          "'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. "
+          "'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose "
+          "columns columns= then names. "
           "A level may be a pair of a code and a label column. id, label, definition: the columns "
           "of these roles; several label columns are joined, and label=[] reads none. children: "
           "the "
-          "key or keys of the children in nested JSON and YAML. language: that of the labels in "
-          "RDF. report()['options'] repeats a reading. "
+          "key or keys of the children in nested JSON and YAML. language: that of the labels and "
+          "definitions. Columns such as prefLabel@fr, altLabel and notation are read too. "
+          "report()['options'] repeats a reading. "
           "relation: those to read, such as 'part_of'. part: a sheet, or a "
           "file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a "
           "folder or an archive are one hierarchy: edges are joined, and tables of ids and names "
@@ -434,7 +443,8 @@ void bind_hierarchy_write(nb::module_&) {
           "Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, "
           ".graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. "
           "JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
-          "SKOS puts `base_iri` before names that are no IRIs, and tags texts with `language`. "
+          "SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag "
+          "with `language`. One warning counts what the file leaves out. "
           "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
           "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.")
       .def(

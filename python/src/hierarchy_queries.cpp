@@ -6,6 +6,7 @@
 #include <spiraltorch/base/error.hpp>
 #include <spiraltorch/base/text.hpp>
 #include <spiraltorch/command/run.hpp>
+#include <spiraltorch/hierarchy/concept.hpp>
 #include <spiraltorch/hierarchy/diff.hpp>
 #include <spiraltorch/view/view.hpp>
 #include <unordered_map>
@@ -242,6 +243,51 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       "keys kind, nodes and message.");
 }
 
+using PyConcept = Result<"spiraltorch.hierarchy.Concept">;
+
+PyConcept python_concept(const st::Concept& given) {
+  const auto pairs = [](const std::vector<st::TaggedText>& texts) {
+    nb::list out;
+    for (const auto& [text, language] : texts) out.append(nb::make_tuple(text, language));
+    return out;
+  };
+  nb::dict preferred;
+  for (const auto& [language, label] : given.preferred_labels)
+    preferred[nb::cast(language)] = label;
+  nb::list statements;
+  for (const auto& [property, value, language] : given.statements)
+    statements.append(nb::make_tuple(property, value, language));
+  return nb::module_::import_("spiraltorch.hierarchy")
+      .attr("Concept")(given.name, preferred, pairs(given.alternative_labels),
+                       pairs(given.hidden_labels), pairs(given.definitions), given.notations,
+                       given.schemes, statements);
+}
+
+void bind_concepts(nb::class_<Hierarchy>& c) {
+  c.def(
+      "concept_of",
+      [](const Hierarchy& h, const NodeArgument& node) {
+        return python_concept(
+            unlocked([&, name = node.text("concept_of")] { return h.concept_of(name); }));
+      },
+      "node"_a,
+      "All that the source says about a node: labels and definitions in all languages, notations, "
+      "schemes and other statements.");
+  c.def(
+      "schemes", [](const Hierarchy& h) -> Result<"list[spiraltorch.hierarchy.Concept]"> {
+        nb::list out;
+        for (const st::Concept& scheme : unlocked([&] { return h.schemes(); }))
+          out.append(python_concept(scheme));
+        return out;
+      },
+      "The concept schemes that the source names, with their titles as labels.");
+  c.def("languages", &Hierarchy::languages, Unlocked(),
+        "The language tags of the preferred labels, in lower case and sorted.");
+  c.def("with_language", &Hierarchy::with_language, "language"_a, Unlocked(),
+        "A copy with labels and definitions in this language. A node without it gets English, else "
+        "an untagged text, else another.");
+}
+
 void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   using Diff = st::HierarchyDiff;
   auto c = nb::class_<Diff>(m, "HierarchyDiff", "The changes between two versions of a hierarchy.");
@@ -322,6 +368,7 @@ void bind_hierarchy_queries(nb::module_& m) {
   pairwise("lowest_common_ancestor", common_ancestor, "a", "b",
            "The first of `lowest_common_ancestors`, or None (-1 as an index).");
   bind_lookups(c);
+  bind_concepts(c);
   bind_diff(m, c);
   bind_similarity<Hierarchy>();
   bind_similarity<st::HierarchyEmbedding>();

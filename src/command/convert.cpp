@@ -74,7 +74,7 @@ void add_convert(Parser& parser) {
   option(c, "--to-layout", "{edges,levels,paths,closure}", "the rows and columns of a table",
          a->options.layout);
   option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri);
-  option(c, "--to-language", "TAG", "skos: the language of the texts (en by default)",
+  option(c, "--to-language", "TAG", "skos: the language tag of the texts that have none",
          a->options.language);
   c.add_flag("--guard-formulas", a->options.guard_formulas,
              "csv and tsv: escape names that spreadsheets would run as formulas, such as =1+1");

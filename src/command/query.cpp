@@ -82,7 +82,9 @@ void print_scores(const Query& q, const char* score,
   std::string lines;
   Json all = Json::array();
   for (const auto& [name, value] : nodes) {
-    const std::string& label = q.embedding ? q.embedding->label(q.embedding->index(name))
+    const bool is_embedded =
+        q.embedding && !(q.reading.options.language && q.hierarchy->contains(name));
+    const std::string& label = is_embedded ? q.embedding->label(q.embedding->index(name))
                                            : q.hierarchy->label(q.hierarchy->index(name));
     all.push_back({{"name", name}, {score, value}, {"label", label}});
     lines += text(right(fixed(value, 4), 8), "  ", label_and_name(label, name), '\n');
@@ -200,15 +202,18 @@ void open_file(Query& q, const QueryCommand& query, const CLI::App& command) {
     q.hierarchy = std::make_shared<Hierarchy>(read_hierarchy(q.file, q.reading));
     return;
   }
-  if (q.edges.empty()) refuse_reading(command, "--edges or a hierarchy in place of the embedding");
+  if (q.edges.empty())
+    refuse_reading(command, "--edges or a hierarchy in place of the embedding", !q.infer);
   const HierarchyEmbedding& embedding = q.embedding.emplace(load(q.file));
-  if (can_infer && !detail::default_hierarchy(embedding)) q.infer = true;
+  const bool has_language = q.reading.options.language.has_value();
+  if (can_infer && !has_language && !detail::default_hierarchy(embedding)) q.infer = true;
   if (q.compare && !q.edges.empty()) warn("--compare is ignored with --edges, which compares too");
   if (!q.edges.empty()) {
     q.hierarchy = std::make_shared<Hierarchy>(read_hierarchy(q.edges, q.reading));
-  } else if (q.compare || (!q.infer && query.run != nearest)) {
+  } else if (q.compare || (!q.infer && (query.run != nearest || has_language))) {
     const char* remedy = q.compare ? "--edges EDGES" : "give it in place of the embedding";
-    q.hierarchy = std::make_shared<Hierarchy>(stored_hierarchy(embedding, q.file, remedy));
+    q.hierarchy = std::make_shared<Hierarchy>(
+        in_language(stored_hierarchy(embedding, q.file, remedy), q.reading));
   }
 }
 

@@ -83,7 +83,7 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
       columns);
   add("--layout", "NAME",
       "the table layout: edges, levels, paths, parent_paths, codes, depth, indented, stairs, "
-      "children, triples or parent_rows (detected by default)",
+      "children, triples, parent_rows, closure or prefixed_paths (detected by default)",
       into.options.layout, word);
   add("--level-labels", "COLUMNS",
       "for each level of --columns that holds codes, the column of its labels",
@@ -98,7 +98,7 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into) {
       one_column);
   add("--children", "KEY[,KEY]", "the keys of the children in nested JSON or YAML",
       into.options.children, words);
-  add("--language", "TAG", "the language of the labels in RDF, such as de (English by default)",
+  add("--language", "TAG", "the language of the labels, such as de (English by default)",
       into.options.language, word);
   command
       .add_flag_function(
@@ -136,11 +136,12 @@ void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optiona
       "--hierarchy,!--no-hierarchy", [&into](std::int64_t yes) { into = yes > 0; }, help);
 }
 
-std::string typed_reading(const CLI::App& command) {
+std::string typed_reading(const CLI::App& command, bool with_language) {
   std::string out;
   for (const CLI::Option* option : command.get_options()) {
     if (option->get_group() != kReading || option->count() == 0) continue;
     const std::vector<std::string> names = names_of(*option);
+    if (!with_language && names.front() == "--language") continue;
     const std::string& given = option->results().back();
     out += ' ' + (given == "false" ? names.back() : names.front());
     if (!is_flag(*option)) out += (given.starts_with('-') ? '=' : ' ') + shell_word(given);
@@ -181,10 +182,15 @@ void say_what_was_read(const std::string& path, const Hierarchy& hierarchy) {
   for (const std::string& warning : hierarchy.warnings()) complain("warning: " + warning);
 }
 
-void refuse_reading(const CLI::App& command, std::string_view missing) {
-  const std::string typed = typed_reading(command);
+void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language) {
+  const std::string typed = typed_reading(command, !takes_language);
   if (typed.empty()) return;
   throw Usage(text("got", typed, " without a hierarchy to read, expected ", missing));
+}
+
+Hierarchy in_language(Hierarchy hierarchy, const Reading& reading) {
+  if (!reading.options.language) return hierarchy;
+  return hierarchy.with_language(*reading.options.language);
 }
 
 Hierarchy stored_hierarchy(const HierarchyEmbedding& embedding, const std::string& path,

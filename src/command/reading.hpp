@@ -26,7 +26,7 @@ void add_reading(Parser& parser, CLI::App& command, Reading& into);
 void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optional<bool>& into);
 /// The options of `Reading` that were given, as they are typed: " --columns id,parent_id
 /// --reverse".
-[[nodiscard]] std::string typed_reading(const CLI::App& command);
+[[nodiscard]] std::string typed_reading(const CLI::App& command, bool with_language = true);
 
 /// Reads the hierarchy of a file, or of standard input for "-". It prints a summary and any
 /// warnings on standard error.
@@ -35,8 +35,10 @@ void add_hierarchy_flag(CLI::App& command, const std::string& help, std::optiona
 [[nodiscard]] Hierarchy read_silently(const std::string& path, const Reading& reading);
 void say_what_was_read(const std::string& path, const Hierarchy& hierarchy);
 /// Throws Usage if reading options were given although no file is read. `missing` is the argument
-/// that would name one.
-void refuse_reading(const CLI::App& command, std::string_view missing);
+/// that would name one. A command that applies --language to a stored hierarchy `takes_language`.
+void refuse_reading(const CLI::App& command, std::string_view missing, bool takes_language = false);
+/// The hierarchy in the language of --language, if that was given.
+[[nodiscard]] Hierarchy in_language(Hierarchy hierarchy, const Reading& reading);
 /// The hierarchy that the embedding of the file `path` contains. Failure if there is none; `remedy`
 /// says how to pass it.
 [[nodiscard]] Hierarchy stored_hierarchy(const HierarchyEmbedding& embedding,

@@ -58,7 +58,8 @@ Server open_server(const ServeArguments& a) {
 }
 
 int serve_files(ServeArguments& a) {
-  if (std::ranges::all_of(a.files, is_embedding)) refuse_reading(*a.command, "a hierarchy's file");
+  if (std::ranges::all_of(a.files, is_embedding))
+    refuse_reading(*a.command, "a hierarchy's file", true);
   warn_if_given(*a.command, "--lengths", "by this command");
   a.files.insert(a.files.end(), a.reading.more.begin(), a.reading.more.end());
   a.options.token = system::variable("SPIRALTORCH_SERVE_TOKEN");

@@ -42,7 +42,10 @@ void find_table(ViewArguments& a, bool drawn) {
 
 int view(ViewArguments& a, const FileArguments& files) {
   const bool drawn = a.edges.empty() && !is_embedding(a.embedding);
-  if (!drawn && a.edges.empty()) refuse_reading(*a.command, "--edges");
+  if (!drawn && a.edges.empty()) {
+    refuse_reading(*a.command, "--edges", true);
+    a.shown.language = a.reading.options.language;
+  }
   if (a.no_hierarchy && (drawn || !a.edges.empty())) {
     throw Usage("--no-hierarchy needs an embedding, and cannot be used with --edges");
   }

@@ -63,8 +63,9 @@ std::string edited_texts(const HierarchyDiff& diff, std::int32_t old, std::int32
       before->definitions.empty()
           ? !after->definitions.empty() && HierarchyBuilder::was_read(diff.older)
           : !after->definitions.empty() || HierarchyBuilder::was_read(diff.newer);
-  const bool is_redefined = has_definitions && comparable_text(diff.older.definition((*before)[old])) !=
-                                                   comparable_text(diff.newer.definition((*after)[node]));
+  const bool is_redefined =
+      has_definitions && comparable_text(diff.older.definition((*before)[old])) !=
+                             comparable_text(diff.newer.definition((*after)[node]));
   const auto were = synonyms_of(diff.older, old);
   auto are = synonyms_of(diff.newer, node);
   std::erase_if(are, [&](const std::string& name) {

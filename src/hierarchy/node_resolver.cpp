@@ -54,7 +54,8 @@ void add_named_children(const Hierarchy& h, std::int32_t parent, std::string_vie
 std::string with_plain_angles(std::string_view step) {
   constexpr std::string_view kAngle = "›";
   std::string out = composed(step);
-  for (auto i = out.find(kAngle); i != out.npos; i = out.find(kAngle, i)) out.replace(i, kAngle.size(), ">");
+  for (auto i = out.find(kAngle); i != out.npos; i = out.find(kAngle, i))
+    out.replace(i, kAngle.size(), ">");
   return out;
 }
 
@@ -64,25 +65,30 @@ void add_step_ends(const Hierarchy& h, std::int32_t parent, std::string_view ste
   const std::size_t before = out.size();
   add_named_children(h, parent, step, kinds, out);
   const bool has_angle = step.find("›") != step.npos;
-  if (kinds == StepKinds::ids || parent == kAtAnyNode || (!has_angle && !step.ends_with(')'))) return;
+  if (kinds == StepKinds::ids || parent == kAtAnyNode || (!has_angle && !step.ends_with(')')))
+    return;
 
   const std::string plain = with_plain_angles(step);
   NodeIds found;
-  for (auto open = step.find(" ("); open != step.npos && step.ends_with(')'); open = step.find(" (", open + 1)) {
+  for (auto open = step.find(" ("); open != step.npos && step.ends_with(')');
+       open = step.find(" (", open + 1)) {
     const std::string_view id = step.substr(open + 2, step.size() - open - 3);
     add_named_children(h, parent, id, StepKinds::ids, found);
     if (has_angle) add_named_children(h, parent, with_plain_angles(id), StepKinds::ids, found);
   }
   for (const std::int32_t node : found) {
     const std::string written = text(short_label(h, node), " (", h.nodes()[at(node)], ')');
-    if (with_plain_angles(written) != plain || (out.size() > before && !labels_of(h).has_twin[at(node)])) continue;
+    if (with_plain_angles(written) != plain ||
+        (out.size() > before && !labels_of(h).has_twin[at(node)]))
+      continue;
     out.resize(before);
     return out.push_back(node);
   }
 
   if (!has_angle || out.size() > before) return;
   const NodeGraph& graph = graph_of(h);
-  for (const std::int32_t node : parent == kAtRoot ? std::span(graph.roots) : graph.children.row(parent)) {
+  for (const std::int32_t node :
+       parent == kAtRoot ? std::span(graph.roots) : graph.children.row(parent)) {
     if (with_plain_angles(short_label(h, node)) == plain) out.push_back(node);
   }
 }

@@ -1,5 +1,5 @@
 target_sources(spiraltorch
-  PRIVATE api.cpp model.cpp reconciliation.cpp route.cpp server.cpp
+  PRIVATE access.cpp api.cpp metrics.cpp model.cpp reconciliation.cpp route.cpp server.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${PROJECT_SOURCE_DIR}/include/spiraltorch/serve/server.hpp)
 

@@ -266,6 +266,12 @@ std::vector<Route> api_routes(const ServerOptions& options) {
   routes.back().parameters.push_back(
       {"definitions", "One for each text; an empty string for none",
        with(array_of(typed("string")), "maxItems", options.max_batch), false});
+  for (Route& route : routes) {
+    const Json& fields = route.result["properties"];
+    if (fields.contains("nodes") || fields.contains("results") || fields.contains("label"))
+      route.parameters.push_back(language_parameter());
+  }
+
   const Json prediction = object_of({{"node", nullable("string")},
                                      {"path", array_of(typed("string"))},
                                      {"labels", array_of(typed("string"))},

@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "base/capitals.hpp"
+#include "base/small_letters.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "io/bytes.hpp"
@@ -115,6 +116,18 @@ NodeIds Taxonomy::nodes_named(std::string_view name) const {
   return found == nodes.end() ? NodeIds() : found->second;
 }
 
+const Hierarchy& Taxonomy::in_language(std::string_view language) const {
+  // Varieties that no label has share one copy, so that clients cannot fill the memory.
+  std::string tag = small_letters(language);
+  const auto& known = languages_.get([this] { return hierarchy.languages(); });
+  if (std::ranges::count(known, tag) == 0) tag = tag.substr(0, tag.find_first_of("-_"));
+
+  const std::lock_guard lock(translating_);
+  if (const auto found = translations_.find(tag); found != translations_.end())
+    return found->second;
+  return translations_.emplace(tag, hierarchy.with_language(tag)).first->second;
+}
+
 const SemanticIndex* Taxonomy::index(IndexUse use) const {
   if (prepared_ < use) {
     const std::lock_guard lock(preparing_);
@@ -197,8 +210,10 @@ std::shared_ptr<const Taxonomy> ModelFiles::load_taxonomy(
   fs::path first = system::path_of(taxonomy_files_.empty() ? classifier_ : taxonomy_files_[0]);
   if (!first.has_filename()) first = first.parent_path();  // "folder/"
   const std::string name = system::text_of(first.filename());
-  const auto out =
-      std::make_shared<Taxonomy>(read().without_cycles(options.cycles), options.encoder, index);
+  Hierarchy nodes = read().without_cycles(options.cycles);
+  if (tables_.empty() && options.reading.language)
+    nodes = nodes.with_language(*options.reading.language);
+  const auto out = std::make_shared<Taxonomy>(std::move(nodes), options.encoder, index);
   for (const std::string& warning : out->hierarchy.warnings()) warn(warning);
   out->embedding = std::move(embedding);
   out->stamp = stamp;

@@ -33,6 +33,9 @@ class Taxonomy {
   [[nodiscard]] IndexUse prepared() const { return prepared_; }
   /// The nodes that have this id, label, synonym or path; else those with this label in any case.
   [[nodiscard]] std::vector<std::int32_t> nodes_named(std::string_view name) const;
+  /// The hierarchy with its labels in a language, which is cached. Throws `invalid_value` if no
+  /// label has the language.
+  [[nodiscard]] const Hierarchy& in_language(std::string_view language) const;
 
   Hierarchy hierarchy;
   std::optional<HierarchyEmbedding> embedding{};
@@ -44,6 +47,9 @@ class Taxonomy {
   mutable std::atomic<IndexUse> prepared_{IndexUse::none};
   mutable std::mutex preparing_;
   mutable Lazy<std::map<std::string, std::vector<std::int32_t>>> by_lower_case_;
+  mutable Lazy<std::vector<std::string>> languages_;
+  mutable std::mutex translating_;
+  mutable std::map<std::string, Hierarchy> translations_;
 };
 
 struct Model {

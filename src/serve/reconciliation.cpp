@@ -119,13 +119,13 @@ std::vector<Route> reconciliation_routes() {
   return {{"/reconcile",
            "Reconciliation Service API 0.2",
            kGet | kPost | kReconciliation,
-           {queries},
+           {queries, language_parameter()},
            typed("object"),
            reconcile},
           {"/reconcile/suggest",
            "Complete a node's name",
            kGet | kReconciliation,
-           {prefix, cursor},
+           {prefix, cursor, language_parameter()},
            object_of({{"result", suggestions}}),
            suggest_entities}};
 }

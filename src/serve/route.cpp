@@ -95,6 +95,10 @@ Json operation(const Route& route, const std::string& method) {
 
 }  // namespace
 
+Parameter language_parameter() {
+  return {"language", "The language tag of the labels, such as de", typed("string"), false};
+}
+
 Json object_of(const Json& properties) {
   Json required = Json::array();
   for (const JsonMember& member : properties.items()) required.push_back(member.name);

@@ -22,7 +22,7 @@ struct Parameter {
 /// What a handler gets. The arguments are checked, and have their defaults.
 struct Call {
   const Model& model;
-  const Hierarchy& hierarchy;
+  const Hierarchy& hierarchy;  ///< in the language of the arguments
   const ServerOptions& options;
   const Request& request;
   Json arguments;
@@ -57,6 +57,8 @@ struct Route {
   [[nodiscard]] Json arguments(const Request& request) const;
 };
 
+/// The parameter of the routes that return labels.
+[[nodiscard]] Parameter language_parameter();
 [[nodiscard]] std::vector<Route> api_routes(const ServerOptions& options);
 [[nodiscard]] std::vector<Route> reconciliation_routes();
 /// OpenAPI 3.1 of the routes that the model supports.

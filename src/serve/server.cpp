@@ -1,130 +1,28 @@
 #include "spiraltorch/serve/server.hpp"
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <cstdio>
-#include <map>
 #include <mutex>
 #include <thread>
 #include <tuple>
 
-#include "base/base64.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
-#include "base/small_letters.hpp"
+#include "serve/access.hpp"
 #include "serve/http.hpp"
+#include "serve/metrics.hpp"
 #include "serve/route.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
-#include "spiraltorch/base/warning.hpp"
 #include "system/process.hpp"
 
 namespace spiraltorch::serve {
 namespace {
 
 constexpr std::string_view kDocuments[]{"/", "/metrics", "/openapi.json"};
-
-bool is_loopback(std::string_view host) {
-  return host == "localhost" || host == "::1" || host == "[::1]" ||
-         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
-}
-
-// "example.org" of "example.org:8000".
-std::string_view without_port(std::string_view authority) {
-  const std::size_t colon = authority.find_last_not_of("0123456789");
-  return colon != authority.npos && authority[colon] == ':' ? authority.substr(0, colon)
-                                                            : authority;
-}
-
-// "example.org:8000" of "https://example.org:8000"; empty for anything but such an origin.
-std::string_view authority_of(std::string_view origin) {
-  if (!origin.starts_with("http://") && !origin.starts_with("https://")) return {};
-  origin.remove_prefix(origin.find('/') + 2);
-  return origin.find('/') == origin.npos ? origin : std::string_view();
-}
-
-bool is_listed(const std::vector<std::string>& list, std::string_view name) {
-  return std::ranges::any_of(list, [name](auto& one) { return small_letters(one) == name; });
-}
-
-std::string credentials_of(const std::string& authorization) {
-  const std::size_t blank = authorization.find(' ');
-  const std::string scheme = small_letters(authorization.substr(0, blank));
-  if (scheme == "bearer") return authorization.substr(blank + 1);
-  try {
-    const std::string pair =
-        scheme == "basic" ? decode_base64(authorization.substr(blank + 1)) : "";
-    return pair.substr(pair.find(':') + 1);
-  } catch (const JsonError&) {
-    return {};
-  }
-}
-
-// `invalid_value` for an address, a token, an origin or a host that is malformed or unsafe.
-void check_access_options(const ServerOptions& o) {
-  const auto need = [](bool ok, const std::string& message) {
-    require(ok, Errc::invalid_value, "Server", message);
-  };
-  // cpp-httplib before 0.44 decodes %XX in headers, so a token with % would never match.
-  const auto is_visible = [](char c) { return c > ' ' && c <= '~' && c != '%'; };
-  need(!o.host.empty(), "host: got an empty text, expected an address such as 127.0.0.1");
-  need(!o.token || (!o.token->empty() && std::ranges::all_of(*o.token, is_visible)),
-       "the token must be printable ASCII without spaces and %, and not empty");
-  need(!o.token || !o.no_auth, "a token and no_auth contradict each other: give one of them");
-  need(o.token || o.no_auth || is_loopback(o.host),
-       text("other machines can reach ", shown(o.host),
-            ": set a token (--token-file), or allow anyone with no_auth (--no-auth)"));
-  if (o.no_auth && is_loopback(o.host)) warn("no_auth is ignored on a loopback address");
-  for (const std::string& origin : o.allow_origins) {
-    need(origin == "*" || !authority_of(origin).empty(),
-         text("origin: got '", shown(origin), "', expected * or one such as https://example.org"));
-  }
-  for (const std::string& host : o.allow_hosts) {
-    need(!host.empty() && host == without_port(host) && host.find_first_of("/*") == host.npos,
-         text("allowed host: got '", shown(host), "', expected a name such as example.org"));
-  }
-}
-
-// 403 for a foreign Host or Origin header. Adds the CORS headers for an allowed origin.
-void check_source(const ServerOptions& options, const Request& request, Response& response,
-                  bool allow_loopback_origins) {
-  // Against DNS rebinding, by which a web page points its own name at this machine. Health probes
-  // use a replica's address, and learn nothing.
-  const std::string authority = small_letters(request.header("Host"));
-  const std::string_view host = without_port(authority);
-  if ((is_loopback(options.host) || !options.allow_hosts.empty()) && !is_loopback(host) &&
-      request.path != "/healthz" && !is_listed(options.allow_hosts, host)) {
-    throw HttpError(403, text("the host '", shown(host), "' is not allowed: see --allow-host"));
-  }
-  response.headers.emplace_back("Vary", "Origin");
-  const std::string origin = small_letters(request.header("Origin"));
-  if (origin.empty() || (!authority.empty() && authority_of(origin) == authority)) return;
-  if (!is_listed(options.allow_origins, origin) && !is_listed(options.allow_origins, "*") &&
-      !(allow_loopback_origins && is_loopback(without_port(authority_of(origin))))) {
-    throw HttpError(403,
-                    text("the origin '", shown(origin), "' is not allowed: see --allow-origin"));
-  }
-  response.headers.emplace_back("Access-Control-Allow-Origin", origin);
-  if (request.method != "OPTIONS") return;
-  response.headers.emplace_back("Access-Control-Allow-Headers",
-                                "Authorization, Content-Type, X-Requested-With");
-  response.headers.emplace_back("Access-Control-Max-Age", "600");
-}
-
-// 401 unless the request has the token.
-void check_token(const std::string& token, const Request& request, Response& response) {
-  const std::string given = credentials_of(request.header("Authorization"));
-  std::size_t difference = given.size() ^ token.size();  // in a time that reveals no prefix
-  for (std::size_t i = 0; i < given.size(); ++i) {
-    difference |= static_cast<unsigned char>(given[i] ^ token[i % token.size()]);
-  }
-  if (difference == 0) return;
-  response.headers.emplace_back("WWW-Authenticate", "Basic realm=\"SpiralTorch\"");
-  throw HttpError(401, "the token is missing or wrong: send 'Authorization: Bearer TOKEN'");
-}
 
 ServerOptions checked(ServerOptions o) {
   const auto within = [](const char* name, auto value, decltype(value) least,
@@ -162,66 +60,6 @@ bool is_large(const Json& arguments) {
 }
 
 }  // namespace
-
-/// What /metrics shows. Thread-safe.
-class Metrics {
- public:
-  /// `route` is a literal: a client's own text must never become a label.
-  void count(std::string_view route, int status, double seconds) {
-    const std::lock_guard lock(mutex_);
-    Series& series = routes_[route];
-    ++series.statuses[status];
-    ++series.count;
-    series.seconds += seconds;
-    for (std::size_t i = 0; i < kBounds.size(); ++i)
-      series.within[i] += seconds <= kBounds[i] ? 1 : 0;
-  }
-
-  /// In Prometheus' text format 0.0.4.
-  [[nodiscard]] std::string exposition(std::int64_t nodes) const {
-    std::string out, name;
-    const auto family = [&](const char* suffix, const char* type, const char* help) {
-      name = text("spiraltorch_", suffix);
-      out += text("# HELP ", name, ' ', help, "\n# TYPE ", name, ' ', type, '\n');
-    };
-    family("nodes", "gauge", "Nodes of the served hierarchy.");
-    out += text(name, ' ', nodes, '\n');
-    family("reloads_total", "counter", "Reloads of the files.");
-    out += text(name, "{result=\"success\"} ", reloads.load(), '\n');
-    out += text(name, "{result=\"failure\"} ", failed_reloads.load(), '\n');
-    const std::lock_guard lock(mutex_);
-    family("requests_total", "counter", "Answered requests.");
-    for (const auto& [route, series] : routes_) {
-      for (const auto& [status, count] : series.statuses) {
-        out += text(name, "{route=\"", route, "\",status=\"", status, "\"} ", count, '\n');
-      }
-    }
-    family("request_duration_seconds", "histogram", "Time from the first byte to the response.");
-    for (const auto& [route, series] : routes_) {
-      const std::string label = text("{route=\"", route, '"');
-      for (std::size_t i = 0; i < kBounds.size(); ++i) {
-        out += text(name, "_bucket", label, ",le=\"", kBounds[i], "\"} ", series.within[i], '\n');
-      }
-      out += text(name, "_bucket", label, ",le=\"+Inf\"} ", series.count, '\n');
-      out += text(name, "_sum", label, "} ", series.seconds, '\n');
-      out += text(name, "_count", label, "} ", series.count, '\n');
-    }
-    return out;
-  }
-
-  std::atomic<std::int64_t> reloads{0}, failed_reloads{0};
-
- private:
-  static constexpr std::array kBounds{0.0001, 0.0005, 0.001, 0.005, 0.01, 0.05, 0.1, 0.5, 1.0, 5.0};
-  struct Series {
-    std::map<int, std::int64_t> statuses;
-    std::array<std::int64_t, kBounds.size()> within{};
-    std::int64_t count = 0;
-    double seconds = 0;
-  };
-  mutable std::mutex mutex_;
-  std::map<std::string_view, Series> routes_;
-};
 
 }  // namespace spiraltorch::serve
 
@@ -329,7 +167,11 @@ struct Server::State {
       if (const char* missing = route->missing(*served)) {
         throw serve::HttpError(404, text("this route needs a server with ", missing));
       }
-      const serve::Call call{*served, hierarchy, options, in, route->arguments(in)};
+      Json arguments = route->arguments(in);
+      const Json* language = arguments.find("language");
+      const Hierarchy& labelled =
+          language != nullptr ? served->taxonomy->in_language(language->string()) : hierarchy;
+      const serve::Call call{*served, labelled, options, in, std::move(arguments)};
       if (serve::is_large(call.arguments)) in.take_turn();
       out.body = route->answer(call).dump({.repair = true});
     } else if (in.path == "/") {

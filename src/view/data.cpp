@@ -139,6 +139,12 @@ std::vector<std::uint32_t> rows_of(const HierarchyEmbedding& embedding,
   return out;
 }
 
+// The hierarchy in the language of the options, if they have one.
+std::optional<Hierarchy> translation_of(const Hierarchy* hierarchy, const ViewOptions& options) {
+  if (!options.language) return {};
+  return hierarchy->with_language(*options.language);
+}
+
 // What people call the nodes: labels of the hierarchy, else of the embedding.
 std::vector<std::string> labels_of(const HierarchyEmbedding& embedding,
                                    const Hierarchy* hierarchy) {
@@ -199,6 +205,9 @@ std::shared_ptr<const Hierarchy> default_hierarchy(const HierarchyEmbedding& emb
 Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) {
   const auto stored = options.hierarchy == nullptr ? default_hierarchy(embedding) : nullptr;
   const Hierarchy* hierarchy = stored ? stored.get() : options.hierarchy;
+  require(hierarchy != nullptr || !options.language, Errc::invalid_value, "view",
+          "language: the embedding contains no hierarchy: pass the one that it was fitted to");
+  const auto translated = translation_of(hierarchy, options);
   const std::int64_t dim = embedding.options().dim;
   const auto width = static_cast<std::size_t>(dim);
   std::optional<std::size_t> centre;
@@ -214,7 +223,7 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
   Json data{{"note", note_of(dim, from, laid_out)},
             {"unit", PoincareBall(embedding.options().curvature).radius()},
             {"from", from},
-            {"names", labels_of(embedding, hierarchy)}};
+            {"names", labels_of(embedding, translated ? &*translated : hierarchy)}};
   if (hierarchy != nullptr) put_edges(data, *hierarchy, rows, embedding.names().size());
   if (laid_out && embedding.exact_nodes()) {  // most caps are small, so they would crowd the rim
     data.set("schematic", true);
@@ -234,13 +243,15 @@ Json view_data(const HierarchyEmbedding& embedding, const ViewOptions& options) 
 
 Json view_data(const Hierarchy& hierarchy, const ViewOptions& options) {
   (void)hierarchy.depth();  // refuses cycles, which have no top
+  const auto translated = translation_of(&hierarchy, options);
+  const Hierarchy& labelled = translated ? *translated : hierarchy;
   std::vector<std::string> names;
   std::vector<std::uint32_t> rows;
   names.reserve(hierarchy.nodes().size());
   rows.reserve(hierarchy.nodes().size());
   for (std::int32_t i = 0; i < hierarchy.len(); ++i) {
     check_interrupt();
-    names.push_back(hierarchy.label(i));
+    names.push_back(labelled.label(i));
     rows.push_back(static_cast<std::uint32_t>(i));
   }
   Json data{{"note", ""}, {"names", names}};

@@ -176,7 +176,7 @@ def test_language(write):
     assert edges(Hierarchy.read(path)) == "cat<animal dog<animal"
     assert edges(Hierarchy.read(path, language="de")) == "Hund<Tier cat<Tier"
     assert edges(Hierarchy.read(path, language="de-at")) == "Hund<Viech cat<Viech"
-    assert "'en', 'de'" in refusal(path, language="fr")
+    assert "'de', 'de-at', 'en'" in refusal(path, language="fr")
 
 
 def test_quote_characters(write):

@@ -394,7 +394,9 @@ def test_each_parent_has_its_own_label(tmp_path):
     ],
 )
 def test_amounts_are_no_parents(tmp_path, table):
-    with pytest.raises(st.FormatError, match="numbers of its own|none of which refers"):
+    with pytest.raises(
+        st.FormatError, match="numbers of its own|were not taken for child and parent"
+    ):
         read(tmp_path, table)
 
 

@@ -345,7 +345,7 @@ REFUSED = [
     (
         "ids of other things",
         "car_id,name,make,make_id\n0,A 1,A,0\n1,B 1,B,1\n2,B 2,B,1\n3,C 1,C,2\n",
-        "none of which",
+        "'car_id' and 'name' were not taken for child and parent, because both are unique",
     ),
     ("two trees", "a_id,parent_a,b_id,parent_b\n1,,5,\n2,1,6,5\n3,1,7,6\n4,2,8,7\n", "columns="),
     ("no parents", "id,name\n1,A\n2,B\n", r"columns.*'id', 'name'"),

@@ -3,7 +3,7 @@ target_sources(spiraltorch
           concept_rows.cpp detect_by_names.cpp detect_by_values.cpp
           detect_nodes.cpp evidence.cpp files.cpp foreign_keys.cpp given_layout.cpp graph_rows.cpp header.cpp
           json_records.cpp layout_detector.cpp level_records.cpp levels_by_names.cpp
-          multi_table.cpp node_labels.cpp node_rows.cpp non_tabular.cpp normalize_nodes.cpp
+          levels_by_values.cpp multi_table.cpp node_labels.cpp node_rows.cpp non_tabular.cpp normalize_nodes.cpp
           omissions.cpp options.cpp pair_rows.cpp path_column.cpp rdf_statements.cpp
           read.cpp suggestions.cpp table_layout.cpp table_parts.cpp
           tree_names.cpp veto.cpp warnings.cpp)

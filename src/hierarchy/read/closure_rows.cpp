@@ -21,13 +21,16 @@ NodeRows parent_rows(const HierarchyBuilder& builder) {
 // Only edges that others imply are dropped, so a table of direct edges with these titles is whole.
 Match match_closure(const Evidence& e) {
   const auto titled = [&e](const char* word) {
-    return e.select_columns([&](std::size_t c) { return e.words[c].has(word) && e.words[c].kind != NameKind::label; });
+    return e.select_columns(
+        [&](std::size_t c) { return e.words[c].has(word) && e.words[c].kind != NameKind::label; });
   };
   const Columns above = titled("ancestor"), below = titled("descendant");
   if (above.size() != 1 || below.size() != 1 || above == below || e.options.reverse) return {};
   const auto is_other_parent = [&](std::size_t c) { return !e.words[c].has("ancestor"); };
   if (std::ranges::any_of(e.parents, is_other_parent)) return {};
-  if (e.any_column([&](std::size_t c) { return e.words[c].role == Role::relation || e.words[c].role == Role::weight; }))
+  if (e.any_column([&](std::size_t c) {
+        return e.words[c].role == Role::relation || e.words[c].role == Role::weight;
+      }))
     return {};
   TableLayout out = labelled_pair_layout(e, {below[0], above[0]});
   out.is_closure = true;
@@ -36,7 +39,8 @@ Match match_closure(const Evidence& e) {
 }
 
 std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& link) {
-  constexpr std::string_view kTitles = "depth distance level levels length pathlength generations hops steps minlevelsofseparation";
+  constexpr std::string_view kTitles =
+      "depth distance level levels length pathlength generations hops steps minlevelsofseparation";
   for (const std::size_t c : e.usable) {
     const bool is_other = e.any_row([&](std::size_t r) {
       return (e.value(r, c) == "0") != (e.value(r, link.child) == e.value(r, link.parent));
@@ -78,7 +82,7 @@ void keep_direct_edges(HierarchyBuilder& builder) {
   builder.replace_edges(std::move(direct));
 }
 
-bool is_transitive_closure(const HierarchyBuilder& builder) {
+bool is_transitive_closure(const HierarchyBuilder& builder, std::int64_t fewest) {
   constexpr std::int64_t kMostSteps = 1'000'000;  // enough evidence
   std::vector<bool> has_parent(at(builder.names().size()), false);
   for (const Edge& e : builder.edges()) has_parent[at(e.child)] = true;
@@ -96,7 +100,7 @@ bool is_transitive_closure(const HierarchyBuilder& builder) {
       }
     }
   }
-  return steps > 0;
+  return steps >= fewest;
 }
 
 }  // namespace spiraltorch::read

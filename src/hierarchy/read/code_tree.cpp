@@ -170,7 +170,8 @@ class CodeTreeFinder {
       if (is_code_separator(last)) continue;
       const bool apart = is_code_separator(next);
       const bool in_run = is_digit(last) ? is_digit(next) : !apart && !is_digit(next);
-      const bool in_word = !apart && !is_digit(last) && (!is_code_capital(last) || begins_word(key.substr(length)));
+      const bool in_word =
+          !apart && !is_digit(last) && (!is_code_capital(last) || begins_word(key.substr(length)));
       segments += apart ? 1 : 0;
       if (!has_length_[length] || in_word || (in_run && !inside)) continue;
       out_.parents[i] = find(key.substr(0, length));

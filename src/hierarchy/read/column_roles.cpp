@@ -198,10 +198,12 @@ void put_kind_last(Words& words) {
   if (kind == words.end() || kind + 1 == words.end() || words == Words{"id", words.back()}) return;
   if (is_listed(kIds, words.back()) || is_listed(kLabels, words.back())) return;
   const bool is_numbered = is_digit(words.back()[0]) && words.back().size() < 3;
-  if (is_numbered || (words.size() == 2 && is_level(words.back()))) std::rotate(kind, kind + 1, words.end());
+  if (is_numbered || (words.size() == 2 && is_level(words.back())))
+    std::rotate(kind, kind + 1, words.end());
 }
 
-// Columns that describe a concept are never its parent or its level. Returns false for other titles.
+// Columns that describe a concept are never its parent or its level. Returns false for other
+// titles.
 bool read_concept_title(string_view name, ColumnTitle& out) {
   const auto column = parse_concept_title(name);
   const bool is_tag = name == kLabelLanguage || name == kDefinitionLanguage;

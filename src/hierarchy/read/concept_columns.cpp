@@ -21,7 +21,8 @@ constexpr auto kOtherTitles = std::to_array<std::pair<std::string_view, TextRole
 
 // "skos:altLabel" and "Alt label" become "altlabel".
 std::string property_word(std::string_view title) {
-  std::string out = small_letters(title.starts_with("skos:") ? title.substr(title.find(':') + 1) : title);
+  std::string out =
+      small_letters(title.starts_with("skos:") ? title.substr(title.find(':') + 1) : title);
   std::erase_if(out, [](char c) { return c == ' ' || c == '_' || c == '-'; });
   return out;
 }
@@ -46,12 +47,14 @@ void take_title_tag(std::string_view& title, ConceptColumn& out) {
     title = title.substr(0, mark);
     return;
   }
-  const std::size_t mark = title.find('@') != title.npos ? title.find('@') : title.find_last_of("_(");
+  const std::size_t mark =
+      title.find('@') != title.npos ? title.find('@') : title.find_last_of("_(");
   if (mark == title.npos) return;
   std::string tag(title.substr(mark + 1, title.find(')', mark) - mark - 1));
   std::ranges::replace(tag, '_', '-');
   const bool is_tag = title[mark] == '@' ? vocabulary::is_language_tag(tag)
-                                         : tag.size() == 2 && io::is_listed(word_lists::kLanguages, small_letters(tag));
+                                         : tag.size() == 2 && io::is_listed(word_lists::kLanguages,
+                                                                            small_letters(tag));
   if (!is_tag) return;
   out.tag = std::move(tag);
   title = stripped(title.substr(0, mark));
@@ -77,16 +80,19 @@ std::optional<ConceptColumn> parse_concept_title(std::string_view title) {
   out.has_label_language = is_bare && word.ends_with("synonyms");
   out.is_common_word = !is_tagged && !title.starts_with("skos:") &&
                        io::is_listed("note example related definition", word);
-  const bool is_single = out.property->role == TextRole::preferred || (is_bare && word == "definition");
+  const bool is_single =
+      out.property->role == TextRole::preferred || (is_bare && word == "definition");
   if (is_single && !has_separator) out.separator = 0;
   return out;
 }
 
 std::vector<std::string> split_items(std::string_view cell, const ConceptColumn& column) {
-  const bool by_lines = column.separator != 0 && (column.property->role < TextRole::definition || column.property->is_link);
+  const bool by_lines = column.separator != 0 &&
+                        (column.property->role < TextRole::definition || column.property->is_link);
   std::vector<std::string> out(1);
   for (std::size_t i = 0; i < cell.size(); ++i) {
-    if (column.separator != 0 && cell[i] == '\\' && cell.substr(i + 1).starts_with(column.separator)) {
+    if (column.separator != 0 && cell[i] == '\\' &&
+        cell.substr(i + 1).starts_with(column.separator)) {
       out.back() += cell[++i];
     } else if (cell[i] == column.separator || (by_lines && cell[i] == '\n')) {
       out.emplace_back();

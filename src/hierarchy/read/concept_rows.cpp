@@ -11,14 +11,17 @@
 namespace spiraltorch::read {
 namespace {
 
-bool is_preferred(const ConceptColumn& column) { return column.property->role == TextRole::preferred; }
+bool is_preferred(const ConceptColumn& column) {
+  return column.property->role == TextRole::preferred;
+}
 
 // The strings of a list in JSON or Arrow.
 std::vector<std::string> listed_texts(std::string_view json) {
   std::vector<std::string> out;
   const Json list = json.starts_with('[') ? Json::parse(json) : Json::array();
   for (const Json& item : list) {
-    if (item.is_string() && !stripped(item.string()).empty()) out.emplace_back(stripped(item.string()));
+    if (item.is_string() && !stripped(item.string()).empty())
+      out.emplace_back(stripped(item.string()));
   }
   return out;
 }
@@ -28,11 +31,14 @@ void add_plain_texts(NodeNames& names, const TableLayout& layout) {
   const Statements& known = statements_of(names);
   const auto out = std::make_shared<Statements>(known);
   const bool are_names_words = layout.kind != TableLayout::Kind::codes &&
-      (layout.child >= layout.titles.size() || parse_title(layout.titles[layout.child]).kind != NameKind::id);
+                               (layout.child >= layout.titles.size() ||
+                                parse_title(layout.titles[layout.child]).kind != NameKind::id);
   for (std::int32_t node = 0; node < names.size(); ++node) {
     const auto add = [&](TextRole role, std::string_view value) {
       const auto rows = known.rows_of(node);
-      const auto is_it = [&](const Statements::Row& row) { return row.role == role && known.terms[row.value] == value; };
+      const auto is_it = [&](const Statements::Row& row) {
+        return row.role == role && known.terms[row.value] == value;
+      };
       if (std::ranges::any_of(rows, is_it)) return;
       if (std::ranges::count(rows, role, &Statements::Row::role) == 0) return;
       out->add(node, {role, vocabulary::property_of(role).iri, value});
@@ -64,23 +70,25 @@ void find_concept_columns(const ReadOptions& options, TableLayout& layout) {
     if (!column) continue;
     column->column = c;
     is_thesaurus = is_thesaurus || (!column->is_common_word && !column->has_label_language);
-    const bool is_label = is_preferred(*column) && (c == layout.label || c == layout.child) && layout.more_labels.empty();
+    const bool is_label = is_preferred(*column) && (c == layout.label || c == layout.child) &&
+                          layout.more_labels.empty();
     if (is_preferred(*column) && options.no_label) continue;
     if (is_label || !layout.uses(c)) found.push_back(std::move(*column));
     if (is_label && c == layout.label && options.label.empty()) layout.chooses_label = true;
   }
-  std::erase_if(found, [&](const ConceptColumn& column) {
-    return column.is_common_word && !is_thesaurus;
-  });
+  std::erase_if(
+      found, [&](const ConceptColumn& column) { return column.is_common_word && !is_thesaurus; });
   layout.concept_columns = std::move(found);
 }
 
 void Rows::take_statements(std::int32_t node, const io::Table& record) {
   const auto cell = [&record](std::optional<std::size_t> column) {
-    return column && record[*column].kind < io::Cell::Kind::nested ? stripped(record.text(*column)) : "";
+    return column && record[*column].kind < io::Cell::Kind::nested ? stripped(record.text(*column))
+                                                                   : "";
   };
   const auto add_tagged = [&](TextRole role, std::string_view value, std::string_view tag) {
-    if (!value.empty() && !tag.empty()) statements_.add(node, {role, vocabulary::property_of(role).iri, value, tag});
+    if (!value.empty() && !tag.empty())
+      statements_.add(node, {role, vocabulary::property_of(role).iri, value, tag});
   };
   const std::string_view language = cell(layout_.label_language);
   add_tagged(TextRole::preferred, label(record), language);
@@ -88,10 +96,13 @@ void Rows::take_statements(std::int32_t node, const io::Table& record) {
 
   for (const ConceptColumn& column : layout_.concept_columns) {
     const vocabulary::Property& property = *column.property;
-    const ValueKind kind = property.is_link ? ValueKind::resource : column.is_typed ? ValueKind::typed : ValueKind::text;
+    const ValueKind kind = property.is_link  ? ValueKind::resource
+                           : column.is_typed ? ValueKind::typed
+                                             : ValueKind::text;
     const std::string_view tag = column.has_label_language ? language : column.tag;
     const bool is_list = record[column.column].kind == io::Cell::Kind::nested;
-    for (const std::string& item : is_list ? listed_texts(record.text(column.column)) : split_items(cell(column.column), column)) {
+    for (const std::string& item : is_list ? listed_texts(record.text(column.column))
+                                           : split_items(cell(column.column), column)) {
       statements_.add(node, {property.role, property.iri, item, tag, kind});
     }
   }
@@ -99,7 +110,8 @@ void Rows::take_statements(std::int32_t node, const io::Table& record) {
 
 void Rows::finish_statements(const std::vector<std::int32_t>& ids) {
   if (statements_.rows.empty()) return;
-  for (Statements::Row& row : statements_.rows) row.node = ids.empty() ? row.node : ids[at(row.node)];
+  for (Statements::Row& row : statements_.rows)
+    row.node = ids.empty() ? row.node : ids[at(row.node)];
   statements_.traits = statements_of(builder_.names()).traits;
   statements_.sort();
   builder_.names().statements = std::make_shared<const Statements>(std::move(statements_));

@@ -257,7 +257,8 @@ Match match_untitled_parents(const Evidence& e) {
   if (referring.empty()) return {};
   TableLayout out = parent_layout(e, referring);
   const ColumnTitle& parent = e.words[out.parents[0]];
-  out.by_values = e[out.parents[0]].numbers && parent.role == Role::none && parent.kind == NameKind::plain;
+  out.by_values =
+      e[out.parents[0]].numbers && parent.role == Role::none && parent.kind == NameKind::plain;
   return out;
 }
 

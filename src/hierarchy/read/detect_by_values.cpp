@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <unordered_map>
 #include <unordered_set>
 
@@ -59,48 +60,99 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
                           e.columns_option({second, first}), " for the second"));
 }
 
-// Rejects tables without any parent-child relation: people, prices, measurements.
-void reject_unrelated(const Evidence& e, std::size_t first, std::size_t second) {
-  const bool wide = e.usable.size() > 2, titled = !e.titles.empty();
-  const bool edges = e.words[first].kind != NameKind::id || e.words[first].role == Role::child;
-  if (const auto link = wide || !edges ? find_doubtful_link(e) : std::nullopt) {
-    if (wide || !is_certain_link(e, *link)) refuse_link(e, *link);
-  }
-  // Ids with names beside them, or countries with their capitals.
-  const ColumnTitle& word = e.words[second];
-  const bool lists = ((e.words[first].known && word.known) || e.rows() >= kFewestRecords) &&
-                     e.is_key(first) && e.is_key(second) && !e.overlap(first, second);
-  // "flare.cluster, 3938": a name and its size.
-  const bool amounts = e[second].numbers && !e[first].numbers;
-  const bool sizes = e.rows() > 1 && amounts && e[second].distinct == e[second].filled &&
-                     e.found(second, first) == 0;
-  const auto names = std::ranges::count_if(
+// The vetoes against reading the first two columns as child and parent. Each takes them as a link.
+
+// "Id, ..." begins a table of records, and "child id, ..." one of edges.
+bool begins_with_own_id(const Evidence& e, const Link& link) {
+  return e.words[link.child].kind == NameKind::id && e.words[link.child].role != Role::child;
+}
+
+std::ptrdiff_t count_name_columns(const Evidence& e) {
+  return std::ranges::count_if(
       e.usable, [&](std::size_t c) { return !e[c].numbers && 2 * e[c].filled > e.rows(); });
-  // Numbers alone; "id, price"; "city, temperature".
-  const bool fractions = (wide || titled) && (e.is_measurement(first) || e.is_measurement(second));
-  const bool attribute =
-      (!edges &&
-       (word.is_attribute || (e[second].numbers && !is_certain_link(e, {first, second})))) ||
-      (word.is_attribute && e.sample.columns() > 2) || (!word.known && amounts);
+}
+
+// Ids with names beside them, or countries with their capitals.
+bool are_parallel_keys(const Evidence& e, const Link& link) {
+  const auto [first, second] = link;
+  const bool is_evident =
+      (e.words[first].known && e.words[second].known) || e.rows() >= kFewestRecords;
+  return is_evident && e.is_key(first) && e.is_key(second) && !e.overlap(first, second);
+}
+
+bool are_id_and_label(const Evidence& e, const Link& link) {
   const auto is_label_of = [&](std::size_t id, std::size_t label) {
     const ColumnTitle &one = e.words[id], &other = e.words[label];
     return one.kind == NameKind::id && other.kind == NameKind::label &&
            (other.stem.empty() || other.stem == one.stem || other.stem == "pref") &&
            !e.overlap(id, label);
   };
-  const bool labelled = is_label_of(first, second) || is_label_of(second, first);
-  if (lists || labelled || (e[first].numbers && find_depth_column(e) == first) || sizes ||
-      names > 2 || fractions || (names == 0 && e.usable.size() > 3) ||
-      (titled && (wide || attribute))) {
-    const Columns compared = e.compared();
-    const bool refers = std::ranges::any_of(compared, [&](std::size_t c) {
-      return std::ranges::any_of(compared, [&](std::size_t p) {
-        const bool are_names = !e[c].numbers || (e.words[c].kind == NameKind::id && e.words[p].kind == NameKind::id);
-        return p != c && are_names && e.found(p, c) > 0;
-      });
-    });
-    refuse_table(e, refers ? "" : e.sample.is_complete() ? ", none of which refers to another"
-                                                         : ", none of which refers to another in the first records");
+  return is_label_of(link.child, link.parent) || is_label_of(link.parent, link.child);
+}
+
+bool begins_with_depths(const Evidence& e, const Link& link) {
+  return e[link.child].numbers && find_depth_column(e) == link.child;
+}
+
+// "flare.cluster, 3938"
+bool are_names_and_sizes(const Evidence& e, const Link& link) {
+  const auto [first, second] = link;
+  return e.rows() > 1 && e[second].numbers && !e[first].numbers &&
+         e[second].distinct == e[second].filled && e.found(second, first) == 0;
+}
+
+bool has_measurements(const Evidence& e, const Link& link) {
+  return (e.usable.size() > 2 || !e.titles.empty()) &&
+         (e.is_measurement(link.child) || e.is_measurement(link.parent));
+}
+
+bool has_numbers_alone(const Evidence& e, const Link&) {
+  return e.usable.size() > 3 && count_name_columns(e) == 0;
+}
+
+// "Id, price" or "city, temperature".
+bool ends_with_attribute(const Evidence& e, const Link& link) {
+  if (e.titles.empty()) return false;
+  const ColumnTitle& title = e.words[link.parent];
+  const bool has_numbers = e[link.parent].numbers;
+  if (title.is_attribute && e.sample.columns() > 2) return true;
+  if (!title.known && has_numbers && !e[link.child].numbers) return true;
+  return begins_with_own_id(e, link) &&
+         (title.is_attribute || (has_numbers && !is_certain_link(e, link)));
+}
+
+bool has_other_candidates(const Evidence& e, const Link&) {
+  return count_name_columns(e) > 2 || (!e.titles.empty() && e.usable.size() > 2);
+}
+
+struct PairVeto {
+  bool (*applies)(const Evidence&, const Link&);
+  const char* reason;
+};
+
+constexpr auto kPairVetoes = std::to_array<PairVeto>({
+    {are_parallel_keys, "both are unique, and they share no value"},
+    {are_id_and_label, "they are an id and its label"},
+    {begins_with_depths, "the first holds depths"},
+    {are_names_and_sizes, "the second holds a number for each name"},
+    {has_measurements, "one holds measurements"},
+    {has_numbers_alone, "all columns hold numbers"},
+    {ends_with_attribute, "the second is an attribute of the first"},
+    {has_other_candidates, "no title says so, and the table has other columns"},
+});
+
+// Rejects tables without any parent-child relation: people, prices, measurements.
+void reject_unrelated(const Evidence& e, const Link& pair) {
+  const bool wide = e.usable.size() > 2;
+  if (const auto link =
+          wide || begins_with_own_id(e, pair) ? find_doubtful_link(e) : std::nullopt) {
+    if (wide || !is_certain_link(e, *link)) refuse_link(e, *link);
+  }
+
+  for (const auto& [applies, reason] : kPairVetoes) {
+    if (!applies(e, pair)) continue;
+    refuse_table(e, text(": ", e.describe(pair.child), " and ", e.describe(pair.parent),
+                         " were not taken for child and parent, because ", reason));
   }
 }
 
@@ -222,7 +274,7 @@ Match match_adjacency_lists(const Evidence& e) {
 
 Match match_first_two_columns(const Evidence& e) {
   const std::size_t first = e.usable[0], second = e.usable[1];
-  reject_unrelated(e, first, second);
+  reject_unrelated(e, {first, second});
   reject_many_to_many(e, first, second);
   const auto says_no_parent = [](std::string_view v) {
     return !v.empty() && (is_missing_value(v) || !has_letter_or_digit(v));

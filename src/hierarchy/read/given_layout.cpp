@@ -91,7 +91,8 @@ constexpr auto kNamedLayouts = std::to_array<NamedLayout>({
     {"triples", "child, relation and parent", 3, 3, given_triples},
     {"parent_rows", "node and the row number of its parent", 2, 2, given_parent_rows},
     {"closure", "descendant, ancestor and optionally distance", 2, 3, given_closure, match_closure},
-    {"prefixed_paths", "one for each level above the paths, then the paths", 2, kAnyNumber, given_prefixed_paths},
+    {"prefixed_paths", "one for each level above the paths, then the paths", 2, kAnyNumber,
+     given_prefixed_paths},
 });
 
 const NamedLayout& find_named_layout(const Evidence& e, std::string_view name) {

@@ -188,7 +188,8 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   split_names_.emplace(std::pair(parent, parts), node);
   most_parts_ = std::max(most_parts_, name_parts_.size());
   if (was_split && !std::exchange(has_split_name_, true)) {
-    builder_.add_warning("the name '", shown(name), "' contains the separator, and earlier paths were split inside it: "
+    builder_.add_warning("the name '", shown(name),
+                         "' contains the separator, and earlier paths were split inside it: "
                          "list it before its children");
   }
   return node;

@@ -57,8 +57,8 @@ void warn_of_rising_paths(HierarchyBuilder& builder);
 inline constexpr double kIndirectWeight = 1e-12;
 /// Reduces a closure to its direct edges, of weight 1.
 void keep_direct_edges(HierarchyBuilder& builder);
-/// Whether every parent's parent is a parent too, and there is such a one.
-[[nodiscard]] bool is_transitive_closure(const HierarchyBuilder& builder);
+/// Whether every parent's parent is a parent too, in at least `fewest` cases.
+[[nodiscard]] bool is_transitive_closure(const HierarchyBuilder& builder, std::int64_t fewest);
 
 /// Adds the warnings of a report: names that differ only in case, spacing or Unicode form, a
 /// hierarchy that looks upside down or torn apart.

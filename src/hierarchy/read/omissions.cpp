@@ -1,5 +1,6 @@
-// The check of a finished reading: what did it leave out? It looks at values and at the order of the
-// columns, never at titles. It warns and names the options that include it, but changes nothing.
+// The check of a finished reading: what did it leave out? It looks at values and at the order of
+// the columns, never at titles. It warns and names the options that include it, but changes
+// nothing.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -51,11 +52,21 @@ Dependency dependency(const Keys& from, const Keys& to) {
   return out;
 }
 
+std::optional<std::size_t> label_of_level(const TableLayout& layout, std::size_t level) {
+  if (layout.kind == TableLayout::Kind::pairs && level == layout.child) return layout.label;
+  if (contains(layout.parents, level)) return layout.parent_label;
+  const auto found = std::ranges::find(layout.levels, level, &TableLayout::Level::id);
+  return found == layout.levels.end() ? std::nullopt : found->label;
+}
+
 // Compares unused columns with the levels that were read.
 class LevelSearch {
  public:
   LevelSearch(const Evidence& e, const TableLayout& layout, Columns levels)
-      : e_(e), layout_(layout), first_(layout.skip - std::min(layout.skip, e.skip)), levels_(std::move(levels)) {}
+      : e_(e),
+        layout_(layout),
+        first_(layout.skip - std::min(layout.skip, e.skip)),
+        levels_(std::move(levels)) {}
 
   [[nodiscard]] const Columns& levels() const { return levels_; }
 
@@ -88,15 +99,28 @@ class LevelSearch {
     for (const std::size_t c : {level + 1, level - 1}) {
       if (c >= e_.sample.columns() || layout_.uses(c) || contains(levels_, c)) continue;
       const Dependency back = dependency(keys(c), keys(level));
-      if (2 * count(c, is_words) > e_[level].filled && dependency(keys(level), keys(c)).holds(2) && back.holds(20)) return c;
+      if (2 * count(c, is_words) > e_[level].filled && dependency(keys(level), keys(c)).holds(2) &&
+          back.holds(20))
+        return c;
     }
     return {};
   }
 
  private:
-  // Neither measurements, dates nor flags.
+  [[nodiscard]] bool has_paths() const { return layout_.kind == TableLayout::Kind::paths; }
+
+  // Neither measurements, dates and flags, nor the steps of the paths that were read.
   [[nodiscard]] bool may_hold_names(std::size_t c) const {
-    return e_[c].distinct > 1 && (!e_[c].numbers || e_[c].whole) && !e_.holds_dates(c) && !holds_booleans(e_, c);
+    const auto is_short_date = [](std::string_view v) {
+      return !has_letter(v) && std::ranges::count(v, '/') == 2;
+    };
+    const auto is_step = [&](std::size_t r) {
+      return !e_.value(r, c).empty() &&
+             e_.value(r, layout_.child).find(e_.value(r, c)) != std::string_view::npos;
+    };
+    if (has_paths() && 2 * e_.count_rows(is_step) > e_[c].filled) return false;
+    return (!e_[c].numbers || e_[c].whole) && !e_.holds_dates(c) &&
+           !e_.any_value(c, is_short_date) && !holds_booleans(e_, c);
   }
 
   [[nodiscard]] Keys keys(std::size_t column) const {
@@ -113,22 +137,32 @@ class LevelSearch {
     return out;
   }
 
+  // The first and the last column of a level. An id that stands apart from its label does not
+  // count.
+  [[nodiscard]] std::pair<std::size_t, std::size_t> extent(std::size_t level) const {
+    const std::size_t label = label_of_level(layout_, level).value_or(level);
+    const bool is_beside = label + 1 == level || level + 1 == label;
+    return is_beside ? std::pair(std::min(level, label), std::max(level, label))
+                     : std::pair(label, label);
+  }
+
   // Whether a column is where a table would have this level: between its neighbours, or next to the
   // first or the last level on the side that the others leave free.
   [[nodiscard]] bool is_in_place(std::size_t c, std::size_t position) const {
     if (position > 0 && position < levels_.size()) {
-      const auto [left, right] = std::minmax(levels_[position - 1], levels_[position]);
-      return left < c && c < right;
+      const std::size_t one = extent(levels_[position - 1]).first,
+                        other = extent(levels_[position]).first;
+      return std::min(one, other) < c && c < std::max(one, other);
     }
-    const bool is_rightwards = levels_.front() <= levels_.back();
-    const std::size_t end = position == 0 ? levels_.front() : levels_.back();
-    return (position == 0) == is_rightwards ? c + 1 == end : c == end + 1;
+    const bool is_rightwards = extent(levels_.front()) <= extent(levels_.back());
+    const auto [first, last] = extent(position == 0 ? levels_.front() : levels_.back());
+    return (position == 0) == is_rightwards ? c + 1 == first : c == last + 1;
   }
 
   [[nodiscard]] bool fits_between(const Keys& own, std::size_t position, bool in_place) const {
     const Keys above = keys(levels_[position - 1]);
     const Dependency up = dependency(own, above), sideways = dependency(above, own);
-    if (sideways.conflicts == 0 || !up.holds(in_place ? 34 : 5)) return false;
+    if (sideways.holds(5) || !up.holds(in_place ? 34 : 5)) return false;
 
     // Names that recur below several parents, such as "Other", are no evidence against a level.
     Keys below = keys(levels_[position]);
@@ -137,8 +171,11 @@ class LevelSearch {
     for (std::size_t r = 0; r < below.size(); ++r) parents[below[r]].insert(above[r]);
     for (std::int32_t& key : below) key = parents[key].size() > 1 ? -1 : key;
     const Dependency groups = dependency(below, own);
-    if (in_place) return down.conflicts > 0 ? groups.conflicts * 4 <= groups.values : lacks_lower_level(own, position);
-    return 5 * down.conflicts >= down.values && groups.holds(2) && up.repeats >= kFewestRepeats && 2 * sideways.conflicts >= sideways.values;
+    if (in_place)
+      return down.conflicts > 0 ? groups.conflicts * 4 <= groups.values
+                                : lacks_lower_level(own, position);
+    return 5 * down.conflicts >= down.values && groups.holds(2) && up.repeats >= kFewestRepeats &&
+           2 * sideways.conflicts >= sideways.values;
   }
 
   // Rows for inner nodes have this column, but not the level below.
@@ -152,31 +189,59 @@ class LevelSearch {
   [[nodiscard]] bool fits_above(const Keys& own, bool in_place) const {
     const Keys roots = keys(levels_[0]);
     const Dependency groups = dependency(roots, own), down = dependency(own, roots);
-    if (down.values < 2 || down.conflicts == 0) return false;
-    if (in_place) return groups.holds(20) && groups.repeats >= 2;
-    return groups.holds(2) && groups.repeats >= kFewestRepeats && 2 * down.conflicts >= down.values;
+    if (!in_place) {
+      return down.values > 1 && groups.holds(2) && groups.repeats >= kFewestRepeats &&
+             3 * down.conflicts >= down.values;
+    }
+
+    // One value is a common root, if several levels leave no doubt about the kind of table.
+    if (down.values == 1)
+      return down.conflicts == 1 && levels_.size() > 2 && groups.repeats >= kFewestRepeats;
+    // A twin of a level is its label, but paths have none.
+    if (down.conflicts == 0 && !has_paths()) return false;
+    return groups.holds(20) && (groups.repeats >= 2 || (groups.holds(0) && down.conflicts > 1));
   }
 
   [[nodiscard]] bool fits_below(const Keys& own, bool in_place) const {
     const Keys leaves = keys(levels_.back());
     const Dependency up = dependency(own, leaves), sideways = dependency(leaves, own);
+    if (up.holds(20) && has_inner_rows(own, leaves)) return true;
     if (sideways.conflicts == 0) return false;
     if (in_place) return up.holds(20) && 10 * sideways.conflicts >= sideways.values;
-    return up.holds(5) && 2 * sideways.conflicts >= sideways.values;
+    // Elsewhere, a column without repetitions names the records, which may be mere observations.
+    return up.holds(5) && 2 * sideways.conflicts >= sideways.values &&
+           up.repeats >= kFewestRepeats && up.repeats >= up.values;
+  }
+
+  // Whether nearly every leaf has one record without this column, as an inner node has, and others
+  // with it.
+  [[nodiscard]] static bool has_inner_rows(const Keys& own, const Keys& leaves) {
+    std::map<std::int32_t, std::pair<int, int>> records;  // by leaf: without and with a value
+    for (std::size_t r = 0; r < own.size(); ++r) {
+      if (leaves[r] >= 0) ++(own[r] < 0 ? records[leaves[r]].first : records[leaves[r]].second);
+    }
+    const auto inner = std::ranges::count_if(
+        records, [](const auto& leaf) { return leaf.second.first == 1 && leaf.second.second > 0; });
+    return inner > 1 && 5 * inner >= 4 * std::ssize(records);
+  }
+
+  // Numbers are more often attributes: they count only between two levels of numbers.
+  [[nodiscard]] bool may_stand_at(std::size_t c, std::size_t position, bool in_place) const {
+    const bool is_inner = position > 0 && position < levels_.size();
+    if (e_[c].numbers) return in_place && is_inner && e_[levels_[position - 1]].numbers;
+    if (position < levels_.size()) return in_place || 2 * e_[c].filled > e_.rows();
+    // Below a level that was itself omitted, only the next column counts.
+    return !has_paths() && (in_place || layout_.uses(levels_.back()));
   }
 
   [[nodiscard]] std::optional<std::size_t> find_position(std::size_t c) const {
     const Keys own = keys(c);
-    const bool ends_in_paths = layout_.kind == TableLayout::Kind::paths;
     for (const bool in_place : {true, false}) {
-      for (std::size_t position = 0; position < levels_.size() + (ends_in_paths ? 0 : 1); ++position) {
-        const bool is_inner = position > 0 && position < levels_.size();
-        if (is_in_place(c, position) != in_place || (e_[c].numbers && !(in_place && is_inner))) continue;
-        // One level below the records is enough: further columns of theirs are attributes.
-        if (position == levels_.size() && !layout_.uses(levels_.back()) && !in_place) continue;
-        const bool fits = is_inner        ? fits_between(own, position, in_place)
-                          : position == 0 ? fits_above(own, in_place)
-                                          : fits_below(own, in_place);
+      for (std::size_t position = 0; position <= levels_.size(); ++position) {
+        if (is_in_place(c, position) != in_place || !may_stand_at(c, position, in_place)) continue;
+        const bool fits = position == 0                ? fits_above(own, in_place)
+                          : position == levels_.size() ? fits_below(own, in_place)
+                                                       : fits_between(own, position, in_place);
         if (fits) return position;
       }
     }
@@ -198,13 +263,16 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
     for (const TableLayout::Level& level : layout.levels) out.push_back(level.id);
   } else if (layout.kind == TableLayout::Kind::paths && layout.levels.empty()) {
     out = {layout.child};
-  } else if (layout.kind == TableLayout::Kind::pairs && !layout.relation && shape_of(result).is_flat()) {
-    out = {layout.parents[0], layout.child};
+  } else if (layout.kind == TableLayout::Kind::pairs && !layout.relation) {
+    const Shape shape = shape_of(result);
+    const std::int64_t inner = shape.nodes - shape.roots - shape.leaves + shape.isolated;
+    if (10 * inner <= shape.roots) out = {layout.parents[0], layout.child};  // but for namesakes
   }
   return out;
 }
 
-void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
+void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout,
+                             HierarchyBuilder& result) {
   const Columns read = levels_read(layout, result);
   if (read.empty() || layout.is_verbatim || (layout.fill_down && layout.label)) return;
   LevelSearch search(e, layout, read);
@@ -215,11 +283,8 @@ void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout, Hiera
 
   std::vector<std::string> omitted;
   for (const std::size_t c : search.levels()) {
-    std::optional<std::size_t> label;
-    if (layout.kind == TableLayout::Kind::pairs) label = c == layout.child ? layout.label : layout.parent_label;
-    for (const TableLayout::Level& level : layout.levels) label = level.id == c ? level.label : label;
+    std::optional<std::size_t> label = label_of_level(layout, c);
     if (contains(levels, c)) {
-      label.reset();
       omitted.push_back(header.describe(c) + " nests among the levels");
     } else if (!label && !has_paths && (label = search.find_labels(c))) {
       omitted.push_back(text(header.describe(*label), " names the codes in ", header.describe(c)));
@@ -228,23 +293,38 @@ void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout, Hiera
     options.level_labels.push_back(label ? std::optional(header.column(*label)) : std::nullopt);
   }
   if (omitted.empty()) return;
-  result.add_warning(omitted.size() == 1 ? "a column was not read, although " : "columns were not read, although ",
-                     join(omitted, " and "), ". To include ", omitted.size() == 1 ? "it" : "them", ", pass ",
-                     python_arguments(options));
+  result.add_warning(
+      omitted.size() == 1 ? "a column was not read, although " : "columns were not read, although ",
+      join(omitted, " and "), ". To include ", omitted.size() == 1 ? "it" : "them", ", pass ",
+      python_arguments(options));
 }
 
 std::int64_t skipped_count(const HierarchyReport& report, std::string_view what) {
-  const auto found = std::ranges::find_if(report.skipped, [=](const auto& one) { return one.first == what; });
+  const auto found =
+      std::ranges::find_if(report.skipped, [=](const auto& one) { return one.first == what; });
   return found == report.skipped.end() ? 0 : found->second;
+}
+
+// No title or option names the relations, and most values look like none, as "p30" beside "p31".
+bool is_relation_by_chance(const Evidence& e, const TableLayout& layout) {
+  if (!layout.relation || !e.options.relations.empty() ||
+      e.words[*layout.relation].role == Role::relation)
+    return false;
+  const std::size_t unknown = e.count_rows([&](std::size_t r) {
+    const std::string_view value = e.value(r, *layout.relation);
+    return parse_relation(value).rank == 0 && value.find_first_of("_:/") == std::string_view::npos;
+  });
+  return 2 * unknown >= e.rows();
 }
 
 void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
   const Header header{.skip = layout.skip, .titles = layout.titles};
   const std::int64_t others = skipped_count(result.report(), "other relations");
-  if (others >= std::ssize(result.edges()) && layout.relation && e.options.relations.empty()) {
-    result.add_warning(others, " rows were skipped, and ", result.edges().size(), " read, because ",
-                       header.describe(*layout.relation), " was taken for their relation. To read all rows, pass ",
-                       header.columns_option({layout.child, layout.parents[0]}), ", or choose some by relation=");
+  if (others >= std::ssize(result.edges()) && is_relation_by_chance(e, layout)) {
+    result.add_warning(
+        others, " rows were skipped, and ", result.edges().size(), " read, because ",
+        header.describe(*layout.relation), " was taken for their relation. To read all rows, pass ",
+        header.columns_option({layout.child, layout.parents[0]}), ", or choose some by relation=");
   }
 
   // Records whose only names are in columns that were not read.
@@ -252,14 +332,18 @@ void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, Hierarch
   std::optional<std::size_t> example;
   for (std::size_t r = layout.skip - std::min(layout.skip, e.skip); r < e.rows(); ++r) {
     const Columns filled = e.select_columns([&](std::size_t c) { return !e.value(r, c).empty(); });
-    const auto name = std::ranges::find_if(filled, [&](std::size_t c) { return has_letter(e.value(r, c)); });
-    if (name == filled.end() || std::ranges::any_of(filled, [&](auto c) { return layout.uses(c); })) continue;
+    const auto name =
+        std::ranges::find_if(filled, [&](std::size_t c) { return has_letter(e.value(r, c)); });
+    if (name == filled.end() || std::ranges::any_of(filled, [&](auto c) { return layout.uses(c); }))
+      continue;
     ++skipped;
     example = example.value_or(*name);
   }
   if (skipped > 1 && 20 * skipped >= e.rows() && !layout.unused(e.sample.columns()).empty()) {
-    result.add_warning(skipped, " of the first ", e.rows(), " rows were skipped, since their names are in columns that were not read, such as ",
-                       header.describe(*example), ". To include it, add it to columns=");
+    result.add_warning(
+        skipped, " of the first ", e.rows(),
+        " rows were skipped, since their names are in columns that were not read, such as ",
+        header.describe(*example), ". To include it, add it to columns=");
   }
 }
 
@@ -268,10 +352,14 @@ void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, Hierarc
   for (const ConceptColumn& column : layout.concept_columns) {
     if (column.property->role != TextRole::alternative || column.separator != '|') continue;
     const auto cells_with = [&](char sign) {
-      return e.count_rows([&](std::size_t r) { return e.value(r, column.column).find(sign) != std::string_view::npos; });
+      return e.count_rows([&](std::size_t r) {
+        return e.value(r, column.column).find(sign) != std::string_view::npos;
+      });
     };
     if (cells_with('|') > 0 || 4 * cells_with(';') <= e[column.column].filled) continue;
-    result.add_warning("each cell of ", e.describe(column.column), " is read as one name. If ';' separates names, add (separator=\";\") to the title");
+    result.add_warning(
+        "each cell of ", e.describe(column.column),
+        " is read as one name. If ';' separates names, add (separator=\";\") to the title");
   }
 }
 
@@ -282,11 +370,18 @@ void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBu
   warn_of_omitted_columns(e, layout, result);
   if (result.report().warnings.size() == before) warn_of_skipped_rows(e, layout, result);
   warn_of_unsplit_lists(e, layout, result);
-  if (layout.kind != TableLayout::Kind::pairs || layout.is_closure || !is_transitive_closure(result)) return;
+
+  // In a list of parents, one redundant parent is no evidence of a closure.
+  if (layout.kind != TableLayout::Kind::pairs || layout.is_closure) return;
+  if (!is_transitive_closure(result, e.is_key(layout.child) ? 3 : 1)) return;
   const Header header{.skip = layout.skip, .titles = layout.titles};
-  const ReadOptions options{.columns = {header.column(layout.child), header.column(layout.parents[0])}, .layout = "closure"};
-  result.add_warning("the edges are a transitive closure, so every ancestor became a parent. For the direct edges, pass ",
-                     python_arguments(options));
+  const ReadOptions options{
+      .columns = {header.column(layout.child), header.column(layout.parents[0])},
+      .layout = "closure"};
+  result.add_warning(
+      "the edges are a transitive closure, so every ancestor became a parent. For the direct "
+      "edges, pass ",
+      python_arguments(options));
 }
 
 }  // namespace spiraltorch::read

@@ -142,8 +142,10 @@ TableLayout given_paths(const Evidence& e, const Columns& given) {
   if (!given.empty()) {  // most of its paths may be roots
     const auto dialect = io::declared_path_dialect(column_as_lines(e.sample, given[0], e.skip));
     if (dialect) {
-      return {.kind = TableLayout::Kind::paths, .child = given[0],
-              .alias = given.size() > 1 ? std::optional(given[1]) : std::nullopt, .dialect = *dialect};
+      return {.kind = TableLayout::Kind::paths,
+              .child = given[0],
+              .alias = given.size() > 1 ? std::optional(given[1]) : std::nullopt,
+              .dialect = *dialect};
     }
   }
   e.sample.fail_file("no column of paths, such as 'Food > Fruit', was found");

@@ -64,12 +64,15 @@ bool TripleRows::take(const io::GraphTable& record) {
   if (fact.kind != ValueKind::resource || fact.is_implied) fact.role = role;
 
   if (fact.role != TextRole::other && !is_plain_text(fact.value)) {
-    record.refuse(find_invalid_utf8(fact.value) ? "a name with invalid UTF-8" : "a name with a NUL byte",
-                  "text in UTF-8, or encoding= (such as windows-1252)");
+    record.refuse(
+        find_invalid_utf8(fact.value) ? "a name with invalid UTF-8" : "a name with a NUL byte",
+        "text in UTF-8, or encoding= (such as windows-1252)");
   }
-  if (!std::ranges::all_of(std::array{subject, fact.property, fact.value, fact.tag}, is_plain_text)) {
+  if (!std::ranges::all_of(std::array{subject, fact.property, fact.value, fact.tag},
+                           is_plain_text)) {
     ++statements_.left_out["statements that are not UTF-8"];
-  } else if (fact.value.empty() && fact.kind == ValueKind::typed && fact.tag.ends_with("#XMLLiteral")) {
+  } else if (fact.value.empty() && fact.kind == ValueKind::typed &&
+             fact.tag.ends_with("#XMLLiteral")) {
     ++statements_.left_out["XML literals"];
   } else {
     statements_.add(Statements::kNoNode, fact, subject);
@@ -119,8 +122,8 @@ void TripleRows::finish(const io::GraphTable& table, std::string_view language, 
     // An ontology's edges are written as skos:broader.
     std::erase_if(statements_.rows, [&](const Statements::Row& row) {
       const Fact fact = statements_.fact(row);
-      return row.node >= 0 && fact.kind == ValueKind::resource && fact.property.ends_with("#subClassOf") &&
-             names.find(fact.value) >= 0;
+      return row.node >= 0 && fact.kind == ValueKind::resource &&
+             fact.property.ends_with("#subClassOf") && names.find(fact.value) >= 0;
     });
     statements_ = statements_.up_to(TextRole::definition);
   }

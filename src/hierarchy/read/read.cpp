@@ -26,8 +26,9 @@ void select_columns(io::Table& table, const TableLayout& layout) {
   std::vector<std::size_t> columns = layout.parents;
   columns.push_back(layout.child);
   columns.insert(columns.end(), layout.more_labels.begin(), layout.more_labels.end());
-  for (const auto& more : {layout.weight, layout.relation, layout.label, layout.parent_label,
-                           layout.alias, layout.definition(), layout.depth, layout.label_language, layout.definition_language}) {
+  for (const auto& more :
+       {layout.weight, layout.relation, layout.label, layout.parent_label, layout.alias,
+        layout.definition(), layout.depth, layout.label_language, layout.definition_language}) {
     if (more) columns.push_back(*more);
   }
   for (const read::ConceptColumn& one : layout.concept_columns) columns.push_back(one.column);
@@ -185,7 +186,8 @@ Hierarchy read_detected(const TableOrigin& origin, io::TableHead& sample, io::Ta
   const read::Evidence evidence(sample, options);
   TableLayout layout = read::detect_layout(evidence);
   const bool is_paths = layout.kind == TableLayout::Kind::paths && layout.levels.empty();
-  const bool has_roles = layout.label || layout.id || layout.definition() || layout.has_statements() || !layout.prefix.empty();
+  const bool has_roles = layout.label || layout.id || layout.definition() ||
+                         layout.has_statements() || !layout.prefix.empty();
   TableLayout read_by = layout;
   if (is_paths && has_roles && !layout.id) std::swap(read_by.id, read_by.alias);
   HierarchyBuilder builder = is_paths && !has_roles

@@ -104,8 +104,9 @@ class PairRows : public Rows {
   }
   void take(const io::Table& record);
   [[nodiscard]] HierarchyBuilder finish() {
- finish_statements();
- return std::move(builder_); }
+    finish_statements();
+    return std::move(builder_);
+  }
 
  private:
   void check_keys(const io::Table& record) const;

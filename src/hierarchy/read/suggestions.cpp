@@ -81,11 +81,13 @@ Columns find_id_link(const Evidence& e) {
 Columns find_shared_parts(const Evidence& e) {
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
-    return e[c].distinct == e[c].filled || !e.is_filled(c) || e.holds_dates(c) || holds_booleans(e, c) ||
-           (e[c].numbers && e.words[c].kind != NameKind::id);
+    return e[c].distinct == e[c].filled || !e.is_filled(c) || e.holds_dates(c) ||
+           holds_booleans(e, c) || (e[c].numbers && e.words[c].kind != NameKind::id);
   });
   const auto changes = [&](std::size_t c) {
-    return std::pair(e.count_rows([&](std::size_t r) { return r > 0 && e.value(r, c) != e.value(r - 1, c); }), e[c].distinct);
+    return std::pair(
+        e.count_rows([&](std::size_t r) { return r > 0 && e.value(r, c) != e.value(r - 1, c); }),
+        e[c].distinct);
   };
   for (const std::size_t one : columns) {
     for (const std::size_t other : columns) {
@@ -195,7 +197,9 @@ std::pair<const char*, Columns> name_layout(const TableLayout& l) {
       break;
   }
   const std::size_t child = l.by_label ? l.alias.value_or(l.label.value_or(l.child)) : l.child;
-  if (l.is_closure) return {"closure", l.depth ? Columns{child, l.parents[0], *l.depth} : Columns{child, l.parents[0]}};
+  if (l.is_closure)
+    return {"closure",
+            l.depth ? Columns{child, l.parents[0], *l.depth} : Columns{child, l.parents[0]}};
   if (l.relation) return {"triples", {child, *l.relation, l.parents[0]}};
   return {"edges",
           l.weight ? Columns{child, l.parents[0], *l.weight} : Columns{child, l.parents[0]}};

@@ -30,11 +30,14 @@ std::optional<std::size_t> TableLayout::definition() const {
 
 bool TableLayout::uses(std::size_t column) const {
   const auto has_it = [column](const Level& l) { return l.id == column || l.label == column; };
-  const std::array single{label, parent_label, alias, id, depth, weight, relation, definition(), label_language, definition_language};
+  const std::array single{
+      label,          parent_label,       alias, id, depth, weight, relation, definition(),
+      label_language, definition_language};
   return std::ranges::count(single, column) > 0 || std::ranges::count(prefix, column) > 0 ||
- std::ranges::count(concept_columns, column, &ConceptColumn::column) > 0 || std::ranges::count(parents, column) > 0 ||
-         std::ranges::count(more_labels, column) > 0 || std::ranges::any_of(levels, has_it) ||
-         (kind != Kind::levels && child == column) || (kind == Kind::children && column > child);
+         std::ranges::count(concept_columns, column, &ConceptColumn::column) > 0 ||
+         std::ranges::count(parents, column) > 0 || std::ranges::count(more_labels, column) > 0 ||
+         std::ranges::any_of(levels, has_it) || (kind != Kind::levels && child == column) ||
+         (kind == Kind::children && column > child);
 }
 
 std::vector<std::string> TableLayout::unused(std::size_t columns) const {
@@ -62,7 +65,8 @@ std::string TableLayout::text() const {
   } else if (kind == Kind::paths) {
     out = std::string("paths in ") + (header.title(child).empty() ? "" : "column ") + name(child);
     if (!levels.empty()) out += " to the parents of " + name(levels[0].id);
-    for (const std::size_t column : prefix) out += (column == prefix[0] ? " below " : ", ") + name(column);
+    for (const std::size_t column : prefix)
+      out += (column == prefix[0] ? " below " : ", ") + name(column);
   } else if (kind == Kind::codes) {
     out = "codes in " + name(child);
   } else if (kind == Kind::depth) {

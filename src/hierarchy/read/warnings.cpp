@@ -216,9 +216,10 @@ void warn_of_rising_paths(HierarchyBuilder& builder) {
   std::unordered_set<std::string_view> ends;
   for (const Edge& e : builder.edges()) {
     if (is_parent[at(e.child)] || ends.insert(names.label(e.child)).second) continue;
-    return builder.add_warning("paths are read from the root down, so '", shown(names.label(e.child)),
-                               "' is below '", shown(names.label(e.parent)),
-                               "' and below other roots. If it is their parent, pass format='arrows'");
+    return builder.add_warning(
+        "paths are read from the root down, so '", shown(names.label(e.child)), "' is below '",
+        shown(names.label(e.parent)),
+        "' and below other roots. If it is their parent, pass format='arrows'");
   }
 }
 

@@ -1,2 +1,3 @@
 target_sources(spiraltorch
-  PRIVATE dot.cpp json.cpp newick.cpp notes.cpp pairs.cpp skos.cpp table.cpp round_trip.cpp write.cpp)
+  PRIVATE dot.cpp graphml.cpp json.cpp newick.cpp notes.cpp pairs.cpp skos.cpp table.cpp
+          round_trip.cpp write.cpp)

@@ -23,9 +23,12 @@ bool has_more_than_labels(const Hierarchy& h) {
 // The property of the column that holds a fact; null if there is none.
 const vocabulary::Property* column_property(const Fact& fact) {
   const bool is_link = fact.kind == ValueKind::resource;
-  const auto* found = std::ranges::find(vocabulary::kProperties, vocabulary::skos_property(fact), &vocabulary::Property::iri);
-  const bool fits = found != vocabulary::kProperties.end() && found->role == fact.role && found->is_link == is_link &&
-                    !(is_link && fact.value.starts_with(io::kRdfBlank)) && !read::stripped(fact.value).empty();
+  const auto* found = std::ranges::find(vocabulary::kProperties, vocabulary::skos_property(fact),
+                                        &vocabulary::Property::iri);
+  const bool fits = found != vocabulary::kProperties.end() && found->role == fact.role &&
+                    found->is_link == is_link &&
+                    !(is_link && fact.value.starts_with(io::kRdfBlank)) &&
+                    !read::stripped(fact.value).empty();
   return fits ? found : nullptr;
 }
 
@@ -53,7 +56,8 @@ class NoteCollector {
     // The label and the definition have plain columns, and their tags columns of their own.
     const std::string& label = h_.label(node);
     const bool has_label = label != h_.nodes()[at(node)];
-    const std::string_view language = take_view(facts, TextRole::preferred, label, has_label, read::kLabelLanguage);
+    const std::string_view language =
+        take_view(facts, TextRole::preferred, label, has_label, read::kLabelLanguage);
     if (const auto found = names_->definitions.find(node); found != names_->definitions.end()) {
       columns_[{kPlain, "definition"}][node] = found->second;
       (void)take_view(facts, TextRole::definition, found->second, true, read::kDefinitionLanguage);
@@ -78,8 +82,11 @@ class NoteCollector {
     });
     if (view == facts.end()) return {};
     const Fact fact = *view;
-    std::erase_if(facts, [&](const Fact& f) { return f.role == role && f.value == value && f.tag == fact.tag; });
-    if (!fact.language().empty()) columns_[{kLanguage, std::string(title)}][node_] = fact.language();
+    std::erase_if(facts, [&](const Fact& f) {
+      return f.role == role && f.value == value && f.tag == fact.tag;
+    });
+    if (!fact.language().empty())
+      columns_[{kLanguage, std::string(title)}][node_] = fact.language();
     return fact.language();
   }
 
@@ -101,7 +108,8 @@ class NoteCollector {
     std::string& cell = columns_[key][node_];
     if (!cell.empty()) cell += cell.ends_with('\\') ? " |" : "|";
     const bool is_text = fact.role >= TextRole::definition && !property->is_link;
-    cell += fact.role == TextRole::preferred ? std::string(fact.value) : list_item(fact.value, is_text);
+    cell +=
+        fact.role == TextRole::preferred ? std::string(fact.value) : list_item(fact.value, is_text);
   }
 
   const Hierarchy& h_;
@@ -115,7 +123,8 @@ class NoteCollector {
 std::string kind_of_fact(const Fact& fact) {
   if (!fact.property.empty()) return vocabulary::compact_iri(fact.property);
   if (fact.role == TextRole::definition) return "definitions";
-  return fact.role == TextRole::notation || fact.role == TextRole::identifier ? "other ids" : "synonyms";
+  return fact.role == TextRole::notation || fact.role == TextRole::identifier ? "other ids"
+                                                                              : "synonyms";
 }
 
 }  // namespace
@@ -141,7 +150,8 @@ void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_ou
     for (const Fact& fact : facts_of(h, node)) {
       const bool is_edge = fact.property == vocabulary::kType || names->find(fact.value) >= 0;
       if ((vocabulary::is_structural(fact) && is_edge) || (has_notes && fact.is_implied)) continue;
-      const bool is_label = fact.role == TextRole::preferred && read::stripped(fact.value) == h.label(node);
+      const bool is_label =
+          fact.role == TextRole::preferred && read::stripped(fact.value) == h.label(node);
       // A table of a thesaurus would turn rdfs:label into skos:prefLabel.
       const bool is_changed = statements.traits.is_verbatim && !fact.property.empty() &&
                               fact.property != vocabulary::skos_property(fact);

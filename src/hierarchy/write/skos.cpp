@@ -1,5 +1,6 @@
-// Writes SKOS (W3C 2009) in Turtle, whose string escapes include those of JSON. A thesaurus that was
-// read from RDF gets its own triples back. Other hierarchies get their texts in the terms of SKOS.
+// Writes SKOS (W3C 2009) in Turtle, whose string escapes include those of JSON. A thesaurus that
+// was read from RDF gets its own triples back. Other hierarchies get their texts in the terms of
+// SKOS.
 #include <map>
 #include <unordered_map>
 #include <unordered_set>
@@ -20,7 +21,8 @@ constexpr const char* kDefaultBase = "https://example.org/thesaurus/";
 
 void check_skos_options(const WriteOptions& options) {
   const std::string base = options.base_iri.value_or(kDefaultBase);
-  require(is_absolute_iri(base) && valid_iri(base) == base && base.find_last_of("/#:_=") + 1 == base.size(),
+  require(is_absolute_iri(base) && valid_iri(base) == base &&
+              base.find_last_of("/#:_=") + 1 == base.size(),
           Errc::invalid_value, kWrite,
           text("base_iri: got '", shown(base),
                "', expected an IRI that ends in / or #, such as 'https://example.org/'"));
@@ -44,8 +46,10 @@ class SkosWriter {
     // Concepts that get their IRIs here get a scheme too, unless the source names one.
     const auto is_new = [this](const std::string& iri) { return iri.starts_with(base_); };
     has_own_scheme_ = !is_verbatim_ && (options.base_iri || std::ranges::any_of(iris_, is_new)) &&
-                      statements_.terms.find(vocabulary::kInScheme) < 0 && statements_.terms.find(vocabulary::kTopOf) < 0;
-    has_notations_ = std::ranges::count(statements_.rows, TextRole::notation, &Statements::Row::role) > 0;
+                      statements_.terms.find(vocabulary::kInScheme) < 0 &&
+                      statements_.terms.find(vocabulary::kTopOf) < 0;
+    has_notations_ =
+        std::ranges::count(statements_.rows, TextRole::notation, &Statements::Row::role) > 0;
   }
 
   std::string run() {
@@ -65,7 +69,8 @@ class SkosWriter {
 
     std::string head;
     for (const auto& [prefix, space] : vocabulary::kPrefixes) {
-      if (prefix == "skos:" || used_prefixes_.contains(std::string(prefix))) head += text("@prefix ", prefix, " <", space, "> .\n");
+      if (prefix == "skos:" || used_prefixes_.contains(std::string(prefix)))
+        head += text("@prefix ", prefix, " <", space, "> .\n");
     }
     out_.insert(0, head);
     return std::move(out_ += " .\n");
@@ -79,7 +84,8 @@ class SkosWriter {
 
   std::string name_of(std::string_view iri) {
     const std::string compact = vocabulary::compact_iri(iri);
-    if (compact == iri) return bracketed(valid_iri(iri.find(':') == iri.npos ? text(base_, iri) : std::string(iri)));
+    if (compact == iri)
+      return bracketed(valid_iri(iri.find(':') == iri.npos ? text(base_, iri) : std::string(iri)));
     used_prefixes_.insert(compact.substr(0, compact.find(':') + 1));
     return compact;
   }
@@ -98,7 +104,9 @@ class SkosWriter {
   std::string literal(const Fact& fact) {
     const std::string quoted = Json(fact.value).dump({.repair = true});
     if (fact.kind == ValueKind::typed) return text(quoted, "^^", name_of(fact.tag));
-    const bool is_words = fact.role == TextRole::other ? !is_verbatim_ : fact.role != TextRole::notation && fact.role != TextRole::identifier;
+    const bool is_words = fact.role == TextRole::other ? !is_verbatim_
+                                                       : fact.role != TextRole::notation &&
+                                                             fact.role != TextRole::identifier;
     std::string tag(fact.tag.empty() && is_words ? language_ : fact.tag);
     std::ranges::replace(tag, '_', '-');
     if (vocabulary::is_language_tag(tag)) return text(quoted, '@', tag);
@@ -112,7 +120,8 @@ class SkosWriter {
   }
 
   void put(std::string_view property, const std::string& object) {
-    const std::string line = text(property == vocabulary::kType ? "a" : name_of(property), ' ', object);
+    const std::string line =
+        text(property == vocabulary::kType ? "a" : name_of(property), ' ', object);
     const bool is_first = written_.empty();
     if (!written_.insert(line).second) return;
     out_ += is_first ? text(out_.empty() ? "\n" : " .\n\n", subject_, ' ', line) : " ;\n  " + line;
@@ -120,14 +129,17 @@ class SkosWriter {
 
   void put_fact(const Fact& fact) {
     if (is_verbatim_ && fact.is_implied) return;
-    const std::string_view property = is_verbatim_ && !fact.property.empty() ? fact.property : vocabulary::skos_property(fact);
-    const std::string object = fact.kind == ValueKind::resource ? resource(fact.value) : literal(fact);
+    const std::string_view property =
+        is_verbatim_ && !fact.property.empty() ? fact.property : vocabulary::skos_property(fact);
+    const std::string object =
+        fact.kind == ValueKind::resource ? resource(fact.value) : literal(fact);
     if (object.empty() || property.find(':') == std::string_view::npos) {
       ++left_out_[vocabulary::compact_iri(property) + " without an IRI"];
       return;
     }
     put(property, object);
-    if (is_verbatim_ || (property != vocabulary::kInScheme && property != vocabulary::kTopOf)) return;
+    if (is_verbatim_ || (property != vocabulary::kInScheme && property != vocabulary::kTopOf))
+      return;
     std::vector<std::string>& tops = named_schemes_[object];
     if (property == vocabulary::kTopOf) tops.push_back(subject_);
   }
@@ -149,8 +161,10 @@ class SkosWriter {
       const Fact fact = statements_.fact(row);
       const std::int32_t other = names_.find(fact.value);
       if (other < 0) continue;
-      if (!words.contains(row.property)) words[row.property] = io::understand_predicate(fact.property).says;
-      if (words[row.property] != io::RdfSays::above && words[row.property] != io::RdfSays::below) continue;
+      if (!words.contains(row.property))
+        words[row.property] = io::understand_predicate(fact.property).says;
+      if (words[row.property] != io::RdfSays::above && words[row.property] != io::RdfSays::below)
+        continue;
       is_broader_[std::minmax(row.node, other)] |= vocabulary::is_structural(fact);
     }
   }
@@ -172,19 +186,24 @@ class SkosWriter {
         put_fact(fact);
         continue;
       }
-      const auto [child, parent] = fact.property == vocabulary::kBroader ? std::pair(node, other) : std::pair(other, node);
-      if (std::ranges::count(graph_.parents.row(child), parent) == 0) ++left_out_["edges that the hierarchy lacks"];
+      const auto [child, parent] =
+          fact.property == vocabulary::kBroader ? std::pair(node, other) : std::pair(other, node);
+      if (std::ranges::count(graph_.parents.row(child), parent) == 0)
+        ++left_out_["edges that the hierarchy lacks"];
     }
 
     // A table's id is its notation. A name that a reader derived from the label is none.
     const std::string& name = names_[node];
-    const bool has_words = std::ranges::any_of(facts, [&](const Fact& f) { return f.role == TextRole::preferred && f.value == name; });
+    const bool has_words = std::ranges::any_of(
+        facts, [&](const Fact& f) { return f.role == TextRole::preferred && f.value == name; });
     const bool is_id = names_.has_id(node) || name == names_.label(node);
-    if (is_id && !has_words && !has_notations_ && !is_absolute_iri(name) && !statements_.traits.names_are_iris)
+    if (is_id && !has_words && !has_notations_ && !is_absolute_iri(name) &&
+        !statements_.traits.names_are_iris)
       put_fact({TextRole::notation, {}, name});
 
     if (has_own_scheme_) put(vocabulary::kInScheme, bracketed(base_));
-    if (has_own_scheme_ && graph_.parents.size(node) == 0) put(vocabulary::kTopOf, bracketed(base_));
+    if (has_own_scheme_ && graph_.parents.size(node) == 0)
+      put(vocabulary::kTopOf, bracketed(base_));
     for (const std::int32_t parent : graph_.parents.row(node)) {
       if (writes_edge(node, parent)) put(vocabulary::kBroader, iri_of(parent));
     }
@@ -198,7 +217,8 @@ class SkosWriter {
     std::int32_t subject = -1;
     for (const Statements::Row& row : statements_.rows_of(Statements::kNoNode)) {
       check_interrupt();
-      if (std::exchange(subject, row.subject) != row.subject) begin(resource(statements_.terms[row.subject]));
+      if (std::exchange(subject, row.subject) != row.subject)
+        begin(resource(statements_.terms[row.subject]));
       put_fact(statements_.fact(row));
     }
   }
@@ -221,8 +241,9 @@ class SkosWriter {
   std::vector<std::string> iris_;
   StatementCounts& left_out_;
   bool has_own_scheme_ = false, has_notations_ = false;
-  std::map<std::pair<std::int32_t, std::int32_t>, bool> is_broader_;  // of the linked pairs of nodes
-  std::map<std::string, std::vector<std::string>> named_schemes_;     // with their top concepts
+  std::map<std::pair<std::int32_t, std::int32_t>, bool>
+      is_broader_;                                                 // of the linked pairs of nodes
+  std::map<std::string, std::vector<std::string>> named_schemes_;  // with their top concepts
   std::unordered_map<std::string_view, std::size_t> blanks_;
   std::unordered_set<std::string> used_prefixes_;
   std::string out_, subject_;

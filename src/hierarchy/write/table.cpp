@@ -119,12 +119,14 @@ struct RootPaths {
       return;
     std::unordered_set<std::string_view> new_steps;
     const auto add_id = [&](std::int32_t node) {
-      set_step(node, other_steps.emplace_back(text(short_label(h, node), " (", h.nodes()[at(node)], ')')));
+      set_step(node, other_steps.emplace_back(
+                         text(short_label(h, node), " (", h.nodes()[at(node)], ')')));
       new_steps.insert(steps[at(node)]);
     };
     NodeIds unique;
     for (std::size_t i = 0; i < sorted.size(); ++i) {
-      is_repeated(i) || is_repeated(i + 1) ? add_id(sorted[i].second) : unique.push_back(sorted[i].second);
+      is_repeated(i) || is_repeated(i + 1) ? add_id(sorted[i].second)
+                                           : unique.push_back(sorted[i].second);
     }
 
     // A label may equal one of the new steps, and then its own new step a longer label.

@@ -118,8 +118,10 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
   constexpr std::size_t kMostKinds = 20;
   const bool has_edges = options.layout == "edges";
   if (!has_edges || form.name == "skos")
-    left_out["weights"] = std::ranges::count_if(h.edges(), [](const Edge& e) { return e.weight != 1.0; });
-  if (form.name != "skos") count_left_out(h, has_edges && !io::is_listed("dot newick", form.name), left_out);
+    left_out["weights"] =
+        std::ranges::count_if(h.edges(), [](const Edge& e) { return e.weight != 1.0; });
+  if (form.name != "skos")
+    count_left_out(h, has_edges && !io::is_listed("dot newick", form.name), left_out);
   for (const auto& [kind, count] : statements_of(h).left_out) left_out[kind] += count;
 
   std::vector<std::pair<std::string, std::int64_t>> kinds(left_out.begin(), left_out.end());
@@ -139,12 +141,15 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
   const bool has_better = statements_of(h).traits.is_verbatim && form.name != "skos";
   const bool holds_less = !has_edges || io::is_listed("dot newick", form.name);
   warn(text("write: the file leaves out ", join(items, ", "),
-            has_better ? ". SKOS keeps all statements" : holds_less ? ". A table of edges keeps weights and texts" : ""));
+            has_better   ? ". SKOS keeps all statements"
+            : holds_less ? ". A table of edges keeps weights and texts"
+                         : ""));
 }
 
 std::string whole_content(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
                           const io::CsvStyle& style, StatementCounts& left_out) {
-  if (!form.is_table()) return form.text != nullptr ? form.text(h) : skos_text(h, options, left_out);
+  if (!form.is_table())
+    return form.text != nullptr ? form.text(h) : skos_text(h, options, left_out);
   const ResultTable table = h.table(options.layout);
   std::string csv = io::csv_text(table, style);
   if (options.layout == "edges" && !options.guard_formulas) {
@@ -183,7 +188,9 @@ std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, cons
   if (form.delimiter != 0 && options.layout != "edges") {
     out = std::bind_front(io::write_csv, h.table(options.layout), style);
   } else {
-    out = [whole = whole_content(h, form, options, style, left_out)](const io::PutText& put) { put(whole); };
+    out = [whole = whole_content(h, form, options, style, left_out)](const io::PutText& put) {
+      put(whole);
+    };
   }
   warn_of_losses(h, form, options, std::move(left_out));
   return out;

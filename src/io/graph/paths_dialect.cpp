@@ -234,7 +234,8 @@ std::optional<PathDialect> colon_dialect(const TextLines& lines) {
       return last != kNone && all.contains(line.substr(0, last));
     };
     const PathShape shape = path_shape(lines, {.separator = separator});
-    if (std::ranges::any_of(lines, has_parent) || (separator.size() > 1 && 2 * shape.shared > shape.lines))
+    if (std::ranges::any_of(lines, has_parent) ||
+        (separator.size() > 1 && 2 * shape.shared > shape.lines))
       return PathDialect{.separator = separator, .titled = has_path_title(lines, separator)};
   }
   return {};

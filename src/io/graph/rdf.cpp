@@ -26,7 +26,7 @@ bool RdfTable::read() {
   if (!parsed_) {
     parsed_ = !parse();
     if (!parsed_) return true;
-    graph_.settle();
+    graph_.select_hierarchy();
     for (const auto& [what, count] : graph_.left_out()) leave_out(what, count);
   }
   for (std::size_t i = 0; i < kBatchRecords; ++i) {

@@ -82,7 +82,7 @@ class RdfGraph {
   void tell(std::string_view subject, std::string_view predicate, const RdfObject& object,
             std::int64_t line);
   /// Builds the hierarchy after the last triple. The accessors below are valid only afterwards.
-  void settle();
+  void select_hierarchy();
 
   [[nodiscard]] const RdfNames& names() const noexcept { return names_; }
   [[nodiscard]] const std::vector<RdfThing>& things() const noexcept { return things_; }

@@ -55,7 +55,7 @@ bool is_rdf_number(std::string_view name) {
 
 }  // namespace
 
-void RdfGraph::settle() {
+void RdfGraph::select_hierarchy() {
   find_replacements();
   describe_classes();
   drop_nameless();
