@@ -245,7 +245,7 @@ def test_definitions_and_synonyms_are_kept_or_cause_a_warning(organs, tmp_path):
         )
     assert Hierarchy.read(tmp_path / "csv").definition("X:1") == 'A "part".'
     for options in ({"format": "dot"}, {"format": "newick"}, {"layout": "levels"}):
-        with pytest.warns(RuntimeWarning, match="synonyms and definitions are left out"):
+        with pytest.warns(RuntimeWarning, match=r"leaves out synonyms \(3\), definitions \(1\)"):
             organs.write(tmp_path / "h.csv", **options)
     for options in ({"format": "skos"}, {"layout": "paths"}):
         with pytest.warns(RuntimeWarning, match="weights"):
@@ -256,13 +256,12 @@ def test_skos_has_labels_synonyms_and_definitions(organs, tmp_path):
     organs.write(tmp_path / "h.ttl", base_iri="https://example.org/", language="en-GB")
     scheme, organ, heart = (URIRef(f"https://example.org/{x}") for x in ("", "X%3a1", "X%3a2"))
     texts = [
-        (scheme, SKOS.prefLabel, "organ"),
         (organ, SKOS.prefLabel, "organ"),
         (organ, SKOS.definition, 'A "part".'),
         (heart, SKOS.prefLabel, "heart"),
         (heart, SKOS.altLabel, "cor"),
         (heart, SKOS.altLabel, "ticker"),
-        (heart, SKOS.hiddenLabel, "pump"),
+        (heart, URIRef("http://www.geneontology.org/formats/oboInOwl#hasRelatedSynonym"), "pump"),
     ]
     assert set(rdflib.Graph().parse(tmp_path / "h.ttl")) == {
         *((s, p, Literal(text, "en-GB")) for s, p, text in texts),
@@ -296,7 +295,8 @@ def odd_thesaurus(seed, path):
 def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
     h = odd_thesaurus(seed, tmp_path / "h.ttl")
     rdf = rdflib.Graph().parse(tmp_path / "h.ttl")
-    label = {c: str(rdf.value(c, SKOS.prefLabel)) for c in rdf.subjects(RDF.type, SKOS.Concept)}
+    concepts = rdf.subjects(RDF.type, SKOS.Concept)
+    label = {c: str(rdf.value(c, SKOS.prefLabel, default=c)) for c in concepts}  # an IRI has none
     assert sorted(label.values()) == sorted(h.nodes)
     assert {(label[c], label[p]) for c, p in rdf.subject_objects(SKOS.broader)} == set(
         h.edges_by_name()

@@ -122,9 +122,11 @@ void show_table_texts(const io::TableHead& sample, const TableLayout& layout, No
                        parse_title(layout.titles[*layout.alias]).kind != NameKind::label)) {
     set_trait(names, &Statements::Traits::aliases_are_ids);
   }
+  if (!layout.language.empty() && !layout.has_statements())
+    sample.fail_file("language has no meaning for a table without a column such as 'prefLabel@de'");
+  if (!layout.language.empty()) check_language(sample, names, layout.language);
   if (statements_of(names).rows.empty()) return;
   add_plain_texts(names, layout);
-  if (!layout.language.empty()) check_language(sample, names, layout.language);
   show_statements(names, layout.language, !layout.chooses_label && layout.language.empty());
 }
 

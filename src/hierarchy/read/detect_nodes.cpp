@@ -94,8 +94,8 @@ void find_code_header(const Evidence& e, TableLayout& layout) {
     if (code == doubtful.size() || std::cmp_not_equal(doubtful[code], code)) return;
     ++code;
     if (has_digit(cell) || (layout.label && e.value(r, *layout.label).empty())) continue;
-    layout.titles = e.sample.values(r);
-    layout.skip = r + 1;
+    layout.titles = e.sample.values(e.skip + r);
+    layout.skip = e.skip + r + 1;
     return;
   }
 }
@@ -149,7 +149,9 @@ Match match_codes(const Evidence& e) {
   // Without titles, codes beside a column of groups are a list of edges.
   if (!out.label && !e.options.layout && (has_other_text(e, *code) || e.is_measurement(*code)))
     return {};
-  if (e.maybe_header) find_code_header(e, out);
+  // A header was demanded, but the first record is a title: it has no name for the labels.
+  const bool is_below_title = e.options.header == true && out.label && e.title(*out.label).empty();
+  if (e.maybe_header || is_below_title) find_code_header(e, out);
   return out;
 }
 

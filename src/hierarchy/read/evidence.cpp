@@ -84,42 +84,69 @@ std::optional<Link> find_leader_link(const Evidence& e, std::size_t p) {
   return links[0];
 }
 
+// The evidence that a column holds a parent column's children, most important first.
+struct LinkScore {
+  bool is_linked;        // most parents are among the children
+  bool may_name_nodes;   // the children are neither attributes nor amounts
+  bool holds_all_names;  // they are unique names, and nearly all parents are among them
+  bool has_child_title;
+  bool has_same_stem;  // taxid, parent_taxid
+  bool is_key;
+  bool has_same_kind;  // both are ids, or both are labels
+  bool suits_leader;   // "department, employee, manager": a manager leads persons
+  bool has_id_title;
+  double share_of_parents;  // that are among the children
+
+  auto operator<=>(const LinkScore&) const = default;
+};
+
+// `children` have the title of children, and `ids` says whether a key has that of an id.
+LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, bool ids) {
+  constexpr double kNearly = 0.9;
+  const ColumnTitle &child = e.words[l.child], &parent = e.words[l.parent];
+  const double found = e.found(l.parent, l.child);
+  const bool key = e.is_key(l.child);
+  const bool same = child.stem == parent.stem && !child.stem.empty();
+  const bool unnamed = child.kind == NameKind::plain && !child.known && !same;
+
+  // Small numbers appear in any column: "component id" says that its records are the children,
+  // and any id that a column without one holds amounts.
+  const bool named = children.size() == 1 && !e.words[children[0]].is_edge_end;
+  const bool other =
+      e[l.child].whole &&
+      ((child.role != Role::child && named && e.words[children[0]].kind == parent.kind) ||
+       (ids && unnamed));
+
+  // Histories and translations have several records per id.
+  const bool is_titled = child.kind == NameKind::id && parent.role == Role::parent;
+  const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
+
+  // A parent column of no stated kind usually holds ids, while small numbers occur among prices
+  // too.
+  const bool fits =
+      parent.kind == NameKind::plain ? child.kind == NameKind::id : child.kind == parent.kind;
+  const bool amount = !linked && e[l.child].numbers && unnamed;
+  return {.is_linked = linked,
+          .may_name_nodes = !child.is_attribute && !amount,
+          .holds_all_names = found >= kNearly && key && !e[l.child].whole && !refers_to_ids(e, l),
+          .has_child_title = child.role == Role::child && child.is_edge_end == parent.is_edge_end,
+          .has_same_stem = same,
+          .is_key = key,
+          .has_same_kind = fits,
+          .suits_leader = !parent.is_leader || !child.is_thing,
+          .has_id_title = child.kind == NameKind::id,
+          .share_of_parents = found};
+}
+
 }  // namespace
 
 std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   const Columns children = e.with_role(Role::child);
-  const bool named = children.size() == 1 && !e.words[children[0]].is_edge_end;
   const bool ids = e.any_column([&](std::size_t c) {
     return e.words[c].kind == NameKind::id && e.words[c].role != Role::parent && e.is_key(c);
   });
-  // The evidence that a column holds a parent column's children, most important first.
-  const auto score = [&](const Link& l) {
-    const ColumnTitle &child = e.words[l.child], &parent = e.words[l.parent];
-    const double found = e.found(l.parent, l.child);
-    constexpr double kNearly = 0.9;
-    // Histories and translations have several records per id.
-    const bool is_titled = child.kind == NameKind::id && parent.role == Role::parent;
-    const bool same = child.stem == parent.stem && !child.stem.empty();  // taxid, parent_taxid
-    const bool unnamed = child.kind == NameKind::plain && !child.known && !same;
-    // Small numbers appear in any column: "component id" says that its records are the children,
-    // and any id that a column without one holds amounts.
-    const bool other =
-        e[l.child].whole &&
-        ((child.role != Role::child && named && e.words[children[0]].kind == parent.kind) ||
-         (ids && unnamed));
-    const bool key = e.is_key(l.child);
-    const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
-    const bool person = !parent.is_leader || !child.is_thing;  // "department, employee, manager"
-    // A parent column of no stated kind usually holds ids, while small numbers occur among prices
-    // too.
-    const bool fits =
-        parent.kind == NameKind::plain ? child.kind == NameKind::id : child.kind == parent.kind;
-    const bool amount = !linked && e[l.child].numbers && unnamed;
-    const bool names = found >= kNearly && key && !e[l.child].whole && !refers_to_ids(e, l);
-    return std::tuple(linked, !child.is_attribute && !amount, names,
-                      child.role == Role::child && child.is_edge_end == parent.is_edge_end, same,
-                      key, fits, person, child.kind == NameKind::id, found);
-  };
+  const auto score = [&](const Link& link) { return score_link(e, link, children, ids); };
+
   std::vector<Link> out;
   for (const std::size_t p : parents) {
     std::optional<Link> best;

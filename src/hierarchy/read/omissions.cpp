@@ -74,6 +74,7 @@ class LevelSearch {
   Columns insert_omitted() {
     constexpr std::size_t kMostOmitted = 6;
     Columns candidates = e_.compared(), out;
+    if (e_.leader) candidates.push_back(e_.leader->parent);
     std::erase_if(candidates, [&](std::size_t c) { return layout_.uses(c) || !may_hold_names(c); });
     for (bool found = true; found && out.size() < kMostOmitted;) {
       found = false;
@@ -137,6 +138,17 @@ class LevelSearch {
     return out;
   }
 
+  // A record without the first level has its root in the second.
+  [[nodiscard]] Keys root_keys() const {
+    Keys out = keys(levels_[0]);
+    if (levels_.size() < 2) return out;
+    const Keys second = keys(levels_[1]);
+    for (std::size_t r = 0; r < out.size(); ++r) {
+      if (out[r] < 0 && second[r] >= 0) out[r] = static_cast<std::int32_t>(out.size()) + second[r];
+    }
+    return out;
+  }
+
   // The first and the last column of a level. An id that stands apart from its label does not
   // count.
   [[nodiscard]] std::pair<std::size_t, std::size_t> extent(std::size_t level) const {
@@ -187,16 +199,14 @@ class LevelSearch {
   }
 
   [[nodiscard]] bool fits_above(const Keys& own, bool in_place) const {
-    const Keys roots = keys(levels_[0]);
+    const Keys roots = root_keys();
     const Dependency groups = dependency(roots, own), down = dependency(own, roots);
+    if (down.values < 2) return false;
     if (!in_place) {
-      return down.values > 1 && groups.holds(2) && groups.repeats >= kFewestRepeats &&
+      return groups.holds(2) && groups.repeats >= kFewestRepeats &&
              3 * down.conflicts >= down.values;
     }
 
-    // One value is a common root, if several levels leave no doubt about the kind of table.
-    if (down.values == 1)
-      return down.conflicts == 1 && levels_.size() > 2 && groups.repeats >= kFewestRepeats;
     // A twin of a level is its label, but paths have none.
     if (down.conflicts == 0 && !has_paths()) return false;
     return groups.holds(20) && (groups.repeats >= 2 || (groups.holds(0) && down.conflicts > 1));

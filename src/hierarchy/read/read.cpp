@@ -133,7 +133,12 @@ HierarchyBuilder read_graph(const TableOrigin& origin, io::GraphTable& table,
   if (builder.edges().empty()) fail_empty(origin);
   report_on(builder.report(), 0, table.skipped(), {});
   if (table.node_names() == io::GraphTable::Names::paths) read::warn_of_stray_root(builder);
-  if (table.title().starts_with("paths,")) read::warn_of_rising_paths(builder);
+  if (!options.format && table.title().starts_with("paths,")) read::warn_of_rising_paths(builder);
+  if (!options.format && table.may_be_paths()) {
+    builder.add_warning(
+        "lines share their last names, so these were taken for the parents. Pass format='arrows' "
+        "to confirm that, or format='paths' if the lines lead down from roots");
+  }
   if (table.is_mapping()) read::warn_of_keys_among_items(builder);
   read::record_ids(builder);
   read::add_warnings(builder);

@@ -162,10 +162,19 @@ char colon_list_sign(std::string_view head) {
   return lines.size() > 1 && (linked || grouped) ? sign : '\0';
 }
 
-ArrowDialect arrow_dialect(std::string_view head) {
-  if (begins_mermaid(head)) return ArrowDialect::mermaid;
+TextLines arrow_lines(std::string_view head) {
   TextLines lines = without_remarks(first_lines(head), "->");
   for (std::string_view& line : lines) line.remove_suffix(line.ends_with(';') ? 1 : 0);
+  return lines;
+}
+
+PathShape angle_shape(std::string_view head) {
+  return path_shape(arrow_lines(head), {.separator = kAngle});
+}
+
+ArrowDialect arrow_dialect(std::string_view head) {
+  if (begins_mermaid(head)) return ArrowDialect::mermaid;
+  const TextLines lines = arrow_lines(head);
   const bool arrows = all_joined(lines, false);
   if (!arrows && colon_list_sign(head) != 0) return ArrowDialect::colons;
   if (lines.empty() || (have_cells(lines) && !have_lists(lines))) return ArrowDialect::none;
@@ -174,7 +183,7 @@ ArrowDialect arrow_dialect(std::string_view head) {
     return paths && next_arrow(paths->separator, false) ? ArrowDialect::none : ArrowDialect::arrows;
   }
   if (!all_joined(lines, true)) return ArrowDialect::none;
-  const PathShape shape = path_shape(lines, {.separator = kAngle});
+  const PathShape shape = angle_shape(head);
   return shape.rises() || shape.chained() ? ArrowDialect::angles : ArrowDialect::none;
 }
 
@@ -236,9 +245,12 @@ class ArrowTable final : public GraphTable {
         lines_(opening.lines()),
         dialect_(arrow_dialect(lines_.ahead_lines(kHead))),
         list_sign_(list_sign(dialect_, lines_.ahead_lines(kHead))),
-        joint_(remark_joint(lines_.ahead_lines(kHead))) {}
+        joint_(remark_joint(lines_.ahead_lines(kHead))),
+        may_be_paths_(dialect_ == ArrowDialect::angles &&
+                      !angle_shape(lines_.ahead_lines(kHead)).chained()) {}
 
   [[nodiscard]] Ends ends() const noexcept override { return Ends::drawn; }
+  [[nodiscard]] bool may_be_paths() const noexcept override { return may_be_paths_; }
 
  protected:
   bool read() override {
@@ -328,12 +340,20 @@ class ArrowTable final : public GraphTable {
   ArrowDialect dialect_;
   char list_sign_;          // the comma in "mammal -> dog, cat"
   std::string_view joint_;  // the separator before annotations
+  bool may_be_paths_;
   MermaidLines mermaid_;
 };
 
 }  // namespace
 
-bool is_arrows(std::string_view head) { return arrow_dialect(head) != ArrowDialect::none; }
+// In a few lines, a common end is no evidence against paths: "Hats > Women", "Shirts > Women".
+bool is_arrows(std::string_view head) {
+  constexpr std::size_t kFewLines = 8;
+  const ArrowDialect dialect = arrow_dialect(head);
+  if (dialect != ArrowDialect::angles) return dialect != ArrowDialect::none;
+  const PathShape shape = angle_shape(head);
+  return shape.chained() || shape.lines > kFewLines;
+}
 
 std::unique_ptr<Table> open_arrows(Opening opening) {
   return std::make_unique<ArrowTable>(std::move(opening));

@@ -63,6 +63,8 @@ class GraphTable : public Table {
   [[nodiscard]] virtual Ends ends() const noexcept { return Ends::known; }
   /// Whether the file maps each name to a list of names, which may also be meant as two levels.
   [[nodiscard]] virtual bool is_mapping() const noexcept { return false; }
+  /// Whether the lines, taken for edges that lead up, may also be paths that lead down.
+  [[nodiscard]] virtual bool may_be_paths() const noexcept { return false; }
   /// Whether the names are IRIs.
   [[nodiscard]] virtual bool is_rdf() const noexcept { return false; }
   /// Whether the nodes are SKOS concepts; valid once `next` has returned false.

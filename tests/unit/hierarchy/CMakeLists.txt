@@ -1,3 +1,3 @@
 spiraltorch_test(unit_hierarchy unit SOURCES
   "cycles.cpp hierarchy.cpp hostile.cpp shapes.cpp" "arrow.cpp reading.cpp split.cpp wordnet.cpp" csv.cpp write.cpp
-  queries.cpp)
+  "concept.cpp queries.cpp")

@@ -1,0 +1,312 @@
+"""A thesaurus keeps its labels, tags and statements from reader to writer. rdflib is the judge."""
+
+from __future__ import annotations
+
+import pickle
+import random
+import re
+import warnings
+from pathlib import Path
+from typing import Any
+
+import openpyxl
+import pytest
+import rdflib
+from rdflib import DCTERMS, RDF, SKOS, XSD, BNode, Literal, URIRef
+from rdflib.compare import isomorphic
+from serve_client import get
+from test_cli import command
+
+import spiraltorch as st
+from spiraltorch.embed import HierarchyEmbedding
+from spiraltorch.hierarchy import Concept, Hierarchy
+from spiraltorch.serve import Server
+
+V = rdflib.Namespace("http://vocab.example/")
+PREFIXES = f"@prefix skos: <{SKOS}> .\n@prefix rdf: <{RDF}> .\n@prefix : <{V}> .\n"
+TOOLS = """
+:scheme a skos:ConceptScheme ; skos:prefLabel "Workshop terms"@en .
+:tools a skos:Concept ; skos:topConceptOf :scheme ; skos:prefLabel "Tools"@en, "Outils"@fr .
+:saws a skos:Concept ; skos:broader :tools ; skos:inScheme :scheme ;
+  skos:prefLabel "Saws"@en, "Scies"@fr, "Sägen"@de ; skos:altLabel "Blades"@en ;
+  skos:hiddenLabel "Sawz"@en ; skos:notation "10.1" ; skos:scopeNote "Not machines"@en ;
+  skos:definition "They cut"@en, "Elles coupent"@fr ; skos:exactMatch <http://other.example/7> .
+"""
+WORDS = ['say "hi"', "a|b", "a, b; c", "back\\slash", "end\\", "日本語", "NA", "1.0", "=1", "x > y"]
+
+
+def saved(folder: Path, name: str, text: str) -> Path:
+    path = folder / name
+    path.write_text((PREFIXES if name.endswith(".ttl") else "") + text, encoding="utf-8")
+    return path
+
+
+def skos_of(hierarchy: Hierarchy, folder: Path, **options: Any) -> rdflib.Graph:
+    hierarchy.write(folder / "out.ttl", **options)
+    return rdflib.Graph().parse(folder / "out.ttl")
+
+
+def embedded(hierarchy: Hierarchy) -> HierarchyEmbedding:
+    embedding = HierarchyEmbedding(dim=2, epochs=12, burn_in=1)
+    embedding.fit(hierarchy)
+    return embedding
+
+
+@pytest.fixture
+def tools(tmp_path: Path) -> Hierarchy:
+    return Hierarchy.read(saved(tmp_path, "tools.ttl", TOOLS))
+
+
+def random_thesaurus(seed: int) -> rdflib.Graph:
+    """A DAG with awkward texts in up to four languages, mappings, notes and blank nodes."""
+    rng, graph = random.Random(seed), rdflib.Graph()
+    languages = rng.sample(["en", "fr", "de-AT", "ja", None], rng.randint(1, 4))
+    concepts = [V[f"c{i}"] for i in range(rng.randint(3, 12))]
+    graph.add((V.scheme, RDF.type, SKOS.ConceptScheme))
+    graph.add((V.scheme, DCTERMS.title, Literal("Scheme", "en")))
+
+    def text(language: str | None) -> Literal:
+        return Literal(f"{rng.choice(WORDS)} {rng.choice(WORDS)}", language)
+
+    for i, concept in enumerate(concepts):
+        graph.add((concept, RDF.type, SKOS.Concept))
+        for parent in rng.sample(concepts[:i], min(i, rng.choice([1, 1, 2]))):
+            edges = [(concept, SKOS.broader, parent), (parent, SKOS.narrower, concept)]
+            graph.add(rng.choice(edges))
+        for language in rng.sample(languages, rng.randint(0, len(languages))):
+            graph.add((concept, SKOS.prefLabel, text(language)))
+        for kind in (SKOS.altLabel, SKOS.hiddenLabel, SKOS.definition, SKOS.scopeNote):
+            for _ in range(rng.randint(0, 2)):
+                graph.add((concept, kind, text(rng.choice(languages))))
+        others = [
+            (SKOS.notation, Literal(f"0{i}.10", datatype=rng.choice([None, V.code]))),
+            (SKOS.inScheme, V.scheme),
+            (SKOS.related, rng.choice(concepts)),
+            (SKOS.exactMatch, URIRef(f"http://other.example/{i}")),
+            (DCTERMS.created, Literal("2020-01-31", datatype=XSD.date)),
+            (SKOS.changeNote, BNode()),
+        ]
+        for predicate, value in rng.sample(others, rng.randint(0, len(others))):
+            graph.add((concept, predicate, value))
+            if isinstance(value, BNode):
+                graph.add((value, RDF.value, Literal(f"line\nbreak {i}")))
+    return graph
+
+
+def with_inverses(graph: rdflib.Graph) -> rdflib.Graph:
+    for one, other in ((SKOS.broader, SKOS.narrower), (SKOS.narrower, SKOS.broader)):
+        for a, b in list(graph.subject_objects(one)):
+            graph.add((b, other, a))
+    return graph
+
+
+def read_graph(graph: rdflib.Graph, folder: Path, syntax: str = "turtle") -> Hierarchy:
+    suffix = {"turtle": "ttl", "xml": "rdf", "nt": "nt", "json-ld": "jsonld"}[syntax]
+    graph.serialize(folder / f"in.{suffix}", format=syntax, encoding="utf-8")
+    with warnings.catch_warnings():
+        warnings.simplefilter("ignore")  # of the shapes of random graphs
+        return Hierarchy.read(folder / f"in.{suffix}")
+
+
+@pytest.mark.parametrize("syntax", ["turtle", "xml", "nt", "json-ld"])
+def test_write_skos_adds_and_loses_no_triple(tmp_path: Path, syntax: str) -> None:
+    for seed in range(8):
+        source = random_thesaurus(seed)
+        written = skos_of(read_graph(source, tmp_path, syntax), tmp_path)
+        assert isomorphic(written, with_inverses(source)), seed
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+@pytest.mark.parametrize("suffix", ["csv", "tsv", "parquet"])
+def test_write_table_reads_back_with_all_texts(tmp_path: Path, suffix: str) -> None:
+    for seed in range(12):
+        source = random_thesaurus(seed)
+        thesaurus = read_graph(source, tmp_path)
+        thesaurus.write(tmp_path / f"table.{suffix}")
+        back = Hierarchy.read(tmp_path / f"table.{suffix}")
+        assert len(thesaurus.diff(back)) == 0, seed
+
+        # A table has no column for dates, blank nodes and the scheme's own statements.
+        expected = {
+            (s, p, o)
+            for s, p, o in with_inverses(source)
+            if isinstance(s, URIRef) and p not in (DCTERMS.created, DCTERMS.title, SKOS.changeNote)
+        }
+        written = set(skos_of(back, tmp_path))
+        assert written <= expected, seed
+        assert expected - written <= {(V.scheme, RDF.type, SKOS.ConceptScheme)}, seed
+
+
+def test_concept_of_has_all_that_the_source_says(tools: Hierarchy) -> None:
+    assert tools.concept_of("Scies") == Concept(
+        name=str(V.saws),
+        preferred_labels={"de": "Sägen", "en": "Saws", "fr": "Scies"},
+        alternative_labels=[("Blades", "en")],
+        hidden_labels=[("Sawz", "en")],
+        definitions=[("They cut", "en"), ("Elles coupent", "fr")],
+        notations=["10.1"],
+        schemes=[str(V.scheme)],
+        statements=[
+            (str(SKOS.scopeNote), "Not machines", "en"),
+            (str(SKOS.exactMatch), "http://other.example/7", ""),
+        ],
+    )
+    assert [one.preferred_labels for one in tools.schemes()] == [{"en": "Workshop terms"}]
+    assert Hierarchy.from_edges([("dog", "mammal")]).concept_of("dog").preferred_labels == {
+        "": "dog"
+    }
+
+
+def test_with_language_changes_labels_and_definitions(tools: Hierarchy) -> None:
+    assert tools.languages() == ["de", "en", "fr"]
+    french = tools.with_language("fr")
+    assert french.path_text("Saws") == "Outils > Scies"
+    assert french.definition("Saws") == "Elles coupent"
+    assert tools.with_language("de-CH").path_text("Saws") == "Tools > Sägen"
+    assert tools.path_text("Scies") == "Tools > Saws"
+    assert french.concept_of("Saws") == tools.concept_of("Saws")
+    with pytest.raises(st.InvalidArgument, match="'it'.*'de', 'en', 'fr'"):
+        tools.with_language("it")
+
+
+def test_read_prefers_english_to_an_untagged_label(tmp_path: Path) -> None:
+    text = ':b skos:broader :a ; skos:prefLabel "のこぎり", "Saws"@en ;'
+    text += ' skos:definition [ rdf:value "Toothed blades"@en ] .'
+    thesaurus = Hierarchy.read(saved(tmp_path, "in.ttl", text))
+    assert thesaurus.label(str(V.b)) == "Saws"
+    assert thesaurus.definition("Saws") == "Toothed blades"
+
+
+def test_view_html_shows_the_chosen_language(tools: Hierarchy) -> None:
+    assert "Outils" not in tools.view_html()
+    assert "Outils" in tools.view_html(language="fr")
+    assert "Outils" in embedded(tools).view_html(language="fr")
+
+
+def test_commands_choose_a_language_of_a_stored_hierarchy(tools: Hierarchy, tmp_path: Path) -> None:
+    file, page = tmp_path / "e.safetensors", tmp_path / "page.html"
+    embedded(tools).save(file)
+    assert command("path", file, "Saws", "--language", "fr").stdout == "Outils > Scies\n"
+    assert "Outils" in command("nearest", file, "Saws", "--language", "fr").stdout
+    assert command("view", file, "-o", page, "--language", "fr").returncode == 0
+    assert "Outils" in page.read_text(encoding="utf-8")
+    assert "--language" in command("parents", file, "Saws", "--infer", "--language", "fr").stderr
+
+
+def test_server_answers_in_the_language_of_a_request(tmp_path: Path) -> None:
+    with Server(saved(tmp_path, "tools.ttl", TOOLS), port=0) as server:
+        node = get(server, "/node", node="Saws", language="fr-CA").json
+        assert (node["path"], node["definition"]) == ("Outils > Scies", "Elles coupent")
+        assert get(server, "/node", node="Scies").json["label"] == "Saws"
+        for route, arguments in (("/children", {"node": "Tools"}), ("/search", {"text": "Saws"})):
+            assert (
+                get(server, route, language="de", **arguments).json["nodes"][0]["label"] == "Sägen"
+            )
+        found = get(server, "/reconcile/suggest", prefix="Saw", language="fr").json
+        assert found["result"][0]["name"] == "Scies"
+        unknown = get(server, "/roots", language="it")
+        assert unknown.status == 400
+        assert "'de', 'en', 'fr'" in unknown.json["error"]
+
+
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")
+@pytest.mark.parametrize("suffix", ["json", "graphml"])
+def test_write_graph_formats_read_back_with_their_labels(tmp_path: Path, suffix: str) -> None:
+    for seed in range(12):
+        thesaurus = read_graph(random_thesaurus(seed), tmp_path)
+        thesaurus.write(tmp_path / f"graph.{suffix}")
+        back = Hierarchy.read(tmp_path / f"graph.{suffix}")
+        assert [back.label(node) for node in thesaurus.nodes] == thesaurus.labels, seed
+
+
+def test_stored_statements_open(root: Path) -> None:
+    folder = root / "tests" / "compat" / "concepts"
+    pickled = pickle.loads((folder / "hierarchy.pickle").read_bytes())
+    stored = HierarchyEmbedding.load(folder / "embedding.safetensors").hierarchy
+    assert stored is not None
+    for hierarchy in (pickled, stored):
+        assert hierarchy.with_language("fr").path_text("10.1") == "Outils > Scies"
+    assert pickled.concept_of("Saws").schemes == [str(V.scheme)]
+
+
+def test_copies_and_parts_keep_the_statements(tools: Hierarchy, tmp_path: Path) -> None:
+    expected = set(skos_of(tools, tmp_path))
+    for copy in (pickle.loads(pickle.dumps(tools)), tools.subtree("Tools")):
+        assert set(skos_of(copy, tmp_path)) == expected
+
+
+def test_saved_embedding_keeps_languages_and_reports_the_rest(
+    tools: Hierarchy, tmp_path: Path
+) -> None:
+    embedded(tools).save(tmp_path / "e.safetensors")
+    stored = HierarchyEmbedding.load(tmp_path / "e.safetensors").hierarchy
+    assert stored is not None
+    assert stored.with_language("fr").label("Saws") == "Scies"
+    with pytest.warns(RuntimeWarning, match=r"skos:exactMatch \(1\)"):
+        assert set(skos_of(stored, tmp_path)) < set(
+            with_inverses(rdflib.Graph().parse(tmp_path / "tools.ttl"))
+        )
+
+
+def test_write_counts_what_a_format_leaves_out(tools: Hierarchy, tmp_path: Path) -> None:
+    with pytest.warns(RuntimeWarning) as caught:
+        tools.write(tmp_path / "tools.dot")
+    assert len(caught) == 1
+    counts = dict(re.findall(r"(skos:\w+) \((\d+)\)", str(caught[0].message)))
+    assert counts["skos:prefLabel"] == "3"
+    assert counts["skos:definition"] == "2"
+    assert counts["skos:exactMatch"] == "1"
+
+
+def test_read_spreadsheet_gives_skos(tmp_path: Path) -> None:
+    book = openpyxl.Workbook()
+    for row in (
+        ["id", "parent", "altLabel@en", "prefLabel@en", "prefLabel@fr", "notation", "definition"],
+        ["tools", None, None, "Tools", "Outils", "10", None],
+        ["saws", "tools", "Blades|Cutters", "Saws", "Scies", "10.1", "They cut"],
+    ):
+        book.worksheets[0].append(row)
+    book.save(tmp_path / "tools.xlsx")
+    graph = skos_of(Hierarchy.read(tmp_path / "tools.xlsx"), tmp_path, base_iri=str(V))
+    assert {(p, o) for p, o in graph.predicate_objects(V.saws) if isinstance(o, Literal)} == {
+        (SKOS.prefLabel, Literal("Saws", "en")),
+        (SKOS.prefLabel, Literal("Scies", "fr")),
+        (SKOS.altLabel, Literal("Blades", "en")),
+        (SKOS.altLabel, Literal("Cutters", "en")),
+        (SKOS.notation, Literal("10.1")),
+        (SKOS.definition, Literal("They cut")),
+    }
+    assert Hierarchy.read(tmp_path / "tools.xlsx", language="fr").label("saws") == "Scies"
+
+
+def test_write_skos_keeps_iris_when_a_namesake_is_added(tmp_path: Path) -> None:
+    lines = "Hats > Women\nHats > Men\n"
+    before = skos_of(Hierarchy.read(saved(tmp_path, "a.txt", lines)), tmp_path)
+    after = skos_of(Hierarchy.read(saved(tmp_path, "b.txt", lines + "Shirts > Women\n")), tmp_path)
+    assert set(before) < set(after)
+    assert not list(after.subject_objects(SKOS.notation))
+    assert {label.language for label in after.objects(None, SKOS.prefLabel)} == {None}
+
+
+@pytest.mark.parametrize(
+    ("name", "iri"),
+    [
+        ("http://example.org/100%", "http://example.org/100%25"),
+        ("http://example.org/a[1]", "http://example.org/a%5b1%5d"),
+        ("http://example.org/a#b#c", "http://example.org/a#b%23c"),
+        ("http://example.org/é%20x", "http://example.org/é%20x"),
+        ("PO:0009011", "http://purl.obolibrary.org/obo/PO_0009011"),
+    ],
+)
+def test_write_skos_gives_valid_iris(tmp_path: Path, name: str, iri: str) -> None:
+    graph = skos_of(Hierarchy.from_edges([(name, "Top")]), tmp_path)
+    assert list(graph.subjects(SKOS.broader)) == [URIRef(iri)]
+
+
+def test_resolve_finds_written_paths(tmp_path: Path) -> None:
+    rows = "1,,Shop\n2,1,Other\n3,1,Other\n4,1,Cables (USB)\n5,1,Weight > 5 kg\n6,2,Other (2)\n"
+    shop = Hierarchy.read(saved(tmp_path, "shop.csv", "id,parent,label\n" + rows))
+    table = shop.to_columns("paths")
+    assert "Shop > Cables (USB)" in table["path"]
+    for node, path in zip(table["id"], table["path"], strict=True):
+        assert [name for name, _ in shop.resolve(path)] == [node], path
