@@ -7,7 +7,6 @@
 #include "base/large_lists.hpp"
 #include "base/shown.hpp"
 #include "base/unicode_nfc.hpp"
-#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -215,24 +214,6 @@ Hierarchy HierarchyBuilder::finish() {
   out_.report_.nodes = out_.len();
   out_.report_.edges = std::ssize(out_.edges_);
   return std::move(out_);
-}
-
-void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
-                                         const std::vector<std::int32_t>& ids) {
-  for (const auto& [name, node] : parts.aliases) {
-    if (ids[at(node)] >= 0) names().add_alias(ids[at(node)], name);
-  }
-  for (const auto& [definition, node] : parts.definitions) {
-    if (ids[at(node)] >= 0) names().definitions.emplace(ids[at(node)], definition);
-  }
-  for (const auto& [synonym, node] : parts.related_synonyms) {
-    if (ids[at(node)] >= 0) names().related_synonyms.emplace_back(synonym, ids[at(node)]);
-  }
-  for (std::size_t i = 0; i < parts.has_id.size(); ++i) {
-    if (ids[i] >= 0 && names()[ids[i]] == parts.nodes[i])
-      names().set_has_id(ids[i], parts.has_id[i]);
-  }
-  if (parts.statements) add_statements(names(), *parts.statements, parts.nodes, ids);
 }
 
 }  // namespace spiraltorch

@@ -100,4 +100,22 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
   return builder.finish();
 }
 
+void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
+                                         const std::vector<std::int32_t>& ids) {
+  for (const auto& [name, node] : parts.aliases) {
+    if (ids[at(node)] >= 0) names().add_alias(ids[at(node)], name);
+  }
+  for (const auto& [definition, node] : parts.definitions) {
+    if (ids[at(node)] >= 0) names().definitions.emplace(ids[at(node)], definition);
+  }
+  for (const auto& [synonym, node] : parts.related_synonyms) {
+    if (ids[at(node)] >= 0) names().related_synonyms.emplace_back(synonym, ids[at(node)]);
+  }
+  for (std::size_t i = 0; i < parts.has_id.size(); ++i) {
+    if (ids[i] >= 0 && names()[ids[i]] == parts.nodes[i])
+      names().set_has_id(ids[i], parts.has_id[i]);
+  }
+  if (parts.statements) add_statements(names(), *parts.statements, parts.nodes, ids);
+}
+
 }  // namespace spiraltorch

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include "hierarchy/statements.hpp"
+#include "hierarchy/fact.hpp"
 
 namespace spiraltorch::vocabulary {
 

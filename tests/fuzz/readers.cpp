@@ -20,7 +20,10 @@
 #include "io/unpack.hpp"
 #include "pieces.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/unicode.hpp"
+#include "spiraltorch/base/warning.hpp"
+#include "spiraltorch/hierarchy/concept.hpp"
 
 using namespace spiraltorch;
 
@@ -118,6 +121,20 @@ void check(const Hierarchy& h) {
   }
 }
 
+// Whatever was read, its SKOS is well-formed Turtle, unless `write` refuses it.
+void check_skos(const Hierarchy& h) {
+  const WarningScope quiet([](std::string_view) {});
+  for (const std::string& language : h.languages()) check(h.with_language(language));
+  (void)h.concept_of(h.nodes()[0]);
+  (void)h.table("edges");
+  const std::string turtle = h.write_text("skos");
+  try {
+    (void)Hierarchy::read_text(turtle, {.format = "turtle"});
+  } catch (const FormatError& e) {
+    demand(false, e.what());
+  }
+}
+
 void use(const Hierarchy& h) {
   (void)h.roots();
   (void)h.leaves();
@@ -127,6 +144,7 @@ void use(const Hierarchy& h) {
   demand(ancestors_of("fuzz", closed).ids.size() == closed.edges().size(), "an open closure");
   const auto [train, test] = closed.split(0.5, 1);
   demand(train.edges().size() + test.edges().size() == closed.edges().size(), "a bad split");
+  check_skos(h);
 }
 
 // The squares of 1 to 59, modulo 97, in a dynamic block (Python's zlib, level 9).
@@ -236,6 +254,10 @@ std::vector<std::string> good_inputs() {
     add(any_form, {std::istreambuf_iterator<char>(in), {}});
   }
   add(given_columns, "mammal;0.5;dog\n// no\nanimal;2;mammal\nanimal;1e3;cat\n");
+  add(any_table,
+      "id,parent,prefLabel@en,prefLabel@fr,altLabel(separator=\";\"),notation^^<urn:t>,related\n"
+      "1,,Tools,Outils,,10,2\n2,1,Saws,Scies,Blades;a\\;b,10.1|10.2,http://example.org/a\n");
+  add(any_table, "ancestor,descendant,depth\na,a,0\na,b,1\nb,c,1\na,c,2\n");
   add(json_keys, objects);
   for (const std::string& good : training_tables()) add(training, good);
   add(wordnet, nouns + kBetween + index);

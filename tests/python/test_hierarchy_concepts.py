@@ -13,6 +13,7 @@ import openpyxl
 import pytest
 import rdflib
 from rdflib import DCTERMS, RDF, SKOS, XSD, BNode, Literal, URIRef
+from rdflib.collection import Collection
 from rdflib.compare import isomorphic
 from serve_client import get
 from test_cli import command
@@ -90,6 +91,9 @@ def random_thesaurus(seed: int) -> rdflib.Graph:
             graph.add((concept, predicate, value))
             if isinstance(value, BNode):
                 graph.add((value, RDF.value, Literal(f"line\nbreak {i}")))
+    members = BNode()
+    Collection(graph, members, rng.sample(concepts, 2))
+    graph.add((V.group, SKOS.memberList, members))
     return graph
 
 
@@ -126,11 +130,12 @@ def test_write_table_reads_back_with_all_texts(tmp_path: Path, suffix: str) -> N
         back = Hierarchy.read(tmp_path / f"table.{suffix}")
         assert len(thesaurus.diff(back)) == 0, seed
 
-        # A table has no column for dates, blank nodes and the scheme's own statements.
+        # A table has no column for dates, blank nodes and statements about other resources.
+        lost = (DCTERMS.created, DCTERMS.title, SKOS.changeNote, SKOS.memberList)
         expected = {
             (s, p, o)
             for s, p, o in with_inverses(source)
-            if isinstance(s, URIRef) and p not in (DCTERMS.created, DCTERMS.title, SKOS.changeNote)
+            if isinstance(s, URIRef) and p not in lost
         }
         written = set(skos_of(back, tmp_path))
         assert written <= expected, seed

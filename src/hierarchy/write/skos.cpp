@@ -9,6 +9,7 @@
 #include "base/shown.hpp"
 #include "hierarchy/node_iris.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/statements.hpp"
 #include "hierarchy/vocabulary.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/graph/rdf_words.hpp"

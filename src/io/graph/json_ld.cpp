@@ -50,6 +50,7 @@ class JsonLdTable final : public RdfTable {
     bool is_reverse = false;
     bool refers = false;          ///< whether its strings are IRIs
     bool is_by_language = false;  ///< whether its objects map languages to texts
+    bool is_list = false;         ///< whether its arrays are ordered
     std::string datatype{};
     std::optional<std::string> language{};  ///< replaces the default one
   };
@@ -81,6 +82,7 @@ class JsonLdTable final : public RdfTable {
       const Json* container = value.find("@container");
       term.is_by_language =
           container != nullptr && container->dump().find("@language") != std::string::npos;
+      term.is_list = container != nullptr && container->dump().find("@list") != std::string::npos;
       if (name == "@language") language_ = value.is_string() ? value.string() : "";
       if (term.address.size() > kLongestRdfBase)
         refuse("an address of over 1000 bytes in a context", "a shorter one");
@@ -162,7 +164,14 @@ class JsonLdTable final : public RdfTable {
         says == RdfSays::label || says == RdfSays::title || says == RdfSays::synonym ||
         says == RdfSays::related || says == RdfSays::explanation || term.is_by_language ||
         term.address.ends_with("Note") || is_listed("note example", rdf_local_name(term.address));
-    if (value.is_array()) {
+
+    // A list of names, parents or children says no more than a set of them does.
+    const bool is_edge =
+        (says == RdfSays::above || says == RdfSays::below) && !term.address.ends_with("List");
+    const Json* items = term.is_list && value.is_array() ? &value : value.find("@list");
+    if (items != nullptr && items->is_array() && !is_name && !is_edge && is_property(term)) {
+      add_list(subject, term, *items);
+    } else if (value.is_array()) {
       for (const Json& one : value) add_values(subject, term, one);
     } else if (value.contains("@value")) {
       add_literal(subject, term, value);
@@ -181,6 +190,24 @@ class JsonLdTable final : public RdfTable {
     } else if (!value.is_null() && is_property(term)) {
       add_scalar(subject, term, value);
     }
+  }
+
+  // An RDF list is a chain of blank nodes, each with one item.
+  void add_list(const std::string& subject, const Term& term, const Json& items) {
+    const Term first{.address = std::string(kRdfFirst),
+                     .refers = term.refers,
+                     .datatype = term.datatype,
+                     .language = term.language};
+    std::string last = subject;
+    std::string_view link = term.address;
+    for (const Json& item : items) {
+      const std::string cell = new_blank();
+      triple(last, link, {cell});
+      add_values(cell, first, item);
+      last = cell;
+      link = kRdfRest;
+    }
+    triple(last, link, {kRdfNil});
   }
 
   // {"en": …, "de": …}, rather than a resource.
