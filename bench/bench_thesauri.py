@@ -16,6 +16,7 @@ from pathlib import Path
 
 import rdflib
 from rdflib.namespace import RDF, SKOS
+
 from spiraltorch.hierarchy import Hierarchy
 
 INVERSES = {SKOS.broader: SKOS.narrower, SKOS.narrower: SKOS.broader}

@@ -35,9 +35,11 @@ HierarchyParts Hierarchy::parts() const {
   return out;
 }
 
-std::string Hierarchy::definition(std::string_view node) const {
-  const std::int32_t id = index(node);
-  const auto found = names_->definitions.find(id);
+std::string Hierarchy::definition(std::string_view node) const { return definition(index(node)); }
+
+std::string Hierarchy::definition(std::int32_t node) const {
+  (void)label(node);  // checks the index
+  const auto found = names_->definitions.find(node);
   return found == names_->definitions.end() ? std::string() : found->second;
 }
 

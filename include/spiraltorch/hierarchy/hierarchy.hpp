@@ -1,3 +1,4 @@
+// A taxonomy or another hierarchy of named nodes: reading, exact queries and writing.
 #pragma once
 
 #include <concepts>
@@ -10,6 +11,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -161,26 +163,25 @@ class SPIRALTORCH_API Hierarchy {
     }
     return from_edges(edges);
   }
-  /// A hierarchy in any form that files have it (docs/input-formats.md): a table of children and
-  /// parents, an outline, paths, an ontology, a drawn graph, a workbook, an archive; packed or not.
-  /// "-" is standard input. Content tells the form; of a table, names of the columns, then their
-  /// data, say which is which. FormatError where two readings are as good.
+  /// Reads a hierarchy in any supported format (docs/input-formats.md), compressed or not; "-" is
+  /// standard input. The format is detected from the content. Column roles are inferred from the
+  /// header, then from the values. Throws `FormatError` if two readings are equally good.
   [[nodiscard]] static Hierarchy read(const std::string& path);
   [[nodiscard]] static Hierarchy read(const std::string& path, const ReadOptions& options);
-  /// One that lies in several files: edges of all are joined, and tables of ids and names alone
-  /// ("names.csv") give labels. So is a folder or an archive that holds them.
+  /// Reads several files as one hierarchy: their edges are joined, and tables of ids and names
+  /// ("names.csv") give labels. A folder or an archive is read in the same way.
   [[nodiscard]] static Hierarchy read(List<std::string> paths, const ReadOptions& options = {});
   [[nodiscard]] static Hierarchy read(std::initializer_list<std::string> paths,
                                       const ReadOptions& options = {});
-  /// The same of a stream, which is read to its end.
+  /// Reads a stream to its end.
   [[nodiscard]] static Hierarchy read(std::istream& in, const ReadOptions& options = {});
-  /// The same of record batches (spiraltorch/base/arrow_abi.hpp). The stream is taken and released.
+  /// Reads record batches (spiraltorch/base/arrow_abi.hpp), and releases the stream.
   [[nodiscard]] static Hierarchy read(ArrowArrayStream* stream, const ReadOptions& options = {});
-  /// The same of a text in memory.
+  /// Reads a text in memory.
   [[nodiscard]] static Hierarchy read_text(std::string_view text, const ReadOptions& options = {});
-  /// `read` of a text with a delimiter, whatever its name.
+  /// Reads a file as delimited text, whatever its extension.
   [[nodiscard]] static Hierarchy from_csv(const std::string& path);
-  /// The same with the columns given.
+  /// Reads the given columns of delimited text.
   [[nodiscard]] static Hierarchy from_csv(const std::string& path, const CsvOptions& options);
   /// JSON lines: of each line's object, the values of these keys. Names are strings or whole
   /// numbers; a node whose parent is null is a root.
@@ -244,14 +245,23 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names) const;
   template <class Names>
   [[nodiscard]] std::vector<std::int32_t> indices(const Names& names) const {
-    const std::vector<std::string_view> views(names.begin(), names.end());
-    return indices(List<std::string_view>(views));
+    using Name = decltype(*names.begin());
+    if constexpr (std::is_lvalue_reference_v<Name> || std::same_as<Name, std::string_view>) {
+      const std::vector<std::string_view> views(names.begin(), names.end());
+      return indices(List<std::string_view>(views));
+    } else {  // views of temporary strings would dangle
+      const std::vector<std::string> copies(names.begin(), names.end());
+      return indices(copies);
+    }
   }
   /// Whether `index` finds it.
   [[nodiscard]] bool contains(std::string_view name) const;
-  /// The label beside a node's id, else its name; `out_of_range`.
+  /// Returns a node's label, or its name if it has none. Throws `out_of_range` if there is no such
+  /// node.
   [[nodiscard]] const std::string& label(std::int32_t node) const;
-  /// The node's definition where the file has one, else empty.
+  [[nodiscard]] const std::string& label(std::string_view node) const { return label(index(node)); }
+  /// Returns a node's definition, or an empty text. Throws `out_of_range` if there is no such node.
+  [[nodiscard]] std::string definition(std::int32_t node) const;
   [[nodiscard]] std::string definition(std::string_view node) const;
   /// Returns all that the source says about a node (spiraltorch/hierarchy/concept.hpp). Throws
   /// `out_of_range` if `index` does not find it.
@@ -354,17 +364,20 @@ class SPIRALTORCH_API Hierarchy {
   /// or a NUL, beginning with #, or equal to another but for white space around it, which readers
   /// take off.
   void write_tsv(const std::string& path) const;
-  /// A file for other programs, which `read` reads too. The name's suffix tells the form, or
-  /// `format`: "csv" and "tsv", rows of id, label, parent and weight; "json", objects in objects
-  /// for one tree without weights ("jsontree"), else lists of nodes and edges ("jsongraph"); "dot";
-  /// "graphml"; "newick", trees alone; "skos", in Turtle. The file is replaced whole or not at all:
-  /// `io`, and `invalid_value` for what the form cannot hold. `guard_formulas`, for csv and tsv: a
-  /// single quote before names and labels that spreadsheets would run, such as "=1+1"; `read` and
-  /// other programs take it for a part of the name. A warning names what is left out.
+  /// Writes a file that `read` and other programs read. `format` overrides the extension: "csv",
+  /// "tsv", "json" ("jsontree" for one tree without weights, else "jsongraph"), "dot", "graphml",
+  /// "newick" or "skos". `guard_formulas`, for csv and tsv, puts a single quote before names that
+  /// spreadsheets would run, such as "=1+1". One warning counts what the format leaves out.
+  /// Throws `invalid_value` if the format cannot hold the nodes or edges, and `io` if the file
+  /// cannot be written; an existing file is then unchanged.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
   void write(const std::string& path, const std::optional<std::string>& format,
              const WriteOptions& options) const;
+  template <class = void>  // so that `write(path, {})` still means no format
+  void write(const std::string& path, const WriteOptions& options) const {
+    write(path, std::nullopt, options);
+  }
   /// The hierarchy as rows: "edges"; "levels" and "paths", with a row for each path from a root; or
   /// "closure", with each node's ancestors and itself. docs/data-frames.md has columns and limits.
   /// All but "edges" refuse a cycle (`invalid_value`) and too many rows (`out_of_memory`).
@@ -373,9 +386,12 @@ class SPIRALTORCH_API Hierarchy {
   static void check_form(const std::string& path, const std::optional<std::string>& format = {},
                          bool guard_formulas = false);
   void write(std::ostream& out, const std::string& format, bool guard_formulas = false) const;
-  /// The same as a text in memory.
+  void write(std::ostream& out, const std::string& format, const WriteOptions& options) const;
+  /// Returns what `write` would write.
   [[nodiscard]] std::string write_text(const std::string& format,
                                        bool guard_formulas = false) const;
+  [[nodiscard]] std::string write_text(const std::string& format,
+                                       const WriteOptions& options) const;
 
   [[nodiscard]] HierarchyParts parts() const;
   /// `invalid_value` and `out_of_range` for parts that no hierarchy has.

@@ -73,9 +73,12 @@ class LevelSearch {
   /// Inserts the unused columns that nest among the levels, and returns them.
   Columns insert_omitted() {
     constexpr std::size_t kMostOmitted = 6;
-    Columns candidates = e_.compared(), out;
-    if (e_.leader) candidates.push_back(e_.leader->parent);
-    std::erase_if(candidates, [&](std::size_t c) { return layout_.uses(c) || !may_hold_names(c); });
+    constexpr std::size_t kMostCompared = 64;
+    Columns candidates, out;
+    for (std::size_t c = 0; c < std::min(e_.sample.columns(), kMostCompared); ++c) {
+      if (!layout_.uses(c) && e_[c].distinct > 1 && may_hold_names(c)) candidates.push_back(c);
+    }
+
     for (bool found = true; found && out.size() < kMostOmitted;) {
       found = false;
       for (const std::size_t c : candidates) {
@@ -283,6 +286,7 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
 
 void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout,
                              HierarchyBuilder& result) {
+  if (layout.unused(e.sample.columns()).empty()) return;
   const Columns read = levels_read(layout, result);
   if (read.empty() || layout.is_verbatim || (layout.fill_down && layout.label)) return;
   LevelSearch search(e, layout, read);

@@ -228,10 +228,19 @@ void Hierarchy::write(std::ostream& out, const std::string& format, bool guard_f
   write(StreamPath(out), format, guard_formulas);
 }
 
+void Hierarchy::write(std::ostream& out, const std::string& format,
+                      const WriteOptions& options) const {
+  write(StreamPath(out), format, options);
+}
+
 std::string Hierarchy::write_text(const std::string& format, bool guard_formulas) const {
+  return write_text(format, WriteOptions{.guard_formulas = guard_formulas});
+}
+
+std::string Hierarchy::write_text(const std::string& format, const WriteOptions& options) const {
   std::string out;
-  write::prepare_content(*this, "", format, {.guard_formulas = guard_formulas})(
-      [&out](std::string_view piece) { out += piece; });
+  write::prepare_content(*this, "", format,
+                         options)([&out](std::string_view piece) { out += piece; });
   return out;
 }
 

@@ -247,7 +247,7 @@ class ArrowTable final : public GraphTable {
         list_sign_(list_sign(dialect_, lines_.ahead_lines(kHead))),
         joint_(remark_joint(lines_.ahead_lines(kHead))),
         may_be_paths_(dialect_ == ArrowDialect::angles &&
-                      !angle_shape(lines_.ahead_lines(kHead)).chained()) {}
+                      angle_shape(lines_.ahead_lines(kHead)).again == 0) {}
 
   [[nodiscard]] Ends ends() const noexcept override { return Ends::drawn; }
   [[nodiscard]] bool may_be_paths() const noexcept override { return may_be_paths_; }
@@ -352,7 +352,7 @@ bool is_arrows(std::string_view head) {
   const ArrowDialect dialect = arrow_dialect(head);
   if (dialect != ArrowDialect::angles) return dialect != ArrowDialect::none;
   const PathShape shape = angle_shape(head);
-  return shape.chained() || shape.lines > kFewLines;
+  return shape.again > 0 || shape.lines > kFewLines;
 }
 
 std::unique_ptr<Table> open_arrows(Opening opening) {

@@ -1,9 +1,12 @@
 #include "spiraltorch/hierarchy/concept.hpp"
 
+#include <ranges>
+#include <sstream>
 #include <string>
 #include <vector>
 
 #include "check_error.hpp"
+#include "temporary.hpp"
 
 using namespace spiraltorch;
 
@@ -55,4 +58,38 @@ TEST_CASE("statements_from_json restores statements, and refuses damaged ones") 
     };
     CHECK_THROWS_AS(restore(), InvalidArgument);
   }
+}
+
+TEST_CASE("label and definition take a name or an index") {
+  const Hierarchy h =
+      Hierarchy::read_text("id,parent,label,definition\na,,All,Everything\nb,a,B,\n");
+  CHECK(h.label("a") == "All");
+  CHECK(h.definition(0) == "Everything");
+  CHECK_THROWS_AS((void)h.definition(2), InvalidArgument);
+}
+
+#if !defined(__clang__) || __clang_major__ >= 16  // earlier ones lack views
+TEST_CASE("indices copies the temporary names of a view") {
+  const std::string prefix = "a name that is too long for a small string ";
+  const Hierarchy h = Hierarchy::from_edges({{prefix + "0", prefix + "1"}});
+  const std::vector numbers{1, 0};
+  const auto name_of = [&](int number) { return prefix + std::to_string(number); };
+  CHECK(h.indices(numbers | std::views::transform(name_of)) == numbers);
+}
+#endif
+
+TEST_CASE("write takes its options for a text, a stream and a path alone") {
+  const Hierarchy h = Hierarchy::from_edges({{"dog", "mammal"}});
+  const WriteOptions options{.base_iri = "urn:pets:"};
+  CHECK(h.write_text("skos", options).find("<urn:pets:dog>") != std::string::npos);
+  std::ostringstream stream;
+  h.write(stream, "skos", options);
+  CHECK(stream.str() == h.write_text("skos", options));
+
+  const TemporaryFolder folder;
+  const std::string path = folder.file("pets.ttl");
+  h.write(path, {.base_iri = "urn:pets:"});
+  CHECK(Hierarchy::read(path).contains("urn:pets:dog"));
+  h.write(path, {});
+  CHECK(!Hierarchy::read(path).contains("urn:pets:dog"));
 }
