@@ -54,7 +54,7 @@ TEST_CASE("RDF/XML: labels as elements and attributes, with their languages") {
   CHECK(h.label(h.index("http://ex.org/dog")) == "d&g");
   CHECK(h.index("Hund") == h.index("http://ex.org/dog"));
   CHECK(h.index("hound") == h.index("http://ex.org/dog"));
-  CHECK(h.label(h.index("http://ex.org/mammal")) == "Mammal");
+  CHECK(h.label(h.index("http://ex.org/mammal")) == "mammals");
   CHECK(h.len() == 2);
 }
 

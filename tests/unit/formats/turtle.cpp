@@ -120,7 +120,7 @@ TEST_CASE("SKOS: collections are the hierarchy where concepts have none") {
   CHECK(has_left_out(h, "members of collections", 3));
 }
 
-TEST_CASE("SKOS: the label without a language is the node's, then the English one") {
+TEST_CASE("SKOS: the English label is the node's, then the one without a language") {
   const Hierarchy h = read(
       ":a skos:broader :b ; skos:prefLabel \"Hund\"@de, \"dog\"@en ; skos:altLabel \"hound\"@en .\n"
       ":b skos:prefLabel \"animal\"@en ; rdfs:label \"Beast\" .\n"
@@ -129,12 +129,12 @@ TEST_CASE("SKOS: the label without a language is the node's, then the English on
       "_:l <http://www.w3.org/2008/05/skos-xl#literalForm> \"eel\"@en .");
   const auto label = [&](std::string_view name) { return h.label(h.index(ex(name))); };
   CHECK(label("a") == "dog");
-  CHECK(label("b") == "Beast");
+  CHECK(label("b") == "animal");
   CHECK(label("c") == "chat");
   CHECK(label("d") == "eel");
   CHECK(h.index("Hund") == h.index(ex("a")));
   CHECK(h.index("hound") == h.index(ex("a")));
-  CHECK(h.index("animal") == h.index(ex("b")));
+  CHECK(h.index("Beast") == h.index(ex("b")));
 }
 
 TEST_CASE("SKOS: labels are in one language where there is neither an English nor a plain one") {
