@@ -19,9 +19,12 @@ from rdflib.namespace import RDF, SKOS
 
 from spiraltorch.hierarchy import Hierarchy
 
-INVERSES = {SKOS.broader: SKOS.narrower, SKOS.narrower: SKOS.broader}
+INVERSES: dict[rdflib.term.Node, rdflib.term.Node] = {
+    SKOS.broader: SKOS.narrower,
+    SKOS.narrower: SKOS.broader,
+}
 BLANK = rdflib.BNode("blank")
-Triples = Counter[tuple[object, ...]]
+Triples = Counter[tuple[rdflib.term.Node, ...]]
 
 
 def triples_of(path: Path) -> Triples:

@@ -4,9 +4,11 @@
 #include <filesystem>
 
 #include "base/capitals.hpp"
+#include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/statements.hpp"
 #include "io/bytes.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/safetensors.hpp"
@@ -125,6 +127,9 @@ const Hierarchy& Taxonomy::in_language(std::string_view language) const {
   const std::lock_guard lock(translating_);
   if (const auto found = translations_.find(tag); found != translations_.end())
     return found->second;
+  const std::string others = find_language_fault(statements_of(hierarchy), tag);
+  require(others.empty(), Errc::out_of_range, "language",
+          text("no label has the language '", shown(language), "'. The hierarchy has ", others));
   return translations_.emplace(tag, hierarchy.with_language(tag)).first->second;
 }
 

@@ -33,7 +33,7 @@ class Taxonomy {
   [[nodiscard]] IndexUse prepared() const { return prepared_; }
   /// The nodes that have this id, label, synonym or path; else those with this label in any case.
   [[nodiscard]] std::vector<std::int32_t> nodes_named(std::string_view name) const;
-  /// The hierarchy with its labels in a language, which is cached. Throws `invalid_value` if no
+  /// The hierarchy with its labels in a language, which is cached. Throws `out_of_range` if no
   /// label has the language.
   [[nodiscard]] const Hierarchy& in_language(std::string_view language) const;
 

@@ -210,7 +210,7 @@ def test_server_answers_in_the_language_of_a_request(tmp_path: Path) -> None:
         found = get(server, "/reconcile/suggest", prefix="Saw", language="fr").json
         assert found["result"][0]["name"] == "Scies"
         unknown = get(server, "/roots", language="it")
-        assert unknown.status == 400
+        assert unknown.status == 404
         assert "'de', 'en', 'fr'" in unknown.json["error"]
 
 

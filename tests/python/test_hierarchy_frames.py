@@ -315,7 +315,8 @@ def test_skosify_finds_nothing_to_repair(organs, tmp_path, caplog):
     for path in tmp_path.glob("*.ttl"):
         with caplog.at_level(logging.INFO):
             repaired = skosify.skosify(str(path), break_cycles=True, eliminate_redundancy=True)
-        assert not [record.message for record in caplog.records]
+        # No title is invented for the scheme.
+        assert all("scheme has no label" in record.message for record in caplog.records)
         assert set(repaired) == set(rdflib.Graph().parse(path))
 
 

@@ -264,9 +264,11 @@ std::string Header::describe(std::size_t column) const {
 }
 
 ReadOptions::Column Header::column(std::size_t number) const {
+  constexpr std::size_t kLongestTitle = 200;  // bytes; messages spell out options
   const std::string name(title(number));
-  const bool is_clear = !name.empty() && !is_whole(name) && name.find(',') == std::string::npos &&
-                        printable(name) == name && std::ranges::count(titles, name) == 1;
+  const bool is_clear = !name.empty() && name.size() <= kLongestTitle && !is_whole(name) &&
+                        name.find(',') == std::string::npos && printable(name) == name &&
+                        std::ranges::count(titles, name) == 1;
   return is_clear ? ReadOptions::Column(name) : static_cast<std::int64_t>(number);
 }
 
