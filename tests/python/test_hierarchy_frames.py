@@ -309,14 +309,15 @@ def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
 @pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::ResourceWarning")
 def test_skosify_finds_nothing_to_repair(organs, tmp_path, caplog):
     skosify = pytest.importorskip("skosify")
-    organs.write(tmp_path / "organs.ttl")
+    organs.write(tmp_path / "organs.ttl", base_iri="https://example.org/")
     for seed in range(6):
         odd_thesaurus(seed, tmp_path / f"{seed}.ttl")
     for path in tmp_path.glob("*.ttl"):
         with caplog.at_level(logging.INFO):
             repaired = skosify.skosify(str(path), break_cycles=True, eliminate_redundancy=True)
-        # No title is invented for the scheme.
-        assert all("scheme has no label" in record.message for record in caplog.records)
+        # No title is invented for the scheme, and SKOS has no property for related synonyms.
+        remarks = [record.message for record in caplog.records]
+        assert not [r for r in remarks if "scheme has no label" not in r and "RelatedSyn" not in r]
         assert set(repaired) == set(rdflib.Graph().parse(path))
 
 

@@ -56,10 +56,10 @@ def test_schemathesis_finds_no_error_and_no_mismatch(full, tmp_path):
         node = { dictionary = "nodes", probability = 0.7 }
         a = { dictionary = "nodes", probability = 0.7 }
         b = { dictionary = "nodes", probability = 0.7 }
-        # It cannot know that two lists must have one length.
+        # It cannot know that two lists must have one length, nor which languages there are.
         [[operations]]
         include-path = "/suggest/batch"
-        checks.positive_data_acceptance.expected-statuses = [200, 400]
+        checks.positive_data_acceptance.expected-statuses = [200, 400, 404]
         # It cannot know that `queries` is a text of JSON.
         [[operations]]
         include-path = "/reconcile"
