@@ -45,6 +45,13 @@ void NodeNames::set_label(std::int32_t node, std::string_view label) {
   if (labels_[position] != id) synonyms_.emplace_back(id, node);
 }
 
+void NodeNames::replace_label(std::int32_t node, std::string_view label) {
+  if (label == this->label(node)) return;
+  if (at(node) < labels_.size() && labels_[at(node)] >= 0)
+    synonyms_.emplace_back(std::exchange(labels_[at(node)], -1), node);
+  set_label(node, label);
+}
+
 const std::string& NodeNames::label(std::int32_t node) const {
   return at(node) < labels_.size() && labels_[at(node)] >= 0 ? others_[labels_[at(node)]]
                                                              : (*this)[node];
@@ -207,23 +214,6 @@ Hierarchy HierarchyBuilder::finish() {
   out_.report_.nodes = out_.len();
   out_.report_.edges = std::ssize(out_.edges_);
   return std::move(out_);
-}
-
-void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
-                                         const std::vector<std::int32_t>& ids) {
-  for (const auto& [name, node] : parts.aliases) {
-    if (ids[at(node)] >= 0) names().add_alias(ids[at(node)], name);
-  }
-  for (const auto& [definition, node] : parts.definitions) {
-    if (ids[at(node)] >= 0) names().definitions.emplace(ids[at(node)], definition);
-  }
-  for (const auto& [synonym, node] : parts.related_synonyms) {
-    if (ids[at(node)] >= 0) names().related_synonyms.emplace_back(synonym, ids[at(node)]);
-  }
-  for (std::size_t i = 0; i < parts.has_id.size(); ++i) {
-    if (ids[i] >= 0 && names()[ids[i]] == parts.nodes[i])
-      names().set_has_id(ids[i], parts.has_id[i]);
-  }
 }
 
 }  // namespace spiraltorch

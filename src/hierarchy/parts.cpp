@@ -4,6 +4,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -24,6 +25,7 @@ HierarchyParts Hierarchy::parts() const {
   for (const auto& [node, definition] : names_->definitions)
     out.definitions.emplace_back(definition, node);
   out.related_synonyms = names_->related_synonyms;
+  out.statements = names_->statements;
   bool is_implied = true;
   for (std::int32_t i = 0; i < size() && names_->has_id_record(); ++i) {
     out.has_id.push_back(names_->has_id(i));
@@ -33,9 +35,11 @@ HierarchyParts Hierarchy::parts() const {
   return out;
 }
 
-std::string Hierarchy::definition(std::string_view node) const {
-  const std::int32_t id = index(node);
-  const auto found = names_->definitions.find(id);
+std::string Hierarchy::definition(std::string_view node) const { return definition(index(node)); }
+
+std::string Hierarchy::definition(std::int32_t node) const {
+  (void)label(node);  // checks the index
+  const auto found = names_->definitions.find(node);
   return found == names_->definitions.end() ? std::string() : found->second;
 }
 
@@ -88,11 +92,32 @@ Hierarchy Hierarchy::from_parts(HierarchyParts parts) {
   }
   for (const auto& synonym : parts.related_synonyms) check(synonym.second, "related_synonyms");
   builder.names().related_synonyms = std::move(parts.related_synonyms);
+  if (parts.statements && !parts.statements->rows.empty())
+    check(std::max(parts.statements->rows.back().node, 0), "statements");
+  builder.names().statements = std::move(parts.statements);
   HierarchyReport& report = builder.report();
   parts.report.duplicate_edges += report.duplicate_edges;
   parts.report.self_edges += report.self_edges;
   report = std::move(parts.report);
   return builder.finish();
+}
+
+void HierarchyBuilder::add_further_texts(const HierarchyParts& parts,
+                                         const std::vector<std::int32_t>& ids) {
+  for (const auto& [name, node] : parts.aliases) {
+    if (ids[at(node)] >= 0) names().add_alias(ids[at(node)], name);
+  }
+  for (const auto& [definition, node] : parts.definitions) {
+    if (ids[at(node)] >= 0) names().definitions.emplace(ids[at(node)], definition);
+  }
+  for (const auto& [synonym, node] : parts.related_synonyms) {
+    if (ids[at(node)] >= 0) names().related_synonyms.emplace_back(synonym, ids[at(node)]);
+  }
+  for (std::size_t i = 0; i < parts.has_id.size(); ++i) {
+    if (ids[i] >= 0 && names()[ids[i]] == parts.nodes[i])
+      names().set_has_id(ids[i], parts.has_id[i]);
+  }
+  if (parts.statements) add_statements(names(), *parts.statements, parts.nodes, ids);
 }
 
 }  // namespace spiraltorch
