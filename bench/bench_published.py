@@ -1,6 +1,7 @@
 """Published benchmarks of matching, placement and classes: bench_published.py FOLDER [PART …]
 
-Parts: ontologies, languages, expansion, intents, documents. Tables are tab-separated with a header.
+Parts: ontologies, languages, versions, expansion, intents, documents. Tables are tab-separated
+with a header.
 
     conference/, materials/    NAME.owl.gz, and reference.tsv.gz (left, right, source, target)
     products.tsv.gz            id, parent, and the name in each of LANGUAGES and English
@@ -14,7 +15,9 @@ Needs scikit-learn. Times are CPU seconds on one thread.
 # mypy: disable-error-code="import-untyped,import-not-found"
 
 import argparse
+import itertools
 import json
+import random
 import tempfile
 import time
 import warnings
@@ -42,14 +45,18 @@ def tree_of(rows: Rows) -> st.Hierarchy:
         return st.Hierarchy.read(path).without_cycles()
 
 
-def first_pairs(mapping: HierarchyMapping) -> set[tuple[str, str]]:
-    return {(node, found[0][0]) for node, found in mapping.items() if found}
+def first_pairs(mapping: HierarchyMapping, tier: str | None = None) -> set[tuple[str, str]]:
+    return {
+        (node, found[0][0])
+        for node, found in mapping.items()
+        if found and (tier is None or mapping.tier(node) == tier)
+    }
 
 
-def f1(cases: list[tuple[HierarchyMapping, set[tuple[str, str]]]]) -> str:
+def f1(cases: list[tuple[HierarchyMapping, set[tuple[str, str]]]], tier: str | None = None) -> str:
     """Micro-averaged precision / recall / F1."""
-    right = sum(len(first_pairs(mapping) & truth) for mapping, truth in cases)
-    found = sum(len(first_pairs(mapping)) for mapping, _ in cases)
+    right = sum(len(first_pairs(mapping, tier) & truth) for mapping, truth in cases)
+    found = sum(len(first_pairs(mapping, tier)) for mapping, _ in cases)
     wanted = sum(len(truth) for _, truth in cases)
     return (
         f"{right / max(found, 1):.3f} / {right / wanted:.3f} / {2 * right / (found + wanted):.3f}"
@@ -74,6 +81,7 @@ def ontologies(folder: Path) -> None:
                     for (a, b), pairs in truth.items()
                 ]
                 cells[f"{name} {mode}"] = f1(cases)
+            cells[f"{name} exact"] = f1(cases, "exact")
         report(track, cells)
 
 
@@ -92,6 +100,60 @@ def languages(folder: Path) -> None:
         accuracy = len(first_pairs(index.match(english)) & truth) / len(truth)
         equivalent = f1([(index.match(english, equivalent=True), truth)])
         report(language, {"closest": f"{accuracy:.3f}", "equivalent": equivalent})
+
+
+def reworded(name: str, parent: str, draw: random.Random) -> str:
+    """The name with a typo, another number, its parent's first word, or in another order."""
+    typo, words = draw.randrange(len(name)), name.split()
+    return draw.choice([
+        name[:typo] + name[typo + 1 :],
+        name.removesuffix("s") if name.endswith("s") else name + "s",
+        f"{parent.split()[0]} {name}",
+        " and ".join(reversed(name.split(" & "))) if "&" in words else " for ".join(words[::-1]),
+    ])
+
+
+def replaced_leaves(rows: Rows, draw: random.Random) -> list[tuple[str, str]]:
+    """Two leaves below each parent of three or more: the most alike, or any."""
+    inner, leaves = {row["parent"] for row in rows}, defaultdict(list)
+    for row in rows:
+        if row["id"] not in inner:
+            leaves[row["parent"]].append(row["id"])
+    trigrams = {
+        row["id"]: {row["en"].lower()[i : i + 3] for i in range(len(row["en"]))} for row in rows
+    }
+
+    def likeness(pair: tuple[str, str]) -> float:
+        a, b = trigrams[pair[0]], trigrams[pair[1]]
+        return len(a & b) / len(a | b)
+
+    groups = [list(itertools.combinations(ids, 2)) for ids in leaves.values() if len(ids) >= 3]
+    return [max(g, key=likeness) if draw.random() < 0.5 else draw.choice(g) for g in groups]
+
+
+def versions(folder: Path) -> None:
+    """Two English versions, each without other leaves. A fifth of the names are reworded."""
+    rows, encoder = table(folder, "products"), SentenceEncoder()
+    names = {row["id"]: row["en"] for row in rows}
+    cases = []
+    for seed in (1, 2, 3):
+        draw = random.Random(seed)
+        old, new = map(set, zip(*replaced_leaves(rows, draw), strict=True))
+        ours = [row for row in rows if row["id"] not in new]
+        theirs = [dict(row) for row in rows if row["id"] not in old]
+        for row in theirs:
+            if row["parent"] and draw.random() < 0.2:
+                row["en"] = reworded(row["en"], names[row["parent"]], draw)
+        index = SemanticIndex(translation(ours, "en"), encoder)
+        truth = {(node, node) for node in names.keys() - old - new}
+        cases.append((index.match(translation(theirs, "en"), equivalent=True), truth, old, new))
+    for tier in (None, "exact"):
+        false = sum(
+            a in old or b in new for found, _, old, new in cases for a, b in first_pairs(found, tier)
+        )
+        share = false / sum(len(old) for _, _, old, _ in cases)
+        scores = f1([case[:2] for case in cases], tier)
+        report(f"versions, {tier or 'both tiers'}", {"pairs": scores, "replaced": f"{share:.3f}"})
 
 
 def taxonomy(rows: Rows) -> st.Hierarchy:
@@ -154,7 +216,7 @@ def documents(folder: Path) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (ontologies, languages, expansion, intents, documents)}
+    parts = {part.__name__: part for part in (ontologies, languages, versions, expansion, intents, documents)}
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("folder", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts))

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import warnings
-from collections.abc import Iterable
-from itertools import compress
-from typing import Any
+from collections.abc import Callable, Iterable
+from itertools import compress, pairwise
+from typing import Any, NoReturn
 
 from ._core import DTypeError, InvalidArgument
 
@@ -136,49 +136,116 @@ def _plain(value: Any) -> Any:
     return value.tolist() if hasattr(value, "tolist") else value
 
 
-def _is_indicator_matrix(rows: list[Any]) -> bool:
-    """Whether rows of one length, at least 2, hold only 0 and 1."""
+def _is_matrix(rows: list[Any], is_cell: Callable[[Any], bool]) -> bool:
+    """Whether rows of one length, at least 2, hold only such cells."""
     return bool(rows) and all(
         isinstance(_plain(row), list | tuple)
         and len(row) == len(rows[0]) > 1
-        and all(isinstance(value, int | float) and value in (0, 1) for value in map(_plain, row))
+        and all(map(is_cell, map(_plain, row)))
         for row in rows
     )
 
 
-def label_lists(labels: Any, is_training: bool) -> Any:
-    """The labels of a multi-label classifier, with each text's collection as a JSON list.
+def _is_indicator(value: Any) -> bool:
+    return isinstance(value, int | float) and value in (0, 1)
 
-    An indicator matrix keeps a cell for each column.
+
+def _refuse_numbers(op: str) -> NoReturn:
+    raise DTypeError(
+        f"[{op}] labels: got a matrix of numbers, expected an indicator matrix of 0 and 1 with "
+        "at least two columns, or a list of labels for each text"
+    )
+
+
+def _with_text_names(op: str, frame: Any, trained: list[str]) -> Any:
+    """A frame of labels whose columns may be named by ids, with texts as names.
+
+    pandas' default names 0, 1, … are positions, unless the trained columns are these ids.
     """
+    if not hasattr(type(frame), "itertuples"):
+        return frame
+    names = [
+        str(int(name) if isinstance(name, float) and name.is_integer() else name)
+        for name in frame.columns
+    ]
+    if list(frame.columns) == list(range(len(names))) and set(names) != set(trained):
+        return frame
+    if len(set(names)) < len(names):
+        if _is_matrix(frame.to_numpy().tolist(), _is_indicator):
+            raise InvalidArgument(f"[{op}] labels: the indicator columns must have different names")
+        return frame
+    return frame.set_axis(names, axis=1)
+
+
+def _json_cell(row: Any) -> Any:
+    """A collection of labels as a JSON list; anything else as it is."""
     import json
 
     def as_list(value: Any) -> Any:
         return value.tolist() if hasattr(value, "tolist") else sorted(value)
 
-    def cell(row: Any) -> Any:
-        is_collection = hasattr(row, "__len__") and not isinstance(row, str | bytes | dict)
-        return json.dumps(row, default=as_list) if is_collection else row
+    is_collection = hasattr(row, "__len__") and not isinstance(row, str | bytes | dict)
+    return json.dumps(row, default=as_list) if is_collection else row
 
-    if isinstance(labels, str) or (_is_frame(labels) and is_training):
+
+def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
+    """The labels of a multi-label classifier, with each text's collection as a JSON list.
+
+    What may be an indicator matrix keeps a cell for each column.
+    """
+    if isinstance(labels, str):
         return labels
-    if _is_frame(labels):  # only a training passes the names of the columns on
-        matcher = ColumnMatcher("evaluate", "labels", [])
-        rows = list(matcher.rows(labels))
-        if not (matcher.names and _is_indicator_matrix(rows)):
-            return labels
-        return [cell(list(compress(matcher.names, row))) for row in rows]
-    dense = labels.toarray() if hasattr(labels, "toarray") else labels
-    is_numeric = getattr(dense, "ndim", 1) == 2 and dense.dtype.kind in "biuf"
-    rows = dense.tolist() if is_numeric else list(dense)
-    if _is_indicator_matrix(rows):
+    if _is_frame(labels):
+        frame = _with_text_names(op, labels, trained)
+        if op == "fit":  # only a training passes the names of the columns on
+            return frame
+        matcher = ColumnMatcher(op, "labels", [])
+        rows = list(matcher.rows(frame))
+        if not (matcher.names and _is_matrix(rows, _is_indicator)):
+            return frame
+        return [_json_cell(list(compress(matcher.names, row))) for row in rows]
+
+    is_numeric = getattr(labels, "ndim", 1) == 2 and labels.dtype.kind in "biuf"
+    rows = labels.tolist() if is_numeric else list(labels)
+    if _is_matrix(rows, _is_indicator):
         return (["1" if value else "0" for value in row] for row in rows)
     if is_numeric:
-        raise DTypeError(
-            "[fit] labels: got a matrix of numbers, expected an indicator matrix of 0 and 1 with "
-            "at least two columns, or a list of labels for each text"
+        _refuse_numbers(op)
+    if _is_matrix(rows, lambda value: isinstance(value, int)):  # ids, or a broken matrix
+        return ([str(int(value)) for value in row] for row in rows)
+    return map(_json_cell, rows)
+
+
+def sparse_columns(
+    op: str, matrix: Any, trained: list[str], classes: list[list[str]], has_hierarchy: bool
+) -> list[str]:
+    """The labels of a sparse matrix's columns: those of the training, or else their numbers."""
+    if len(matrix.shape) != 2 or matrix.shape[1] < 2:
+        _refuse_numbers(op)
+    count = matrix.shape[1]
+    numbers = [str(i) for i in range(count)]
+    are_numbered = not has_hierarchy and {path[-1] for path in classes} <= set(numbers)
+    names = trained or (numbers if are_numbered else [])
+    if len(names) != count:
+        raise InvalidArgument(
+            f"[{op}] labels: the {count} columns of the indicator matrix need names: pass a data "
+            "frame, or a list of labels for each text"
         )
-    return map(cell, rows)
+    return names
+
+
+def sparse_lists(op: str, matrix: Any, names: list[str]) -> Iterable[str]:
+    """For each row of a sparse indicator matrix, the names of its ones as a JSON list."""
+    ones = matrix.tocsr(copy=True)
+    ones.sum_duplicates()
+    ones.eliminate_zeros()
+    if (ones.data != 1).any():
+        _refuse_numbers(op)
+    columns = ones.indices.tolist()
+    return (
+        _json_cell([names[column] for column in columns[begin:end]])
+        for begin, end in pairwise(ones.indptr.tolist())
+    )
 
 
 def _shown(names: list[str], most: int = 8) -> str:

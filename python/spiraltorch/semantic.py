@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import importlib
 from collections.abc import Iterable
-from numbers import Real
 from typing import Any, NamedTuple
 
 from ._core import HierarchyMapping, SemanticIndex, SentenceEncoder
@@ -60,15 +59,10 @@ def _filled(cells: Iterable[object]) -> list[object]:
     ]
 
 
-def _best_ranked(pairs: Iterable[tuple[str, str]], ranks: Iterable[float]) -> list[tuple[str, str]]:
-    """The pairs with the lowest rank of their source; a missing rank is 0. The core calls this."""
-    rows = [
-        (pair, rank if isinstance(rank, Real) and rank > 0 else 0)
-        for pair, rank in zip(pairs, ranks, strict=True)
-        if "" not in _filled(pair)  # an unmatched node
-    ]
-    least = {source: rank for (source, _), rank in sorted(rows, key=lambda row: -row[1])}
-    return [pair for pair, rank in rows if rank == least[pair[0]]]
+def _mapping_titles(frame: Any) -> list[str]:
+    """The titles of a data frame's columns that are texts. The core calls this."""
+    titles = frame.column_names if hasattr(type(frame), "column_names") else frame.columns
+    return [title for title in titles if isinstance(title, str)]
 
 
 def _download(name: str, revision: str, patterns: list[str]) -> tuple[str, str]:

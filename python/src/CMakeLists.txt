@@ -16,6 +16,6 @@ spiraltorch_sources(_core
   "embed_predictions.cpp embed_points.cpp point_rows.cpp search.cpp"
   nn_ball.cpp
   "dist.cpp dist_cost.cpp dist_shards.cpp"
-  classify.cpp
+  "classify.cpp classify_inputs.cpp classify_results.cpp"
   torch_kernels.cpp)
 target_precompile_headers(_core PRIVATE precompiled.hpp)

@@ -20,6 +20,9 @@ using GivenDefinitions = Given<"collections.abc.Iterable[str | None] | str | Non
 using GivenPairs = Given<
     "collections.abc.Mapping[typing.Any, typing.Any] | collections.abc.Iterable[typing.Any] | "
     "spiraltorch.typing.AnyPath | None">;
+using GivenRejections = Given<
+    "collections.abc.Mapping[typing.Any, typing.Any] | collections.abc.Iterable[typing.Any] | "
+    "None">;
 using MappingItems = Result<"collections.abc.ItemsView[str, list[tuple[str, float]]]">;
 
 nb::object semantic_module() { return nb::module_::import_("spiraltorch.semantic"); }
@@ -99,28 +102,47 @@ SemanticIndex index_like(const SemanticIndex& index, nb::handle other) {
   return unlocked([&, h = hierarchy_in(other)] { return SemanticIndex(*h, index.encoder()); });
 }
 
-st::NodePairs pairs_in(nb::handle given, const SemanticIndex& source, const SemanticIndex& target,
-                       bool equivalent = false) {
-  st::NodePairs out;
+// The columns that a mapping is read from, with their titles as the first row.
+std::vector<std::vector<std::string>> mapping_rows(nb::handle frame) {
+  std::vector<std::vector<std::string>> rows(nb::len(frame) + 1);
+  for (const nb::handle title : semantic_module().attr("_mapping_titles")(frame)) {
+    const std::string name = nb::cast<std::string>(title);
+    const nb::object filled = semantic_module().attr("_filled")(elements_of(frame[title]));
+    const bool has_nodes = name == "source" || name == "target";
+    rows[0].push_back(name);
+    for (std::size_t i = 1; const nb::handle cell : filled) {
+      const bool is_node = has_nodes && !nb::isinstance<nb::str>(cell);
+      rows.at(i++).push_back(is_node ? node_name("match", cell) : nb::str(cell).c_str());
+    }
+  }
+  return rows;
+}
+
+// A dict or pairs. Of rejected ones, either node may be None.
+std::vector<st::MatchDecision> listed_pairs(nb::handle given, bool rejected) {
+  std::vector<st::MatchDecision> out;
   if (given.is_none()) return out;
-  if (is_path(given)) {
-    return HierarchyMapping::read_pairs(path_of(given), source.hierarchy(), target.hierarchy(),
-                                        equivalent);
-  }
-  nb::object pairs = nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given);
-  if (nb::hasattr(given, "columns")) {
-    const nb::object zip = nb::module_::import_("builtins").attr("zip");
-    pairs = zip(elements_of(given["source"]), elements_of(given["target"]));
-    if (PySequence_Contains(nb::object(given.attr("columns")).ptr(), nb::str("rank").ptr()) == 1)
-      pairs = semantic_module().attr("_best_ranked")(pairs, elements_of(given["rank"]));
-  }
-  for (const nb::handle pair : pairs) {
-    const auto names = names_in("match", pair);
-    st::require(names.size() == 2, st::Errc::invalid_value, "match",
-                "confirmed must be a dict, pairs of a node and its counterpart, or a file");
-    out.emplace_back(names[0], names[1]);
+  for (const nb::handle pair :
+       nb::hasattr(given, "items") ? given.attr("items")() : nb::borrow(given)) {
+    std::vector<std::string> names;
+    for (const nb::handle node : elements_of(pair))
+      names.push_back(rejected && node.is_none() ? "" : node_name("match", node));
+    st::require(names.size() == 2 && (rejected || (!names[0].empty() && !names[1].empty())),
+                st::Errc::invalid_value, "match",
+                rejected
+                    ? "rejected must be a dict, or pairs of a node and a node or None"
+                    : "confirmed must be a dict, pairs of a node and its counterpart, or a file");
+    out.push_back({names[0], names[1], "", rejected});
   }
   return out;
+}
+
+std::vector<st::MatchDecision> decisions_in(nb::handle given, const SemanticIndex& source,
+                                            const SemanticIndex& target, bool equivalent = false) {
+  const Hierarchy &from = source.hierarchy(), &to = target.hierarchy();
+  if (is_path(given)) return HierarchyMapping::read_decisions(path_of(given), from, to, equivalent);
+  if (!nb::hasattr(given, "columns")) return listed_pairs(given, false);
+  return HierarchyMapping::decisions_from_rows(mapping_rows(given), from, to, equivalent);
 }
 
 AnyDict scores_dict(const st::RankingScores& s) {
@@ -151,8 +173,23 @@ Result<"spiraltorch.semantic.Audit"> audit_of(const SemanticIndex& index, std::i
   return {module.attr("Audit")(suspects, duplicates)};
 }
 
+using EncoderState = std::tuple<std::string, std::string, std::string, double, std::string>;
+using PromptedState = std::tuple<EncoderState, std::string, std::string>;
+
+SentenceEncoder opened(const EncoderState& state) {
+  const auto& [name, revision, device, curvature, fingerprint] = state;
+  return SentenceEncoder(name,
+                         {new_device("SentenceEncoder", device),
+                          revision.empty() ? std::nullopt : std::optional(revision), curvature});
+}
+
+SentenceEncoder unpickled(const EncoderState& state, const SentenceEncoder& model) {
+  if (const auto same = model.with_fingerprint(std::get<4>(state))) return *same;
+  st::fail(st::Errc::invalid_value, "SentenceEncoder",
+           st::text("the model in '", model.name(), "' has changed since it was pickled"));
+}
+
 void bind_sentence_encoder(nb::module_& m) {
-  using State = std::tuple<std::string, std::string, std::string, double, std::string>;
   nb::class_<SentenceEncoder, st::TextEncoder>(
       m, "SentenceEncoder",
       "A pretrained sentence-transformers model: BERT or DistilBERT with a WordPiece or Unigram "
@@ -178,6 +215,11 @@ void bind_sentence_encoder(nb::module_& m) {
            "`encode` with the model's prompt for documents, if it has one.")
       .def("without_prompts", &SentenceEncoder::without_prompts,
            "A copy that ignores these two prompts, as 0.2.0 did.")
+      .def("with_prompts", &SentenceEncoder::with_prompts, "query"_a, "document"_a,
+           "A copy with other prompts. Indexes and classifiers store them.")
+      .def_prop_ro("query_prompt", &SentenceEncoder::query_prompt, "The prompt of `encode_query`.")
+      .def_prop_ro("document_prompt", &SentenceEncoder::document_prompt,
+                   "That of `encode_document`.")
       .def(
           "tokenize",
           [](const SentenceEncoder& e, const nb::str& text) {
@@ -193,19 +235,69 @@ void bind_sentence_encoder(nb::module_& m) {
           "__deepcopy__", [](const SentenceEncoder& e, GivenMemo) { return e; }, "memo"_a)
       .def("__getstate__",
            [](const SentenceEncoder& e) {
-             return State(e.name(), e.revision(), st::to_text(e.device()), e.curvature(),
-                          e.fingerprint());
+             return PromptedState(
+                 {e.name(), e.revision(), st::to_text(e.device()), e.curvature(), e.fingerprint()},
+                 e.query_prompt(), e.document_prompt());
            })
-      .def("__setstate__", [](SentenceEncoder& self, const State& state) {
-        const auto& [name, revision, device, curvature, fingerprint] = state;
-        SentenceEncoder opened(
-            name, {new_device("SentenceEncoder", device),
-                   revision.empty() ? std::nullopt : std::optional(revision), curvature});
-        if (opened.fingerprint() != fingerprint) opened = opened.without_prompts();
-        st::require(opened.fingerprint() == fingerprint, st::Errc::invalid_value, "SentenceEncoder",
-                    st::text("the model in '", name, "' has changed since it was pickled"));
-        new (&self) SentenceEncoder(opened);
+      .def("__setstate__",
+           [](SentenceEncoder& self, const PromptedState& state) {
+             const auto& [model, query, document] = state;
+             new (&self)
+                 SentenceEncoder(unpickled(model, opened(model).with_prompts(query, document)));
+           })
+      .def("__setstate__", [](SentenceEncoder& self, const EncoderState& state) {  // older pickles
+        new (&self) SentenceEncoder(unpickled(state, opened(state)));
       });
+}
+
+using MappingState =
+    std::tuple<Hierarchy, Hierarchy, std::vector<st::RankedNodes>, std::vector<bool>, bool>;
+using GradeState = std::tuple<std::string, std::string>;
+using ExclusionState = std::tuple<std::string, std::string, std::string, bool>;
+using GradedMappingState =
+    std::tuple<MappingState, std::vector<GradeState>, std::vector<ExclusionState>>;
+
+GradedMappingState mapping_state(const HierarchyMapping& x) {
+  GradedMappingState out{{x.source, x.target, x.matches, x.confirmed, x.equivalent}, {}, {}};
+  for (const auto& [predicate, reason] : x.grades) std::get<1>(out).emplace_back(predicate, reason);
+  for (const st::MatchDecision& d : x.exclusions)
+    std::get<2>(out).emplace_back(d.source, d.target, d.predicate, d.rejected);
+  return out;
+}
+
+void set_mapping_state(HierarchyMapping& self, const GradedMappingState& state) {
+  const auto& [pairs, grades, exclusions] = state;
+  const auto& [source, target, matches, confirmed, equivalent] = pairs;
+  HierarchyMapping out{source, target, matches, confirmed, equivalent};
+  for (const auto& [predicate, reason] : grades) out.grades.push_back({predicate, reason});
+  for (const auto& [from, to, predicate, rejected] : exclusions)
+    out.exclusions.push_back({from, to, predicate, rejected});
+  st::require(std::ssize(matches) == source.size() && confirmed.size() == matches.size() &&
+                  (grades.empty() || grades.size() == matches.size()),
+              st::Errc::invalid_value, "HierarchyMapping",
+              "the pickle is damaged: its matches do not fit its nodes");
+  for (const st::RankedNodes& nodes : matches) {
+    for (const auto& [name, score] : nodes) (void)target.index(name);
+  }
+  new (&self) HierarchyMapping(std::move(out));
+}
+
+template <auto method>
+std::optional<std::string> text_or_none(const HierarchyMapping& mapping, const NodeArgument& node) {
+  const std::string out = (mapping.*method)(node.text("match"));
+  return out.empty() ? std::nullopt : std::optional(out);
+}
+
+void bind_grades(nb::class_<HierarchyMapping>& c) {
+  c.def("tier", text_or_none<&HierarchyMapping::tier>, "node"_a,
+        "'exact', 'close' or 'broad' for a node's first counterpart, and None if it has none. Only "
+        "equal names and confirmed pairs are exact.");
+  c.def("reason", text_or_none<&HierarchyMapping::reason>, "node"_a,
+        "Why it has that tier, such as 'same label', 'similar names' or 'reviewed'.");
+  c.def("__getstate__", mapping_state).def("__setstate__", set_mapping_state);
+  c.def("__setstate__", [](HierarchyMapping& self, const MappingState& state) {  // older pickles
+    set_mapping_state(self, {state, {}, {}});
+  });
 }
 
 void bind_mapping(nb::module_& m) {
@@ -215,19 +307,11 @@ void bind_mapping(nb::module_& m) {
       out.append(node_or_none(mapping.source, name));
     return out;
   };
-  using State =
-      std::tuple<Hierarchy, Hierarchy, std::vector<st::RankedNodes>, std::vector<bool>, bool>;
   nb::class_<HierarchyMapping> c(
       m, "HierarchyMapping",
       "For each node, ranked pairs of counterpart and score. `dict(mapping)` has all.");
   def_table(c, "A data frame with the rows and columns of the CSV file that `write` writes.");
-  c.def("__getstate__", [](const HierarchyMapping& x) {
-    return State(x.source, x.target, x.matches, x.confirmed, x.equivalent);
-  });
-  c.def("__setstate__", [](HierarchyMapping& self, const State& state) {
-    const auto& [source, target, matches, confirmed, equivalent] = state;
-    new (&self) HierarchyMapping{source, target, matches, confirmed, equivalent};
-  });
+  bind_grades(c);
   c.def(
        "__getitem__",
        [](const HierarchyMapping& mapping, const NodeArgument& node) {
@@ -297,7 +381,8 @@ void bind_estimates(nb::class_<SemanticIndex>& c) {
       "evaluate_match",
       [](const SemanticIndex& x, GivenHierarchy other, GivenPairs confirmed, std::uint64_t seed) {
         const SemanticIndex target = index_like(x, other);
-        const st::NodePairs pairs = pairs_in(confirmed, x, target);
+        const st::NodePairs pairs =
+            HierarchyMapping::confirmed_pairs(decisions_in(confirmed, x, target));
         return scores_dict(unlocked([&] { return x.evaluate_match(target, pairs, seed); }));
       },
       "other"_a, "confirmed"_a, "seed"_a = 0,
@@ -318,19 +403,22 @@ void bind_tasks(nb::class_<SemanticIndex>& c) {
   c.def(
       "match",
       [](const SemanticIndex& x, GivenHierarchy other, std::int64_t k, GivenPairs confirmed,
-         bool equivalent, std::optional<double> threshold) {
+         bool equivalent, std::optional<double> threshold, GivenRejections rejected) {
         const SemanticIndex target = index_like(x, other);
-        return unlocked([&, pairs = pairs_in(confirmed, x, target, equivalent)] {
-          return x.match(target, {k, pairs, equivalent, threshold});
-        });
+        st::MatchOptions options{
+            k, {}, equivalent, threshold, decisions_in(confirmed, x, target, equivalent)};
+        std::ranges::move(listed_pairs(rejected, true), std::back_inserter(options.decisions));
+        return unlocked([&] { return x.match(target, options); });
       },
       "other"_a, "k"_a = 1, "confirmed"_a = nb::none(), nb::kw_only(), "equivalent"_a = false,
-      "threshold"_a = nb::none(),
-      "For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, "
-      "pairs, or a file or DataFrame with the columns source and target) are taken as given and "
-      "guide their relatives. Scores are not probabilities. `equivalent` returns only pairs that "
-      "mean the same, one to one, whose similarity reaches `threshold` (0.75); other nodes get an "
-      "empty list.");
+      "threshold"_a = nb::none(), "rejected"_a = nb::none(),
+      "For each node, up to k counterparts in another hierarchy or index. Scores are not "
+      "probabilities.\n\n"
+      "- `confirmed`: a dict, pairs, or a reviewed file or DataFrame. Its pairs are taken as given "
+      "and guide their relatives, and its rejections stand.\n"
+      "- `equivalent`: only exact and close matches, one to one; other nodes get an empty list.\n"
+      "- `threshold`: the least score of these, by default 0.75.\n"
+      "- `rejected`: pairs that must not match; `(node, None)` gives a node no counterpart.");
 }
 
 }  // namespace

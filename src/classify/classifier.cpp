@@ -313,6 +313,15 @@ std::vector<std::pair<std::string, double>> PathClassifier::why(
   return classify::deciding_words(m, classify::item_of("why", m, text, features));
 }
 
+void PathClassifier::set_reject_off_topic(bool reject) {
+  if (is_fitted()) {
+    const auto changed = std::make_shared<classify::Model>(*model_);
+    changed->reject_off_topic = reject;
+    model_ = changed;
+  }
+  options_.reject_off_topic = reject;
+}
+
 std::vector<std::vector<std::string>> PathClassifier::classes() const {
   std::vector<std::vector<std::string>> out;
   for (classify::Node node = 1; is_fitted() && node < model_->tree.size(); ++node) {

@@ -20,6 +20,9 @@ constexpr float kLargestMeanSquare = 16.0F;
 constexpr float kBiasInput = 0.5F;
 constexpr double kMostDeviations = 8.0;
 
+// Unknown words that are left out count as so many unknown n-grams, which are those of one word.
+constexpr float kLeftOutNgrams = 16;
+
 constexpr std::size_t kLeastCounted = 4000000;
 constexpr std::size_t kMostWordBytes = 2000000;  // limit on a column's words with precomputed sums
 constexpr std::size_t kLongestSummedWord = 100;
@@ -294,6 +297,33 @@ void Encoder::encode(const Item& item, std::vector<Term>& terms, Dropout dropout
     terms.push_back(
         {i, static_cast<float>(each * std::clamp(deviations, -kMostDeviations, kMostDeviations))});
   }
+}
+
+float Encoder::encode_known_words(const Item& item, std::vector<Term>& terms) {
+  const Vocabulary& v = vocabulary_;
+  terms.clear();
+  if (v.ngrams == 0) return 0.0F;
+  float columns = 0.0F;
+  bool has_unknown = false;
+  for (std::size_t column = 0; column < item.cells.size(); ++column) {
+    std::string known;
+    words_.read(item.cells[column], column);
+    for (std::size_t i = 0; i < words_.size(); ++i) {
+      const bool is_known = v.index.find(words_.key(i)) < v.ngrams;
+      if (is_known) known.append(words_.spelling(i)).push_back(' ');
+      has_unknown = has_unknown || !is_known;
+    }
+    if (known.empty()) continue;
+
+    // The words that are left out weigh little beside a name, but much beside "the" and "of".
+    const std::size_t first = terms.size();
+    const float rarest = v.weights[v.ngrams - 1];
+    words_.read(known, column);
+    const float unknown = add_words(terms, {}) + knob("LEFT", kLeftOutNgrams) * rarest * rarest;
+    rescale(std::span(terms).subspan(first), unknown, kTermsLength * v.column_weights[column]);
+    columns += v.column_weights[column];
+  }
+  return has_unknown ? columns : 0.0F;
 }
 
 // Computes the features' means and deviations (Welford 1962).

@@ -20,6 +20,10 @@
 
 namespace spiraltorch::classify {
 
+inline float knob(const char* name, float usual) {
+  const char* v = std::getenv(name);
+  return v ? static_cast<float>(std::atof(v)) : usual;
+}  // KNOB
 /// A hash of a text's words. The lowest hashes are held out, so equal texts are held out together.
 using Lot = std::uint32_t;
 
@@ -28,11 +32,10 @@ struct Item {
   std::vector<std::string_view> cells{};
   std::vector<float> features{};  ///< if empty, the training means are used
 
-  [[nodiscard]] bool has_text() const {
-    return std::ranges::any_of(cells, [](std::string_view cell) {
-      return cell.find_first_not_of(" \t\r\n") != std::string_view::npos;
-    });
+  [[nodiscard]] static bool is_text(std::string_view cell) {
+    return cell.find_first_not_of(" \t\r\n") != std::string_view::npos;
   }
+  [[nodiscard]] bool has_text() const { return std::ranges::any_of(cells, is_text); }
 };
 
 /// The rows of the first layer: one for each feature, then one for each key. The keys are n-grams,
@@ -104,10 +107,12 @@ struct Model {
   LabelOdds odds{};
   float threshold = 0.5F;
   float least_evidence = 0.0F;  ///< below it, a text is off-topic; see Scorer::evidence
+  bool reject_off_topic = true;
 
   /// Sets what follows from the options alone.
   void configure(const PathClassifierOptions& options) {
     multilabel = options.multilabel;
+    reject_off_topic = options.reject_off_topic;
     if (options.encoder) encoder.emplace(*options.encoder, true);
     sentence_dim = options.encoder ? options.encoder->dim().value_or(0) : 0;
     dim = padded(static_cast<std::size_t>(encoder ? sentence_dim + 1 : options.dim));

@@ -196,6 +196,7 @@ PathClassifier with_stored_options(const StoredArrays& stored,
     if (all.contains("hold")) options.hold = all.at("hold").get<double>();
     options.multilabel = all.value("multilabel", false);
     options.label_separator = all.value<std::string>("label_separator", "");
+    options.reject_off_topic = all.value("reject_off_topic", true);
     options.encoder = std::move(encoder);
     out = PathClassifier(options);
   } catch (const JsonError& e) {
@@ -215,6 +216,7 @@ std::string options_text(const PathClassifierOptions& options) {
   if (options.hold) out.set("hold", *options.hold);
   if (options.multilabel) out.set("multilabel", true);
   if (!options.label_separator.empty()) out.set("label_separator", options.label_separator);
+  if (!options.reject_off_topic) out.set("reject_off_topic", false);
   return out.dump();
 }
 

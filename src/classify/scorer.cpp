@@ -12,6 +12,7 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kMostTriedWords = 256;
+constexpr float kWeakEvidence = 2;  // times the least; below it, the known words are tried alone
 
 }  // namespace
 
@@ -75,15 +76,38 @@ void Scorer::take(std::span<const Item> items) {
 
 // Unknown n-grams shorten a text's vector. Sentence vectors have one length, so the largest logit
 // counts instead (Hendrycks et al. 2022). Numeric features always count as evidence.
-float Scorer::evidence_of(const Item& item, std::span<const float> vector) {
+float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   if (model_.vocabulary.features() > 0) return 1.0F;
-  if (!model_.encoder) {
-    return std::sqrt(
-        std::inner_product(vector.begin() + 1, vector.end(), vector.begin() + 1, 0.0F));
-  }
+  if (!model_.encoder) return ngram_evidence(item, vector);
   const std::span logits(shares_.data(), model_.head.below[kTop].size);
   kernels_.halves.dots(model_.outputs.rows.data(), model_.dim, vector.data(), logits);
   return item.has_text() ? std::max(std::ranges::max(logits), 1e-3F) : 0.0F;
+}
+
+// The vector's length, as if all columns had such text. If unknown words have drowned the known
+// ones, the vector is replaced by that of the known words alone.
+float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
+  const std::vector<float>& weights = model_.vocabulary.column_weights;
+  const auto length = [&](std::span<const float> x, float filled) {
+    const float square = std::inner_product(x.begin() + 1, x.end(), x.begin() + 1, 0.0F);
+    const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);
+    return filled > 0.0F ? std::sqrt(square) * (all / filled) : 0.0F;
+  };
+  float filled = 0.0F;
+  for (std::size_t i = 0; i < item.cells.size(); ++i)
+    filled += Item::is_text(item.cells[i]) ? weights[i] : 0.0F;
+  const float whole = length(vector, filled);
+  if (whole >= knob("WEAK", kWeakEvidence) * model_.least_evidence) return whole;
+
+  filled = encoder_.encode_known_words(item, terms_);
+  if (filled == 0.0F) return whole;
+  known_vector_.resize(vector.size());
+  kernels_.halves.sum(model_.inputs.rows.data(), model_.dim, terms_, known_vector_.data());
+  finish_vector(known_vector_);
+  const float known = length(known_vector_, filled);
+  if (known <= std::max(whole, knob("NEED", 1) * model_.least_evidence)) return whole;
+  std::ranges::copy(known_vector_, vector.begin());
+  return known;
 }
 
 NodeScore Scorer::flat_prediction(std::size_t item, std::size_t row) const {
@@ -156,7 +180,9 @@ std::vector<NodeScore> Scorer::top(std::size_t item, std::size_t k) {
   const float largest = out[0].confidence;
   std::erase_if(out, [](const NodeScore& prediction) { return prediction.node == kTop; });
   out.resize(std::min(out.size(), k));
-  const float seen = std::min(evidence(item) / std::max(model_.least_evidence, 1e-6F), 1.0F);
+  const float seen = model_.reject_off_topic
+                         ? std::min(evidence(item) / std::max(model_.least_evidence, 1e-6F), 1.0F)
+                         : 1.0F;
   const auto probability = [&](float share) {
     return seen * seen * model_.odds(LabelOdds::inputs(share, largest));
   };

@@ -54,7 +54,8 @@ class Scorer {
     float confidence;
     std::size_t from;
   };
-  [[nodiscard]] float evidence_of(const Item& item, std::span<const float> vector);
+  [[nodiscard]] float evidence_of(const Item& item, std::span<float> vector);
+  [[nodiscard]] float ngram_evidence(const Item& item, std::span<float> vector);
   [[nodiscard]] NodeScore flat_prediction(std::size_t item, std::size_t row) const;
   [[nodiscard]] NodeScore tree_prediction(std::size_t visit) const;
   std::size_t fork(std::size_t item, Head::Range range, float confidence);
@@ -64,7 +65,7 @@ class Scorer {
   const Kernels& kernels_ = kernels();
   Encoder encoder_;
   std::vector<Term> terms_;
-  Numbers vectors_, shares_;
+  Numbers vectors_, shares_, known_vector_;
   std::vector<float> evidence_;
   std::vector<std::size_t> best_rows_;
   std::vector<Visit> visits_;

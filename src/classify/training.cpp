@@ -1,38 +1,29 @@
 #include "classify/training.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <chrono>
 #include <cmath>
 #include <cstddef>
-#include <deque>
-#include <filesystem>
+#include <cstdlib>
+#include <numeric>
 #include <optional>
-#include <set>
-#include <system_error>
 #include <utility>
 
 #include "base/checksum.hpp"
-#include "base/index.hpp"
-#include "base/json.hpp"
 #include "base/long_call.hpp"
 #include "base/process_limits.hpp"
-#include "base/shown.hpp"
-#include "base/small_letters.hpp"
-#include "base/stored_arrays.hpp"
 #include "classify/calibration.hpp"
+#include "classify/checkpoint.hpp"
 #include "classify/corpus.hpp"
 #include "classify/encoder.hpp"
+#include "classify/intake.hpp"
 #include "classify/sentences.hpp"
 #include "classify/step.hpp"
-#include "io/number.hpp"
 #include "io/table_head.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/philox.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
-#include "system/file.hpp"
 
 namespace spiraltorch::classify {
 namespace {
@@ -42,345 +33,6 @@ constexpr std::size_t kFewTexts = 20000;  // below it, more than 5 % are held ou
 // Texts with more words are documents, of which a pass reads about half this many. Tuned on
 // Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
-
-constexpr std::size_t kInspectedRows = 1000;  // columns of ids may also begin with 0 and 1
-
-std::optional<bool> indicator_of(std::string_view cell) {
-  const std::string word = small_letters(std::string(io::trimmed(cell)));
-  if (word.empty() || word == "0" || word == "0.0" || word == "false") return false;
-  if (word == "1" || word == "1.0" || word == "true") return true;
-  return {};
-}
-
-/// A task's examples. If its first rows are an indicator matrix (a column of 0 and 1 for each
-/// label), each gets the labels of its ones.
-class IndicatorReader {
- public:
-  explicit IndicatorReader(const Task& task) : task_(task) {
-    if (!buffer_indicators()) return;
-    if (task.options.multilabel) {
-      name_columns(buffered_[0].label.size());
-    } else {
-      warn(text(task.op,
-                ": the label columns hold only 0 and 1, and are read as levels; for an indicator "
-                "matrix, pass multilabel=True (--multilabel)"));
-    }
-  }
-
-  /// False at the end. The example's texts are valid until the next call.
-  bool next(Example& out) {
-    if (!buffered_.empty()) {
-      current_ = std::move(buffered_.front());
-      buffered_.pop_front();
-      out = {{{current_.cells.begin(), current_.cells.end()}, current_.features},
-             {current_.label.begin(), current_.label.end()},
-             current_.weight};
-    } else if (!has_more_ || !task_.next(out)) {
-      return false;
-    }
-    if (labels_.empty()) return true;
-    require(out.label.size() == labels_.size(), Errc::length_mismatch, task_.op,
-            "labels: the rows of the indicator matrix differ in length");
-    for (std::size_t i = 0; i < labels_.size(); ++i) {
-      const std::optional<bool> is_set = indicator_of(out.label[i]);
-      if (!is_set) {
-        fail(Errc::invalid_value, task_.op,
-             text("label of row ", row_, ": got '", shown(out.label[i]),
-                  "', expected 0 or 1, since the rows above are an indicator matrix"));
-      }
-      out.label[i] = *is_set ? std::string_view(labels_[i]) : std::string_view();
-    }
-    ++row_;
-    return true;
-  }
-
-  /// For each column of the matrix a cell that holds its label. Empty if there is no matrix.
-  [[nodiscard]] const std::vector<std::string>& labels() const { return labels_; }
-
- private:
-  struct Row {
-    std::vector<std::string> cells, label;
-    std::vector<float> features;
-    double weight;
-  };
-  // Whether the first rows are an indicator matrix.
-  [[nodiscard]] bool buffer_indicators() {
-    bool has_values = false;
-    for (Example row; buffered_.size() < kInspectedRows;) {
-      has_more_ = task_.next(row);
-      if (!has_more_) break;
-      buffered_.push_back({{row.item.cells.begin(), row.item.cells.end()},
-                           {row.label.begin(), row.label.end()},
-                           row.item.features,
-                           row.weight});
-      if (row.label.size() < 2 || row.label.size() != buffered_[0].label.size()) return false;
-      for (const std::string_view cell : row.label) {
-        if (!indicator_of(cell)) return false;
-        has_values = has_values || !cell.empty();
-      }
-    }
-    return has_values;
-  }
-
-  // Columns without names have those of the training, or else their numbers.
-  void name_columns(std::size_t count) {
-    std::vector<std::string> names = task_.label_columns;
-    const Model* before = task_.before;
-    std::set<std::string_view> nodes;
-    if (before != nullptr) nodes.insert(before->tree.names.begin(), before->tree.names.end());
-    if (names.empty() && before != nullptr) names = before->label_columns;
-    if (names.empty() && !task_.fit.hierarchy) {
-      std::size_t known = 0;
-      while (names.size() < count)
-        known += nodes.count(names.emplace_back(std::to_string(names.size())));
-      if (before != nullptr && known < before->tree.classes()) names.clear();
-    }
-    // 0 and 1 may be ids: in the columns of the training, or if no row has one of them twice.
-    const auto has_repeats = [](const Row& row) {
-      return std::ranges::count(row.label, "0") > 1 || std::ranges::count(row.label, "1") > 1;
-    };
-    if (before != nullptr && nodes.contains("1") && (names.empty() || !nodes.contains(names[0])) &&
-        (std::ranges::none_of(buffered_, has_repeats) ||
-         (!names.empty() && std::ranges::count(before->label_columns, names[0]) > 0))) {
-      return;
-    }
-    require(
-        names.size() == count, Errc::invalid_value, task_.op,
-        text("labels: the ", count,
-             " columns of the indicator matrix need names: pass a data frame, or column_names"));
-    for (const std::string& name : names) labels_.push_back(Json::array({name}).dump());
-  }
-
-  const Task& task_;
-  std::deque<Row> buffered_;
-  Row current_{};
-  std::vector<std::string> labels_;
-  std::int64_t row_ = 0;
-  bool has_more_ = true;
-};
-
-// Validates the training rows and finds their nodes. After them, it yields the names of leaves
-// without texts.
-class Intake {
- public:
-  Intake(const Task& task, LabelTree& tree, bool is_training)
-      : task_(task),
-        tree_(tree),
-        examples_(task),
-        labels_(task.op, tree, task.options.separator),
-        is_training_(is_training) {
-    check_count(task.op, "suspects", task.fit.suspects, 0, kMostCount);
-    if (task.fit.hierarchy) leaves_ = labels_.add(*task.fit.hierarchy);
-    // The classes of an indicator matrix have the order of its columns.
-    for (const std::string_view cell : examples_.labels()) {
-      for (const Node node : labels_.nodes_of({&cell, 1}, "", 0)) {
-        if (!tree.by_name) tree.is_class[node] = 1;
-      }
-    }
-    if (task.before == nullptr) return;
-    columns = task.before->vocabulary.columns();
-    features = task.before->vocabulary.features();
-  }
-
-  Corpus read(const Model& model) {
-    const Corpus::Next next = [this](Item& item, Facts& facts) {
-      if (has_rows_ && !next_row(item, facts)) end_rows();
-      if (!has_rows_ && !next_leaf(item, facts)) return false;
-      tree_.is_class[facts.label] = 1;
-      return true;
-    };
-    Corpus out(task_.op, model.encoder ? with_sentences(model, next) : next);
-    require(out.size() > 0 && tree_.classes() > 0, Errc::empty_input, task_.op,
-            "no text has both a label and a weight above 0");
-    labels_.warn_of_labels();
-    if (task_.options.multilabel && task_.options.label_separator.empty() && !tree_.by_name) {
-      warn_of_comma_lists(task_.op, tree_);
-    }
-    if (unlabelled_ > 0) {
-      warn(text(task_.op, ": left out rows without a label: ", unlabelled_, " (the first is row ",
-                first_unlabelled_, ", counted from 0)"));
-    }
-    return out;
-  }
-
-  std::size_t columns = 1, features = 0;
-  std::int64_t skipped = 0;
-  [[nodiscard]] std::int64_t texts() const { return rows_ - skipped; }
-  bool is_weighted = false;
-
- private:
-  bool next_row(Item& item, Facts& facts) {
-    if (!pending_.empty()) {
-      item = example_.item;
-      facts = {.row = rows_ - 1, .weight = example_.weight, .label = next_label()};
-      return true;
-    }
-    for (; examples_.next(example_); ++skipped) {
-      check_interrupt();
-      const std::int64_t row = rows_++;
-      item = example_.item;
-      if (row == 0 && task_.before == nullptr) {
-        features = item.features.size();
-        columns = std::max<std::size_t>(item.cells.size(), features == 0 ? 1 : 0);
-      }
-      check_item(task_.op, item, row, task_.options.encoder ? item.cells.size() : columns,
-                 features);
-      require(features == 0 || !task_.options.encoder, Errc::invalid_value, task_.op,
-              "features cannot be combined with an encoder: leave one of them out");
-      if (example_.weight == 0.0) continue;
-      if (!(example_.weight > 0.0 && example_.weight <= 1e30)) {
-        check_range(task_.op, text("weight of row ", row), example_.weight, 0.0, 1e30);
-      }
-      if (task_.options.multilabel) {
-        pending_ = labels_.nodes_of(example_.label, task_.options.label_separator, row);
-      }
-      facts = {
-          .row = row,
-          .weight = example_.weight,
-          .label = task_.options.multilabel ? next_label() : labels_.node_of(example_.label, row)};
-      // With several labels, a text that has none is a negative example.
-      const bool is_negative = task_.options.multilabel && (item.has_text() || features > 0);
-      if (facts.label == kTop && !is_negative) {
-        if (unlabelled_++ == 0) first_unlabelled_ = row;
-        continue;
-      }
-      is_weighted = is_weighted || (mean_weight_ > 0.0 && facts.weight != mean_weight_);
-      mean_weight_ += (facts.weight - mean_weight_) / static_cast<double>(rows_ - skipped);
-      return true;
-    }
-    return false;
-  }
-
-  // The next label of the current multi-label row.
-  Node next_label() {
-    const Node label = pending_.empty() ? kTop : pending_.back();
-    if (!pending_.empty()) pending_.pop_back();
-    return label;
-  }
-
-  // With an encoder, all new classes are described, with or without texts.
-  void end_rows() {
-    has_rows_ = false;
-    std::erase_if(leaves_, [this](const auto& leaf) { return tree_.is_class[leaf.first] != 0; });
-    const bool is_zero_shot = task_.options.encoder && texts() == 0 && task_.before == nullptr;
-    if (task_.fit.inner_nodes.value_or(is_zero_shot) && task_.fit.hierarchy) add_inner_nodes();
-    if (!task_.options.encoder || !is_training_) return;
-    for (const auto& leaf : leaves_) tree_.is_class[leaf.first] = 1;
-    std::vector<Node> added;
-    for (Node node = 1; node < tree_.size(); ++node) {
-      const bool is_old = task_.before != nullptr && task_.before->tree.has_class(node);
-      if (tree_.is_class[node] != 0 && !is_old) added.push_back(node);
-    }
-    leaves_ = class_texts(tree_, added, task_.fit.hierarchy);
-  }
-
-  // A sole root is left out, because every text is below it.
-  void add_inner_nodes() {
-    const bool has_one_root = std::ranges::count(tree_.depths, 1U) == 1;
-    const std::set<Node> inner(tree_.parents.begin(), tree_.parents.end());
-    for (const Node node : inner) {
-      if (tree_.depths[node] <= (has_one_root ? 1 : 0) || tree_.is_class[node] != 0) continue;
-      leaves_.emplace_back(node, labelled_path(tree_.labels, {tree_.names[node]})[0]);
-    }
-  }
-
-  // Many texts get few epochs, so n-gram models see the names repeatedly, up to 5% of the texts.
-  bool next_leaf(Item& item, Facts& facts) {
-    const std::size_t count = leaves_.size(), all = task_.options.encoder ? 0 : at(texts());
-    if (count == 0) return false;
-    if (leaf_ == count * std::max<std::size_t>(1, std::min(all / 1000, all / (20 * count))))
-      return false;
-    const auto& [label, name] = leaves_[leaf_++ % count];
-    item = {std::vector<std::string_view>(task_.options.encoder ? 1 : columns, name)};
-    facts = {.row = -1, .weight = mean_weight_ > 0.0 ? mean_weight_ : 1.0, .label = label};
-    return true;
-  }
-
-  const Task& task_;
-  LabelTree& tree_;
-  IndicatorReader examples_;
-  LabelReader labels_;
-  bool is_training_;
-  Example example_;
-  std::vector<Node> pending_;
-  std::vector<std::pair<Node, std::string>> leaves_;
-  std::size_t leaf_ = 0;
-  std::int64_t rows_ = 0, unlabelled_ = 0, first_unlabelled_ = 0;
-  double mean_weight_ = 0.0;
-  bool has_rows_ = true;
-};
-
-constexpr const char* kCheckpointFormat = "spiraltorch.filing-checkpoint/1";
-
-/// Saves the layers of a running training, if its options name a file. Everything else follows from
-/// the texts and options, whose hash is `identity`.
-class Checkpoint {
- public:
-  Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity)
-      : op_(op), options_(options), identity_(identity) {}
-
-  /// Loads the layers from the file, or starts a new file. Returns the number of texts that were
-  /// already processed.
-  [[nodiscard]] std::size_t resume(Layers& layers) {
-    if (!options_.checkpoint) return 0;
-    const std::string& path = *options_.checkpoint;
-    // the state from which an update starts
-    for (const Layer* first : {&layers.inputs, &layers.outputs}) {
-      identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
-    }
-    std::error_code unknown;
-    if (!std::filesystem::exists(system::path_of(path), unknown)) {
-      save(layers, 0);  // so that an unwritable path fails before the training
-      return 0;
-    }
-    const StoredArrays stored{op_, path,
-                              "a checkpoint of these texts and options: remove it, or name another",
-                              map_safetensors(op_, path)};
-    stored.need(stored.note("format") == kCheckpointFormat, "another kind of file");
-    stored.need(stored.note("identity") == hex_digits(identity_), "another training");
-    stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);
-    stored.copy("input_squares", layers.inputs.squares.size(), layers.inputs.squares);
-    stored.copy("outputs", layers.outputs.rows.size(), layers.outputs.rows);
-    stored.copy("output_squares", layers.outputs.squares.size(), layers.outputs.squares);
-    const std::string digits = stored.note("looks");
-    std::size_t looks = 0;
-    stored.need(
-        std::from_chars(digits.data(), digits.data() + digits.size(), looks).ec == std::errc(),
-        "no progress");
-    return looks;
-  }
-
-  void save(const Layers& layers, std::size_t looks) {
-    if (!options_.checkpoint) return;
-    const NoInterrupt whole;
-    write_safetensors(
-        op_, *options_.checkpoint,
-        {entry_of("inputs", layers.inputs.rows), entry_of("input_squares", layers.inputs.squares),
-         entry_of("outputs", layers.outputs.rows),
-         entry_of("output_squares", layers.outputs.squares)},
-        {{"format", kCheckpointFormat},
-         {"identity", hex_digits(identity_)},
-         {"looks", text(looks)},
-         {kSafetensorsChecksum, ""}});
-    saved_ = std::chrono::steady_clock::now();
-  }
-
-  [[nodiscard]] bool is_due() const {
-    const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - saved_;
-    return options_.checkpoint && passed.count() >= options_.checkpoint_seconds;
-  }
-
-  void remove() const {
-    std::error_code stays;  // a file that remains is harmless: the same training resumes from it
-    if (options_.checkpoint) std::filesystem::remove(system::path_of(*options_.checkpoint), stays);
-  }
-
- private:
-  const char* op_;
-  const PathFitOptions& options_;
-  std::uint64_t identity_;
-  std::chrono::steady_clock::time_point saved_ = std::chrono::steady_clock::now();
-};
 
 // An update holds out no text that was learnt before.
 void hold_out(const Task& task, Corpus& corpus, Model& model) {
@@ -422,6 +74,18 @@ Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
   return out;
 }
 
+// The tree head takes a step for each text, so a new row with Adagrad's full first steps would
+// outgrow its trained siblings within one batch, and attract their texts. It gets their step size.
+void start_beside_siblings(const Head& head, Layer& outputs) {
+  for (const Head::Range range : head.below) {
+    const std::span squares = std::span(outputs.squares).subspan(range.begin, range.size);
+    const auto trained = std::ssize(squares) - std::ranges::count(squares, 0.0F);
+    if (trained == 0) continue;
+    const float sum = std::accumulate(squares.begin(), squares.end(), 0.0F);
+    std::ranges::replace(squares, 0.0F, knob("PRIOR", 1) * sum / static_cast<float>(trained));
+  }
+}
+
 Layers first_layers(const Task& task, const Model& model) {
   const std::size_t dim = model.dim, inputs = model.vocabulary.learnt();
   const std::size_t outputs = model.head.choices.size();
@@ -434,6 +98,8 @@ Layers first_layers(const Task& task, const Model& model) {
   Layers out{random_layer(inputs, dim, task.options.seed),
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
   if (task.before == nullptr) return out;
+  for (const float k = knob("INIT", 1); float& x : out.inputs.rows) x *= k;  // KNOB
+  for (float& x : out.inputs.squares) x = knob("INSQ", 0);                   // KNOB
   const Model& before = *task.before;
   const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
                           std::size_t position) {
@@ -449,6 +115,7 @@ Layers first_layers(const Task& task, const Model& model) {
   for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
     keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
   }
+  if (!model.head.flat && !model.encoder) start_beside_siblings(model.head, out.outputs);
   return out;
 }
 
@@ -541,6 +208,7 @@ void warn_of_idle_options(const Task& task, const Model& model) {
        "with an encoder");
   idle(!given.multilabel && !given.label_separator.empty(), "label_separator",
        "without multilabel");
+  idle(!given.multilabel && !given.reject_off_topic, "reject_off_topic", "without multilabel");
   idle(columns == 0 && given.dropout != usual.dropout, "dropout", "without text columns");
   idle(columns == 0 && given.ngrams != usual.ngrams, "ngrams", "without text columns");
 }
@@ -603,14 +271,14 @@ Trained train(const Task& task) {
           Errc::invalid_value, task.op,
           "unlabelled texts need an encoder (--encoder) and the flat head");
   if (task.before == nullptr) model.configure(options);
-  Intake intake(task, model.tree, true);
-  Corpus corpus = intake.read(model);
+  Intake intake = take_in(task, model, model.tree, true);
+  Corpus& corpus = intake.corpus;
   hold_out(task, corpus, model);
   model.texts += static_cast<std::int64_t>(corpus.size() - corpus.held());
   if (task.before == nullptr) {
     const bool are_few = model.encoder || model.tree.classes() <= kMostFlatClasses;
     model.head.flat = options.head == "auto" ? are_few : options.head == "flat";
-    if (model.encoder && intake.texts() == 0) model.temperature = kZeroShotTemperature;
+    if (model.encoder && intake.texts == 0) model.temperature = kZeroShotTemperature;
     model.vocabulary = first_vocabulary(task, intake, corpus);
   }
   model.head = {model.tree, model.head.flat};
@@ -630,7 +298,7 @@ Trained train(const Task& task) {
   store_layers(descend(task, model, corpus, checkpoint), model);
   model.multilabel ? calibrate_multilabel(task, corpus, model) : calibrate(corpus, model);
   PathReport report = report_on(model, model.tree, corpus, task);
-  report.learnt = intake.texts() - report.tested;
+  report.learnt = intake.texts - report.tested;
   report.from_names = corpus.classes_without_texts();
   report.skipped = intake.skipped;
   report.weighted_training = intake.is_weighted;
@@ -642,8 +310,8 @@ Trained train(const Task& task) {
 
 PathReport evaluate(const Task& task) {
   LabelTree tree = task.before->tree;
-  Intake intake(task, tree, false);
-  Corpus corpus = intake.read(*task.before);
+  Intake intake = take_in(task, *task.before, tree, false);
+  Corpus& corpus = intake.corpus;
   corpus.hold_out_all();
   PathReport out = report_on(*task.before, tree, corpus, task);
   out.skipped = intake.skipped;

@@ -264,6 +264,9 @@ void add_new_model(CLI::App& c, PathClassifierOptions& o) {
            option(c, "--ngrams", "N", "the maximum vocabulary size, in n-grams (1000000)", o.ngrams,
                   whole),
            c.add_flag("--multilabel", o.multilabel, "a text may have several labels"),
+           c.add_flag_callback(
+               "--keep-off-topic", [&o] { o.reject_off_topic = false; },
+               "also label texts of which little is recognised"),
            option(c, "--label-separator", "TEXT", "between the labels of a cell (; or |)",
                   o.label_separator),
            option(c, "--seed", "N", "the random seed (0)", o.seed, seed),

@@ -68,14 +68,21 @@ Json node_json(const Hierarchy& h, const std::string& name) {
 
 // `heading` is printed above the nodes, unless it is empty.
 void print_ranking(const SemanticArguments& a, const Hierarchy& h, Json query,
-                   const std::string& heading, const RankedNodes& nodes) {
+                   const std::string& heading, const RankedNodes& nodes,
+                   const std::string& tier = "", const std::string& reason = "") {
   Json results = Json::array();
   std::string lines = heading.empty() ? "" : heading + '\n';
   for (const auto& [name, score] : nodes) {
     Json node = node_json(h, name);
     node.set("score", score);
+    lines += text(right(fixed(score, 3), 7), "  ", node_text(h, name));
+    if (!tier.empty()) {
+      node.set("tier", tier);
+      node.set("reason", reason);
+      lines += text("  (", tier, ": ", reason, ')');
+    }
     results.push_back(std::move(node));
-    lines += text(right(fixed(score, 3), 7), "  ", node_text(h, name), '\n');
+    lines += '\n';
   }
   a.json ? print_json({{"query", std::move(query)}, {"results", std::move(results)}})
          : print(lines);
@@ -156,6 +163,20 @@ int audit_names(const SemanticArguments& a) {
   return kDone;
 }
 
+void print_written(const SemanticArguments& a, const HierarchyMapping& mapping) {
+  const auto matched = mapping.source.size() - std::ranges::count(mapping.matches, RankedNodes());
+  Json out{{"out", absolute(a.out)}, {"nodes", matched}};
+  std::string lines = text(matched, " nodes matched: ", printable(a.out), '\n');
+  if (a.equivalent) {
+    const auto exact = std::ranges::count_if(
+        mapping.source.nodes(), [&](const auto& node) { return mapping.tier(node) == "exact"; });
+    out.set("exact", exact);
+    out.set("close", matched - exact);
+    lines += text(exact, " exact, ", matched - exact, " close\n");
+  }
+  a.json ? print_json(out) : print(lines);
+}
+
 int match_names(const SemanticArguments& a) {
   if (a.file == "-" && a.other == "-") throw Usage("only one hierarchy can be standard input");
   if (a.eval && a.confirmed.empty()) throw Usage("--eval needs --confirmed pairs to hold out");
@@ -171,23 +192,24 @@ int match_names(const SemanticArguments& a) {
                                  : HierarchyMapping::format_of(a.out, a.to);
   const SemanticIndex source = first_index(a), target = open_index(a, a.other, source.encoder());
   const Hierarchy &from = source.hierarchy(), &to = target.hierarchy();
-  const NodePairs confirmed =
-      a.confirmed.empty() ? NodePairs()
-                          : HierarchyMapping::read_pairs(a.confirmed, from, to, a.equivalent);
-  const HierarchyMapping mapping =
-      source.match(target, {a.k, confirmed, a.equivalent, a.threshold});
-  const auto matched = from.size() - std::ranges::count(mapping.matches, RankedNodes());
+  MatchOptions options{a.k, {}, a.equivalent, a.threshold};
+  if (!a.confirmed.empty())
+    options.decisions = HierarchyMapping::read_decisions(a.confirmed, from, to, a.equivalent);
+  const HierarchyMapping mapping = source.match(target, options);
+
   if (is_piped) print(mapping.write_text(format, a.guard_formulas));
   if (is_table && !is_piped) {
     mapping.write(a.out, format, a.guard_formulas);
-    a.json ? print_json({{"out", absolute(a.out)}, {"nodes", matched}})
-           : print(text(matched, " nodes matched: ", printable(a.out), '\n'));
+    print_written(a, mapping);
   }
   for (std::size_t i = 0; !is_table && i < mapping.matches.size(); ++i) {
     const std::string& name = from.nodes()[i];
-    print_ranking(a, to, node_json(from, name), node_text(from, name), mapping.matches[i]);
+    print_ranking(a, to, node_json(from, name), node_text(from, name), mapping.matches[i],
+                  a.equivalent ? mapping.tier(name) : "", a.equivalent ? mapping.reason(name) : "");
   }
-  if (a.eval) print_accuracy(a, source.evaluate_match(target, confirmed));
+  if (a.eval)
+    print_accuracy(
+        a, source.evaluate_match(target, HierarchyMapping::confirmed_pairs(options.decisions)));
   return kDone;
 }
 
@@ -280,9 +302,9 @@ void add_semantic(Parser& parser) {
                "estimate the accuracy on held-out confirmed pairs",
                match_names});
   parser.add_input(c, "other", "the hierarchy to map it to", a.other);
-  files.input(option(c, "--confirmed", "PATH", "known pairs: columns source and target, or SSSOM",
-                     a.confirmed));
-  c.add_flag("--equivalent", a.equivalent, "only pairs that mean the same, one to one");
+  files.input(option(c, "--confirmed", "PATH",
+                     "reviewed pairs: columns source and target, or SSSOM", a.confirmed));
+  c.add_flag("--equivalent", a.equivalent, "only exact and close matches, one to one");
   option(c, "--threshold", "X", "the least similarity of such pairs (0.75)", a.threshold, real);
   files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out));
   option(c, "--to", "{csv,tsv,sssom}", "the table's format, whatever the extension", a.to);

@@ -1,6 +1,7 @@
 set(inc ${PROJECT_SOURCE_DIR}/include/spiraltorch/semantic)
 target_sources(spiraltorch
-  PRIVATE bert.cpp candidates.cpp mapping_file.cpp matching.cpp model_folder.cpp node_texts.cpp ranker.cpp
+  PRIVATE bert.cpp candidates.cpp decisions.cpp equivalences.cpp mapping_file.cpp mapping_reader.cpp
+          matching.cpp model_folder.cpp name_key.cpp node_texts.cpp ranker.cpp
           semantic_index.cpp sentence_encoder.cpp tokenizer.cpp tree_space.cpp vectors.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include
          FILES ${inc}/../semantic.hpp ${inc}/semantic_index.hpp ${inc}/sentence_encoder.hpp)

@@ -1,12 +1,13 @@
 #pragma once
 
-// Matches two trees by a hidden Markov model on the source, whose states are the target's nodes.
+// Matches two trees: the closest counterpart of each node, or one-to-one equivalences.
 
 #include <cstdint>
-#include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "semantic/name_key.hpp"
 #include "semantic/tree_space.hpp"
 
 namespace spiraltorch::semantic {
@@ -17,17 +18,49 @@ using RankedIds = std::vector<std::pair<std::int32_t, double>>;
 /// One of the two hierarchies.
 struct MatchSide {
   const NodeTexts& texts;
-  std::int64_t names;   ///< how many of the texts are no definitions
-  TextVectors vectors;  ///< of the texts, with the n-gram weights of both sides
+  std::int64_t proper_names;  ///< how many of the texts are labels and synonyms that name a node
+  std::int64_t names;         ///< the same with the related synonyms, which follow them
+  std::vector<NameKey> keys;  ///< of these names
+  TextVectors vectors;        ///< of the texts, with the n-gram weights of both sides
   TreeSpace space;
 };
 
-/// For each source id, the target ids sorted by posterior probability. `confirmed` has the known
-/// match of each source position, or 0. If the sides are encoded and turn out to be in different
-/// languages, the source's vectors are moved to the target's language. With a `threshold`, it
-/// returns the equivalences that reach it instead, with their similarities.
+/// A reviewer's decisions, by positions in the two trees.
+struct MatchConstraints {
+  std::vector<std::int32_t> confirmed;  ///< the counterpart of each source node, or 0
+  std::set<std::pair<std::int32_t, std::int32_t>> excluded{};  ///< 0 stands for any node
+
+  [[nodiscard]] bool allows(std::int32_t v, std::int32_t y) const {
+    if (confirmed[at(v)] > 0) return confirmed[at(v)] == y;
+    return !excluded.contains({v, y}) && !excluded.contains({v, 0}) && !excluded.contains({0, y});
+  }
+};
+
+/// Of row i of `a` and row j of `b`; at most 1.
+[[nodiscard]] float name_similarity(const TextVectors& a, std::int32_t i, const TextVectors& b,
+                                    std::int32_t j);
+
+/// For each source id, the target ids sorted by posterior probability. A confirmed one has 1, and
+/// excluded ones are listed too. If the sides are encoded and turn out to be in different
+/// languages, the source's vectors are moved to the target's language.
 [[nodiscard]] std::vector<RankedIds> match_trees(MatchSide& source, const MatchSide& target,
-                                                 const std::vector<std::int32_t>& confirmed,
-                                                 bool is_encoded, std::optional<double> threshold);
+                                                 const MatchConstraints& given, bool is_encoded);
+
+/// The default threshold of equivalences.
+inline constexpr double kEquivalence = 0.75;
+
+struct Equivalence {
+  std::int32_t target = -1;  ///< an id, or -1 for none
+  double score = 0;
+  bool is_exact = false;
+  const char* reason = "";
+};
+
+/// For each source id its equivalent, from the result of `match_trees`. The caller applies the
+/// threshold, on which no score depends.
+[[nodiscard]] std::vector<Equivalence> equivalences(const MatchSide& source,
+                                                    const MatchSide& target,
+                                                    const std::vector<RankedIds>& ranked,
+                                                    const MatchConstraints& given);
 
 }  // namespace spiraltorch::semantic

@@ -1,5 +1,7 @@
 #include "semantic/model_folder.hpp"
 
+#include <algorithm>
+#include <array>
 #include <atomic>
 #include <filesystem>
 #include <system_error>
@@ -28,6 +30,7 @@ constexpr const char* kDefaultRevision = "1110a243fdf4706b3f48f1d95db1a4f5529b4d
 constexpr const char* kMultilingual = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2";
 constexpr const char* kMultilingualRevision = "e8f8c211226b894fcb81acc59f3b34ba3efd5f42";
 constexpr const char* kWeightsFile = "model.safetensors";
+constexpr const char* kModelCard = "README.md";
 
 std::string hub_cache() {
   using system::variable;
@@ -52,6 +55,13 @@ std::string whole_file(const std::string& path) {
 }
 
 }  // namespace
+
+bool names_e5(std::string_view name) {
+  name = name.substr(0, name.find_last_not_of("/\\") + 1);
+  name.remove_prefix(name.find_last_of("/\\") + 1);
+  return std::ranges::any_of(std::array{"e5-small", "e5-base", "e5-large"},
+                             [&](const char* e5) { return name.find(e5) != name.npos; });
+}
 
 ModelFolder::ModelFolder(const std::string& name_or_folder,
                          const std::optional<std::string>& revision) {
@@ -84,7 +94,9 @@ ModelFolder::ModelFolder(const std::string& name_or_folder,
   // Other programs cache only the files they need. The pooling is in modules.json.
   const bool is_cached = has(kWeightsFile) && has("config.json");
   if (download != nullptr && !(is_cached && has("modules.json"))) {
-    path_ = download(name_, revision_, {"*.json", "vocab.txt"});
+    std::vector<std::string> patterns{"*.json", "vocab.txt"};
+    if (names_e5(name_)) patterns.emplace_back(kModelCard);  // by which a copy is recognised
+    path_ = download(name_, revision_, patterns);
   } else if (!is_cached) {
     throw FileNotFound(Errc::io,
                        text("[", kEncoderOp, "] the model '", name_, "' is not in ", hub_cache(),
@@ -107,6 +119,16 @@ Json ModelFolder::json(const std::string& file) const {
   } catch (const JsonError& error) {
     throw FormatError(kEncoderOp, text("'", path_, '/', file, "' has ", error.what()));
   }
+}
+
+bool ModelFolder::is_e5() const {
+  if (!revision_.empty() && names_e5(name_)) return true;
+  if (names_e5(setting_or<std::string>(json("config.json"), "_name_or_path", ""))) return true;
+
+  // The card's front matter names the model as "model-index:", then "- name: e5-small-v2".
+  const std::string card = has(kModelCard) ? read(kModelCard) : "";
+  const std::size_t name = card.find("- name:", card.find("model-index:"));
+  return name != card.npos && names_e5(card.substr(name, card.find('\n', name) - name));
 }
 
 SafetensorsFile ModelFolder::weights() const {

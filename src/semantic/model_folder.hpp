@@ -23,6 +23,9 @@ template <class T>
   return found == nullptr || found->is_null() ? otherwise : found->get<T>();
 }
 
+/// Whether the last part of a name or path is that of an E5 model, such as "multilingual-e5-base".
+[[nodiscard]] bool names_e5(std::string_view name);
+
 class ModelFolder {
  public:
   /// Downloads the configuration and vocabulary of a named model that is not cached.
@@ -34,6 +37,9 @@ class ModelFolder {
   [[nodiscard]] std::string read(const std::string& file) const;
   /// An empty object if the file is absent.
   [[nodiscard]] Json json(const std::string& file) const;
+  /// Whether the hub's name, config.json or the model card says so; the folder's path does not
+  /// count.
+  [[nodiscard]] bool is_e5() const;
   /// The weights are downloaded only now, so that an unsupported model is rejected first.
   [[nodiscard]] SafetensorsFile weights() const;
 

@@ -46,6 +46,10 @@ std::string_view after_last(std::string_view text, std::string_view separators) 
   return last.empty() ? text : last;
 }
 
+bool adds_text(std::string_view synonym, const std::string& name) {
+  return !is_identifier(synonym) && readable_name(synonym) != name;
+}
+
 }  // namespace
 
 std::string readable_name(std::string_view name) {
@@ -82,12 +86,18 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
   auto synonyms = parts.aliases;
   std::ranges::copy(parts.related_synonyms, std::back_inserter(synonyms));
   for (const auto& [alias, node] : synonyms) {
-    if (is_identifier(alias)) continue;
-    if (std::string text = readable_name(alias); text != out.texts[at(node)])
-      add(node, std::move(text));
+    if (adds_text(alias, out.texts[at(node)])) add(node, readable_name(alias));
   }
   for (const auto& [definition, node] : parts.definitions) add(node, definition);
   return out;
+}
+
+std::int64_t count_related(const Hierarchy& hierarchy, const NodeTexts& texts) {
+  const HierarchyParts parts = hierarchy.parts();
+  std::int64_t count = 0;
+  for (const auto& [synonym, node] : parts.related_synonyms)
+    count += adds_text(synonym, texts.texts[at(node)]) ? 1 : 0;
+  return count;
 }
 
 }  // namespace spiraltorch::semantic

@@ -21,5 +21,7 @@ struct NodeTexts {
   std::vector<std::int32_t> nodes;  ///< the node of each text
 };
 [[nodiscard]] NodeTexts node_texts(const Hierarchy& hierarchy);
+/// How many of a hierarchy's texts are related synonyms, which follow the other synonyms.
+[[nodiscard]] std::int64_t count_related(const Hierarchy& hierarchy, const NodeTexts& texts);
 
 }  // namespace spiraltorch::semantic

@@ -16,6 +16,7 @@
 #include "io/bytes.hpp"
 #include "io/table_head.hpp"
 #include "semantic/centred_encoder.hpp"
+#include "semantic/decisions.hpp"
 #include "semantic/matching.hpp"
 #include "semantic/ranker.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -40,7 +41,6 @@ constexpr float kFamilyWeight = 5;           // in the suspicion, beside a log-p
 // The weight of definitions in queries and nodes, and in encoded queries if the nodes have none.
 constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
-constexpr double kEquivalence = 0.75;    // the default threshold
 
 /// The audit's result for one node. Nodes are given by their positions.
 struct Audited {
@@ -60,6 +60,20 @@ std::vector<RankedNodes> named(const Hierarchy& hierarchy,
     for (const auto& [id, score] : std::span(ranking).first(std::min(at(k), ranking.size()))) {
       nodes.emplace_back(id < 0 ? "" : hierarchy.nodes()[at(id)], score);
     }
+  }
+  return out;
+}
+
+// The equivalences that reach the threshold. Those that no reviewer confirmed get their grades.
+std::vector<RankedIds> graded_equivalences(const std::vector<semantic::Equivalence>& found,
+                                           double threshold, HierarchyMapping& mapping) {
+  std::vector<RankedIds> out(found.size());
+  for (std::size_t id = 0; id < found.size(); ++id) {
+    const auto& [target, score, is_exact, reason] = found[id];
+    if (target < 0 || score < threshold) continue;
+    out[id] = {{target, score}};
+    if (!mapping.confirmed[id])
+      mapping.grades[id] = {is_exact ? semantic::kExactMatch : semantic::kCloseMatch, reason};
   }
   return out;
 }
@@ -459,7 +473,7 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other, std::int64_t k
 
 HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
                                       const MatchOptions& options) const {
-  const auto& [k, confirmed, equivalent, threshold] = options;
+  const auto& [k, confirmed, equivalent, threshold, decisions] = options;
   check_count("match", "k", k, 1);
   check_range("match", "threshold", threshold.value_or(0), 0.0, 1.0);
   require(equivalent ? k == 1 : !threshold, Errc::invalid_value, "match",
@@ -470,6 +484,7 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
   };
   require(model(*this) == model(other), Errc::invalid_value, "match",
           "the two indexes have different encoders: build both with the same one");
+
   semantic::NgramWeights weights;  // of both hierarchies
   for (const State* s : {state_.get(), other.state_.get()}) {
     for (const std::string& one : s->texts.texts) weights.count(one);
@@ -479,25 +494,29 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
     if (options.equivalent) vectors.fill_dense();
     semantic::TreeSpace space(semantic::Tree(semantic::first_parents(s.hierarchy)), s.texts,
                               vectors);
-    return semantic::MatchSide{s.texts, s.names, std::move(vectors), std::move(space)};
+    std::vector<semantic::NameKey> keys(at(s.names));
+    for (std::size_t i = 0; i < keys.size(); ++i) keys[i] = semantic::name_key(s.texts.texts[i]);
+    const std::int64_t proper = s.names - semantic::count_related(s.hierarchy, s.texts);
+    return semantic::MatchSide{
+        s.texts, proper, s.names, std::move(keys), std::move(vectors), std::move(space)};
   };
   semantic::MatchSide source = side_of(*state_), target = side_of(*other.state_);
-  std::vector<std::int32_t> given(at(source.space.tree.size()));
-  std::set<std::int32_t> taken;
-  for (const auto& [from, to] : confirmed) {
-    const std::int32_t y = target.space.tree.position[at(other.hierarchy().index(to))];
-    const std::int32_t former =
-        std::exchange(given[at(source.space.tree.position[at(hierarchy().index(from))])], y);
-    if (former == y || (former == 0 && (!equivalent || taken.insert(y).second))) continue;
-    fail(Errc::invalid_value, "match",
-         text("'", shown(former == 0 ? to : from),
-              "' has two confirmed counterparts: keep one of them"));
+
+  HierarchyMapping out{hierarchy(), other.hierarchy(), {}, {}, equivalent};
+  const semantic::Tree &ours = source.space.tree, &theirs = target.space.tree;
+  const semantic::MatchConstraints given = semantic::apply_decisions(options, ours, theirs, out);
+  std::vector<RankedIds> ranked =
+      semantic::match_trees(source, target, given, encoder().has_value());
+  if (equivalent) {
+    const auto found = semantic::equivalences(source, target, ranked, given);
+    ranked = graded_equivalences(found, threshold.value_or(semantic::kEquivalence), out);
   }
-  const auto least = equivalent ? std::optional(threshold.value_or(kEquivalence)) : std::nullopt;
-  const auto ranked = semantic::match_trees(source, target, given, encoder().has_value(), least);
-  HierarchyMapping out{
-      hierarchy(), other.hierarchy(), named(other.hierarchy(), ranked, k), {}, equivalent};
-  for (const std::int32_t v : source.space.tree.position) out.confirmed.push_back(given[at(v)] > 0);
+  for (std::size_t id = 0; id < ranked.size(); ++id) {
+    std::erase_if(ranked[id], [&](const auto& one) {
+      return !given.allows(ours.position[id], theirs.position[at(one.first)]);
+    });
+  }
+  out.matches = named(other.hierarchy(), ranked, k);
   return out;
 }
 

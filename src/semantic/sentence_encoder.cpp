@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <atomic>
 #include <cmath>
+#include <map>
+#include <set>
 
 #include "base/checks.hpp"
 #include "base/checksum.hpp"
 #include "base/index.hpp"
 #include "base/long_call.hpp"
+#include "base/unicode_nfc.hpp"
 #include "io/word_list.hpp"
 #include "semantic/bert.hpp"
 #include "semantic/centred_encoder.hpp"
@@ -17,6 +20,7 @@
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/limits.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/unicode.hpp"
 #include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/runtime/parallel.hpp"
 #include "zspace/each_text.hpp"
@@ -40,7 +44,11 @@ CentredEncoder::CentredEncoder(SentenceEncoder encoder, bool for_queries)
 }
 
 Tensor CentredEncoder::encode(List<std::string> texts) const {
-  Tensor out = (encoder_.*encode_)(texts);
+  std::vector<std::string> all(texts.begin(), texts.end());
+  for (std::string& one : all) {  // some tokenizers do not compose letters themselves
+    if (may_compose(one) && !find_invalid_utf8(one)) one = composed(one);
+  }
+  Tensor out = (encoder_.*encode_)(all);
   const Rows rows(out);
   for (std::int64_t i = 0; i < out.rows(); ++i) {
     normalize(rows[i]);
@@ -54,6 +62,9 @@ void record_encoder(const SentenceEncoder& encoder, SafetensorsMetadata& metadat
   metadata.insert({{"encoder", encoder.name()},
                    {"encoder_revision", encoder.revision()},
                    {"encoder_fingerprint", encoder.fingerprint()}});
+  if (encoder.fingerprint() == encoder.without_prompts().fingerprint()) return;
+  metadata.insert({{"encoder_query_prompt", encoder.query_prompt()},
+                   {"encoder_document_prompt", encoder.document_prompt()}});
 }
 
 std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
@@ -64,9 +75,11 @@ std::optional<SentenceEncoder> recorded_encoder(const std::string& path,
     given.emplace(name, SentenceEncoderOptions{
                             .revision = revision.empty() ? std::nullopt : std::optional(revision)});
   }
-  if (given && given->fingerprint() != metadata["encoder_fingerprint"])
-    given = given->without_prompts();  // as in files of 0.2.0
-  if (!given || given->fingerprint() == metadata["encoder_fingerprint"]) return given;
+  if (!given) return given;
+  if (metadata.contains("encoder_query_prompt"))
+    given =
+        given->with_prompts(metadata["encoder_query_prompt"], metadata["encoder_document_prompt"]);
+  if (auto same = given->with_fingerprint(metadata["encoder_fingerprint"])) return same;
   fail(Errc::invalid_value, "load",
        text("'", path, "' was built with ",
             name.empty() ? "n-grams alone" : text("another encoder ('", name, "')"),
@@ -81,6 +94,7 @@ namespace {
 constexpr std::size_t kHostBatch = 576;
 constexpr std::size_t kGpuBatch = 32768;
 constexpr std::size_t kTextsAtOnce = 8192;  // are tokenized together
+constexpr const char *kE5Query = "query: ", *kE5Passage = "passage: ";
 
 std::string default_prompt(const semantic::ModelFolder& folder) {
   const Json config = folder.json("config_sentence_transformers.json");
@@ -88,20 +102,28 @@ std::string default_prompt(const semantic::ModelFolder& folder) {
   return name == nullptr || name->is_null() ? "" : config.at("prompts").at(name->string()).string();
 }
 
-// The prompt of one of these names, or else the default one. E5's files lack theirs, which are
-// "query: " and "passage: " (Wang et al. 2022).
-std::string named_prompt(const semantic::ModelFolder& folder, List<const char*> names) {
-  const Json config = folder.json("config_sentence_transformers.json");
-  const Json* prompts = config.find("prompts");
+using Prompts = std::map<std::string, std::string>;  // by their names
+
+// Those of the configuration. E5's lacks its prompts, "query: " and "passage: " (Wang et al. 2022).
+Prompts prompts_of(const semantic::ModelFolder& folder) {
+  Prompts out =
+      semantic::setting_or(folder.json("config_sentence_transformers.json"), "prompts", Prompts());
+  if (std::ranges::any_of(out, [](const auto& one) { return !one.second.empty(); })) return out;
+  if (folder.is_e5()) return {{"query", kE5Query}, {"passage", kE5Passage}};
+  if (semantic::names_e5(folder.name())) {
+    warn(text("the files in '", folder.name(),
+              "' do not say that the model is E5, so it gets no prompts. If it is, add its "
+              "README.md to the folder, or call with_prompts('query: ', 'passage: ')"));
+  }
+  return out;
+}
+
+// The first prompt of these names, even if it is empty, as in sentence-transformers.
+std::string named_prompt(const Prompts& prompts, List<const char*> names, std::string otherwise) {
   for (const char* name : names) {
-    std::string prompt =
-        prompts == nullptr ? "" : semantic::setting_or<std::string>(*prompts, name, "");
-    if (!prompt.empty()) return prompt;
+    if (const auto found = prompts.find(name); found != prompts.end()) return found->second;
   }
-  for (const char* e5 : {"e5-small", "e5-base", "e5-large"}) {
-    if (folder.name().find(e5) != std::string::npos) return text(names[0], ": ");
-  }
-  return default_prompt(folder);
+  return otherwise;
 }
 
 // Technical English also splits into many tokens, but rarely has foreign letters or function words.
@@ -171,8 +193,7 @@ struct SentenceEncoder::Model {
       : name(folder.name()),
         revision(folder.revision()),
         prompt(default_prompt(folder)),
-        query_prompt(named_prompt(folder, {"query"})),
-        document_prompt(named_prompt(folder, {"passage", "document", "corpus"})),
+        prompts(prompts_of(folder)),
         config(checked_config(folder)),
         dim(output_dim(folder, config.dim)),
         max_length(longest_input(folder, config.positions)),
@@ -187,13 +208,6 @@ struct SentenceEncoder::Model {
       settings += text(' ', int{keeps_end}, int{config.is_causal}, dim);
     }
     fingerprint = hex_digits(checksum_of(settings, bert.checksum() + tokenizer->checksum()));
-    const bool has_prompts = query_prompt != prompt || document_prompt != prompt;
-    if (has_prompts && !config.pools_prompt) {
-      warn(text("the prompts of the encoder '", name, "' are left out: include_prompt is false"));
-    } else if (has_prompts) {
-      prompted_fingerprint =
-          hex_digits(checksum_of(text(fingerprint, query_prompt, '\n', document_prompt)));
-    }
     is_english =
         tokenizer->tokenize("the", 3) == std::vector<std::int64_t>{101, 1996, 102};  // BERT's
   }
@@ -211,8 +225,9 @@ struct SentenceEncoder::Model {
     return ids;
   }
 
-  std::string name, revision, prompt, query_prompt, document_prompt;
-  std::string fingerprint{}, prompted_fingerprint{};  // the second is empty without such prompts
+  std::string name, revision, prompt;
+  Prompts prompts;
+  std::string fingerprint{};  // without the prompts for queries and documents
   semantic::BertConfig config;
   std::int64_t dim, max_length;
   bool keeps_end;  // of a text that is too long
@@ -228,11 +243,18 @@ SentenceEncoder::SentenceEncoder(const std::string& name_or_folder,
   const semantic::ModelFolder folder(name_or_folder, options.revision);
   try {
     model_ = std::make_shared<const Model>(folder, folder.json("tokenizer.json"), options.device);
-    has_prompts_ = !model_->prompted_fingerprint.empty();
   } catch (const JsonError& error) {
     throw FormatError(semantic::kEncoderOp,
                       text("the configuration of '", folder.name(), "' has ", error.what()));
   }
+  const std::string& usual = model_->prompt;
+  const std::string query = named_prompt(model_->prompts, {"query"}, usual);
+  const std::string document =
+      named_prompt(model_->prompts, {"document", "passage", "corpus"}, usual);
+  const bool is_left_out = !model_->config.pools_prompt && (query != usual || document != usual);
+  if (is_left_out)
+    warn(text("the prompts of the encoder '", name(), "' are left out: include_prompt is false"));
+  *this = is_left_out ? without_prompts() : with_prompts(query, document);
 }
 
 std::vector<std::int64_t> SentenceEncoder::tokenize(std::string_view text) const {
@@ -295,17 +317,44 @@ Tensor SentenceEncoder::encode(List<std::string> texts) const {
 }
 
 Tensor SentenceEncoder::encode_query(List<std::string> texts) const {
-  return model_->encode(texts, has_prompts_ ? model_->query_prompt : model_->prompt);
+  return model_->encode(texts, query_prompt_);
 }
 
 Tensor SentenceEncoder::encode_document(List<std::string> texts) const {
-  return model_->encode(texts, has_prompts_ ? model_->document_prompt : model_->prompt);
+  return model_->encode(texts, document_prompt_);
 }
 
 SentenceEncoder SentenceEncoder::without_prompts() const {
+  return with_prompts(model_->prompt, model_->prompt);
+}
+
+SentenceEncoder SentenceEncoder::with_prompts(std::string query, std::string document) const {
+  semantic::check_text("with_prompts", query, 0);
+  semantic::check_text("with_prompts", document, 1);
   SentenceEncoder out = *this;
-  out.has_prompts_ = false;
+  out.fingerprint_ = model_->fingerprint;
+  if (query != model_->prompt || document != model_->prompt) {
+    require(
+        model_->config.pools_prompt, Errc::unsupported, "with_prompts",
+        "the model pools without its prompts (include_prompt is false), which is not supported");
+    out.fingerprint_ = hex_digits(checksum_of(text(model_->fingerprint, query, '\n', document)));
+  }
+  out.query_prompt_ = std::move(query);
+  out.document_prompt_ = std::move(document);
   return out;
+}
+
+std::optional<SentenceEncoder> SentenceEncoder::with_fingerprint(const std::string& wanted) const {
+  if (fingerprint_ == wanted) return *this;
+  if (!model_->config.pools_prompt) return {};
+  std::set<std::string> known{model_->prompt, kE5Query, kE5Passage};
+  for (const auto& [name, prompt] : model_->prompts) known.insert(prompt);
+  for (const std::string& query : known) {
+    for (const std::string& document : known) {
+      if (auto out = with_prompts(query, document); out.fingerprint_ == wanted) return out;
+    }
+  }
+  return {};
 }
 
 Tensor SentenceEncoder::encode_rows(List<std::string> texts,
@@ -337,9 +386,7 @@ std::int64_t SentenceEncoder::max_length() const noexcept { return model_->max_l
 DeviceId SentenceEncoder::device() const noexcept { return model_->bert.device(); }
 const std::string& SentenceEncoder::name() const noexcept { return model_->name; }
 const std::string& SentenceEncoder::revision() const noexcept { return model_->revision; }
-const std::string& SentenceEncoder::fingerprint() const noexcept {
-  return has_prompts_ ? model_->prompted_fingerprint : model_->fingerprint;
-}
+const std::string& SentenceEncoder::fingerprint() const noexcept { return fingerprint_; }
 
 std::shared_ptr<const TextEncoder> SentenceEncoder::clone() const {
   return std::make_shared<SentenceEncoder>(*this);

@@ -235,6 +235,18 @@ class WordPiece final : public Tokenizer {
   bool lowercase_ = true, strip_accents_ = true, split_ideographs_ = true;
 };
 
+// Without Unicode's White_Space, to which the separators U+001C to U+001F do not belong.
+std::string_view without_final_spaces(std::string_view text) {
+  while (!text.empty()) {
+    std::size_t last = text.size() - 1;
+    while (last > 0 && (text[last] & 0xC0) == 0x80) --last;
+    const std::uint32_t code = decode_utf8(text.substr(last))[0];
+    if (!is_white_space(code) || (code >= 0x1C && code <= 0x1F)) break;
+    text = text.substr(0, last);
+  }
+  return text;
+}
+
 constexpr std::uint32_t kWordMark = 0x2581;  // "▁", with which each word begins
 constexpr double kUnknownPenalty = 10;       // an unknown character's score below the rarest piece
 constexpr std::size_t kLongestPiece = 512;   // bytes; it bounds the time for each character
@@ -355,8 +367,7 @@ class Unigram final : public Tokenizer {
           special_, [&](const Special& one) { return text.substr(i).starts_with(one.content); });
       if (token == special_.end()) continue;
       const std::string_view before = text.substr(0, i);
-      add_words(token->strips ? before.substr(0, before.find_last_not_of(" \t\r\n") + 1) : before,
-                max_length, ids);
+      add_words(token->strips ? without_final_spaces(before) : before, max_length, ids);
       ids.push_back(token->id);
       text.remove_prefix(std::exchange(i, SIZE_MAX) + token->content.size());
     }

@@ -7,6 +7,7 @@
 #define httplib spiraltorch_httplib  // a program may link another version of its own
 #include <httplib.h>
 
+#include <charconv>
 #include <chrono>
 #include <condition_variable>
 #include <list>
@@ -138,13 +139,27 @@ class Connection final : public httplib::Stream {
     lines_ = 0;
     line_.clear();
     line_read_ = 0;
+    headers_.clear();
+  }
+  // Corrects the headers that the library has parsed: some of its versions percent-decode values.
+  void begin_body(httplib::Request& in) {
+    for (const auto& [name, value] : headers_) in.headers.erase(name);
+    for (const auto& [name, value] : headers_) in.headers.emplace(name, value);
+    has_headers = true;
+    is_chunked_ = small_letters(in.get_header_value("Transfer-Encoding")).ends_with("chunked");
+    chunk_left_ = 0;
   }
   [[nodiscard]] double elapsed() const { return Seconds(Clock::now() - began_).count(); }
 
   ssize_t read(char* to, size_t size) override {
     if (status != 0) return -1;  // a body that was not needed is not waited for
-    if (has_headers) return read_bytes(to, size);
-    if (line_read_ == line_.size()) read_line();
+    if (has_headers && line_read_ == line_.size()) {
+      if (!is_chunked_) return read_bytes(to, size);
+      if (chunk_left_ > 0) return read_chunk(to, size);
+      read_chunk_size();
+    } else if (line_read_ == line_.size()) {
+      read_line();
+    }
     const size_t count = line_.copy(to, size, line_read_);
     line_read_ += count;
     return static_cast<ssize_t>(count);
@@ -196,13 +211,46 @@ class Connection final : public httplib::Stream {
   void read_line() {
     for (bool is_unused = true; is_unused;) {
       if (++lines_ > kMaxHeaders + 2) violation = 431;
-      line_.clear();
-      for (char c = 0; !line_.ends_with("\r\n") && read_bytes(&c, 1) > 0;) line_ += c;
+      fill_line();
       const std::string name = small_letters(line_.substr(0, 7));
       is_unused = lines_ > 1 && (name == "accept:" || name.starts_with("range:")) &&
                   line_.find_first_of("\r\n") == line_.size() - 2;
     }
+    if (lines_ > 1 && line_.ends_with("\r\n")) keep_header({line_.data(), line_.size() - 2});
+  }
+  void keep_header(std::string_view line) {
+    line.remove_prefix(line.rfind('\n') + 1);  // the library skips lines that end without CR
+    line = line.substr(0, line.find_last_not_of(" \t") + 1);
+    const std::size_t colon = line.find(':');
+    if (colon == line.npos) return;
+    const std::size_t value = std::min(line.find_first_not_of(" \t", colon + 1), line.size());
+    headers_.emplace_back(line.substr(0, colon), line.substr(value));
+  }
+  void fill_line() {
+    line_.clear();
     line_read_ = 0;
+    for (char c = 0; !line_.ends_with("\r\n") && read_bytes(&c, 1) > 0;) line_ += c;
+  }
+  // Only hexadecimal digits (RFC 9112, section 7.1): some versions of the library also take signs.
+  void read_chunk_size() {
+    fill_line();
+    std::uint64_t size = 0;
+    const auto [end, error] = std::from_chars(line_.data(), line_.data() + line_.size(), size, 16);
+    if (violation == 0 &&
+        (error == std::errc::result_out_of_range || std::cmp_greater(size, allowance)))
+      violation = 413;
+    const bool is_valid = error == std::errc() &&
+                          std::string_view("; \t\r").find(*end) != line_.npos &&
+                          line_.find_first_of("\r\n") == line_.size() - 2;
+    if (violation == 0 && !is_valid) violation = 400;
+    if (violation != 0) line_.clear();
+    is_chunked_ = size > 0;  // trailers follow the last chunk
+    chunk_left_ = size + 2;  // with its line break
+  }
+  ssize_t read_chunk(char* to, size_t size) {
+    const ssize_t count = read_bytes(to, std::min<std::uint64_t>(size, chunk_left_));
+    chunk_left_ -= static_cast<std::uint64_t>(count);
+    return count;
   }
   bool wait(ssize_t (*select)(socket_t, time_t, time_t), double seconds) const {
     const auto micro = static_cast<time_t>(seconds * 1e6);
@@ -213,7 +261,10 @@ class Connection final : public httplib::Stream {
   double timeout_;
   Clock::time_point began_{};
   std::chrono::time_point<Clock, Seconds> all_read_{};
-  std::string line_;  // of the request's head
+  std::string line_;  // of the request's head, or the size of a chunk
+  std::vector<std::pair<std::string, std::string>> headers_;  // as they were sent
+  bool is_chunked_ = false;
+  std::uint64_t chunk_left_ = 0;
   size_t line_read_ = 0;
   int lines_ = 0;
   std::array<char, 16384> buffer_{};
@@ -321,10 +372,10 @@ class HttpListener final : public Listener, httplib::Server {
     int client_port = 0;
     connection.get_remote_ip_and_port(client, client_port);
     const std::function<void(httplib::Request&)> prepare = [&](httplib::Request& in) {
+      connection.begin_body(in);
       in.ranges.clear();  // neither parts of a response nor WebSockets are served
       in.headers.erase("Upgrade");
       resolve_absolute_target(in);
-      connection.has_headers = true;
       connection.has_unread_body =
           in.get_header_value("Content-Length", "0") != "0" || in.has_header("Transfer-Encoding");
       connection.allowance += 2 * options_.max_body;  // with room for the framing of chunks

@@ -195,3 +195,78 @@ def test_lists_that_are_joined_by_commas():
         fitted(TEXTS, joined)
     assert len(fitted(TEXTS, joined, label_separator=",").classes) == len(TAGS)
     assert len(fitted(["x", "y"], ["Food, Beverages & Tobacco", "Food"]).classes) == 2
+
+
+def test_an_empty_column_does_not_count_as_off_topic():
+    labels = [[TAGS[i % 4]] for i in range(500)]
+    r = random.Random(0)
+
+    def text(tag, count):
+        own = [word(f"{tag}/{r.randrange(6)}") for _ in range(count)]
+        return " ".join(own + [word(r.randrange(50)) for _ in range(count)])
+
+    classifier = fitted([[text(tag, 2), text(tag, 4)] for (tag,) in labels], labels)
+    found = predicted(classifier, [[text(tag, 2), ""] for (tag,) in labels])
+    assert sum(a == set(b) for a, b in zip(found, labels, strict=True)) > 475
+
+
+@HEADS
+@pytest.mark.parametrize("unknown", [10, 100])
+def test_unknown_words_do_not_hide_a_known_name(head, unknown):
+    classifier = fitted(*tagged(600, TAGS, 1, 1), head=head)
+    texts, labels = tagged(100, TAGS, 1, 1, seed=1)
+    tails = [" ".join(word(f"new {i} {k}") for k in range(unknown)) for i in range(100)]
+    found = predicted(classifier, [f"{a} {b}" for a, b in zip(texts, tails, strict=True)])
+    assert sum(a == set(b) for a, b in zip(found, labels, strict=True)) >= 95
+    assert not any(predicted(classifier, tails))
+
+
+def test_the_off_topic_guard_can_be_turned_off():
+    data, other = tagged(300, TAGS, 1, 2), ["the violin concerto"]
+    guarded, open_ = fitted(*data), fitted(*data, reject_off_topic=False)
+    assert guarded.predict_proba(other).max().item() < 0.1 < open_.predict_proba(other).max().item()
+    guarded.reject_off_topic = False
+    for model in (guarded, pickle.loads(pickle.dumps(guarded))):
+        assert model.options["reject_off_topic"] is False
+        assert model.predict_proba(other).tolist() == open_.predict_proba(other).tolist()
+    with pytest.warns(RuntimeWarning, match="reject_off_topic has no effect"):
+        PathClassifier(reject_off_topic=False).fit(["a", "b"], ["x", "y"])
+
+
+@pytest.mark.parametrize("ids", [[10, 20, 30, 40], [2, 0, 3, 1], [7, "b", 9.0, "d"]])
+def test_indicator_columns_may_be_named_by_ids(ids):
+    frame = pd.DataFrame(MATRIX, columns=ids)
+    classifier = fitted(TEXTS, frame)
+    assert classifier.classes == [(str(name).removesuffix(".0"),) for name in ids]
+    assert classifier.evaluate(TEXTS, frame[sorted(ids, key=str)]).f1 > 0.95
+
+
+def test_broken_indicator_matrices_are_refused():
+    broken = MATRIX.copy()
+    broken[7, 1] = 2
+    for labels in (pd.DataFrame(broken, columns=TAGS), broken.tolist()):
+        with pytest.raises(ValueError, match="row 7: got '2', expected 0 or 1"):
+            fitted(TEXTS, labels)
+    with pytest.raises(TypeError, match="indicator matrix of 0 and 1"):
+        fitted(TEXTS, csr_array(broken))
+    with pytest.raises(ValueError, match="expected 0 or 1"):
+        fitted(TEXTS, pd.DataFrame(np.where(MATRIX, "ja", "nein"), columns=TAGS))
+    with pytest.raises(ValueError, match="different names"):
+        fitted(TEXTS, pd.DataFrame(MATRIX, columns=["a", "b", "a", "c"]))
+    with pytest.warns(RuntimeWarning, match="only zeros"):
+        fitted(TEXTS, MATRIX * 0)
+    answers = pd.DataFrame(np.where(MATRIX, "Yes", "no"), columns=TAGS)
+    assert fitted(TEXTS, answers).classes == [(tag,) for tag in TAGS]
+
+
+def test_a_sparse_matrix_trains_like_the_dense_one_without_being_expanded():
+    class NeverDense(csr_array):
+        toarray = todense = None
+
+    dense = np.hstack([MATRIX * 0, MATRIX])
+    ours, theirs = fitted(TEXTS, NeverDense(dense)), fitted(TEXTS, dense)
+    assert ours.classes == theirs.classes
+    assert ours.predict_proba(TEXTS).tolist() == theirs.predict_proba(TEXTS).tolist()
+    assert fitted(TEXTS, MATRICES["pandas"]()).evaluate(TEXTS, NeverDense(MATRIX)).f1 > 0.95
+    with pytest.raises(ValueError, match="need names"):
+        fitted(TEXTS, LABELS).evaluate(TEXTS, NeverDense(MATRIX))

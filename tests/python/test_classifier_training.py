@@ -44,11 +44,25 @@ def test_a_loaded_classifier_does_not_depend_on_its_file(tmp_path):
     assert live.predict_many(texts).confidences == expected
 
 
-@pytest.mark.parametrize("head", ["flat", "tree"])
-def test_an_update_of_a_full_vocabulary_replaces_rare_ngrams(head):
+@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("hold", [None, 0])
+def test_an_update_of_the_tree_head_keeps_the_old_classes(hold, seed):
     texts = [f"tool{i % 10} {word}" for i, word in enumerate(words(500))]
     labels = [f"class{i % 10}" for i in range(500)]
-    classifier = PathClassifier(ngrams=3000, head=head, epochs=10, random_state=1)
+    classifier = PathClassifier(head="tree", hold=hold, random_state=seed)
+    classifier.fit(texts, labels)
+    more = ["чай", "кофе"] * 20 + texts[:50], ["tea", "coffee"] * 20 + labels[:50]
+    classifier.fit(*more, update=True)
+    assert classifier.predict_many(["чай", "кофе"]).paths == [("tea",), ("coffee",)]
+    assert classifier.evaluate(texts, labels).accuracy > 0.95
+
+
+@pytest.mark.parametrize("seed", range(5))
+@pytest.mark.parametrize("head", ["flat", "tree"])
+def test_an_update_of_a_full_vocabulary_replaces_rare_ngrams(head, seed):
+    texts = [f"tool{i % 10} {word}" for i, word in enumerate(words(500))]
+    labels = [f"class{i % 10}" for i in range(500)]
+    classifier = PathClassifier(ngrams=3000, head=head, epochs=10, random_state=seed)
     classifier.fit(texts, labels)
     with pytest.warns(RuntimeWarning, match=r"vocabulary is full \(ngrams=3000\)"):
         classifier.fit(

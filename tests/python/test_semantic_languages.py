@@ -5,6 +5,7 @@ import json
 import os
 import pickle
 import random
+import shutil
 import struct
 import unicodedata
 from pathlib import Path
@@ -164,9 +165,67 @@ def test_other_faults_of_a_tokenizer(tmp_path, part, key, value, error):
         SentenceEncoder(tmp_path)
 
 
-@pytest.mark.parametrize("name", ["model", "e5-small-v2"])
+E5_CARD = "---\nmodel-index:\n- name: e5-small-v2\n---\n"
+
+
+def test_e5_is_recognised_by_its_files_and_not_by_its_path(tmp_path):
+    (named := tmp_path / "e5-small-v2").mkdir()
+    unigram_model(named)
+    with pytest.warns(RuntimeWarning, match="do not say that the model is E5"):
+        assert SentenceEncoder(named).query_prompt == ""
+    below = shutil.copytree(named, tmp_path / "e5-base-and-others" / "model")
+    assert SentenceEncoder(below).query_prompt == ""
+    (named / "README.md").write_text(E5_CARD)
+    original, copied = map(SentenceEncoder, (named, shutil.copytree(named, tmp_path / "copy")))
+    assert (copied.query_prompt, copied.fingerprint) == ("query: ", original.fingerprint)
+
+    # A pickle of 0.3.0 has only the fingerprint, from which its prompts are found again.
+    old = SentenceEncoder.__new__(SentenceEncoder)
+    old.__setstate__((str(below), "", "cpu", -1.0, original.fingerprint))
+    assert (old.query_prompt, old.document_prompt) == ("query: ", "passage: ")
+
+
+def test_files_and_pickles_record_their_prompts(tmp_path):
+    unigram_model(tmp_path)
+    encoder = SentenceEncoder(tmp_path).with_prompts("ab ", "fi ")
+    SemanticIndex(SHOP, encoder).save(tmp_path / "index")
+    loaded = SemanticIndex.load(tmp_path / "index", encoder=tmp_path).encoder
+    for other in (loaded, pickle.loads(pickle.dumps(encoder))):
+        assert (other.query_prompt, other.document_prompt) == ("ab ", "fi ")
+
+
+@pytest.mark.parametrize("document", ["d ", ""])
+def test_the_document_prompt_precedes_the_others_even_if_it_is_empty(tmp_path, document):
+    unigram_model(tmp_path)
+    prompts = {"query": "q ", "passage": "p ", "document": document}
+    settings = {"prompts": prompts, "default_prompt_name": "query"}
+    write_settings(tmp_path, config_sentence_transformers=settings)
+    assert SentenceEncoder(tmp_path).document_prompt == document
+
+
+def test_queries_are_composed_before_they_are_encoded(tmp_path):
+    spec = json.loads(unigram_model(tmp_path)[0].to_str())
+    write_settings(tmp_path, tokenizer=spec | {"normalizer": None})
+    index = SemanticIndex(SHOP, tmp_path)
+    assert index.search(unicodedata.normalize("NFD", "café chairs")) == index.search("café chairs")
+
+
+def test_a_token_with_lstrip_takes_all_white_space(tmp_path):
+    spec = json.loads(unigram_model(tmp_path)[0].to_str())
+    spec["normalizer"], spec["pre_tokenizer"] = None, json.loads(pre_tokenizers.Metaspace().__getstate__())
+    for token in spec["added_tokens"]:
+        token["lstrip"] = True
+    write_settings(tmp_path, tokenizer=spec)
+    ours, theirs = SentenceEncoder(tmp_path), Tokenizer.from_str(json.dumps(spec))
+    for space in ("\u2003", " \u00a0\x0b", "\u3000\x85", "\x1c", "\u200b"):
+        assert ours.tokenize(f"a{space}<mask>") == theirs.encode(f"a{space}<mask>").ids
+
+
+@pytest.mark.parametrize("name", ["model", "e5"])
 def test_prompts_for_queries_and_documents(tmp_path, name):
     (folder := tmp_path / name).mkdir()
+    if name == "e5":
+        (folder / "README.md").write_text(E5_CARD)
     theirs, weights = unigram_model(folder)
     query, document = ("query: ", "passage: ") if "e5" in name else ("abc ", "fi ")
     if "e5" not in name:

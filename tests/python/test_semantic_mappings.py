@@ -79,6 +79,7 @@ def test_a_missing_confidence_is_full(sssom):
 def test_a_negated_row_confirms_nothing(sssom, modifier):
     row = f"a:Chairs skos:exactMatch b:Tables {modifier}"
     assert counterpart(sssom(row, last="predicate_modifier")) == "Chairs"
+    assert counterpart(sssom(row.replace("Tables", "Chairs"), last="predicate_modifier")) != "Chairs"
 
 
 def test_comments_around_the_prefixes_may_be_free_text(sssom):

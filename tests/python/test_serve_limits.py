@@ -202,8 +202,16 @@ def test_chunked_bodies(server):
 
     assert status(b'8\r\n{"text":\r\n4\r\n"a"}\r\n0\r\n\r\n') == 200
     assert status((b"64\r\n" + b" " * 100 + b"\r\n") * 3 + b"0\r\n\r\n") == 413
-    for size in (b"-2", b"zz", b"f" * 20):
-        assert status(size + b"\r\n" + b" " * 100_000) in (400, 413)
+    assert status(b'C;name=value\r\n{"text":"a"}\r\n0\r\nTrailer: x\r\n\r\n') == 200
+    for size in (b"-2", b"+2", b" 2", b"0x2", b"2x", b"zz", b""):  # RFC 9112, section 7.1
+        assert status(size + b"\r\n{}\r\n0\r\n\r\n") == 400
+    assert status(b"f" * 20 + b"\r\n" + b" " * 100_000) == 413
+
+
+def test_header_values_are_not_percent_decoded(server):
+    for host, status in (("localhost", 200), ("%6cocalhost", 403)):
+        with connect(server, f"GET /roots HTTP/1.1\r\nHost: {host}\r\n\r\n".encode()) as link:
+            assert reply_on(link).status == status
 
 
 @pytest.mark.parametrize(

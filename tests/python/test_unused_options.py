@@ -231,6 +231,7 @@ SILENT = {
     "--add": "the new hierarchy has all former nodes",
     "--no-inner-nodes": "it is the default with a table",
     "--separator": "the classifier stores it to join the paths that it predicts",
+    "--keep-off-topic": "the classifier stores it for its predictions",
     "--no-label": "the tables have no labels",
     "--cycles": "the hierarchies have no cycle",
     "--quiet": "it hides progress and notes, not results",

@@ -124,6 +124,8 @@ class SPIRALTORCH_API PathClassifier {
   [[nodiscard]] bool is_fitted() const noexcept { return model_ != nullptr; }
   /// The options that it was constructed with.
   [[nodiscard]] PathClassifierOptions options() const { return options_; }
+  /// Sets the option `reject_off_topic`, which needs no new training.
+  void set_reject_off_topic(bool reject);
   /// The paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
   /// The columns that it was trained on, if they had names.

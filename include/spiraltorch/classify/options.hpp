@@ -38,6 +38,9 @@ struct PathClassifierOptions {
   /// a negative example. Columns of 0 and 1 are an indicator matrix, named by `column_names`.
   bool multilabel = false;
   std::string label_separator{};  ///< between the labels of a cell; by default ';' or '|'
+  /// With `multilabel`: a text gets no label if much less of it is recognised than of the
+  /// training's.
+  bool reject_off_topic = true;
 };
 
 /// The names of the columns that a classifier was trained on, in its order. Empty: it had none.
@@ -64,6 +67,8 @@ struct PathFitOptions {
   /// Whether the inner nodes of `hierarchy` are classes too, described by their names, so that a
   /// text can stop above the leaves. By default they are if there is an encoder and no example.
   std::optional<bool> inner_nodes{};
+  /// With `multilabel`: labels that are the first classes, in this order, even without a text.
+  std::vector<std::string> classes{};
 };
 
 /// Further inputs of a prediction, besides texts.

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -43,24 +44,51 @@ struct SPIRALTORCH_API HierarchyAudit {
   [[nodiscard]] std::vector<NodeMark> marks(const Hierarchy& hierarchy) const;
 };
 
+/// A reviewer's decision about a pair. An empty target says that the source has no counterpart, and
+/// an empty source says so of the target.
+struct MatchDecision {
+  std::string source, target;
+  /// As in SSSOM, such as "skos:closeMatch". If it is empty, `match` chooses it. A narrow or
+  /// related match, "owl:differentFrom", and with `equivalent` a broad match, exclude the pair.
+  std::string predicate{};
+  bool rejected = false;  ///< negates the predicate, and excludes the pair
+  std::string origin{};   ///< for error messages, such as "mapping.csv, line 3"
+};
+
+/// What a mapping states about a node's first counterpart, and why.
+struct MatchGrade {
+  std::string predicate{};  ///< as in SSSOM; if it is empty, it follows from the mapping
+  std::string reason{};
+};
+
 /// Settings of `SemanticIndex::match`.
 struct MatchOptions {
   std::int64_t k = 1;     ///< the most counterparts of a node; 1 with `equivalent`
   NodePairs confirmed{};  ///< are taken as given, and guide their relatives
   /// Returns only equivalences, one to one, with their similarity. Other nodes get no counterpart.
   bool equivalent = false;
-  std::optional<double> threshold{};  ///< the least similarity of equivalences, from 0 to 1
+  std::optional<double> threshold{};       ///< the least similarity of equivalences, from 0 to 1
+  std::vector<MatchDecision> decisions{};  ///< like `confirmed`, with predicates and rejections
 };
 
 /// The result of `SemanticIndex::match`.
 struct SPIRALTORCH_API HierarchyMapping {
   Hierarchy source, target;
-  std::vector<RankedNodes> matches;  ///< for each of the source's `nodes`
-  std::vector<bool> confirmed;       ///< whether its match was given
-  bool equivalent = false;           ///< whether the matches are equivalences
+  std::vector<RankedNodes> matches;         ///< for each of the source's `nodes`
+  std::vector<bool> confirmed;              ///< whether its match was given
+  bool equivalent = false;                  ///< whether the matches are equivalences
+  std::vector<MatchGrade> grades{};         ///< for each of the source's nodes, or empty
+  std::vector<MatchDecision> exclusions{};  ///< the decisions that confirm no pair
 
-  /// One row per pair: source, source_label, target, target_label, rank and score. With
-  /// `equivalent`, the unmatched nodes of both sides have rows too.
+  /// Returns "exact", "close" or "broad" for a node's first counterpart, and "" if it has none.
+  /// Only equal names and confirmed pairs are exact. Throws `OutOfRange` if the source lacks the
+  /// node.
+  [[nodiscard]] std::string tier(std::string_view node) const;
+  /// Returns why it has that tier, such as "same label", "similar names" or "reviewed".
+  [[nodiscard]] std::string reason(std::string_view node) const;
+  /// One row per pair and per exclusion: source, source_label, target, target_label, rank and
+  /// score. With `equivalent`, the unmatched nodes of both sides have rows too. With `equivalent`,
+  /// with exclusions or with a reviewer's predicates, the columns tier and reason follow.
   [[nodiscard]] ResultTable table() const;
   /// Writes these rows. `format` is "csv", "tsv" or "sssom"; by default it follows from the
   /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
@@ -71,8 +99,20 @@ struct SPIRALTORCH_API HierarchyMapping {
   /// The format that `write` would use; `invalid_value` if there is none.
   [[nodiscard]] static std::string format_of(const std::string& path,
                                              const std::optional<std::string>& format = {});
-  /// The pairs of a table with the columns "source" and "target", or of an SSSOM file; with
-  /// `equivalent` not its broad matches.
+  /// Reads the decisions in a table with the columns "source" and "target", or in an SSSOM file.
+  /// Throws `OutOfRange` if a row names an unknown node, and `FormatError` if it is malformed.
+  [[nodiscard]] static std::vector<MatchDecision> read_decisions(const std::string& path,
+                                                                 const Hierarchy& source,
+                                                                 const Hierarchy& target,
+                                                                 bool equivalent = false);
+  /// Reads them from rows in memory, of which the first has the titles of the columns.
+  [[nodiscard]] static std::vector<MatchDecision> decisions_from_rows(
+      const std::vector<std::vector<std::string>>& rows, const Hierarchy& source,
+      const Hierarchy& target, bool equivalent = false);
+  /// Returns the pairs that these decisions confirm; with `equivalent` not the broad matches.
+  [[nodiscard]] static NodePairs confirmed_pairs(const std::vector<MatchDecision>& decisions,
+                                                 bool equivalent = false);
+  /// Reads the pairs that a file confirms.
   [[nodiscard]] static NodePairs read_pairs(const std::string& path, const Hierarchy& source,
                                             const Hierarchy& target, bool equivalent = false);
 };
@@ -122,7 +162,7 @@ class SPIRALTORCH_API SemanticIndex {
   /// equal maps to a broader one. `confirmed` pairs are taken as given, and guide their relatives.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other, std::int64_t k = 1,
                                        const NodePairs& confirmed = {}) const;
-  /// The same, or with `{.equivalent = true}` only the pairs that mean the same.
+  /// The same, or with `{.equivalent = true}` only exact and close matches, one to one.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other,
                                        const MatchOptions& options) const;
 

@@ -49,6 +49,16 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   [[nodiscard]] Tensor encode_document(List<std::string> texts) const;
   /// A copy that ignores these two prompts, as 0.2.0 did. It may have another fingerprint.
   [[nodiscard]] SentenceEncoder without_prompts() const;
+  /// Returns a copy with other prompts for queries and documents. Indexes and classifiers store
+  /// them.
+  [[nodiscard]] SentenceEncoder with_prompts(std::string query, std::string document) const;
+  /// Returns the copy that has this fingerprint with prompts that the model has, or had in an
+  /// earlier release; nullopt if there is none.
+  [[nodiscard]] std::optional<SentenceEncoder> with_fingerprint(const std::string& wanted) const;
+  /// Returns what `encode_query` puts before a text.
+  [[nodiscard]] const std::string& query_prompt() const noexcept { return query_prompt_; }
+  /// Returns what `encode_document` puts before a text.
+  [[nodiscard]] const std::string& document_prompt() const noexcept { return document_prompt_; }
   /// The ids of a text's tokens, including the first and last special token.
   [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
 
@@ -73,7 +83,7 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
  private:
   struct Model;
   std::shared_ptr<const Model> model_;
-  bool has_prompts_ = false;
+  std::string query_prompt_, document_prompt_, fingerprint_;
 };
 
 /// Downloads the files of a model that match the patterns, and returns their folder.

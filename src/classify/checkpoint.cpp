@@ -1,0 +1,74 @@
+#include "classify/checkpoint.hpp"
+
+#include <charconv>
+#include <filesystem>
+#include <system_error>
+
+#include "base/checksum.hpp"
+#include "base/stored_arrays.hpp"
+#include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "system/file.hpp"
+
+namespace spiraltorch::classify {
+namespace {
+
+constexpr const char* kCheckpointFormat = "spiraltorch.filing-checkpoint/1";
+
+}  // namespace
+
+std::size_t Checkpoint::resume(Layers& layers) {
+  if (!options_.checkpoint) return 0;
+  const std::string& path = *options_.checkpoint;
+  // the state from which an update starts
+  for (const Layer* first : {&layers.inputs, &layers.outputs}) {
+    identity_ = checksum_of(std::as_bytes(std::span(first->squares)), identity_);
+  }
+  std::error_code unknown;
+  if (!std::filesystem::exists(system::path_of(path), unknown)) {
+    save(layers, 0);  // so that an unwritable path fails before the training
+    return 0;
+  }
+  const StoredArrays stored{op_, path,
+                            "a checkpoint of these texts and options: remove it, or name another",
+                            map_safetensors(op_, path)};
+  stored.need(stored.note("format") == kCheckpointFormat, "another kind of file");
+  stored.need(stored.note("identity") == hex_digits(identity_), "another training");
+  stored.copy("inputs", layers.inputs.rows.size(), layers.inputs.rows);
+  stored.copy("input_squares", layers.inputs.squares.size(), layers.inputs.squares);
+  stored.copy("outputs", layers.outputs.rows.size(), layers.outputs.rows);
+  stored.copy("output_squares", layers.outputs.squares.size(), layers.outputs.squares);
+  const std::string digits = stored.note("looks");
+  std::size_t looks = 0;
+  stored.need(
+      std::from_chars(digits.data(), digits.data() + digits.size(), looks).ec == std::errc(),
+      "no progress");
+  return looks;
+}
+
+void Checkpoint::save(const Layers& layers, std::size_t looks) {
+  if (!options_.checkpoint) return;
+  const NoInterrupt whole;
+  write_safetensors(
+      op_, *options_.checkpoint,
+      {entry_of("inputs", layers.inputs.rows), entry_of("input_squares", layers.inputs.squares),
+       entry_of("outputs", layers.outputs.rows),
+       entry_of("output_squares", layers.outputs.squares)},
+      {{"format", kCheckpointFormat},
+       {"identity", hex_digits(identity_)},
+       {"looks", text(looks)},
+       {kSafetensorsChecksum, ""}});
+  saved_ = std::chrono::steady_clock::now();
+}
+
+bool Checkpoint::is_due() const {
+  const std::chrono::duration<double> passed = std::chrono::steady_clock::now() - saved_;
+  return options_.checkpoint && passed.count() >= options_.checkpoint_seconds;
+}
+
+void Checkpoint::remove() const {
+  std::error_code stays;  // a file that remains is harmless: the same training resumes from it
+  if (options_.checkpoint) std::filesystem::remove(system::path_of(*options_.checkpoint), stays);
+}
+
+}  // namespace spiraltorch::classify

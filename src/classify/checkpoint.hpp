@@ -1,0 +1,33 @@
+// The file from which an interrupted training of a text classifier resumes.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "classify/model.hpp"
+
+namespace spiraltorch::classify {
+
+/// Saves the layers of a running training, if its options name a file. Everything else follows from
+/// the texts and options, whose hash is `identity`.
+class Checkpoint {
+ public:
+  Checkpoint(const char* op, const PathFitOptions& options, std::uint64_t identity)
+      : op_(op), options_(options), identity_(identity) {}
+
+  /// Loads the layers from the file, or starts a new file. Returns the number of texts that were
+  /// already processed.
+  [[nodiscard]] std::size_t resume(Layers& layers);
+  void save(const Layers& layers, std::size_t looks);
+  [[nodiscard]] bool is_due() const;
+  void remove() const;
+
+ private:
+  const char* op_;
+  const PathFitOptions& options_;
+  std::uint64_t identity_;
+  std::chrono::steady_clock::time_point saved_ = std::chrono::steady_clock::now();
+};
+
+}  // namespace spiraltorch::classify

@@ -1,0 +1,322 @@
+#include <algorithm>
+#include <cmath>
+#include <map>
+#include <optional>
+#include <unordered_map>
+
+#include "base/json.hpp"
+#include "base/shown.hpp"
+#include "base/small_letters.hpp"
+#include "hierarchy/write/formats.hpp"
+#include "io/formats.hpp"
+#include "io/graph/formats.hpp"
+#include "io/number.hpp"
+#include "io/table_head.hpp"
+#include "io/unpack.hpp"
+#include "semantic/decisions.hpp"
+#include "semantic/sssom.hpp"
+#include "spiraltorch/base/format_error.hpp"
+#include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
+
+// Reads a reviewer's decisions from a mapping's table or SSSOM file.
+namespace spiraltorch {
+namespace semantic {
+namespace {
+
+using Prefixes = std::map<std::string, std::string>;  // with their bases
+
+// The YAML of the `curie_map` in a file's first comments. The other comments may be free text, so
+// only their line breaks are kept.
+std::string embedded_metadata(std::string_view content) {
+  std::string yaml;
+  std::size_t indent = yaml.npos;  // of the key, while its block lasts
+  if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
+  while (content.starts_with('#')) {
+    const std::string_view line = content.substr(0, content.find('\n'));
+    const std::string_view body = line.substr(1, line.find_last_not_of("\t\r"));
+    const bool is_key = body.substr(0, body.find(':')).find("curie_map") != body.npos;
+    if (const std::size_t depth = body.find_first_not_of(' '); depth <= indent)
+      indent = is_key && body.find(':') != body.npos ? depth : yaml.npos;
+    yaml.append(indent == yaml.npos ? "" : body) += '\n';
+    content.remove_prefix(std::min(line.size() + 1, content.size()));
+  }
+  return yaml;
+}
+
+// The `curie_map` in an SSSOM file's comments, or else in the .yml file beside it.
+Prefixes read_prefixes(std::string path, std::string_view content) {
+  std::string yaml = embedded_metadata(content);
+  if (yaml.find("curie_map") == yaml.npos) {
+    path = std::string(io::without_packing(path));
+    path = path.substr(0, path.rfind('.')) + ".yml";
+    if (!io::is_regular(path)) return {};
+    yaml = io::all_bytes(*io::open_bytes("match", path));
+  }
+  try {
+    const Json metadata = Json::parse(io::yaml_as_json("match", path, yaml));
+    const Json* map = metadata.find("curie_map");
+    return map == nullptr || map->is_null() ? Prefixes() : map->get<Prefixes>();
+  } catch (const JsonError&) {
+    throw FormatError("match",
+                      text("the curie_map of '", path, "' must give an IRI for each prefix"));
+  }
+}
+
+std::string expanded(const Prefixes& prefixes, const std::string& curie) {
+  const std::size_t colon = curie.find(':');
+  const auto found = colon == curie.npos ? prefixes.end() : prefixes.find(curie.substr(0, colon));
+  return found == prefixes.end() ? curie : found->second + curie.substr(colon + 1);
+}
+
+// One spelling of an IRI, however it is percent-encoded.
+std::string comparable(std::string_view iri) {
+  std::string out = write::percent_encoded(iri, kUriSigns);
+  for (std::size_t i = out.find('%'); i != out.npos; i = out.find('%', i + 1))
+    out.replace(i + 1, 2, small_letters(out.substr(i + 1, 2)));
+  return out;
+}
+
+/// Finds the nodes of one side by what a mapping file calls them.
+class NodeFinder {
+ public:
+  /// `prefixes` is null for a plain table, which has no compact URIs.
+  NodeFinder(const Hierarchy& hierarchy, const char* side, const Prefixes* prefixes)
+      : hierarchy_(hierarchy), prefixes_(prefixes) {
+    if (prefixes == nullptr) return;
+    for (const std::string& name : hierarchy.nodes()) {
+      // Without a declared prefix, a node's compact URI is the one that `write` gives.
+      const Curie curie = curie_of(name, side);
+      const auto declared = prefixes->find(curie.prefix);
+      if (declared == prefixes->end() || declared->second == curie.base)
+        by_curie_.emplace(curie.id(), name);
+      by_iri_.emplace(comparable(curie.base + curie.local), name);
+    }
+  }
+
+  /// A name that the hierarchy knows, or else the cell as it is.
+  [[nodiscard]] std::string name_of(const std::string& cell) const {
+    if (cell.empty()) return cell;
+    if (const auto own = by_curie_.find(cell); own != by_curie_.end()) return own->second;
+    const std::string iri = prefixes_ == nullptr ? cell : expanded(*prefixes_, cell);
+    if (const auto own = by_iri_.find(comparable(iri)); own != by_iri_.end()) return own->second;
+    if (hierarchy_.contains(iri)) return iri;  // also that of a replaced term
+
+    // pandas writes 3 as 3.0 in a column with gaps, and `guard_formulas` puts ' before a name.
+    const std::size_t first = cell.starts_with('\'') ? 1 : 0;
+    const std::size_t zero = cell.ends_with(".0") && io::number_of(cell) ? 2 : 0;
+    const std::string plain = cell.substr(first, cell.size() - first - zero);
+    return hierarchy_.contains(plain) ? plain : cell;
+  }
+  [[nodiscard]] bool knows(const std::string& cell) const {
+    return cell.empty() || hierarchy_.contains(name_of(cell));
+  }
+
+ private:
+  const Hierarchy& hierarchy_;
+  const Prefixes* prefixes_;
+  std::unordered_map<std::string, std::string> by_curie_, by_iri_;
+};
+
+/// Of the rows that give one source a counterpart, those with the least preference count.
+struct RowPreference {
+  double rank = 0;
+  bool is_inexact = false;
+  double lack_of_score = 0;
+  Tier tier = Tier::exact;
+  double lack_of_confidence = 0;
+  auto operator<=>(const RowPreference&) const = default;
+};
+
+// Another text, such as "NA" or the rank "species", ties with the best rank or score.
+double cell_number(std::string_view cell, double if_empty = 1) {
+  const std::optional<double> value = cell.empty() ? if_empty : io::number_of(cell);
+  return value && std::isfinite(*value) ? *value : 1.0;
+}
+
+/// Takes the rows of a plain table or of SSSOM, and gives the decisions that count.
+class DecisionReader {
+ public:
+  using Cells = std::vector<std::string>;
+
+  DecisionReader(const std::string& name, const Cells& titles, bool equivalent)
+      : equivalent_(equivalent) {
+    for (std::size_t i = 0; i < titles.size(); ++i)
+      columns_.emplace(small_letters(io::stripped(titles[i])), i);
+    if (columns_.contains(is_sssom() ? "object_id" : "target") &&
+        (is_sssom() || columns_.contains("source")))
+      return;
+    throw FormatError(
+        "match", text(name, " needs the columns source and target, or subject_id and object_id"));
+  }
+
+  [[nodiscard]] bool is_sssom() const { return columns_.contains("subject_id"); }
+  void declare(Prefixes prefixes) { prefixes_.merge(prefixes); }
+
+  void add(const Cells& row, const std::string& origin) {
+    is_sssom() ? add_sssom(row, origin) : add_plain(row, origin);
+  }
+
+  [[nodiscard]] std::vector<MatchDecision> decisions(const Hierarchy& source,
+                                                     const Hierarchy& target) const {
+    const Prefixes* prefixes = is_sssom() ? &prefixes_ : nullptr;
+    const NodeFinder ours(source, "source", prefixes), theirs(target, "target", prefixes);
+    std::vector<MatchDecision> out;
+    for (MatchDecision d : counted()) {
+      if (ours.knows(d.source) && theirs.knows(d.target)) {
+        d.source = ours.name_of(d.source);
+        d.target = theirs.name_of(d.target);
+        out.push_back(std::move(d));
+      } else if (!confirms(d, equivalent_)) {  // an unknown node cannot be matched anyway
+        warn(text("match: ", d.origin, ": left out, because a hierarchy lacks its node"));
+      } else if (theirs.knows(d.source) && ours.knows(d.target)) {
+        fail(Errc::out_of_range, "match",
+             text(d.origin, ": '", shown(d.source), "' is in the target hierarchy, and '",
+                  shown(d.target), "' in the source: swap the two hierarchies, or the columns"));
+      } else {
+        (void)decided_node(source, ours.name_of(d.source), "source", d.origin);
+        (void)decided_node(target, theirs.name_of(d.target), "target", d.origin);
+      }
+    }
+    for (const auto& [predicate, count] : unconfirming_) {
+      warn(text("match: ", count, " rows with the predicate '", shown(predicate),
+                "' confirm no pair; ",
+                tier_of(predicate) == Tier::unknown ? "they are left out"
+                                                    : "they are kept, and exclude their pairs"));
+    }
+    return out;
+  }
+
+ private:
+  [[nodiscard]] std::string cell(const Cells& row, const char* title) const {
+    const auto column = columns_.find(title);
+    if (column == columns_.end() || column->second >= row.size()) return "";
+    return std::string(io::stripped(row[column->second]));
+  }
+
+  void add_plain(const Cells& row, const std::string& origin) {
+    MatchDecision d{cell(row, "source"), cell(row, "target"), "", false, origin};
+    const std::string tier = small_letters(cell(row, "tier")), rank = cell(row, "rank");
+    const bool is_pair = !d.source.empty() && !d.target.empty();
+    if (tier == "no match") {
+      if (!d.source.empty()) d.target.clear();
+      if (!d.source.empty() || !d.target.empty()) exclusions_.push_back(std::move(d));
+      return;
+    }
+
+    d.rejected = tier == "rejected";
+    if (!d.rejected) d.predicate = predicate_of_tier(tier);
+    if (!tier.empty() && !d.rejected && d.predicate.empty()) {
+      throw FormatError("match", text(origin, ": tier: got '", shown(tier),
+                                      "', expected exact, close, broad, narrow, related, rejected "
+                                      "or no match"));
+    }
+    // An unmatched node's row says nothing. One whose suggestion was erased still has its rank, and
+    // keeps the next suggestion from counting as confirmed.
+    if (is_pair && !confirms(d, equivalent_)) {
+      exclusions_.push_back(std::move(d));
+    } else if (is_pair || !rank.empty()) {
+      candidates_.emplace_back(std::move(d), RowPreference{cell_number(rank, 0)});
+    }
+  }
+
+  void add_sssom(const Cells& row, const std::string& origin) {
+    MatchDecision d{cell(row, "subject_id"), cell(row, "object_id"), cell(row, "predicate_id"),
+                    small_letters(cell(row, "predicate_modifier")) == "not", origin};
+    if (d.source.empty() || d.target.empty()) return;
+    for (std::string* id : {&d.source, &d.target}) {
+      if (*id == kNoTerm || expanded(prefixes_, *id) == text(kSssomBase, "NoTermFound"))
+        id->clear();
+    }
+    const bool is_pair = !d.source.empty() && !d.target.empty();
+    if (!is_pair && (d.rejected || d.source == d.target)) return;
+
+    // The predicate gets its built-in prefix, whichever the file declares.
+    const std::string own =
+        d.predicate.empty() ? "" : curie_of(expanded(prefixes_, d.predicate), "").id();
+    const Tier tier = tier_of(own);
+    if (tier != Tier::unknown) d.predicate = own;
+    if (!confirms(d, equivalent_)) {
+      if (tier == Tier::unknown || (is_pair && !d.rejected)) ++unconfirming_[d.predicate];
+      if (tier != Tier::unknown) exclusions_.push_back(std::move(d));
+      return;
+    }
+
+    const std::string other = cell(row, "other");
+    const std::string rank =
+        other.starts_with("rank=") ? other.substr(5, other.find('|') - 5) : cell(row, "rank");
+    candidates_.emplace_back(std::move(d),
+                             RowPreference{cell_number(rank, 0), tier != Tier::exact,
+                                           -cell_number(cell(row, "similarity_score")), tier,
+                                           -cell_number(cell(row, "confidence"))});
+  }
+
+  // The preferred counterparts of each source, and all exclusions.
+  [[nodiscard]] std::vector<MatchDecision> counted() const {
+    std::unordered_map<std::string_view, RowPreference> least;
+    for (const auto& [d, preference] : candidates_) {
+      RowPreference& best = least.try_emplace(d.source, preference).first->second;
+      best = std::min(best, preference);
+    }
+    std::vector<MatchDecision> out;
+    for (const auto& [d, preference] : candidates_) {
+      if (preference == least[d.source] && confirms(d, equivalent_)) out.push_back(d);
+    }
+    out.insert(out.end(), exclusions_.begin(), exclusions_.end());
+    return out;
+  }
+
+  bool equivalent_;
+  std::map<std::string, std::size_t, std::less<>> columns_;
+  Prefixes prefixes_{kBuiltIn.begin(), kBuiltIn.end()};
+  std::vector<std::pair<MatchDecision, RowPreference>> candidates_;
+  std::vector<MatchDecision> exclusions_;
+  std::map<std::string, std::int64_t> unconfirming_;  // rows by predicate
+};
+
+}  // namespace
+}  // namespace semantic
+
+std::vector<MatchDecision> HierarchyMapping::read_decisions(const std::string& path,
+                                                            const Hierarchy& source,
+                                                            const Hierarchy& target,
+                                                            bool equivalent) {
+  const std::string content = io::all_bytes(*io::open_bytes("match", path));
+  const auto table = io::open_table("match", std::string(io::without_packing(path)),
+                                    std::make_unique<io::TextBytes>(content), {.format = "csv"});
+  const auto cells = [&] {
+    std::vector<std::string> out(table->size());
+    for (std::size_t i = 0; i < out.size(); ++i) out[i] = table->text(i);
+    return out;
+  };
+  semantic::DecisionReader reader(text("'", path, "'"),
+                                  table->next() ? cells() : std::vector<std::string>(), equivalent);
+  if (reader.is_sssom()) reader.declare(semantic::read_prefixes(path, content));
+  while (table->next()) reader.add(cells(), text(path, ", line ", table->place().line));
+  return reader.decisions(source, target);
+}
+
+std::vector<MatchDecision> HierarchyMapping::decisions_from_rows(
+    const std::vector<std::vector<std::string>>& rows, const Hierarchy& source,
+    const Hierarchy& target, bool equivalent) {
+  semantic::DecisionReader reader("the table", rows.empty() ? std::vector<std::string>() : rows[0],
+                                  equivalent);
+  for (std::size_t i = 1; i < rows.size(); ++i) reader.add(rows[i], text("row ", i - 1));
+  return reader.decisions(source, target);
+}
+
+NodePairs HierarchyMapping::confirmed_pairs(const std::vector<MatchDecision>& decisions,
+                                            bool equivalent) {
+  NodePairs out;
+  for (const MatchDecision& d : decisions) {
+    if (semantic::confirms(d, equivalent)) out.emplace_back(d.source, d.target);
+  }
+  return out;
+}
+
+NodePairs HierarchyMapping::read_pairs(const std::string& path, const Hierarchy& source,
+                                       const Hierarchy& target, bool equivalent) {
+  return confirmed_pairs(read_decisions(path, source, target, equivalent), equivalent);
+}
+
+}  // namespace spiraltorch

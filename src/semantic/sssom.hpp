@@ -1,0 +1,33 @@
+#pragma once
+
+// How SSSOM 1.0 (Matentzoglu et al. 2022) names nodes, for the writer and the reader of mappings.
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <utility>
+
+namespace spiraltorch::semantic {
+
+inline constexpr const char* kSssomBase = "https://w3id.org/sssom/";
+inline constexpr const char* kUriSigns = "%~:/?#@!$&'()*+,;=";  // RFC 3987, section 3.1
+inline constexpr const char* kNoTerm = "sssom:NoTermFound";
+// The prefixes that SSSOM reserves for vocabularies with classes, and their bases.
+using BuiltIn = std::pair<const char*, std::string_view>;
+inline constexpr std::array<BuiltIn, 4> kBuiltIn{
+    {{"owl", "http://www.w3.org/2002/07/owl#"},
+     {"rdf", "http://www.w3.org/1999/02/22-rdf-syntax-ns#"},
+     {"rdfs", "http://www.w3.org/2000/01/rdf-schema#"},
+     {"skos", "http://www.w3.org/2004/02/skos/core#"}}};
+
+// SSSOM names nodes by compact URIs: `prefix:local` stands for `base` followed by `local`.
+struct Curie {
+  std::string prefix, base, local;
+  [[nodiscard]] std::string id() const { return prefix + ':' + local; }
+};
+
+// OBO ids and IRIs keep their meaning, and a base has the same prefix on both sides. Other names
+// get their side as the prefix.
+[[nodiscard]] Curie curie_of(const std::string& name, const char* side);
+
+}  // namespace spiraltorch::semantic

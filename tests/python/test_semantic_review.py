@@ -1,0 +1,222 @@
+"""Exact and close matches, and a reviewer's decisions. The pairs of names are model-labelled."""
+
+import csv
+import pickle
+from pathlib import Path
+
+import pandas as pd
+import pytest
+import yaml
+from cli_walk import run
+
+import spiraltorch as st
+from spiraltorch.hierarchy import Hierarchy
+from spiraltorch.semantic import HierarchyMapping, SemanticIndex
+
+SIBLINGS = ["Garden furniture", "Kitchen knives", "Winter coats", "Board games"]
+pytestmark = pytest.mark.filterwarnings("error::RuntimeWarning")
+
+
+def shop(*names: str) -> list[tuple[str, str]]:
+    return [("Goods", "Shop"), *((name, "Goods") for name in names)]
+
+
+def among_siblings(ours: str, theirs: str) -> HierarchyMapping:
+    return SemanticIndex(shop(ours, *SIBLINGS)).match(shop(theirs, *SIBLINGS), equivalent=True)
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs"),
+    [
+        ("type 1 diabetes", "Type I diabetes"),
+        ("Louis XIV chairs", "Louis 14 chair"),
+        ("T-shirts", "T shirt"),
+        ("Head of department", "Department head"),
+        ("Note books", "Notebooks"),
+        ("Salt & pepper", "Salt and Pepper"),
+        ("Men\u2019s shoes", "Mens shoes"),
+        ("Freezer \u221220 C", "freezer -20 C"),
+        ("Vitamin B12", "Vitamin B-12"),
+    ],
+)
+def test_match_grades_equal_names_as_exact(ours: str, theirs: str) -> None:
+    mapping = among_siblings(ours, theirs)
+    assert mapping[ours][0][0] == theirs
+    assert (mapping.tier(ours), mapping.reason(ours)) == ("exact", "same label")
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs"),
+    [
+        ("Cable 1.5 m", "Cable 15 m"),
+        ("Cable .5 m", "Cable 5 m"),
+        ("Bolt 1/2 inch", "Bolt 12 inch"),
+        ("Size 1 2", "Size 12"),
+        ("Children < 5 years", "Children > 5 years"),
+        ("Freezer -20 C", "Freezer 20 C"),
+        ("CD4+ T cell", "CD4- T cell"),
+        ("Type II diabetes", "Type III diabetes"),
+        ("Desks with drawers", "Desks without drawers"),
+        ("Cars", "Care"),
+        ("Imports", "Exports"),
+    ],
+)
+def test_equal_siblings_do_not_create_a_match(ours: str, theirs: str) -> None:
+    mapping = among_siblings(ours, theirs)
+    assert (mapping[ours], mapping.tier(ours), mapping.reason(ours)) == ([], None, None)
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs"),
+    [("HDMI to VGA", "VGA to HDMI"), ("Men's shoes", "Women's shoes"), ("$5 cards", "5% cards")],
+)
+def test_different_names_are_never_exact(ours: str, theirs: str) -> None:
+    assert among_siblings(ours, theirs).tier(ours) != "exact"
+
+
+@pytest.mark.parametrize("equivalent", [False, True])
+@pytest.mark.parametrize("names", [("Age < 18", "Age > 18"), ("Milk chocolate", "Chocolate milk")])
+def test_an_identical_name_wins(names: tuple[str, str], equivalent: bool) -> None:
+    mapping = SemanticIndex(shop(*names)).match(shop(*names[::-1]), equivalent=equivalent)
+    assert tuple(mapping[name][0][0] for name in names) == names
+
+
+@pytest.mark.parametrize(
+    ("scope", "grade"), [("EXACT", ("exact", "same synonym")), ("RELATED", ("close", "related synonym"))]
+)
+def test_only_proper_synonyms_are_exact(tmp_path: Path, scope: str, grade: tuple[str, str]) -> None:
+    others = "".join(f'synonym: "kind {letter * 3}" EXACT []\n' for letter in "abcdefghij")
+    path = tmp_path / "a.obo"
+    path.write_text(f'[Term]\nid: sofa\nis_a: seat\n{others}synonym: "couch" {scope} []\n')
+    mapping = SemanticIndex(path).match([("Couches", "Goods")], equivalent=True)
+    assert (mapping.tier("sofa"), mapping.reason("sofa")) == grade
+
+
+OURS = shop("Sofas", "Lamps", "Rugs", "Vases", "Clocks", "HDMI to VGA", *SIBLINGS)
+THEIRS = shop("Couches", "Lamps", "Rugs", "Vases", "Clocks", "VGA to HDMI", *SIBLINGS)
+NO_TERM = "sssom:NoTermFound"
+EDITS = {
+    "m.csv": {
+        "Sofas": {"target": "Couches", "tier": "close"},
+        "Lamps": {"tier": "rejected"},
+        "Rugs": {"tier": "no match"},
+        "Vases": {"tier": "close"},
+        "HDMI to VGA": {"tier": "exact"},
+    },
+    "m.sssom.tsv": {
+        "Lamps": {"predicate_modifier": "Not"},
+        "Rugs": {"object_id": NO_TERM},
+        "Vases": {"predicate_id": "skos:closeMatch"},
+        "HDMI to VGA": {"predicate_id": "owl:equivalentClass"},
+    },
+}
+
+
+def edit(path: Path) -> None:
+    """Edits and saves the file as a spreadsheet does, with rows of one length and CRLF."""
+    delimiter, key = (",", "source") if path.suffix == ".csv" else ("\t", "subject_label")
+    rows = list(csv.reader(path.read_text().splitlines(), delimiter=delimiter))
+    titles = next(row for row in rows if key in row)
+    for row in rows:
+        row += [""] * (len(titles) - len(row))
+        for title, value in EDITS[path.name].get(row[titles.index(key)], {}).items():
+            row[titles.index(title)] = value
+    with path.open("w", newline="", encoding="utf-8-sig") as file:
+        csv.writer(file, delimiter=delimiter).writerows(rows)
+
+
+@pytest.mark.parametrize("equivalent", [True, False])
+@pytest.mark.parametrize("name", EDITS)
+def test_decisions_survive_the_loop_of_match_and_review(tmp_path: Path, name: str, equivalent: bool) -> None:
+    index, path = SemanticIndex(OURS), tmp_path / name
+    index.match(THEIRS, equivalent=True).write(path)
+    edit(path)
+    for following in (name, "next.sssom.tsv", "next.csv", "last.tsv"):
+        mapping = index.match(THEIRS, confirmed=path, equivalent=equivalent)
+        assert "Lamps" not in dict(mapping["Lamps"])
+        assert mapping["Rugs"] == []
+        assert (mapping.tier("Vases"), mapping.tier("HDMI to VGA")) == ("close", "exact")
+        assert mapping.reason("Vases") == "reviewed"
+        assert name != "m.csv" or mapping["Sofas"] == [("Couches", 1)]
+        pickle.loads(pickle.dumps(mapping)).write(path := tmp_path / following)
+    rows = pd.read_csv(tmp_path / "next.sssom.tsv", sep="\t", comment="#", index_col="subject_label")
+    assert rows.object_id["Rugs"] == NO_TERM
+    assert rows.predicate_modifier.dropna().to_dict() == {"Lamps": "Not"}
+    assert name == "m.csv" or rows.predicate_id["HDMI to VGA"] == "owl:equivalentClass"
+    for frame in (rows, mapping.to_pandas()):
+        assert index.match(THEIRS, confirmed=frame, equivalent=equivalent)["Rugs"] == []
+
+
+def test_rejected_pairs_as_an_argument() -> None:
+    index = SemanticIndex(OURS)
+    rejected = [("Lamps", "Lamps"), ("Rugs", None), (None, "Vases")]
+    mapping = index.match(THEIRS, equivalent=True, rejected=rejected)
+    assert mapping["Lamps"] == mapping["Rugs"] == mapping["Vases"] == []
+    with pytest.raises(ValueError, match="another decision rules it out"):
+        index.match(THEIRS, confirmed={"Rugs": "Lamps"}, rejected=rejected)
+
+
+def test_other_predicates_are_kept_and_exclude_their_pairs(tmp_path: Path) -> None:
+    path = tmp_path / "m.sssom.tsv"
+    path.write_text("subject_id\tpredicate_id\tobject_id\nLamps\towl:differentFrom\tLamps\n")
+    with pytest.warns(RuntimeWarning, match="kept, and exclude their pairs"):
+        mapping = SemanticIndex(OURS).match(THEIRS, confirmed=path, equivalent=True)
+    mapping.write(path)
+    assert mapping["Lamps"] == []
+    assert "source:Lamps\tLamps\towl:differentFrom\t\ttarget:Lamps" in path.read_text()
+
+
+def test_an_appended_pair_precedes_the_row_of_the_unmatched_node(tmp_path: Path) -> None:
+    index, path = SemanticIndex(OURS), tmp_path / "m.csv"
+    index.match(THEIRS, equivalent=True).write(path)
+    path.write_text(path.read_text() + "Sofas,Sofas,Couches,Couches,1,1\n")
+    for confirmed in (path, pd.read_csv(path), pd.read_csv(path)[["source", "target"]]):
+        assert index.match(THEIRS, confirmed=confirmed, equivalent=True)["Sofas"] == [("Couches", 1)]
+
+
+@pytest.mark.parametrize(
+    ("row", "message"),
+    [
+        ("Beds,Lamps,", "line 3: in the source hierarchy, .*'Beds'"),
+        ("Lamps,Beds,", "line 3: in the target hierarchy, .*'Beds'"),
+        ("Couches,Sofas,", "line 3: .*swap the two hierarchies"),
+        ("Lamps,Lamps,wrong", "line 3: tier: got 'wrong'"),
+        ("Rugs,Lamps,", "line 3: the source 'Rugs' has two confirmed"),
+        ("Rugs,Rugs,rejected", "line 2: .*another decision rules it out"),
+    ],
+)
+def test_errors_name_the_file_the_line_and_the_side(tmp_path: Path, row: str, message: str) -> None:
+    (tmp_path / "m.csv").write_text(f"source,target,tier\nRugs,Rugs,\n{row}\n")
+    with pytest.raises(st.Error, match=f"m.csv, {message}"):
+        SemanticIndex(OURS).match(THEIRS, confirmed=tmp_path / "m.csv")
+
+
+def test_ids_that_pandas_or_the_formula_guard_changed_are_found(tmp_path: Path) -> None:
+    (tmp_path / "m.csv").write_text("source,target\n2.0,'=x\n3.0,\n")
+    index = SemanticIndex([("2", "Shop"), ("3", "Shop")])
+    assert index.match(shop("=x"), confirmed=tmp_path / "m.csv")["2"] == [("=x", 1)]
+
+
+def test_sssom_metadata_may_be_in_a_file_of_its_own(tmp_path: Path) -> None:
+    (tmp_path / "m.sssom.yml").write_text("curie_map:\n  a: http://a.example/\n")
+    (tmp_path / "m.sssom.tsv").write_text("subject_id\tobject_id\na:Sofas\tCouches\n")
+    mapping = SemanticIndex(shop("http://a.example/Sofas")).match(THEIRS, confirmed=tmp_path / "m.sssom.tsv")
+    assert mapping["http://a.example/Sofas"] == [("Couches", 1)]
+
+
+def test_sssom_without_matches_has_a_curie_map(tmp_path: Path) -> None:
+    path = tmp_path / "m.sssom.tsv"
+    SemanticIndex([("plum", "fruit")]).match([("wagon", "vehicle")], equivalent=True).write(path)
+    *metadata, _titles = path.read_text().splitlines()
+    assert yaml.safe_load("\n".join(line[1:] for line in metadata))["curie_map"]
+
+
+def test_the_command_shows_tiers_and_reasons(tmp_path: Path) -> None:
+    files = [str(tmp_path / name) for name in ("ours.csv", "theirs.csv")]
+    for file, edges in zip(files, (OURS, THEIRS), strict=True):
+        Hierarchy.from_edges(edges).write(file)
+    shown = run("match", *files, "--equivalent").out
+    assert "Lamps  (exact: same label)" in shown
+    assert "VGA to HDMI  (close: similar names)" in shown
+    written = run("match", *files, "--equivalent", "-o", str(tmp_path / "m.csv")).out
+    assert written.endswith("10 exact, 1 close\n")
