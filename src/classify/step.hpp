@@ -1,9 +1,6 @@
 // One training step of the text classifier: forward pass, gradients and Adagrad.
 #pragma once
 
-#include <algorithm>
-#include <bit>
-#include <cmath>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -12,33 +9,11 @@
 #include "classify/corpus.hpp"
 #include "classify/encoder.hpp"
 #include "classify/model.hpp"
-#include "classify/sentences.hpp"
-#include "spiraltorch/runtime/parallel.hpp"
 
 namespace spiraltorch::classify {
 
-// Chosen on the sets of bench/bench_classify.py.
-inline constexpr float kOutputRate = 0.25F;    // relative to the input layer's rate
-inline constexpr float kSentenceRate = 0.75F;  // likewise, with an encoder
-inline constexpr float kSoftFall = 3.0F;       // the soft target's decay from one level to the next
-inline constexpr std::uint32_t kMostRelatives = 400;
-// the tree head skips smaller gradients, relative to a uniform share
-inline constexpr float kLeastGradient = 0.05F;
-
-inline constexpr std::size_t kClassesTogether = 3 * kStride;
-
-// Large corpora take larger batches, which have work for more threads.
-inline std::size_t batch_size_for(std::size_t texts) {
-  return kTogether * std::clamp<std::size_t>(texts / 16384, 8, 32);
-}
-
 /// Whether `soft` gives any class a part of another's target.
-inline bool has_soft_targets(const Head& head) {
-  return head.flat && std::ranges::any_of(head.below, [&](Head::Range range) {
-           return range.size > 1 && range.size <= kMostRelatives &&
-                  range.size < head.choices.size();
-         });
-}
+[[nodiscard]] bool has_soft_targets(const Head& head);
 
 /// Trains on batches. First the threads divide the texts and only read the layers. Then they divide
 /// the rows, and each row takes its steps in the batch's order, so the result is deterministic for
@@ -46,42 +21,11 @@ inline bool has_soft_targets(const Head& head) {
 class Stepper {
  public:
   Stepper(const Model& model, const PathClassifierOptions& options, const Corpus& corpus,
-          Layers& layers)
-      : model_(model),
-        options_(options),
-        layers_(layers),
-        dim_(model.dim),
-        mean_weight_(corpus.mean_weight()),
-        looks_(batch_size_for(corpus.size())),
-        desks_(batch_size() / kTogether, Desk{Encoder(model.vocabulary)}),
-        vectors_(batch_size() * dim_),
-        vector_gradients_(vectors_.size()) {
-    for (Desk& desk : desks_) {
-      desk.numbers.resize(model.head.flat ? kClassesTogether * dim_ : padded(model.head.widest));
-    }
-    if (!model.head.flat) return;
-    panels_ = {layers.outputs.rows, dim_};
-    score_gradients_.resize(batch_size() * panels_.stride());
-  }
-
+          Layers& layers);
   [[nodiscard]] std::size_t batch_size() const { return looks_.size(); }
   /// Trains on one batch, uninterruptibly. `left` scales the learning rate, and falls to 0 during
   /// training.
-  void step(std::span<const Record> batch, double left, std::uint64_t seed) {
-    const NoInterrupt whole;
-    batch_ = batch;
-    parallel_blocks(std::ssize(batch), kTogether,
-                    [&](std::int64_t, std::int64_t begin, std::int64_t end) {
-                      look(static_cast<std::size_t>(begin), static_cast<std::size_t>(end), seed);
-                    });
-    const std::size_t owners =
-        std::bit_floor(std::min(desks_.size(), static_cast<std::size_t>(thread_count())));
-    const auto rate = static_cast<float>(options_.lr * left);
-    parallel_blocks(static_cast<std::int64_t>(owners), 1,
-                    [&](std::int64_t owner, std::int64_t, std::int64_t) {
-                      move_rows(static_cast<std::size_t>(owner), owners, rate);
-                    });
-  }
+  void step(std::span<const Record> batch, double left, std::uint64_t seed);
 
  private:
   struct Look {
@@ -98,107 +42,11 @@ class Stepper {
     return static_cast<float>(batch_[text].facts.weight / mean_weight_);
   }
 
-  void look(std::size_t begin, std::size_t end, std::uint64_t seed) {
-    Desk& desk = desks_[begin / kTogether];
-    for (std::size_t text = begin; text < end; ++text) {
-      const std::span vector(&vectors_[text * dim_], dim_);
-      batch_[text].unpack(desk.item);
-      if (model_.encoder) {
-        put_sentence(desk.item.features, vector);
-      } else {
-        desk.encoder.encode(desk.item, looks_[text].inputs,
-                            {static_cast<std::uint32_t>(options_.dropout * 0x1p32),
-                             static_cast<std::uint32_t>(hashed(seed, text))});
-        kernels_.floats.sum(layers_.inputs.rows.data(), dim_, looks_[text].inputs, vector.data());
-        finish_vector(vector);
-      }
-      if (!model_.head.flat) tree_gradient(text, desk);
-    }
-    if (model_.head.flat) flat_gradients(begin, end);
-    for (std::size_t text = begin; text < end; ++text) vector_gradients_[text * dim_] = 0.0F;
-  }
-
-  // Cross entropy with a target that is spread over the classes below each of the label's
-  // ancestors.
-  void flat_gradients(std::size_t begin, std::size_t end) {
-    const Head& head = model_.head;
-    const std::vector<Node>& parents = model_.tree.parents;
-    const std::size_t stride = panels_.stride(), classes = head.choices.size();
-    panels_.score(&vectors_[begin * dim_], end - begin, &score_gradients_[begin * stride]);
-    for (std::size_t text = begin; text < end; ++text) {
-      float* gradient = &score_gradients_[text * stride];
-      const Node label = batch_[text].facts.label;
-      float own = weight_of(text),
-            share = model_.encoder ? 0 : own * static_cast<float>(options_.soft);
-      kernels_.softmax(gradient, classes, own);
-      for (Node node = head.below[label].size > 1 ? label : parents[label];; node = parents[node]) {
-        const Head::Range range = head.below[node];
-        if (range.size > kMostRelatives || range.size == classes) break;
-        const float each = share / static_cast<float>(range.size);
-        for (float& number : std::span(gradient + range.begin, range.size)) number -= each;
-        own -= share;
-        share /= kSoftFall;
-      }
-      gradient[head.stay_rows[label]] -= own;
-    }
-    multiply({&score_gradients_[begin * stride], end - begin, classes, stride, 1},
-             layers_.outputs.rows.data(), dim_, &vector_gradients_[begin * dim_]);
-  }
-
-  void tree_gradient(std::size_t text, Desk& desk) {
-    const float* rows = layers_.outputs.rows.data();
-    const float weight = weight_of(text);
-    std::vector<Term>& terms = looks_[text].outputs;
-    terms.clear();
-    const auto add_fork = [&](Head::Range range, std::uint32_t right) {
-      const std::span gradient(desk.numbers.data(), range.size);
-      kernels_.floats.dots(rows + range.begin * dim_, dim_, &vectors_[text * dim_], gradient);
-      kernels_.softmax(gradient.data(), range.size, weight);
-      gradient[right - range.begin] -= weight;
-      const float least = kLeastGradient * weight / static_cast<float>(range.size);
-      for (std::uint32_t i = 0; i < range.size; ++i) {
-        if (std::abs(gradient[i]) > least) terms.push_back({range.begin + i, gradient[i]});
-      }
-    };
-    each_fork(model_.tree, model_.head, batch_[text].facts.label, add_fork);
-    kernels_.floats.sum(rows, dim_, terms, &vector_gradients_[text * dim_]);
-  }
-
-  void move_classes(std::size_t begin, const Descent& descent, Desk& desk) {
-    const std::size_t count = std::min(kClassesTogether, model_.head.choices.size() - begin);
-    multiply({&score_gradients_[begin], count, batch_.size(), 1, panels_.stride()}, vectors_.data(),
-             dim_, desk.numbers.data());
-    for (std::size_t i = 0; i < count; ++i) {
-      const Term term{static_cast<std::uint32_t>(begin + i), 1.0F};
-      kernels_.descend(descent, {&term, 1}, &desk.numbers[i * dim_]);
-    }
-    panels_.refresh(descent.rows, begin, begin + count);
-  }
-
-  void move_rows(std::size_t owner, std::size_t owners, float rate) {
-    Desk& desk = desks_[owner];
-    const Descent inputs{layers_.inputs.rows.data(), layers_.inputs.squares.data(), dim_, rate};
-    const Descent outputs{layers_.outputs.rows.data(), layers_.outputs.squares.data(), dim_,
-                          rate * (model_.encoder ? kSentenceRate : kOutputRate)};
-    const auto owned = [&](std::span<const Term> terms) -> std::span<const Term> {
-      if (owners == 1) return terms;
-      desk.terms.resize(std::max(desk.terms.size(), terms.size()));
-      std::size_t retained = 0;
-      for (const Term& term : terms) {  // neighbouring rows' accumulators share cache lines
-        desk.terms[retained] = term;
-        retained += (term.row / kStride & (owners - 1)) == owner ? 1U : 0U;
-      }
-      return {desk.terms.data(), retained};
-    };
-    for (std::size_t text = 0; text < batch_.size(); ++text) {
-      kernels_.descend(inputs, owned(looks_[text].inputs), &vector_gradients_[text * dim_]);
-      kernels_.descend(outputs, owned(looks_[text].outputs), &vectors_[text * dim_]);
-    }
-    if (!model_.head.flat) return;
-    for (std::size_t i = owner; i * kClassesTogether < model_.head.choices.size(); i += owners) {
-      move_classes(i * kClassesTogether, outputs, desk);
-    }
-  }
+  void look(std::size_t begin, std::size_t end, std::uint64_t seed);
+  void flat_gradients(std::size_t begin, std::size_t end);
+  void tree_gradient(std::size_t text, Desk& desk);
+  void move_classes(std::size_t begin, const Descent& descent, Desk& desk);
+  void move_rows(std::size_t owner, std::size_t owners, float rate);
 
   const Model& model_;
   const PathClassifierOptions& options_;

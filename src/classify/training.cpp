@@ -115,6 +115,8 @@ Layers first_layers(const Task& task, const Model& model) {
   for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
     keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
   }
+  for (const float k = knob("OLDOUT", 1); float& x : out.outputs.squares) x *= k;  // KNOB
+  {double s=0,n=0; for (float x: before.inputs.squares) {s+=x;++n;} const float k=knob("INMEAN",0); if(k>0) for (float& x: out.inputs.squares) if (x==0) x=k*(float)(s/n); } // KNOB
   if (!model.head.flat && !model.encoder) start_beside_siblings(model.head, out.outputs);
   return out;
 }
@@ -161,7 +163,7 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
       const std::size_t before = std::exchange(looks, looks + batch.size());
       if (before < resumed) continue;
       is_whole = false;
-      stepper.step(batch, 1.0 - static_cast<double>(before) / static_cast<double>(all),
+      stepper.step(batch, std::min(1.0, (double)looks/std::max(1.0,knob("WARM",0)*(double)all))*(1.0 - static_cast<double>(before) / static_cast<double>(all)),
                    hashed(task.options.seed, looks));
       if (checkpoint.is_due()) checkpoint.save(layers, looks);
       is_whole = true;

@@ -143,7 +143,7 @@ NameKey name_key(std::string_view name) {
     }
   }
   const std::u32string text = joined(stems);
-  return text.empty() ? 0 : checksum_of(std::as_bytes(std::span(text)));
+  return text.empty() ? 0 : checksum_of(std::as_bytes(std::span(text)), 0);
 }
 
 bool contradict(const Stems& a, const Stems& b) {
