@@ -115,6 +115,8 @@ AnyTuple parameter_state(const Parameter& p) {
 }
 
 void set_parameter_state(Parameter& self, const AnyTuple& state) {
+  st::require(state.size() == 4 || state.size() == 6, st::Errc::invalid_value, "Parameter",
+              "the pickled state is damaged");
   const auto bytes = nb::cast<nb::bytes>(state[2]);
   std::vector<float> values(bytes.size() / sizeof(float));
   std::memcpy(values.data(), bytes.data(), values.size() * sizeof(float));

@@ -60,7 +60,7 @@ State get_state(const Tensor& t) {
 void set_state(NewTensor self, const State& state) {
   const auto& [rows, cols, bytes, requires_grad] = state;
   std::vector<float> values(bytes.size() / sizeof(float));
-  if (values.empty()) {
+  if (values.empty() && (rows == 0 || cols == 0)) {
     new (self.place) Tensor(Tensor::empty(rows, cols));
     self.place->requires_grad_(requires_grad);
     return;
