@@ -20,7 +20,8 @@ constexpr float kLargestMeanSquare = 16.0F;
 constexpr float kBiasInput = 0.5F;
 constexpr double kMostDeviations = 8.0;
 
-// Unknown words that are left out count as so many unknown n-grams, which are those of one word.
+// Unknown words that are left out count as so many unknown n-grams, about those of one word.
+// Chosen on examples/products.csv and Banking77.
 constexpr float kLeftOutNgrams = 16;
 
 constexpr std::size_t kLeastCounted = 4000000;
@@ -319,7 +320,7 @@ float Encoder::encode_known_words(const Item& item, std::vector<Term>& terms) {
     const std::size_t first = terms.size();
     const float rarest = v.weights[v.ngrams - 1];
     words_.read(known, column);
-    const float unknown = add_words(terms, {}) + knob("LEFT", kLeftOutNgrams) * rarest * rarest;
+    const float unknown = add_words(terms, {}) + kLeftOutNgrams * rarest * rarest;
     rescale(std::span(terms).subspan(first), unknown, kTermsLength * v.column_weights[column]);
     columns += v.column_weights[column];
   }

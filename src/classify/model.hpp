@@ -20,10 +20,6 @@
 
 namespace spiraltorch::classify {
 
-inline float knob(const char* name, float usual) {
-  const char* v = std::getenv(name);
-  return v ? static_cast<float>(std::atof(v)) : usual;
-}  // KNOB
 /// A hash of a text's words. The lowest hashes are held out, so equal texts are held out together.
 using Lot = std::uint32_t;
 

@@ -84,28 +84,32 @@ float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   return item.has_text() ? std::max(std::ranges::max(logits), 1e-3F) : 0.0F;
 }
 
-// The vector's length, as if all columns had such text. If unknown words have drowned the known
-// ones, the vector is replaced by that of the known words alone.
+// Scales the vector as if all columns had such text, and returns its length. If unknown words have
+// drowned the known ones, the vector is replaced by that of the known words alone.
 float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
   const std::vector<float>& weights = model_.vocabulary.column_weights;
-  const auto length = [&](std::span<const float> x, float filled) {
-    const float square = std::inner_product(x.begin() + 1, x.end(), x.begin() + 1, 0.0F);
-    const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);
-    return filled > 0.0F ? std::sqrt(square) * (all / filled) : 0.0F;
+  const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);
+  const auto complete = [all](std::span<float> x, float filled) {
+    if (filled > 0.0F && filled < all) {
+      for (float& number : x) number *= all / filled;
+      finish_vector(x);
+    }
+    return std::sqrt(std::inner_product(x.begin() + 1, x.end(), x.begin() + 1, 0.0F));
   };
+
   float filled = 0.0F;
   for (std::size_t i = 0; i < item.cells.size(); ++i)
     filled += Item::is_text(item.cells[i]) ? weights[i] : 0.0F;
-  const float whole = length(vector, filled);
-  if (whole >= knob("WEAK", kWeakEvidence) * model_.least_evidence) return whole;
+  const float whole = complete(vector, filled);
+  if (whole >= kWeakEvidence * model_.least_evidence) return whole;
 
   filled = encoder_.encode_known_words(item, terms_);
   if (filled == 0.0F) return whole;
   known_vector_.resize(vector.size());
   kernels_.halves.sum(model_.inputs.rows.data(), model_.dim, terms_, known_vector_.data());
   finish_vector(known_vector_);
-  const float known = length(known_vector_, filled);
-  if (known <= std::max(whole, knob("NEED", 1) * model_.least_evidence)) return whole;
+  const float known = complete(known_vector_, filled);
+  if (known <= std::max(whole, model_.least_evidence)) return whole;
   std::ranges::copy(known_vector_, vector.begin());
   return known;
 }

@@ -36,13 +36,13 @@ bool has_soft_targets(const Head& head) {
 }
 
 Stepper::Stepper(const Model& model, const PathClassifierOptions& options, const Corpus& corpus,
-        Layers& layers)
+                 Layers& layers)
     : model_(model),
       options_(options),
       layers_(layers),
       dim_(model.dim),
       mean_weight_(corpus.mean_weight()),
-      looks_(knob("BATCH",0)>0 ? (std::size_t)knob("BATCH",0) : batch_size_for(corpus.size())),
+      looks_(batch_size_for(corpus.size())),
       desks_(batch_size() / kTogether, Desk{Encoder(model.vocabulary)}),
       vectors_(batch_size() * dim_),
       vector_gradients_(vectors_.size()) {

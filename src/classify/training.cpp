@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
-#include <cstdlib>
-#include <numeric>
 #include <optional>
 #include <utility>
 
@@ -29,7 +27,8 @@ namespace spiraltorch::classify {
 namespace {
 
 constexpr std::size_t kMostFlatClasses = 5000;
-constexpr std::size_t kFewTexts = 20000;  // below it, more than 5 % are held out
+constexpr std::size_t kFewTexts = 20000;      // below it, more than 5 % are held out
+constexpr std::size_t kCarefulTexts = 20000;  // with which an update of the tree head begins
 // Texts with more words are documents, of which a pass reads about half this many. Tuned on
 // Ohsumed.
 constexpr double kDocumentWords = 40, kMostDropout = 0.9;
@@ -74,18 +73,6 @@ Layer random_layer(std::size_t rows, std::size_t dim, std::uint64_t seed) {
   return out;
 }
 
-// The tree head takes a step for each text, so a new row with Adagrad's full first steps would
-// outgrow its trained siblings within one batch, and attract their texts. It gets their step size.
-void start_beside_siblings(const Head& head, Layer& outputs) {
-  for (const Head::Range range : head.below) {
-    const std::span squares = std::span(outputs.squares).subspan(range.begin, range.size);
-    const auto trained = std::ssize(squares) - std::ranges::count(squares, 0.0F);
-    if (trained == 0) continue;
-    const float sum = std::accumulate(squares.begin(), squares.end(), 0.0F);
-    std::ranges::replace(squares, 0.0F, knob("PRIOR", 1) * sum / static_cast<float>(trained));
-  }
-}
-
 Layers first_layers(const Task& task, const Model& model) {
   const std::size_t dim = model.dim, inputs = model.vocabulary.learnt();
   const std::size_t outputs = model.head.choices.size();
@@ -98,8 +85,6 @@ Layers first_layers(const Task& task, const Model& model) {
   Layers out{random_layer(inputs, dim, task.options.seed),
              {Numbers(outputs * dim), std::vector<float>(outputs)}};
   if (task.before == nullptr) return out;
-  for (const float k = knob("INIT", 1); float& x : out.inputs.rows) x *= k;  // KNOB
-  for (float& x : out.inputs.squares) x = knob("INSQ", 0);                   // KNOB
   const Model& before = *task.before;
   const auto keep = [dim](const StoredLayer& from, std::size_t row, Layer& to,
                           std::size_t position) {
@@ -115,9 +100,6 @@ Layers first_layers(const Task& task, const Model& model) {
   for (std::size_t row = 0; row < before.head.choices.size(); ++row) {
     keep(before.outputs, row, out.outputs, model.head.row_of(before.head.choices[row]));
   }
-  for (const float k = knob("OLDOUT", 1); float& x : out.outputs.squares) x *= k;  // KNOB
-  {double s=0,n=0; for (float x: before.inputs.squares) {s+=x;++n;} const float k=knob("INMEAN",0); if(k>0) for (float& x: out.inputs.squares) if (x==0) x=k*(float)(s/n); } // KNOB
-  if (!model.head.flat && !model.encoder) start_beside_siblings(model.head, out.outputs);
   return out;
 }
 
@@ -154,16 +136,22 @@ Layers descend(const Task& task, const Model& model, const Corpus& corpus, Check
   const std::size_t resumed = checkpoint.resume(layers);
   LongCall call(task.op, static_cast<std::int64_t>(resumed), static_cast<std::int64_t>(all));
   Stepper stepper(model, options, corpus, layers);
+
+  // The tree head takes a step for each text of a batch, all by gradients from before the batch.
+  // The many equal errors on a new class would push a trained class aside, so an update begins
+  // with the smallest batches.
+  const std::size_t careful = task.before != nullptr && !model.head.flat ? kCarefulTexts : 0;
   std::size_t looks = resumed / texts * texts;
   bool is_whole = true;
   const auto learn = [&](std::span<const Record> records) {
     while (!records.empty()) {
-      const auto batch = records.first(std::min(records.size(), stepper.batch_size()));
+      const std::size_t size = looks < careful ? kTogether : stepper.batch_size();
+      const auto batch = records.first(std::min(records.size(), size));
       records = records.subspan(batch.size());
       const std::size_t before = std::exchange(looks, looks + batch.size());
       if (before < resumed) continue;
       is_whole = false;
-      stepper.step(batch, std::min(1.0, (double)looks/std::max(1.0,knob("WARM",0)*(double)all))*(1.0 - static_cast<double>(before) / static_cast<double>(all)),
+      stepper.step(batch, 1.0 - static_cast<double>(before) / static_cast<double>(all),
                    hashed(task.options.seed, looks));
       if (checkpoint.is_due()) checkpoint.save(layers, looks);
       is_whole = true;

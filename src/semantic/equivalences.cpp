@@ -1,6 +1,7 @@
 #include <algorithm>
-#include <cstdlib>
+#include <array>
 #include <map>
+#include <span>
 #include <tuple>
 #include <unordered_map>
 
@@ -15,11 +16,6 @@
 namespace spiraltorch::semantic {
 namespace {
 
-float knob(const char* name, float usual) {
-  const char* v = std::getenv(name);
-  return v ? static_cast<float>(std::atof(v)) : usual;
-}  // KNOB
-
 // Chosen on Conference and Materials of bench/bench_published.py. Each kind of evidence closes this
 // fraction of a score's gap to 1.
 constexpr float kEqualNames = 0.95F;  // the score of equal names, so that context decides namesakes
@@ -33,7 +29,7 @@ constexpr float kLeastSupport = 0.5F;  // weaker pairs do not support others
 // A word is common if more names have it than this many, and than one in so many.
 constexpr std::size_t kLeastCommon = 3, kCommonOneIn = 12;
 
-// Chosen on the generated versions of bench/bench_published.py; see `remove_unfounded`.
+// Chosen on generated versions of a product taxonomy and of WordNet; see `remove_unfounded`.
 constexpr float kNameFloor = 0.7F, kRivalMargin = 0.5F;
 
 // Bounds of the work.
@@ -353,14 +349,11 @@ class Aligner {
       renamed += pair.shared == Shared::nothing ? 1 : 0;
     }
     const float share = pairs > 0 ? renamed / pairs : 1;
-    const float least = knob("FLOOR", kNameFloor) * (1 - share),
-                margin = knob("MARGIN", kRivalMargin) * share * share;
+    const float least = kNameFloor * (1 - share), margin = kRivalMargin * share * share;
 
     for (Pair& pair : chosen_) {
       if (pair.shared != Shared::nothing || pair.precedence == Precedence::confirmed) continue;
-      const float own =
-          pair.similarity +
-          (1 - pair.similarity) * (pair.spelling >= knob("SPELL", 0) ? pair.spelling : 0);
+      const float own = pair.similarity + (1 - pair.similarity) * pair.spelling;
       const float rival = std::max(best_names_[0][at(pair.v)], best_names_[1][at(pair.y)]);
       if (own < least || own < rival - margin) pair.y = 0;
     }

@@ -31,8 +31,8 @@ constexpr semantic::FurtherWeights kDefined{1.2F, 0.8F}, kDefinedAlone{1, 0};
 
 }  // namespace
 
-SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> model, semantic::NodeTexts all,
-      const Tensor& stored)
+SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> model,
+                            semantic::NodeTexts all, const Tensor& stored)
     : hierarchy(std::move(given)), encoder(std::move(model)), texts(std::move(all)) {
   (void)hierarchy.depth();  // refuses a cycle
   if (encoder) centred.emplace(*encoder, false);
@@ -48,8 +48,8 @@ SemanticIndex::State::State(Hierarchy given, std::optional<SentenceEncoder> mode
   most_words = lengths[lengths.size() * 99 / 100];
 }
 
-TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::string> given, std::int64_t k,
-                                  bool for_search) const {
+TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::string> given,
+                                          std::int64_t k, bool for_search) const {
   check_count(op, "k", k, 1);
   for (std::size_t i = 0; i < given.size(); ++i) {
     semantic::check_text(op, given[i], i);
@@ -63,7 +63,7 @@ TextVectors SemanticIndex::State::queries(const char* op, std::vector<std::strin
 }
 
 std::vector<RankedIds> SemanticIndex::State::search(const TextVectors& queries, std::int64_t rows,
-                                            std::size_t k) const {
+                                                    std::size_t k) const {
   const auto& index = text_index.get([this] { return semantic::SparseIndex(vectors.sparse); });
   const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);
   const float ngrams = encoder ? kSearchNgrams : 1;
@@ -108,7 +108,8 @@ std::vector<std::int32_t> SemanticIndex::State::leaves(std::uint64_t seed) const
   return out;
 }
 
-TextVectors SemanticIndex::State::leaf_queries(std::span<const std::int32_t> leaves, bool defined) const {
+TextVectors SemanticIndex::State::leaf_queries(std::span<const std::int32_t> leaves,
+                                               bool defined) const {
   const semantic::TreeSpace& space = finder(defined).space();
   if (defined) return space.nodes.select(leaves);
   std::vector<std::int32_t> ids(leaves.size());
@@ -117,7 +118,7 @@ TextVectors SemanticIndex::State::leaf_queries(std::span<const std::int32_t> lea
 }
 
 semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> leaves,
-                                          bool defined) const {
+                                                  bool defined) const {
   leaves = leaves.first(std::min(leaves.size(), kMostExamples));
   semantic::RankerExamples examples;
   examples.add(finder(defined), leaf_queries(leaves, defined), leaves);
@@ -125,16 +126,15 @@ semantic::Ranker SemanticIndex::State::refined_on(std::span<const std::int32_t> 
 }
 
 std::vector<RankedIds> SemanticIndex::State::rank_parents(const semantic::Ranker& by,
-                                                  const TextVectors& queries,
-                                                  std::span<const std::int32_t> hidden,
-                                                  bool defined) const {
+                                                          const TextVectors& queries,
+                                                          std::span<const std::int32_t> hidden,
+                                                          bool defined) const {
   std::vector<RankedIds> out;
   finder(defined).each_block(queries, hidden, [&](const semantic::Shortlists& block) {
     const Tensor logs = by.log_probabilities(block);
     for (std::int64_t i = 0; i < logs.rows(); ++i) {
       const auto& query = block.queries[at(i)];
-      const auto row =
-          Rows(logs)[i].first(query.candidates.size() - (query.parent_added ? 1 : 0));
+      const auto row = Rows(logs)[i].first(query.candidates.size() - (query.parent_added ? 1 : 0));
       RankedIds& ranked = out.emplace_back();
       for (const std::int32_t c : semantic::best_positions(row, row.size())) {
         ranked.emplace_back(finder().space().tree[query.candidates[at(c)]].id,
@@ -145,8 +145,8 @@ std::vector<RankedIds> SemanticIndex::State::rank_parents(const semantic::Ranker
   return out;
 }
 
-std::vector<RankedIds> SemanticIndex::State::suggest(std::vector<std::string> given,
-                                             const std::vector<std::string>& definitions) const {
+std::vector<RankedIds> SemanticIndex::State::suggest(
+    std::vector<std::string> given, const std::vector<std::string>& definitions) const {
   const std::size_t count = given.size();
   if (count == 0) return {};
   std::vector<std::int32_t> owners(count + definitions.size());
@@ -157,8 +157,7 @@ std::vector<RankedIds> SemanticIndex::State::suggest(std::vector<std::string> gi
   TextVectors all = semantic::combined(queries("suggest_parents", std::move(given), 1), owners,
                                        std::ssize(owners) - std::ssize(definitions),
                                        defined || !encoder ? kDefined : kDefinedAlone);
-  for (semantic::Words& words :
-       all.words) {  // to the ranker, a long name is a sign of a deep node
+  for (semantic::Words& words : all.words) {  // to the ranker, a long name is a sign of a deep node
     if (words.count > most_words + 1) words.count = usual_words;
   }
   return rank_parents(ranker(defined), all, {}, defined);
@@ -172,8 +171,7 @@ const semantic::Ranker& SemanticIndex::State::ranker(bool defined) const {
 std::vector<Audited> SemanticIndex::State::audit(const semantic::CandidateFinder& in) const {
   const semantic::Tree& tree = in.space().tree;
   const auto shipped = semantic::Ranker::pretrained(encoder.has_value());
-  const std::int32_t first_node =
-      tree[0].children == 1 ? 2 : 1;  // a sole root has no alternative
+  const std::int32_t first_node = tree[0].children == 1 ? 2 : 1;  // a sole root has no alternative
   std::vector<std::int32_t> nodes(at(tree.size() - first_node));
   std::iota(nodes.begin(), nodes.end(), first_node);
   const std::vector<std::int32_t> parents = semantic::first_parents(hierarchy);

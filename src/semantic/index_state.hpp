@@ -34,24 +34,25 @@ struct SemanticIndex::State {
   State(Hierarchy given, std::optional<SentenceEncoder> model, semantic::NodeTexts all,
         const Tensor& stored);
   /// Checks a user's texts and k. They are encoded for search, or else like the nodes' texts.
-  [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given, std::int64_t k,
-                                    bool for_search = false) const;
+  [[nodiscard]] semantic::TextVectors queries(const char* op, std::vector<std::string> given,
+                                              std::int64_t k, bool for_search = false) const;
   /// Searches the first `rows` rows of `vectors`.
-  [[nodiscard]] std::vector<semantic::RankedIds> search(const semantic::TextVectors& queries, std::int64_t rows,
-                                              std::size_t k) const;
+  [[nodiscard]] std::vector<semantic::RankedIds> search(const semantic::TextVectors& queries,
+                                                        std::int64_t rows, std::size_t k) const;
   /// The shuffled positions of the leaves that can be held out.
   [[nodiscard]] std::vector<std::int32_t> leaves(std::uint64_t seed) const;
   /// With `defined`, here and below, the queries include definitions.
-  [[nodiscard]] semantic::TextVectors leaf_queries(std::span<const std::int32_t> leaves, bool defined) const;
+  [[nodiscard]] semantic::TextVectors leaf_queries(std::span<const std::int32_t> leaves,
+                                                   bool defined) const;
   [[nodiscard]] semantic::Ranker refined_on(std::span<const std::int32_t> leaves,
                                             bool defined) const;
   [[nodiscard]] std::vector<semantic::RankedIds> rank_parents(const semantic::Ranker& by,
-                                                    const semantic::TextVectors& queries,
-                                                    std::span<const std::int32_t> hidden,
-                                                    bool defined) const;
+                                                              const semantic::TextVectors& queries,
+                                                              std::span<const std::int32_t> hidden,
+                                                              bool defined) const;
   /// `definitions` has one for each name, or none.
-  [[nodiscard]] std::vector<semantic::RankedIds> suggest(std::vector<std::string> given,
-                                               const std::vector<std::string>& definitions) const;
+  [[nodiscard]] std::vector<semantic::RankedIds> suggest(
+      std::vector<std::string> given, const std::vector<std::string>& definitions) const;
   [[nodiscard]] const semantic::Ranker& ranker(bool defined) const;
   /// Audits all nodes, most suspect first, using their synonyms and definitions too.
   [[nodiscard]] std::vector<semantic::Audited> audit(const semantic::CandidateFinder& in) const;

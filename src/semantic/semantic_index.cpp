@@ -19,7 +19,6 @@ using semantic::RankedIds;
 
 constexpr float kDuplicateNames = 0.8F;  // the least similarity of the names of duplicates
 
-
 // The first k of each ranking. The id -1, the top level, gets the empty name.
 std::vector<RankedNodes> named(const Hierarchy& hierarchy,
                                const std::vector<semantic::RankedIds>& rankings, std::int64_t k) {

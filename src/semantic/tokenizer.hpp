@@ -31,7 +31,8 @@ struct Characters {
 [[nodiscard]] const Characters& characters();
 
 /// `json` is the folder's tokenizer.json, which WordPiece may lack.
-[[nodiscard]] std::unique_ptr<Tokenizer> read_wordpiece(const ModelFolder& folder, const Json& json);
+[[nodiscard]] std::unique_ptr<Tokenizer> read_wordpiece(const ModelFolder& folder,
+                                                        const Json& json);
 [[nodiscard]] std::unique_ptr<Tokenizer> read_unigram(const ModelFolder& folder, const Json& json);
 
 }  // namespace spiraltorch::semantic

@@ -37,6 +37,14 @@ def damaged(value: Any, depth: int = 0) -> Iterator[Any]:
                 yield kind([*parts[:i], part, *parts[i + 1 :]])
 
 
+def without_bytes(state: Any) -> Iterator[Any]:
+    """Copies of a state in which a block of bytes is empty or cut in half."""
+    if isinstance(state, bytes) and state:
+        yield from (b"", state[: len(state) // 2])
+    for i, value in enumerate(state if isinstance(state, tuple) else ()):
+        yield from ((*state[:i], part, *state[i + 1 :]) for part in without_bytes(value))
+
+
 def use(thing: Any) -> None:
     """Reads an object in all general ways, each of which may raise."""
     for read in (examples.facts, str, copy.copy, lambda x: list(islice(x, 300)), dict):
@@ -69,8 +77,11 @@ def damage_all(names: list[str]) -> None:
         print(kind.__name__, flush=True)
         for state in NO_STATES:
             assert is_refused(reduced, state), f"{kind.__name__} takes the state {state!r}"
-        for state in damaged(reduced[2]):  # some of these describe another valid object
-            is_refused(reduced, state)
+        for state in without_bytes(reduced[2]):
+            assert is_refused(reduced, state), f"{kind.__name__} takes a state without its data"
+        if kind.__name__ != "SentenceEncoder" or examples.LONG:  # each attempt loads the model
+            for state in damaged(reduced[2]):  # some of these describe another valid object
+                is_refused(reduced, state)
 
 
 def test_setstate_raises_for_a_damaged_state() -> None:

@@ -175,3 +175,13 @@ TEST_CASE("a text gets several labels, and a file of them is evaluated") {
   CHECK(report.recall_at[0] == 0.5);
   CHECK(report.f1 == Approx(2.0 / 3));
 }
+
+TEST_CASE("fit puts the listed classes first, and the off-topic guard can be turned off") {
+  PathClassifier model({.multilabel = true});
+  model.fit({"red scarf", "blue hat"}, {"Scarves", "Hats"}, {.classes = {"Gloves", "Hats"}});
+  CHECK(model.classes() == std::vector<Names>{{"Gloves"}, {"Hats"}, {"Scarves"}});
+
+  CHECK(model.predict_labels({"zzzz"}, {.threshold = 0.001})[0].empty());
+  model.set_reject_off_topic(false);
+  CHECK_FALSE(model.predict_labels({"zzzz"}, {.threshold = 0.001})[0].empty());
+}

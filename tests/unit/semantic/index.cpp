@@ -64,6 +64,36 @@ TEST_CASE("equivalences leave nodes unmatched, and definitions place new names")
   };
   CHECK(found("green tea").at(0).first == "Green teas");
   CHECK(found("apple juice").empty());
-  CHECK(mapping.write_text("csv").ends_with(",,Kettles,Kettles,,\n"));
+  CHECK(mapping.write_text("csv").ends_with(",,Kettles,Kettles,,,,\n"));
   CHECK(index.suggest_parents({"xyz"}, 1, {"the juice of a fruit"})[0][0].first == "juice");
+}
+
+TEST_CASE("match grades equal names as exact, and others as close") {
+  const SemanticIndex index(drinks("tea"));
+  const SemanticIndex other(Hierarchy::from_edges({{"Green teas", "Teas"}, {"Tea, mint", "Teas"}}));
+  const HierarchyMapping mapping = index.match(other, {.equivalent = true});
+  CHECK(mapping.tier("green tea") == "exact");
+  CHECK(mapping.reason("green tea") == "same label");
+  CHECK(mapping.tier("mint tea") == "close");
+  CHECK(mapping.tier("apple juice").empty());
+  CHECK_THROWS_AS((void)mapping.tier("coffee"), OutOfRange);
+}
+
+TEST_CASE("match keeps a reviewer's decisions, also after a round trip through a file") {
+  const TemporaryFolder folder;
+  const SemanticIndex index(drinks("tea"));
+  MatchOptions options{.equivalent = true,
+                       .decisions = {{"green tea", "green tea", "", true},
+                                     {"mint tea", ""},
+                                     {"black tea", "black tea", "skos:closeMatch"}}};
+  for (const char* name : {"first.sssom.tsv", "second.csv", "third.tsv"}) {
+    const HierarchyMapping mapping = index.match(index, options);
+    CHECK(mapping.tier("green tea").empty());
+    CHECK(mapping.tier("mint tea").empty());
+    CHECK(mapping.tier("black tea") == "close");
+    CHECK(mapping.tier("lemon tea") == "exact");
+    mapping.write(folder.file(name));
+    options.decisions =
+        HierarchyMapping::read_decisions(folder.file(name), mapping.source, mapping.target, true);
+  }
 }
