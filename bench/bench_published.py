@@ -105,12 +105,16 @@ def languages(folder: Path) -> None:
 def reworded(name: str, parent: str, draw: random.Random) -> str:
     """The name with a typo, another number, its parent's first word, or in another order."""
     typo, words = draw.randrange(len(name)), name.split()
-    return draw.choice([
-        name[:typo] + name[typo + 1 :],
-        name.removesuffix("s") if name.endswith("s") else name + "s",
-        f"{parent.split()[0]} {name}",
-        " and ".join(reversed(name.split(" & "))) if "&" in words else " for ".join(words[::-1]),
-    ])
+    return draw.choice(
+        [
+            name[:typo] + name[typo + 1 :],
+            name.removesuffix("s") if name.endswith("s") else name + "s",
+            f"{parent.split()[0]} {name}",
+            " and ".join(reversed(name.split(" & ")))
+            if "&" in words
+            else " for ".join(words[::-1]),
+        ]
+    )
 
 
 def replaced_leaves(rows: Rows, draw: random.Random) -> list[tuple[str, str]]:
@@ -149,7 +153,9 @@ def versions(folder: Path) -> None:
         cases.append((index.match(translation(theirs, "en"), equivalent=True), truth, old, new))
     for tier in (None, "exact"):
         false = sum(
-            a in old or b in new for found, _, old, new in cases for a, b in first_pairs(found, tier)
+            a in old or b in new
+            for found, _, old, new in cases
+            for a, b in first_pairs(found, tier)
         )
         share = false / sum(len(old) for _, _, old, _ in cases)
         scores = f1([case[:2] for case in cases], tier)
@@ -216,7 +222,10 @@ def documents(folder: Path) -> None:
 
 
 def main() -> None:
-    parts = {part.__name__: part for part in (ontologies, languages, versions, expansion, intents, documents)}
+    parts = {
+        part.__name__: part
+        for part in (ontologies, languages, versions, expansion, intents, documents)
+    }
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("folder", type=Path)
     parser.add_argument("parts", nargs="*", default=list(parts))

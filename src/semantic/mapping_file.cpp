@@ -104,8 +104,9 @@ MatchGrade first_grade(const HierarchyMapping& mapping, std::string_view name) {
   return mapping.matches[at(node)].empty() ? MatchGrade() : grade_of(mapping, node, 0);
 }
 
+// Equivalences from an older pickle have no grades, and keep their columns.
 bool has_tiers(const HierarchyMapping& mapping) {
-  return mapping.equivalent || !mapping.exclusions.empty() ||
+  return (mapping.equivalent && !mapping.grades.empty()) || !mapping.exclusions.empty() ||
          std::ranges::any_of(mapping.grades, [](auto& one) { return !one.predicate.empty(); });
 }
 

@@ -289,8 +289,16 @@ std::vector<MatchDecision> HierarchyMapping::read_decisions(const std::string& p
     for (std::size_t i = 0; i < out.size(); ++i) out[i] = table->text(i);
     return out;
   };
-  semantic::DecisionReader reader(text("'", path, "'"),
-                                  table->next() ? cells() : std::vector<std::string>(), equivalent);
+
+  // A spreadsheet pads comments with empty cells, so that they look like rows.
+  const auto is_comment = [](const std::vector<std::string>& row) {
+    return row.empty() ||
+           (row[0].starts_with('#') && std::ranges::count(row, "") + 1 == std::ssize(row));
+  };
+  std::vector<std::string> titles;
+  while (is_comment(titles) && table->next()) titles = cells();
+
+  semantic::DecisionReader reader(text("'", path, "'"), titles, equivalent);
   if (reader.is_sssom()) reader.declare(semantic::read_prefixes(path, content));
   while (table->next()) reader.add(cells(), text(path, ", line ", table->place().line));
   return reader.decisions(source, target);

@@ -254,6 +254,7 @@ OTHER_VALUES = {
     "random_state": 5,
     "multilabel": True,
     "label_separator": ",",
+    "reject_off_topic": False,
 }
 MODES = {
     "everything": (TEXT, LABEL, FEATURES),

@@ -19,7 +19,7 @@ MOST_PARTS = 12  # of a sequence or dict that are damaged in turn
 
 
 def damaged(value: Any, depth: int = 0) -> Iterator[Any]:
-    """Copies of a value, of which one part is missing, too long, out of range or of another type."""
+    """Copies of a value, of which one part is missing, too long, out of range or None."""
     yield None
     if isinstance(value, bytes | str):
         yield from (value[:0], value[:-1], value[: len(value) // 2], value * 2)
@@ -77,7 +77,8 @@ def damage_all(names: list[str]) -> None:
         print(kind.__name__, flush=True)
         for state in NO_STATES:
             assert is_refused(reduced, state), f"{kind.__name__} takes the state {state!r}"
-        for state in without_bytes(reduced[2]):
+        # The state of a hierarchy does not count its edges, so fewer edges are a valid state.
+        for state in without_bytes(reduced[2]) if kind.__name__ != "Hierarchy" else ():
             assert is_refused(reduced, state), f"{kind.__name__} takes a state without its data"
         if kind.__name__ != "SentenceEncoder" or examples.LONG:  # each attempt loads the model
             for state in damaged(reduced[2]):  # some of these describe another valid object

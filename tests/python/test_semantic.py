@@ -10,6 +10,7 @@ import sys
 import numpy as np
 import pandas as pd
 import pytest
+import yaml
 from cli_walk import run
 from safetensors.numpy import load_file, save_file
 from sklearn.feature_extraction.text import TfidfVectorizer
@@ -311,7 +312,7 @@ IRIS |= {iri: iri for iri in (
 
 def sssom_rows(path):
     lines = path.read_text(encoding="utf-8").splitlines()
-    bases = json.loads("{" + ",".join(line[1:] for line in lines if line.startswith("#  ")) + "}")
+    bases = yaml.safe_load("\n".join(line[1:] for line in lines if line[0] == "#"))["curie_map"]
     return bases, list(csv.DictReader((line for line in lines if line[0] != "#"), delimiter="\t"))
 
 

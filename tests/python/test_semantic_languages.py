@@ -212,7 +212,10 @@ def test_queries_are_composed_before_they_are_encoded(tmp_path):
 
 def test_a_token_with_lstrip_takes_all_white_space(tmp_path):
     spec = json.loads(unigram_model(tmp_path)[0].to_str())
-    spec["normalizer"], spec["pre_tokenizer"] = None, json.loads(pre_tokenizers.Metaspace().__getstate__())
+    spec["normalizer"], spec["pre_tokenizer"] = (
+        None,
+        json.loads(pre_tokenizers.Metaspace().__getstate__()),
+    )
     for token in spec["added_tokens"]:
         token["lstrip"] = True
     write_settings(tmp_path, tokenizer=spec)

@@ -52,7 +52,8 @@ def test_spellings_of_the_metadata_and_of_iris(sssom, tmp_path):
 
 @pytest.mark.parametrize("predicate", ["owl:differentFrom", "skos:narrowMatch", "s:relatedMatch"])
 def test_other_predicates_confirm_nothing(sssom, predicate):
-    with pytest.warns(RuntimeWarning, match=f"1 rows with the predicate '{predicate}'"):
+    name = predicate.partition(":")[2]  # a known predicate is shown with its usual prefix
+    with pytest.warns(RuntimeWarning, match=f"1 rows with the predicate '.*{name}'"):
         assert counterpart(sssom(f"a:Chairs {predicate} b:Tables 1")) == "Chairs"
 
 
@@ -79,7 +80,9 @@ def test_a_missing_confidence_is_full(sssom):
 def test_a_negated_row_confirms_nothing(sssom, modifier):
     row = f"a:Chairs skos:exactMatch b:Tables {modifier}"
     assert counterpart(sssom(row, last="predicate_modifier")) == "Chairs"
-    assert counterpart(sssom(row.replace("Tables", "Chairs"), last="predicate_modifier")) != "Chairs"
+    assert (
+        counterpart(sssom(row.replace("Tables", "Chairs"), last="predicate_modifier")) != "Chairs"
+    )
 
 
 def test_comments_around_the_prefixes_may_be_free_text(sssom):

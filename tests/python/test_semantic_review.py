@@ -82,7 +82,8 @@ def test_an_identical_name_wins(names: tuple[str, str], equivalent: bool) -> Non
 
 
 @pytest.mark.parametrize(
-    ("scope", "grade"), [("EXACT", ("exact", "same synonym")), ("RELATED", ("close", "related synonym"))]
+    ("scope", "grade"),
+    [("EXACT", ("exact", "same synonym")), ("RELATED", ("close", "related synonym"))],
 )
 def test_only_proper_synonyms_are_exact(tmp_path: Path, scope: str, grade: tuple[str, str]) -> None:
     others = "".join(f'synonym: "kind {letter * 3}" EXACT []\n' for letter in "abcdefghij")
@@ -127,7 +128,9 @@ def edit(path: Path) -> None:
 
 @pytest.mark.parametrize("equivalent", [True, False])
 @pytest.mark.parametrize("name", EDITS)
-def test_decisions_survive_the_loop_of_match_and_review(tmp_path: Path, name: str, equivalent: bool) -> None:
+def test_decisions_survive_the_loop_of_match_and_review(
+    tmp_path: Path, name: str, equivalent: bool
+) -> None:
     index, path = SemanticIndex(OURS), tmp_path / name
     index.match(THEIRS, equivalent=True).write(path)
     edit(path)
@@ -139,7 +142,9 @@ def test_decisions_survive_the_loop_of_match_and_review(tmp_path: Path, name: st
         assert mapping.reason("Vases") == "reviewed"
         assert name != "m.csv" or mapping["Sofas"] == [("Couches", 1)]
         pickle.loads(pickle.dumps(mapping)).write(path := tmp_path / following)
-    rows = pd.read_csv(tmp_path / "next.sssom.tsv", sep="\t", comment="#", index_col="subject_label")
+    rows = pd.read_csv(
+        tmp_path / "next.sssom.tsv", sep="\t", comment="#", index_col="subject_label"
+    )
     assert rows.object_id["Rugs"] == NO_TERM
     assert rows.predicate_modifier.dropna().to_dict() == {"Lamps": "Not"}
     assert name == "m.csv" or rows.predicate_id["HDMI to VGA"] == "owl:equivalentClass"
@@ -171,7 +176,9 @@ def test_an_appended_pair_precedes_the_row_of_the_unmatched_node(tmp_path: Path)
     index.match(THEIRS, equivalent=True).write(path)
     path.write_text(path.read_text() + "Sofas,Sofas,Couches,Couches,1,1\n")
     for confirmed in (path, pd.read_csv(path), pd.read_csv(path)[["source", "target"]]):
-        assert index.match(THEIRS, confirmed=confirmed, equivalent=True)["Sofas"] == [("Couches", 1)]
+        assert index.match(THEIRS, confirmed=confirmed, equivalent=True)["Sofas"] == [
+            ("Couches", 1)
+        ]
 
 
 @pytest.mark.parametrize(
@@ -200,7 +207,9 @@ def test_ids_that_pandas_or_the_formula_guard_changed_are_found(tmp_path: Path) 
 def test_sssom_metadata_may_be_in_a_file_of_its_own(tmp_path: Path) -> None:
     (tmp_path / "m.sssom.yml").write_text("curie_map:\n  a: http://a.example/\n")
     (tmp_path / "m.sssom.tsv").write_text("subject_id\tobject_id\na:Sofas\tCouches\n")
-    mapping = SemanticIndex(shop("http://a.example/Sofas")).match(THEIRS, confirmed=tmp_path / "m.sssom.tsv")
+    mapping = SemanticIndex(shop("http://a.example/Sofas")).match(
+        THEIRS, confirmed=tmp_path / "m.sssom.tsv"
+    )
     assert mapping["http://a.example/Sofas"] == [("Couches", 1)]
 
 
