@@ -131,7 +131,8 @@ def docstrings():
     """Of everything in the core and of what Python adds to it."""
     core = vars(importlib.import_module("spiraltorch._core"))
     element = type(st.Tensor(1, 1, requires_grad=True)[0, 0])
-    for name, thing in {**core, "no_grad": st.no_grad, "TrackedNumber": element}.items():
+    added = {"no_grad": st.no_grad, "TrackedNumber": element, "Function": st.autograd.Function}
+    for name, thing in {**core, **added}.items():
         if name.startswith("_"):
             continue
         yield name, thing.__doc__

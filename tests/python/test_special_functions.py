@@ -80,9 +80,8 @@ def test_atan2_is_right_in_all_quadrants_and_at_all_scales():
         assert_rounded(st.Tensor.cat_cols([a.grad, b.grad]), [x / squares, -y / squares])
 
     edges = np.array([0.0, -0.0, 1.0, np.inf, -np.inf, np.nan], "f4")
-    assert_rounded(
-        st.Tensor(edges[:, None]).atan2(edges), np.arctan2(edges[:, None], edges).ravel()
-    )
+    ys, xs = np.meshgrid(edges, edges)
+    assert_rounded(st.Tensor(ys).atan2(xs), np.arctan2(ys, xs).ravel())
 
 
 def test_maximum_and_minimum_share_the_gradient_of_a_tie():
