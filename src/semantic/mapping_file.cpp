@@ -9,6 +9,7 @@
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
 #include "hierarchy/node_graph.hpp"
+#include "hierarchy/node_iris.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/write/formats.hpp"
@@ -41,10 +42,26 @@ semantic::Curie semantic::curie_of(const std::string& name, const char* side) {
   return {side, text(kSssomBase, "unknown_prefix/", side, '/'), percent_encoded(name)};
 }
 
+std::vector<semantic::Curie> semantic::curies_of(const Hierarchy& hierarchy, const char* side) {
+  const std::string own = text(kSssomBase, "unknown_prefix/", side, '/');
+  std::vector<Curie> out;
+  for (const std::string& iri : node_iris(hierarchy, own)) {
+    const std::string& name = hierarchy.nodes()[out.size()];
+    if (iri.starts_with(own)) {
+      out.push_back({side, own, iri.substr(own.size())});
+    } else if (iri.find("://") != iri.npos) {
+      out.push_back(curie_of(iri == obo_iri(name) ? name : iri, side));
+    } else {  // "urn:isbn:0451450523"
+      const std::string base = iri.substr(0, iri.rfind(':') + 1);
+      out.push_back({"ns" + hex_digits(checksum_of(base), 10), base, iri.substr(base.size())});
+    }
+  }
+  return out;
+}
+
 namespace {
 
 using semantic::Curie;
-using semantic::curie_of;
 using semantic::kSssomBase;
 
 void put_csv_text(std::string& out, std::string_view cell) {
@@ -195,9 +212,9 @@ class SssomWriter {
     return out + '\'';
   }
 
-  std::string id_of(const std::string& name, const char* side) {
+  std::string id_of(const std::string& name, const Hierarchy& side, const std::vector<Curie>& all) {
     if (name.empty()) return semantic::kNoTerm;
-    const Curie curie = curie_of(name, side);
+    const Curie& curie = all[at(side.index(name))];
     bases_.emplace(curie.prefix, curie.base);
     return curie.id();
   }
@@ -207,8 +224,10 @@ class SssomWriter {
     const char* method = d.predicate == semantic::kExactMatch ? "semapv:LexicalMatching"
                                                               : "semapv:CompositeMatching";
     const bool is_negated = d.rejected && !d.source.empty() && !d.target.empty();
-    put_cells({id_of(d.source, "source"), std::string(label_or_none(mapping_.source, d.source)),
-               d.predicate.empty() ? semantic::kExactMatch : d.predicate, id_of(d.target, "target"),
+    put_cells({id_of(d.source, mapping_.source, sources_),
+               std::string(label_or_none(mapping_.source, d.source)),
+               d.predicate.empty() ? semantic::kExactMatch : d.predicate,
+               id_of(d.target, mapping_.target, targets_),
                std::string(label_or_none(mapping_.target, d.target)),
                reason == kReviewed ? "semapv:ManualMappingCuration" : method, score},
               is_negated ? "Not" : "", reason, rank);
@@ -224,6 +243,8 @@ class SssomWriter {
   }
 
   const HierarchyMapping& mapping_;
+  std::vector<Curie> sources_ = semantic::curies_of(mapping_.source, "source"),
+                     targets_ = semantic::curies_of(mapping_.target, "target");
   bool guard_, has_tiers_, is_ranked_;
   std::map<std::string, std::string> bases_;  // by prefix
   std::string rows_;

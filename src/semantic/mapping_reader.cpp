@@ -84,14 +84,17 @@ class NodeFinder {
   NodeFinder(const Hierarchy& hierarchy, const char* side, const Prefixes* prefixes)
       : hierarchy_(hierarchy), prefixes_(prefixes) {
     if (prefixes == nullptr) return;
-    for (const std::string& name : hierarchy.nodes()) {
-      // Without a declared prefix, a node's compact URI is the one that `write` gives.
-      const Curie curie = curie_of(name, side);
+    // Without a declared prefix, a node's compact URI is the one that `write` gives.
+    const auto add = [&](const Curie& curie, const std::string& name) {
       const auto declared = prefixes->find(curie.prefix);
       if (declared == prefixes->end() || declared->second == curie.base)
         by_curie_.emplace(curie.id(), name);
       by_iri_.emplace(comparable(curie.base + curie.local), name);
-    }
+    };
+    const std::vector<Curie> curies = semantic::curies_of(hierarchy, side);
+    for (std::size_t i = 0; i < curies.size(); ++i) add(curies[i], hierarchy.nodes()[i]);
+    // Files of earlier releases name a node without an id by its name, not by its path.
+    for (const std::string& name : hierarchy.nodes()) add(curie_of(name, side), name);
   }
 
   /// A name that the hierarchy knows, or else the cell as it is.

@@ -6,6 +6,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include "spiraltorch/hierarchy/hierarchy.hpp"
 
 namespace spiraltorch::semantic {
 
@@ -29,5 +32,7 @@ struct Curie {
 // OBO ids and IRIs keep their meaning, and a base has the same prefix on both sides. Other names
 // get their side as the prefix.
 [[nodiscard]] Curie curie_of(const std::string& name, const char* side);
+// The compact URI of each node, which stands for the IRI that the node has in SKOS.
+[[nodiscard]] std::vector<Curie> curies_of(const Hierarchy& hierarchy, const char* side);
 
 }  // namespace spiraltorch::semantic
