@@ -49,11 +49,13 @@ nav:
       - top-k.md
       - zspace.md
       - integrations.md
+      - torch-layers.md
       - gpu.md
       - distributed.md
       - cpp.md
   - Taxonomy toolkit:
       - input-formats.md
+      - thesauri.md
       - visualisation.md
       - embeddings.md
       - construction.md
@@ -73,6 +75,7 @@ nav:
       - benchmarks/classification.md
       - benchmarks/serving.md
       - benchmarks/cpu.md
+      - benchmarks/torch-layers.md
       - benchmarks/gpu.md
       - benchmarks/distributed.md
   - Internals:

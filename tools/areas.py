@@ -49,7 +49,7 @@ AREAS = {
     "dist": Area("dist", "dist dist_*"),
     "gpu": Area("gpu rtc wgpu", "gpu_* wgpu*"),
     "bridges": Area("", "encoder_rules jax sklearn* torch*"),
-    "random": Area("", "random_programs round_trips", "tests/fuzz"),
+    "random": Area("", "damaged_pickles random_programs round_trips", "tests/fuzz"),
     "docs": Area(
         "",
         "cpp_page examples guide help kernels_page links site snippets",

@@ -7,6 +7,7 @@
 #include "base/number_text.hpp"
 #include "base/shown.hpp"
 #include "classify/answers.hpp"
+#include "classify/intake.hpp"
 #include "classify/training.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/text.hpp"

@@ -1,11 +1,13 @@
 #include "classify/intake.hpp"
 
 #include <algorithm>
+#include <cmath>
 #include <deque>
 #include <optional>
 #include <set>
 #include <utility>
 
+#include "base/checks.hpp"
 #include "base/index.hpp"
 #include "base/json.hpp"
 #include "base/shown.hpp"
@@ -330,6 +332,23 @@ Intake take_in(const Task& task, const Model& model, LabelTree& tree, bool is_tr
   Corpus corpus = reader.read(model);
   return {std::move(corpus), reader.columns, reader.features,
           reader.texts(),    reader.skipped, reader.is_weighted};
+}
+
+void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
+                std::size_t features) {
+  if (item.cells.size() != columns) {
+    fail(Errc::length_mismatch, op,
+         text("columns of text in row ", row, ": got ", item.cells.size(), ", expected ", columns));
+  }
+  if (item.features.size() != features) {
+    fail(Errc::shape_mismatch, op,
+         text("features of row ", row, ": got ", item.features.size(), ", expected ", features));
+  }
+  for (const float feature : item.features) {
+    if (std::isfinite(feature)) continue;
+    fail(Errc::non_finite, op,
+         text("features of row ", row, ": got ", feature, ", expected finite numbers"));
+  }
 }
 
 }  // namespace spiraltorch::classify

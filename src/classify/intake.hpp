@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "classify/corpus.hpp"
-#include "classify/training.hpp"
+#include "classify/task.hpp"
 
 namespace spiraltorch::classify {
 
@@ -19,5 +19,9 @@ struct Intake {
 /// Adds the labels to `tree`. After the rows, the corpus has the names of leaves without texts.
 [[nodiscard]] Intake take_in(const Task& task, const Model& model, LabelTree& tree,
                              bool is_training);
+
+/// Refuses an item of other sizes, or with features that are not finite.
+void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
+                std::size_t features);
 
 }  // namespace spiraltorch::classify

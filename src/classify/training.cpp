@@ -314,21 +314,4 @@ void store_names(const PathColumnNames& names, Model& model) {
   if (!io::has_titles(model.label_columns, names.label)) model.label_columns = names.label;
 }
 
-void check_item(const char* op, const Item& item, std::int64_t row, std::size_t columns,
-                std::size_t features) {
-  if (item.cells.size() != columns) {
-    fail(Errc::length_mismatch, op,
-         text("columns of text in row ", row, ": got ", item.cells.size(), ", expected ", columns));
-  }
-  if (item.features.size() != features) {
-    fail(Errc::shape_mismatch, op,
-         text("features of row ", row, ": got ", item.features.size(), ", expected ", features));
-  }
-  for (const float feature : item.features) {
-    if (std::isfinite(feature)) continue;
-    fail(Errc::non_finite, op,
-         text("features of row ", row, ": got ", feature, ", expected finite numbers"));
-  }
-}
-
 }  // namespace spiraltorch::classify

@@ -1,0 +1,33 @@
+// What a classifier is trained or evaluated on: a stream of examples, with the options.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "classify/model.hpp"
+
+namespace spiraltorch::classify {
+
+/// A row as a user gives it.
+struct Example {
+  Item item{};
+  std::vector<std::string_view> label{};
+  double weight = 1.0;
+};
+
+struct Task {
+  const char* op;
+  const PathClassifierOptions& options;
+  const PathFitOptions& fit;
+  const Model* before;                       ///< what is updated or evaluated
+  std::function<bool(Example&)> next;        ///< false at the end
+  std::vector<std::string> label_columns{};  ///< their names, if they have any
+};
+
+/// The upper bound of options that count something.
+inline constexpr std::int64_t kMostCount = 1'000'000'000;
+
+}  // namespace spiraltorch::classify
