@@ -1,9 +1,9 @@
 """Tests and benchmarks this machine's GPUs, and writes one Markdown report.
 
 It needs the Python package, installed or as --wheel, and uses no network. Parts are skipped if they
-need a GPU, a test program or a package (pytest, torch, geoopt, sentence-transformers) that is
-missing. A failing part does not stop the others, and all end within eight minutes. The exit status
-is 1 if a part failed or ran out of time, or if there is no GPU.
+need a GPU, a test program or a package (pytest, torch, scipy, geoopt, sentence-transformers) that
+is missing. A failing part does not stop the others, and all end within eight minutes. The exit
+status is 1 if a part failed or ran out of time, or if there is no GPU.
 """
 
 import argparse
@@ -24,13 +24,15 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-STAGES = {"devices": 40, "tests": 190, "sanitizer": 75, "benchmarks": 150}  # at most, in seconds
-BENCHMARKS = {  # what each needs beside PyTorch on a GPU
-    "topk": (),
-    "geoopt": ("geoopt",),
-    "encoder": ("sentence_transformers", "cuda"),
-    "transformer": ("cuda",),
-    "matmul": ("wgpu",),
+STAGES = {"devices": 35, "tests": 170, "sanitizer": 60, "benchmarks": 200}  # at most, in seconds
+BENCHMARKS = {  # the program with its arguments, and what it needs beside PyTorch on a GPU
+    "topk": ("bench_torch_cuda.py topk", ()),
+    "layers for PyTorch": ("bench_torch_nn.py block distances --device cuda", ()),
+    "graph network": ("bench_graph.py speed --device cuda", ("scipy", "cuda")),
+    "matmul": ("bench_torch_cuda.py matmul", ("wgpu",)),
+    "transformer": ("bench_torch_cuda.py transformer", ("cuda",)),
+    "geoopt": ("bench_torch_cuda.py geoopt", ("geoopt",)),
+    "encoder": ("bench_torch_cuda.py encoder", ("sentence_transformers", "cuda")),
 }
 # Each shard compiles its own kernels, which takes most of the time.
 UNIT_SHARDS = {
@@ -43,7 +45,7 @@ PROBE = """
 import importlib.metadata as metadata, importlib.util, json, pathlib, spiraltorch as st
 found = {one["backend"]: one["name"] for one in st.devices()[::-1] if one["backend"] != "cpu"}
 versions = {"spiraltorch": st.__version__}
-for name in ("pytest", "torch", "geoopt", "sentence_transformers", "cupy", "jax"):
+for name in ("pytest", "torch", "geoopt", "sentence_transformers", "scipy", "cupy", "jax"):
     if importlib.util.find_spec(name):
         versions[name] = metadata.version(metadata.packages_distributions()[name][0])
 has_torch_gpu = "torch" in versions and __import__("torch").cuda.is_available()
@@ -136,12 +138,21 @@ class Machine:
             yield Part(f"`examples/session` on {device}", command, [device], strict)
 
     def tests(self) -> Iterator[Part]:
-        command = [sys.executable, "-m", "pytest", "-q", "-rs", "--tb=short"]
-        command += ["-p", "no:cacheprovider", "tests/python/test_torch_cuda.py"]
+        pytest = [sys.executable, "-m", "pytest", "-q", "-rs", "--tb=short"]
+        pytest += ["-p", "no:cacheprovider"]
+        command = [*pytest, "tests/python/test_torch_cuda.py"]
         yield Part("`test_torch_cuda.py`", command, ["pytest", "PyTorch on a GPU", "cuda"])
+
+        command = [sys.executable, "bench/bench_torch_nn.py", "accuracy", "--device", "cuda"]
+        command += ["--rehearse"] if self.is_rehearsal else []
+        yield Part("gradients of the layers for PyTorch", command, [*self.torch, "cuda"])
+
+        graphs = [*pytest, "tests/python/test_gpu_graphs.py"]
+        graphs += ["--tier", "test"] if self.is_rehearsal else []
         shards = {"softmax": ["-tc=softmax: rows sum*"]} if self.is_rehearsal else UNIT_SHARDS
         for device in ("cuda", "hip", "wgpu"):
             variables = {"SPIRALTORCH_TEST_CARD": device, "SPIRALTORCH_TEST_WGPU": "1"}
+            yield Part(f"`test_gpu_graphs.py` on {device}", graphs, [device, "pytest"], variables)
             for name, filters in shards.items() if device in self.gpus else [("all", [])]:
                 command = [self.unit_gpu, *filters]
                 yield Part(
@@ -161,8 +172,8 @@ class Machine:
                 yield Part(f"compute-sanitizer: {case}", tool + command, needs, exact_blocks)
 
     def benchmarks(self) -> Iterator[Part]:
-        for name, needs in BENCHMARKS.items():
-            command = [sys.executable, "bench/bench_torch_cuda.py", name]
+        for name, (program, needs) in BENCHMARKS.items():
+            command = [sys.executable, *f"bench/{program}".split()]
             command += ["--rehearse"] if self.is_rehearsal else []
             yield Part(f"benchmark: {name}", command, [*self.torch, *needs])
 

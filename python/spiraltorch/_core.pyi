@@ -18,6 +18,7 @@ from spiraltorch._copies import _copy_table_model as __copy__
 import spiraltorch._device_name
 from spiraltorch._element import TrackedNumber
 from spiraltorch._shape import ShapeAttribute
+import spiraltorch.hierarchy
 import spiraltorch.semantic
 import spiraltorch.torch
 import spiraltorch.typing
@@ -4502,7 +4503,7 @@ class Hierarchy:
     @staticmethod
     def read(path: spiraltorch.typing.AnyPath | Sequence[spiraltorch.typing.AnyPath] | spiraltorch.typing.Frame | Mapping[Any, Any], columns: Sequence[int | str | tuple[int | str, int | str]] | None = None, header: bool | None = None, delimiter: str | None = None, encoding: str | None = None, reverse: bool = False, relation: str | Sequence[str] | None = None, format: str | None = None, part: str | None = None, lengths: bool = False, layout: str | None = None, *, id: int | str | None = None, label: int | str | Sequence[int | str] | None = None, definition: int | str | None = None, children: str | Sequence[str] | None = None, language: str | None = None, quotechar: str | None = None) -> Hierarchy:
         """
-        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples' or 'parent_rows', whose columns columns= then names. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML. language: that of the labels in RDF. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
+        Reads a hierarchy in any supported format: a table of children and parents, an outline, paths, a code list, nested JSON, YAML, Parquet, an ontology, a drawn graph, a workbook; compressed or not. The roles of a table's columns are detected from their names and values; columns= names them (child, parent and perhaps weight, by number or name), reverse=True takes the first for the parent. layout: 'edges', 'levels', 'paths', 'parent_paths', 'codes', 'depth', 'indented', 'stairs', 'children', 'triples', 'parent_rows', 'closure' or 'prefixed_paths', whose columns columns= then names. A level may be a pair of a code and a label column. id, label, definition: the columns of these roles; several label columns are joined, and label=[] reads none. children: the key or keys of the children in nested JSON and YAML. language: that of the labels and definitions. Columns such as prefLabel@fr, altLabel and notation are read too. report()['options'] repeats a reading. relation: those to read, such as 'part_of'. part: a sheet, or a file of an archive. lengths=True: Newick's branch lengths are weights. Several paths, a folder or an archive are one hierarchy: edges are joined, and tables of ids and names give labels. In place of a path it takes a data frame, a dict of parents as from_edges does, a tree as a dict of lists of children, or nested dicts as in JSON.
         """
 
     @staticmethod
@@ -4605,7 +4606,7 @@ class Hierarchy:
 
     def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None) -> None:
         """
-        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags texts with `language`. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
+        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. One warning counts what the file leaves out. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
         """
 
     def to_pandas(self, layout: str = 'edges') -> Any:
@@ -4688,6 +4689,24 @@ class Hierarchy:
         Cycles, redundant edges, siblings with the same label and stray roots, as dicts with the keys kind, nodes and message.
         """
 
+    def concept_of(self, node: str | int) -> spiraltorch.hierarchy.Concept:
+        """
+        All that the source says about a node: labels and definitions in all languages, notations, schemes and other statements.
+        """
+
+    def schemes(self) -> list[spiraltorch.hierarchy.Concept]:
+        """
+        The concept schemes that the source names, with their titles as labels.
+        """
+
+    def languages(self) -> list[str]:
+        """The language tags of the preferred labels, in lower case and sorted."""
+
+    def with_language(self, language: str) -> Hierarchy:
+        """
+        A copy with labels and definitions in this language. A node without it gets English, else an untagged text, else another.
+        """
+
     def diff(self, new: Hierarchy | spiraltorch.typing.AnyPath | Any) -> HierarchyDiff:
         """
         The added, removed, moved, renamed and edited nodes of a newer version. Nodes are matched by id; those without one by path, then by label, then by their children.
@@ -4703,12 +4722,12 @@ class Hierarchy:
         Up to k other nodes as (name, similarity), most similar first. among: 'leaves', or a list of candidates.
         """
 
-    def view(self, path: spiraltorch.typing.AnyPath, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> None:
+    def view(self, path: spiraltorch.typing.AnyPath, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None, language: str | None = None) -> None:
         """
         Writes the hierarchy as a disk, one HTML file, without an embedding; see HierarchyEmbedding.view.
         """
 
-    def view_html(self, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> str:
+    def view_html(self, title: str | None = None, *, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None, language: str | None = None) -> str:
         """The page of `view` as a text."""
 
 class EmbeddingLevel:
@@ -5096,12 +5115,12 @@ class HierarchyEmbedding:
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Self: ...
 
-    def view(self, path: spiraltorch.typing.AnyPath, hierarchy: Hierarchy | None = None, title: str | None = None, *, beside: HierarchyEmbedding | None = None, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> None:
+    def view(self, path: spiraltorch.typing.AnyPath, hierarchy: Hierarchy | None = None, title: str | None = None, *, beside: HierarchyEmbedding | None = None, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None, language: str | None = None) -> None:
         """
-        Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default the embedding's own, gives edges. table: a file or a data frame with a row for each node, whose columns link, image, text, colour (or color) and size are shown. marks: nodes to highlight, each with a category or (category, text). beside: a second embedding.
+        Writes the Poincaré disk as one HTML file: drag, zoom, search. The hierarchy, by default the embedding's own, gives edges. table: a file or a data frame with a row for each node, whose columns link, image, text, colour (or color) and size are shown. marks: nodes to highlight, each with a category or (category, text). beside: a second embedding. language: that of the labels.
         """
 
-    def view_html(self, hierarchy: Hierarchy | None = None, title: str | None = None, *, beside: HierarchyEmbedding | None = None, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None) -> str:
+    def view_html(self, hierarchy: Hierarchy | None = None, title: str | None = None, *, beside: HierarchyEmbedding | None = None, table: spiraltorch.typing.AnyPath | spiraltorch.typing.SupportsArrowStream | None = None, link: str | None = None, image: str | None = None, text: str | None = None, colour: str | None = None, size: str | None = None, color: str | None = None, marks: Mapping[str, str | tuple[str, str]] | None = None, language: str | None = None) -> str:
         """The page of `view` as a text."""
 
     @property
@@ -6074,6 +6093,17 @@ class SentenceEncoder(TextEncoder):
     def without_prompts(self) -> SentenceEncoder:
         """A copy that ignores these two prompts, as 0.2.0 did."""
 
+    def with_prompts(self, query: str, document: str) -> SentenceEncoder:
+        """A copy with other prompts. Indexes and classifiers store them."""
+
+    @property
+    def query_prompt(self) -> str:
+        """The prompt of `encode_query`."""
+
+    @property
+    def document_prompt(self) -> str:
+        """That of `encode_document`."""
+
     def tokenize(self, text: str) -> list[int]:
         """
         The ids of a text's tokens, including the first and last special token.
@@ -6097,8 +6127,12 @@ class SentenceEncoder(TextEncoder):
 
     def __deepcopy__(self, memo: dict[int, Any]) -> SentenceEncoder: ...
 
-    def __getstate__(self) -> tuple[str, str, str, float, str]: ...
+    def __getstate__(self) -> tuple[tuple[str, str, str, float, str], str, str]: ...
 
+    @overload
+    def __setstate__(self, arg: tuple[tuple[str, str, str, float, str], str, str], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[str, str, str, float, str], /) -> None: ...
 
 class HierarchyMapping:
@@ -6116,8 +6150,22 @@ class HierarchyMapping:
         The table of `to_pandas` as a dict of lists, with None for missing values. Needs no pandas.
         """
 
-    def __getstate__(self) -> tuple[Hierarchy, Hierarchy, list[list[tuple[str, float]]], list[bool], bool]: ...
+    def tier(self, node: str | int) -> str | None:
+        """
+        'exact', 'close' or 'broad' for a node's first counterpart, and None if it has none. Only equal names and confirmed pairs are exact.
+        """
 
+    def reason(self, node: str | int) -> str | None:
+        """
+        Why it has that tier, such as 'same label', 'similar names' or 'reviewed'.
+        """
+
+    def __getstate__(self) -> tuple[tuple[Hierarchy, Hierarchy, list[list[tuple[str, float]]], list[bool], bool], list[tuple[str, str]], list[tuple[str, str, str, bool]]]: ...
+
+    @overload
+    def __setstate__(self, arg: tuple[tuple[Hierarchy, Hierarchy, Sequence[Sequence[tuple[str, float]]], Sequence[bool], bool], Sequence[tuple[str, str]], Sequence[tuple[str, str, str, bool]]], /) -> None: ...
+
+    @overload
     def __setstate__(self, arg: tuple[Hierarchy, Hierarchy, Sequence[Sequence[tuple[str, float]]], Sequence[bool], bool], /) -> None: ...
 
     def __getitem__(self, node: str | int) -> list[tuple[str, float]]: ...
@@ -6163,9 +6211,14 @@ class SemanticIndex:
         Up to k suspect nodes, each with a better parent, and up to k likely duplicates. `view` is the path of an HTML page that marks them.
         """
 
-    def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None, *, equivalent: bool = False, threshold: float | None = None) -> HierarchyMapping:
+    def match(self, other: Hierarchy | spiraltorch.typing.AnyPath | Any, k: int = 1, confirmed: Mapping[Any, Any] | Iterable[Any] | spiraltorch.typing.AnyPath | None | None = None, *, equivalent: bool = False, threshold: float | None = None, rejected: Mapping[Any, Any] | Iterable[Any] | None | None = None) -> HierarchyMapping:
         """
-        For each node, up to k counterparts in another hierarchy or index. `confirmed` (a dict, pairs, or a file or DataFrame with the columns source and target) are taken as given and guide their relatives. Scores are not probabilities. `equivalent` returns only pairs that mean the same, one to one, whose similarity reaches `threshold` (0.75); other nodes get an empty list.
+        For each node, up to k counterparts in another hierarchy or index. Scores are not probabilities.
+
+        - `confirmed`: a dict, pairs, or a reviewed file or DataFrame. Its pairs are taken as given and guide their relatives, and its rejections stand.
+        - `equivalent`: only exact and close matches, one to one; other nodes get an empty list.
+        - `threshold`: the least score of these, by default 0.75.
+        - `rejected`: pairs that must not match; `(node, None)` gives a node no counterpart.
         """
 
     def evaluate_search(self, seed: int = 0) -> dict[str, Any]:
@@ -6281,7 +6334,7 @@ class PathAnswers:
 
     def __getstate__(self) -> tuple[Any, ...]: ...
 
-    def __setstate__(self, arg: tuple[Any, ...], /) -> None: ...
+    def __setstate__(self, arg: tuple[str, object], /) -> None: ...
 
     def __len__(self) -> int: ...
 
@@ -6407,7 +6460,7 @@ class PathClassifier:
     A hierarchical text classifier: trains on labelled texts, and predicts a path in a taxonomy with a confidence for each level.
     """
 
-    def __init__(self, *, dim: int = 64, epochs: int | None = None, lr: float = 0.2, dropout: float = 0.5, soft: float = 0.1, head: str = 'auto', hold: float | None = None, ngrams: int = 1000000, column_weights: Sequence[float] | None = None, feature_weight: float = 1.0, separator: str = ' > ', seed: int = 0, random_state: int | None = None, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None, multilabel: bool = False, label_separator: str = '') -> None:
+    def __init__(self, *, dim: int = 64, epochs: int | None = None, lr: float = 0.2, dropout: float = 0.5, soft: float = 0.1, head: str = 'auto', hold: float | None = None, ngrams: int = 1000000, column_weights: Sequence[float] | None = None, feature_weight: float = 1.0, separator: str = ' > ', seed: int = 0, random_state: int | None = None, encoder: SentenceEncoder | spiraltorch.typing.AnyPath | bool | None | None = None, multilabel: bool = False, label_separator: str = '', reject_off_topic: bool = True) -> None:
         """
         Creates an untrained classifier.
 
@@ -6426,6 +6479,7 @@ class PathClassifier:
         - `encoder`: a SentenceEncoder, a model's name or folder, or True for the default model. It replaces the n-grams, and needs few examples or none.
         - `multilabel`: a text may have several labels.
         - `label_separator`: between the labels of one string; by default ';' or '|'.
+        - `reject_off_topic`: with `multilabel`, a text of which little is recognised gets no label.
         """
 
     @property
@@ -6461,6 +6515,13 @@ class PathClassifier:
         """
         Of a multi-label classifier: the confidence from which a label is predicted.
         """
+
+    @property
+    def reject_off_topic(self) -> bool:
+        """That option, which can be changed without a new training."""
+
+    @reject_off_topic.setter
+    def reject_off_topic(self, arg: bool, /) -> None: ...
 
     def __repr__(self) -> str: ...
 

@@ -1,0 +1,149 @@
+"""Formulas, sparse matrices, graph layers and the hyperboloid on a GPU, against the CPU.
+
+The GPU is WebGPU's adapter, unless SPIRALTORCH_TEST_CARD names another back end.
+"""
+
+import os
+
+import numpy as np
+import pytest
+
+import spiraltorch as st
+from spiraltorch import nn, optim
+
+NODES = 40
+slow = pytest.mark.tier("gpu")  # a software adapter compiles each kernel for seconds
+
+
+@pytest.fixture
+def gpu(request):
+    name = os.environ.get("SPIRALTORCH_TEST_CARD", "wgpu")
+    return request.getfixturevalue("wgpu") if name == "wgpu" else name
+
+
+def assert_equal_on_both(program, gpu, tolerance=1e-4):
+    """Strict sessions refuse to fall back to the CPU."""
+    results = []
+    for device in ("cpu", gpu):
+        with st.SpiralSession(device=device, strict=True, seed=0):
+            tensors = program()
+            assert {x.device for x in tensors} == {device}
+            results.append([x.numpy() for x in tensors])
+    for expected, found in zip(*results, strict=True):
+        scale = np.abs(expected).max()
+        assert scale > 0
+        np.testing.assert_allclose(found, expected, rtol=tolerance, atol=tolerance * scale)
+
+
+def uniform(rows, cols, low=-1.0, high=1.0, seed=0, **options):
+    return st.Tensor(np.random.default_rng(seed).uniform(low, high, (rows, cols)), **options)
+
+
+def weighted_sum(x):
+    return (x * uniform(*x.shape, seed=9)).sum()
+
+
+def adjacency(**options):
+    """With repeated edges, a hub, and an isolated last node."""
+    edges = np.random.default_rng(1).integers(0, NODES - 1, (90, 2)).tolist()
+    edges += edges[:5] + [(0, node) for node in range(1, NODES - 1)]
+    return st.SparseMatrix.from_edges(edges, NODES, **options)
+
+
+def test_sparse_product_and_softmax_with_gradients(gpu):
+    def program():
+        matrix, x = adjacency(), uniform(NODES, 5, requires_grad=True)
+        scores = uniform(matrix.nnz, 1, -30, 30, seed=2, requires_grad=True)
+        product = matrix.with_values(scores).softmax() @ x
+        weighted_sum(product).backward()
+        return product, x.grad, scores.grad
+
+    assert_equal_on_both(program, gpu)
+
+
+DOMAINS = {
+    **dict.fromkeys(["sinh", "cosh", "asinh", "softplus", "expm1", "leaky_relu"], (-8, 8)),
+    **dict.fromkeys(["atanh", "asin", "acos", "log1p"], (-0.99, 0.99)),
+    "acosh": (1.01, 50),
+}
+
+
+@slow
+@pytest.mark.parametrize("name", [*DOMAINS, "atan2", "maximum", "minimum"])
+def test_elementwise_functions_with_gradients(gpu, name):
+    def program():
+        x = uniform(9, 33, *DOMAINS.get(name, (-2, 2)), requires_grad=True)
+        others = [] if name in DOMAINS else [uniform(9, 33, seed=1, requires_grad=True)]
+        y = getattr(x, name)(*others)
+        weighted_sum(y).backward()
+        return y, x.grad, *(other.grad for other in others)
+
+    assert_equal_on_both(program, gpu, 1e-5)
+
+
+def hyperbolic(kind):
+    return lambda: kind(5, 4, nn.LearnableBall(), euclidean_input=True)
+
+
+GRAPH_LAYERS = {
+    "GraphConv": lambda: nn.GraphConv(5, 4),
+    "GraphAttention": lambda: nn.GraphAttention(5, 4, heads=2),
+    "HyperbolicGraphConv": hyperbolic(nn.HyperbolicGraphConv),
+    "HyperbolicGraphAttention": hyperbolic(nn.HyperbolicGraphAttention),
+}
+
+
+def after_three_steps(model, optimizer, *inputs):
+    for _ in range(3):
+        optimizer.zero_grad()
+        output = model(*inputs)
+        weighted_sum(output).backward()
+        optimizer.step()
+    return [output]
+
+
+@slow
+@pytest.mark.parametrize("name", GRAPH_LAYERS)
+def test_graph_layers_train(gpu, name):
+    def program():
+        layer = GRAPH_LAYERS[name]()
+        matrix = adjacency(self_loops=True, normalize="row")
+        optimizer = optim.SGD(layer.parameters(), 0.01)
+        return after_three_steps(layer, optimizer, uniform(NODES, 5), matrix)
+
+    assert_equal_on_both(program, gpu)
+
+
+class Classifier(nn.Module):
+    """A table of points on the hyperboloid, and two layers."""
+
+    def __init__(self):
+        super().__init__()
+        ball, space = st.PoincareBall(), st.Lorentz()
+        self.points = nn.Parameter(ball.to_lorentz(uniform(NODES, 3, -0.4, 0.4)), space)
+        self.linear, self.head = nn.LorentzLinear(3, 4), nn.LorentzMLR(4, 2)
+
+    def forward(self, rows):
+        return self.head(self.linear(self.points.index_select(st.IndexTensor(rows))))
+
+
+@slow
+@pytest.mark.parametrize("rule", [optim.SGD, optim.RiemannianAdam])
+def test_parameters_and_layers_on_the_hyperboloid_train(gpu, rule):
+    def program():
+        model = Classifier()
+        output = after_three_steps(model, rule(model.parameters(), 0.02), [0, 3, 3, 7])
+        return *output, model.points.detach()
+
+    assert_equal_on_both(program, gpu)
+
+
+@slow
+def test_entailment_cones_with_gradients(gpu):
+    def program():
+        pairs = uniform(NODES, 6, -0.5, 0.5, requires_grad=True)
+        loss = nn.EntailmentConeLoss()(pairs, st.Tensor([[row % 2] for row in range(NODES)]))
+        loss.backward()
+        return loss, pairs.grad
+
+    assert_equal_on_both(program, gpu)
