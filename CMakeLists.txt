@@ -10,6 +10,15 @@ option(SPIRALTORCH_BUILD_EXAMPLES "Build the C++ examples" OFF)
 option(SPIRALTORCH_BUILD_PYTHON "Build the Python extension" OFF)
 option(SPIRALTORCH_INSTALL "Generate install rules" ${PROJECT_IS_TOP_LEVEL})
 option(SPIRALTORCH_NATIVE "Kernels for this machine's instruction set alone: quicker to compile" OFF)
+option(SPIRALTORCH_TOOLKIT "Build the taxonomy toolkit and the command line beside the training stack" ON)
+
+if(SPIRALTORCH_BUILD_PYTHON AND NOT SPIRALTORCH_TOOLKIT)
+  message(FATAL_ERROR "The Python package needs the taxonomy toolkit: SPIRALTORCH_TOOLKIT=OFF is for the C++ "
+    "library alone. Set SPIRALTORCH_TOOLKIT=ON or SPIRALTORCH_BUILD_PYTHON=OFF.")
+endif()
+
+# The layers that SPIRALTORCH_TOOLKIT=OFF leaves out. tools/check_tree.py keeps the others from including them.
+set(spiraltorch_toolkit_layers hierarchy search construct embed view sharded semantic classify serve command)
 
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release)
@@ -41,6 +50,9 @@ set_target_properties(spiraltorch PROPERTIES
   VERIFY_INTERFACE_HEADER_SETS ON)
 if(NOT BUILD_SHARED_LIBS)
   target_compile_definitions(spiraltorch PUBLIC SPIRALTORCH_STATIC)
+endif()
+if(NOT SPIRALTORCH_TOOLKIT)
+  target_compile_definitions(spiraltorch PUBLIC SPIRALTORCH_NO_TOOLKIT)
 endif()
 if(SPIRALTORCH_NATIVE)
   include(cmake/native.cmake)

@@ -3,16 +3,19 @@
 # how to embed a hierarchy of one's own.
 set -euo pipefail
 cd "$(dirname "$0")"
-# shellcheck source=tools/setup.sh
-. tools/setup.sh
+# shellcheck source=tools/dev_build.sh
+. tools/dev_build.sh
 
-echo "This installs Debian packages where they are missing ($build_packages)"
-echo "and builds SpiralTorch for this machine into .venv beside this file: 4 to 10 minutes on two cores."
-ensure_packages $build_packages
+announce "$build_packages" "$build_requirements"
+echo "Then it builds SpiralTorch and installs it into .venv. docs/install.md says how long that takes."
+prepare_with "$build_packages" "$build_requirements"
+
+say "Building the Python package in build/dev, which ./test.sh uses too"
+build python_package
+
+say "Installing it into .venv"
 [ -x .venv/bin/python ] || python3 -m venv .venv
-say "Building and installing the Python package into .venv"
-.venv/bin/python -m pip install --disable-pip-version-check \
-  --config-settings=cmake.define.SPIRALTORCH_NATIVE=ON .
+install_wheel .venv/bin/python
 
 say "A barycenter and a robust fit with SpiralSession (examples/hello_session.py)"
 .venv/bin/python examples/hello_session.py

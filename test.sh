@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# ./test.sh          builds the library and the wheel once, with warnings as errors, and runs the C++ tests, the
-#                    Python tests, the documented programs and the compatibility checks.
+# ./test.sh          builds the library and the wheel in build/dev, as ./run.sh does, and runs the C++ tests,
+#                    the Python tests, the documented programs and the compatibility checks.
 # ./test.sh AREA...  builds and tests these areas alone; ./test.sh --help lists them.
 # CONTRIBUTING.md lists the other checks: those of .ci/run and of tools/long_checks.sh.
 set -euo pipefail
@@ -29,14 +29,11 @@ if [ $# -gt 0 ]; then
   exit
 fi
 
-echo "This installs Debian packages where they are missing"
-echo "  ($build_packages $test_packages)"
-echo "and Python packages from PyPI into build/venv:"
-echo "  $test_requirements"
-echo "Then it builds and tests: 15 to 30 minutes on two cores, and less the next time."
+announce "$build_packages $test_packages" "$build_requirements $test_requirements"
+echo "Then it builds and tests. docs/install.md says how long that takes."
 prepare
 
-say "One release build for the tests and the wheel, warnings as errors"
+say "One release build for the tests and the wheel"
 build all
 
 say "The wheel of that build, installed into build/venv"

@@ -70,9 +70,11 @@ of a copy's kissfft.hh by -DSPIRALTORCH_KISSFFT_INCLUDE"
 spiraltorch_headers(SPIRALTORCH_JSON_INCLUDE nlohmann/json.hpp
   json nlohmann/json bc889afb4c5bf1c0d8ee29ef35eaaf4c8bef8a5d single_include  # 3.11.2
   "  apt install nlohmann-json3-dev\n  dnf install json-devel\n  brew install nlohmann-json")
-spiraltorch_headers(SPIRALTORCH_CLI11_INCLUDE CLI/CLI.hpp
-  cli11 CLIUtils/CLI11 70f8072f9dd2292fd0b9f9e5f58e279f60483ed3 include  # 2.1.2
-  "  apt install libcli11-dev\n  dnf install cli11-devel\n  brew install cli11")
+if(SPIRALTORCH_TOOLKIT)
+  spiraltorch_headers(SPIRALTORCH_CLI11_INCLUDE CLI/CLI.hpp
+    cli11 CLIUtils/CLI11 70f8072f9dd2292fd0b9f9e5f58e279f60483ed3 include  # 2.1.2
+    "  apt install libcli11-dev\n  dnf install cli11-devel\n  brew install cli11")
+endif()
 
 # webgpu.h changes its numbers from version to version, so only the very file will do that belongs to
 # the library: PyPI's wgpu carries both.

@@ -1,6 +1,7 @@
 # cpp-httplib, the header of the HTTP server. Sets `spiraltorch_has_server`.
 set(SPIRALTORCH_SERVER AUTO CACHE STRING "Build the HTTP server: ON, OFF, or AUTO if cpp-httplib can be had")
 set_property(CACHE SPIRALTORCH_SERVER PROPERTY STRINGS AUTO ON OFF)
+option(SPIRALTORCH_USE_MICROMAMBA "Run micromamba to get cpp-httplib if neither the system nor GitHub has it" OFF)
 
 # Older versions have known vulnerabilities. Newer ones may change httplib::detail, which the server uses.
 set(spiraltorch_httplib_oldest 0.43.2)
@@ -39,12 +40,13 @@ function(spiraltorch_find_httplib)
   find_path(SPIRALTORCH_HTTPLIB_INCLUDE httplib.h VALIDATOR spiraltorch_check_httplib)
   if(NOT SPIRALTORCH_HTTPLIB_INCLUDE)
     spiraltorch_try_archive(httplib yhirose/cpp-httplib ${spiraltorch_httplib_commit})
-    if(NOT fetched_folder)
+    if(NOT fetched_folder AND SPIRALTORCH_USE_MICROMAMBA)
       spiraltorch_httplib_from_conda()
     endif()
     if(NOT fetched_folder)
       set(remedy "cpp-httplib ${range} is not on this system, and ${fetch_error}. To get the server, name \
-the folder of a copy's httplib.h by -DSPIRALTORCH_HTTPLIB_INCLUDE, or install micromamba, and build again.")
+the folder of a copy's httplib.h by -DSPIRALTORCH_HTTPLIB_INCLUDE, or install micromamba and let the build run it \
+by -DSPIRALTORCH_USE_MICROMAMBA=ON. Then build again.")
       if(NOT SPIRALTORCH_SERVER STREQUAL "AUTO")
         message(FATAL_ERROR "SPIRALTORCH_SERVER is ${SPIRALTORCH_SERVER}, but ${remedy}")
       endif()
@@ -64,6 +66,9 @@ the folder of a copy's httplib.h by -DSPIRALTORCH_HTTPLIB_INCLUDE, or install mi
 endfunction()
 
 set(spiraltorch_has_server FALSE)
-if(SPIRALTORCH_SERVER)
+if(SPIRALTORCH_SERVER AND SPIRALTORCH_TOOLKIT)
   spiraltorch_find_httplib()
+elseif(SPIRALTORCH_SERVER AND NOT SPIRALTORCH_SERVER STREQUAL "AUTO")
+  message(FATAL_ERROR "The server is a part of the taxonomy toolkit. Set SPIRALTORCH_TOOLKIT=ON or "
+    "SPIRALTORCH_SERVER=OFF.")
 endif()

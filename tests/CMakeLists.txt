@@ -55,8 +55,17 @@ function(spiraltorch_case test label program)
     FAIL_REGULAR_EXPRESSION "test cases: +0 ")
 endfunction()
 
+# spiraltorch_needs_toolkit(files...): test sources of this folder that SPIRALTORCH_TOOLKIT=OFF leaves out.
+function(spiraltorch_needs_toolkit)
+  if(NOT SPIRALTORCH_TOOLKIT)
+    set_source_files_properties(${ARGN} PROPERTIES HEADER_FILE_ONLY ON)
+  endif()
+endfunction()
+
 add_subdirectory(fakes)
-add_subdirectory(fuzz)
+if(SPIRALTORCH_TOOLKIT)
+  add_subdirectory(fuzz)
+endif()
 add_subdirectory(unit)
 add_subdirectory(programs)
 add_subdirectory(consumer)

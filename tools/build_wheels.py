@@ -7,7 +7,6 @@ TARGET is a row of TARGETS below, PYTHON 3.10, 3.11 or 3.12; the last serves all
 compiler is that of PyPI's ziglang, which brings each system's headers. Python's own headers are
 conda-forge's, so this needs micromamba. Sources of others are fetched as for any build from a
 system without them: SPIRALTORCH_MIRROR in the environment names another place than github.com.
-A target takes about a quarter of an hour on two cores, and less once its library is built.
 """
 
 from __future__ import annotations
@@ -205,6 +204,7 @@ def definitions(
         "SPIRALTORCH_BUILD_TESTS": "OFF",
         "SPIRALTORCH_INSTALL": "OFF",
         "SPIRALTORCH_SERVER": "ON",
+        "SPIRALTORCH_USE_MICROMAMBA": "ON",
         "SPIRALTORCH_MIRROR": os.environ.get("SPIRALTORCH_MIRROR", "https://github.com"),
         "SPIRALTORCH_WGPU_LIBRARY": library,
         "SPIRALTORCH_WEBGPU_INCLUDE": library.parent,

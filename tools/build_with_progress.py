@@ -7,7 +7,6 @@ nothing is printed.
 from __future__ import annotations
 
 import contextlib
-import os
 import pathlib
 import re
 import threading
@@ -36,7 +35,6 @@ __all__ = [
     "prepare_metadata_for_build_wheel",
 ]
 
-CPU_MINUTES = 7  # of a whole build with every instruction set, on two cores of an AMD EPYC
 EVERY = 10.0  # seconds between two lines
 
 
@@ -83,12 +81,7 @@ def progress() -> Iterator[None]:
         yield
         return
     with terminal:
-        cores = len(os.sched_getaffinity(0)) if hasattr(os, "sched_getaffinity") else os.cpu_count()
-        minutes = max(1, round(CPU_MINUTES / (cores or 1)))
-        terminal.write(
-            f"\nSpiralTorch is compiled here: about {minutes} minute{'s' if minutes > 1 else ''} "
-            f"on {cores} cores."
-        )
+        terminal.write("\nSpiralTorch is compiled here. docs/install.md says how long that takes.")
         terminal.flush()
         finished = threading.Event()
         thread = threading.Thread(target=report, args=(terminal, finished), daemon=True)
@@ -106,9 +99,15 @@ def progress() -> Iterator[None]:
             terminal.write("\n")
 
 
-def build_wheel(*arguments: Any, **named: Any) -> str:
-    with progress():
-        return build.build_wheel(*arguments, **named)
+def build_wheel(
+    wheel_directory: str,
+    config_settings: dict[str, Any] | None = None,
+    metadata_directory: str | None = None,
+) -> str:
+    # ./run.sh and ./test.sh pack a build that they have compiled already.
+    is_compiled = (config_settings or {}).get("build-dir") == "build/dev"
+    with contextlib.nullcontext() if is_compiled else progress():
+        return build.build_wheel(wheel_directory, config_settings, metadata_directory)
 
 
 def build_editable(*arguments: Any, **named: Any) -> str:

@@ -1,13 +1,16 @@
-# The development build in build/dev and its Python environment build/venv, shared by test.sh, .ci/run and
-# tools/long_checks.sh. Source it in the repository's root.
+# The development build in build/dev and its Python environment build/venv, shared by run.sh, test.sh, .ci/run
+# and tools/long_checks.sh. All compile the library with the same commands. Source it in the repository's root.
 # shellcheck source=tools/setup.sh
 . tools/setup.sh
+
+# As in pyproject.toml.
+build_requirements="scikit-build-core==1.1.2 nanobind==3.1.0 wgpu==0.32.0"
 
 # doctest, WordNet's database, a software Vulkan adapter, an MPI, and a browser and Node.js for the view.
 test_packages="doctest-dev wordnet-base mesa-vulkan-drivers libvulkan1 git pkg-config chromium chromium-driver
   nodejs libopenmpi-dev openmpi-bin"
-test_requirements="numpy==2.4.6 pyarrow==26.0.1 pytest==9.2.0 pytest-xdist==3.9.0 nanobind==3.1.0
-  scikit-build-core==1.1.2 safetensors==0.8.0 scikit-learn==1.9.1 wgpu==0.32.0 networkx==3.6.1 pandas==3.1.2
+test_requirements="numpy==2.4.6 pyarrow==26.0.1 pytest==9.2.0 pytest-xdist==3.9.0
+  safetensors==0.8.0 scikit-learn==1.9.1 networkx==3.6.1 pandas==3.1.2
   polars==2.2.0 biopython==1.88 rdflib==7.6.0 openpyxl==3.1.5 pydot==4.0.1 pyyaml==6.0.5
   huggingface_hub==2.8.0 tokenizers==0.23.3 hiclass==5.0.8 schemathesis==4.32.5 jsonschema==4.26.0
   reconciler==0.2.2 prometheus-client==0.27.0"
@@ -17,34 +20,55 @@ python=$PWD/build/venv/bin/python
 mkdir -p build/xdg && chmod 700 build/xdg
 export XDG_RUNTIME_DIR="$PWD/build/xdg"
 
-# With SPIRALTORCH_TEST_ALL=1, a missing server or sentence encoder is an error, where tests would skip.
-server=AUTO
-[ "${SPIRALTORCH_TEST_ALL:-}" != 1 ] || server=ON
+# What every build of these scripts is configured with.
+options=(-DPython_EXECUTABLE="$python" -DSPIRALTORCH_USE_MICROMAMBA=ON)
 
-configure() {
-  cmake --preset dev -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python" -DSPIRALTORCH_SERVER=$server
+# With SPIRALTORCH_TEST_ALL=1, warnings are errors, and so is a missing server or sentence encoder, where tests
+# would skip. Warnings then stay errors in build/dev, because a change would compile everything again.
+checks=(-DSPIRALTORCH_SERVER=AUTO)
+[ "${SPIRALTORCH_TEST_ALL:-}" != 1 ] || checks=(-DSPIRALTORCH_SERVER=ON -DCMAKE_COMPILE_WARNING_AS_ERROR=ON)
+
+# announce PACKAGES REQUIREMENTS: says what a script is going to install.
+announce() {
+  printf '%s\n' "This installs Debian packages where they are missing:" "  $1" \
+    "and Python packages from PyPI into build/venv:" "  $2" \
+    "The server's header, cpp-httplib, comes from GitHub, or else from conda-forge if micromamba is installed."
 }
 
-# Installs what the tests need, and configures unless that is done.
-prepare() {
+configure() { cmake --preset dev -DSPIRALTORCH_BUILD_PYTHON=ON "${options[@]}" "${checks[@]}"; }
+
+# prepare_with PACKAGES REQUIREMENTS: installs them, and configures unless that was done with the same ones.
+prepare_with() {
   # shellcheck disable=SC2086 # these are several words
-  ensure_packages $build_packages $test_packages
+  ensure_packages $1
   # shellcheck disable=SC2086
-  ensure_venv build/venv $test_requirements
-  { [ -e build/dev/build.ninja ] && [ build/dev/build.ninja -nt CMakePresets.json ] &&
-    grep -qs '^SPIRALTORCH_BUILD_PYTHON:BOOL=ON' build/dev/CMakeCache.txt &&
-    grep -qsE "^SPIRALTORCH_SERVER:STRING=$server" build/dev/CMakeCache.txt; } || configure
+  ensure_venv build/venv $2
+
+  local stamp=build/dev/configured_with.txt wanted="$* ${options[*]} ${checks[*]}"
+  if [ -e build/dev/build.ninja ] && [ $stamp -nt CMakePresets.json ] && [ "$(cat $stamp)" = "$wanted" ] &&
+    grep -qs '^SPIRALTORCH_BUILD_PYTHON:BOOL=ON' build/dev/CMakeCache.txt; then
+    return
+  fi
+  configure
+  echo "$wanted" >$stamp
 }
+
+# Installs what the tests need, and configures.
+prepare() { prepare_with "$build_packages $test_packages" "$build_requirements $test_requirements"; }
 
 # build TARGET...
 build() { cmake --build --preset dev --target "$@"; }
 
+# install_wheel [PYTHON]: installs the wheel of build/dev for that Python, by default build/venv's.
+# The settings keep scikit-build-core, which configures once more, from changing a compile command. One would be
+# the stable ABI, which it chooses from Python 3.12 on.
 install_wheel() {
   rm -f build/dist/*-linux_*.whl
   "$python" -m pip wheel -q --disable-pip-version-check --no-deps --no-build-isolation -w build/dist \
     --config-settings=build-dir=build/dev --config-settings=build.targets=python_package \
+    --config-settings=wheel.py-api= \
     --config-settings=cmake.define.SPIRALTORCH_BUILD_TESTS=ON --config-settings=cmake.define.SPIRALTORCH_INSTALL=ON .
-  "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
+  "${1:-$python}" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
 }
 
 # Copies the built module and the Python files over the installed wheel, which is quicker than a new one.

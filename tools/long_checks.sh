@@ -19,6 +19,7 @@ benchmarks ^bench/.*(pp|txt)$|^include/
 arm        ^src/(system|backend/cpu)/|/kernels?[./]|-inl\.hpp$|^tools/check_arm
 compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|^tools/check_compilers
 alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
+stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
 bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(arrays|tensor_exchange)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
 browser    ^src/((embed/)?view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
@@ -78,8 +79,17 @@ check_alone() {
   prepare
   cmake --preset dev -B build/alone -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG= \
     -DSPIRALTORCH_UNITS=OFF -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON -DSPIRALTORCH_NATIVE=ON \
-    -DSPIRALTORCH_BUILD_BENCH=ON -DSPIRALTORCH_BUILD_PYTHON=ON -DPython_EXECUTABLE="$python"
+    -DSPIRALTORCH_BUILD_BENCH=ON -DSPIRALTORCH_BUILD_PYTHON=ON "${options[@]}" "${checks[@]}"
   cmake --build build/alone -- -k 0
+}
+
+check_stack() {
+  say "The training stack without the toolkit: its tests and examples, and users' projects upon it"
+  prepare
+  cmake --preset dev -B build/stack -DSPIRALTORCH_TOOLKIT=OFF -DSPIRALTORCH_NATIVE=ON \
+    -DCMAKE_COMPILE_WARNING_AS_ERROR=ON -DPython_EXECUTABLE="$python"
+  cmake --build build/stack
+  cpp_tests --test-dir build/stack -LE '^long-'
 }
 
 check_wheels() {
@@ -107,7 +117,7 @@ check_browser() {
 # sanitized PRESET TARGET
 sanitized() {
   prepare
-  cmake --preset "$1" -DPython_EXECUTABLE="$python"
+  cmake --preset "$1" "${options[@]}"
   cmake --build --preset "$1" --target "$2"
 }
 

@@ -3,17 +3,23 @@
 cmake_minimum_required(VERSION 3.22)
 project(examples LANGUAGES CXX)
 if(PROJECT_IS_TOP_LEVEL)
-  find_package(spiraltorch 0.1 REQUIRED)
+  find_package(spiraltorch 0.1 REQUIRED OPTIONAL_COMPONENTS toolkit)
+  set(SPIRALTORCH_TOOLKIT ${spiraltorch_toolkit_FOUND})
 endif()
 
-set(sources around.cpp ball.cpp classifier.cpp first.cpp hello_session.cpp learning.cpp own_parts.cpp selection.cpp
-  service.cpp table.cpp)
+set(sources around.cpp ball.cpp classifier.cpp first.cpp hello_session.cpp own_parts.cpp selection.cpp table.cpp)
+if(SPIRALTORCH_TOOLKIT)
+  list(APPEND sources learning.cpp service.cpp)
+endif()
 foreach(source IN LISTS sources)
   cmake_path(GET source STEM example)
   add_executable(${example} ${source})
   target_link_libraries(${example} PRIVATE spiraltorch::spiraltorch)
 endforeach()
 
+if(NOT SPIRALTORCH_TOOLKIT)  # the plugin embeds a hierarchy
+  return()
+endif()
 add_library(plugin MODULE plugin.cpp)
 set_target_properties(plugin PROPERTIES PREFIX "")
 target_link_libraries(plugin PRIVATE spiraltorch::spiraltorch)

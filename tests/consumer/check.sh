@@ -40,8 +40,10 @@ for language in -std=c++20 -std=c++2b; do
   done
 done
 
-say "the program"
-"$prefix/bin/spiraltorch" --version
+if ! pkg-config --cflags spiraltorch | grep -q SPIRALTORCH_NO_TOOLKIT; then
+  say "the program"
+  "$prefix/bin/spiraltorch" --version
+fi
 
 if [ -e "$libraries/libspiraltorch.so" ]; then
   say "the shared library's name and symbols"

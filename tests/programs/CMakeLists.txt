@@ -19,7 +19,9 @@ if(NOT CMAKE_CXX_FLAGS MATCHES "sanitize=.*undefined")  # which checks objects b
   spiraltorch_program(no_rtti.cpp -fno-rtti)
 endif()
 spiraltorch_program(null_memory.cpp)
-spiraltorch_program(released.cpp)
+if(SPIRALTORCH_TOOLKIT)
+  spiraltorch_program(released.cpp)
+endif()
 spiraltorch_program(warning.cpp)
 
 # The examples, of which docs/cpp.md shows parts.
@@ -29,10 +31,14 @@ endif()
 function(spiraltorch_example name)
   spiraltorch_printing(example_${name} ${name} ${PROJECT_SOURCE_DIR}/examples/cpp/${name}.cpp ${ARGN})
 endfunction()
-foreach(example IN ITEMS around ball classifier first hello_session learning own_parts selection service)
+foreach(example IN ITEMS around ball classifier first hello_session own_parts selection)
   spiraltorch_example(${example})
 endforeach()
-spiraltorch_example(plugin_host $<TARGET_FILE:plugin>)
+if(SPIRALTORCH_TOOLKIT)
+  spiraltorch_example(learning)
+  spiraltorch_example(service)
+  spiraltorch_example(plugin_host $<TARGET_FILE:plugin>)
+endif()
 
 # Objects of a Debug build link without more libraries than a Release build's.
 add_test(NAME program.debug_build

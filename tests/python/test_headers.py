@@ -90,21 +90,43 @@ def test_debians_packages_suffice_without_github_and_micromamba(root, tmp_path):
     if not pathlib.Path("/usr/include/hwy").is_dir():
         pytest.skip("the system's headers are missing")
     (tmp_path / "httplib.h").write_text('#define CPPHTTPLIB_VERSION "0.11.4"\n')  # as Debian 12's
-    hidden = [folder for folder in os.get_exec_path() if shutil.which("micromamba", path=folder)]
+    micromamba = tmp_path / "micromamba"  # a stand-in, which only records that it ran
+    micromamba.write_text(f"#!/bin/sh\ntouch '{tmp_path}/ran'\n")
+    micromamba.chmod(0o755)
     command = ["cmake", "-S", root, "-B", tmp_path / "build", "-G", "Ninja"]
     command += [f"-DSPIRALTORCH_MIRROR=file://{tmp_path}/nothing", "-DSPIRALTORCH_BUILD_TESTS=OFF"]
-    command += [f"-DCMAKE_IGNORE_PATH={';'.join(hidden)}", f"-DCMAKE_INCLUDE_PATH={tmp_path}"]
+    command += [f"-DCMAKE_PROGRAM_PATH={tmp_path}", f"-DCMAKE_INCLUDE_PATH={tmp_path}"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     if "HTTPLIB_INCLUDE-NOTFOUND" not in (tmp_path / "build" / "CMakeCache.txt").read_text():
         pytest.skip("the system has a suitable cpp-httplib")
     assert done.stderr.count("built without its HTTP server") == 1
+    assert "-DSPIRALTORCH_USE_MICROMAMBA=ON" in done.stderr
+    assert not (tmp_path / "ran").exists()
     unit = (tmp_path / "build" / "src" / "units" / "serve.cpp").read_text()
     assert "http_missing.cpp" in unit
     missing = root / "src" / "serve" / "http_missing.cpp"
     compiler = ["c++", "-std=c++20", "-fsyntax-only", f"-I{root}/include", f"-I{root}/src"]
     subprocess.run([*compiler, missing], check=True)
 
-    command.append("-DSPIRALTORCH_SERVER=ON")
+    command += ["-DSPIRALTORCH_SERVER=ON", "-DSPIRALTORCH_USE_MICROMAMBA=ON"]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert done.returncode != 0 and "SPIRALTORCH_HTTPLIB_INCLUDE" in done.stderr
+    assert (tmp_path / "ran").exists()
+
+
+@pytest.mark.parametrize(
+    "option, message",
+    [
+        ("SPIRALTORCH_BUILD_PYTHON", "The Python package needs the taxonomy toolkit"),
+        ("SPIRALTORCH_SERVER", "The server is a part of the taxonomy toolkit"),
+    ],
+)
+def test_what_needs_the_toolkit_is_refused_without_it(root, tmp_path, option, message):
+    options = [
+        f"-DSPIRALTORCH_{name}_INCLUDE={tmp_path}" for name in ("HIGHWAY", "KISSFFT", "JSON")
+    ]
+    options += ["-DSPIRALTORCH_BACKENDS=cpu", "-DSPIRALTORCH_TOOLKIT=OFF", f"-D{option}=ON"]
+    done = configure(root, tmp_path / "build", *options)
+    assert done.returncode != 0
+    assert message in " ".join(done.stderr.split())

@@ -46,6 +46,37 @@ def test_findings(check, path, text, expected):
     assert len(found) == 1 and expected in found[0]
 
 
+def test_the_training_stack_includes_nothing_of_the_toolkit(root, check):
+    """SPIRALTORCH_TOOLKIT=OFF neither compiles nor installs the layers that CMakeLists.txt lists."""
+    lists = (root / "CMakeLists.txt").read_text()
+    toolkit = set(re.search(r"set\(spiraltorch_toolkit_layers (.*)\)", lists)[1].split())
+    assert toolkit < set(check.LAYERS)
+    for layer in set(check.LAYERS) - toolkit - {"python"}:
+        assert not toolkit & set(check.LAYERS[layer].split()), layer
+
+    umbrella = (root / "include" / "spiraltorch" / "spiraltorch.hpp").read_text()
+    always, _ = umbrella.split("#if !defined(SPIRALTORCH_NO_TOOLKIT)")
+    assert not toolkit & set(re.findall(r'#include "spiraltorch/(\w+)', always))
+
+
+def test_the_scripts_build_with_the_requirements_of_pyproject(root):
+    script = (root / "tools" / "dev_build.sh").read_text()
+    required = re.search(r"^requires = (.*)", (root / "pyproject.toml").read_text(), re.MULTILINE)
+    assert re.search(r'build_requirements="(.*)"', script)[1].split() == json.loads(required[1])
+
+
+@pytest.mark.parametrize("is_ci", [False, True])
+def test_warnings_are_errors_in_ci_alone(root, tmp_path, is_ci):
+    shutil.copytree(root / "tools", tmp_path / "tools")
+    script = f"SPIRALTORCH_TEST_ALL={is_ci:d}; . tools/dev_build.sh"
+    script += '; cmake() { echo "$@"; }; configure'
+    command = subprocess.check_output(["bash", "-ec", script], cwd=tmp_path, text=True)
+    presets = json.loads((root / "CMakePresets.json").read_text())["configurePresets"]
+    dev = [preset for preset in presets if preset["name"] in ("base", "dev")]
+    assert ("WARNING_AS_ERROR" in f"{command} {dev}") == is_ci
+    assert "export SPIRALTORCH_TEST_ALL=1" in (root / ".ci" / "run").read_text()
+
+
 def test_the_line_budget_counts_the_library_without_its_stubs(check):
     budget = check.LINE_BUDGET
     texts = {"src/a.cpp": budget - 9_000, "include/b.hpp": 8_000, "python/c.py": 1_000}

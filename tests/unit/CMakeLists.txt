@@ -1,5 +1,7 @@
 foreach(layer IN ITEMS system base io hierarchy runtime rank cpu tensor ops geometry zspace sot data nn optim train search semantic embed view formats dist classify serve session command)
-  add_subdirectory(${layer})
+  if(SPIRALTORCH_TOOLKIT OR NOT (layer IN_LIST spiraltorch_toolkit_layers OR layer STREQUAL "formats"))
+    add_subdirectory(${layer})
+  endif()
 endforeach()
 if(cuda IN_LIST SPIRALTORCH_BACKENDS AND hip IN_LIST SPIRALTORCH_BACKENDS)
   add_subdirectory(rtc)

@@ -1,5 +1,6 @@
 # The cases hold for any number of ranks. SPIRALTORCH_TEST_BACKEND=nccl runs them on a real GPU.
 spiraltorch_test(unit_dist unit SOURCES "collectives.cpp embeddings.cpp selection.cpp training.cpp")
+spiraltorch_needs_toolkit(embeddings.cpp)
 set(ranks ${PROJECT_SOURCE_DIR}/tools/ranks.py)
 foreach(mpi IN ITEMS openmpi mpich)
   find_program(SPIRALTORCH_RUN_${mpi} mpirun.${mpi})

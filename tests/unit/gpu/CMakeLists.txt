@@ -7,6 +7,7 @@ if(SPIRALTORCH_TEST_WGPU_LIBRARY)
     "data.cpp detour.cpp lorentz.cpp search.cpp table.cpp"
     "ball_mean.cpp rank_golden.cpp rank_range.cpp row_gradient.cpp softmax.cpp" "loss.cpp optim.cpp" attention.cpp matmul.cpp norm.cpp
     "parts.cpp survive.cpp" rank.cpp)
+  spiraltorch_needs_toolkit(embed.cpp embed_distances.cpp embed_pools.cpp)
   target_include_directories(unit_gpu SYSTEM PRIVATE ${SPIRALTORCH_WEBGPU_INCLUDE})
   set(patience 1500)  # seconds: a slow core needs nine minutes to compile all kernels
   # The golden vectors once more, their inputs on the adapter. (Python's tests do the traces.)
