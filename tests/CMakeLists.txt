@@ -6,32 +6,43 @@ find_file(SPIRALTORCH_TEST_WGPU_LIBRARY libwgpu_native-release.so
 
 # One program a folder: tests/unit/<layer> is unit_<layer>, with one file a header. Unit tests may
 # include private headers of their layer.
-set(test_options $<$<CONFIG:Release>:-O1>)
+set(test_options "")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
   # It sees overflows in "text" + std::string.
   list(APPEND test_options -Wno-array-bounds -Wno-stringop-overflow)
 endif()
-add_library(test_main OBJECT support/main.cpp)
-target_link_libraries(test_main PUBLIC spiraltorch::spiraltorch)
-target_include_directories(test_main SYSTEM PUBLIC ${SPIRALTORCH_DOCTEST_INCLUDE})
-target_compile_options(test_main PRIVATE ${test_options})
-target_compile_definitions(test_main PUBLIC
-  DOCTEST_CONFIG_SUPER_FAST_ASSERTS DOCTEST_CONFIG_NO_TRY_CATCH_IN_ASSERTS)
-target_precompile_headers(test_main PRIVATE support/precompiled.hpp)
+
+# These programs leave the computing to the library, and compile in half the time at -O0. The others compute
+# references of their own and have -O1. A precompiled header serves one level.
+set(unoptimised_tests base command data formats hierarchy nn ops optim session sot tensor train view)
+list(TRANSFORM unoptimised_tests PREPEND unit_)
+foreach(level IN ITEMS 0 1)
+  set(main test_main_O${level})
+  add_library(${main} OBJECT support/main.cpp)
+  target_link_libraries(${main} PUBLIC spiraltorch::spiraltorch)
+  target_include_directories(${main} SYSTEM PUBLIC ${SPIRALTORCH_DOCTEST_INCLUDE})
+  target_compile_options(${main} PUBLIC $<$<CONFIG:Release>:-O${level}> ${test_options})
+  target_compile_definitions(${main} PUBLIC
+    DOCTEST_CONFIG_SUPER_FAST_ASSERTS DOCTEST_CONFIG_NO_TRY_CATCH_IN_ASSERTS)
+  target_precompile_headers(${main} PRIVATE support/precompiled.hpp)
+endforeach()
 
 # spiraltorch_test(name label [SPLIT part=pattern...] SOURCES sources...): a long program runs as several
 # tests, the cases of each pattern and all others.
 function(spiraltorch_test name label)
   cmake_parse_arguments(PARSE_ARGV 2 test "" "" "SPLIT;SOURCES")
+  set(main test_main_O1)
+  if(name IN_LIST unoptimised_tests)
+    set(main test_main_O0)
+  endif()
   add_executable(${name})
   spiraltorch_sources(${name} ${test_SOURCES})
-  target_link_libraries(${name} PRIVATE test_main)
+  target_link_libraries(${name} PRIVATE ${main})
   target_include_directories(${name} PRIVATE
     ${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/support)
   target_include_directories(${name} SYSTEM PRIVATE ${SPIRALTORCH_HIGHWAY_INCLUDE})
-  target_compile_options(${name} PRIVATE ${test_options})
   target_compile_definitions(${name} PRIVATE SPIRALTORCH_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
-  target_precompile_headers(${name} REUSE_FROM test_main)
+  target_precompile_headers(${name} REUSE_FROM ${main})
   set(patterns "")
   foreach(part IN LISTS test_SPLIT)
     string(REGEX MATCH "^([^=]+)=(.+)$" matched ${part})

@@ -7,6 +7,10 @@ if(PROJECT_IS_TOP_LEVEL)
   set(SPIRALTORCH_TOOLKIT ${spiraltorch_toolkit_FOUND})
 endif()
 
+if(SPIRALTORCH_BUILD_TESTS)  # the library does the computing, and the tests wait for the compiler
+  add_compile_options($<$<CONFIG:Release>:-O0>)
+endif()
+
 set(sources around.cpp ball.cpp classifier.cpp first.cpp hello_session.cpp own_parts.cpp selection.cpp table.cpp)
 if(SPIRALTORCH_TOOLKIT)
   list(APPEND sources learning.cpp service.cpp)

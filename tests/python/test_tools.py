@@ -47,7 +47,7 @@ def test_findings(check, path, text, expected):
 
 
 def test_the_training_stack_includes_nothing_of_the_toolkit(root, check):
-    """SPIRALTORCH_TOOLKIT=OFF neither compiles nor installs the layers that CMakeLists.txt lists."""
+    """SPIRALTORCH_TOOLKIT=OFF leaves out the layers that CMakeLists.txt lists."""
     lists = (root / "CMakeLists.txt").read_text()
     toolkit = set(re.search(r"set\(spiraltorch_toolkit_layers (.*)\)", lists)[1].split())
     assert toolkit < set(check.LAYERS)
