@@ -1,5 +1,5 @@
 target_sources(spiraltorch
-  PRIVATE query.cpp completion.cpp convert.cpp diff.cpp encoder.cpp export.cpp extend.cpp
+  PRIVATE query.cpp completion.cpp convert.cpp device_check.cpp diff.cpp encoder.cpp export.cpp extend.cpp
           file_arguments.cpp files.cpp classify.cpp help.cpp info.cpp interrupt.cpp output.cpp parser.cpp progress.cpp
           reading.cpp run.cpp semantic.cpp serve.cpp system.cpp train.cpp use.cpp values.cpp view.cpp
   PUBLIC FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}/include

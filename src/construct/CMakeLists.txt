@@ -1,4 +1,4 @@
 target_sources(spiraltorch
-  PRIVATE cap_index.cpp constraints.cpp construction.cpp placement.cpp
-          spanning_tree.cpp)
+  PRIVATE cap_index.cpp certificate.cpp constraints.cpp construction.cpp placement.cpp
+          scaffold.cpp spanning_tree.cpp)
 spiraltorch_kernels(construct kernels.cpp)

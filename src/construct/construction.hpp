@@ -8,14 +8,10 @@
 #include <vector>
 
 #include "construct/cap_index.hpp"
+#include "construct/certificate.hpp"
 #include "construct/spanning_tree.hpp"
 
 namespace spiraltorch::construct {
-
-struct Certificate {
-  std::int64_t inexact = 0;  ///< nodes
-  double least_map = 0;      ///< a lower bound of the mean average precision
-};
 
 struct Options {
   std::int64_t dim;

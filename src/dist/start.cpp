@@ -1,25 +1,21 @@
 // The beginning and the end of groups.
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <mutex>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <thread>
 
 #include "base/checks.hpp"
-#include "base/checksum.hpp"
 #include "base/per_process.hpp"
 #include "base/per_thread.hpp"
 #include "base/process_limits.hpp"
-#include "base/shown.hpp"
 #include "dist/control.hpp"
 #include "dist/group.hpp"
+#include "dist/launcher.hpp"
 #include "dist/rendezvous.hpp"
 #include "dist/wait.hpp"
 #include "spiraltorch/base/error.hpp"
@@ -33,155 +29,6 @@
 
 namespace spiraltorch::distributed {
 namespace {
-
-// Reading rank, world size and rendezvous address from a launcher's environment.
-// What mpirun, srun or torchrun says in environment variables.
-
-struct Launched {
-  Seat seat{};
-  std::optional<int> local_rank{};
-  int local_ranks = 0;  ///< the number of ranks on this host; 0 if unknown
-  std::string mpi{};    ///< "openmpi" or "mpich" under their launchers
-};
-
-constexpr int kMostRanks = 1 << 16, kLastPort = 65535;
-
-struct Variables {
-  const char *ranks, *rank, *local_rank, *local_ranks;
-};
-// Launchers run inside each other, so the innermost comes first.
-constexpr std::array<Variables, 4> kLaunchers{{
-    {"WORLD_SIZE", "RANK", "LOCAL_RANK", "LOCAL_WORLD_SIZE"},
-    {"OMPI_COMM_WORLD_SIZE", "OMPI_COMM_WORLD_RANK", "OMPI_COMM_WORLD_LOCAL_RANK",
-     "OMPI_COMM_WORLD_LOCAL_SIZE"},
-    {"PMI_SIZE", "PMI_RANK", "MPI_LOCALRANKID", "MPI_LOCALNRANKS"},
-    {"SLURM_STEP_NUM_TASKS", "SLURM_PROCID", "SLURM_LOCALID", ""},
-}};
-
-std::string text_in(const char* name) { return system::variable(name).value_or(""); }
-
-std::optional<int> number_in(const char* name) {
-  const std::string given = text_in(name);
-  if (given.empty()) return {};
-  int value = 0;
-  const auto [end, code] = std::from_chars(given.data(), given.data() + given.size(), value);
-  if (code == std::errc() && end == given.data() + given.size()) return value;
-  fail(Errc::invalid_value, "init", text(name, ": got '", shown(given), "', expected an integer"));
-}
-
-std::optional<int> launched(const char* Variables::*which) {
-  for (const Variables& launcher : kLaunchers) {
-    // A batch script of Slurm has a SLURM_PROCID, and is no rank.
-    if (&launcher == &kLaunchers.back() && !number_in(launcher.ranks)) break;
-    if (const auto value = number_in(launcher.*which)) return value;
-  }
-  return {};
-}
-
-std::string mpi_flavor() {
-  std::string given = text_in("SPIRALTORCH_MPI");
-  if (!given.empty()) {
-    check_word("init", "SPIRALTORCH_MPI", given, {"openmpi", "mpich"});
-    return given;
-  }
-  if (!text_in("TORCHELASTIC_RUN_ID").empty()) return {};
-  if (number_in("OMPI_COMM_WORLD_SIZE")) return "openmpi";
-  if (number_in("PMI_SIZE")) return "mpich";
-  return number_in("PMIX_RANK") ? "openmpi" : "";
-}
-
-// srun lists the tasks of all nodes: "2(x3),1" is two on each of three nodes, and one on the last.
-std::optional<int> slurm_local_ranks() {
-  const auto ranks = number_in("SLURM_STEP_NUM_TASKS");
-  if (!ranks || number_in("SLURM_STEP_NUM_NODES") == 1) return ranks;
-  std::int64_t node = number_in("SLURM_NODEID").value_or(0);
-  std::istringstream list(text_in("SLURM_STEP_TASKS_PER_NODE"));
-  for (int tasks = 0; list >> tasks; list.ignore()) {
-    int nodes = 1;
-    if (list.peek() == '(') (list.ignore(2) >> nodes).ignore();
-    node -= nodes;
-    if (node < 0) return tasks;
-  }
-  return {};
-}
-
-// Slurm's count holds where its tasks are the ranks, and no other launcher runs inside them.
-std::optional<int> ranks_on_this_host() {
-  if (const auto count = launched(&Variables::local_ranks)) return count;
-  const bool are_tasks = launched(&Variables::ranks) == number_in("SLURM_STEP_NUM_TASKS");
-  return are_tasks ? slurm_local_ranks() : std::nullopt;
-}
-
-bool is_one_host() {
-  const auto here = ranks_on_this_host();
-  return here && here == launched(&Variables::ranks);
-}
-
-// `invalid_value` for numbers that are missing or contradict each other.
-Launched read_launch(const InitOptions& options) {
-  const auto ranks = options.world_size ? options.world_size : launched(&Variables::ranks);
-  auto rank = options.rank ? options.rank : launched(&Variables::rank);
-  if (options.world_size == 1 && !options.rank) rank = 0;
-  if (ranks ? (!rank && *ranks > 1) : rank.has_value()) {
-    fail(Errc::invalid_value, "init",
-         text("got ", ranks ? "a world_size without a rank" : "a rank without a world_size",
-              ", expected both: as arguments, or as RANK and WORLD_SIZE"));
-  }
-  Launched out{{rank.value_or(0), ranks.value_or(1)},
-               options.local_rank ? options.local_rank : launched(&Variables::local_rank),
-               ranks_on_this_host().value_or(0),
-               mpi_flavor()};
-  check_count("init", "world_size", out.seat.ranks, 1, kMostRanks);
-  check_count("init", "rank", out.seat.rank, 0, out.seat.ranks - 1);
-  check_count("init", "local_rank", out.local_rank.value_or(0), 0, kMostRanks - 1);
-  return out;
-}
-
-// The endpoint of MASTER_ADDR and MASTER_PORT, if they are set.
-std::optional<Endpoint> given_endpoint() {
-  const std::string host = text_in("MASTER_ADDR");
-  const auto own = number_in("SPIRALTORCH_PORT"), master = number_in("MASTER_PORT");
-  if (host.empty() || (!own && !master)) return {};
-  Endpoint out{
-      {is_one_host() ? "127.0.0.1" : host}, own ? *own : *master, text_in("SPIRALTORCH_TOKEN")};
-  check_count("init", own ? "SPIRALTORCH_PORT" : "MASTER_PORT", out.port, 1, kLastPort);
-  // There torchrun itself listens on MASTER_PORT.
-  if (!own && text_in("TORCHELASTIC_USE_AGENT_STORE") == "True")
-    out.port += out.port < kLastPort ? 1 : -1;
-  if (!out.token.empty()) return out;
-  require(is_loopback(out.hosts.front()), Errc::invalid_value, "init",
-          "SPIRALTORCH_TOKEN is not set: give all ranks the same secret, as rank 0 listens to "
-          "other hosts");
-  out.token = text_in("TORCHELASTIC_RUN_ID");
-  return out;
-}
-
-// "none" is the default of torchrun's --rdzv-id. Hosts may share a home folder, so the name tells
-// the host as well as the port.
-// Where a launcher of one host gives no secret: a file of this user's, by which rank 0 hands a
-// random token to the others. Empty if there is a secret, or no folder for the file.
-std::string token_file(const Endpoint& given) {
-  const bool is_secret = !given.token.empty() && given.token != "none";
-  const std::string home = system::cache_home();
-  if (is_secret || !is_one_host() || home.empty()) return {};
-  const std::string folder = home + "/spiraltorch", host = system::process_space();
-  std::error_code ignored;
-  std::filesystem::create_directories(system::path_of(folder), ignored);
-  if (!system::is_writable(folder)) return {};
-  return text(folder, "/token-", hex_digits(checksum_of(host)), '-', given.port);
-}
-
-// An endpoint at this process, with a fresh token and no port yet.
-Endpoint own_endpoint() {
-  Endpoint out{.token = random_token()};
-  if (const std::string given = text_in("SPIRALTORCH_ADDRESS"); !given.empty()) {
-    out.hosts = {given};
-  } else if (!is_one_host() && !is_loopback(text_in("MASTER_ADDR"))) {
-    out.hosts = system::own_addresses();
-  }
-  if (out.hosts.empty()) out.hosts = {"127.0.0.1"};
-  return out;
-}
 
 using SharedGroup = std::shared_ptr<Group>;
 

@@ -141,36 +141,63 @@ std::int64_t most_pairs(const NodeRows& parents, const Ids& order) {
 }
 
 // Counts the ancestors of nodes in topological order without storing them. A search goes up the
-// transitive reduction, which it finds on the way: a counted node's `needed` parents come first.
-void check_pairs(std::string_view op, NodeRows parents, const Ids& order, std::int64_t most) {
-  const Ids rank = ranks_in(order);
-  Ids needed(order.size(), 0), counts(needed), marks(order.size(), -1), waiting;
+// transitive reduction, which it finds on the way.
+class AncestorCounter {
+ public:
+  AncestorCounter(NodeRows parents, const Ids& order)
+      : parents_(std::move(parents)), rank_(ranks_in(order)) {}
+
+  // Returns the number of a node's ancestors. Its parents must have been counted.
+  std::int32_t count(std::int32_t node) {
+    check_interrupt();
+    const std::span row(parents_.ids.data() + parents_.begin(node), parents_.row(node).size());
+
+    // A single parent's count is known, which saves the search.
+    if (row.size() == 1) {
+      needed_[at(node)] = 1;
+      return counts_[at(node)] = counts_[at(row[0])] + 1;
+    }
+
+    // Search from the nearest parent first, and skip parents that are ancestors of another.
+    std::ranges::sort(row, std::greater(), [&](std::int32_t p) { return rank_[at(p)]; });
+    for (const std::int32_t parent : row) {
+      if (mark_[at(parent)] == node) continue;
+      row[at(needed_[at(node)]++)] = parent;
+      counts_[at(node)] += mark_upwards(parent, node);
+    }
+    return counts_[at(node)];
+  }
+
+ private:
   // Marks a node and its ancestors, and returns how many were not yet marked.
-  const auto mark_upwards = [&](std::int32_t from, std::int32_t mark) {
+  std::int32_t mark_upwards(std::int32_t from, std::int32_t mark) {
     std::int32_t count = 0;
-    marks[at(from)] = mark;
-    for (waiting.push_back(from); !waiting.empty(); ++count) {
-      const std::int32_t node = waiting.back();
-      waiting.pop_back();
-      for (const std::int32_t parent : parents.row(node).first(at(needed[at(node)]))) {
-        if (std::exchange(marks[at(parent)], mark) != mark) waiting.push_back(parent);
+    mark_[at(from)] = mark;
+    for (waiting_.push_back(from); !waiting_.empty(); ++count) {
+      const std::int32_t node = waiting_.back();
+      waiting_.pop_back();
+      for (const std::int32_t parent : parents_.row(node).first(at(needed_[at(node)]))) {
+        if (std::exchange(mark_[at(parent)], mark) != mark) waiting_.push_back(parent);
       }
     }
     return count;
-  };
+  }
+
+  NodeRows parents_;                   // once a node is counted, its `needed_` parents come first
+  Ids rank_;                           // the place in the topological order
+  Ids needed_ = Ids(rank_.size(), 0);  // the number of parents in the transitive reduction
+  Ids counts_ = Ids(rank_.size(), 0);
+  Ids mark_ = Ids(rank_.size(), -1);  // the last node whose search reached this one
+  Ids waiting_;
+};
+
+// Throws `out_of_memory` as soon as the closure has more than `most` pairs.
+void check_pairs(std::string_view op, const NodeRows& parents, const Ids& order,
+                 std::int64_t most) {
+  AncestorCounter counter(parents, order);
   std::int64_t pairs = 0;
   for (std::size_t i = 0; i < order.size(); ++i) {
-    check_interrupt();
-    const std::int32_t node = order[i];
-    const std::span row(parents.ids.data() + parents.begin(node), parents.row(node).size());
-    if (row.size() > 1) std::ranges::sort(row, std::greater(), [&](auto p) { return rank[at(p)]; });
-    for (const std::int32_t parent : row) {
-      if (marks[at(parent)] == node) continue;
-      row[at(needed[at(node)]++)] = parent;
-      // A single parent's count is known, which saves the search.
-      counts[at(node)] += row.size() == 1 ? counts[at(parent)] + 1 : mark_upwards(parent, node);
-    }
-    pairs += counts[at(node)];
+    pairs += counter.count(order[i]);
     if (pairs <= most) continue;
     fail_pairs(op, text(pairs, " for the first ", i + 1, " of ", order.size(), " nodes"), most);
   }

@@ -10,199 +10,17 @@
 #include <vector>
 
 #include "base/checksum.hpp"
-#include "base/shown.hpp"
-#include "base/unicode_nfc.hpp"
 #include "embed/train/tiles/distributed_engine.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/table_parts.hpp"
 #include "sharded/folder.hpp"
+#include "sharded/name_directory.hpp"
 #include "sharded/state.hpp"
 #include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::distributed {
 namespace {
-
-// A distributed hash table that numbers the names of all files in the order of their first
-// appearance. A name's hash selects its home rank, which holds its id and label during reading.
-// Afterwards each name moves to the rank that owns its node.
-
-/// All methods are collective: every rank must call them.
-class NameDirectory {
- public:
-  explicit NameDirectory(Group& group) : group_(group) {}
-  [[nodiscard]] std::int64_t size() const noexcept { return count_; }
-
-  /// Each rank brings one file, and lower ranks have earlier files. Returns the ids of its nodes.
-  [[nodiscard]] std::vector<std::int32_t> assign_ids(const read::TablePart& file);
-  /// Removes the names that mark roots and have no record in any file. Returns their former ids.
-  [[nodiscard]] std::vector<std::int32_t> remove_root_marks();
-  void refuse_cycle(std::int32_t node) const;
-  /// Sends names and labels to the owners of their nodes. Returns a checksum of all names.
-  [[nodiscard]] std::uint64_t distribute_names(ShardedHierarchy::Parts& to);
-
- private:
-  [[nodiscard]] std::vector<std::vector<std::int32_t>> register_names();
-  void number_new(const std::vector<std::uint16_t>& homes);
-
-  Group& group_;
-  Packets out_ = group_.empty_packets(), in_;
-  NodeNames names_;                // in Unicode's composed form
-  std::vector<std::int32_t> ids_;  // indexed like `names_`
-  // indexed like `names_`, combined over all files
-  std::vector<std::uint8_t> flags_;
-  // names that occur only in decomposed form
-  std::unordered_map<std::int32_t, std::string> decomposed_;
-  std::int64_t count_ = 0;  // number of names on all ranks
-};
-
-// The id of a node after the `removed` ids (ascending) are taken out; −1 for one of these.
-std::int32_t renumbered(std::int32_t node, const std::vector<std::int32_t>& removed) {
-  const auto next = std::ranges::lower_bound(removed, node);
-  if (next != removed.end() && *next == node) return -1;
-  return node - static_cast<std::int32_t>(next - removed.begin());
-}
-
-std::vector<std::int32_t> NameDirectory::assign_ids(const read::TablePart& file) {
-  std::vector<std::uint16_t> homes;
-  homes.reserve(file.flags.size());
-  const auto names = file.tree ? HierarchyBuilder::names_of(*file.tree) : nullptr;
-  for (std::int32_t i = 0; names != nullptr && i < names->size(); ++i) {
-    const std::string& name = names->names()[at(i)];
-    const std::uint64_t hash = may_compose(name) ? checksum_of(composed(name)) : checksum_of(name);
-    Packet& to = out_[homes.emplace_back(hash % out_.size())];
-    NodeText::of(*names, i).put(to);
-    to.put(file.flags[at(i)]);
-  }
-  group_.exchange(out_, in_);
-  const auto requested = register_names();
-  number_new(homes);
-  for (Packet& from : in_) {
-    while (!from.is_read()) ids_.push_back(from.take<std::int32_t>());
-  }
-  for (std::size_t r = 0; r < requested.size(); ++r) {
-    for (const std::int32_t entry : requested[r]) out_[r].put(ids_[at(entry)]);
-  }
-  group_.exchange(out_, in_);
-  std::vector<std::int32_t> ids;
-  ids.reserve(homes.size());
-  for (const std::uint16_t home : homes) ids.push_back(in_[home].take<std::int32_t>());
-  return ids;
-}
-
-// Reports to each rank which of its names are new. Returns the entries of each rank's names.
-std::vector<std::vector<std::int32_t>> NameDirectory::register_names() {
-  std::vector<std::vector<std::int32_t>> requested(in_.size());
-  for (std::size_t r = 0; r < in_.size(); ++r) {
-    while (!in_[r].is_read()) {
-      const auto [name, label] = NodeText::take(in_[r]);
-      const std::string whole = may_compose(name) ? composed(name) : std::string();
-      const std::string_view key = whole.empty() ? name : whole;
-      std::int32_t entry = names_.find(key);
-      out_[r].put(entry < 0);
-      if (entry < 0) {
-        entry = names_.add(key);
-        flags_.push_back(0);
-        if (key != name) decomposed_[entry] = name;
-      }
-      if (key == name) decomposed_.erase(entry);
-      if (!label.empty()) names_.set_label(entry, label);
-      flags_[at(entry)] |= in_[r].take<std::uint8_t>();
-      requested[r].push_back(entry);
-    }
-  }
-  group_.exchange(out_, in_);
-  return requested;
-}
-
-void NameDirectory::number_new(const std::vector<std::uint16_t>& homes) {
-  std::vector<std::uint32_t> counts(in_.size());
-  std::vector<std::uint16_t> of_new;
-  for (const std::uint16_t home : homes) {
-    if (in_[home].take<bool>()) of_new.push_back(home);
-  }
-  counts[at(group_.rank())] = static_cast<std::uint32_t>(of_new.size());
-  group_.add_up(counts);
-  std::int64_t next = 0;
-  for (int r = 0; r < group_.ranks(); count_ += counts[at(r++)]) {
-    if (r == group_.rank()) next = count_;
-  }
-  if (!std::in_range<std::int32_t>(count_ + tiles::Partition::kPositions)) {
-    fail(Errc::invalid_value, "read",
-         text("nodes: got ", count_, " so far, expected fewer than 2^31"));
-  }
-  for (const std::uint16_t home : of_new) out_[home].put(static_cast<std::int32_t>(next++));
-  group_.exchange(out_, in_);
-}
-
-std::vector<std::int32_t> NameDirectory::remove_root_marks() {
-  using Part = read::TablePart;
-  const auto is_unknown = [](std::uint8_t flags) {
-    return (flags & (Part::kRootMark | Part::kHasRecord)) == 0;
-  };
-  std::vector unknown{static_cast<std::uint32_t>(std::ranges::count_if(flags_, is_unknown))};
-  group_.add_up(unknown);
-  const int marking = Part::kRootMark | (unknown[0] == 1 ? Part::kMayMarkRoots : 0);
-  Packet own;
-  for (std::size_t i = 0; i < ids_.size(); ++i) {
-    if ((flags_[i] & marking) != 0 && (flags_[i] & Part::kHasRecord) == 0) own.put(ids_[i]);
-  }
-  std::vector<std::int32_t> marks;
-  for (Packet& from : group_.gather(own)) {
-    while (!from.is_read()) marks.push_back(from.take<std::int32_t>());
-  }
-  std::ranges::sort(marks);
-  for (std::int32_t& id : ids_) id = renumbered(id, marks);
-  count_ -= std::ssize(marks);
-  return marks;
-}
-
-void NameDirectory::refuse_cycle(std::int32_t node) const {
-  group_.alike([&] {
-    const auto found = std::ranges::find(ids_, node);
-    if (found == ids_.end()) return;
-    fail(Errc::invalid_value, "read",
-         text("edges: got a cycle through '", shown(names_.names()[at(found - ids_.begin())]),
-              "', expected none"));
-  });
-}
-
-std::uint64_t NameDirectory::distribute_names(ShardedHierarchy::Parts& to) {
-  std::uint64_t sum = 0;
-  const auto owners = to.skeleton.owners(tiles::partition_of(group_));
-  for (std::int32_t i = 0; i < names_.size(); ++i) {
-    const std::int32_t node = ids_[at(i)];
-    if (node < 0) continue;
-    NodeText texts = NodeText::of(names_, i);
-    sum += checksum_of(texts.name, at(node));
-    if (const auto found = decomposed_.find(i); found != decomposed_.end())
-      texts.name = found->second;
-    out_[owners[at(node)]].put(node);
-    texts.put(out_[owners[at(node)]]);
-  }
-  names_ = {};
-  group_.exchange(out_, in_);
-  out_.clear();
-  std::vector<NodeText> by_row(to.nodes.size());
-  for (Packet& from : in_) {
-    for (auto row = to.nodes.begin(); !from.is_read();) {  // a home's ids ascend
-      row = std::find(row, to.nodes.end(), from.take<std::int32_t>());
-      by_row[at(row - to.nodes.begin())] = NodeText::take(from);
-    }
-  }
-  to.names.reserve(by_row.size());
-  for (const auto& [name, label] : by_row) {
-    const std::int32_t row = to.names.add(name);
-    if (!label.empty()) to.names.set_label(row, label);
-    if (may_compose(name)) to.names.add_alias(row, composed(name));
-    if (name.size() > 15) to.long_name_bytes += std::ssize(name) + 16;
-    if (!label.empty()) to.long_name_bytes += std::ssize(label) + 64;
-  }
-  Packet own;
-  own.put(std::exchange(sum, 0));
-  for (Packet& from : group_.gather(own)) sum += from.take<std::uint64_t>();
-  return sum;
-}
 
 // Writes or reads a plain value, a string, or a list of these.
 template <class T>
@@ -290,15 +108,19 @@ std::vector<BareEdge> read_edges(const std::vector<std::string>& files, const Sh
   const ReadOptions options{given.columns, given.header, given.delimiter, given.encoding};
   std::optional<read::PartLayout> layout;
   if (files.size() > 1) layout = share_layout(group, files, options);
+
   std::vector<BareEdge> edges;
   std::vector<DoubtedEdge> doubted;
   for (std::size_t first = 0; first < files.size(); first += at(group.ranks())) {
+    // Each rank reads one file, and gets the ids of its nodes.
     read::TablePart file;
     group.alike([&] {
       if (const std::size_t own = first + at(group.rank()); own < files.size())
         file = read_file(files[own], layout, options);
     });
     const std::vector<std::int32_t> ids = directory.assign_ids(file);
+
+    // It packs the edges as pairs of ids, and keeps their weights.
     Packet own;
     own.put_list(file.header_like);
     own.put(file.is_respelt);
@@ -309,6 +131,8 @@ std::vector<BareEdge> read_edges(const std::vector<std::string>& files, const Sh
       if (e.weight != 1) weights.push_back({edge.child, edge.parent, e.weight});
     }
     file = {};
+
+    // All ranks receive all edges. A file's first may be its header.
     std::size_t next = first;
     for (Packet& from : group.gather(own)) {
       const std::string cells(from.take_text());
@@ -320,6 +144,8 @@ std::vector<BareEdge> read_edges(const std::vector<std::string>& files, const Sh
       ++next;
     }
   }
+
+  // Check the first records that may be headers.
   group.same([&] {
     require(
         !layout || options.header || !layout->table.titles.empty() ||
@@ -361,9 +187,12 @@ ShardedHierarchy ShardedHierarchy::read(const std::vector<std::string>& paths,
   Group& group = *options.comm.group();
   std::shared_ptr<Parts> parts;
   group.together("read", "", [&] {
+    // All ranks must have the same files and options.
     std::vector<std::string> files;
     group.alike([&] { files = files_in(paths); });
     group.agree(describe_options(files, options));
+
+    // Read the edges, and remove the names that only mark roots.
     NameDirectory directory(group);
     std::vector<Edge> weights;
     std::vector<BareEdge> edges = read_edges(files, options, directory, weights);
@@ -374,6 +203,8 @@ ShardedHierarchy ShardedHierarchy::read(const std::vector<std::string>& paths,
       require(!edges.empty(), Errc::empty_input, "read",
               "no edges: a hierarchy needs at least one edge between two nodes");
     });
+
+    // Build the skeleton, which decides who owns a node, and send each name to its owner.
     const std::uint64_t sum = checksum_of(std::as_bytes(std::span(edges)), 0);
     const auto repeat = [&](const BareEdge& e) {
       if (e.child % group.ranks() == group.rank()) weights.push_back({e.child, e.parent, 0});
@@ -391,6 +222,8 @@ ShardedHierarchy ShardedHierarchy::read(const std::vector<std::string>& paths,
 
 Hierarchy ShardedHierarchy::gather() const {
   const Parts& parts = *parts_;
+
+  // Exchange all ranks' weights, names and labels.
   Packets packets;
   parts.group->together("gather", parts.checksum, [&] {
     Packet own;
@@ -401,6 +234,8 @@ Hierarchy ShardedHierarchy::gather() const {
     }
     packets = parts.group->gather(own);
   });
+
+  // Add up the weights of each edge, and order the names by node.
   struct Weight {
     double given = 0;             // the sum of those that files give
     std::int64_t unweighted = 1;  // files that have the edge without one
@@ -418,6 +253,8 @@ Hierarchy ShardedHierarchy::gather() const {
       nodes[at(node)] = NodeText::take(from);
     }
   }
+
+  // Build the hierarchy from the skeleton's edges.
   HierarchyBuilder out("gather");
   for (const NodeText& node : nodes) node.add_to(out);
   for (std::int32_t child = 0; child < size(); ++child) {

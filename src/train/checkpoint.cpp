@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/json_fields.hpp"
 #include "base/stream_path.hpp"
 #include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -23,161 +22,13 @@
 #include "spiraltorch/ops/reduce.hpp"
 #include "spiraltorch/optim/scheduler.hpp"
 #include "spiraltorch/tensor/autograd.hpp"
+#include "train/checkpoint_json.hpp"
 #include "train/trainer_state.hpp"
 
 namespace spiraltorch {
 namespace {
 
-using train::FitProgress;
-using train::Position;
-using train::Sums;
-
-/// What a checkpoint holds beside its tensors.
-struct CheckpointFacts {
-  std::int64_t epoch = 0;
-  std::int64_t step = 0;
-  PhiloxState generator{};
-  Position position{};
-  double fallback_rate = 0.0;
-  std::map<std::string, double> tape_rates{};  ///< by parameter
-  std::vector<double> group_rates{};
-  std::optional<std::int64_t> optimizer_step{};
-  std::optional<optim::SchedulerState> scheduler{};
-  std::optional<FitProgress> fit{};  ///< without the parameters
-};
-
-struct CheckpointFields {
-  template <MaybeConst<BandEnergy> T>
-  static auto items(T& e) {
-    return std::tie(e.above, e.here, e.beneath);
-  }
-  template <MaybeConst<MetricValues::value_type> T, class Visit>
-  static void each(T& m, const Visit& visit) {
-    visit("name", m.first);
-    visit("value", m.second);
-  }
-  template <MaybeConst<Sums> T, class Visit>
-  static void each(T& s, const Visit& visit) {
-    visit("batches", s.batches);
-    visit("samples", s.samples);
-    visit("loss", s.loss);
-    visit("weighted_loss", s.weighted_loss);
-    visit("norm", s.norm);
-    visit("energy", s.energy);
-    visit("seconds", s.seconds);
-    visit.later("mass", s.mass);
-    visit.later("weightless", s.weightless);
-    visit.later("learning_rate", s.learning_rate);
-    visit.later("metrics", s.metrics);
-  }
-  template <MaybeConst<EpochStats> T, class Visit>
-  static void each(T& s, const Visit& visit) {
-    visit("batches", s.batches);
-    visit("samples", s.samples);
-    visit("total_loss", s.total_loss);
-    visit("average_loss", s.average_loss);
-    visit("mean_loss", s.mean_loss);
-    visit("grad_norm", s.grad_norm);
-    visit("band_energy", s.band_energy);
-    visit("learning_rate", s.learning_rate);
-    visit("seconds", s.seconds);
-    visit("samples_per_second", s.samples_per_second);
-    visit.later("metrics", s.metrics);
-  }
-  template <MaybeConst<EvalStats> T, class Visit>
-  static void each(T& s, const Visit& visit) {
-    visit("batches", s.batches);
-    visit("samples", s.samples);
-    visit("average_loss", s.average_loss);
-    visit("mean_loss", s.mean_loss);
-    visit("seconds", s.seconds);
-    visit.later("metrics", s.metrics);
-  }
-  template <MaybeConst<HistoryEntry> T, class Visit>
-  static void each(T& e, const Visit& visit) {
-    visit("train", e.train);
-    visit("validation", e.validation);
-  }
-  template <MaybeConst<FitProgress> T, class Visit>
-  static void each(T& fit, const Visit& visit) {
-    visit("history", fit.history);
-    visit("best_epoch", fit.best_epoch);
-    visit("best", fit.best);
-    visit("watched", fit.watched);
-    visit("bad", fit.bad);
-  }
-  template <MaybeConst<optim::SchedulerState> T, class Visit>
-  static void each(T& s, const Visit& visit) {
-    visit("t", s.t);
-    visit("factor", s.factor);
-    visit("best", s.best);
-    visit("bad", s.bad);
-    visit("cooldown", s.cooldown);
-    visit("base_rates", s.base_rates);
-  }
-};
-using FactReader = FieldReader<CheckpointFields>;
-using FactWriter = FieldWriter<CheckpointFields>;
-
-CheckpointFacts facts_of(const Json& j) {
-  CheckpointFacts f;
-  f.epoch = j.at("epoch").get<std::int64_t>();
-  f.step = j.at("step").get<std::int64_t>();
-  f.generator = {j.at("generator").at("seed").get<std::uint64_t>(),
-                 j.at("generator").at("block").get<std::uint64_t>()};
-  const Json& loader = j.at("loader");
-  f.position.in_epoch = loader.at("in_epoch").get<bool>();
-  f.position.loader_epoch = loader.at("epoch").get<std::uint64_t>();
-  f.position.of_other_ranks = j.value<std::int32_t>("batches_of_other_ranks", 0);
-  f.position.dealt_to_others = j.value<std::int32_t>("batches_dealt_to_others", 0);
-  f.position.batch_size = j.value<std::uint32_t>("batch_size", 0);
-  FactReader::read(j.at("sums"), f.position.sums);
-  if (f.position.of_other_ranks < 0 && f.position.sums.batches < -f.position.of_other_ranks)
-    throw JsonError("a negative number of batches");
-  if (!j.at("sums").contains("mass")) {
-    f.position.sums.mass = static_cast<double>(f.position.sums.samples);
-  }
-  const Json& rates = j.at("rates");
-  f.fallback_rate = rates.at("fallback").get<double>();
-  f.group_rates = rates.at("groups").get<std::vector<double>>();
-  f.tape_rates = rates.at("tapes").get<std::map<std::string, double>>();
-  FactReader::read(j.at("optimizer_step"), f.optimizer_step);
-  FactReader::read(j.at("scheduler"), f.scheduler);
-  FactReader::read(j.at("fit"), f.fit);
-  return f;
-}
-
-std::string to_json(const CheckpointFacts& f) {
-  Json out{{"epoch", f.epoch},
-           {"step", f.step},
-           {"generator", {{"seed", f.generator.seed}, {"block", f.generator.block}}},
-           {"loader",
-            {{"in_epoch", f.position.in_epoch},
-             {"epoch", f.position.loader_epoch},
-             {"batches", f.position.sums.batches}}},
-           {"sums", FactWriter::json_of(f.position.sums)},
-           {"rates",
-            {{"fallback", f.fallback_rate}, {"groups", f.group_rates}, {"tapes", f.tape_rates}}},
-           {"optimizer_step", FactWriter::json_of(f.optimizer_step)},
-           {"scheduler", FactWriter::json_of(f.scheduler)},
-           {"fit", FactWriter::json_of(f.fit)}};
-  if (f.position.of_other_ranks != 0) out.set("batches_of_other_ranks", f.position.of_other_ranks);
-  if (f.position.dealt_to_others != 0)
-    out.set("batches_dealt_to_others", f.position.dealt_to_others);
-  if (f.position.in_epoch && f.position.batch_size > 0 && f.position.batch_size <= UINT32_MAX)
-    out.set("batch_size", f.position.batch_size);
-  return out.dump({.sorted = true});
-}
-
-// `FormatError` naming the path where the text is not such a record.
-CheckpointFacts facts_of(const std::string& path, std::string_view json) {
-  try {
-    return facts_of(Json::parse(json));
-  } catch (const JsonError& error) {
-    throw FormatError("resume", text("file '", path, "', metadata 'trainer': got ", error.what(),
-                                     ", expected a trainer's record"));
-  }
-}
+using train::CheckpointFacts;
 
 constexpr const char* kKind = "checkpoint";
 
@@ -469,7 +320,7 @@ void ModuleTrainer::checkpoint(const std::string& path, const nn::ModulePtr& giv
       file.tensors.emplace_back("best/" + name, value);
     }
   }
-  file.metadata.emplace("trainer", to_json(facts));
+  file.metadata.emplace("trainer", train::to_json(facts));
   state_->ranks.write_checkpoint(file, StreamPath::output(path) == nullptr,
                                  [&] { nn::write_state_file("checkpoint", path, kKind, file); });
 }
@@ -485,7 +336,7 @@ void ModuleTrainer::resume(const std::string& path, const nn::ModulePtr& given,
   if (trainer == file.metadata.end()) {
     throw FormatError("resume", text("file '", path, "' lacks the metadata 'trainer'"));
   }
-  CheckpointFacts facts = facts_of(path, trainer->second);
+  CheckpointFacts facts = train::parse_checkpoint_facts(path, trainer->second);
   train::RankState own =
       state_->ranks.take_own(file, train::all_parameters(*module, state_->options.optimizer.get()));
   facts.generator = own.generator.value_or(facts.generator);

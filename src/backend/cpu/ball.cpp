@@ -74,9 +74,10 @@ void geodesic(const KernelArgs& args) {
 
 // The SIMD kernel turns the transport about its target, so y comes first there.
 void parallel_transport(const KernelArgs& args) {
-  BallJob job = make_job(args, read_call<BallSpace>(args), 3);
+  BallJob job = make_job(args, read_call<BallSpace>(args), 0);
   set_operand(job, 0, args.in[1]);
   set_operand(job, 1, args.in[0]);
+  set_operand(job, 2, args.in[2]);
   run(BallOp::parallel_transport, job, args.out[0].cols);
 }
 

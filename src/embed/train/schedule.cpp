@@ -74,14 +74,6 @@ void check_method(const EmbeddingOptions& o) {
        "(use the method 'auto' or 'train')");
 }
 
-void check_total(std::int64_t epochs, std::int64_t burn_in) {
-  if (epochs <= std::numeric_limits<std::int64_t>::max() - burn_in) return;
-  fail(Errc::invalid_value, kName,
-       text("epochs: got ", epochs, " after ", burn_in,
-            " of burn-in, expected a sum below 2^63 (the learning rate is scheduled over all "
-            "epochs, so give the number that is to run)"));
-}
-
 std::string device_of(const EmbeddingOptions& o) {
   return parse_device(kName, o.device).is_auto ? to_text(requested_device(kName, o.device))
                                                : o.device;
@@ -160,6 +152,8 @@ void check_goal(const EmbeddingOptions& o) {
             "', expected mode 'pools' on the cpu, cuda or hip, or the goal 'ancestors'"));
 }
 
+bool is_plane(const EmbeddingOptions& o) { return o.dim == 2 && o.manifold != "euclidean"; }
+
 // The initial radius in 2 dimensions: about log(nodes), so that each leaf has an arc of length π,
 // within float32's range. In tiles, nodes with parents in two branches need a larger one.
 double plane_radius(const EmbeddingOptions& o, std::int64_t nodes) {
@@ -186,7 +180,7 @@ double parent_weight(std::int64_t nodes, std::int64_t negatives) {
 // The initial norm of the leaves. The goal "parent" needs a larger one from 8 dimensions on, except
 // in a large hierarchy.
 double leaf_norm(const EmbeddingOptions& o, std::int64_t nodes) {
-  if (o.dim == 2 && o.manifold != "euclidean") return plane_radius(o, nodes);
+  if (is_plane(o)) return plane_radius(o, nodes);
   if (o.dim == 3) return 0.4;
   return o.goal == "parent" && o.dim >= 8 && nodes < 2 * kPoolNodes ? 0.5 : 0.2;
 }
@@ -213,6 +207,62 @@ double adapt_to_tiles(const EmbeddingOptions& o, Schedule& s) {
   return kGentleRate;
 }
 
+// The default learning rate of pools. In a plane it is higher: points can hardly pass each other.
+double pool_rate(const EmbeddingOptions& o, std::int64_t nodes, std::int64_t negatives) {
+  const double rate = o.objective == "focused" ? focused_rate(nodes, negatives) : 0.05;
+  return is_plane(o) ? std::min(0.2, 3 * rate) : rate;
+}
+
+// Sets the epochs and the burn-in to the options', or else to these defaults.
+void set_epochs(const EmbeddingOptions& o, std::int64_t epochs, std::int64_t burn_in, Schedule& s) {
+  s.epochs = o.epochs.value_or(epochs);
+  s.burn_in = o.burn_in.value_or(burn_in);
+  if (s.epochs <= std::numeric_limits<std::int64_t>::max() - s.burn_in) return;
+  fail(Errc::invalid_value, kName,
+       text("epochs: got ", s.epochs, " after ", s.burn_in,
+            " of burn-in, expected a sum below 2^63 (the learning rate is scheduled over all "
+            "epochs, so give the number that is to run)"));
+}
+
+// The mode "batch", on any device.
+void schedule_batches(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) {
+  const bool large = nodes > kLargeHierarchy;
+  set_epochs(o, large ? 400 : 300, large ? 50 : 20, s);
+  s.batch = o.batch.value_or(large ? 64 : 32);
+  s.lr = o.lr.value_or((large ? !is_plane(o) : !o.grouped) ? 0.1 : 0.05);
+  s.burn_in_factor = o.burn_in_factor.value_or(large ? 0.02 : 0.1);
+  s.tail = large ? 1.0 : 0.0;
+}
+
+// The mode "pools" on CUDA and HIP.
+void schedule_pools(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) {
+  set_epochs(o, 300, 50, s);
+  s.batch = o.batch.value_or(1);
+  s.lr = o.lr.value_or(pool_rate(o, nodes, s.negatives));
+  // At the start the focused loss is large whatever the number of nodes.
+  s.burn_in_factor = o.burn_in_factor.value_or(
+      o.objective == "focused" ? 0.005 / focused_rate(nodes, s.negatives) : 0.02);
+  s.tail = 0.7;
+}
+
+// The mode "tiles", and the mode "pools" on the CPU, which trains in tiles too.
+void schedule_tiles(const EmbeddingOptions& o, std::int64_t nodes, Schedule& s) {
+  const bool as_pools = s.mode == TrainingMode::pools;
+  set_epochs(o, as_pools || o.dim < 5 ? 300 : 100, 50, s);
+  s.batch = o.batch.value_or(1);
+
+  // `reach` limits the first and last steps, so the rate can be high and constant.
+  s.lr = o.lr.value_or(pool_rate(o, nodes, s.negatives));
+  s.burn_in_factor = o.burn_in_factor.value_or(1.0);
+  s.tail = 0.0;
+
+  // The sum of the rates determines the final radii. In the mode "tiles", an explicit `lr` is used
+  // as it is.
+  const double shortening = std::min(1.0, kUsualRun / static_cast<double>(s.total()));
+  if (as_pools || !o.lr) s.lr *= (o.objective == "focused" ? 20 : 6) * shortening;
+  if (as_pools || o.manifold == "euclidean") s.lr *= adapt_to_tiles(o, s);
+}
+
 }  // namespace
 
 TrainingMode mode_of(const EmbeddingOptions& o) {
@@ -232,49 +282,24 @@ bool trains_in_tiles(const EmbeddingOptions& o) {
 }
 
 Schedule::Schedule(const EmbeddingOptions& o, std::int64_t nodes) : mode(mode_of(o)) {
+  // The loss and the initial radius.
   const bool focused = o.objective == "focused";
-  const bool plane = o.dim == 2 && o.manifold != "euclidean";
-  const bool tiles = mode == TrainingMode::tiles;
   negatives = o.negatives.value_or(o.grouped ? 200 : 50);
   local_negatives = o.local_negatives.value_or(
-      focused && !tiles ? std::max<std::int64_t>(1, negatives / 200) : 0);
+      focused && mode != TrainingMode::tiles ? std::max<std::int64_t>(1, negatives / 200) : 0);
   local_from = o.local_from.value_or(0.0);
   loss_power = o.loss_power.value_or(focused ? 2.5 : 1.0);
   parent = puts_parents_first(o) ? parent_weight(nodes, negatives) : 0.0;
-  double usual_lr = 0.05;
-  if (mode == TrainingMode::batch) {
-    const bool large = nodes > kLargeHierarchy;
-    epochs = o.epochs.value_or(large ? 400 : 300);
-    burn_in = o.burn_in.value_or(large ? 50 : 20);
-    burn_in_factor = o.burn_in_factor.value_or(large ? 0.02 : 0.1);
-    batch = o.batch.value_or(large ? 64 : 32);
-    if (large ? !plane : !o.grouped) usual_lr = 0.1;
-    tail = large ? 1.0 : 0.0;
-  } else {
-    epochs = o.epochs.value_or(300);
-    burn_in = o.burn_in.value_or(50);
-    batch = o.batch.value_or(1);
-    if (focused) usual_lr = focused_rate(nodes, negatives);
-    // At the start the steeper loss is large whatever the number of nodes.
-    burn_in_factor = o.burn_in_factor.value_or(focused ? 0.005 / usual_lr : 0.02);
-    // in a plane, points can hardly pass each other
-    if (plane) usual_lr = std::min(0.2, 3 * usual_lr);
-    tail = 0.7;
-  }
-  check_total(epochs, burn_in);
-  lr = o.lr.value_or(usual_lr);
   init_radius = o.init_radius.value_or(leaf_norm(o, nodes));
-  if (!trains_in_tiles(o)) return;
-  // `reach` limits the first and last steps, so the rate can be high and constant.
-  if (tiles) epochs = o.epochs.value_or(o.dim < 5 ? 300 : 100);
-  burn_in_factor = o.burn_in_factor.value_or(1.0);
-  tail = 0.0;
-  // The sum of the rates determines the final radii. In the mode "tiles", an explicit `lr` is used
-  // as it is.
-  if (!tiles || !o.lr) {
-    lr *= (focused ? 20 : 6) * std::min(1.0, kUsualRun / static_cast<double>(total()));
+
+  // Epochs and learning rates depend on the mode.
+  if (mode == TrainingMode::batch) {
+    schedule_batches(o, nodes, *this);
+  } else if (trains_in_tiles(o)) {
+    schedule_tiles(o, nodes, *this);
+  } else {
+    schedule_pools(o, nodes, *this);
   }
-  if (!tiles || o.manifold == "euclidean") lr *= adapt_to_tiles(o, *this);
 }
 
 double Schedule::rate(std::int64_t epoch) const {

@@ -42,11 +42,15 @@ Words split_words(string_view name) {
       if (!out.back().empty()) out.emplace_back();
       continue;
     }
+
+    // A word also begins at a capital after a small letter or before one, and around digits.
     const char before = i == 0 ? ' ' : name[i - 1];
     const bool hump =
         is_upper(c) && (is_lower(before) || (is_upper(before) && is_lower(at(i + 1))));
     const bool number = is_digit(c) != is_digit(before);
     if ((hump || number) && !out.back().empty()) out.emplace_back();
+
+    // Append the letter in lower case, and without its accent.
     const auto next = static_cast<unsigned char>(at(i + 1));
     const std::size_t page = static_cast<unsigned char>(c) - std::size_t{0xC3};
     if (page < 3 && next >= 0x80 && next < 0xC0) {
@@ -182,7 +186,7 @@ void find_level(const Words& words, ColumnTitle& out) {
     std::from_chars(number->data(), number->data() + number->size(), out.number.emplace());
     out.stem = counted;
     out.role = Role::level;
-  } else if (is_level(out.stem) && !(out.kind == NameKind::id && out.stem == "order")) {
+  } else if (is_level(out.stem) && !(out.is_id() && out.stem == "order")) {
     out.role = Role::level;
     out.is_leaf = is_listed("product item employee mitarbeiter produkt artikel", out.stem);
     out.is_plural =
@@ -223,11 +227,15 @@ ColumnTitle parse_title(string_view name) {
   if (name.starts_with(kCustom) && name.ends_with(')')) {
     name = name.substr(kCustom.size(), name.size() - kCustom.size() - 1);
   }
+
+  // Split the title into words. The titles of a thesaurus have rules of their own.
   ColumnTitle out;
   out.word = join(split_words(name), "");
   if (read_concept_title(name, out)) return out;
   Words words = without_qualifier(name);
   if (words.empty()) return out;
+
+  // Traits that any word gives.
   const auto any_in = [&words](string_view list) {
     return std::ranges::any_of(words,
                                [list](const std::string& word) { return is_listed(list, word); });
@@ -237,6 +245,8 @@ ColumnTitle parse_title(string_view name) {
   out.is_unrelated =
       (any_in(kAside) || is_listed(kAside, out.word)) && !is_listed(kParentNames, out.word);
   out.is_generic = any_in(kGeneral) || (words.size() > 1 && is_listed(kPrepositions, words.back()));
+
+  // The whole title may state the role.
   if (is_listed(kParentNames, out.word)) {
     out.role = Role::parent;
     out.is_dependency = is_listed(kNeeds, out.word);
@@ -246,6 +256,7 @@ ColumnTitle parse_title(string_view name) {
   } else if (is_listed(kWeights, out.word)) {
     out.role = Role::weight;
   } else {
+    // Take off the word that says what kind of name the column holds, such as "id".
     out.is_kind_first = words.size() > 1 && is_listed(kLeadingKinds, words[0]);
     if (out.is_kind_first) std::rotate(words.begin(), words.begin() + 1, words.end());
     if (!out.is_kind_first) put_kind_last(words);
@@ -255,7 +266,9 @@ ColumnTitle parse_title(string_view name) {
     out.is_attribute = any_in(kAbout);
     out.stem = join(words, "");
     out.is_container = is_listed(kHolders, out.stem);
-    const bool dates = is_listed(kEndsOfIds, out.stem) && out.kind != NameKind::id;
+
+    // The remaining words give the role, or a level.
+    const bool dates = is_listed(kEndsOfIds, out.stem) && !out.is_id();
     out.role = dates ? Role::none : find_edge_end(out.stem);
     out.is_edge_end = out.role != Role::none;
     if (names_parent(words)) {
@@ -267,6 +280,7 @@ ColumnTitle parse_title(string_view name) {
       if (out.role == Role::none && !words.empty()) find_level(words, out);
     }
   }
+
   out.known = out.role != Role::none || out.is_unrelated ||
               (out.kind != NameKind::plain && (out.stem.empty() || is_entity(out.stem)));
   return out;

@@ -41,6 +41,7 @@ struct ColumnTitle {
   std::optional<int> number{};  ///< of "level2": 2
 
   [[nodiscard]] bool has(std::string_view part) const { return word.find(part) != word.npos; }
+  [[nodiscard]] bool is_id() const { return kind == NameKind::id; }
   [[nodiscard]] bool is_name() const { return word.ends_with("name") || word.ends_with("label"); }
 };
 

@@ -30,9 +30,9 @@ std::vector<std::string> listed_texts(std::string_view json) {
 void add_plain_texts(NodeNames& names, const TableLayout& layout) {
   const Statements& known = statements_of(names);
   const auto out = std::make_shared<Statements>(known);
-  const bool are_names_words = layout.kind != TableLayout::Kind::codes &&
-                               (layout.child >= layout.titles.size() ||
-                                parse_title(layout.titles[layout.child]).kind != NameKind::id);
+  const bool are_names_words =
+      layout.kind != TableLayout::Kind::codes &&
+      (layout.child >= layout.titles.size() || !parse_title(layout.titles[layout.child]).is_id());
   for (std::int32_t node = 0; node < names.size(); ++node) {
     const auto add = [&](TextRole role, std::string_view value) {
       const auto rows = known.rows_of(node);

@@ -32,9 +32,9 @@ bool holds_ancestors(const Evidence& e, const Link& link, std::size_t column) {
 // Rejects "name, parent id": without a column of ids, it is unknown which record 1 refers to.
 void reject_missing_ids(const Evidence& e, const Link& link) {
   const ColumnTitle& child = e.words[link.child];
-  if (!e.states(link.parent, Role::parent) || child.role == Role::child ||
-      child.kind == NameKind::id || !e[link.parent].whole || e[link.child].numbers ||
-      !e.marks_roots(link.parent) || e.found(link.parent, link.child) > 0) {
+  if (!e.states(link.parent, Role::parent) || child.role == Role::child || child.is_id() ||
+      !e[link.parent].whole || e[link.child].numbers || !e.marks_roots(link.parent) ||
+      e.found(link.parent, link.child) > 0) {
     return;
   }
   e.sample.refuse_file(
@@ -59,9 +59,8 @@ void reject_folder_contents(const Evidence& e, const Link& folders) {
 // numbers that name no record. A folder may still be called 2024.
 void reject_amounts(const Evidence& e, const Link& link) {
   const ColumnTitle& parent = e.words[link.parent];
-  const bool amount = parent.role == Role::parent && parent.kind != NameKind::id &&
-                      e[link.parent].numbers && !e[link.child].numbers &&
-                      e.words[link.child].role != Role::child &&
+  const bool amount = parent.role == Role::parent && !parent.is_id() && e[link.parent].numbers &&
+                      !e[link.child].numbers && e.words[link.child].role != Role::child &&
                       e.found(link.parent, link.child) == 0;
   if (amount && !parent.has("parent") && !parent.has("folder") && !parent.has("directory")) {
     refuse_link(e, link);
@@ -149,10 +148,10 @@ void reject_rival_links(const Evidence& e, const std::vector<Link>& links) {
 void separate_namesakes(const Evidence& e, TableLayout& layout) {
   const std::size_t name = layout.child, parent = layout.parents[0];
   const Columns ids = e.select_columns([&](std::size_t c) {
-    return e.words[c].kind == NameKind::id && e.words[c].role == Role::none && e.is_key(c) &&
+    return e.words[c].is_id() && e.words[c].role == Role::none && e.is_key(c) &&
            (e.words[c].stem.empty() || e.words[c].stem == e.words[name].stem);
   });
-  const bool names = e.words[name].role != Role::child && e.words[name].kind != NameKind::id &&
+  const bool names = e.words[name].role != Role::child && !e.words[name].is_id() &&
                      !e[name].numbers && e[name].distinct < e[name].filled;
   if (ids.empty() || !names || layout.parents.size() > 1 || layout.relation ||
       e.found(parent, name) < 0.5) {
@@ -179,6 +178,7 @@ bool holds_relations(const Evidence& e, std::size_t column) {
 
 // The layout of a table whose parents are in some of these columns.
 TableLayout parent_layout(const Evidence& e, const Columns& parents) {
+  // Choose the best link to direct parents.
   const std::vector<Link> all = rank_links(e, parents);
   std::vector<Link> links = all;
   std::erase_if(links, [&](const Link& far) {  // "parent company, ultimate parent"
@@ -191,11 +191,15 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
     e.sample.refuse_file(e.describe_columns() + ", of which none names the child",
                          "a column of children, or columns=(child, parent)");
   }
+
+  // Refuse links that only resemble one of child and parent.
   const Link& best = links[0];
   reject_missing_ids(e, best);
   reject_folder_contents(e, best);
   reject_amounts(e, best);
   reject_ids_per_family(e, best);
+
+  // Add further parents, the weight and the relation.
   TableLayout out = labelled_pair_layout(e, best);
   add_parent_columns(e, links, out);
   if (out.parents.size() == 1) reject_rival_links(e, links);
@@ -206,6 +210,8 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
     if (titled || (!taken && !out.relation && holds_relations(e, c))) out.relation = c;
   }
   separate_namesakes(e, out);
+
+  // Decide which edges are read, and check a direction that the titles leave open.
   const ColumnTitle &child = e.words[out.child], &parent = e.words[best.parent];
   mark_records(e, out, false);
   out.direction_stated = e.states(out.child, Role::child) || e.states(best.parent, Role::parent);
@@ -223,8 +229,8 @@ void mark_records(const Evidence& e, TableLayout& layout, bool has_ids) {
   const ColumnTitle &child = e.words[layout.child], &parent = e.words[above];
   const bool wide = e.sample.columns() > 2;
   // a table of nodes, not of edges
-  const bool records = child.kind == NameKind::id && child.role != Role::child;
-  const bool several = records && parent.kind == NameKind::id &&
+  const bool records = child.is_id() && child.role != Role::child;
+  const bool several = records && parent.is_id() &&
                        e.found(above, layout.child) >= 0.5;  // several records share an id
   layout.own_records =
       (e.is_key(layout.child) && (wide || records || has_ids)) || (several && wide);

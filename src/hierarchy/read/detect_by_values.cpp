@@ -64,7 +64,7 @@ void reject_many_to_many(const Evidence& e, std::size_t first, std::size_t secon
 
 // "Id, ..." begins a table of records, and "child id, ..." one of edges.
 bool begins_with_own_id(const Evidence& e, const Link& link) {
-  return e.words[link.child].kind == NameKind::id && e.words[link.child].role != Role::child;
+  return e.words[link.child].is_id() && e.words[link.child].role != Role::child;
 }
 
 std::ptrdiff_t count_name_columns(const Evidence& e) {
@@ -83,7 +83,7 @@ bool are_parallel_keys(const Evidence& e, const Link& link) {
 bool are_id_and_label(const Evidence& e, const Link& link) {
   const auto is_label_of = [&](std::size_t id, std::size_t label) {
     const ColumnTitle &one = e.words[id], &other = e.words[label];
-    return one.kind == NameKind::id && other.kind == NameKind::label &&
+    return one.is_id() && other.kind == NameKind::label &&
            (other.stem.empty() || other.stem == one.stem || other.stem == "pref") &&
            !e.overlap(id, label);
   };
@@ -243,7 +243,8 @@ Match match_line_numbers(const Evidence& e) {
 // Matches adjacency lists: a parent, followed by its children, each of which occurs only once.
 Match match_adjacency_lists(const Evidence& e) {
   if (!e.titles.empty() || e.usable.size() < 3 || e.rows() < 2 || !e.is_key(e.usable[0])) return {};
-  // the row and column of each child
+
+  // Find the row and column of each child.
   std::unordered_map<std::string_view, std::pair<std::size_t, std::size_t>> children;
   std::size_t linked = 0, most = 0;
   for (std::size_t r = 0; r < e.rows(); ++r) {
@@ -255,7 +256,9 @@ Match match_adjacency_lists(const Evidence& e) {
     }
     most = std::max(most, children.size() - before);
   }
-  // "dog, mammal, a remark" and "id, name, parent" are linked by one column.
+
+  // Find the parents that are children too. Other tables, such as "dog, mammal, a remark" and "id,
+  // name, parent", are linked by one column.
   std::unordered_set<std::size_t> columns;
   bool first = false;  // whether a child of the first record is a parent
   bool falls = true;   // each appears as a child before it appears as a parent
@@ -267,6 +270,8 @@ Match match_adjacency_lists(const Evidence& e) {
     falls = falls && child->second.first < r && child->second.second > 1;
     first = first || child->second.first == 0;
   }
+
+  // Require a parent with several children, and that most records are linked.
   if (!first && !children.contains(e.value(0, e.usable[0])) && e.rows() > 2) return {};  // a header
   if (most < 2 || 2 * linked < e.rows() - 1 || (columns.size() < 2 && !falls)) return {};
   return TableLayout{.kind = TableLayout::Kind::children, .child = e.usable[0]};

@@ -22,7 +22,7 @@ bool holds_titles(const Evidence& e, std::size_t c) {
 std::optional<std::size_t> find_node_title(const Evidence& e, std::size_t id) {
   if (const auto titled = e.find_label(id)) return titled;
   const Columns titles = e.select_columns([&](std::size_t c) {
-    return c != id && holds_titles(e, c) && e.words[c].kind != NameKind::id && !e.overlap(c, id);
+    return c != id && holds_titles(e, c) && !e.words[c].is_id() && !e.overlap(c, id);
   });
   const auto next = std::ranges::upper_bound(titles, id);
   if (titles.empty()) return {};
@@ -167,13 +167,13 @@ Match match_depth_column(const Evidence& e) {
   }
   if (!e.options.layout && (10 * depths.size() < 9 * e.rows() || !is_preorder(depths))) return {};
   const bool groups = std::ranges::any_of(e.levels, [&](auto c) {
-    return !holds_titles(e, c) && !e[c].numbers && e.words[c].kind != NameKind::id;
+    return !holds_titles(e, c) && !e[c].numbers && !e.words[c].is_id();
   });
   // "Name, level, department" may be sorted by the last two.
   if (groups && !e.options.layout && (e.rows() < kFewestBesideGroups || e.usable.size() == 3))
     return {};
   const auto is_id = [&](std::size_t c) {
-    return e.words[c].kind == NameKind::id && 2 * e[c].distinct > e.rows();
+    return e.words[c].is_id() && 2 * e[c].distinct > e.rows();
   };
   Columns names = e.select_columns([&](std::size_t c) { return c != *depth && is_id(c); });
   if (names.empty()) names = e.select_columns([&](std::size_t c) { return holds_titles(e, c); });
@@ -214,6 +214,7 @@ Match match_indented_cells(const Evidence& e) {
 // Matches a staircase, in which each record ends in the column of its depth. The cells before are
 // all empty or all filled.
 Match match_stairs(const Evidence& e) {
+  // The steps run from the first column with gaps to the first column of titles.
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
     return e.holds_dates(c) || e.words[c].word.ends_with("date");
@@ -226,6 +227,8 @@ Match match_stairs(const Evidence& e) {
   if (title == columns.end() || e.options.reverse) return {};
   if (e.value(0, *begin).empty() && begin != columns.begin()) --begin;
   TableLayout out = level_layout({begin, title});
+
+  // Find each record's depth. Only its last step may differ from the record above.
   std::vector<std::size_t> depths;
   std::size_t codes = 0, cells = 0;
   for (std::size_t r = 0; r < e.rows(); ++r) {
@@ -241,6 +244,8 @@ Match match_stairs(const Evidence& e) {
     codes += has_digit(code) && code.find(' ') == std::string_view::npos ? 1 : 0;
     cells += static_cast<std::size_t>(std::ranges::count_if(out.levels, filled));
   }
+
+  // The depths must be those of a tree in preorder. Names, unlike codes, fill one step a record.
   const bool are_codes = 2 * codes > e.rows();
   if (10 * depths.size() < 9 * e.rows() || !is_preorder(depths)) return {};
   if (!are_codes && (cells > depths.size() || !e.levels.empty())) return {};

@@ -38,7 +38,7 @@ bool names_things(const Evidence& e, std::size_t column) {
   bool led = false, other = false;
   for (const std::size_t c : e.usable) {
     if (c == column || e.words[c].role == Role::parent || !e.is_key(c)) continue;
-    if (e.words[c].is_thing && e.words[c].kind == NameKind::id) return true;
+    if (e.words[c].is_thing && e.words[c].is_id()) return true;
     (e.words[c].is_thing ? led : other) = true;
   }
   return led && !other;
@@ -51,12 +51,12 @@ bool refers_to_ids(const Evidence& e, const Link& l) {
     const std::string_view parent = e.value(r, l.parent);
     return parent != "0" && !e.value(r, l.child).starts_with(parent);
   });
-  if (e.words[l.child].kind == NameKind::id || e.words[l.child].role == Role::child ||
+  if (e.words[l.child].is_id() || e.words[l.child].role == Role::child ||
       e.words[l.parent].kind == NameKind::label || extends_parent) {
     return false;
   }
   return e.any_column([&](std::size_t c) {
-    return e.words[c].kind == NameKind::id && e.words[c].role == Role::none && e.is_key(c) &&
+    return e.words[c].is_id() && e.words[c].role == Role::none && e.is_key(c) &&
            e.found(l.parent, c) == 1;
   });
 }
@@ -118,13 +118,12 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, 
        (ids && unnamed));
 
   // Histories and translations have several records per id.
-  const bool is_titled = child.kind == NameKind::id && parent.role == Role::parent;
+  const bool is_titled = child.is_id() && parent.role == Role::parent;
   const bool linked = found >= 0.5 && !other && (key || !e[l.child].whole || is_titled);
 
   // A parent column of no stated kind usually holds ids, while small numbers occur among prices
   // too.
-  const bool fits =
-      parent.kind == NameKind::plain ? child.kind == NameKind::id : child.kind == parent.kind;
+  const bool fits = parent.kind == NameKind::plain ? child.is_id() : child.kind == parent.kind;
   const bool amount = !linked && e[l.child].numbers && unnamed;
   return {.is_linked = linked,
           .may_name_nodes = !child.is_attribute && !amount,
@@ -134,7 +133,7 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, 
           .is_key = key,
           .has_same_kind = fits,
           .suits_leader = !parent.is_leader || !child.is_thing,
-          .has_id_title = child.kind == NameKind::id,
+          .has_id_title = child.is_id(),
           .share_of_parents = found};
 }
 
@@ -143,7 +142,7 @@ LinkScore score_link(const Evidence& e, const Link& l, const Columns& children, 
 std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
   const Columns children = e.with_role(Role::child);
   const bool ids = e.any_column([&](std::size_t c) {
-    return e.words[c].kind == NameKind::id && e.words[c].role != Role::parent && e.is_key(c);
+    return e.words[c].is_id() && e.words[c].role != Role::parent && e.is_key(c);
   });
   const auto score = [&](const Link& link) { return score_link(e, link, children, ids); };
 
@@ -166,6 +165,8 @@ std::vector<Link> rank_links(const Evidence& e, const Columns& parents) {
 Evidence::Evidence(io::TableHead& head, const ReadOptions& given)
     : Header(detect_header(head, given)), ColumnStats(head, skip), sample(head), options(given) {
   const Evidence& e = *this;
+
+  // Find the columns that can name nodes: no punctuation, counts or row index.
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     const bool names = words[c].known || (e[c].filled > 0 && !e[c].signs);
     const bool counts = e[c].numbers && (words[c].is_plural || counts_children(e, c));
@@ -173,6 +174,8 @@ Evidence::Evidence(io::TableHead& head, const ReadOptions& given)
   }
   if (usable.size() > 2 && is_row_index(e, usable[0])) usable.erase(usable.begin());
   if (!options.columns.empty()) return;  // no rule has to compare columns
+
+  // Find the columns of parents, without those that name a record's leader.
   for (const std::size_t p : with_role(Role::parent)) {
     if (const auto link = find_leader_link(e, p)) {
       leader = link;
@@ -187,6 +190,8 @@ Evidence::Evidence(io::TableHead& head, const ReadOptions& given)
   parents_refer = std::ranges::any_of(parents, [this](std::size_t p) {
     return any_column([&](std::size_t c) { return c != p && found(p, c) > 0; });
   });
+
+  // Find the columns of levels.
   levels = with_role(Role::level);
   if (levels.size() == 2) {  // "region code, region name" alone are one level
     if (find_paired_label(levels[1]) == levels[0]) std::swap(levels[0], levels[1]);
@@ -210,7 +215,7 @@ Columns Evidence::compared() const {
 std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
   if (words[id].kind == NameKind::label) return {};
   const bool parent = words[id].role == Role::parent;
-  const bool is_id = words[id].kind == NameKind::id || words[id].word.ends_with("code");
+  const bool is_id = words[id].is_id() || words[id].word.ends_with("code");
   std::optional<std::size_t> best;
   int most = 0;
   for (std::size_t c = 0; c < words.size(); ++c) {
@@ -227,7 +232,7 @@ std::optional<std::size_t> Evidence::find_label(std::size_t id) const {
 }
 
 std::optional<std::size_t> Evidence::find_paired_label(std::size_t id) const {
-  if (words[id].kind != NameKind::id || words[id].stem.empty()) return {};
+  if (!words[id].is_id() || words[id].stem.empty()) return {};
   for (const std::size_t c : usable) {
     const bool is_name = words[c].kind == NameKind::label ||
                          (words[c].kind == NameKind::plain && words[id].is_kind_first);

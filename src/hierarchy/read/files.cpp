@@ -27,6 +27,7 @@ Hierarchy read_table_or_archive(const TableOrigin& origin, io::Table& table,
 }  // namespace
 
 io::TableOptions read::table_options(const char* op, const ReadOptions& options) {
+  // Check the delimiter and the quote.
   const auto byte = static_cast<unsigned char>(options.delimiter.value_or('\t'));
   require(
       byte < 0x80 && byte != '\n' && byte != '\r' && byte != '"' && byte != 0, Errc::invalid_value,
@@ -37,12 +38,15 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
     require(is_sign, Errc::invalid_value, op,
             "quotechar must be a visible ASCII character other than the delimiter");
   }
+
+  // Pass on what concerns the file format.
   io::TableOptions out;
   out.delimiter = options.delimiter;
   out.encoding = options.encoding;
   out.code = Errc::invalid_value;
   out.format = options.format;
   out.part = options.part;
+
   // An explicit layout, column, header or delimiter implies a table, not a graph format.
   const bool of_lines = options.layout == "paths" || options.layout == "indented";
   out.graphs = options.columns.empty() && !options.header && !options.delimiter &&
@@ -51,6 +55,8 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   out.lengths = options.lengths;
   out.quote = options.quotechar;
   out.language = options.language.value_or("");
+
+  // The keys of nested JSON and YAML.
   const auto key = [](const ReadOptions::Column& c) {
     return std::visit([](const auto& name) { return text(name); }, c);
   };
@@ -60,6 +66,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
     fail(Errc::invalid_value, op,
          "children is for nested JSON and YAML, and excludes the options of tables");
   }
+
   if (options.delimiter && !out.format) out.format = "csv";
   return out;
 }

@@ -66,8 +66,7 @@ bool has_same_stem(const Evidence& e, const Link& link) {
     return !own.empty() && other.size() > own.size() && other.ends_with(own);
   };
   const auto label = e.find_label(link.child);
-  return e.words[link.parent].kind == NameKind::id &&
-         (is_suffix(link.child) || (label && is_suffix(*label)));
+  return e.words[link.parent].is_id() && (is_suffix(link.child) || (label && is_suffix(*label)));
 }
 
 // All pairs of columns of which one refers to the other, the likeliest first.
@@ -172,8 +171,8 @@ bool is_certain_link(const Evidence& e, const Link& link) {
 
 bool refers_elsewhere(const Evidence& e, const Link& link) {
   const ColumnTitle& word = e.words[link.parent];
-  if (word.kind != NameKind::id || word.role == Role::parent || word.stem.empty() ||
-      !e[link.parent].whole || word.stem == e.words[link.child].stem || has_same_stem(e, link)) {
+  if (!word.is_id() || word.role == Role::parent || word.stem.empty() || !e[link.parent].whole ||
+      word.stem == e.words[link.child].stem || has_same_stem(e, link)) {
     return false;
   }
   return e[link.parent].filled == e.rows() || !is_certain_link(e, link);

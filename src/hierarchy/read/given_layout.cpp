@@ -163,6 +163,7 @@ void apply_id(const Evidence& e, std::size_t id, TableLayout& layout) {
 }  // namespace
 
 TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
+  // Resolve the columns and the name of the layout.
   Columns columns;
   for (const auto& one : options.columns) columns.push_back(find_given_column(e, "columns", one));
   const NamedLayout& named =
@@ -170,6 +171,8 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
   if (options.reverse && !io::is_listed("edges levels triples", named.name)) {
     e.sample.fail_file(text("reverse has no meaning for the layout '", named.name, "'"));
   }
+
+  // Without given columns, the layout's rule detects them, or else the first ones are taken.
   if (columns.empty()) {
     Match found = io::is_listed("levels paths", named.name) ? match_node_table(e) : Match();
     if (!found && named.detect != nullptr) found = named.detect(e);
@@ -182,6 +185,8 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
     const bool takes_fewest = io::is_listed("edges paths closure", named.name);
     columns.resize(std::min(columns.size(), takes_fewest ? named.fewest : named.most));
   }
+
+  // Check that the columns differ, and that the layout takes so many.
   Columns sorted = columns;
   std::ranges::sort(sorted);
   if (columns.size() < named.fewest || columns.size() > named.most ||
@@ -189,6 +194,8 @@ TableLayout given_layout(const Evidence& e, const ReadOptions& options) {
     e.sample.refuse_file(text("columns: ", columns.size(), " of them"),
                          text("different ones for the layout '", named.name, "': ", named.columns));
   }
+
+  // Make the layout, and add the roles that other options give.
   if (options.reverse) {  // a weight stays last
     std::reverse(columns.begin(), named.name == "edges" ? columns.begin() + 2 : columns.end());
   }

@@ -41,6 +41,8 @@ class GraphRows {
     const GraphTable::Record kind = record.record_kind();
     if (key.empty()) return;
     const std::int32_t child = node(key);
+
+    // Records that remove a node, or give it a definition or a related synonym.
     if (kind == GraphTable::Record::removed) {
       nodes_[at(child)].removed = true;
       return;
@@ -50,6 +52,8 @@ class GraphRows {
       if (!label.empty()) texts.emplace_back(child, label);
       return;
     }
+
+    // The first text is the node's label. Later ones are a second label, or synonyms.
     if (!label.empty()) {
       const std::int32_t text = texts_.intern(label);
       Node& one = nodes_[at(child)];
@@ -62,6 +66,8 @@ class GraphRows {
         synonyms_.emplace_back(child, text);
       }
     }
+
+    // An edge without a parent only declares its node.
     if (kind == GraphTable::Record::node) nodes_[at(child)].exists = true;
     if (kind != GraphTable::Record::edge) return;
     const std::string_view above = stripped(record.text(GraphTable::kParent));
@@ -69,6 +75,8 @@ class GraphRows {
       nodes_[at(child)].exists = true;
       return;
     }
+
+    // Keep the edge, with its weight and relation.
     GraphEdge link{child, node(above), -1, 1.0};
     if (const auto weight = io::number_of(record.text(GraphTable::kWeight))) {
       if (std::isfinite(*weight) && *weight > 0) link.weight = *weight;
@@ -203,11 +211,14 @@ class GraphRows {
   // Edges of a drawn graph may point up or down. A relation such as "is a" decides; otherwise the
   // side with more distinct nodes is the children.
   void orient_edges(const GraphTable& table, bool reverse) {
+    // Some formats say which end is the parent.
     if (table.ends() == GraphTable::Ends::known) {
       if (!reverse) return;
       refuse_graph(table, "reverse=True",
                    "reverse=False: its edges specify which end is the parent");
     }
+
+    // Count the nodes at each end of the edges whose direction is open.
     const bool undirected = table.ends() == GraphTable::Ends::undirected && !reverse;
     const auto open = [&](const GraphEdge& link) {
       return undirected || reverse || !link.oriented;
@@ -226,6 +237,8 @@ class GraphRows {
     const auto first = distinct(out), second = distinct(in);
     const bool down =
         reverse || first < second || (first == second && table.ends() != GraphTable::Ends::drawn);
+
+    // Undirected edges must form a forest, which is hung from its roots.
     if (undirected) {
       std::vector<std::int32_t>& parents = down ? in : out;
       const bool tree = std::ranges::all_of(parents, [](std::int32_t n) { return n < 2; });
@@ -236,6 +249,8 @@ class GraphRows {
       read_as_ += tree ? describe_edge() : ", hung from its first node";
       return;
     }
+
+    // Directed edges are all turned, or none.
     for (GraphEdge& link : links_) {
       check_interrupt();
       if (down && open(link)) std::swap(link.child, link.parent);
@@ -260,12 +275,17 @@ class GraphRows {
   bool orient_from_roots(const std::vector<std::int32_t>& parents) {
     constexpr std::int32_t kUnvisited = -2, kTop = -1;
     const std::size_t count = nodes_.size();
+
+    // List the edges at each node.
     std::vector<EdgeEnd> ends;
     ends.reserve(2 * links_.size());
     for (std::int32_t i = 0; std::cmp_less(i, links_.size()); ++i) {
       ends.insert(ends.end(), {{links_[at(i)].child, i}, {links_[at(i)].parent, i}});
     }
     const NodeRows incident = rows_by(std::ssize(nodes_), ends, &EdgeEnd::node, &EdgeEnd::edge);
+
+    // Search depth first from each root: first from nodes without `parents`, then from any that is
+    // left.
     std::vector<std::int32_t> above(count, kUnvisited), open;
     for (std::size_t turn = 0; turn < 2 * count; ++turn) {
       check_interrupt();
@@ -292,6 +312,7 @@ class GraphRows {
   }
 
   void name_by_keys() {
+    // Add the nodes, with their labels.
     std::vector<std::int32_t> ids(nodes_.size(), -1);
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       check_interrupt();
@@ -301,6 +322,8 @@ class GraphRows {
         builder_.names().set_label(ids[i], texts_[nodes_[i].label]);
       }
     }
+
+    // Add the edges and roots.
     std::vector<bool> has_parent(nodes_.size(), false);
     for (const GraphEdge& link : links_) {
       check_interrupt();
@@ -311,6 +334,8 @@ class GraphRows {
       check_interrupt();
       if (ids[i] >= 0 && !has_parent[i]) builder_.root(ids[i]);
     }
+
+    // Add synonyms and definitions.
     for (const auto& [node, text] : synonyms_) {
       check_interrupt();
       if (ids[at(node)] >= 0) builder_.names().add_alias(ids[at(node)], texts_[text]);
@@ -327,6 +352,8 @@ class GraphRows {
   // than its child.
   void name_by_labels(GraphTable::Names names) {
     constexpr std::int32_t kOpen = -2, kOnPath = -3;
+
+    // Find each node's parent.
     std::vector<std::int32_t> parents(nodes_.size(), -1), places(nodes_.size(), kOpen);
     std::vector<double> weights(nodes_.size(), 1.0);
     for (const GraphEdge& link : links_) {
@@ -334,6 +361,8 @@ class GraphRows {
       parents[at(link.child)] = link.parent;
       weights[at(link.child)] = link.weight;
     }
+
+    // Place each node in the tree, after those of its ancestors that have no place yet.
     TreeNames tree;
     std::vector<std::int32_t> above;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
@@ -358,6 +387,8 @@ class GraphRows {
                                : tree.add(position, text, second_label, weights[at(node)]);
       }
     }
+
+    // Give the nodes unique names, and add their synonyms.
     const std::vector<std::int32_t> ids = tree.finish(builder_);
     for (const auto& [node, text] : synonyms_) {
       check_interrupt();

@@ -58,6 +58,8 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
     if (above.size() > 1 && std::count(above.begin() + 1, above.end(), sample.value(row, 0)) > 0)
       return false;
   }
+
+  // Two standard titles make a header, and mostly numbers make none.
   std::vector<ColumnTitle> words;
   std::size_t numbers = 0;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
@@ -66,6 +68,8 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
   }
   if (words.size() > 1 && is_standard_title(words[0]) && is_standard_title(words[1])) return true;
   if (2 * numbers > words.size()) return false;
+
+  // So does a title of parents beside one of children, ids or labels.
   const auto any = [&](auto&& holds) { return std::any_of(words.begin(), words.end(), holds); };
   const bool parent =
       any([](const ColumnTitle& w) { return w.role == Role::parent && !w.is_edge_end; });
@@ -74,9 +78,12 @@ bool has_header_words(const io::TableHead& sample, std::size_t row) {
            (w.role != Role::parent && w.kind != NameKind::plain && w.known);
   });
   if (parent && other) return true;
-  // so many level titles make a header, even if a column "rank" repeats them
+
+  // So many level titles make a header, even if a column "rank" repeats them.
   constexpr std::ptrdiff_t kLevels = 3;
   if (std::ranges::count(words, Role::level, &ColumnTitle::role) >= kLevels) return true;
+
+  // Weaker titles count only if the records below do not repeat them.
   if (row + 1 >= sample.rows()) return false;
   // "Store, department, sales" above a department of sales.
   std::vector<bool> known(words.size());
@@ -164,10 +171,13 @@ std::optional<std::size_t> find_header_row(const io::TableHead& sample,
 Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   if (!sample.names().empty()) return {.titles = sample.names()};
   if (options.header == false) return {};
+
   // The titles of written levels and paths are a header even if nodes have these names.
   const io::Titles first = sample.rows() > 0 ? sample.values(0) : io::Titles();
   if (first.size() > 1 && first[0] == "id" && (first.back() == "path" || first.back() == "is_leaf"))
     return make_header(sample, 0);
+
+  // Collect the titles that the options name.
   io::Titles wanted;
   const auto want = [&wanted](const std::optional<ReadOptions::Column>& column) {
     if (column && column->index() == 1) wanted.push_back(std::get<1>(*column));
@@ -177,6 +187,8 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   std::ranges::for_each(options.label, want);
   want(options.id);
   want(options.definition);
+
+  // Look for a record with these titles, or else with known words.
   auto row = find_header_row(sample, [&](std::size_t r) {
     // A title row may be the one name among `columns`, but has no cells for the others.
     const io::Titles cells = sample.values(r);
@@ -187,6 +199,8 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   if (!row)
     row = find_header_row(sample, [&](std::size_t r) { return has_header_words(sample, r); });
   if (row || options.header || !wanted.empty()) return make_header(sample, row.value_or(0));
+
+  // Without one, a comment may hold the titles, or the first record may differ in type.
   if (auto titles = find_comment_titles(sample); !titles.empty())
     return {.titles = std::move(titles)};
   if (differs_in_type(sample)) return make_header(sample, 0);
@@ -212,6 +226,8 @@ void mark_pedigree(std::vector<ColumnTitle>& words) {
 // "target" is a remark, and a dependency is no parent if a parent column exists.
 void resolve_roles(std::vector<ColumnTitle>& words) {
   mark_pedigree(words);
+
+  // Find which roles the table has.
   const auto any = [&](auto&& holds) { return std::ranges::any_of(words, holds); };
   const bool parent = any([](const ColumnTitle& w) { return w.role == Role::parent; });
   const bool child = any([](const ColumnTitle& w) { return w.role == Role::child; });
@@ -230,6 +246,8 @@ void resolve_roles(std::vector<ColumnTitle>& words) {
     const auto ranks = level_ranks({parse_title("state"), w});
     return !ranks.empty() && ranks[0][1] < kStreet;
   };
+
+  // Drop the roles that these contradict.
   for (ColumnTitle& word : words) {
     if (word.is_container && named) {
       word.role = Role::none;

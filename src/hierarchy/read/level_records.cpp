@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <unordered_set>
 
@@ -55,13 +56,13 @@ std::optional<std::size_t> find_unused(const Evidence& e, const TableLayout& lay
 
 std::optional<std::size_t> find_record_id(const Evidence& e, const TableLayout& layout) {
   return find_unused(e, layout, [&](std::size_t c) {
-    return e.is_key(c) && (e.titles.empty() ? c == 0 : e.words[c].kind == NameKind::id);
+    return e.is_key(c) && (e.titles.empty() ? c == 0 : e.words[c].is_id());
   });
 }
 
 bool ends_with_record_codes(const Evidence& e, const TableLayout& layout) {
   const std::size_t last = layout.levels.back().id;
-  return e.is_key(last) && (e[last].numbers || e.words[last].kind == NameKind::id);
+  return e.is_key(last) && (e[last].numbers || e.words[last].is_id());
 }
 
 void add_records(const Evidence& e, TableLayout& layout) {
@@ -93,8 +94,7 @@ void add_records(const Evidence& e, TableLayout& layout) {
 // "Region, sub-region, intermediate region", the last often empty.
 void add_optional_levels(const Evidence& e, TableLayout& layout) {
   for (const std::size_t c : e.compared()) {
-    if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].kind == NameKind::id)
-      continue;
+    if (layout.uses(c) || e[c].numbers || e[c].filled == 0 || e.words[c].is_id()) continue;
     auto& levels = layout.levels;
     const bool is_related = std::ranges::any_of(levels, [&](const TableLayout::Level& level) {
       const std::string& stem = e.words[level.id].stem;
@@ -105,6 +105,60 @@ void add_optional_levels(const Evidence& e, TableLayout& layout) {
     if (!is_related || below == levels.begin() || is_nested_in(e, (below - 1)->id, c)) continue;
     if (below == levels.end() || is_nested_in(e, below->id, c)) levels.insert(below, {c});
   }
+}
+
+// The columns that may be levels, from the fewest distinct values to the most. A column that only
+// repeats an id column to its left is no level of its own.
+Columns find_level_candidates(const Evidence& e) {
+  const Columns ids = e.select_columns([&](std::size_t c) { return e.words[c].is_id(); });
+  Columns columns = e.compared();
+  std::erase_if(columns, [&](std::size_t c) {
+    const auto is_its_id = [&](std::size_t id) { return id < c && is_same_level(e, c, id); };
+    return !e.is_filled(c) || e[c].distinct < 2 || e.words[c].is_attribute || e.holds_dates(c) ||
+           std::ranges::any_of(ids, is_its_id);
+  });
+  std::ranges::stable_sort(columns, {}, [&](std::size_t c) { return e[c].distinct; });
+  return columns;
+}
+
+// Whether a column names groups of records. With `titled`, its title must say so too.
+bool names_groups(const Evidence& e, std::size_t c, bool titled) {
+  const bool is_named = !e[c].numbers && (!titled || e.words[c].is_id());
+  return !names_records(e, c) && !e.is_key(c) && (is_named || e.words[c].is_thing);
+}
+
+// Whether `low` is a finer level than `high`: it divides its groups, or extends its codes.
+bool is_level_below(const Evidence& e, std::size_t low, std::size_t high, bool titled) {
+  if (is_nested_in(e, high, low)) return false;
+  const bool is_level =
+      names_groups(e, low, titled) || (contains(e.levels, low) && !e[high].numbers);
+  const bool divides = names_groups(e, high, titled) && is_level && is_nested_in(e, low, high);
+  return divides || extends_codes(e, low, high);
+}
+
+// The first longest sequence of candidates in which each is a level below the one before.
+Columns find_longest_chain(const Evidence& e, const Columns& candidates, bool titled) {
+  std::vector<Columns> chains;  // the longest chain that ends in each column
+  for (const std::size_t low : candidates) {
+    Columns chain;
+    for (const Columns& above : chains) {
+      if (above.size() > chain.size() && is_level_below(e, low, above.back(), titled))
+        chain = above;
+    }
+    chain.push_back(low);
+    chains.push_back(std::move(chain));
+  }
+  return chains.empty() ? Columns() : *std::ranges::max_element(chains, {}, std::ranges::size);
+}
+
+// What a column names the records by, from the worst to the best.
+enum class RecordNaming : std::uint8_t { none, words, phrases, ids };
+
+RecordNaming record_naming(const Evidence& e, std::size_t c) {
+  if (e.words[c].is_id() && e.is_key(c)) return RecordNaming::ids;
+  if (!names_records(e, c)) return RecordNaming::none;
+  const auto has_blank = [](std::string_view v) { return v.find(' ') != std::string_view::npos; };
+  return e.any_value(c, has_blank) ? RecordNaming::phrases : RecordNaming::words;
 }
 
 }  // namespace
@@ -134,44 +188,15 @@ std::string find_missing_level(const Evidence& e, const TableLayout& layout) {
 }
 
 Columns find_level_chain(const Evidence& e, bool titled) {
-  const Columns ids =
-      e.select_columns([&](std::size_t c) { return e.words[c].kind == NameKind::id; });
-  Columns columns = e.compared();
-  std::erase_if(columns, [&](std::size_t c) {
-    const auto is_its_id = [&](std::size_t id) { return id < c && is_same_level(e, c, id); };
-    return !e.is_filled(c) || e[c].distinct < 2 || e.words[c].is_attribute || e.holds_dates(c) ||
-           std::ranges::any_of(ids, is_its_id);
-  });
-  std::ranges::stable_sort(columns, {}, [&](std::size_t c) { return e[c].distinct; });
-  const auto is_group = [&](std::size_t c) {
-    const bool is_named = !e[c].numbers && (!titled || contains(ids, c));
-    return !names_records(e, c) && !e.is_key(c) && (is_named || e.words[c].is_thing);
-  };
-  std::vector<Columns> chains;  // the longest chain that ends in each column
-  Columns best;
-  for (const std::size_t low : columns) {
-    Columns chain;
-    for (const Columns& above : chains) {
-      const std::size_t high = above.back();
-      if (above.size() <= chain.size() || is_nested_in(e, high, low)) continue;
-      const bool is_level = is_group(low) || (contains(e.levels, low) && !e[high].numbers);
-      const bool groups = is_group(high) && is_level && is_nested_in(e, low, high);
-      if (groups || extends_codes(e, low, high)) chain = above;
-    }
-    chain.push_back(low);
-    if (chain.size() > best.size()) best = chain;
-    chains.push_back(std::move(chain));
-  }
-  if (best.size() < 2) return {};
-  // Records are named by an id if possible, and otherwise by a text with spaces.
-  const auto fit = [&](std::size_t c) {
-    if (contains(ids, c) && e.is_key(c)) return 3;
-    const auto has_blank = [](std::string_view v) { return v.find(' ') != std::string_view::npos; };
-    return !names_records(e, c) ? 0 : e.any_value(c, has_blank) ? 2 : 1;
-  };
-  const std::size_t records = std::ranges::max(columns, {}, fit);
-  if (!e.is_key(best.back()) && fit(records) > 0) best.push_back(records);
-  return best;
+  const Columns candidates = find_level_candidates(e);
+  Columns chain = find_longest_chain(e, candidates, titled);
+  if (chain.size() < 2) return {};
+
+  // Unless the last level is unique, the column that best names the records ends the chain.
+  const auto naming = [&](std::size_t c) { return record_naming(e, c); };
+  const std::size_t records = std::ranges::max(candidates, {}, naming);
+  if (!e.is_key(chain.back()) && naming(records) != RecordNaming::none) chain.push_back(records);
+  return chain;
 }
 
 Match match_level_chain(const Evidence& e) {

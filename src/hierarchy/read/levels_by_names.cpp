@@ -96,8 +96,7 @@ Match arrange_levels(const Evidence& e, const TitleWords& words, const Columns& 
     if (twin == levels.end()) {
       levels.push_back({c, {}});
     } else if (!twin->label) {
-      *twin = words[c].kind == NameKind::id ? TableLayout::Level{c, twin->id}
-                                            : TableLayout::Level{twin->id, c};
+      *twin = words[c].is_id() ? TableLayout::Level{c, twin->id} : TableLayout::Level{twin->id, c};
     }
   }
   drop_odd_level(e, words, levels);
@@ -124,18 +123,21 @@ Match find_recursive_pairs(const Evidence& e, const Levels& levels) {
 // Extends the known levels by columns with unknown titles, as in "Land, Bundesland, Gemeinde". A
 // column that is one-to-one with a level, such as a country's code, is not a level.
 Match find_further_levels(const Evidence& e, const Levels& known) {
+  // Collect the known levels, and the other columns of names.
   Columns names, above, below;
   for (const TableLayout::Level& level : known) above.push_back(level.id);
   for (const std::size_t c : e.compared()) {
     const bool level = contains(above, c);
-    const bool other = e[c].numbers || e.words[c].kind == NameKind::id ||
-                       e.words[c].word.starts_with("desc") || !e.is_filled(c);  // remarks
+    const bool other = e[c].numbers || e.words[c].is_id() || e.words[c].word.starts_with("desc") ||
+                       !e.is_filled(c);  // remarks
     const auto is_paired = [&](std::size_t id) { return e.is_one_to_one(c, id); };
     if (!level && (other || std::ranges::any_of(above, is_paired))) continue;
     names.push_back(c);
     if (e.words[c].kind == NameKind::label && e.is_key(c) && below.empty() && !level) below = {c};
   }
   if (names.size() <= above.size()) return {};
+
+  // These may be levels in one of four orders.
   const Columns reversed(names.rbegin(), names.rend());
   below.insert(below.begin(), above.begin(), above.end());  // "name, department, team"
   // A flag, such as "developed / developing", has fewer values than the levels on its left.
@@ -143,6 +145,8 @@ Match find_further_levels(const Evidence& e, const Levels& known) {
   std::erase_if(unflagged, [&](std::size_t c) {
     return c > std::ranges::max(above) && e[c].distinct < e[above.back()].distinct;
   });
+
+  // Take the first order that nests, adds a level, and keeps the known ones in their order.
   for (const Columns& columns : {names, reversed, below, unflagged}) {
     Match path = find_nested_levels(e, columns);
     if (!path || path->levels.size() <= known.size()) continue;
@@ -186,7 +190,7 @@ Match match_level_columns(const Evidence& e) {
   Match longer = find_further_levels(e, out->levels);
   // Below levels with ids, several further columns of text may be translations of one level.
   if (longer && longer->levels.size() > out->levels.size() + 1 &&
-      e.words[out->levels.back().id].kind == NameKind::id) {
+      e.words[out->levels.back().id].is_id()) {
     if (Match chain = match_level_chain(e)) return chain;
   }
   return longer ? longer : out;

@@ -110,7 +110,8 @@ Match find_nested_levels(const Evidence& e) {
 }
 
 Match find_nested_levels(const Evidence& e, Columns columns) {
-  // Several columns without repetitions are names of the same things.
+  // Drop the columns that are no levels: dates, attributes, labels and further keys. Several
+  // columns without repetitions are names of the same things.
   const Columns keys =
       e.select_columns([&](std::size_t c) { return !e[c].numbers && e.is_key(c); });
   std::erase_if(columns, [&](std::size_t c) {
@@ -126,6 +127,8 @@ Match find_nested_levels(const Evidence& e, Columns columns) {
     columns.pop_back();  // a further name of the records, like a further key
   }
   if (e.rows() < 2 || columns.size() < 3) return {};
+
+  // Each column must determine the one before and share few values with it, and one must group.
   bool repeats = false;
   for (std::size_t i = 1; i < columns.size(); ++i) {
     if (!e.determines(columns[i], columns[i - 1]) || e.found(columns[i], columns[i - 1]) > 0.2) {
@@ -134,6 +137,7 @@ Match find_nested_levels(const Evidence& e, Columns columns) {
     repeats = repeats || !e.determines(columns[i - 1], columns[i]);
   }
   if (!repeats) return {};
+
   TableLayout out = level_layout(columns);
   for (TableLayout::Level& level : out.levels) level.label = e.find_paired_label(level.id);
   out.padded = is_padded(e, out.levels);

@@ -90,6 +90,8 @@ class JoinedTrees {
     for (const Edge& e : parts.edges) {
       record_parent(parents[at(e.child)], e.parent);
     }
+
+    // A number that another file has too must have the same parent and label there.
     for (std::size_t i = 0; i < parts.nodes.size(); ++i) {
       const std::string& name = parts.nodes[i];
       const std::int32_t node = is_whole(name) ? known.find(name) : -1;
@@ -272,6 +274,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     refuse_tables({}, text(files.size(), " files, ", describe_files(files)),
                   text("at most ", kMostTables, " that belong together"));
   }
+
+  // Tell the tables of edges from those of labels.
   const io::TableOptions table = options_for_tables(options);
   const auto sample = [&](const TableFile& file) {
     return io::TableHead(kReadOp, file.path, Errc::invalid_value, *file.open(table));
@@ -287,6 +291,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
     refuse_tables({}, text(files.size(), " files without parents, ", describe_files(files)),
                   "one with a child and its parent a line");
   }
+
+  // Join the edges, and then add the labels.
   JoinedTrees joined(kReadOp);
   std::string read_as;
   for (const TableFile* file : trees) {
@@ -328,6 +334,8 @@ Hierarchy read_files(std::span<const std::string> paths, const ReadOptions& opti
 
 Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
   const std::filesystem::path folder = system::path_of(path);
+
+  // `part` names one file of the folder.
   if (options.part) {
     const std::string file = system::text_of(folder / system::path_of(*options.part));
     if (!io::is_regular(file)) {
@@ -340,6 +348,8 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
     parts.report.options.part = options.part;
     return Hierarchy::from_parts(std::move(parts));
   }
+
+  // List the files and the visible subfolders.
   std::vector<std::string> names, subfolders, found;
   std::error_code error;
   for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
@@ -353,6 +363,8 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
   if (error) {
     fail_to_open(kReadOp, path, error);
   }
+
+  // Select the tables, in the order of their names.
   std::sort(names.begin(), names.end());
   std::vector<std::size_t> tables = io::data_files(names);
   std::erase_if(tables, [&names](std::size_t i) { return !io::is_table_name(names[i]); });
@@ -365,6 +377,8 @@ Hierarchy read_folder(const std::string& path, const ReadOptions& options) {
                   text("a file, or, for the tree of the folders themselves, what `find ", path,
                        " > paths.txt` writes"));
   }
+
+  // Warn of what is left out, and read the rest.
   std::sort(subfolders.begin(), subfolders.end());
   names.insert(names.end(), subfolders.begin(), subfolders.end());
   io::warn_of_unread(kReadOp, path, names, tables);

@@ -70,6 +70,7 @@ void reject_conflicting_labels(const io::TableHead& sample, const ColumnStats& d
 }  // namespace
 
 bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
+  // A title of parents makes it a table of edges.
   std::vector<ColumnTitle> words;
   for (const std::string& title : detect_header(sample, {.header = options.header}).titles)
     words.push_back(parse_title(title));
@@ -81,10 +82,13 @@ bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
   for (const ColumnTitle& word : words) {
     if (word.role == Role::parent && (child || !word.is_edge_end)) return false;
   }
+
   // The titles of a label table are an id and a name, and no parent.
   const bool named = !child && !parent && !has(Role::relation, &ColumnTitle::role) &&
                      has(NameKind::id, &ColumnTitle::kind) &&
                      has(NameKind::label, &ColumnTitle::kind);
+
+  // A table without any layout holds labels.
   TableLayout layout;
   try {
     ReadOptions open = options;
@@ -94,12 +98,15 @@ bool holds_only_labels(io::TableHead& sample, const ReadOptions& options) {
     return true;
   }
   if (layout.kind != TableLayout::Kind::pairs) return named;
+
+  // Two columns hold edges if parents are among the children, and labels if the first holds ids and
+  // the second does not.
   const ColumnStats data(sample, layout.skip);
   const std::size_t low = layout.child, high = layout.parents[0];
   if (data.found(high, low) > 0) return false;
   if (named || (data[low].whole && !data[high].numbers)) return true;
   if (std::max(low, high) >= layout.titles.size()) return false;
-  return parse_title(layout.titles[low]).kind == NameKind::id &&
+  return parse_title(layout.titles[low]).is_id() &&
          parse_title(layout.titles[high]).role == Role::none;
 }
 
@@ -109,6 +116,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
   const ColumnStats data(sample, titled.skip);
   LabelColumns out;
   out.skip = titled.skip;
+
+  // The ids are in the column that names the most nodes.
   std::size_t most = 0;
   int best = 0, texts = 0;
   for (std::size_t c = 0; c < sample.columns(); ++c) {
@@ -121,6 +130,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     sample.refuse_file("a table that names neither parents nor nodes of the other tables",
                        "tables of one hierarchy: give the one that holds it alone");
   }
+
+  // The labels are in the column of texts whose title suggests names most.
   for (std::size_t c = 0; c < sample.columns(); ++c) {
     if (c == out.id || data[c].filled == 0 || data[c].numbers || data[c].signs) continue;
     const ColumnTitle word = parse_title(titled.title(c));
@@ -133,6 +144,8 @@ std::optional<LabelColumns> find_label_columns(const io::TableHead& sample,
     out.label = c;
     out.naming = naming;
   }
+
+  // Leave out texts that are probably something else, and refuse labels that conflict.
   const ColumnStats::Column& label = data[out.label];
   const bool one_each = data.is_key(out.id) && label.distinct == label.filled;
   const bool other = best == 1 && texts > 1 && !one_each;

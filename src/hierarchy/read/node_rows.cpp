@@ -161,6 +161,8 @@ std::int32_t LevelRows::follow_path(const io::Table& record) {
 // A name such as "AC/DC" stays whole in the paths of later records.
 std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   if (name.empty()) return TreeNames::kNoParent;
+
+  // Descend the parent's path, joining parts that an earlier record gave as one name.
   std::int32_t parent = TreeNames::kNoParent;
   for (std::size_t i = 0; i < path_.size();) {
     std::pair<std::size_t, std::int32_t> longest{1, TreeNames::kNoParent};  // parts, and their node
@@ -195,42 +197,56 @@ std::int32_t LevelRows::follow_parent_path(std::string_view name) {
   return node;
 }
 
-std::int32_t LevelRows::follow_levels(const io::Table& record) {
+// Lineages of unequal length have no header: further columns continue the path.
+std::size_t LevelRows::count_levels(const io::Table& record) const {
   const auto& levels = layout_.levels;
-  // Lineages of unequal length have no header: further columns continue the path.
   const bool open =
       layout_.titles.empty() && !layout_.label && levels.back().id > levels.front().id;
-  const std::size_t beyond =
-      open ? record.size() - std::min(record.size(), levels.back().id + 1) : 0;
-  const std::size_t depth = levels.size() + beyond;
-  const auto column = [&](std::size_t i) {
-    return i < levels.size() ? levels[i].id : levels.back().id + 1 + i - levels.size();
-  };
+  return levels.size() + (open ? record.size() - std::min(record.size(), levels.back().id + 1) : 0);
+}
+
+// The cell of a level. Levels beyond the layout's are in the columns after its last.
+std::string_view LevelRows::level_name(const io::Table& record, std::size_t level) {
+  const std::size_t known = std::min(level, layout_.levels.size() - 1);
+  return names_(record, layout_.levels[known].id + level - known);
+}
+
+// Whether `name`, the cell of `level`, marks a missing level. Above a name, NA is North America if
+// it is at the top, or if another marker is in use.
+bool LevelRows::marks_missing(const io::Table& record, std::size_t level, std::string_view name) {
+  if (layout_.missing_level.empty() || !is_missing_level(name)) return false;
+  return level + 1 == count_levels(record) || (level > 0 && name == layout_.missing_level) ||
+         is_missing_level(level_name(record, level + 1));
+}
+
+std::int32_t LevelRows::follow_levels(const io::Table& record) {
+  // Find the first level that the record names.
+  const std::size_t depth = count_levels(record);
   std::size_t first = 0;
-  while (first < depth && names_(record, column(first)).empty()) ++first;
+  while (first < depth && level_name(record, first).empty()) ++first;
   std::int32_t last = TreeNames::kNoParent;
   if (first == depth) return last;
+
+  // The empty levels above it may repeat those of earlier records.
   if (layout_.fill_down) {
     above_.resize(std::max(above_.size(), depth));
     for (std::size_t i = 0; i < first; ++i) {
       if (!above_[i].empty()) last = nodes_.path(last, above_[i]);
     }
   }
+
+  // Descend by each cell that is a name: not empty, a marker, or padding that repeats its parent.
   for (std::size_t i = first; i < depth; ++i) {
-    const std::string_view name = names_(record, column(i));
+    const std::string_view name = level_name(record, i);
     if (layout_.fill_down) above_[i] = name;
     if (name.empty() || (is_rank_alone(name) && !layout_.is_verbatim)) continue;
-    // Above a name, NA is North America if it is at the top, or if another marker is in use.
-    if (!layout_.missing_level.empty() && is_missing_level(name) &&
-        (i + 1 == depth || (i > 0 && name == layout_.missing_level) ||
-         is_missing_level(names_(record, column(i + 1))))) {
+    if (marks_missing(record, i, name)) {
       ++left_out_.levels;
       continue;
     }
-    if (layout_.padded && i > first && name == names_(record, column(i - 1))) continue;
-    const bool labelled = i < levels.size() && levels[i].label;
-    last = nodes_.path(last, name,
-                       labelled ? stripped(record.text(*levels[i].label)) : std::string_view{});
+    if (layout_.padded && i > first && name == level_name(record, i - 1)) continue;
+    const auto column = i < layout_.levels.size() ? layout_.levels[i].label : std::nullopt;
+    last = nodes_.path(last, name, column ? stripped(record.text(*column)) : std::string_view{});
   }
   return last;
 }

@@ -8,6 +8,7 @@
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -62,6 +63,7 @@ class NodeNormalizer {
   }
 
  private:
+  using Ids = std::vector<std::int32_t>;
   static constexpr unsigned char kChild = 1, kParent = 2;
   static constexpr std::int32_t kGone = -1;
 
@@ -306,6 +308,8 @@ class NodeNormalizer {
       if (sides_[at(i)] != side) continue;
       const char sign = list_sign(name(i));
       if (sign == 0) continue;
+
+      // Split the cell, and count the parts that the other side knows.
       std::vector<std::string> parts;
       std::size_t known = 0;
       for (std::string_view rest = name(i); !rest.empty();) {
@@ -317,6 +321,8 @@ class NodeNormalizer {
         known += node >= 0 && (sides_[at(node)] & ~side) != 0 ? 1 : 0;
         parts.emplace_back(part);
       }
+
+      // Keep the parts if the cell may be a list.
       const bool comma = sign == ',';
       if (comma && (known < parts.size() || known < 2)) {
         unsplit_ += known > 0 || side == kChild ? 1 : 0;
@@ -325,6 +331,8 @@ class NodeNormalizer {
       known_bars = known_bars || (!comma && known > 0);
       found.emplace(i, std::move(parts));
     }
+
+    // One known part makes lists of all cells with '|' or ';'.
     for (auto& [node, parts] : found) {
       if (known_bars || list_sign(name(node)) == ',') lists_.emplace(node, std::move(parts));
     }
@@ -340,8 +348,30 @@ class NodeNormalizer {
     }
   }
 
+  // Adds the nodes that remain to `out`, with their labels. Returns each former node's id there, or
+  // `kGone`.
+  Ids copy_nodes(HierarchyBuilder& out) const {
+    const NodeNames& names = builder_.names();
+    Ids ids(at(count()), kGone);
+    for (std::int32_t i = 0; i < count(); ++i) {
+      std::int32_t canonical = i;  // at the end of its chain of merges
+      while (canonical != kGone && into_[at(canonical)] != canonical)
+        canonical = into_[at(canonical)];
+      if (canonical == kGone) continue;
+      if (ids[at(canonical)] == kGone) {
+        const std::string_view whole = whole_ ? whole_part(name(canonical)) : std::string_view{};
+        ids[at(canonical)] = out.node(whole.empty() ? std::string_view(name(canonical)) : whole);
+      }
+      ids[at(i)] = ids[at(canonical)];
+      if (names.has_labels() && names.label(i) != name(i))
+        out.names().set_label(ids[at(i)], names.label(i));
+      if (names.has_id_record()) out.names().set_has_id(ids[at(i)], names.has_id(i));
+    }
+    return ids;
+  }
+
   // Definitions and synonyms follow their nodes.
-  void copy_texts(const std::vector<std::int32_t>& ids, HierarchyBuilder& out) {
+  void copy_texts(const Ids& ids, HierarchyBuilder& out) {
     const NodeNames& names = builder_.names();
     for (const auto& [node, definition] : names.definitions) {
       if (ids[at(node)] != kGone) out.names().definitions.emplace(ids[at(node)], definition);
@@ -353,49 +383,27 @@ class NodeNormalizer {
     if (names.statements) add_statements(out.names(), *names.statements, names.names(), ids);
   }
 
-  HierarchyBuilder rebuilt() {
-    if (into_.empty()) move(0, 0);
-    for (const auto& [list, parts] : lists_) move(list, kGone);
-    HierarchyBuilder out(builder_.op());
-    const NodeNames& names = builder_.names();
-    std::vector<std::int32_t> ids(at(count()), kGone);
-    const auto target = [&](std::int32_t node) {
-      while (node != kGone && into_[at(node)] != node) node = into_[at(node)];
-      return node;
-    };
-    for (std::int32_t i = 0; i < count(); ++i) {
-      const std::int32_t canonical = target(i);
-      if (canonical == kGone) continue;
-      if (ids[at(canonical)] == kGone) {
-        const std::string_view whole = whole_ ? whole_part(name(canonical)) : std::string_view{};
-        ids[at(canonical)] = out.node(whole.empty() ? std::string_view(name(canonical)) : whole);
-      }
-      ids[at(i)] = ids[at(canonical)];
-      if (names.has_labels() && names.label(i) != name(i))
-        out.names().set_label(ids[at(i)], names.label(i));
-      if (names.has_id_record()) out.names().set_has_id(ids[at(i)], names.has_id(i));
+  // The nodes of `out` that a name stands for: none, its own, or those of a list.
+  Ids nodes_meant(std::int32_t node, const Ids& ids, HierarchyBuilder& out) const {
+    const auto list = lists_.find(node);
+    if (list == lists_.end()) return ids[at(node)] == kGone ? Ids() : Ids{ids[at(node)]};
+    Ids nodes;
+    for (const std::string& part : list->second) {
+      const std::int32_t known = builder_.names().find(part);
+      nodes.push_back(known >= 0 && ids[at(known)] != kGone ? ids[at(known)] : out.node(part));
     }
-    copy_texts(ids, out);
-    // The nodes that a name stands for: none, itself, or those of a list.
-    const auto meant = [&](std::int32_t node) {
-      std::vector<std::int32_t> nodes;
-      if (const auto list = lists_.find(node); list != lists_.end()) {
-        for (const std::string& part : list->second) {
-          const std::int32_t known = names.find(part);
-          nodes.push_back(known >= 0 && ids[at(known)] != kGone ? ids[at(known)] : out.node(part));
-        }
-      } else if (ids[at(node)] != kGone) {
-        nodes.push_back(ids[at(node)]);
-      }
-      return nodes;
-    };
+    return nodes;
+  }
+
+  // Copies edges and roots. A child whose parent was removed becomes a root.
+  void copy_edges(const Ids& ids, HierarchyBuilder& out) const {
     for (const Edge& e : builder_.edges()) {
       if (lists_.empty() && ids[at(e.child)] != kGone && ids[at(e.parent)] != kGone) {
         out.edge(ids[at(e.child)], ids[at(e.parent)], e.weight);
         continue;
       }
-      const std::vector<std::int32_t> parents = meant(e.parent);
-      for (const std::int32_t child : meant(e.child)) {
+      const Ids parents = nodes_meant(e.parent, ids, out);
+      for (const std::int32_t child : nodes_meant(e.child, ids, out)) {
         for (const std::int32_t parent : parents) out.edge(child, parent, e.weight);
         if (parents.empty()) out.root(child);
       }
@@ -403,6 +411,20 @@ class NodeNormalizer {
     for (const std::int32_t root : builder_.roots()) {
       if (ids[at(root)] != kGone) out.root(ids[at(root)]);
     }
+  }
+
+  // Returns the hierarchy with all merges, removals and lists applied.
+  HierarchyBuilder rebuilt() {
+    // A list is no node: its parts take its place.
+    if (into_.empty()) move(0, 0);
+    for (const auto& [list, parts] : lists_) move(list, kGone);
+
+    HierarchyBuilder out(builder_.op());
+    const Ids ids = copy_nodes(out);
+    copy_texts(ids, out);
+    copy_edges(ids, out);
+
+    // The report keeps what was counted before.
     HierarchyReport& report = out.report();
     report.duplicate_edges += builder_.report().duplicate_edges;
     report.self_edges += builder_.report().self_edges;

@@ -164,7 +164,7 @@ TableLayout given_parent_paths(const Evidence& e, const Columns& given) {
   const std::string lines = column_as_lines(e.sample, given[0], e.skip);
   return {.kind = TableLayout::Kind::paths,
           .child = given[0],
-          .label = e.words[given[1]].kind == NameKind::id ? e.find_label(given[1]) : std::nullopt,
+          .label = e.words[given[1]].is_id() ? e.find_label(given[1]) : std::nullopt,
           .levels = {{given[1]}},
           .dialect = io::declared_path_dialect(lines).value_or(io::PathDialect{" > "})};
 }

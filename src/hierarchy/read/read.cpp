@@ -92,6 +92,7 @@ void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
 
 template <class Rows>
 HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
+  // Read the records, and normalize the names.
   Rows rows(table, layout, sample.op());
   sample.rewind(layout.skip);
   while (const io::Table* record = sample.next_in(table)) {
@@ -101,13 +102,19 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   HierarchyBuilder builder =
       layout.is_verbatim ? rows.finish() : read::normalize_nodes(rows.finish(), layout);
   if (layout.is_verbatim) builder.names().clear_id_record();  // ids may be derived names
+
+  // A table without edges is an error.
   if (builder.edges().empty() && !layout.given_relations.empty()) {
     sample.refuse_file(text("relation '", shown(layout.given_relations[0]), "'"),
                        "one of those in the table");
   }
   if (builder.edges().empty()) fail_empty({sample.op(), sample.path()});
+
+  // Reduce a closure to its direct edges, and keep the texts of the table.
   if (layout.is_closure) read::keep_direct_edges(builder);
   read::show_table_texts(sample, layout, builder.names());
+
+  // Check the result where the layout was uncertain.
   if (layout.among_records && !layout.given) refuse_unknown_parents(sample, layout, builder);
   if (layout.by_position) {
     refuse_inverted(sample, layout, builder);
@@ -117,6 +124,8 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
     read::warn_of_stray_root(builder);
   }
   if (layout.fill_down && layout.label) read::warn_of_childless_roots(builder);
+
+  // Complete the report.
   builder.report().read_as = layout.text();
   report_on(builder.report(), layout.skip, table.skipped(), rows.left_out());
   if (!layout.own_records)

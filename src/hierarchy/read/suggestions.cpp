@@ -62,7 +62,7 @@ std::string suggest_children(const io::TableHead& sample) try {
 // The two columns of ids in which the most values of one occur in the other.
 Columns find_id_link(const Evidence& e) {
   Columns ids = e.compared(), best;
-  std::erase_if(ids, [&](std::size_t c) { return e.words[c].kind != NameKind::id; });
+  std::erase_if(ids, [&](std::size_t c) { return !e.words[c].is_id(); });
   double most = 0.5;
   for (const std::size_t c : ids) {
     for (const std::size_t p : ids) {
@@ -82,7 +82,7 @@ Columns find_shared_parts(const Evidence& e) {
   Columns columns = e.compared();
   std::erase_if(columns, [&](std::size_t c) {
     return e[c].distinct == e[c].filled || !e.is_filled(c) || e.holds_dates(c) ||
-           holds_booleans(e, c) || (e[c].numbers && e.words[c].kind != NameKind::id);
+           holds_booleans(e, c) || (e[c].numbers && !e.words[c].is_id());
   });
   const auto changes = [&](std::size_t c) {
     return std::pair(
@@ -100,6 +100,7 @@ Columns find_shared_parts(const Evidence& e) {
 }
 
 std::string suggest_layouts(const Evidence& e) {
+  // A layout is suggested only if a trial with it links most nodes.
   constexpr int kMost = 3;
   std::string out;
   int count = 0;
@@ -115,11 +116,15 @@ std::string suggest_layouts(const Evidence& e) {
     out += text(python_arguments(options), " if ", condition, "; ");
     ++count;
   };
+
+  // The first column of mostly distinct names may label the records.
   const auto is_text = [&](std::size_t c) { return !e[c].numbers && e.is_filled(c); };
   const Columns names = e.select_columns([&](std::size_t c) {
     return is_text(c) && 2 * e[c].distinct > e.rows() && e.any_value(c, has_letter);
   });
   const auto name = names.empty() ? std::nullopt : std::optional(names[0]);
+
+  // Paths, as in "/1/4/" and "Assets:Cash".
   for (const std::size_t c : e.compared()) {
     const auto is_other = [](std::string_view v) {
       return !v.starts_with('/') || v.find_first_not_of("/0123456789") != std::string_view::npos;
@@ -131,6 +136,8 @@ std::string suggest_layouts(const Evidence& e) {
     };
     if (is_text(c) && e.any_value(c, extends_another)) add("paths", {c}, "these are paths");
   }
+
+  // Codes, or depths.
   if (const auto code = find_code_column(e, false)) {
     const auto other = std::ranges::find_if(names, [&](std::size_t c) { return c != code; });
     const auto label = e.find_label(*code);
@@ -140,19 +147,23 @@ std::string suggest_layouts(const Evidence& e) {
   if (const auto depth = find_depth_column(e); depth && name && depth != name) {
     add("depth", {*depth, *name}, "each record follows its parent");
   }
+
+  // Edges between ids, or between assemblies and shared parts.
   const Columns link = find_id_link(e);
   add("edges", link, "the second holds the parents of the first");
   if (const Columns parts = link.empty() ? find_shared_parts(e) : Columns(); !parts.empty()) {
     return text(out, e.columns_option(parts), " if the second holds the parents of the first; ",
                 e.columns_option({parts[1], parts[0]}), " for the reverse; ");
   }
+
+  // Levels. If nothing else fits, any column of groups above the names.
   add("levels", find_level_chain(e, false), "these are levels");
   const Columns groups = e.select_columns([&](std::size_t c) {
     return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
   });
   if (out.empty() && name && !groups.empty()) {
     const auto id = std::ranges::find_if(e.usable, [&](std::size_t c) {
-      return e.is_key(c) && !e.is_key(*name) && e.words[c].kind == NameKind::id;
+      return e.is_key(c) && !e.is_key(*name) && e.words[c].is_id();
     });
     const bool has_id = id != e.usable.end();  // which tells records of the same name apart
     add("levels", {groups[0], has_id ? *id : *name}, "the first groups the second",
@@ -171,6 +182,7 @@ auto roles_of(const TableLayout& l) {
 std::pair<const char*, Columns> name_layout(const TableLayout& l) {
   Columns columns;
   for (const TableLayout::Level& level : l.levels) columns.push_back(level.id);
+
   switch (l.kind) {
     case Kind::levels:
       if (!l.fill_down || !l.label) return {"levels", columns};
@@ -196,6 +208,8 @@ std::pair<const char*, Columns> name_layout(const TableLayout& l) {
     case Kind::pairs:
       break;
   }
+
+  // Pairs are a closure, triples or plain edges.
   const std::size_t child = l.by_label ? l.alias.value_or(l.label.value_or(l.child)) : l.child;
   if (l.is_closure)
     return {"closure",

@@ -56,6 +56,8 @@ std::string TableLayout::text() const {
   const auto name = [&](std::size_t column) { return header.describe(column); };
   if (kind == Kind::children) return "a parent and its children a line";
   if (kind == Kind::lines) return "names with the line of their parent";
+
+  // The columns that give the structure.
   std::string out;
   if (kind == Kind::levels) {
     out = "one column per level: ";
@@ -76,12 +78,16 @@ std::string TableLayout::text() const {
   }
   for (std::size_t i = 1; i < parents.size(); ++i) out += " and " + name(parents[i]);
   if (is_closure) out += ", a closure" + (depth ? " with distance " + name(*depth) : "");
+
+  // The columns with other roles.
   if (label) out += ", label " + name(*label);
   for (const std::size_t column : more_labels) out += " and " + name(column);
   if (id) out += ", id " + name(*id);
   if (alias && kind != Kind::paths) out += ", other name " + name(*alias);
   if (relation) out += ", relation " + name(*relation);
   if (weight) out += ", weight " + name(*weight);
+
+  // The columns that are not read.
   const std::vector<std::string> rest = unused(titles.size());
   const bool lists_rest = kind != Kind::pairs && kind != Kind::paths && !rest.empty();
   return lists_rest ? out + "; " + describe_unused(rest) : out;

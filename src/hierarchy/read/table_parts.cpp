@@ -252,13 +252,16 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
   const auto table = open_part(path, options, layout.delimiter, layout.width);
   TableLayout own = layout.table;
   if (own.titles.empty()) own.titles.resize(layout.width);  // so that rows check this width
+
   std::optional<PairRows> rows;
   bool may_be_header = !layout.has_keys && options.header != false;
   for (std::size_t keys = 0; table != nullptr && table->next();) {
     check_interrupt();
     if (layout.has_keys == table->names().empty())
       table->refuse(table->format(), "the format of the first file");
-    // keys appear as records bring them, and a root may lack the parent's key
+
+    // Find this file's columns by its keys, header or comment, and skip repeated headings. Keys
+    // appear as records bring them, and a root may lack the parent's key.
     if (layout.has_keys) {
       if (std::exchange(keys, table->names().size()) != table->names().size())
         own = under_header(layout.table, table->names());
@@ -270,6 +273,8 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
       if (!table->record().empty() && std::ranges::count(layout.heading, table->record()) > 0)
         continue;
     }
+
+    // Read the record. The first edge may be a header in other words.
     if (!rows) rows.emplace(*table, own, kReadParts);
     rows->take(*table);
     if (may_be_header && !rows->builder().edges().empty()) {
@@ -277,6 +282,7 @@ TablePart read_part(const std::string& path, const PartLayout& layout, const Rea
       note_if_header_like(*table, layout, own, out);
     }
   }
+
   if (layout.table.titles.empty()) own.titles.clear();
   if (rows) normalize_part(std::move(rows->builder()), own, out);
   return out;

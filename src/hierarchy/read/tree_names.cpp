@@ -97,12 +97,16 @@ std::string TreeNames::make_unique_name(const std::string& name, const NameTable
 
 std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
   constexpr std::size_t kWhole = 1000;  // the most names in a path
+
+  // Count the nodes that have each text.
   std::vector<std::int32_t> uses(at(texts_.size()), 0);
   std::vector<bool> is_id(uses.size(), false);
   for (const Node& n : nodes_) {
     if (n.text >= 0) ++uses[at(n.text)];
     if (n.text >= 0 && n.has_id) is_id[at(n.text)] = true;
   }
+
+  // Where a text is shared, count the nodes that share their parent's text too.
   NameTable pairs;  // the last two names of paths
   std::vector<std::int32_t> pair_uses;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
@@ -111,6 +115,8 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     pair_uses.resize(at(pairs.size()));
     ++pair_uses[at(pair)];
   }
+
+  // Name each node by its text, or else with its parent, or else by its whole path.
   std::vector<std::int32_t> ids(nodes_.size(), -1);
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const Node& n = nodes_[i];
@@ -131,6 +137,8 @@ std::vector<std::int32_t> TreeNames::finish(HierarchyBuilder& builder) {
     if (shown != name) builder.names().set_label(ids[i], shown);
     builder.names().set_has_id(ids[i], n.label >= 0 && name == texts_[n.text]);
   }
+
+  // Add the roots and edges. A node without a text stands for its parent.
   std::set<std::pair<std::int32_t, std::int32_t>> joined;  // the edges of ids with several paths
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     const Node& n = nodes_[i];

@@ -52,9 +52,8 @@ bool are_section_numbers(const Evidence& e, std::size_t column) {
 std::string_view find_value_type(const Evidence& e, const TableLayout& layout, std::size_t c) {
   if (holds_booleans(e, c)) return "Booleans";
   const ColumnTitle& title = e.words[c];
-  const bool is_coded = title.kind == NameKind::id || title.role != Role::none ||
-                        title.has("wbs") || title.has("cod") || title.has("digit") ||
-                        title.word == "account";
+  const bool is_coded = title.is_id() || title.role != Role::none || title.has("wbs") ||
+                        title.has("cod") || title.has("digit") || title.word == "account";
   if (is_coded) return {};
   if (mostly(e, c, is_date)) return "dates";
   if (!mostly(e, c, is_quantity)) return {};

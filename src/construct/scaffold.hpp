@@ -1,0 +1,48 @@
+// The tree that the construction places: the hierarchy's spanning tree, with extra rows that split
+// large families, and the size of cap that each row needs.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "construct/spanning_tree.hpp"
+
+namespace spiraltorch::construct {
+
+struct Scaffold {
+  static constexpr std::int32_t kExtra = -1;   ///< a row that groups siblings, or a forest's root
+  static constexpr std::int32_t kAnchor = -2;  ///< a placeholder for the trees below a core node
+
+  struct Row {
+    std::int32_t node;    ///< the hierarchy's node, or kExtra or kAnchor
+    std::int32_t parent;  ///< a row; −1 for row 0, which lies at the origin
+    std::int32_t first;   ///< the rows that this one indexes are [first, first + count)
+    std::uint16_t count;
+    /// Whether the row belongs to the core of a DAG: a node with several parents, an anchor, a
+    /// large subtree, or an ancestor of these.
+    bool in_core;
+  };
+  std::vector<Row> rows;
+  /// By row: the logarithm of how much larger than a leaf's its cap should be.
+  std::vector<float> need;
+
+  Scaffold(const SpanningTree& tree, std::int64_t dim, double rim);
+
+  [[nodiscard]] std::int64_t size() const { return std::ssize(rows); }
+};
+
+/// The level for each unit of need in a tree that hangs from the core.
+[[nodiscard]] constexpr double hanging_rate(std::int64_t dim) { return dim < 8 ? 1.15 : 0.8; }
+
+/// The scale of levels: a cap at level L is about e^L times as large as a leaf's.
+struct Levels {
+  double rim;  ///< the leaves' distance from the origin
+  double top;  ///< the root counts as a point with 1/sinh(radius/2) = top
+
+  [[nodiscard]] double of_root() const;
+  [[nodiscard]] double norm(double level) const;
+  /// The level of each row. The root's level is divided in proportion to `need`.
+  [[nodiscard]] std::vector<float> assign(const Scaffold& scaffold) const;
+};
+
+}  // namespace spiraltorch::construct
