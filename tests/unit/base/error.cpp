@@ -8,6 +8,7 @@ TEST_CASE("a device's error keeps what the driver said") {
   try {
     fail_device("upload", "device cuda:1 failed",
                 {"cuMemcpyHtoDAsync", 700, "CUDA_ERROR_ILLEGAL_ADDRESS", {DeviceType::cuda, 1}});
+    FAIL("fail_device did not throw");
   } catch (const Error& e) {
     CHECK(e.code() == Errc::device);
     CHECK(std::string(e.what()) == "[upload] device cuda:1 failed");

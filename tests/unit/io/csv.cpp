@@ -100,6 +100,7 @@ TEST_CASE("cells beyond a record are absent, and places are named") {
                        "[test] t, line 3, column 2: got 'd', expected a number", FormatError);
   try {
     table->refuse(Errc::length_mismatch, "2 columns", "3");
+    FAIL("refuse did not throw");
   } catch (const FormatError& e) {
     CHECK(e.code() == Errc::length_mismatch);
   }

@@ -196,6 +196,7 @@ TEST_CASE("process: a lost device" * doctest::skip()) {
   check_fails(Errc::device, parts, [&] { (void)x.to(DeviceId{}); });
   try {
     (void)x.add(x);
+    FAIL("a failed device ran a kernel");
   } catch (const DeviceError& e) {
     REQUIRE(e.driver() != nullptr);
     CHECK(e.driver()->status == 719);
