@@ -460,7 +460,7 @@ def test_every_argument_has_a_case():
 
 
 @pytest.mark.parametrize("name", sorted(TAKES))
-def test_arrays_and_lists_give_the_same(name, tmp_path):
+def test_arrays_and_lists_give_equal_results(name, tmp_path):
     expected = outcome(name, st.Tensor.from_rows, tmp_path)
     float32 = outcome(name, lambda rows: np.array(rows, np.float32), tmp_path)
     assert float32 == expected

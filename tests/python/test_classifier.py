@@ -65,7 +65,7 @@ def run(command: str, given: str = "") -> subprocess.CompletedProcess[str]:
 
 
 @HEADS
-def test_confidences_are_those_of_the_source(head: str) -> None:
+def test_confidences_are_calibrated_on_noisy_labels(head: str) -> None:
     noisy = PathClassifier(head=head, hold=0.3)
     noisy.fit(*shop(6000, wrong=0.45))
     texts, labels = shop(4000, seed=1, wrong=0.45)
@@ -76,14 +76,14 @@ def test_confidences_are_those_of_the_source(head: str) -> None:
 
 
 @HEADS
-def test_only_flat_scores_of_products_are_damped(root: Path, tmp_path: Path, head: str) -> None:
+def test_only_the_flat_head_damps_scores(root: Path, tmp_path: Path, head: str) -> None:
     filed = PathClassifier(head=head, hold=0.4, epochs=5)
     filed.fit_file(root / "examples" / "products.csv", "name", ["segment", "class"])
     filed.save(tmp_path / "m")
     assert (json.loads(note(tmp_path / "m", "model"))["damping"] > 0) == (head == "flat")
 
 
-def test_answers_stop_where_they_are_unsure(model: PathClassifier) -> None:
+def test_predict_stops_at_the_last_confident_level(model: PathClassifier) -> None:
     texts = ["aaa xxx", "aaa", ""]
     answers = model.predict_many(texts, sure=0.9)
     assert answers.paths == [("a", "x"), ("a",), ()]
@@ -122,7 +122,7 @@ def test_wrong_labels_are_found() -> None:
     assert {s["row"] for s in PathClassifier().fit(texts, labels).suspects} == {5, 500, 5000}
 
 
-def test_why_is_what_is_lost_without_a_word(model: PathClassifier) -> None:
+def test_why_gives_the_confidence_lost_without_each_word(model: PathClassifier) -> None:
     why = model.why("The AAA xxx")
     assert why[-1][0] == "the"
     without = {a.path: a.confidence for a in model.top("the aaa", 12)}["a", "x"]
@@ -139,7 +139,7 @@ def test_weights_of_texts_and_of_columns() -> None:
         assert columns.predict(("red", "red")).path == (winner,)
 
 
-def test_features_decide_where_texts_say_nothing(tmp_path: Path) -> None:
+def test_numeric_features_decide_between_uninformative_texts(tmp_path: Path) -> None:
     numbers = np.random.default_rng(0).normal(1000, 5, (600, 3)).astype(np.float32)
     labels = numbers.argmax(1).tolist()
     given, read = PathClassifier(), PathClassifier()
@@ -166,7 +166,7 @@ def test_an_update_adds_classes_and_keeps_what_was_learnt(head: str) -> None:
     assert (len(before.classes), len(grown.classes)) == (12, 14)
 
 
-def test_an_update_tests_no_text_that_was_learnt() -> None:
+def test_update_holds_out_no_text_that_was_trained_on() -> None:
     texts, labels = shop(450)
     grown = PathClassifier()
     for first in (0, 150, 300):  # too few to hold any out
@@ -176,7 +176,7 @@ def test_an_update_tests_no_text_that_was_learnt() -> None:
     assert grown.fit(*shop(1000, seed=1), update=True).tested > 100
 
 
-def test_only_a_broad_update_calibrates_anew(model: PathClassifier) -> None:
+def test_only_a_broad_update_recalibrates(model: PathClassifier) -> None:
     narrow = ([f"tea {i}" for i in range(1000)], [("tea",)] * 1000)
     few, broad = shop(250, seed=1, wrong=0.5), shop(1000, seed=1, wrong=0.5)
     for rows in (narrow, few, broad):
@@ -216,7 +216,7 @@ def test_columns_are_found_below_titles_and_in_any_order(tmp_path: Path) -> None
     assert (row["path"], row["confidence"]) == ("p", f"{expected:.4f}")
 
 
-def test_borders_hide_no_class_of_a_large_tree(model: PathClassifier) -> None:
+def test_confusion_svg_borders_hide_no_class_of_a_large_tree(model: PathClassifier) -> None:
     picture = ElementTree.fromstring(model.evaluate(["a"] * 2000, range(2000)).svg())
     for box in picture.findall(".//{*}rect[@stroke-width]"):
         assert float(box.attrib["height"]) > 2 * float(box.attrib["stroke-width"])
@@ -242,7 +242,7 @@ def test_a_hierarchy_whose_names_repeat(tmp_path: Path) -> None:
 
 
 @HEADS
-def test_hostile_texts_are_texts(head: str) -> None:
+def test_hostile_texts_are_treated_as_plain_text(head: str) -> None:
     odd = ["x" * 10**6, "la " * 10**6, "nul\0byte", "緑茶", "شاي أخضر", "🍵", "\ud800", ""]
     texts, labels = shop(150)
     hardy = PathClassifier(head=head, epochs=30)
@@ -253,7 +253,7 @@ def test_hostile_texts_are_texts(head: str) -> None:
 
 
 @pytest.mark.parametrize("library", ["pandas", "polars"])
-def test_frames_with_gaps(library: str) -> None:
+def test_fit_accepts_frames_with_missing_values(library: str) -> None:
     columns = {"name": ["saw", "tea"], "brand": [None, "acme"], "a": [1, 2], "b": [11, None]}
     frame = pytest.importorskip(library).DataFrame(columns)
     filed = PathClassifier()
@@ -316,7 +316,7 @@ def test_a_list_under_its_title_is_one_column(model: PathClassifier, tmp_path: P
         assert model.label_file(tmp_path / "list", tmp_path / "out.csv", text="name") == 99
 
 
-def test_the_commands_do_what_the_class_does(model: PathClassifier, table: str) -> None:
+def test_commands_give_the_results_of_the_class(model: PathClassifier, table: str) -> None:
     learnt = run(f"learn {table} --out m --json --report r.json,r.svg")
     assert json.loads(learnt.stdout) == json.loads(Path("r.json").read_text())
     out = run("label m - --top 2 --why 1 --guard-formulas", "id,name\n=1,the aaa\n").stdout
@@ -353,7 +353,7 @@ def test_a_killed_training_resumes(table: str) -> None:
 
 
 @HEADS
-def test_a_stored_model_answers_as_it_did(root: Path, head: str) -> None:
+def test_a_stored_model_keeps_its_predictions(root: Path, head: str) -> None:
     folder = root / "tests" / "compat" / "classify"
     stored = PathClassifier.load(folder / f"{head}.safetensors")
     for case in json.loads((folder / "answers.json").read_text())[head]:

@@ -117,7 +117,7 @@ def test_an_update_adds_a_class(sentence_encoder):
     assert leaves(classifier, ["pear", "wrench", "trumpet"]) == ["Fruit", "Tools", "Instruments"]
 
 
-def test_what_does_not_go_together(sentence_encoder):
+def test_incompatible_options_are_refused(sentence_encoder):
     with pytest.raises(ValueError, match="need an encoder"):
         PathClassifier().fit(["a"], ["b"], unlabelled=["c"])
     with pytest.raises(ValueError, match="features cannot be combined"):

@@ -99,7 +99,7 @@ def test_info_lists_the_problems_of_a_hierarchy():
     assert run("info", "absent.csv").code == 1
 
 
-def test_info_knows_what_we_write(tmp_path_factory):
+def test_info_recognises_every_written_format(tmp_path_factory):
     restore(make_files(tmp_path_factory.mktemp("files")))
     embedding = st.HierarchyEmbedding.load("e.safetensors")
     st.search.Index(embedding).save("index.safetensors")

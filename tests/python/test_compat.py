@@ -26,7 +26,7 @@ from conftest import skip_without
         *("88310570-files", "88310570-api"),
     ],
 )
-def test_what_is_released_keeps_working(root, check):
+def test_released_api_still_works(root, check):
     script, *arguments = check
     if script == "92e4bbac/files.py":
         skip_without("server")

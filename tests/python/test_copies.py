@@ -76,7 +76,7 @@ def same_state(a, b):
 
 
 @pytest.mark.parametrize("layer", LAYERS, ids=repr)
-def test_layers(layer, twin):
+def test_layers_are_copied(layer, twin):
     before = st.rng_state()
     other = twin(layer)
     assert st.rng_state() == before  # a copy draws nothing
@@ -90,7 +90,7 @@ def test_layers(layer, twin):
     assert all(np.array_equal(before[name], value) for name, value in layer.state_dict().items())
 
 
-def test_a_module_of_ones_own(twin):
+def test_a_custom_module_is_copied(twin):
     net = Net()
     net.set_metadata("classes", "cat dog")
     net.decoder.eval()
@@ -123,7 +123,7 @@ RULES = [
 
 
 @pytest.mark.parametrize("rule", RULES)
-def test_a_model_and_its_optimiser_go_on_together(rule, twin):
+def test_a_copied_model_and_optimiser_continue_training(rule, twin):
     model = nn.Sequential([nn.PoincareLinear(2, 3), nn.Relu(), nn.Linear(3, 1)])
     optimizer = rule(model.parameters())
     x = st.Tensor.randn(9, 2, seed=1) * 0.1
@@ -153,7 +153,7 @@ class Halving(optim.SGD):
         self.steps += 1
 
 
-def test_an_optimiser_of_ones_own(twin):
+def test_a_custom_optimiser_is_copied(twin):
     optimizer = Halving(nn.Linear(1, 1))
     optimizer.param_groups[0]["params"][0].sum().backward()
     optimizer.step()
@@ -172,7 +172,7 @@ SCHEDULES = [
 
 
 @pytest.mark.parametrize("schedule", SCHEDULES, ids=repr)
-def test_schedules(schedule, twin):
+def test_schedulers_are_copied(schedule, twin):
     for _ in range(3):
         schedule.step(1.0)
     other, schedule = twin(schedule), copy.copy(schedule)
@@ -194,11 +194,11 @@ LOSSES = [
 
 
 @pytest.mark.parametrize("loss", LOSSES, ids=repr)
-def test_losses(loss, twin):
+def test_losses_are_copied(loss, twin):
     assert repr(twin(loss)) == repr(loss)
 
 
-def test_an_index(twin):
+def test_an_index_is_copied(twin):
     points = st.Tensor.randn(300, 3, seed=1) * 0.1
     names = [f"node {i}" for i in range(300)]
     index = search.Index(points, names)
@@ -210,7 +210,7 @@ def test_an_index(twin):
     assert len(copy.copy(index)) == len(index)
 
 
-def test_a_mask(twin):
+def test_a_mask_is_copied(twin):
     mask = st.Tensor([[1.0, -2.0, 3.0], [0.0, 4.0, -1.0]]) > 0
     assert twin(mask).tolist() == [[True, False, True], [False, True, False]]
 
@@ -241,7 +241,7 @@ LOADERS = {
 
 
 @pytest.mark.parametrize("make", LOADERS.values(), ids=LOADERS)
-def test_loaders_go_on_where_they_were(make):
+def test_copied_loaders_keep_their_position(make):
     loader = make()
     list(loader)
     for twin in (pickled, joblib_dumped, copy.deepcopy):
@@ -252,7 +252,7 @@ def test_loaders_go_on_where_they_were(make):
             assert [[tensor.tolist() for tensor in batch] for batch in other] == batches
 
 
-def test_what_a_training_says_of_itself(twin):
+def test_training_statistics_are_copied(twin):
     model, data = nn.Linear(1, 1), st.dataset.from_tensors(X, X * 0.1).batched(5)
     trainer = st.ModuleTrainer(optimizer=optim.SGD(model.parameters(), 1e-3))
     stop = st.EarlyStopping(2, monitor="r2")
@@ -276,13 +276,13 @@ def test_what_a_training_says_of_itself(twin):
     assert (twin(stop).patience, twin(stop).monitor) == (2, "r2")
 
 
-def test_a_table_model(tmp_path, root, twin):
+def test_a_table_model_is_copied(tmp_path, root, twin):
     model = st.fit_table(root / "examples" / "pets.csv", "kind").model
     rows = [{"weight": 4.2, "hours_asleep": 15, "ears": "upright", "arrived": "2024-05-02"}]
     assert twin(model).predict(rows).labels == model.predict(rows).labels
 
 
-def test_what_stays_in_its_process_says_why():
+def test_uncopyable_objects_explain_the_refusal():
     for thing, words in (
         (iter(st.dataset.from_tensors(X, X)), "DataIterator: an epoch that is under way can't"),
         (st.ModuleTrainer(), r"ModuleTrainer: trainer.checkpoint\(path\) saves a training run"),

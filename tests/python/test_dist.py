@@ -120,7 +120,7 @@ def test_a_rank_is_killed_at_a_random_moment(fail, tmp_path, launcher, count, ca
 
 
 @pytest.mark.parametrize("mpi", MPIS)
-def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
+def test_a_default_launcher_ends_the_job(tmp_path, mpi):
     done = run(mpi, 2, [sys.executable, FAILING, str(tmp_path), "training", "1"])
     assert done.returncode != 0 and "Killed" in done.stdout
     assert time.time() < float((tmp_path / "moment").read_text()) + 10
@@ -149,7 +149,7 @@ def test_a_launcher_as_it_comes_ends_the_job(tmp_path, mpi):
         pytest.param("mpich", "exception", "rank 2: got an abort (in fit, Zero", marks=LONG),
     ],
 )
-def test_every_rank_hears_what_one_does_wrong(fail, launcher, case, message):
+def test_an_error_on_one_rank_is_raised_on_all(fail, launcher, case, message):
     for error in fail(launcher, 3, case, 2):
         assert message in error["text"]
 
@@ -203,7 +203,7 @@ def test_an_error_of_the_library_reaches_every_rank(fail, tmp_path, fails):
 
 
 @pytest.mark.parametrize("way", ["file", "stale file", "beside torchrun", *MPIS])
-def test_ranks_of_gpus_meet(gpus, tmp_path, way):
+def test_gpu_ranks_rendezvous(gpus, tmp_path, way):
     path = tmp_path / "id"
     port = RANKS["free_port"]()
     if way == "stale file":
@@ -244,7 +244,7 @@ def test_torchrun_starts_ranks_of_gpus(gpus, tmp_path, is_standalone):
     assert done.stdout.count("[0.0, 1.0]") == 2 and "cuda:1" in done.stdout
 
 
-def test_rank_0_lets_nobody_in_without_the_token(gpus):
+def test_rank_0_refuses_connections_without_the_token(gpus):
     port = RANKS["free_port"]()
     job = (
         os.environ
@@ -387,7 +387,7 @@ def test_the_cost_model_counts_as_rings_do():
             st.dist.cost(*arguments)
 
 
-def test_what_two_ranks_of_the_first_version_stored_opens(root):
+def test_files_of_two_ranks_from_the_first_version_load(root):
     folder = root / "tests" / "compat" / "ranks"
     tree = st.dist.ShardedHierarchy.read(folder / "tree.csv")
     whole = st.dist.ShardedEmbedding.load(folder / "shards", tree).gather()
@@ -404,7 +404,7 @@ def test_what_two_ranks_of_the_first_version_stored_opens(root):
 
 
 @pytest.mark.parametrize(("name", "least"), [("amid-an-epoch", 2), ("amid-an-epoch-counted", 4)])
-def test_what_two_ranks_stored_after_four_of_six_batches_goes_on(root, name, least):
+def test_a_stored_mid_epoch_checkpoint_of_two_ranks_resumes(root, name, least):
     net, trainer, loss = st.nn.Linear(1, 1), st.ModuleTrainer(), st.nn.MeanSquaredError()
     data = st.dataset.from_tensors(st.Tensor.ones(6, 1), st.Tensor.ones(6, 1))
     trainer.resume(root / "tests" / "compat" / "ranks" / f"{name}.safetensors", net)

@@ -188,7 +188,7 @@ def test_what_cannot_be_constructed_is_refused():
         Hierarchy.from_edges([("a", "b"), ("b", "a")]).embed()
 
 
-def test_options_of_the_training_ask_for_it():
+def test_training_options_select_the_method_train():
     tree = Hierarchy.from_edges(random_edges(30))
     assert HierarchyEmbedding().options["method"] == "train"
     for options in ({"objective": "papers"}, {"lr": 0.1}, {"goal": "parent"}, {"method": "train"}):
@@ -253,7 +253,7 @@ def test_extend_follows_new_moved_and_removed_nodes():
 
 
 @pytest.mark.parametrize("refine", [None, "near", "all"])
-def test_a_node_above_old_ones(refine):
+def test_a_node_is_added_above_existing_ones(refine):
     leaves = [(str(i), "a") for i in range(200)]
     e = Hierarchy.from_edges([("a", "root"), ("b", "root"), *leaves]).embed()
     regrouped = [(leaf, "even" if int(leaf) % 2 == 0 else "a") for leaf, _ in leaves]

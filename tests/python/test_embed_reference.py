@@ -34,7 +34,7 @@ def check_neighbours(e, queries, k=10):
 
 
 @pytest.mark.parametrize("dtype", ["float32", "float64"])
-def test_ten_of_ten_in_the_plane(dtype):
+def test_nearest_finds_the_true_neighbours_far_out_in_two_dimensions(dtype):
     mammals = Hierarchy.from_csv(ROOT / "data" / "wordnet_mammals.tsv")
     e = HierarchyEmbedding(dim=2, dtype=dtype, epochs=60, seed=0)
     e.fit(mammals)
@@ -43,7 +43,7 @@ def test_ten_of_ten_in_the_plane(dtype):
 
 
 @pytest.mark.parametrize("manifold", ["poincare", "lorentz"])
-def test_float64_to_the_end(tmp_path, manifold):
+def test_float64_precision_is_kept_throughout(tmp_path, manifold):
     tree = Hierarchy.from_parents([-1] + [(i - 1) // 3 for i in range(1, 400)])
     # Leaves start at radius 23.7, where float32 has no points.
     options = {"dim": 2, "dtype": "float64", "manifold": manifold, "init_radius": 1 - 1e-10}
@@ -67,7 +67,7 @@ def test_float64_to_the_end(tmp_path, manifold):
     assert e.evaluate(tree).map > 0
 
 
-def test_as_a_container():
+def test_an_embedding_acts_as_a_container():
     e = HierarchyEmbedding(dim=2, epochs=5, seed=0)
     with pytest.raises(BufferError, match="fit it first"):
         memoryview(e)
@@ -108,7 +108,7 @@ def test_copies():
         assert again(near).distances.tolist() == near.distances.tolist()
 
 
-def test_balls_with_a_rim_of_their_own():
+def test_balls_with_a_custom_boundary():
     x = st.Tensor(1, 1, [0.999998], requires_grad=True)
     wide = st.PoincareBall(-1.0, rim=0.999999)
     d = wide.dist(st.Tensor(1, 1), x)
@@ -132,7 +132,7 @@ def test_a_module_keeps_every_point():
     assert module.distance(a, b) == pytest.approx(e.distance(e.names[a], e.names[b]), rel=1e-9)
 
 
-def test_answers_beside_a_training():
+def test_queries_run_during_training():
     tree = Hierarchy.from_parents([-1] + [(i - 1) // 3 for i in range(1, 300)])
     e = HierarchyEmbedding(dim=2, dtype="float64", burn_in=0, epochs=150, seed=0)
     e.fit(tree, lambda p: False)

@@ -38,7 +38,7 @@ def test_copies_and_arithmetic(none):
     assert pickle.loads(pickle.dumps(none)).shape() == (1, 0)
 
 
-def test_every_way_to_find_nothing():
+def test_every_empty_selection_works():
     x = Tensor(3, 4, range(12))
     found = [x[3:], x[:, 2:2], x.index_select([]), st.topk(x, 0).values]
     assert [y.shape() for y in found] == [(0, 4), (3, 0), (0, 4), (3, 0)]

@@ -110,7 +110,7 @@ def test_elements_have_a_tensors_methods(w):
     assert gradient_of(w[0, 1].exp(), w) == pytest.approx([0, math.exp(2)])
 
 
-def test_an_element_taken_for_a_number_says_so(w):
+def test_converting_an_element_to_a_number_warns(w):
     with pytest.warns(RuntimeWarning, match="its gradient stays behind"):
         assert Tensor(1, 2, [w[0, 0], w[0, 1]]).data() == [1, 2]
     with pytest.warns(RuntimeWarning, match="its gradient stays behind"):
@@ -156,7 +156,7 @@ def test_shifts_in_one_memory():
     assert x.data() == [0, 0, 1, 2]
 
 
-def test_others_who_write_do_not_change_a_gradient():
+def test_external_writes_do_not_change_a_gradient():
     memory = np.ones((1, 2), np.float32)
     u, v = Tensor.from_array(memory), Tensor.from_array(memory)
     w = Tensor(1, 2, [1, 1], requires_grad=True)
@@ -194,7 +194,7 @@ class Foreign:
         return (1, 0)
 
 
-def test_only_what_says_so_is_written():
+def test_from_array_shares_only_memory_marked_as_writable():
     memory = np.ones((2, 2), np.float32)
     shared, copied = (Tensor.from_array(Foreign(memory, versioned)) for versioned in (True, False))
     copied.fill_(5)  # may be immutable, as JAX's arrays are

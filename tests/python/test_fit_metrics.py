@@ -25,7 +25,7 @@ def build():
     return net, st.ModuleTrainer(optimizer=optim.Adam(net.parameters(), lr=0.02))
 
 
-def test_a_fit_tells_accuracy_and_f1(rows):
+def test_fit_reports_accuracy_and_f1(rows):
     x, y, _ = rows
     net, trainer = build()
     data = st.dataset.from_tensors(T(x), T(y))

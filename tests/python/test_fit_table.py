@@ -44,7 +44,7 @@ def test_the_page_on_tables_runs(root, tmp_path, monkeypatch, capsys):
     assert (tmp_path / "pets.model").exists()
 
 
-def test_a_report_tells_what_the_model_is_worth(fit):
+def test_report_gives_the_models_scores(fit):
     report = fit.report
     assert (report.trained, report.tested) == (192, 48)
     assert report.metrics["accuracy"] > 0.8 > 0.5 > report.baseline
@@ -98,7 +98,7 @@ def test_a_plain_module_that_a_table_trained_takes_its_rows(root, tmp_path):
     assert st.predict(again, root / PETS).labels == said
 
 
-def test_numbers_are_told_in_their_own_unit():
+def test_regression_results_are_in_the_targets_unit():
     """As scikit-learn's ridge regression."""
     np = pytest.importorskip("numpy", reason="NumPy is not installed")
     linear = pytest.importorskip("sklearn.linear_model", reason="scikit-learn is not installed")
@@ -114,7 +114,7 @@ def test_numbers_are_told_in_their_own_unit():
     assert np.abs(np.array(said) - expected).max() < 0.01 * y.std()
 
 
-def test_points_tell_of_breeds_never_seen():
+def test_hierarchy_points_generalise_to_unseen_categories():
     draw = random.Random(0)
     points = {
         f"{kind} {i}": [x + draw.gauss(0, 0.1), draw.gauss(0, 0.3)]
@@ -132,7 +132,7 @@ def test_points_tell_of_breeds_never_seen():
     assert blind.report.metrics["accuracy"] < 0.7
 
 
-def test_an_embedded_hierarchy_tells_that_a_pug_is_a_dog():
+def test_an_embedded_hierarchy_relates_a_category_to_its_parent():
     breeds = {f"{kind}-{i}": kind for kind in ("dog", "cat") for i in range(12)}
     tree = st.embed.Hierarchy.from_edges([*breeds.items(), ("dog", "animal"), ("cat", "animal")])
     embedding = st.embed.HierarchyEmbedding(dim=2, objective="focused")
@@ -194,7 +194,7 @@ def test_points_without_a_column_say_what_is_missing(points, said):
         st.fit_table({"breed": ["pug", "boxer"], "y": [0, 1]}, "y", points=points)
 
 
-def test_missing_columns_are_told_with_all_that_are_needed():
+def test_missing_columns_error_lists_all_required_columns():
     table = {
         "animal": [*"abcd"] * 5,
         "kilos": range(20),
@@ -222,7 +222,7 @@ def test_rare_classes_are_found_where_classes_count_equally():
     assert plain < 0.4 < 0.6 < balanced
 
 
-def test_options_that_cannot_be_right_name_themselves(root):
+def test_invalid_options_are_named_in_the_error(root):
     table = st.dataset.from_table(root / PETS, "kind")
     assert st.fit_table(table, epochs=1, hidden=(8, 4)).report.tested == 48
     for wrong, error in (
@@ -239,7 +239,7 @@ def test_options_that_cannot_be_right_name_themselves(root):
         st.fit_table(table, "kind")
 
 
-def test_a_file_keeps_what_was_said_of_the_model(fit, tmp_path):
+def test_a_saved_model_keeps_its_metadata(fit, tmp_path):
     names = ["a", "b", "c"][: len(fit.model.classes)]
     model = st.TableModel(fit.model.encoding)
     model.set_metadata("author", "Ada")

@@ -15,7 +15,7 @@ import spiraltorch as st
 A = np.array([[1, 2], [3, 4]], np.float32)
 
 
-def test_rows_of_itself_are_written_as_they_were():
+def test_assigning_a_tensors_own_rows_reads_them_before_writing():
     for source in (lambda x, a: x, lambda x, a: a):  # the tensor, and the array in its memory
         a = np.arange(6, dtype=np.float32).reshape(3, 2)
         x = st.Tensor(a)
@@ -72,7 +72,7 @@ class Plain(Mine):
     __radd__ = __rmul__ = __gt__ = answer
 
 
-def test_classes_of_users_answer_themselves():
+def test_operators_defer_to_the_reflected_methods_of_user_classes():
     x = st.Tensor(A)
     for name in ("add", "sub", "mul", "truediv", "matmul", "lt", "le", "gt", "ge"):
         told, other = getattr(operator, name)(x, Mine())
@@ -142,7 +142,7 @@ def test_beside_a_frame_every_matrix_is_its_array_or_refused(kind):
 
 
 @pytest.mark.parametrize("kind", MATRICES)
-def test_every_matrix_tells_of_itself_as_arrays_do(kind):
+def test_every_matrix_has_the_attributes_of_an_array(kind):
     make, elements = MATRICES[kind]
     x = make(elements)
     assert (x.ndim, x.dtype) == (2, elements.dtype)

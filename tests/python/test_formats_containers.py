@@ -277,13 +277,13 @@ def test_parents_in_several_files(tmp_path):
     assert edges(Hierarchy.read(files)) == sorted(CHAIN)
 
 
-def test_files_without_a_common_node_are_told(tmp_path):
+def test_files_without_a_common_node_are_reported(tmp_path):
     files = write(tmp_path, a="child,parent\ndog,mammal\n", b="child,parent\noak,tree\n")
     with pytest.warns(RuntimeWarning, match="2 of 2 files .* share no node"):
         assert edges(Hierarchy.read(files)) == [("dog", "mammal"), ("oak", "tree")]
 
 
-def test_other_things_with_the_same_numbers(tmp_path):
+def test_read_refuses_files_that_number_different_things(tmp_path):
     categories = "id,name,parent_id\n1,food,\n2,fruit,1\n3,nuts,1\n"
     products = "id,name,price\n1,apple,0.5\n2,pear,0.7\n3,almond,2.5\n"
     plants = "id,name,parent_id\n1,plant,\n2,tree,1\n3,oak,2\n"

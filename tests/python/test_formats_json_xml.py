@@ -94,7 +94,7 @@ def test_d3_in_one_line_and_in_many(tmp_path):
 
 
 @pytest.mark.parametrize("indent", [None, 1])
-def test_a_tree_larger_than_what_tells_the_form(tmp_path, indent):
+def test_a_tree_larger_than_the_format_detection_sample(tmp_path, indent):
     branches = {f"branch {i}": [f"leaf {i}.{j}" for j in range(50)] for i in range(400)}
     right = {(leaf, branch) for branch, leaves in branches.items() for leaf in leaves}
     right |= {(branch, "root") for branch in branches}

@@ -147,7 +147,7 @@ print(json.dumps(seen))
     assert 0 < left <= passed  # half of the work is done
 
 
-def test_tf32_is_asked_for(gpu):
+def test_tf32_is_opt_in(gpu):
     program = """
 fine = (st.Tensor.eye(170) * (1 + 2**-20)).to(device)
 seen = []

@@ -27,13 +27,13 @@ def of_group(k, weights=None):
     ],
     ids=["list", "numpy", "column", "tensor", "indices"],
 )
-def test_groups(groups):
+def test_group_means_by_group(groups):
     got = BALL.group_means(X, groups)
     assert np.allclose(got, [of_group(k).tolist()[0] for k in range(3)], atol=1e-7)
     assert np.array_equal(geometry.group_means(X, groups, BALL), got)
 
 
-def test_weights():
+def test_group_means_with_weights():
     weights = [1, 2, 3, 4, 5, 0]
     got = geometry.group_means(X, GROUPS, BALL, weights)
     assert np.allclose(got, [of_group(k, weights).tolist()[0] for k in range(3)], atol=1e-7)
@@ -49,6 +49,6 @@ def test_weights():
         ([0, 0, 0, 0, 0, -1], "row 5: got -1"),
     ],
 )
-def test_refused(groups, said):
+def test_group_means_refuses_bad_input(groups, said):
     with pytest.raises(st.InvalidArgument, match=said):
         BALL.group_means(X, groups)

@@ -31,7 +31,7 @@ def points(e):
     return dict(zip(e.names, e.numpy().tolist(), strict=True))
 
 
-def test_one_node_after_the_other(grown):
+def test_add_inserts_nodes_one_by_one(grown):
     before = points(grown)
     assert grown.add("new", parents=[13]) == 121
     assert grown.add("between", "4", children=("13", 14)) == 122
@@ -44,7 +44,7 @@ def test_one_node_after_the_other(grown):
     assert pickle.loads(pickle.dumps(grown)).numpy().tolist() == grown.numpy().tolist()
 
 
-def test_a_place_is_where_the_node_would_be(grown):
+def test_place_returns_the_point_that_add_would_give(grown):
     point = grown.place(parents=["20"])
     assert grown.nearest(point, 1)[0][0] == "20"
     assert len(grown) == 121
@@ -56,7 +56,7 @@ def test_a_place_is_where_the_node_would_be(grown):
         grown.place(parents=[1.5])
 
 
-def test_a_whole_hierarchy(grown, tmp_path):
+def test_extend_takes_a_whole_hierarchy(grown, tmp_path):
     before = points(grown)
     # 40 leaves go, a branch of its own comes, 39 and its children move from 12 to 1.
     edges = [(c, "1" if c == "39" else p) for c, p in EDGES if int(c) < 81]
@@ -83,7 +83,7 @@ def test_a_whole_hierarchy(grown, tmp_path):
         grown.extend(now, refine="some")
 
 
-def test_the_search_follows():
+def test_search_finds_added_nodes():
     """Above 4,096 nodes: the embedding keeps an index, and new rows join it."""
     rng = np.random.default_rng(3)
     names = [str(i) for i in range(5000)]
@@ -105,7 +105,7 @@ def test_the_search_follows():
     assert [n for n, _ in index.nearest("new 2", 4)] == [n for n, _ in e.nearest("new 2", 4)]
 
 
-def test_the_command(trained, tmp_path):
+def test_extend_command(trained, tmp_path):
     file, old, new = (tmp_path / n for n in ("e.safetensors", "old.csv", "new.csv"))
     trained.save(file, hierarchy=False)
     old.write_text("child,parent\n" + "".join(f"{c},{p}\n" for c, p in EDGES))

@@ -55,7 +55,7 @@ def test_arguments_and_results_have_types():
     assert vague == set()
 
 
-def test_functions_have_texts():
+def test_functions_have_docstrings():
     untold = {
         name
         for name, overloads in functions().items()
@@ -65,7 +65,7 @@ def test_functions_have_texts():
 
 
 @pytest.mark.parametrize("module", MODULES)
-def test_functions_in_python_have_types_and_texts(module):
+def test_python_functions_have_types_and_docstrings(module):
     loaded = importlib.import_module(module)
     for name in loaded.__all__:
         function = getattr(loaded, name)

@@ -261,7 +261,7 @@ def test_a_department_may_be_called_like_a_column(tmp_path):
     assert sorted(h.edges_by_name()) == [("Food", "Oslo"), ("Sales", "Rome"), ("Toys", "Rome")]
 
 
-def test_a_first_line_of_a_long_list_that_stands_alone_is_told(tmp_path):
+def test_an_unlinked_first_line_of_a_long_list_warns(tmp_path):
     table = "cat,feline / canine,animal" + "".join(f" / {c}og,canine" for c in "abcdefgh")
     with pytest.warns(RuntimeWarning, match="'cat' and 'feline'.*header=False"):
         assert len(read(tmp_path, table).edges) == 9
@@ -286,7 +286,7 @@ def test_levels_that_are_filled_up_with_their_last_name(tmp_path):
         "Region,Country,Sales / a,b,3 / ,c,2 / a Total,,5 / Total,,5",
     ],
 )
-def test_sums_are_no_nodes(tmp_path, table):
+def test_totals_are_not_nodes(tmp_path, table):
     h = read(tmp_path, table)
     assert sorted(h.edges_by_name()) == [("b", "a"), ("c", "a")]
     assert len(h) == 3 and "total" in h.summary()

@@ -365,7 +365,7 @@ REFUSED = [
 
 
 @pytest.mark.parametrize(("text", "message"), [k[1:] for k in REFUSED], ids=[k[0] for k in REFUSED])
-def test_what_cannot_be_known_is_asked(tmp_path, text, message):
+def test_ambiguous_tables_are_refused(tmp_path, text, message):
     path = tmp_path / "table.csv"
     path.write_text(text)
     with pytest.raises(st.FormatError, match=message) as caught:
@@ -373,7 +373,7 @@ def test_what_cannot_be_known_is_asked(tmp_path, text, message):
     assert "table.csv" in str(caught.value)
 
 
-def test_options_choose(tmp_path):
+def test_options_choose_the_layout(tmp_path):
     path = tmp_path / "t.txt"
     path.write_text("animal,cat\nanimal,dog\ndog,pug\n")
     right = [("cat", "animal"), ("dog", "animal"), ("pug", "dog")]

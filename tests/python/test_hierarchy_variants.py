@@ -108,7 +108,7 @@ def saved(path, content):
 
 @pytest.mark.parametrize("table", TABLES)
 @pytest.mark.parametrize("change", CHANGES)
-def test_saved_another_way(tmp_path, table, change):
+def test_read_gives_the_same_edges_for_each_way_of_saving_a_table(tmp_path, table, change):
     rows = TABLES[table]
     clean = edges_of(saved(tmp_path / "clean.csv", text(rows)))
     assert len(clean) >= 3

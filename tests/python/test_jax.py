@@ -58,7 +58,7 @@ def test_axes_are_broadcast_and_mapped():
     assert np.allclose(sheet.to_poincare(x), X, atol=1e-6)
 
 
-def test_what_is_refused():
+def test_bad_arguments_are_refused():
     def slope(x):
         return jax.grad(lambda z: PoincareBall(-1.0).dist(z, Y).sum())(x).sum()
 
@@ -86,7 +86,7 @@ def test_mistakes_are_named_before_jax_calls():
         Lorentz(jnp.array([-1.0, -2.0]))
 
 
-def test_a_ball_of_ones_own():
+def test_a_custom_ball():
     class Disk(PoincareBall):
         pass
 

@@ -6,7 +6,7 @@ import spiraltorch as st
 from spiraltorch import nn, optim
 
 
-def test_distances_tell_the_curvature_they_come_from():
+def test_training_on_distances_recovers_their_curvature():
     # In the ball of curvature -1, and so in every one on the way.
     points = st.PoincareBall(-1.0).expmap0(st.Tensor.randn(20, 2, seed=1) * 0.5)
     wanted = st.PoincareBall(-0.25).dist_matrix(points)
@@ -19,7 +19,7 @@ def test_distances_tell_the_curvature_they_come_from():
     assert np.isclose(ball.curvature().item(), -0.25, rtol=1e-3)
 
 
-def test_a_network_in_it_trains_and_is_saved(tmp_path):
+def test_a_network_in_a_learnable_ball_trains_and_is_saved(tmp_path):
     class Net(nn.Module):
         def __init__(self):
             super().__init__()

@@ -106,7 +106,7 @@ def test_results_lie_on_the_hyperboloid():
 
 
 @pytest.mark.parametrize("name", exact.OPERANDS)
-def test_what_is_not_finite_stays_so(name, request):
+def test_non_finite_values_propagate(name, request):
     for device in ("cpu", request.getfixturevalue("wgpu")):
         operands = [list(row) for row in exact.random_operands(random.Random(1), name, 1, 2)]
         operands[-1][-1] = math.nan

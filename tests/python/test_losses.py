@@ -123,7 +123,7 @@ def test_probabilities_are_averaged_over_the_rows():
     assert got == pytest.approx(want, rel=1e-5)
 
 
-def test_rows_without_weight_count_nothing():
+def test_rows_of_weight_zero_are_ignored():
     p = tensor([[1.0, 2.0], [np.nan, 0.0]])
     value, gradient = nn.CrossEntropy().weighted(p, st.Tensor(2, 1), tensor([[1.0], [0.0]]))
     assert value.item() == pytest.approx(np.log(1 + np.e), rel=1e-6)
@@ -159,7 +159,7 @@ def test_a_loss_of_the_weights_alone_trains_them():
     assert layer.weight.data() == pytest.approx(expected, rel=1e-6)
 
 
-def test_softmax_before_cross_entropy_is_doubtful():
+def test_softmax_before_cross_entropy_warns():
     def ending(layer):
         return nn.Sequential([nn.Linear(2, 2), nn.Sequential([layer])])
 

@@ -105,7 +105,7 @@ def test_masks_of_one_row_select_columns():
         x[x[:1, :2] > 0]
 
 
-def test_keys_that_select_nothing_there_is():
+def test_invalid_index_keys_are_refused():
     x = st.Tensor(3, 2, range(6))
     for key, error in [
         ([3], st.OutOfRange),
@@ -239,7 +239,7 @@ def test_columns_of_frames_select_rows():
         assert x[series([2, 0])].tolist() == [[3], [1]]
 
 
-def test_a_point_is_asked_for_by_its_place():
+def test_nearest_accepts_coordinates():
     tree = st.Hierarchy.from_edges([("b", "a"), ("c", "a")])
     embedding = st.HierarchyEmbedding(dim=2, epochs=1, seed=0)
     embedding.fit(tree)

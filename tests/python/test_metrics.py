@@ -269,7 +269,7 @@ def test_several_labels_a_row_are_no_class():
         st.class_weights([[0, 0], [1, 0]])
 
 
-def test_metrics_that_are_none():
+def test_invalid_metrics_are_refused():
     net = nn.Linear(1, 1)
     data = st.dataset.from_tensors(st.Tensor(2, 1), st.Tensor(2, 1)).batched(2)
     with pytest.raises(TypeError, match="metric: got a int, expected a name"):

@@ -169,7 +169,7 @@ COLLECTIONS = {
 
 
 @pytest.mark.parametrize("name", COLLECTIONS)
-def test_a_collection_with_modules_is_told_of_and_not_trained(name, tmp_path):
+def test_a_plain_collection_of_modules_warns_and_is_not_trained(name, tmp_path):
     net = nn.Sequential([with_attribute(COLLECTIONS[name], name)])
     message = rf"'{name}': got a \w+ with a .* expected nn.ModuleList"
     with pytest.warns(RuntimeWarning, match=message):
@@ -211,7 +211,7 @@ def test_an_attribute_that_cannot_be_set_leaves_the_layers():
     assert outer.layer is layer and len(outer.parameters()) == 2
 
 
-def test_a_class_own_train_is_heard():
+def test_an_overridden_train_method_is_called():
     class Frozen(nn.Module):
         def __init__(self):
             super().__init__()
@@ -236,7 +236,7 @@ def test_a_class_own_train_is_heard():
     assert not net[0].training
 
 
-def test_a_train_of_another_meaning_is_left_alone():
+def test_an_unrelated_train_method_is_not_called():
     class Model(nn.Module):
         def __init__(self):
             super().__init__()
@@ -317,7 +317,7 @@ class Counting(nn.Module):
 
 
 @pytest.mark.parametrize("resumed", [False, True])
-def test_the_best_epochs_buffers_come_back(resumed, tmp_path):
+def test_restoring_the_best_epoch_restores_buffers(resumed, tmp_path):
     st.manual_seed(0)
     x = st.Tensor.randn(64, 2, seed=1)
     data = st.dataset.from_tensors(x, x @ st.Tensor(2, 1, [1.0, 2.0])).batched(16)

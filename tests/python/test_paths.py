@@ -49,7 +49,7 @@ def test_a_text_follows_the_weights_to_their_device(device):
     assert weights.sub(before).norm().item() > 0
 
 
-def test_clipping_leaves_the_way_to_a_barycenter():
+def test_clipping_keeps_a_tapes_path_to_its_barycenter():
     session = st.SpiralSession(device="cpu")
     barycenter = session.barycenter([st.Tensor(1, 2, [0.7, 0.3]), st.Tensor(1, 2, [0.2, 0.8])])
     parameter = st.nn.Parameter(st.Tensor(1, 2), st.PoincareBall())

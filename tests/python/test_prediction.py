@@ -47,7 +47,7 @@ def test_a_prediction_is_made_in_evaluation_mode(net):
     assert len(p) == 5000
 
 
-def test_rows_may_be_many_things(net):
+def test_predict_accepts_many_kinds_of_rows(net):
     rows = st.Tensor.from_array(ROWS[:10].copy())
     want = st.predict(net, rows).outputs.tolist()
     loader = st.dataset.from_tensors(rows, st.Tensor(10, 1)).batched(3)
@@ -66,7 +66,7 @@ def test_rows_may_be_many_things(net):
     assert len(st.predict(net, ROWS[0])) == 1
 
 
-def test_what_cannot_be_predicted(net):
+def test_predict_refuses_bad_input(net):
     for rows, error, words in [
         ("rows.csv", st.Unsupported, "loader of from_table"),
         ({"a": [1]}, st.Unsupported, "loader of from_table"),
@@ -109,7 +109,7 @@ def test_a_last_softmax_gives_probabilities():
     np.testing.assert_allclose(np.asarray(p.probabilities), np.asarray(p.outputs))
 
 
-def test_outputs_that_are_not_finite_answer_nothing():
+def test_non_finite_outputs_give_no_prediction():
     p = st.Prediction([[0.0, 1], [math.nan, 1]])
     with pytest.raises(st.InvalidArgument, match="row 1, column 0: got nan"):
         p.classes  # noqa: B018
@@ -199,7 +199,7 @@ def test_metadata_names_the_classes(net, tmp_path):
         st.predict(net, ROWS[:50])
 
 
-def test_a_class_alone_is_refused(net):
+def test_a_module_class_instead_of_an_instance_is_refused(net):
     with pytest.raises(st.InvalidArgument, match="'cat' alone, expected two classes"):
         st.Prediction([[1.0], [2.0]], ["cat"])
     one = nn.Linear(4, 1)

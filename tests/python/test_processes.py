@@ -163,7 +163,7 @@ PROGRAMS = {
 
 
 @pytest.mark.parametrize("name", PROGRAMS)
-def test_lives(name):
+def test_program_exits_cleanly_in_a_fresh_process(name):
     lines = PROGRAMS[name].split("\n")[1:]
     source = HEAD + "\n".join(line[8:] for line in lines)
     done = subprocess.run(

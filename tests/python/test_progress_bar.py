@@ -49,7 +49,7 @@ def test_progress_is_a_bar_in_a_notebook(notebook, capsys, people):
     assert capsys.readouterr() == ("", "")
 
 
-def test_so_is_that_of_a_trainer(notebook, capsys):
+def test_trainer_progress_is_a_bar_in_a_notebook(notebook, capsys):
     net = nn.Linear(1, 1)
     trainer = st.ModuleTrainer(optimizer=optim.SGD(net.parameters(), lr=0.01))
     x = st.Tensor(3, 1, [1, 2, 3])

@@ -52,7 +52,7 @@ def test_answers_are_pairs_of_name_and_distance(placed):
     assert placed.ancestors("animal").best is None and not placed.ancestors("animal")
 
 
-def test_the_hierarchy_stands_beside_the_guess(placed):
+def test_true_relatives_are_shown_beside_predictions(placed):
     tree = Hierarchy.from_edges(TREE)
     found = placed.ancestors("toy poodle", hierarchy=tree)
     assert found.in_hierarchy == [True, True, True] and found.missing == ["small"]
@@ -76,7 +76,7 @@ def test_the_hierarchy_stands_beside_the_guess(placed):
         placed.ancestors("cat", tree)
 
 
-def test_people_read_labels(placed, tmp_path):
+def test_printed_results_show_labels(placed, tmp_path):
     """Whoever says so: the geometry, or the hierarchy alone."""
     table = tmp_path / "shop.csv"
     table.write_text("id,name,parent_id\n1,All,\n2,Pets,1\n3,Dogs,2\n4,Pugs,3\n5,Cats,2\n")
@@ -119,7 +119,7 @@ def test_ancestors_are_the_nearest_of_smaller_norm(trained):
         assert found == sorted(nearest, key=lambda v: -square[v])
 
 
-def test_questions_agree_with_each_other(trained):
+def test_queries_agree_with_each_other(trained):
     e, h, _ = trained
     above = {name: e.ancestors(name).names for name in e.names}
     below = {name: set() for name in e.names}
@@ -151,7 +151,7 @@ def test_unknown_names_and_flat_space(placed):
         flat.descendants("dog")
 
 
-def test_answers_are_of_one_state():
+def test_results_come_from_one_consistent_state():
     """While another thread fits other trees, each answer has names of one of them alone."""
     trees = [
         Hierarchy.from_edges([(f"{letter}{i}", f"{letter}{(i - 1) // 3}") for i in range(1, 60)])
@@ -185,7 +185,7 @@ def command(*arguments):
     )  # fmt: skip
 
 
-def test_the_command_line_asks_the_same(root, trained):
+def test_commands_give_the_same_results(root, trained):
     e, h, path = trained
     tree = root / "data" / "wordnet_mammals.tsv"
     dog, cat = "dog.n.01", "cat.n.01"

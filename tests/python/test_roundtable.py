@@ -60,7 +60,7 @@ def test_by_entry_stays_the_default():
             make(2, 2, by="column")
 
 
-def test_what_is_not_finite_is_named(device):
+def test_non_finite_values_are_named(device):
     schedule = st.RoundtableSchedule(2, 2, by="row")
     with pytest.raises(ValueError, match=r"element \(1, 1\): got nan"):
         schedule.split(st.Tensor(2, 2, [1, 2, 3, float("nan")]).to(device))
@@ -102,7 +102,7 @@ def test_training_leaves_out_the_samples_that_fit_worst(device):
     assert got[1] == pytest.approx(list(b.ravel()), rel=1e-4, abs=1e-5)
 
 
-def test_weights_of_one_change_no_bit(device):
+def test_unit_weights_leave_results_identical(device):
     x, t = st.Tensor.randn(12, 3, seed=2), st.Tensor(12, 1, [float(i % 4) for i in range(12)])
     plain = weights(device, [(x, t)])
     for by in ("entry", "row"):

@@ -36,7 +36,7 @@ def test_the_progress_of_a_long_call(fitted):
     assert not heard
 
 
-def test_what_a_report_raises_ends_the_call(fitted):
+def test_an_exception_in_a_progress_callback_ends_the_call(fitted):
     tree, embedding = fitted
 
     def enough(progress):
@@ -47,7 +47,7 @@ def test_what_a_report_raises_ends_the_call(fitted):
     assert embedding.evaluate(tree, sample=10).nodes == 10
 
 
-def test_scopes_end_in_any_order_and_hear_their_own_thread(fitted):
+def test_scopes_end_in_any_order_and_are_per_thread(fitted):
     tree, embedding = fitted
     outer, inner = [], []
     first, second = st.ProgressScope(outer.append, 0), st.ProgressScope(inner.append, 0)
@@ -68,7 +68,7 @@ def test_scopes_end_in_any_order_and_hear_their_own_thread(fitted):
     second.__exit__(None, None, None)
 
 
-def test_a_report_may_compute(fitted):
+def test_a_progress_callback_may_compute(fitted):
     tree, embedding = fitted
     seen = []
     with st.ProgressScope(lambda _: seen.append(embedding.evaluate(tree, sample=5).nodes), every=0):

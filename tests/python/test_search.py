@@ -112,7 +112,7 @@ def test_points_of_the_hyperboloid(x):
     )
 
 
-def test_an_embedding_of_points_is_one_as_any_other(x, embedding, tmp_path):
+def test_an_embedding_from_points_supports_the_usual_calls(x, embedding, tmp_path):
     assert len(embedding) == 5000 and embedding.options["dtype"] == "float32"
     np.testing.assert_array_equal(np.asarray(embedding.vectors), x)
     tree = st.embed.Hierarchy.from_edges([("n1", "n0"), ("n2", "n0")])

@@ -42,7 +42,7 @@ ROWS = np.array([["dog"], ["cat"], ["trout"], ["eel"], ["dog"]], dtype=object)
         "fit_transform is cross-fitted",
     ),
 )
-def test_what_scikit_learn_asks_of_every_estimator(estimator, check):
+def test_scikit_learns_estimator_checks_pass(estimator, check):
     check(estimator)
 
 

@@ -110,7 +110,7 @@ def test_codes_are_found_in_frames_that_made_numbers_of_them(write):
     assert encoded.tolist() == inputs_of(table).tolist()
 
 
-def test_ids_beyond_a_double_are_a_category_unasked():
+def test_ids_beyond_double_precision_are_categories_by_default():
     ids = [str(1234567890123456700 + i % 30) for i in range(90)]
     table = from_table({"shop": ids, "y": ids}, "y")
     assert table.classes == sorted(set(ids))

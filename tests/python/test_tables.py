@@ -152,7 +152,7 @@ def test_dates_become_time_and_season():
     np.testing.assert_allclose(x[:, 4], np.cos(week), atol=1e-5)
 
 
-def test_texts_become_their_groups_of_letters():
+def test_texts_become_character_ngrams():
     texts = [f"a note on item {i % 40} of {i % 7}" for i in range(100)]
     texts = [f"{text}, {i}" for i, text in enumerate(texts)]
     x, _ = whole(from_table({"text": texts, "y": [i % 2 for i in range(100)]}, "y").loader())
@@ -218,7 +218,7 @@ def test_random_tables_read_as_pandas_reads_them(write):
         ("5,5,u\n6,6,v\n", {}, "target: got column 'y'"),
     ],
 )
-def test_what_cannot_be_right_is_refused(write, text, options, message):
+def test_invalid_tables_and_options_are_refused(write, text, options, message):
     with pytest.raises(st.Error) as error:
         from_table(write(text), "y", **options).loader()
     assert message in str(error.value)
@@ -356,7 +356,7 @@ def test_ids_that_rows_share_are_names_and_no_sizes(name):
 
 
 @pytest.mark.parametrize("name", ["Personalnr.", "Rechnungsnummer", "order_no", "Invoice No."])
-def test_numbers_that_count_orders_say_nothing(name):
+def test_order_numbers_are_skipped_as_identifiers(name):
     """1007 is no more than 1003 there."""
     numbers = [1000 + 7 * i % 60 for i in range(60)]
     table = from_table({name: numbers, "x": [i // 3 for i in range(60)], "y": [0, 1] * 30}, "y")
@@ -376,14 +376,14 @@ def test_columns_called_by_their_number_have_names(write):
     assert (len(table), table.classes) == (30, ["a", "b"])
 
 
-def test_words_among_dates_are_gaps(write):
+def test_words_among_dates_are_missing_values(write):
     days = ["unknown" if i % 9 == 5 else f"2021-02-{i % 28 + 1:02}" for i in range(60)]
     (column,) = from_table({"day": days, "y": [0, 1] * 30}, "y").columns
     assert (column.kind, column.gaps) == ("date", days.count("unknown"))
     assert column.why == "dates, 'unknown' as a gap"
 
 
-def test_errors_of_sheets_are_gaps(write):
+def test_error_cells_of_sheets_are_missing_values(write):
     cells = ["#DIV/0!", "#N/A", "#REF!", "#VALUE!"] + [str(i) for i in range(20)]
     table = from_table(write("x,y\n" + "".join(f"{x},{i % 2}\n" for i, x in enumerate(cells))), "y")
     assert [(c.kind, c.gaps) for c in table.columns] == [("number", 4)]

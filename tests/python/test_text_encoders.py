@@ -56,7 +56,7 @@ def test_rows_follow_their_definition():
             assert encoder.encode(text).data() == pytest.approx(expected(text, dim), abs=1e-6)
 
 
-def test_rare_groups_count_more():
+def test_rare_ngrams_weigh_more():
     texts = random_texts(60, "abc ", 2)
     seen = Counter(group for text in texts for group in set(groups(text)))
     weighted = NgramEncoder(64, texts=texts)
@@ -67,7 +67,7 @@ def test_rare_groups_count_more():
     assert repr(weighted) == "NgramEncoder(dim=64, curvature=-1, texts=60)"
 
 
-def test_small_letters_are_those_of_python():
+def test_lower_casing_equals_pythons():
     encoder = NgramEncoder(4096)
     scripts = [
         *range(0x100, 0x180),
@@ -137,7 +137,7 @@ def test_any_encoder_will_do(tmp_path):
         (lambda e: TextEncoder(), TypeError, "constructor"),
     ],
 )
-def test_conditions(use, error, message):
+def test_encoders_refuse_bad_arguments(use, error, message):
     with pytest.raises(error, match=message):
         use(NgramEncoder(4))
 

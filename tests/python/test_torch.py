@@ -104,7 +104,7 @@ def test_a_curvature_of_a_model():
         PoincareBall(1.0)
 
 
-def test_what_is_refused():
+def test_bad_arguments_are_refused():
     ball = PoincareBall(-1.0)
     x = points().requires_grad_()
     with pytest.raises(st.DTypeError, match=r"\[dist\] operand: got torch.int64, expected a float"):
@@ -359,7 +359,7 @@ def test_half_precision_is_computed_in_float32(dtype):
     assert layer.weight.grad.any() and centre.grad.any()
 
 
-def test_gradients_are_pytorchs_own_matter():
+def test_torch_gradients_ignore_the_librarys_no_grad():
     """Whether this library records is another question."""
     x, y = tracked(points(), points())
     with st.no_grad():

@@ -245,7 +245,7 @@ def test_rows_of_a_batch_take_no_more_calls_than_the_worst_of_them():
     assert np.asarray(why.contributions()) == pytest.approx(shares, abs=5e-4)
 
 
-def test_rows_that_are_mixed_on_a_part_of_the_way():
+def test_trace_warns_of_a_model_that_mixes_rows_on_part_of_the_path():
     def model(x):  # flat for the first four fifths
         bent = x.sub(st.Tensor(2, 1, [0.8, 1.6])).relu()
         return bent.sum(0).add(st.Tensor.zeros(2, 1))

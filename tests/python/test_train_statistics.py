@@ -52,7 +52,7 @@ def test_early_stopping_restores_the_best_epoch_on_demand(restore):
     assert net.weight.item() == pytest.approx(path[2] if restore else path[4])
 
 
-def test_the_time_that_is_left_ends_at_none():
+def test_remaining_time_ends_at_zero():
     net = slope(0.0)
     seen = []
     loader = points(range(8), range(8)).batched(2)

@@ -103,7 +103,7 @@ def test_a_new_fit_begins_at_its_own_first_batch(tmp_path, how):
     assert other.weight.data() == net.weight.data()
 
 
-def test_a_metric_that_a_resume_lost_stops_nothing(tmp_path):
+def test_a_metric_lost_on_resume_does_not_stop_early(tmp_path):
     path = tmp_path / "run"
     options = {"metrics": "accuracy", "early_stopping": st.EarlyStopping(1, monitor="accuracy")}
 
@@ -188,7 +188,7 @@ def test_a_checkpoint_of_another_module_leaves_rates_alone(tmp_path):
     assert [e.learning_rate for e, _ in history] == [0.05, 0.025, 0.0125]
 
 
-def test_a_schedule_that_another_trainer_took_is_pointed_out():
+def test_a_schedule_taken_by_another_trainer_warns():
     schedule = optim.StepLR(1, 0.5)
     nets = [nn.Linear(3, 3), nn.Linear(3, 3)]
     first, second = (
@@ -201,7 +201,7 @@ def test_a_schedule_that_another_trainer_took_is_pointed_out():
         fit(second, nets[1])
 
 
-def test_a_rate_that_grows_for_a_search_says_nothing():
+def test_a_growing_rate_of_a_range_test_does_not_warn():
     net = nn.Linear(3, 3)
     sgd = optim.SGD(net.parameters(), lr=1e-3)
     trainer = st.ModuleTrainer(optimizer=sgd, scheduler=optim.StepLR(1, 1.1, interval="step"))
@@ -217,7 +217,7 @@ def test_a_stop_before_an_epoch_trains_nothing(hook):
     assert (len(history), history.stopped, trainer.step) == (0, "callback", 0)
 
 
-def test_a_train_of_a_class_that_raises_is_no_crash():
+def test_an_exception_in_an_overridden_train_does_not_crash():
     class Fragile(nn.Module):
         calls = 0
 
@@ -234,7 +234,7 @@ def test_a_train_of_a_class_that_raises_is_no_crash():
         st.ModuleTrainer().evaluate(Fragile(), CE, batches())
 
 
-def test_batches_and_losses_that_are_something_else():
+def test_batches_and_losses_of_the_wrong_type():
     net, trainer = nn.Linear(3, 3), st.ModuleTrainer()
     two = st.Tensor.randn(2, 3)
     for loss, source, message in (

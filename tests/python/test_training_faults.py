@@ -112,7 +112,7 @@ def test_an_epoch_without_batches_is_an_error(table):
         trainer.train_epoch(net, nn.CrossEntropy(), [])
 
 
-def test_a_gap_in_the_validation_is_named(table):
+def test_a_missing_value_in_validation_data_is_named(table):
     net, trainer = net_and_trainer()
     x, y = table
     holes = x.copy()
@@ -127,7 +127,7 @@ def test_a_gap_in_the_validation_is_named(table):
         trainer.train_epoch(net, nn.CrossEntropy(), validation)
 
 
-def test_a_validation_without_a_class_is_pointed_out(table):
+def test_validation_data_without_a_class_warns(table):
     x, y = table
     order = np.argsort(y[:, 0], kind="stable")
     rows = st.dataset.from_tensors(T(x[order]), T(y[order]))
@@ -140,7 +140,7 @@ def test_a_validation_without_a_class_is_pointed_out(table):
     fit(net, trainer, train.batched(10), 3, check.batched(10))
 
 
-def test_a_schedule_that_counts_rows_is_pointed_out(table):
+def test_a_schedule_that_counts_rows_warns(table):
     batches = loader(table)
     schedule = optim.CosineLR(10 * len(batches), interval="step")
     net, trainer = net_and_trainer(scheduler=schedule)
@@ -158,7 +158,7 @@ def test_a_schedule_that_counts_rows_is_pointed_out(table):
         fit(net, trainer, batches, 10)
 
 
-def test_a_schedule_that_has_ended_is_pointed_out(table):
+def test_a_schedule_that_has_ended_warns(table):
     net, trainer = net_and_trainer(scheduler=optim.CosineLR(5))
     fit(net, trainer, loader(table))
     before = values(net)
@@ -201,7 +201,7 @@ def test_early_stopping_compares_means_over_rows():
     assert history.stopped == "early"
 
 
-def test_raw_inputs_that_diverge_are_pointed_out():
+def test_divergence_on_unscaled_inputs_warns():
     r = np.random.default_rng(0)
     x = T((r.random((200, 4)) * 1040).astype("f4"))
     y = T(r.random((200, 1)).astype("f4"))
@@ -498,7 +498,7 @@ def test_an_epochs_learning_rate_is_its_own():
     assert [e.learning_rate for e, _ in history] == pytest.approx([0.1, 0.01])
 
 
-def test_a_module_that_detaches_its_output_is_pointed_out():
+def test_a_module_that_detaches_its_output_warns():
     class Detached(nn.Module):
         def __init__(self):
             super().__init__()
@@ -511,7 +511,7 @@ def test_a_module_that_detaches_its_output_is_pointed_out():
         st.ModuleTrainer().fit(Detached(), MSE, few(), 2, progress=False)
 
 
-def test_a_schedule_that_nobody_steps_is_pointed_out():
+def test_a_schedule_that_is_never_stepped_warns():
     schedule = optim.CosineLR(5)
     net, trainer = small(scheduler=schedule)
     trainer.train_epoch(net, MSE, few())
@@ -524,7 +524,7 @@ def test_a_schedule_that_nobody_steps_is_pointed_out():
         trainer.train_epoch(net, MSE, few())
 
 
-def test_a_rate_that_tapes_do_not_follow_is_pointed_out():
+def test_a_rate_that_tapes_do_not_follow_warns():
     net = nn.Linear(2, 2)
     session = st.SpiralSession(device="cpu", hyper_learning_rate=0.02)
     session.prepare_module(net)
@@ -534,7 +534,7 @@ def test_a_rate_that_tapes_do_not_follow_is_pointed_out():
         trainer.train_epoch(net, MSE, few())
 
 
-def test_a_hook_by_another_name_is_pointed_out():
+def test_a_misnamed_hook_warns():
     class Keras:
         def on_epoch_begin(self, state):
             raise AssertionError
@@ -549,7 +549,7 @@ def test_a_hook_by_another_name_is_pointed_out():
     assert seen == [12, 12]
 
 
-def test_good_training_says_nothing(table):
+def test_correct_training_does_not_warn(table):
     with warnings.catch_warnings():
         warnings.simplefilter("error")
         net, trainer = net_and_trainer(scheduler=optim.CosineLR(20))

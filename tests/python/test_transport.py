@@ -46,7 +46,7 @@ def test_mass_moves_between_shapes_that_lie_apart(low):
 
 @pytest.mark.parametrize("power", [1, 8])
 @pytest.mark.parametrize("seed", range(3))
-def test_the_way_is_that_of_a_linear_program(seed, power):
+def test_transport_cost_equals_that_of_a_linear_program(seed, power):
     random = np.random.default_rng(seed)
     a, b = (random.random((5, 6)).astype("f4") ** power for _ in "ab")
     places = np.array([(i, j) for i in range(5) for j in range(6)], "f4")
@@ -59,7 +59,7 @@ def test_the_way_is_that_of_a_linear_program(seed, power):
     assert placed.intermediates()[0].kl_energy == pytest.approx(want, rel=0.02)
 
 
-def test_two_pairs_of_places():
+def test_transport_cost_between_two_pairs_of_positions():
     places = Tensor(4, 1, [0, 0.01, 1, 1.01])
     ends = [Tensor(1, 4, [0.25] * 4), Tensor(1, 4, [0.1, 0.1, 0.4, 0.4])]
     session = st.SpiralSession(device="cpu")

@@ -63,7 +63,7 @@ def found(request, tmp_path_factory):
 
 @pytest.mark.tier("lint")
 @pytest.mark.parametrize("name", PROGRAMS)
-def test_programs_pass(found, name):
+def test_example_programs_pass_the_type_checker(found, name):
     assert {line: message for (file, line), message in found.items() if file == name} == {}
 
 

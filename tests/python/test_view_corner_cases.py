@@ -41,7 +41,7 @@ def below(names, root="root"):
 
 
 @pytest.mark.parametrize("depth", [100, 400, 3000])
-def test_every_node_of_a_deep_chain_comes_to_the_middle(browser, tmp_path, depth):
+def test_every_node_of_a_deep_chain_can_be_centred(browser, tmp_path, depth):
     chain = Hierarchy.from_edges([(str(i + 1), str(i)) for i in range(depth)])
     chain.view(tmp_path / "view.html")
     show(browser, tmp_path / "view.html")

@@ -81,7 +81,7 @@ def test_all_names_of_a_small_tree(people, size):
 
 
 @in_browser
-def test_edges_are_gentle(people):
+def test_drawn_edges_are_not_much_longer_than_straight_lines(people):
     """Where distances are shrunk an edge is hardly longer than a straight one; in the true disk it
     is a geodesic, which is no more than half its circle."""
     script = """
@@ -100,7 +100,7 @@ def test_edges_are_gentle(people):
 
 @in_browser
 @pytest.mark.parametrize("size", [DESK, (800, 600), PHONE, (844, 390), (320, 568)])
-def test_nothing_lies_over_anything(people, size):
+def test_elements_do_not_overlap(people, size):
     sized(people, size)
     two_frames(people)
     for selected in (False, True):
@@ -122,7 +122,7 @@ def test_nothing_lies_over_anything(people, size):
 
 
 @in_browser
-def test_what_is_touched_is_large_enough(browser, pages):
+def test_touch_targets_are_large_enough(browser, pages):
     """24 by 24 pixels: WCAG 2.2, success criterion 2.5.8."""
     sized(browser, PHONE, touch=True)
     show(browser, pages / "dim2.html")
@@ -211,7 +211,7 @@ def test_a_screen_reader_finds_a_nested_list(people):
 @in_browser
 @pytest.mark.parametrize("scheme", ["light", "dark"])
 @pytest.mark.parametrize("size", [DESK, PHONE])
-def test_axe_has_nothing_to_say(browser, pages, size, scheme):
+def test_axe_finds_no_violation(browser, pages, size, scheme):
     package = importlib.util.find_spec("axe_playwright_python")
     if package is None:
         pytest.skip("axe-core not installed")
@@ -236,7 +236,7 @@ def test_axe_has_nothing_to_say(browser, pages, size, scheme):
 
 
 @in_browser
-def test_on_paper_it_is_light(browser, pages):
+def test_print_uses_the_light_theme(browser, pages):
     sized(browser, DESK)
     dark = [{"name": "prefers-color-scheme", "value": "dark"}]
     browser.cdp("Emulation.setEmulatedMedia", media="print", features=dark)

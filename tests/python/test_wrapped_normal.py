@@ -11,7 +11,7 @@ from spiraltorch import nn, optim
 from spiraltorch.geometry import WrappedNormal
 
 
-def test_the_likeliest_one_is_the_one_that_was_drawn_from():
+def test_the_sampled_distribution_has_the_highest_likelihood():
     ball = st.PoincareBall(-2.0)
     points = WrappedNormal(st.Tensor(1, 2, [0.3, -0.2]), st.Tensor(1, 2, [0.2, 0.5]), ball)
     drawn = points.sample(4000, seed=3)
@@ -34,7 +34,7 @@ def test_copies(twin):
     assert np.array_equal(other.sample(seed=1), normal.sample(seed=1))
 
 
-def test_without_a_seed_the_process_wide_generator_counts():
+def test_sampling_without_a_seed_uses_the_global_generator():
     normal = WrappedNormal(st.Tensor(1, 2), 1)
     st.manual_seed(5)
     one, two = normal.sample(3), normal.sample(3)

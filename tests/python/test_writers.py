@@ -141,7 +141,7 @@ def test_names_have_no_nuls_wherever_they_come_from(tmp_path):
     assert old.subtree("r").nodes == old.nodes == ["a\0b", "r"]
 
 
-def test_messages_do_not_steer_a_terminal(tmp_path):
+def test_messages_escape_terminal_control_characters(tmp_path):
     clear = "\x1b[2J\x9b2J\r"
     embedding = HierarchyEmbedding(dim=2, epochs=1, burn_in=0)
     embedding.fit(Hierarchy.from_edges([(clear + "x", "a")]))

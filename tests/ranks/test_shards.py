@@ -46,7 +46,7 @@ def test_selections_and_neighbours(comm):
     assert [part.tolist() for part in found] == [part.tolist() for part in expected]
 
 
-def test_shards_go_on_at_another_world_size(comm, folder, shards):
+def test_shards_resume_at_another_world_size(comm, folder, shards):
     tree, whole = st.Hierarchy.from_edges(EDGES), st.HierarchyEmbedding(**OPTIONS)
     whole.fit(tree)
     assert (
@@ -201,7 +201,7 @@ def test_a_first_pair_that_cannot_be_a_header(folder, texts):
     assert "nodes=5, edges=3, roots=2," in repr(read(folder, texts))
 
 
-def test_what_ranks_cannot_do(shards):
+def test_sharded_embedding_refuses_unsupported_options(shards):
     for options in (
         {"mode": "pools"},
         {"manifold": "euclidean"},
@@ -236,7 +236,7 @@ def test_every_file_of_a_folder_is_read_or_named_in_a_warning(folder, first, sec
 
 
 @pytest.mark.filterwarnings("error")
-def test_what_describes_the_data_is_skipped_without_a_warning(folder):
+def test_metadata_files_are_skipped_without_a_warning(folder):
     others = dict.fromkeys(("README", "x/LICENSE.txt", "a.csv.md5", "_SUCCESS"), SECOND)
     assert len(read(folder, {"a.csv": FIRST} | others)) == 2
 

@@ -153,7 +153,7 @@ def test_an_epoch_has_the_samples_of_one_process_and_a_rank_makes_its_own_alone(
     assert (seen[0] == np.bincount(expected, minlength=131)).all()
 
 
-def test_data_that_are_left_out_or_repeated_are_told_of(comm, folder):
+def test_omitted_or_repeated_data_warns(comm, folder):
     path = folder / f"{comm.rank}.csv"
     path.write_text(f"a,b,c,d,y\n{comm.rank},0,0,0,1\n")
     for batches, advice in [
@@ -289,7 +289,7 @@ def test_a_number_that_is_not_finite_stops_every_rank_before_the_update(comm, co
     trainer.train_epoch(net, nn.CrossEntropy(), [(X, CLASSES)])
 
 
-def test_dropout_differs_between_ranks_and_goes_on_from_a_checkpoint(comm, folder):
+def test_dropout_differs_between_ranks_and_resumes_from_a_checkpoint(comm, folder):
     outputs = []
 
     def loss(output, target):
@@ -312,7 +312,7 @@ def test_dropout_differs_between_ranks_and_goes_on_from_a_checkpoint(comm, folde
 
 
 @pytest.mark.parametrize("stop_at", [30, 131])
-def test_a_checkpoint_amid_an_epoch_goes_on_at_any_world_size(comm, folder, stop_at):
+def test_a_mid_epoch_checkpoint_resumes_at_any_world_size(comm, folder, stop_at):
     alone = dist.Communicator()
     for first, second in (comm, alone), (alone, comm), (comm, comm):
         net, trainer = plain()

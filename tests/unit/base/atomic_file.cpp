@@ -55,7 +55,7 @@ extern "C" int rename(const char* from, const char* to) noexcept {
   return renameat(AT_FDCWD, from, AT_FDCWD, to);
 }
 
-TEST_CASE("a file's bytes are on the disk before it takes its name, and the name after that") {
+TEST_CASE("an atomic write syncs the bytes before the rename, and the folder after it") {
   const TemporaryFolder folder;
   const std::string path = folder.write("a", "old");
   const std::string first = "all ", second = "of it";
@@ -88,7 +88,7 @@ TEST_CASE("a file that is written again keeps its access rights") {
 }
 
 // Who belongs to the new file's group belonged to the former one's, or to all others.
-TEST_CASE("a file that comes to another group gives it what both the former group and all had") {
+TEST_CASE("a file whose group changes grants it only rights that group and others both had") {
   const TemporaryFolder folder;
   REQUIRE(chmod(folder.file("").c_str(), 0777) == 0);
   constexpr uid_t kNobody = 65534;
@@ -151,8 +151,7 @@ std::size_t files_in(const TemporaryFolder& folder) {
 
 }  // namespace
 
-TEST_CASE(
-    "what a killed process left goes with the next write of that file, a living one's stays") {
+TEST_CASE("a write removes partial files of dead processes, and keeps those of live ones") {
   const TemporaryFolder folder;
   const std::string path = folder.write("a", "old");
   const pid_t child = stopped_writer(path);
@@ -169,7 +168,7 @@ TEST_CASE(
   CHECK(read_text(path) == "newer");
 }
 
-TEST_CASE("partial files of unknown origin go after a day, what only looks like one never") {
+TEST_CASE("partial files of unknown origin are removed after a day, and lookalikes never") {
   const TemporaryFolder folder;
   const auto old = std::filesystem::file_time_type::clock::now() - std::chrono::hours(25);
   const auto put = [&](const std::string& name, bool is_old) {
@@ -218,7 +217,7 @@ TEST_CASE("the partial file of a long name ends no character in its middle") {
   CHECK(files_in(folder) == 3);
 }
 
-TEST_CASE("a file whose folder takes no other is written in place, where all of it fits") {
+TEST_CASE("a file is written in place if its folder allows no temporary file") {
   const TemporaryFolder folder;
   const std::string path = folder.write("a", "old and long");
   REQUIRE(chmod(path.c_str(), 0666) == 0);

@@ -4,7 +4,7 @@
 
 using namespace spiraltorch;
 
-TEST_CASE("a device's error keeps what the driver said") {
+TEST_CASE("DeviceError keeps the driver's call and status") {
   try {
     fail_device("upload", "device cuda:1 failed",
                 {"cuMemcpyHtoDAsync", 700, "CUDA_ERROR_ILLEGAL_ADDRESS", {DeviceType::cuda, 1}});

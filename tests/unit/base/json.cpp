@@ -171,7 +171,7 @@ TEST_CASE("json: of a name given twice the last value counts, or none") {
   CHECK(strict(many + "\"x\":0}").find("a duplicate name '") == 0);
 }
 
-TEST_CASE("json: nesting has an end") {
+TEST_CASE("json: nesting depth is limited") {
   const Json deepest = Json::parse(nested(Json::kDepth));
   CHECK(deepest.dump() == nested(Json::kDepth));
   CHECK(Json(deepest) == deepest);
@@ -192,7 +192,7 @@ TEST_CASE("json: nesting has an end") {
   }
 }
 
-TEST_CASE("json: a text that is none, by cause and place") {
+TEST_CASE("json: errors name the cause and the position") {
   const std::pair<std::string, const char*> cases[]{
       {"", "a syntax error at byte 1 (unexpected end of input)"},
       {"{\"a\":", "a syntax error at byte 6 (unexpected end of input)"},

@@ -13,7 +13,7 @@ const Names kNames{"animal.n.01", "dog.n.01",    "dogma.n.01", "golden_retriever
 
 }  // namespace
 
-TEST_CASE("names that an unknown one may have been meant for") {
+TEST_CASE("near names: suggestions for an unknown name") {
   CHECK(near_names("dog", kNames) == Names{"dog.n.01", "dog.n.03"});
   CHECK(near_names("dgo", kNames) == Names{"dog.n.01", "dog.n.03"});       // swapped
   CHECK(near_names("dog.n.02", kNames) == Names{"dog.n.01", "dog.n.03"});  // changed
@@ -33,7 +33,7 @@ TEST_CASE("names that an unknown one may have been meant for") {
   CHECK(near_names("dog", Names{}).empty());
 }
 
-TEST_CASE("the question at the end of a message") {
+TEST_CASE("near names: the suggestion at the end of a message") {
   CHECK(did_you_mean("poodel", kNames) == "; did you mean 'poodle.n.01'?");
   CHECK(did_you_mean("dog", kNames) == "; did you mean 'dog.n.01' or 'dog.n.03'?");
   CHECK(did_you_mean("hogwlid", {"auto", "pools", "hogwild"}) == "; did you mean 'hogwild'?");

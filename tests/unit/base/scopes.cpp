@@ -24,7 +24,7 @@
 using namespace spiraltorch;
 using namespace std::chrono_literals;
 
-TEST_CASE("a DeviceScope is its thread's alone and gives back what was") {
+TEST_CASE("DeviceScope is per thread and restores the previous device") {
   const DeviceId gpu{DeviceType::cuda, 1};
   CHECK(default_device() == DeviceId{});
   {
@@ -88,7 +88,7 @@ TEST_CASE("a ProgressScope tells how far the innermost long call is") {
   CHECK_FALSE(heard[2].seconds_left);
 }
 
-TEST_CASE("a ProgressScope's function may compute, of which nobody is told") {
+TEST_CASE("a ProgressScope's callback may compute without reporting progress") {
   int heard = 0;
   const ProgressScope scope(
       [&](const CallProgress&) {
@@ -119,7 +119,7 @@ void wait_for_interruption() {
 }
 }  // namespace
 
-TEST_CASE("Ctrl-C ends one call, of the innermost scope; others do what they did before") {
+TEST_CASE("Ctrl-C ends one call of the innermost scope, and other handlers stay") {
   const auto before = std::signal(SIGINT, handle);
   {
     const CtrlC outer;
@@ -218,7 +218,7 @@ std::ostream& operator<<(std::ostream& out, const Figure& f) {
 }
 }  // namespace users
 
-TEST_CASE("users' types print as users say") {
+TEST_CASE("users' types print as their authors define") {
   std::ostringstream out;
   out << users::Circle();
   CHECK(out.str() == "<figure>");

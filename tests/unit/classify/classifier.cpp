@@ -61,7 +61,7 @@ TEST_CASE("a node's confidence is the sum of the classes below it, which come be
   }
 }
 
-TEST_CASE("equal bits for 1, 2 and 8 threads") {
+TEST_CASE("training is deterministic for 1, 2 and 8 threads") {
   const Shop shop(1200, 60);
   for (const char* head : {"flat", "tree"}) {
     const auto result = [&](int threads) {
@@ -76,7 +76,7 @@ TEST_CASE("equal bits for 1, 2 and 8 threads") {
   }
 }
 
-TEST_CASE("an interrupted training changes nothing, and resumes to the same bits") {
+TEST_CASE("an interrupted training changes nothing, and resumes deterministically") {
   const TemporaryFolder folder;
   const Shop shop(1000), other(1001);
   const std::string retained = folder.file("kept");
@@ -143,7 +143,7 @@ TEST_CASE("the names of the columns are stored, and a file is read or mapped") {
   }
 }
 
-TEST_CASE("what does not fit is refused") {
+TEST_CASE("the classifier refuses invalid input") {
   PathClassifier model;
   check_error(Errc::invalid_value, [] { (void)PathClassifier({.dim = 50}); });
   check_error(Errc::invalid_value, [&] { (void)model.predict("a"); });

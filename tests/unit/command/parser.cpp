@@ -53,7 +53,7 @@ TEST_CASE("an option may be shortened while it stays the only one") {
   CHECK(holds(refused({"embed", "--loc", "1"}), "--local-negatives, --local-from"));
 }
 
-TEST_CASE("shortened forms of the first release mean what they meant") {
+TEST_CASE("abbreviated options of the first release keep their meaning") {
   // Every beginning of each option that was there, against all that have come since.
   const std::pair<const char*, Words> released[] = {
       {"embed",
@@ -127,7 +127,7 @@ TEST_CASE("values and positional arguments that look like options") {
   CHECK(holds(refused({"embed", "t", "--json=5"}), "--json: this option takes no value"));
 }
 
-TEST_CASE("what is unknown is answered with what may have been meant") {
+TEST_CASE("an unknown command or option gets a suggestion") {
   CHECK(holds(refused({"emebd", "t"}), "did you mean 'embed'?"));
   CHECK(holds(refused({"embed", "t", "--epcohs", "3"}), "did you mean '--epochs'?"));
   CHECK_FALSE(holds(refused({"fly"}), "mean"));

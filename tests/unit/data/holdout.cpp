@@ -140,7 +140,7 @@ TEST_CASE("classes of two rows stand on both sides where the share allows") {
   }
 }
 
-TEST_CASE("what is no class is drawn at random, unless classes are asked for") {
+TEST_CASE("holdout stratifies only class targets by default") {
   const DataLoader once = labelled({0, 0, 0, 1});
   CHECK(once.holdout(0.5).second.len() == 2);
   CHECK(counts_of(once.holdout(0.5, 0, true).second)[0] >= 1);
@@ -162,7 +162,7 @@ TEST_CASE("classes are those of the mapped targets") {
   CHECK(counts_of(loader.holdout(0.2).second) == std::map<float, std::int64_t>{{1, 2}, {0, 6}});
 }
 
-TEST_CASE("bad shares") {
+TEST_CASE("holdout refuses invalid fractions") {
   const DataLoader loader = labelled({0, 1, 0, 1});
   for (const double share : {0.0, 1.0, -0.5, 20.0, std::nan("")}) {
     check_error(Errc::invalid_value, [&] { (void)loader.holdout(share); });

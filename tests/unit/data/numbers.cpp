@@ -163,7 +163,7 @@ TEST_CASE("bad rows are skipped and counted where that is asked for") {
   check_error(Errc::io, [&] { (void)dataset::from_jsonl(lines).batched(9).iter().next(); });
 }
 
-TEST_CASE("numbers that float32 can't tell apart are told once a column") {
+TEST_CASE("numbers that float32 cannot distinguish warn once per column") {
   const TemporaryFolder folder;
   const auto path = folder.write("days.csv", "day,n\n20230114,5\n20230115,7\n20230117,9\n");
   const std::vector<Column> day{std::string("day")};

@@ -73,7 +73,7 @@ TEST_CASE("money, shares, gaps and classes by name") {
   CHECK(column(batch.input, 5) == std::vector<double>{0, 1, 0});
 }
 
-TEST_CASE("what is learnt comes from the first part alone") {
+TEST_CASE("an encoding is fitted on the training part alone") {
   std::vector<std::string> x, y;
   for (int i = 0; i < 200; ++i) {
     x.push_back(std::to_string(i * i));
@@ -118,7 +118,7 @@ TEST_CASE("rows without a target are left out, weights go along") {
               [&] { (void)from_table(rows, std::string("y"), {.weight = "x"}); });
 }
 
-TEST_CASE("two readings that are as good are refused") {
+TEST_CASE("a table with two equally good readings is refused") {
   const TemporaryFolder folder;
   const auto read = [&](const std::string& text, const dataset::TableChoices& choices = {}) {
     return whole(from_table(folder.write("a.csv", text), std::string("y"), choices).loader());

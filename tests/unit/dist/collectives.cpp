@@ -49,7 +49,7 @@ TEST_CASE("dist: every rank gets the same bytes, and a NaN of any") {
   }
 }
 
-TEST_CASE("dist: split makes groups that work beside each other") {
+TEST_CASE("dist: split makes groups that work concurrently") {
   const auto& comm = world();
   const auto half = comm.split(comm.rank() % 2);
   CHECK(half.rank() == comm.rank() / 2);

@@ -34,7 +34,7 @@ void check_same(const st::EmbeddingEvaluation& a, const st::EmbeddingEvaluation&
 
 }  // namespace
 
-TEST_CASE("dist: trainings have the bits of one process") {
+TEST_CASE("dist: trained embeddings equal those of one process") {
   const int threads = 1 + world().rank() % 3;
   const auto tree = st::Hierarchy::from_edges(random_edges(62'001));  // several waves
   for (st::EmbeddingOptions options : std::vector<st::EmbeddingOptions>{

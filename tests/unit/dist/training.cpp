@@ -54,7 +54,7 @@ TEST_CASE("dist: a training is that of one process with the summed batch") {
   }
 }
 
-TEST_CASE("dist: a compressed training goes on from a checkpoint to the same bits") {
+TEST_CASE("dist: a compressed training resumes from a checkpoint deterministically") {
   const auto& comm = world();
   const TemporaryFolder folder;
   const std::string path = of_all_ranks(folder, "half");

@@ -70,7 +70,7 @@ TEST_CASE("the nearest nodes, by length") {
   CHECK(PathLengths(kChain).find_nearest(2, 100).size() == 4);
 }
 
-TEST_CASE("directions lie as far apart as may be") {
+TEST_CASE("spread_directions maximises the angles between directions") {
   const auto widest_cosine = [](std::size_t count, std::size_t dim) {
     const std::vector<double> all = spread_directions(count, dim, 0);
     double most = -1.0;
@@ -141,8 +141,7 @@ TEST_CASE("the refinement takes a third and more off what the construction leave
   CHECK(refined < 0.67 * fitted(h, o).evaluate_distances(h).average_distortion);
 }
 
-TEST_CASE(
-    "a training of distances has the same bits on any threads, and goes on where it stopped") {
+TEST_CASE("distance training is deterministic for any number of threads, and resumes") {
   const Hierarchy h = tree(700);
   for (const char* dtype : {"float32", "float64"}) {
     EmbeddingOptions o = for_distances(4, dtype);
@@ -196,7 +195,7 @@ TEST_CASE("lengths of any size give the same points, and a scale in their own me
   }
 }
 
-TEST_CASE("where all nodes are one place, distances are worse than any factor") {
+TEST_CASE("evaluate_distances: coincident points have infinite worst distortion") {
   const HierarchyEmbedding e =
       HierarchyEmbedding::from_points({"a", "b", "c"}, Tensor(3, 2, std::vector<float>(6, 0.25F)));
   const DistanceEvaluation found =
@@ -217,7 +216,7 @@ TEST_CASE("small and degenerate hierarchies train for distances") {
   }
 }
 
-TEST_CASE("graphs that go round: distances and edges as they are train, a closure does not") {
+TEST_CASE("cyclic graphs train by distances or direct edges, but not by their closure") {
   const Hierarchy ring = Hierarchy::from_edges(
       {{"a", "b"}, {"b", "a"}, {"b", "c"}, {"c", "b"}, {"c", "d"}, {"d", "c"}});
   CHECK(fitted(ring, for_distances(3)).evaluate_distances(ring).average_distortion < 1e-4);

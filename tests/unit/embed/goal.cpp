@@ -33,7 +33,7 @@ TEST_CASE("the goal 'links' is the documented options, by dimension") {
   CHECK(low.init_radius == 0.02);
 }
 
-TEST_CASE("what is given wins over what a goal chooses") {
+TEST_CASE("explicit options override a goal's defaults") {
   const EmbeddingOptions o = with_goal({.dim = 5,
                                         .loss_power = 1.25,
                                         .local_negatives = 3,

@@ -76,7 +76,7 @@ Edges thinned(Edges edges, std::size_t without, std::mt19937& random) {
 
 }  // namespace
 
-TEST_CASE("trees that grow at random leave old points as they are, to the bit") {
+TEST_CASE("extend leaves the existing points of random trees unchanged") {
   const std::vector<EmbeddingOptions> kinds{
       {.dim = 3},
       {.dim = 5, .curvature = -2.5, .objective = "focused", .dtype = "float64"},
@@ -141,7 +141,7 @@ TEST_CASE("a new node has its ancestors before all others") {
   CHECK(e.evaluate(*h).map > 0.97);
 }
 
-TEST_CASE("nodes that go, come back, change their place or their label") {
+TEST_CASE("extend follows removed, restored, moved and relabelled nodes") {
   const auto read = [](const char* text) { return Hierarchy::read_text(text); };
   const Hierarchy old = read("id,parent,label\na,,A\nb,a,B\nc,a,C\nd,b,D\ne,b,E\nf,c,F\ng,d,G\n");
   HierarchyEmbedding e = fitted(old, quick());
@@ -216,7 +216,7 @@ TEST_CASE("refinement brings direct parents nearer where these are the goal") {
   CHECK(e.evaluate(h).map > ancestors);
 }
 
-TEST_CASE("graphs whose edges go round grow as they train: by their links") {
+TEST_CASE("extend grows cyclic graphs by their direct edges") {
   Edges ring;
   const auto link = [&](const std::string& a, const std::string& b) {
     ring.push_back({a, b});
@@ -238,7 +238,7 @@ TEST_CASE("graphs whose edges go round grow as they train: by their links") {
               [&] { e.extend(Hierarchy::from_edges(ring)); });
 }
 
-TEST_CASE("a training that was stopped goes on with the new nodes") {
+TEST_CASE("a stopped training resumes with the new nodes") {
   HierarchyEmbedding e(quick());
   e.fit(tree(40), [](const EmbeddingProgress& p) { return p.epoch < 5; });
   const Hierarchy larger = tree(60);

@@ -28,7 +28,7 @@ Hierarchy two_parents(std::int64_t nodes) {
 
 }  // namespace
 
-TEST_CASE("long calls about a hierarchy tell how far they are") {
+TEST_CASE("long calls on a hierarchy report their progress") {
   std::map<std::string, std::vector<CallProgress>, std::less<>> heard;
   const auto listen = [&](const CallProgress& p) { heard[std::string(p.call)].push_back(p); };
   const ProgressScope scope(listen, std::chrono::milliseconds(1));
@@ -52,7 +52,7 @@ TEST_CASE("long calls about a hierarchy tell how far they are") {
   }
 }
 
-TEST_CASE("lists of a temporary object live on") {
+TEST_CASE("lists of a temporary object stay valid") {
   const auto made = [] { return Hierarchy::from_edges({{"dog", "mammal"}, {"cat", "mammal"}}); };
   std::string all;
   for (const std::string& name : made().nodes()) all += name + ' ';

@@ -66,7 +66,7 @@ TEST_CASE("distances from a point are the ball's") {
   }
 }
 
-TEST_CASE("points that are none") {
+TEST_CASE("queries refuse invalid points") {
   const auto embedding = fitted({});
   CHECK_THROWS_WITH_AS((void)embedding.nearest(Tensor(1, 2)),
                        "[nearest] point: got (1, 2), expected (1, 3), as a row of vectors",
@@ -78,7 +78,7 @@ TEST_CASE("points that are none") {
   CHECK_THROWS_AS((void)HierarchyEmbedding().nearest(Tensor(1, 10)), InvalidArgument);
 }
 
-TEST_CASE("a function that only looks on sees every epoch") {
+TEST_CASE("an observing callback sees every epoch") {
   HierarchyEmbedding embedding({.dim = 2, .epochs = 4, .burn_in = 0});
   std::vector<std::int64_t> seen;
   const auto look = [&](const EmbeddingProgress& at) { seen.push_back(at.epoch); };

@@ -242,7 +242,7 @@ TEST_CASE("any k above what there is, names, rows and copies") {
 }
 
 // Cards of CUDA trained in batches by themselves once, and bytes of that time say "auto".
-TEST_CASE("a training in batches goes on by them where auto has come to mean pools") {
+TEST_CASE("a training in batches resumes in batches where 'auto' now means pools") {
   const Hierarchy tree = Hierarchy::from_edges({{"b", "a"}, {"c", "a"}, {"d", "b"}, {"e", "c"}});
   const EmbeddingOptions options{.dim = 3, .epochs = 6, .burn_in = 2, .mode = "batch"};
   HierarchyEmbedding whole(options), part(options);

@@ -224,7 +224,7 @@ TEST_CASE("the way up follows a ray to the origin") {
   CHECK(e.lowest_common_ancestor({"4"}).best() == "4");
 }
 
-TEST_CASE("a hierarchy's own answer stands beside the guess") {
+TEST_CASE("true relatives are returned beside the predicted ones") {
   const HierarchyEmbedding e =
       placed_at({0, 0, std::tanh(0.5), 0, std::tanh(1.5), 0, -std::tanh(1.5), 0},
                 {.dim = 2, .dtype = "float64"});

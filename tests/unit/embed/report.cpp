@@ -159,7 +159,7 @@ TEST_CASE("branches: children of a root, roots of a forest, parts of what holds 
   CHECK(branches({-1, 0}) == Branches{{"1", {1, 1, 1}}});
 }
 
-TEST_CASE("a report is a text that cannot steer a terminal, and JSON") {
+TEST_CASE("a report prints without terminal control characters, and as JSON") {
   const Hierarchy h =
       Hierarchy::from_edges({{"a\x1b[31m", "top"}, {"b", "top"}, {"c", "b"}, {"d", "b"}});
   const HierarchyEmbedding e = fitted(h, {.dim = 2, .epochs = 1, .burn_in = 0});

@@ -188,7 +188,7 @@ TEST_CASE("tiles: an epoch follows the gradient of every objective") {
   }
 }
 
-TEST_CASE("tiles: over all places of the comb every node counts once") {
+TEST_CASE("tiles: over all sampling offsets every node counts once") {
   constexpr std::uint32_t kCombs = 1 << 13;
   for (const Hierarchy& h : {random_tree(500), star(300), chain(200)}) {
     const TrainingLinks links("test", h, false);

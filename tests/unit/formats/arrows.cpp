@@ -68,7 +68,7 @@ TEST_CASE("an arrow or a colon may lead to several names") {
           {"dog", "mammal"}, {"dog", "pet"}, {"cat", "mammal"}, {"cat", "pet"}, {"cow", "mammal"}});
 }
 
-TEST_CASE("a colon beside a single name, or in one, leads to no list") {
+TEST_CASE("a colon beside or inside a single name starts no list") {
   CHECK(edges("dog: mammal\ncat: mammal\nmammal: animal\n") ==
         Edges{{"dog", "mammal"}, {"cat", "mammal"}, {"mammal", "animal"}});
   CHECK(edges("Dune: Part Two,Films\nAlien: Covenant,Films\nFilms,Media\n") ==
@@ -83,7 +83,7 @@ TEST_CASE("a colon beside a single name, or in one, leads to no list") {
   }
 }
 
-TEST_CASE("facts about one thing are no hierarchy") {
+TEST_CASE("lines of 'key: value' are refused as no hierarchy") {
   CHECK(failure("Colour: red\nCity: Rome, Italy\nBorn: 3 May\n").find("no hierarchy") !=
         std::string::npos);
 }

@@ -166,7 +166,7 @@ TEST_CASE("dot: what Graphviz writes") {
         Edges{{"dog", "animal"}, {"cat", "animal"}});
 }
 
-TEST_CASE("dot: what is no graph is refused") {
+TEST_CASE("dot: malformed graphs are refused") {
   spiraltorch::ReadOptions dot;
   dot.format = "dot";
   const auto fails = [&](std::string_view text, std::string_view part) {

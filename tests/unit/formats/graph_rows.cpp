@@ -31,7 +31,7 @@ TEST_CASE("graphs: forms that are not read are named, and are no outlines") {
   CHECK(says(failure("(dog,cat mammal;\n"), "format='newick'"));
 }
 
-TEST_CASE("graphs: a long line behind short ones tells the form") {
+TEST_CASE("graphs: the format is detected from a long line after short ones") {
   std::string leaves = "dog";
   for (int i = 0; i < 20'000; ++i) leaves += ",leaf" + std::to_string(i);
   CHECK(Hierarchy::read_text("[&R]\n(" + leaves + ")animal;\n").len() == 20'002);

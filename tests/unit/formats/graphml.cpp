@@ -77,7 +77,7 @@ TEST_CASE("GraphML: yEd's labels, and its groups where nothing else tells of a h
   CHECK(formats::edges(graphml(begin + groups + edge + "</graph>")) == Edges{{"n0::n0", "n0::n1"}});
 }
 
-TEST_CASE("GraphML: what it cannot be read as") {
+TEST_CASE("GraphML: invalid documents are refused") {
   CHECK(formats::failure(
             graphml("<graph edgedefault='directed'><node id='a'/>\n<hyperedge/></graph>"))
             .find("line 3: got a hyperedge, expected edges between two nodes") !=

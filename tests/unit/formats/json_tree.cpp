@@ -70,7 +70,7 @@ TEST_CASE("JSON: ids are the keys where every object has its own, with labels be
         Edges{{"b", "a"}, {"c", "a"}});
 }
 
-TEST_CASE("JSON: objects that are told of once, and named elsewhere by id") {
+TEST_CASE("JSON: objects that are defined once, and referenced by id") {
   CHECK(formats::edges(R"([{"id":"a","name":"A","children":[{"id":"b"}]},
                          {"id":"b","name":"B","children":[{"id":"c","name":"C"}]}])") ==
         Edges{{"b", "a"}, {"c", "b"}});

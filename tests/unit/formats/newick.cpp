@@ -141,7 +141,7 @@ TEST_CASE("newick: what comments tell of nodes") {
                     [](const auto& e) { return e.weight == 2.5; }));
 }
 
-TEST_CASE("newick: what makes no tree is refused") {
+TEST_CASE("newick: malformed trees are refused") {
   spiraltorch::ReadOptions newick;
   newick.format = "newick";
   const auto fails = [&](std::string_view text, std::string_view part) {
@@ -162,7 +162,7 @@ TEST_CASE("newick: what makes no tree is refused") {
   fails("(a,\xFF)c;", "UTF-8");
 }
 
-TEST_CASE("newick: other texts with parentheses are none") {
+TEST_CASE("newick: other texts with parentheses are not detected as Newick") {
   for (const char* text : {"(Z)-2-butene,alkene\n(E)-2-butene,alkene\nalkene,hydrocarbon\n",
                            "(Fish, bony);Animals\n(Eel);(Fish, bony)\n", "(a);b\n(c);b\n"}) {
     CAPTURE(text);

@@ -100,7 +100,7 @@ TEST_CASE("OBO: lines that go on, and end with CR LF") {
   CHECK(h.label(h.index("X:2")) == "a long name");
 }
 
-TEST_CASE("OBO: what is none is refused with its line") {
+TEST_CASE("OBO: malformed input is refused with its line") {
   CHECK(failure("format-version: 1.2\n[Term]\nname: a\n")
             .find("line 2: got a stanza without an id") != std::string::npos);
   CHECK(
@@ -110,7 +110,7 @@ TEST_CASE("OBO: what is none is refused with its line") {
         std::string::npos);
 }
 
-TEST_CASE("OBO is told from other texts") {
+TEST_CASE("OBO is distinguished from other texts") {
   using spiraltorch::io::is_obo;
   CHECK(is_obo("format-version: 1.2\r\n"));
   CHECK(is_obo("! a\nremark: x\n\n[Term]\nid: X:1\n"));

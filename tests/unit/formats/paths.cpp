@@ -101,7 +101,7 @@ TEST_CASE("most lines may lie at the root") {
         Edges{{"a.py", "src"}, {"b.py", "src"}});
 }
 
-TEST_CASE("what somebody calls paths is read as paths") {
+TEST_CASE("an explicit format of paths overrides the detection") {
   const spiraltorch::ReadOptions reported{.format = "paths"};
   CHECK(edges("dog\ncat/house cat\nhen\n", reported) == Edges{{"house cat", "cat"}});
   CHECK(failure("dog\ncat\n", reported).find("expected paths from a root down") !=

@@ -90,7 +90,7 @@ TEST_CASE("TriG: graphs are read as one") {
             {"bee", "animal"}}));
 }
 
-TEST_CASE("SKOS: an edge that is told in both directions is one, and schemes are no nodes") {
+TEST_CASE("SKOS: an edge stated in both directions is one edge, and schemes are not nodes") {
   const Hierarchy h = read(
       ":scheme a skos:ConceptScheme ; skos:hasTopConcept :animal ; rdfs:label \"Animals\" .\n"
       ":set a skos:Collection ; skos:member :dog, :mammal .\n"
@@ -260,7 +260,7 @@ TEST_CASE("RDF: relations of things, of properties, and to classes") {
   CHECK(several.find("relation=") != std::string::npos);
 }
 
-TEST_CASE("Turtle: what is none is refused with its line") {
+TEST_CASE("Turtle: malformed input is refused with its line") {
   const auto fails = [](std::string_view statements, std::string_view message) {
     const std::string got = failure(kPrefixes + std::string(statements));
     INFO(got);
@@ -286,14 +286,14 @@ TEST_CASE("Turtle: what is none is refused with its line") {
             .find("functional or Manchester syntax") != std::string::npos);
 }
 
-TEST_CASE("Turtle: a list in a circle ends") {
+TEST_CASE("Turtle: reading a circular list terminates") {
   CHECK(edges(read(":A owl:equivalentClass [ owl:intersectionOf _:l ] .\n"
                    "_:l <http://www.w3.org/1999/02/22-rdf-syntax-ns#first> :B ;\n"
                    "  <http://www.w3.org/1999/02/22-rdf-syntax-ns#rest> _:l .")) ==
         ex({{"A", "B"}}));
 }
 
-TEST_CASE("Turtle is told from tables of triples and other texts") {
+TEST_CASE("Turtle is distinguished from tables of triples and other texts") {
   CHECK(is_turtle("# a\n\n@prefix a: <http://ex.org/> .\n"));
   CHECK(is_turtle("prefix : <http://ex.org/>\n"));
   CHECK(is_turtle("@base <http://ex.org/> .\n"));

@@ -60,7 +60,7 @@ TEST_CASE("XML: folders with leaves of another kind") {
       </subcategories></category></categories>)") == Edges{{"Pugs", "Dogs"}});
 }
 
-TEST_CASE("XML: what tells of a node is none, however it is named") {
+TEST_CASE("XML: elements that describe a node are not nodes, whatever their name") {
   const Hierarchy h = Hierarchy::read_text(R"(<company><employee name="Ann"><phone name="work"/>
       <employee name="Bob"><phone name="work"/><phone name="home"/></employee>
       <team name="Sales"><employee name="Eve"/></team><group name="Labs"><employee name="Joe"/></group>

@@ -87,7 +87,7 @@ TEST_CASE("group_means: gradients are those of each group's own mean") {
   CHECK(Tensor(5, 1, std::span<const float>(by_w)).allclose(*w.grad(), 1e-6, 1e-7));
 }
 
-TEST_CASE("group_means: the same bits for any number of threads; NaN stays in its group") {
+TEST_CASE("group_means: deterministic for any number of threads; NaN stays in its group") {
   const PoincareBall ball;
   Tensor x = points(4000, ball, 9);
   Groups groups;
@@ -101,7 +101,7 @@ TEST_CASE("group_means: the same bits for any number of threads; NaN stays in it
   CHECK(spoilt.at(48, 1) == all.at(48, 1));
 }
 
-TEST_CASE("group_means: what it refuses") {
+TEST_CASE("group_means: bad arguments are refused") {
   const PoincareBall ball;
   const Tensor x = points(3, ball);
   const auto refuses = [&](Errc code, const Groups& groups,

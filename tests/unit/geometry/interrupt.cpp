@@ -38,7 +38,7 @@ std::vector<std::vector<float>> results() {
 
 }  // namespace
 
-TEST_CASE("results have the same bits whether a scope may interrupt them or not") {
+TEST_CASE("results are identical with and without an InterruptScope") {
   const auto expected = results();
   for (const int threads : {1, 2, 3}) {
     const ScopedThreadCount count(threads);

@@ -30,7 +30,7 @@ std::vector<Words> nearest(DeviceId device) {
 
 }  // namespace
 
-TEST_CASE("an operation without a kernel goes over the host, counted and with one warning") {
+TEST_CASE("an operation without a kernel falls back to the CPU, counted and with one warning") {
   if (!lacks_nearest()) return;
   std::vector<std::string> warnings;
   const WarningScope scope([&](std::string_view message) { warnings.emplace_back(message); });
@@ -59,7 +59,7 @@ TEST_CASE("strict mode refuses an operation without a kernel") {
   CHECK(host_detours(kGpu) == before);
 }
 
-TEST_CASE("a detour over the host: in place, repeated operands, parts of a result") {
+TEST_CASE("CPU fallback: in place, repeated operands, parts of a result") {
   if (!adapter_here()) return;
   const auto a = put(kGpu, floats(3, 4, counted(12)).words);
   const auto b = put(kGpu, floats(1, 4, {10, 20, 30, 40}).words);

@@ -32,7 +32,7 @@ TEST_CASE("drop leaves out the edge that closes a cycle") {
   CHECK(kLoop.closure(CyclePolicy::drop).edges().size() == 6);
 }
 
-TEST_CASE("without a cycle nothing changes, with one raise names it") {
+TEST_CASE("without_cycles keeps an acyclic hierarchy, and 'raise' names a cycle") {
   const Hierarchy tree = Hierarchy::from_edges({{"a", "b"}, {"b", "c"}, {"a", "c"}});
   for (const auto policy : {CyclePolicy::raise, CyclePolicy::collapse, CyclePolicy::drop}) {
     CHECK(named_pairs(tree.without_cycles(policy)) == named_pairs(tree));

@@ -85,7 +85,7 @@ TEST_CASE("ids, labels, levels and loose ends") {
   CHECK_FALSE(falls({"city", "genus"}));
 }
 
-TEST_CASE("what stands beside a thing, leads it, or counts it") {
+TEST_CASE("parse_title marks unrelated columns, leaders, things and plurals") {
   for (const char* name : {"Related item", "See also", "previous_manager", "Assigned To"}) {
     CAPTURE(name);
     CHECK(parse_title(name).is_unrelated);

@@ -83,7 +83,7 @@ TEST_CASE("written texts are those of their formats") {
             .write_text("newick") == "('a b','7'[&label=\"Seven\",weight=2])'it''s';\n('x_y')z;\n");
 }
 
-TEST_CASE("the suffix tells the form") {
+TEST_CASE("write selects the format by the suffix") {
   for (const auto& [name, format] :
        std::initializer_list<std::pair<const char*, const char*>>{{"a.csv", "csv"},
                                                                   {"a.TSV", "tsv"},
@@ -114,7 +114,7 @@ TEST_CASE("a file is replaced whole or not at all") {
   check_error(Errc::io, [] { kTree.write("/nonexistent/folder/a.csv"); });
 }
 
-TEST_CASE("what a form cannot hold is refused") {
+TEST_CASE("write refuses what a format cannot represent") {
   const auto refuses = [](const std::string& name, std::initializer_list<const char*> forms) {
     const Hierarchy h = Hierarchy::from_edges({{name, "b"}, {"c", "b"}});
     for (const std::string_view format :
@@ -147,7 +147,7 @@ TEST_CASE("what a form cannot hold is refused") {
   });
 }
 
-TEST_CASE("every form is read back") {
+TEST_CASE("every written format reads back") {
   for (const std::string& format : kForms) {
     check_back(kTree, format);
     check_back(kTwoParents, format);
@@ -195,7 +195,7 @@ TEST_CASE("a name that tables change is refused there") {
   for (const char* format : {"json", "jsongraph", "dot", "graphml"}) check_back(floats, format);
 }
 
-TEST_CASE("no table is read as another form") {
+TEST_CASE("no written table is read as another format") {
   const std::string path = kFolder.file("pairs.tsv");
   const Hierarchy path_like = Hierarchy::from_edges({{"x > y", "a"}});
   path_like.write_tsv(path);
@@ -228,7 +228,7 @@ TEST_CASE("deep trees need no recursion") {
   check_error(Errc::invalid_value, [&] { (void)chain.write_text("jsontree"); });
 }
 
-TEST_CASE("a quote before what spreadsheets would run, where asked") {
+TEST_CASE("guard_formulas quotes names that spreadsheets would evaluate") {
   const Hierarchy h = Hierarchy::from_edges({{"=1+1", "r"}, {"'-x", "r"}, {"a=1", "r"}});
   CHECK(h.write_text("csv", true) == "id,parent\n'=1+1,r\n''-x,r\na=1,r\nr,\n");
   CHECK(h.write_text("tsv").find("\n=1+1\tr\n") != std::string::npos);

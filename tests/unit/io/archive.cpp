@@ -74,14 +74,14 @@ TEST_CASE("names tell which files hold data") {
   CHECK(!io::is_table_name("animals.zip"));
 }
 
-TEST_CASE("every cut of an archive is found") {
+TEST_CASE("every truncation of an archive is detected") {
   const std::string zip = form("archive_tables.zip");
   for (std::size_t n = 4; n < zip.size(); n += 7) {
     check_says(tables::failure(zip.substr(0, n), part("names.csv")), {"got", "expected"});
   }
 }
 
-TEST_CASE("no change of one byte does harm, and none is taken for good data") {
+TEST_CASE("a changed byte of an archive gives an error or the original data") {
   const std::string zip = form("archive_tables.zip");
   for (std::size_t i = 4; i < zip.size(); ++i) {
     for (const int change : {1, 0x80, 0xFF}) {

@@ -63,7 +63,7 @@ TEST_CASE("quotes, also over lines") {
         "[test] t, line 2, column 2: got an open quote, expected a closed one");
 }
 
-TEST_CASE("lines that are no records") {
+TEST_CASE("csv: lines without a record are skipped") {
   const auto table =
       open("# made by hand\n# child, parent\ndog,mammal\n\n  \n,\n#cat,mammal\n# x,y\n");
   CHECK(rows(*table) == Rows{{"dog", "mammal"}, {"#cat", "mammal"}});
@@ -75,7 +75,7 @@ TEST_CASE("lines that are no records") {
   CHECK(rows("#a,b\n").empty());
 }
 
-TEST_CASE("lines drawn between records are none") {
+TEST_CASE("csv: ruler lines are not records") {
   CHECK(rows("| a | b |\n|---|:-:|\n| 1 | 2 |\n").size() == 2);
   CHECK(rows("+---+---+\n| a | b |\n+---+---+\n| 1 | 2 |\n+---+---+\n").size() == 2);
   CHECK(rows(" a | b\n---+---\n 1 | 2\n(1 row)\n") == Rows{{" a ", " b"}, {" 1 ", " 2"}});
@@ -106,7 +106,7 @@ TEST_CASE("cells beyond a record are absent, and places are named") {
   }
 }
 
-TEST_CASE("text that is none") {
+TEST_CASE("csv: invalid text is refused") {
   const std::string utf8 = failure("a,b\nc,\xFF\n");
   CHECK(utf8.find("t, line 2: got invalid UTF-8 at byte 6") != std::string::npos);
   CHECK(utf8.find("encoding") != std::string::npos);

@@ -80,7 +80,7 @@ TEST_CASE("a line has at most 1 MiB, and no more of it is read") {
   CHECK(given <= kLongest + (1 << 17));
 }
 
-TEST_CASE("places of what is no text") {
+TEST_CASE("errors for invalid text give its position") {
   LineReader utf8("test", "",
                   pieces("\xEF\xBB\xBF"
                          "ab\r\nc\xC3(\n",

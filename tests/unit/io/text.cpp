@@ -66,7 +66,7 @@ TEST_CASE("encodings by name") {
   }
 }
 
-TEST_CASE("formats that are no tables are named, with the way out") {
+TEST_CASE("formats without tables are named, with a conversion") {
   const auto check = [](const std::string& content, const std::string& title) {
     const std::string message = tables::failure(content);
     CAPTURE(message);

@@ -105,7 +105,7 @@ TEST_CASE(
   CHECK(ball.from_unit(unit(ball.to_unit(x))).allclose(own(x), 1e-5, 1e-6));
 }
 
-TEST_CASE("LearnableBall: what it refuses") {
+TEST_CASE("LearnableBall: bad arguments are refused") {
   check_error(Errc::curvature, [] { LearnableBall bad(0.0); });
   check_error(Errc::curvature, [] { LearnableBall bad(1.0); });
   check_error(Errc::shape_mismatch, [] { (void)LearnableBall().dist(Tensor(1, 2), Tensor(1, 3)); });

@@ -73,7 +73,7 @@ TEST_CASE("buffers and texts go with a module's file") {
   CHECK(part.named_buffers().empty());
 }
 
-TEST_CASE("what loading leaves out is told, and nothing is an error") {
+TEST_CASE("loading reports what it leaves out, and fails if it loads nothing") {
   Linear layer(2, 2);
   const StateDict other = Linear(2, 2, "other").state_dict();
   check_error(Errc::invalid_value, [&] { (void)layer.load_state_dict(other, false); });
@@ -96,7 +96,7 @@ TEST_CASE("a list names its modules by position and applies none") {
   CHECK(ModuleList().repr() == "ModuleList()");
 }
 
-TEST_CASE("a module's own mode is heard below others") {
+TEST_CASE("a nested module's overridden train is called") {
   const auto frozen = std::make_shared<Frozen>();
   Sequential net({frozen});
   net.train();

@@ -105,7 +105,7 @@ TEST_CASE("kernels are kept up to a limit, the last used longest") {
   CHECK(name(1) != rtc::cache_key("1", "sm_90", "NVRTC 12.0"));
 }
 
-TEST_CASE("only kernels make room, and new ones last") {
+TEST_CASE("the kernel cache evicts only kernels, and the newest last") {
   namespace fs = std::filesystem;
   const TemporaryFolder folder;
   Environment env;

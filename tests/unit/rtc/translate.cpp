@@ -34,7 +34,7 @@ void check(const std::string& wgsl, const std::string& cuda) {
 
 }  // namespace
 
-TEST_CASE("a case ends, and several values share one") {
+TEST_CASE("translate ends each case with a break, and splits shared cases") {
   check("switch (x) { case 1u, 2u: { a(); } default: { b(); } }",
         "case1u:case2u:{a();}break;default:{b();}break;");
 }
@@ -84,7 +84,7 @@ TEST_CASE("the number of threads") {
             .threads == 96);
 }
 
-TEST_CASE("a number of threads that is none in the text") {
+TEST_CASE("translate refuses a workgroup size that is not a literal") {
   check_error(Errc::internal,
               [] { (void)rtc::translate("test", "@workgroup_size(2 * 64)\nfn main() {}"); });
 }

@@ -40,7 +40,7 @@ void work_for(Clock::duration time) {
 
 }  // namespace
 
-TEST_CASE("loops ask a scope about ten times a second, and nobody without one") {
+TEST_CASE("loops poll an InterruptScope about ten times a second, and never without one") {
   CHECK_FALSE(is_interruptible());
   check_interrupt();
   Cancel cancel;
@@ -54,7 +54,7 @@ TEST_CASE("loops ask a scope about ten times a second, and nobody without one") 
   CHECK_THROWS_AS(work_for(kLong), Cancelled);
 }
 
-TEST_CASE("an outer scope is asked within an inner one, and an empty one changes nothing") {
+TEST_CASE("an outer InterruptScope is polled within an inner one; an empty one has no effect") {
   Cancel outer;
   outer.wanted = true;
   int looks = 0;
@@ -63,7 +63,7 @@ TEST_CASE("an outer scope is asked within an inner one, and an empty one changes
   CHECK_THROWS_AS(work_for(kLong), Cancelled);
 }
 
-TEST_CASE("the check of the process is asked on every thread, beside the scopes") {
+TEST_CASE("the process's interrupt check is polled on every thread, beside the scopes") {
   static std::atomic<int> looks{0};
   const InterruptCheck former = set_interrupt_check([] {
     if (++looks == 2) throw Cancelled();
@@ -121,7 +121,7 @@ TEST_CASE("a cancelled parallel call leaves out what is not begun, and the pool 
   }
 }
 
-TEST_CASE("a caller without work is asked while it waits for the others'") {
+TEST_CASE("a caller is polled for interruptions while it waits for the pool") {
   const ScopedThreadCount scope(3);
   Cancel cancel;
   cancel.wanted = true;

@@ -138,7 +138,7 @@ TEST_CASE("new points, with names and without, while others ask") {
   check_error(Errc::invalid_value, [&] { numbered.add(part(0, 1), {"a"}); });
 }
 
-TEST_CASE("what is no point, no name and no number") {
+TEST_CASE("an index refuses invalid points, names and numbers") {
   const double nan = std::numeric_limits<double>::quiet_NaN();
   const Index index(PointRows({0.1, 0.2, -0.3, 0.4}, 2));
   check_error(Errc::empty_input, [] { Index(PointRows({}, 0)); });

@@ -47,7 +47,7 @@ TEST_CASE("within a session, tensors and layers are made on its device") {
   CHECK(nn::Linear(1, 1).weight().device() == session.device_id());
 }
 
-TEST_CASE("an absent device is told of, and what is told can be heard") {
+TEST_CASE("an absent device warns, and the warning can be captured") {
   std::vector<std::string> reported;
   const WarningScope hear([&](std::string_view m) { reported.emplace_back(m); });
   CHECK(SpiralSession({.device = "hip:999"}).device() == "cpu");

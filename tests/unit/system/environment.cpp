@@ -26,7 +26,7 @@ TEST_CASE("Variables hold folders with names of any script") {
   CHECK(system::variable("SPIRALTORCH_FOLDER") == "C:/Users/Jörg 猫");
 }
 
-TEST_CASE("Each user has a place for what can be made again") {
+TEST_CASE("Each user has a cache folder") {
 #if defined(_WIN32)
   set("LOCALAPPDATA", "C:/Users/Jörg");
   CHECK(system::cache_home() == "C:/Users/Jörg");

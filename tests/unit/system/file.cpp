@@ -139,7 +139,7 @@ TEST_CASE("A device is no file, wherever the process is") {
 }
 
 // Child processes would keep files open that this one closes, and could read them.
-TEST_CASE("No child process gets a copy of a file") {
+TEST_CASE("Child processes inherit no file descriptor") {
   const Folder folder;
   const int file = system::create(folder.file("a"), false);
   const int copy = system::duplicate(file);
@@ -155,7 +155,7 @@ TEST_CASE("No child process gets a copy of a file") {
   }
 }
 
-TEST_CASE("A number stands for another file, and for its own again") {
+TEST_CASE("A descriptor is redirected to another file, and restored") {
   const Folder folder;
   const std::string path = folder.file("out");
   const int file = system::create(path, false);

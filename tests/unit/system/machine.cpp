@@ -31,7 +31,7 @@ TEST_CASE("The machine has processors and memory") {
   }
 }
 
-TEST_CASE("This process lives, and tells itself from others") {
+TEST_CASE("This process is alive, and distinguished from others") {
   CHECK(system::process_id() > 0);
   CHECK(system::is_alive(system::process_id()));
   CHECK_FALSE(system::is_alive(0x3FFFFFFC));  // above what any system numbers

@@ -20,7 +20,7 @@ void count_second(int) { ++second; }
 }  // namespace
 
 // On Windows the call comes from another thread, which found the handler a moment ago.
-TEST_CASE("A Ctrl-C on its way as the signal is given back leaves the former handler in force") {
+TEST_CASE("A Ctrl-C in flight while the handler is restored leaves the former handler in force") {
   const auto before = std::signal(SIGINT, count_first);
   system::Signal ctrl_c(system::Signal::Kind::interrupt);
   ctrl_c.remember();
@@ -37,7 +37,7 @@ TEST_CASE("A Ctrl-C on its way as the signal is given back leaves the former han
   (void)std::signal(SIGINT, before);
 }
 
-TEST_CASE("Ctrl-C is taken over and given back") {
+TEST_CASE("The Ctrl-C handler is installed and restored") {
   system::Signal outer(system::Signal::Kind::interrupt), inner(system::Signal::Kind::interrupt);
   outer.remember();
   CHECK_FALSE(outer.was_ignored());

@@ -265,7 +265,7 @@ TEST_CASE("a DLPack consumer sees the elements, and may not write what a graph n
   }
 }
 
-TEST_CASE("what one tensor gives another takes, without a copy") {
+TEST_CASE("DLPack between two tensors shares memory") {
   Tensor x(1, 2, {1, 2});
   Tensor same = from_dlpack(to_dlpack(x));
   same(0, 0) = 3;

@@ -45,7 +45,7 @@ TEST_CASE("a tensor without a shape, or moved from, is an empty one") {
   CHECK(named["a"].is_same(several[1]));
 }
 
-TEST_CASE("so are an IndexTensor and a ComplexTensor") {
+TEST_CASE("an IndexTensor or ComplexTensor without a shape, or moved from, is empty") {
   IndexTensor x = IndexTensor::from_values(1, 2, {5, 6});
   const IndexTensor moved = std::move(x);
   CHECK(x.shape() == Shape{});  // NOLINT(bugprone-use-after-move)
@@ -154,7 +154,7 @@ TEST_CASE("a span reads in place, another writes") {
   CHECK_THROWS_AS((void)w.writable_span(), Error);
 }
 
-TEST_CASE("so does one of a large tensor whose span was taken before") {
+TEST_CASE("a span of a large tensor reads and writes in place after an earlier span") {
   Tensor x = Tensor::ones(1024, 512);
   const auto span = x.writable_span();
   const Tensor w = Tensor::ones(1, 1, {.requires_grad = true});

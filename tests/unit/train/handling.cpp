@@ -87,7 +87,7 @@ TEST_CASE("a checkpoint goes through a stream") {
   CHECK(fresh->parameters()[0].data() == model->parameters()[0].data());
 }
 
-TEST_CASE("a fit tells its progress, and can be ended by it") {
+TEST_CASE("fit reports its progress, and the callback can end it") {
   const auto loader = dataset::from_tensors(Tensor(6, 1), Tensor(6, 1)).map([](Sample s) {
     std::this_thread::sleep_for(std::chrono::milliseconds(6));
     return s;

@@ -37,7 +37,7 @@ TEST_CASE("an epoch's samples a second") {
   CHECK(stats.samples_per_second * stats.seconds == doctest::Approx(20));
 }
 
-TEST_CASE("a fit says how long it still takes, also with one batch an epoch") {
+TEST_CASE("fit estimates the remaining time, also with one batch an epoch") {
   for (const std::int64_t rows : {6, 20}) {
     CAPTURE(rows);
     const DataLoader loader = samples().batched(rows);

@@ -134,7 +134,7 @@ TEST_CASE("a fit starts from the weights that its seed gives a new model") {
   }
 }
 
-TEST_CASE("numbers are told in their own unit") {
+TEST_CASE("regression results are in the target's unit") {
   std::vector<float> x;
   std::vector<float> y;
   for (int i = 0; i < 300; ++i) {

@@ -51,7 +51,7 @@ class ByteEncoder final : public TextEncoder {
 }  // namespace
 
 // Sums of a Python program that follows the definition: FNV-1a, then MurmurHash3's last step.
-TEST_CASE("the hashed numbers are the same for ever") {
+TEST_CASE("n-gram hashes are stable across releases") {
   check_direction(NgramEncoder(4).encode("a"), {-6, 6, 4, 0});
   check_direction(NgramEncoder(16).encode("Spiral  torch"),
                   {-6, 0, -4, -6, -9, -5, -1, 10, -1, 0, 8, 0, -3, -2, 3, 3});
@@ -99,7 +99,7 @@ TEST_CASE("every text has norm 1, short, blank and cancelled ones too") {
   CHECK(NgramEncoder(1).encode("acl").item() == -1);
 }
 
-TEST_CASE("a group that many texts share counts less") {
+TEST_CASE("an n-gram that many texts share weighs less") {
   // "b" holds the groups " b", "b " and " b "; of the texts two hold them, and all end in a space.
   const std::vector<std::string> texts{"b", "b", "c"};
   const NgramEncoder e(4096, -1.0, texts);
@@ -143,7 +143,7 @@ TEST_CASE("many texts become the rows of one tensor, of either encoder") {
   }
 }
 
-TEST_CASE("conditions of texts, widths and curvatures") {
+TEST_CASE("encoders refuse invalid texts, widths and curvatures") {
   check_error(Errc::invalid_value, [] { (void)NgramEncoder(0); });
   check_error(Errc::invalid_shape, [] { (void)NgramEncoder(INT64_MAX); });
   check_error(Errc::curvature, [] { (void)NgramEncoder(4, 0.5); });

@@ -151,7 +151,7 @@ TEST_CASE("models that mix rows are explained in all") {
   }
 }
 
-TEST_CASE("kernels and functions follow each other") {
+TEST_CASE("a trace chains matrices and functions") {
   const Tensor x(1, 2, {1, 2});
   const auto square = [](const Tensor& p) { return p.hadamard(p); };
   auto trace = trace_of(x);
@@ -197,7 +197,7 @@ TEST_CASE("a model's derivative along the last direction") {
   CHECK(slope.allclose(Tensor(2, 1, {0.8F, -0.8F}), 1e-6));  // 2bD
 }
 
-TEST_CASE("what can't be explained is said") {
+TEST_CASE("a trace reports what it cannot explain") {
   const Tensor x(1, 1, {1});
   auto jumps = trace_of(x);
   const auto step = [](const Tensor& p) {  // 1 from .3 on, at a slope that floats do not show

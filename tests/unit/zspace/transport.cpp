@@ -89,7 +89,7 @@ TEST_CASE("on a grid too, where widths meet in their mean") {
   CHECK(b.kl_energy == doctest::Approx(2 * (100 + 144 + 2)).epsilon(0.01));
 }
 
-TEST_CASE("order and scale change nothing, absent weight is absent, equals stay") {
+TEST_CASE("transport ignores the order and scale of densities, and those of weight 0") {
   for (const Shape shape : {Shape{1, 33}, Shape{9, 1}, Shape{9, 12}, Shape{2, 2}}) {
     std::vector<Tensor> all;
     for (unsigned u = 0; u < 3; ++u) {
@@ -170,7 +170,7 @@ TEST_CASE("coupling adds a constant") {
   CHECK(coupled.objective == doctest::Approx(plain.objective + coupled.coupling_energy));
 }
 
-TEST_CASE("conditions of the transport mode") {
+TEST_CASE("the transport mode refuses invalid arguments") {
   const std::vector<Tensor> two{Tensor(1, 2, {1, 1}), Tensor(1, 2, {1, 3})};
   const auto with = [&](double gamma, BarycenterMode mode, std::optional<Tensor> positions) {
     (void)z_space_barycenter(
