@@ -60,6 +60,8 @@ class Core {
     }
   }
 
+  // Moves the core's rows from where the index has them; anchors keep their norms. Afterwards the
+  // index holds the core's caps, anchors included.
   void fit() {
     float travelled = kTravelBetweenSearches;
     for (int step = 0; step < kSteps; ++step) {
@@ -235,12 +237,6 @@ class Core {
   std::vector<Shard> shards_;
 };
 
-// Moves the core's rows from where the index has them; anchors keep their norms. Afterwards the
-// index holds the core's caps, anchors included.
-void fit_core(CapIndex& index, const SpanningTree& tree, double largest_radius) {
-  Core(index, tree, largest_radius).fit();
-}
-
 // The root's level for each unit of its need predicts success.
 constexpr double kSafeRate = 0.8;
 constexpr double kHopelessRate = 0.45;
@@ -297,7 +293,7 @@ class Builder {
       if (!own.in_core || own.node == Scaffold::kAnchor)
         index_.norms[row] = scale.norm(levels[row]);
     }
-    fit_core(index_, tree_, scale.rim - kCoreInset);
+    Core(index_, tree_, scale.rim - kCoreInset).fit();
     return place_caps(index_, levels, placement()) ? certified() : no_room();
   }
 

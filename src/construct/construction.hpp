@@ -46,7 +46,7 @@ struct Construction {
 struct PlacementOptions {
   Precision precision;
   std::uint64_t seed;
-  /// Only the core's rows, and only against their ancestors and siblings: a start for `fit_core`.
+  /// Only the core's rows, and only against their ancestors and siblings: a start for `Core::fit`.
   /// Otherwise all rows outside the core.
   bool is_core_start = false;
   std::int64_t most_failures = 0;  ///< the budget of rows that cannot be placed

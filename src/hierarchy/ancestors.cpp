@@ -192,9 +192,8 @@ class AncestorCounter {
 };
 
 // Throws `out_of_memory` as soon as the closure has more than `most` pairs.
-void check_pairs(std::string_view op, const NodeRows& parents, const Ids& order,
-                 std::int64_t most) {
-  AncestorCounter counter(parents, order);
+void check_pairs(std::string_view op, NodeRows parents, const Ids& order, std::int64_t most) {
+  AncestorCounter counter(std::move(parents), order);
   std::int64_t pairs = 0;
   for (std::size_t i = 0; i < order.size(); ++i) {
     pairs += counter.count(order[i]);

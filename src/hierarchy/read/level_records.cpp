@@ -122,17 +122,16 @@ Columns find_level_candidates(const Evidence& e) {
 }
 
 // Whether a column names groups of records. With `titled`, its title must say so too.
-bool names_groups(const Evidence& e, std::size_t c, bool titled) {
+bool is_group(const Evidence& e, std::size_t c, bool titled) {
   const bool is_named = !e[c].numbers && (!titled || e.words[c].is_id());
   return !names_records(e, c) && !e.is_key(c) && (is_named || e.words[c].is_thing);
 }
 
 // Whether `low` is a finer level than `high`: it divides its groups, or extends its codes.
-bool is_level_below(const Evidence& e, std::size_t low, std::size_t high, bool titled) {
+bool is_finer(const Evidence& e, std::size_t low, std::size_t high, bool titled) {
   if (is_nested_in(e, high, low)) return false;
-  const bool is_level =
-      names_groups(e, low, titled) || (contains(e.levels, low) && !e[high].numbers);
-  const bool divides = names_groups(e, high, titled) && is_level && is_nested_in(e, low, high);
+  const bool is_level = is_group(e, low, titled) || (contains(e.levels, low) && !e[high].numbers);
+  const bool divides = is_group(e, high, titled) && is_level && is_nested_in(e, low, high);
   return divides || extends_codes(e, low, high);
 }
 
@@ -142,8 +141,7 @@ Columns find_longest_chain(const Evidence& e, const Columns& candidates, bool ti
   for (const std::size_t low : candidates) {
     Columns chain;
     for (const Columns& above : chains) {
-      if (above.size() > chain.size() && is_level_below(e, low, above.back(), titled))
-        chain = above;
+      if (above.size() > chain.size() && is_finer(e, low, above.back(), titled)) chain = above;
     }
     chain.push_back(low);
     chains.push_back(std::move(chain));

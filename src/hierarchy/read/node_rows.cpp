@@ -213,7 +213,7 @@ std::string_view LevelRows::level_name(const io::Table& record, std::size_t leve
 
 // Whether `name`, the cell of `level`, marks a missing level. Above a name, NA is North America if
 // it is at the top, or if another marker is in use.
-bool LevelRows::marks_missing(const io::Table& record, std::size_t level, std::string_view name) {
+bool LevelRows::is_marker(const io::Table& record, std::size_t level, std::string_view name) {
   if (layout_.missing_level.empty() || !is_missing_level(name)) return false;
   return level + 1 == count_levels(record) || (level > 0 && name == layout_.missing_level) ||
          is_missing_level(level_name(record, level + 1));
@@ -240,7 +240,7 @@ std::int32_t LevelRows::follow_levels(const io::Table& record) {
     const std::string_view name = level_name(record, i);
     if (layout_.fill_down) above_[i] = name;
     if (name.empty() || (is_rank_alone(name) && !layout_.is_verbatim)) continue;
-    if (marks_missing(record, i, name)) {
+    if (is_marker(record, i, name)) {
       ++left_out_.levels;
       continue;
     }

@@ -354,15 +354,14 @@ class NodeNormalizer {
     const NodeNames& names = builder_.names();
     Ids ids(at(count()), kGone);
     for (std::int32_t i = 0; i < count(); ++i) {
-      std::int32_t canonical = i;  // at the end of its chain of merges
-      while (canonical != kGone && into_[at(canonical)] != canonical)
-        canonical = into_[at(canonical)];
-      if (canonical == kGone) continue;
-      if (ids[at(canonical)] == kGone) {
-        const std::string_view whole = whole_ ? whole_part(name(canonical)) : std::string_view{};
-        ids[at(canonical)] = out.node(whole.empty() ? std::string_view(name(canonical)) : whole);
+      std::int32_t target = i;  // at the end of its chain of merges
+      while (target != kGone && into_[at(target)] != target) target = into_[at(target)];
+      if (target == kGone) continue;
+      if (ids[at(target)] == kGone) {
+        const std::string_view whole = whole_ ? whole_part(name(target)) : std::string_view{};
+        ids[at(target)] = out.node(whole.empty() ? std::string_view(name(target)) : whole);
       }
-      ids[at(i)] = ids[at(canonical)];
+      ids[at(i)] = ids[at(target)];
       if (names.has_labels() && names.label(i) != name(i))
         out.names().set_label(ids[at(i)], names.label(i));
       if (names.has_id_record()) out.names().set_has_id(ids[at(i)], names.has_id(i));

@@ -141,8 +141,7 @@ class LevelRows : public TreeRows {
   [[nodiscard]] std::int32_t follow_parent_path(std::string_view name);
   [[nodiscard]] std::size_t count_levels(const io::Table& record) const;
   [[nodiscard]] std::string_view level_name(const io::Table& record, std::size_t level);
-  [[nodiscard]] bool marks_missing(const io::Table& record, std::size_t level,
-                                   std::string_view name);
+  [[nodiscard]] bool is_marker(const io::Table& record, std::size_t level, std::string_view name);
 
   std::vector<std::string> above_;  // cells of the record before, to fill down
   io::TextLines path_, name_parts_;
