@@ -8,14 +8,10 @@
 #include <vector>
 
 #include "construct/cap_index.hpp"
+#include "construct/certificate.hpp"
 #include "construct/spanning_tree.hpp"
 
 namespace spiraltorch::construct {
-
-struct Certificate {
-  std::int64_t inexact = 0;  ///< nodes
-  double least_map = 0;      ///< a lower bound of the mean average precision
-};
 
 struct Options {
   std::int64_t dim;
@@ -50,7 +46,7 @@ struct Construction {
 struct PlacementOptions {
   Precision precision;
   std::uint64_t seed;
-  /// Only the core's rows, and only against their ancestors and siblings: a start for `fit_core`.
+  /// Only the core's rows, and only against their ancestors and siblings: a start for `Core::fit`.
   /// Otherwise all rows outside the core.
   bool is_core_start = false;
   std::int64_t most_failures = 0;  ///< the budget of rows that cannot be placed
