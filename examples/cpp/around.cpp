@@ -2,7 +2,7 @@
 //
 // Expected output:
 //   Tensor([[10, 1, 1], [1, 1, 6]]), the last sample is 6
-//   [matmul] inner sizes: got (2, 3) and (2, 3), expected equal ones
+//   [matmul] cannot multiply (2, 3) by (2, 3): a has 3 columns, b has 2 rows
 //   shape_mismatch
 //   heard:
 //   cpu

@@ -173,6 +173,12 @@ inline nb::object owned(PyObject* result) {
   return nb::steal(result);
 }
 
+/// Wraps a getter that has an overload for temporaries, whose address nanobind cannot take.
+template <class Out, class T>
+auto getter(const Out& (T::*get)() const&) {
+  return [get](const T& self) -> const Out& { return (self.*get)(); };
+}
+
 /// A class that is bound already, for adding methods to it.
 template <class T>
 nb::class_<T> class_of() {

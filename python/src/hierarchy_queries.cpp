@@ -47,7 +47,7 @@ Indices indices_in(const char* op, const Hierarchy& h, nb::handle nodes, bool by
       const bool is_integer = PyLong_CheckExact(node.ptr()) && nb::try_cast(node, id);
       names.back() = text = is_integer ? std::to_string(id) : node_name(op, node);
     }
-    const Indices some = h.indices(st::List<std::string_view>(names));
+    const Indices some = h.indices(st::List<std::string_view>(names), op);
     out.insert(out.end(), some.begin(), some.end());
   }
   return out;
@@ -206,9 +206,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
       "'path'. Queries take the node with that id, and else need a single match.");
   c.def(
       "label",
-      [](const Hierarchy& h, const NodeArgument& node) {
-        return h.label(h.index(node.text("label")));
-      },
+      [](const Hierarchy& h, const NodeArgument& node) { return h.label(node.text("label")); },
       "node"_a, "The label beside a node's name, else the name.");
   c.def(
       "definition",
@@ -219,7 +217,7 @@ void bind_lookups(nb::class_<Hierarchy>& c) {
   c.def(
       "path_text",
       [](const Hierarchy& h, const NodeArgument& node) {
-        return h.path_text(h.index(node.text("path_text")));
+        return h.path_text(h.index(node.text("path_text"), "path_text"));
       },
       "node"_a, "The labels along `path`: 'Electronics > Audio'.");
   c.def(

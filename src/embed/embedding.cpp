@@ -280,7 +280,7 @@ Tensor HierarchyEmbedding::vectors() const {
 
 Tensor HierarchyEmbedding::vector(std::string_view name) const {
   const State now = fitted("vector");
-  return vectors_of(now->table.narrow.row(now->index(name)));
+  return vectors_of(now->table.narrow.row(now->index(name, "vector")));
 }
 
 Tensor HierarchyEmbedding::transform(List<std::string> names) const {
@@ -288,7 +288,7 @@ Tensor HierarchyEmbedding::transform(List<std::string> names) const {
   require(!names.empty(), Errc::empty_input, "transform", "give at least one node");
   const Tensor& table = now->table.narrow;
   std::vector<std::int64_t> rows;
-  for (const std::string& name : names) rows.push_back(now->index(name));
+  for (const std::string& name : names) rows.push_back(now->index(name, "transform"));
   return vectors_of(ops::index_select(
       table,
       IndexTensor::from_values(std::ssize(rows), 1, rows, ElementType::i32, table.device())));
@@ -307,7 +307,7 @@ const std::vector<std::string>& HierarchyEmbedding::names() const& noexcept {
   return current_.lend().names;
 }
 
-const std::string& HierarchyEmbedding::label(std::int64_t row) const {
+const std::string& HierarchyEmbedding::label(std::int64_t row) const& {
   return current_.lend().label(row);
 }
 

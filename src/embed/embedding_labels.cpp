@@ -72,11 +72,11 @@ std::int64_t EmbeddedNodes::find(std::string_view name) const {
   return whole == name ? -1 : find(whole);
 }
 
-std::int64_t EmbeddedNodes::index(std::string_view name) const {
+std::int64_t EmbeddedNodes::index(std::string_view name, std::string_view op) const {
   const std::int64_t row = find(name);
   if (row >= 0) return row;
   const bool several = std::find(labels.begin(), labels.end(), name) != labels.end();
-  fail(Errc::out_of_range, "index",
+  fail(Errc::out_of_range, op,
        text("name: got '", shown(name), several ? "', a label that several nodes have" : "'",
             ", expected one of the ", names.size(), " nodes",
             several ? nodes_called(name) : did_you_mean(name, names)));
@@ -87,10 +87,10 @@ std::int64_t EmbeddingState::find(std::string_view name) const {
   return row < 0 && hierarchy && hierarchy->contains(name) ? index(name) : row;
 }
 
-std::int64_t EmbeddingState::index(std::string_view name) const {
+std::int64_t EmbeddingState::index(std::string_view name, std::string_view op) const {
   if (const std::int64_t row = nodes->find(name); row >= 0) return row;
-  if (!hierarchy) return nodes->index(name);
-  return nodes->index(hierarchy->nodes()[static_cast<std::size_t>(hierarchy->index(name))]);
+  if (!hierarchy) return nodes->index(name, op);
+  return nodes->index(hierarchy->nodes()[static_cast<std::size_t>(hierarchy->index(name, op))], op);
 }
 
 const std::string& EmbeddedNodes::label(std::int64_t row) const {

@@ -68,7 +68,7 @@ struct EmbeddedNodes {
   /// -1 for an unknown name.
   [[nodiscard]] std::int64_t find(std::string_view name) const;
   /// The row of a name; `out_of_range`, with suggestions, for an unknown one.
-  [[nodiscard]] std::int64_t index(std::string_view name) const;
+  [[nodiscard]] std::int64_t index(std::string_view name, std::string_view op = "index") const;
   [[nodiscard]] const std::string& label(std::int64_t row) const;
   bool operator==(const EmbeddedNodes& other) const {
     return names == other.names && labels == other.labels && others == other.others;
@@ -98,7 +98,7 @@ struct EmbeddingState {
 
   /// The row of a node as `Hierarchy::index` names it; `find` gives -1 where `index` throws.
   [[nodiscard]] std::int64_t find(std::string_view name) const;
-  [[nodiscard]] std::int64_t index(std::string_view name) const;
+  [[nodiscard]] std::int64_t index(std::string_view name, std::string_view op = "index") const;
   /// A checksum of the edges that it was trained on, whatever their order; empty if unknown.
   [[nodiscard]] std::string edges_checksum(const EmbeddingOptions& options) const;
   /// An embedding's current state, after checking that its points are finite.

@@ -242,7 +242,7 @@ std::vector<Fact> facts_of(const Hierarchy& hierarchy, std::int32_t node) {
 }
 
 Concept Hierarchy::concept_of(std::string_view node) const {
-  const std::int32_t found = index(node);
+  const std::int32_t found = index(node, "concept_of");
   return concept_from(nodes()[at(found)], facts_of(*this, found));
 }
 

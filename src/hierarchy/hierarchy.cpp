@@ -51,7 +51,11 @@ std::string Hierarchy::repr() const {
   return text("Hierarchy(nodes=", len(), ", edges=", edges_.size(), ")");
 }
 
-const std::string& Hierarchy::label(std::int32_t node) const {
+const std::string& Hierarchy::label(std::string_view node) const& {
+  return label(index(node, "label"));
+}
+
+const std::string& Hierarchy::label(std::int32_t node) const& {
   if (node < 0 || node >= len()) {
     fail(Errc::out_of_range, "label",
          text("node: got ", node, ", expected a value in [0, ", len(), ")"));
@@ -83,7 +87,8 @@ std::vector<std::string> Hierarchy::leaves() const { return names_without(*this,
 Hierarchy Hierarchy::subtree(std::string_view root) const {
   const NodeGraph& graph = graph_of(*this);
   std::vector<bool> inside(nodes().size(), false);
-  for (const std::int32_t node : graph.reach(graph.children, index(root))) inside[at(node)] = true;
+  for (const std::int32_t node : graph.reach(graph.children, index(root, "subtree")))
+    inside[at(node)] = true;
   HierarchyBuilder builder("subtree");
   builder.trust_names();
   std::vector<std::int32_t> ids(nodes().size(), -1);

@@ -216,25 +216,26 @@ NodeIds nodes_at_path(const Hierarchy& hierarchy, List<std::string_view> steps) 
   return steps.size() == 1 ? nodes_meant(hierarchy, steps[0]) : best_path_ends(hierarchy, steps, 1);
 }
 
-std::int32_t Hierarchy::index(std::string_view name) const {
+std::int32_t Hierarchy::index(std::string_view name, std::string_view op) const {
   if (const std::int32_t node = names_ ? names_->find(name) : -1; node >= 0) return node;
   const NodeIds found = nodes_meant(*this, name);
   if (found.size() == 1) return found[0];
   if (!found.empty()) {
-    fail(Errc::out_of_range, "index",
+    fail(Errc::out_of_range, op,
          text("'", shown(name), "' is a label that several nodes have; use the id or path of one: ",
               listed_candidates(*this, found)));
   }
   const std::string_view last = io::trimmed(name.substr(name.rfind('>') + 1));
-  fail(Errc::out_of_range, "index",
+  fail(Errc::out_of_range, op,
        text("name: got '", shown(name), "', expected one of the ", len(), " nodes",
             did_you_mean(last, labels_of(*this).labels.names())));
 }
 
-std::vector<std::int32_t> Hierarchy::indices(List<std::string_view> names) const {
+std::vector<std::int32_t> Hierarchy::indices(List<std::string_view> names,
+                                             std::string_view op) const {
   NodeIds out = names_ ? names_->find_all(names) : NodeIds(names.size(), -1);
   for (std::size_t i = 0; i < out.size(); ++i) {
-    if (out[i] < 0) out[i] = index(names[i]);
+    if (out[i] < 0) out[i] = index(names[i], op);
   }
   return out;
 }

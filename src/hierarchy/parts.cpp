@@ -35,7 +35,9 @@ HierarchyParts Hierarchy::parts() const {
   return out;
 }
 
-std::string Hierarchy::definition(std::string_view node) const { return definition(index(node)); }
+std::string Hierarchy::definition(std::string_view node) const {
+  return definition(index(node, "definition"));
+}
 
 std::string Hierarchy::definition(std::int32_t node) const {
   (void)label(node);  // checks the index

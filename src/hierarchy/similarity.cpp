@@ -120,7 +120,7 @@ Scored rank_similar(const Measure& measure, std::int32_t node, std::size_t k, bo
 
 double Hierarchy::similarity(std::string_view a, std::string_view b,
                              std::string_view method) const {
-  return Measure("similarity", *this, method)(index(a), index(b));
+  return Measure("similarity", *this, method)(index(a, "similarity"), index(b, "similarity"));
 }
 
 std::vector<double> Hierarchy::similarity(Indices a, Indices b, std::string_view method) const {
@@ -135,9 +135,10 @@ std::vector<std::pair<std::string, double>> Hierarchy::most_similar(
   const Measure measure("most_similar", *this, options.method);
   const Scored found =
       !options.among && measure.has_best_ancestor()
-          ? search_similar(measure, index(node), at(k), options.leaves)
-          : rank_similar(measure, index(node), at(k), options.leaves,
-                         options.among ? indices(*options.among) : measure.graph.order);
+          ? search_similar(measure, index(node, "most_similar"), at(k), options.leaves)
+          : rank_similar(
+                measure, index(node, "most_similar"), at(k), options.leaves,
+                options.among ? indices(*options.among, "most_similar") : measure.graph.order);
   std::vector<std::pair<std::string, double>> out;
   out.reserve(found.size());
   for (const auto& [other, score] : found) out.emplace_back(nodes()[at(other)], score);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/shown.hpp"
 #include "io/number.hpp"
 
 namespace spiraltorch::io {
@@ -307,3 +308,11 @@ std::string csv_text(const ResultTable& table, const CsvStyle& style) {
 }
 
 }  // namespace spiraltorch::io
+
+std::string spiraltorch::to_text(const ResultTable& table) {
+  if (table.columns.empty() || !table.for_each_row) return {};
+  const auto put_text = [](std::string& out, std::string_view cell) {
+    for (const char c : printable(cell)) out += c == '\t' ? ' ' : c;
+  };
+  return io::csv_text(table, {.delimiter = '\t', .put_text = put_text});
+}

@@ -58,7 +58,7 @@ Sequences Sequences::current(std::string_view op, std::int64_t rows) {
 }
 
 std::int64_t Sequences::longest() const noexcept { return state_->longest; }
-const std::vector<std::int64_t>& Sequences::offsets() const noexcept { return state_->offsets; }
+const std::vector<std::int64_t>& Sequences::offsets() const& noexcept { return state_->offsets; }
 
 IndexTensor Sequences::offsets(DeviceId device) const {
   {

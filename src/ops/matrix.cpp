@@ -80,8 +80,10 @@ Tensor matmul(const Tensor& a, const Tensor& b, bool transpose_a, bool transpose
   const std::int64_t inner_b = transpose_b ? b.cols() : b.rows();
   if (inner_a != inner_b) {
     fail(Errc::shape_mismatch, "matmul",
-         text("inner sizes: got ", to_text(a.shape()), transpose_a ? " transposed" : "", " and ",
-              to_text(b.shape()), transpose_b ? " transposed" : "", ", expected equal ones"));
+         text("cannot multiply ", to_text(a.shape()), transpose_a ? " transposed" : "", " by ",
+              to_text(b.shape()), transpose_b ? " transposed" : "", ": a has ", inner_a,
+              inner_a == 1 ? " column" : " columns", ", b has ", inner_b,
+              inner_b == 1 ? " row" : " rows"));
   }
   const bool ta = transpose_a;
   const bool tb = transpose_b;

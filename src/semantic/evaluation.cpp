@@ -5,6 +5,7 @@
 
 #include "semantic/index_state.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/text.hpp"
 #include "spiraltorch/base/word_stream.hpp"
 
 namespace spiraltorch {
@@ -145,6 +146,16 @@ RankingScores SemanticIndex::evaluate_match(const SemanticIndex& other, const No
     }
   }
   return means_of(sums);
+}
+
+std::string to_text(const RankingScores& scores) {
+  return text("RankingScores(queries=", scores.queries, ", top1=", scores.top1,
+              ", top5=", scores.top5, ", mrr=", scores.mrr, ")");
+}
+
+std::string to_text(const AuditScores& scores) {
+  return text("AuditScores(moved=", scores.moved, ", far_recall=", scores.far_recall,
+              scores.near_recall ? text(", near_recall=", *scores.near_recall) : "", ")");
 }
 
 }  // namespace spiraltorch

@@ -40,7 +40,8 @@ Tensor stored_vectors(const StoredArrays& stored, std::int64_t rows, std::int64_
 
 }  // namespace
 
-void SemanticIndex::save(const std::string& path) const {
+template <class Write>
+auto SemanticIndex::store(const Write& write) const {
   const State& s = *state_;
   const std::string texts = Json{
       {"names", s.hierarchy.nodes()},
@@ -61,19 +62,36 @@ void SemanticIndex::save(const std::string& path) const {
     rankers[i] = s.ranker(i == 1).parameters();
     entries.push_back(entry_of(kStoredRankers[i], rankers[i]));
   }
-  write_safetensors("save", path, std::move(entries), metadata);
+  return write(entries, metadata);
+}
+
+void SemanticIndex::save(const std::string& path) const {
+  store([&](const auto&... contents) { write_safetensors("save", path, contents...); });
+}
+
+std::vector<std::byte> SemanticIndex::to_bytes() const {
+  return store([](const auto&... contents) { return pack_safetensors("to_bytes", contents...); });
 }
 
 bool SemanticIndex::is_saved(const std::string& path) { return io::has_format(path, "semantic"); }
 
 SemanticIndex SemanticIndex::load(const std::string& path, std::optional<SentenceEncoder> encoder) {
-  SafetensorsFile file = read_safetensors("load", path);
+  return read("load", path, read_safetensors("load", path), std::move(encoder));
+}
+
+SemanticIndex SemanticIndex::from_bytes(std::span<const std::byte> bytes,
+                                        std::optional<SentenceEncoder> encoder) {
+  SafetensorsFile file = parse_safetensors("from_bytes", "(bytes)", {bytes.begin(), bytes.end()});
+  return read("from_bytes", "(bytes)", std::move(file), std::move(encoder));
+}
+
+SemanticIndex SemanticIndex::read(const char* op, const std::string& path, SafetensorsFile file,
+                                  std::optional<SentenceEncoder> encoder) {
   if (file.metadata["format"] != kIndexFormat) {
-    throw FormatError("load",
-                      text("'", path, "' is not a SemanticIndex, or one of a later release"));
+    throw FormatError(op, text("'", path, "' is not a SemanticIndex, or one of a later release"));
   }
   encoder = semantic::recorded_encoder(path, file.metadata, std::move(encoder));
-  const StoredArrays stored{"load", path, "a SemanticIndex that is not damaged", file};
+  const StoredArrays stored{op, path, "a SemanticIndex that is not damaged", file};
   try {
     const auto bytes = stored.view<char>("texts");
     const Json json = Json::parse({bytes.data(), bytes.size()});

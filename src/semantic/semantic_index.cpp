@@ -65,8 +65,8 @@ SemanticIndex::SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder>
                                          Tensor());
 }
 
-const Hierarchy& SemanticIndex::hierarchy() const noexcept { return state_->hierarchy; }
-const std::optional<SentenceEncoder>& SemanticIndex::encoder() const noexcept {
+const Hierarchy& SemanticIndex::hierarchy() const& noexcept { return state_->hierarchy; }
+const std::optional<SentenceEncoder>& SemanticIndex::encoder() const& noexcept {
   return state_->encoder;
 }
 
@@ -154,6 +154,32 @@ std::vector<NodeMark> HierarchyAudit::marks(const Hierarchy& hierarchy) const {
     out.push_back({pair.first, "duplicate", "Resembles " + path(pair.second)});
     out.push_back({pair.second, "duplicate", "Resembles " + path(pair.first)});
   }
+  return out;
+}
+
+ResultTable HierarchyAudit::table(std::optional<Hierarchy> hierarchy) const {
+  ResultTable out{{{"kind"}}};
+  for (const std::string name : {"node", "parent", "better_parent", "duplicate"}) {
+    out.columns.push_back({name});
+    if (hierarchy) out.columns.push_back({name + "_label"});
+  }
+  out.columns.push_back({"score", ResultTable::Type::number});
+
+  out.for_each_row = [audit = *this, h = std::move(hierarchy)](const ResultTable::Visitor& visit) {
+    const auto put = [&](std::string_view kind, List<std::string_view> nodes, double score) {
+      ResultTable::Row row{kind};
+      for (const std::string_view node : nodes) {
+        row.emplace_back(node);
+        if (h) row.emplace_back(node.empty() ? node : std::string_view(h->label(node)));
+      }
+      row.emplace_back(score);
+      visit(row);
+    };
+    for (const SuspectNode& s : audit.suspects)
+      put("suspect", {s.node, s.parent, s.better_parent, ""}, s.score);
+    for (const DuplicateNodes& d : audit.duplicates)
+      put("duplicate", {d.first, "", "", d.second}, d.score);
+  };
   return out;
 }
 

@@ -65,8 +65,8 @@ void detail::explain_nan(const Tensor& result, std::function<void()> explain) {
 }
 
 Tensor::Tensor(const Tensor& other) noexcept = default;
-Tensor& Tensor::operator=(const Tensor& other) noexcept = default;
-Tensor& Tensor::operator=(Tensor&& other) noexcept = default;
+Tensor& Tensor::operator=(const Tensor& other) & noexcept = default;
+Tensor& Tensor::operator=(Tensor&& other) & noexcept = default;
 Tensor::~Tensor() = default;
 
 Tensor::Tensor(std::int64_t rows, std::int64_t cols, TensorOptions options)

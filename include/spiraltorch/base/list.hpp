@@ -8,6 +8,8 @@
 #include <span>
 #include <type_traits>
 
+#include "spiraltorch/base/api.hpp"
+
 namespace spiraltorch {
 
 namespace detail {
@@ -25,12 +27,15 @@ template <class T>
 class List : public std::span<const T> {
  public:
   constexpr List() noexcept = default;
-  /// The elements live until the end of the call in which the list is written.
-  constexpr List(std::initializer_list<T> elements) noexcept  // NOLINT(google-explicit-constructor)
+  /// Views a braced list, whose elements live until the end of the statement that contains it.
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  constexpr List(std::initializer_list<T> elements SPIRALTORCH_BOUND) noexcept
       : List(elements.begin(), elements.size()) {}
+  /// Views a container, such as a vector, which must outlive the list.
   template <class Range>
   requires detail::InRow<Range, T>
-  constexpr List(const Range& elements)  // NOLINT(google-explicit-constructor)
+  // NOLINTNEXTLINE(google-explicit-constructor)
+  constexpr List(const Range& elements SPIRALTORCH_BOUND)
       : List(elements.data(), elements.size()) {}
   template <class Range>
   requires(

@@ -8,6 +8,9 @@
 #include <variant>
 #include <vector>
 
+#include "spiraltorch/base/api.hpp"
+#include "spiraltorch/base/print.hpp"
+
 namespace spiraltorch {
 
 /// Typed columns, and rows that are computed on demand. It stays valid without its source.
@@ -26,5 +29,9 @@ struct ResultTable {
   /// Calls a function with each row, whose texts are valid during that call.
   std::function<void(const Visitor&)> for_each_row{};
 };
+
+/// Returns the text that `operator<<` prints: the header and all rows, with tabs between the cells.
+/// Control characters in cells are escaped, and tabs become spaces.
+[[nodiscard]] SPIRALTORCH_API std::string to_text(const ResultTable& table);
 
 }  // namespace spiraltorch

@@ -18,6 +18,8 @@ struct TextRow {
 
   TextRow(const char* text) : cells{text} {}
   TextRow(std::string text) : cells{std::move(text)} {}
+  TextRow(std::string_view text) : cells{std::string(text)} {}
+  TextRow(std::nullptr_t) = delete;
   TextRow(std::vector<std::string> texts) : cells(std::move(texts)) {}
   TextRow(std::initializer_list<std::string> texts) : cells(texts) {}
 };

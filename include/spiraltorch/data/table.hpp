@@ -65,12 +65,16 @@ class SPIRALTORCH_API Table {
   /// The number of rows that were dropped, with a warning, because their target is missing.
   [[nodiscard]] std::int64_t left_out() const noexcept;
   /// All columns but the target.
-  [[nodiscard]] const std::vector<TableColumn>& columns() const noexcept;
-  [[nodiscard]] const std::string& target() const noexcept;
+  [[nodiscard]] const std::vector<TableColumn>& columns() const& noexcept;
+  [[nodiscard]] std::vector<TableColumn> columns() const&& { return columns(); }
+  [[nodiscard]] const std::string& target() const& noexcept;
+  [[nodiscard]] std::string target() const&& { return target(); }
   /// Names of the classes; none where the target is a number.
-  [[nodiscard]] const std::vector<std::string>& classes() const noexcept;
+  [[nodiscard]] const std::vector<std::string>& classes() const& noexcept;
+  [[nodiscard]] std::vector<std::string> classes() const&& { return classes(); }
   /// The name of the column with the rows' weights, if there is one.
-  [[nodiscard]] const std::optional<std::string>& weight() const noexcept;
+  [[nodiscard]] const std::optional<std::string>& weight() const& noexcept;
+  [[nodiscard]] std::optional<std::string> weight() const&& { return weight(); }
 
   /// All rows, with an encoding fitted to all of them.
   [[nodiscard]] DataLoader loader() const;

@@ -67,15 +67,18 @@ class SPIRALTORCH_API ColumnBatch {
   /// decimal point whatever the other cells use. `shape_mismatch` unless each text has a mark.
   ColumnBatch& add(std::string name, std::vector<std::string> texts, std::vector<bool> numbers);
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
-  [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
+  [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
+  [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
   /// Whether there is a column of this name.
   [[nodiscard]] bool contains(std::string_view name) const noexcept;
   /// The values of a column by name; `out_of_range` for an unknown one.
-  [[nodiscard]] const Values& operator[](std::string_view name) const;
+  [[nodiscard]] const Values& operator[](std::string_view name) const SPIRALTORCH_BOUND;
   /// The values of a column by its number, from 0.
-  [[nodiscard]] const Values& at(std::size_t column) const { return values_.at(column); }
+  [[nodiscard]] const Values& at(std::size_t column) const SPIRALTORCH_BOUND {
+    return values_.at(column);
+  }
   /// The marks of a column of mixed cells; empty for other columns.
-  [[nodiscard]] const std::vector<bool>& numbers(std::size_t column) const {
+  [[nodiscard]] const std::vector<bool>& numbers(std::size_t column) const SPIRALTORCH_BOUND {
     return numbers_.at(column);
   }
 
@@ -126,11 +129,14 @@ class SPIRALTORCH_API TableEncoding {
 
   /// The number of input columns.
   [[nodiscard]] std::int64_t width() const noexcept;
-  [[nodiscard]] const std::vector<EncodedColumn>& columns() const noexcept;
+  [[nodiscard]] const std::vector<EncodedColumn>& columns() const& noexcept;
+  [[nodiscard]] std::vector<EncodedColumn> columns() const&& { return columns(); }
   /// A name for each column of the input: "age", "town=Bonn", "age is a gap".
   [[nodiscard]] std::vector<std::string> names() const;
-  [[nodiscard]] const EncodedTarget& target() const noexcept;
-  [[nodiscard]] const std::vector<std::string>& classes() const noexcept;
+  [[nodiscard]] const EncodedTarget& target() const& noexcept;
+  [[nodiscard]] EncodedTarget target() const&& { return target(); }
+  [[nodiscard]] const std::vector<std::string>& classes() const& noexcept;
+  [[nodiscard]] std::vector<std::string> classes() const&& { return classes(); }
 
   /// Encodes new rows as a model input. Columns are found by name, in any order, and others are
   /// ignored. `out_of_range` names a missing column, and a FormatError locates an unreadable cell.

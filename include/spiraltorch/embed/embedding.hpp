@@ -306,7 +306,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
                                                       std::vector<std::string> names = {},
                                                       const PointSpace& space = {});
 
-  [[nodiscard]] const EmbeddingOptions& options() const noexcept { return options_; }
+  [[nodiscard]] const EmbeddingOptions& options() const& noexcept { return options_; }
+  [[nodiscard]] EmbeddingOptions options() const&& { return options(); }
   [[nodiscard]] bool is_fitted() const { return current_.get() != nullptr; }
   [[nodiscard]] std::int64_t epochs_done() const noexcept;
   /// The certificate of a constructed embedding; none of a trained one. So many nodes are proven
@@ -332,7 +333,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// By row. The list lives as long as the embedding and never changes: one that is fitted to
   /// another hierarchy has another list then.
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept;
-  [[nodiscard]] std::vector<std::string> names() && { return std::as_const(*this).names(); }
+  [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
   /// Nodes; 0 before `fit`.
   [[nodiscard]] std::int64_t size() const noexcept;
   /// The row of a node, named as for `Hierarchy::index`; paths need the embedding's `hierarchy`.
@@ -341,7 +342,8 @@ class SPIRALTORCH_API HierarchyEmbedding {
   [[nodiscard]] bool contains(std::string_view name) const;
   /// What the hierarchy calls a row's node: the label beside its name, else the name. It lives as
   /// long as `names`.
-  [[nodiscard]] const std::string& label(std::int64_t row) const;
+  [[nodiscard]] const std::string& label(std::int64_t row) const&;
+  [[nodiscard]] std::string label(std::int64_t row) const&& { return label(row); }
   [[nodiscard]] double distance(std::string_view a, std::string_view b) const;
   /// The same pair by pair; a list of one pairs with all of the other.
   [[nodiscard]] std::vector<double> distance(List<std::string> a, List<std::string> b) const;
@@ -469,6 +471,15 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// without it ASCII's is `invalid_value`, as names are that become equal so.
   void export_word2vec(const std::string& path, const std::optional<std::string>& space = {}) const;
   [[nodiscard]] std::string repr() const;
+
+  // These take a name. A literal 0 would be read as a null pointer, so it does not compile.
+  void vector(std::nullptr_t) const = delete;
+  void nearest(std::nullptr_t, auto...) const = delete;
+  void most_similar(std::nullptr_t, auto...) const = delete;
+  void closest_parents(std::nullptr_t, auto...) const = delete;
+  void ancestors(std::nullptr_t, auto...) const = delete;
+  void children(std::nullptr_t, auto...) const = delete;
+  void descendants(std::nullptr_t, auto...) const = delete;
 
  private:
   friend SPIRALTORCH_API dataset::NamedPoints named_points(const HierarchyEmbedding& embedding);

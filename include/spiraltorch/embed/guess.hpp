@@ -36,7 +36,8 @@ struct SPIRALTORCH_API EmbeddingGuess {
   [[nodiscard]] auto end() const noexcept { return nodes.end(); }
   [[nodiscard]] std::size_t size() const noexcept { return nodes.size(); }
   [[nodiscard]] bool empty() const noexcept { return nodes.empty(); }
-  [[nodiscard]] const Node& operator[](std::size_t i) const { return nodes[i]; }
+  [[nodiscard]] const Node& operator[](std::size_t i) const& { return nodes[i]; }
+  [[nodiscard]] Node operator[](std::size_t i) const&& { return nodes[i]; }
   [[nodiscard]] std::vector<std::string> names() const;
   /// The first name; none where nothing was found.
   [[nodiscard]] std::optional<std::string> best() const;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <iosfwd>
@@ -218,7 +219,7 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] static Hierarchy wordnet_mammals(const std::optional<std::string>& path = {});
 
   [[nodiscard]] const std::vector<std::string>& nodes() const& noexcept;
-  [[nodiscard]] std::vector<std::string> nodes() && { return std::as_const(*this).nodes(); }
+  [[nodiscard]] std::vector<std::string> nodes() const&& { return nodes(); }
   [[nodiscard]] const std::vector<Edge>& edges() const& noexcept { return edges_; }
   [[nodiscard]] std::vector<Edge> edges() && { return std::move(edges_); }
   /// Nodes.
@@ -240,26 +241,30 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::vector<NodeMatch> resolve(std::string_view text) const;
   /// The position in `nodes` of the node with this id, else of the only one that `resolve` finds.
   /// Every query names nodes in this way. `out_of_range` lists the candidates of an ambiguous name.
-  [[nodiscard]] std::int32_t index(std::string_view name) const;
+  [[nodiscard]] std::int32_t index(std::string_view name, std::string_view op = "index") const;
   /// The same for many names, faster than one by one.
-  [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names) const;
+  [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names,
+                                                  std::string_view op = "indices") const;
   template <class Names>
-  [[nodiscard]] std::vector<std::int32_t> indices(const Names& names) const {
+  [[nodiscard]] std::vector<std::int32_t> indices(const Names& names,
+                                                  std::string_view op = "indices") const {
     using Name = decltype(*names.begin());
     if constexpr (std::is_lvalue_reference_v<Name> || std::same_as<Name, std::string_view>) {
       const std::vector<std::string_view> views(names.begin(), names.end());
-      return indices(List<std::string_view>(views));
+      return indices(List<std::string_view>(views), op);
     } else {  // views of temporary strings would dangle
       const std::vector<std::string> copies(names.begin(), names.end());
-      return indices(copies);
+      return indices(copies, op);
     }
   }
   /// Whether `index` finds it.
   [[nodiscard]] bool contains(std::string_view name) const;
   /// Returns a node's label, or its name if it has none. Throws `out_of_range` if there is no such
   /// node.
-  [[nodiscard]] const std::string& label(std::int32_t node) const;
-  [[nodiscard]] const std::string& label(std::string_view node) const { return label(index(node)); }
+  [[nodiscard]] const std::string& label(std::int32_t node) const&;
+  [[nodiscard]] const std::string& label(std::string_view node) const&;
+  [[nodiscard]] std::string label(std::int32_t node) const&& { return label(node); }
+  [[nodiscard]] std::string label(std::string_view node) const&& { return label(node); }
   /// Returns a node's definition, or an empty text. Throws `out_of_range` if there is no such node.
   [[nodiscard]] std::string definition(std::int32_t node) const;
   [[nodiscard]] std::string definition(std::string_view node) const;
@@ -396,6 +401,19 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] HierarchyParts parts() const;
   /// `invalid_value` and `out_of_range` for parts that no hierarchy has.
   [[nodiscard]] static Hierarchy from_parts(HierarchyParts parts);
+
+  // These take a name. A literal 0 would be read as a null pointer, so it does not compile.
+  void index(std::nullptr_t) const = delete;
+  void contains(std::nullptr_t) const = delete;
+  void concept_of(std::nullptr_t) const = delete;
+  void parents(std::nullptr_t) const = delete;
+  void children(std::nullptr_t) const = delete;
+  void ancestors(std::nullptr_t) const = delete;
+  void descendants(std::nullptr_t) const = delete;
+  void siblings(std::nullptr_t) const = delete;
+  void path(std::nullptr_t) const = delete;
+  void subtree(std::nullptr_t) const = delete;
+  void most_similar(std::nullptr_t, auto...) const = delete;
 
  private:
   friend class HierarchyBuilder;

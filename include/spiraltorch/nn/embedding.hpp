@@ -25,7 +25,7 @@ class SPIRALTORCH_API Embedding final : public Module {
   Tensor forward(const IndexTensor& input);
   using Module::operator();
   Tensor operator()(const IndexTensor& input) { return forward(input); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
 
  private:
@@ -55,10 +55,10 @@ class SPIRALTORCH_API PoincareEmbedding final : public Module {
   Tensor operator()(const IndexTensor& input) { return forward(input); }
   /// Between the points i and j.
   [[nodiscard]] double distance(std::int64_t i, std::int64_t j) const;
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
   /// Where the points lie.
-  [[nodiscard]] const PoincareBall& ball() const noexcept { return ball_; }
+  [[nodiscard]] const PoincareBall& ball() const noexcept SPIRALTORCH_BOUND { return ball_; }
   [[nodiscard]] std::string repr() const override;
 
  private:

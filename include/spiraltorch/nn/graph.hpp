@@ -28,7 +28,7 @@ class SPIRALTORCH_API GraphLayer : public Module {
   /// Throws `unsupported`: call the layer from a module that holds the graph.
   Tensor forward(const Tensor& input) final;
 
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
 
  protected:

@@ -25,7 +25,7 @@ class SPIRALTORCH_API PoincareLinear final : public Module {
                  std::string name = "poincare_linear", PoincareLinearOptions options = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
   [[nodiscard]] std::string repr() const override;
 
@@ -55,8 +55,8 @@ class SPIRALTORCH_API PoincareMLR final : public Module {
               std::string name = "poincare_mlr", PoincareMLROptions options = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
-  [[nodiscard]] const Parameter& offset() const noexcept { return offset_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
+  [[nodiscard]] const Parameter& offset() const noexcept SPIRALTORCH_BOUND { return offset_; }
   [[nodiscard]] std::string repr() const override;
 
  private:

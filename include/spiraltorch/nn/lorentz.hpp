@@ -29,7 +29,7 @@ class SPIRALTORCH_API LorentzLinear final : public Module {
                 std::string name = "lorentz_linear", LorentzLinearOptions options = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] const std::optional<Parameter>& bias() const noexcept { return bias_; }
   [[nodiscard]] std::string repr() const override;
 
@@ -60,8 +60,8 @@ class SPIRALTORCH_API LorentzMLR final : public Module {
              std::string name = "lorentz_mlr", LorentzMLROptions options = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return hyperboloid_.curvature(); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
-  [[nodiscard]] const Parameter& offset() const noexcept { return offset_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
+  [[nodiscard]] const Parameter& offset() const noexcept SPIRALTORCH_BOUND { return offset_; }
   [[nodiscard]] std::string repr() const override;
 
  private:

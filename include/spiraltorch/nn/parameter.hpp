@@ -33,8 +33,8 @@ class SPIRALTORCH_API Parameter : public Tensor {
   /// The parameter that a tensor is a handle of.
   [[nodiscard]] static std::optional<Parameter> of(const Tensor& tensor);
 
-  [[nodiscard]] const Manifold& manifold() const noexcept;
-  [[nodiscard]] const std::shared_ptr<Hypergrad>& tape() const noexcept;
+  [[nodiscard]] const Manifold& manifold() const noexcept SPIRALTORCH_BOUND;
+  [[nodiscard]] const std::shared_ptr<Hypergrad>& tape() const noexcept SPIRALTORCH_BOUND;
   /// Drops gradient and former tape. `shape_mismatch`, `curvature_mismatch`, `invalid_value`
   /// (null).
   void attach_tape(std::shared_ptr<Hypergrad> tape);

@@ -30,8 +30,8 @@ class SPIRALTORCH_API PoincareBatchNorm final : public Module {
                              PoincareBatchNormOptions options = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
-  [[nodiscard]] const Parameter& bias() const noexcept { return bias_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
+  [[nodiscard]] const Parameter& bias() const noexcept SPIRALTORCH_BOUND { return bias_; }
   [[nodiscard]] Tensor running_mean() const { return buffer("running_mean"); }
   [[nodiscard]] Tensor running_variance() const { return buffer("running_variance"); }
   [[nodiscard]] std::string repr() const override;

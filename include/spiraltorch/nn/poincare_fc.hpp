@@ -26,8 +26,8 @@ class SPIRALTORCH_API PoincareFC final : public Module {
              std::string name = "poincare_fc", PoincareFCOptions options = {});
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] double curvature() const noexcept { return ball_.curvature(); }
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
-  [[nodiscard]] const Parameter& offset() const noexcept { return offset_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
+  [[nodiscard]] const Parameter& offset() const noexcept SPIRALTORCH_BOUND { return offset_; }
   [[nodiscard]] std::string repr() const override;
 
  private:

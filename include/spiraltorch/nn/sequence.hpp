@@ -29,7 +29,7 @@ class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  public:
   LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions");
   Tensor forward(const Tensor& input) override;
-  [[nodiscard]] const Parameter& weight() const noexcept { return weight_; }
+  [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
   [[nodiscard]] std::string repr() const override;
 
  private:
@@ -86,7 +86,7 @@ class SPIRALTORCH_API Packed final : public Module {
       : Packed(std::make_shared<T>(std::move(module)), options) {}
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] ModulePtr module() const { return children().at(0); }
-  [[nodiscard]] const PackedOptions& options() const noexcept { return options_; }
+  [[nodiscard]] const PackedOptions& options() const noexcept SPIRALTORCH_BOUND { return options_; }
   [[nodiscard]] std::string repr() const override;
 
  private:

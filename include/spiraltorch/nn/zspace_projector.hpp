@@ -24,7 +24,7 @@ class SPIRALTORCH_API Canvas : public Tensor {
   /// `spiral` has the same steps before the projection, and so the radii that the boundary loses.
   /// `shape_mismatch`, `curvature`.
   Canvas(const Tensor& points, const Tensor& spiral, double curvature);
-  [[nodiscard]] const Tensor& spiral() const noexcept { return spiral_; }
+  [[nodiscard]] const Tensor& spiral() const noexcept SPIRALTORCH_BOUND { return spiral_; }
   [[nodiscard]] double curvature() const noexcept { return curvature_; }
   /// An SVG image of the points in the ball, beside the spiral before the projection.
   [[nodiscard]] std::string svg() const;
@@ -58,11 +58,13 @@ class SPIRALTORCH_API ZSpaceProjector final : public nn::Module {
 
   [[nodiscard]] const ProjectorOptions& options() const noexcept { return options_; }
   [[nodiscard]] double curvature() const noexcept { return topos_.curvature(); }
-  [[nodiscard]] const OpenTopos& topos() const noexcept { return topos_; }
+  [[nodiscard]] const OpenTopos& topos() const noexcept SPIRALTORCH_BOUND { return topos_; }
   /// The encoder, if it is a LanguageWaveEncoder; `unsupported` otherwise.
-  [[nodiscard]] const LanguageWaveEncoder& encoder() const;
+  [[nodiscard]] const LanguageWaveEncoder& encoder() const SPIRALTORCH_BOUND;
   /// The encoder, of whatever class.
-  [[nodiscard]] const TextEncoder& text_encoder() const noexcept { return *encoder_; }
+  [[nodiscard]] const TextEncoder& text_encoder() const noexcept SPIRALTORCH_BOUND {
+    return *encoder_;
+  }
   Tensor forward(const Tensor& input) override;
   /// The encoder's point of Z-space, guarded.
   [[nodiscard]] Tensor encode_text(std::string_view text,

@@ -31,7 +31,8 @@ class SPIRALTORCH_API Sequences {
   [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(offsets()) - 1; }
   [[nodiscard]] std::int64_t longest() const noexcept;
   /// The first row of each sequence, then the number of rows.
-  [[nodiscard]] const std::vector<std::int64_t>& offsets() const noexcept;
+  [[nodiscard]] const std::vector<std::int64_t>& offsets() const& noexcept;
+  [[nodiscard]] std::vector<std::int64_t> offsets() const&& { return offsets(); }
   /// The same as int32 (1, count + 1) on a device, where it is cached.
   [[nodiscard]] IndexTensor offsets(DeviceId device) const;
 

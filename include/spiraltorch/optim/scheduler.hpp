@@ -57,7 +57,7 @@ class SPIRALTORCH_API Scheduler {
   /// missing there, `non_finite`; others do not read it.
   void step(std::optional<double> metric = {});
   [[nodiscard]] Interval interval() const noexcept { return interval_; }
-  [[nodiscard]] const SchedulerState& state() const;
+  [[nodiscard]] const SchedulerState& state() const SPIRALTORCH_BOUND;
   /// Checks, then writes, and sets the rates. `length_mismatch` where both it and the state are
   /// attached, to another number of rates.
   void load_state(const SchedulerState& state);

@@ -1,12 +1,16 @@
 // The semantic index of a hierarchy, and the results of its searches, audits and matches.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "spiraltorch/base/api.hpp"
@@ -16,6 +20,8 @@
 #include "spiraltorch/view/view.hpp"
 
 namespace spiraltorch {
+
+struct SafetensorsFile;
 
 /// Names of nodes with their scores, best first.
 using RankedNodes = std::vector<std::pair<std::string, double>>;
@@ -42,7 +48,13 @@ struct SPIRALTORCH_API HierarchyAudit {
 
   /// For `ViewOptions::marks`, to show them on the map of the audited hierarchy.
   [[nodiscard]] std::vector<NodeMark> marks(const Hierarchy& hierarchy) const;
+  /// Returns a row for each suspect node, then for each pair of duplicates: kind, node, parent,
+  /// better_parent, duplicate and score. With the audited hierarchy, each node is followed by its
+  /// label, as in Python. Reading the rows throws `OutOfRange` if that hierarchy lacks a node.
+  [[nodiscard]] ResultTable table(std::optional<Hierarchy> hierarchy = {}) const;
 };
+/// Returns the text that `operator<<` prints: the audit's `table`.
+[[nodiscard]] inline std::string to_text(const HierarchyAudit& x) { return to_text(x.table()); }
 
 /// A reviewer's decision about a pair. An empty target says that the source has no counterpart, and
 /// an empty source says so of the target.
@@ -116,6 +128,8 @@ struct SPIRALTORCH_API HierarchyMapping {
   [[nodiscard]] static NodePairs read_pairs(const std::string& path, const Hierarchy& source,
                                             const Hierarchy& target, bool equivalent = false);
 };
+/// Returns the text that `operator<<` prints: the mapping's `table`.
+[[nodiscard]] inline std::string to_text(const HierarchyMapping& x) { return to_text(x.table()); }
 
 /// The accuracy of rankings on held-out data.
 struct RankingScores {
@@ -123,6 +137,8 @@ struct RankingScores {
   double top1 = 0, top5 = 0;
   double mrr = 0;  ///< mean reciprocal rank, within the first ten
 };
+/// Returns the text that `operator<<` prints.
+[[nodiscard]] SPIRALTORCH_API std::string to_text(const RankingScores& scores);
 
 /// Of leaves that were moved on purpose, the fraction among the 2% most suspect nodes.
 struct AuditScores {
@@ -130,6 +146,8 @@ struct AuditScores {
   double far_recall = 0;                ///< moved to any parent
   std::optional<double> near_recall{};  ///< moved to a sibling of the parent, if there are any
 };
+/// Returns the text that `operator<<` prints.
+[[nodiscard]] SPIRALTORCH_API std::string to_text(const AuditScores& scores);
 
 /// Search, placement, auditing and matching by the meaning of a hierarchy's names, synonyms and
 /// definitions. Immutable, thread-safe and deterministic; copies share their memory, which is
@@ -165,6 +183,11 @@ class SPIRALTORCH_API SemanticIndex {
   /// The same, or with `{.equivalent = true}` only exact and close matches, one to one.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other,
                                        const MatchOptions& options) const;
+  /// Makes `match(other, {})` use the default options, and not k = 0.
+  [[nodiscard]] HierarchyMapping match(const SemanticIndex& other,
+                                       std::initializer_list<std::monostate> /*empty*/) const {
+    return match(other);
+  }
 
   // Estimates of accuracy on this hierarchy; `invalid_value` where nothing can be held out.
 
@@ -180,8 +203,10 @@ class SPIRALTORCH_API SemanticIndex {
   [[nodiscard]] RankingScores evaluate_match(const SemanticIndex& other, const NodePairs& confirmed,
                                              std::uint64_t seed = 0) const;
 
-  [[nodiscard]] const Hierarchy& hierarchy() const noexcept;
-  [[nodiscard]] const std::optional<SentenceEncoder>& encoder() const noexcept;
+  [[nodiscard]] const Hierarchy& hierarchy() const& noexcept;
+  [[nodiscard]] Hierarchy hierarchy() const&& { return hierarchy(); }
+  [[nodiscard]] const std::optional<SentenceEncoder>& encoder() const& noexcept;
+  [[nodiscard]] std::optional<SentenceEncoder> encoder() const&& { return encoder(); }
   [[nodiscard]] std::string repr() const;
 
   /// Stores the hierarchy, the encoded texts, the encoder's name and the ranker of parents, as
@@ -190,6 +215,11 @@ class SPIRALTORCH_API SemanticIndex {
   /// Opens the recorded encoder unless one is given; `invalid_value` if that is another model.
   [[nodiscard]] static SemanticIndex load(const std::string& path,
                                           std::optional<SentenceEncoder> encoder = {});
+  /// Returns the contents of the file that `save` writes.
+  [[nodiscard]] std::vector<std::byte> to_bytes() const;
+  /// Reads what `to_bytes` returned. It takes the encoder, and throws, as `load` does.
+  [[nodiscard]] static SemanticIndex from_bytes(std::span<const std::byte> bytes,
+                                                std::optional<SentenceEncoder> encoder = {});
   /// Whether a file is one that `save` wrote.
   [[nodiscard]] static bool is_saved(const std::string& path);
 
@@ -199,6 +229,12 @@ class SPIRALTORCH_API SemanticIndex {
  private:
   struct State;
   explicit SemanticIndex(std::shared_ptr<const State> state) : state_(std::move(state)) {}
+  // Calls `write` with the entries and the metadata of the file, and returns its result.
+  template <class Write>
+  auto store(const Write& write) const;
+  [[nodiscard]] static SemanticIndex read(const char* op, const std::string& path,
+                                          SafetensorsFile file,
+                                          std::optional<SentenceEncoder> encoder);
   std::shared_ptr<const State> state_;
 };
 

@@ -56,9 +56,11 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   /// earlier release; nullopt if there is none.
   [[nodiscard]] std::optional<SentenceEncoder> with_fingerprint(const std::string& wanted) const;
   /// Returns what `encode_query` puts before a text.
-  [[nodiscard]] const std::string& query_prompt() const noexcept { return query_prompt_; }
+  [[nodiscard]] const std::string& query_prompt() const& noexcept { return query_prompt_; }
+  [[nodiscard]] std::string query_prompt() const&& { return query_prompt(); }
   /// Returns what `encode_document` puts before a text.
-  [[nodiscard]] const std::string& document_prompt() const noexcept { return document_prompt_; }
+  [[nodiscard]] const std::string& document_prompt() const& noexcept { return document_prompt_; }
+  [[nodiscard]] std::string document_prompt() const&& { return document_prompt(); }
   /// The ids of a text's tokens, including the first and last special token.
   [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
 
@@ -72,11 +74,14 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   [[nodiscard]] std::int64_t max_length() const noexcept;
   [[nodiscard]] DeviceId device() const noexcept;
   /// The model's name, or the absolute path of its folder.
-  [[nodiscard]] const std::string& name() const noexcept;
+  [[nodiscard]] const std::string& name() const& noexcept;
+  [[nodiscard]] std::string name() const&& { return name(); }
   /// The commit of a named model; empty for a folder.
-  [[nodiscard]] const std::string& revision() const noexcept;
+  [[nodiscard]] const std::string& revision() const& noexcept;
+  [[nodiscard]] std::string revision() const&& { return revision(); }
   /// A checksum of weights, vocabulary and settings, by which files recognise their encoder.
-  [[nodiscard]] const std::string& fingerprint() const noexcept;
+  [[nodiscard]] const std::string& fingerprint() const& noexcept;
+  [[nodiscard]] std::string fingerprint() const&& { return fingerprint(); }
   [[nodiscard]] std::shared_ptr<const TextEncoder> clone() const override;
   [[nodiscard]] std::string repr() const override;
 

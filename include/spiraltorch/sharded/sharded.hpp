@@ -103,7 +103,7 @@ class SPIRALTORCH_API ShardedEmbedding {
   void save(const std::string& folder) const;
 
   /// This and the following accessors are not collective.
-  [[nodiscard]] const EmbeddingOptions& options() const noexcept;
+  [[nodiscard]] const EmbeddingOptions& options() const noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] std::int64_t epochs_done() const noexcept;
   /// As `HierarchyEmbedding::exact_nodes`.
   [[nodiscard]] std::optional<std::int64_t> exact_nodes() const noexcept;

@@ -129,8 +129,14 @@ class SPIRALTORCH_API Tensor {
   // Handles are copied and dropped in every source, so the code for that is compiled once.
   Tensor(const Tensor& other) noexcept;
   Tensor(Tensor&& other) noexcept = default;
-  Tensor& operator=(const Tensor& other) noexcept;
-  Tensor& operator=(Tensor&& other) noexcept;
+  Tensor& operator=(const Tensor& other) & noexcept;
+  Tensor& operator=(Tensor&& other) & noexcept;
+  /// Warns: `=` replaces a handle and copies no elements, so on a temporary it has no effect.
+  [[deprecated("= on a temporary tensor has no effect; use copy_, assign or set_grad")]] Tensor&
+  operator=(const Tensor& other) && noexcept {
+    return *this = other;
+  }
+  void operator=(const Tensor&) const&& = delete;  // this is a copy: use x.assign(rows, cols, y)
   ~Tensor();
 
   // --- facts and host access ----------------------------------------------------------------
@@ -183,13 +189,16 @@ class SPIRALTORCH_API Tensor {
   /// Same storage, not tracked.
   [[nodiscard]] Tensor detach() const;
   [[nodiscard]] Tensor to(DeviceId device) const;
-  [[nodiscard]] Tensor transpose() const;
+  // NumPy and PyTorch return views from the following four. Here they return copies, which are
+  // const so that a lost write such as `x.row(0).fill_(1)` does not compile. `assign` and `set`
+  // write to a part of a tensor.
+  [[nodiscard]] const Tensor transpose() const;
   /// Same elements in another shape (a copy); -1 for one side infers it.
-  [[nodiscard]] Tensor reshape(std::int64_t rows, std::int64_t cols) const;
+  [[nodiscard]] const Tensor reshape(std::int64_t rows, std::int64_t cols) const;
   /// Rows and columns selected as by Python's slices; an empty selection is `invalid_shape`.
-  [[nodiscard]] Tensor slice(Slice rows, Slice cols) const;
+  [[nodiscard]] const Tensor slice(Slice rows, Slice cols) const;
   /// One row, (1, cols); a negative i counts from the end.
-  [[nodiscard]] Tensor row(std::int64_t i) const;
+  [[nodiscard]] const Tensor row(std::int64_t i) const;
   /// Negative positions count from the end; `out_of_range`.
   [[nodiscard]] double at(std::int64_t i, std::int64_t j) const;
 
@@ -198,7 +207,7 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) && { return at(i, j); }
   [[nodiscard]] TensorElement operator()(std::int64_t i, std::int64_t j) &;
   /// Row i, a copy, of which [j] is an element.
-  [[nodiscard]] TensorRow operator[](std::int64_t i) const;
+  [[nodiscard]] const TensorRow operator[](std::int64_t i) const;
 
   // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
   [[nodiscard]] Tensor add(const Tensor& o) const;
@@ -355,10 +364,36 @@ inline TensorElement Tensor::operator()(std::int64_t i, std::int64_t j) & { retu
 class TensorRow : public Tensor {
  public:
   explicit TensorRow(Tensor row) noexcept : Tensor(std::move(row)) {}
+  void operator=(const Tensor&) const&& =
+      delete;  // x[i] is a copy: use x.assign({i, i + 1}, {}, y)
   [[nodiscard]] double operator[](std::int64_t j) const { return at(0, j); }
 };
 
-inline TensorRow Tensor::operator[](std::int64_t i) const { return TensorRow(row(i)); }
+inline const TensorRow Tensor::operator[](std::int64_t i) const { return TensorRow(row(i)); }
+
+namespace detail {
+/// The type that `T&&` deduces for the const temporaries that `row`, `slice` and `x[i]` return.
+template <class T>
+concept TensorCopy = std::same_as<T, const Tensor> || std::same_as<T, const TensorRow>;
+}  // namespace detail
+
+// `x[0] += 1` changes a copy and not x. These operators warn, and return the changed copy.
+template <detail::TensorCopy Copy>
+[[deprecated("changes a copy; use x.assign")]] Tensor operator+=(Copy&& copy, const auto& y) {
+  return Tensor(copy) += y;
+}
+template <detail::TensorCopy Copy>
+[[deprecated("changes a copy; use x.assign")]] Tensor operator-=(Copy&& copy, const auto& y) {
+  return Tensor(copy) -= y;
+}
+template <detail::TensorCopy Copy>
+[[deprecated("changes a copy; use x.assign")]] Tensor operator*=(Copy&& copy, const auto& y) {
+  return Tensor(copy) *= y;
+}
+template <detail::TensorCopy Copy>
+[[deprecated("changes a copy; use x.assign")]] Tensor operator/=(Copy&& copy, const auto& y) {
+  return Tensor(copy) /= y;
+}
 
 [[nodiscard]] SPIRALTORCH_API Tensor operator+(const Tensor& a, const Tensor& b);
 [[nodiscard]] SPIRALTORCH_API Tensor operator-(const Tensor& a, const Tensor& b);

@@ -33,7 +33,8 @@ class SPIRALTORCH_API ConfusionMatrix {
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said, std::vector<std::string> names,
                   std::span<const float> weights);
 
-  [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
+  [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
+  [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   /// The counts, indexed by [true class][predicted class].
   [[nodiscard]] std::vector<std::vector<std::int64_t>> counts() const;

@@ -23,8 +23,10 @@ class SPIRALTORCH_API LearningCurve {
   };
   LearningCurve(std::vector<Series> series, std::optional<std::int64_t> best_epoch);
 
-  [[nodiscard]] const std::vector<Series>& series() const noexcept { return series_; }
-  [[nodiscard]] const std::optional<std::int64_t>& best_epoch() const noexcept { return best_; }
+  [[nodiscard]] const std::vector<Series>& series() const& noexcept { return series_; }
+  [[nodiscard]] std::vector<Series> series() const&& { return series(); }
+  [[nodiscard]] const std::optional<std::int64_t>& best_epoch() const& noexcept { return best_; }
+  [[nodiscard]] std::optional<std::int64_t> best_epoch() const&& { return best_epoch(); }
   [[nodiscard]] std::string text() const;
   [[nodiscard]] std::string svg() const;
   /// Writes it as an SVG file.

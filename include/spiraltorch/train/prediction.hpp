@@ -41,10 +41,12 @@ class SPIRALTORCH_API Prediction {
                       Scores scores = Scores::logits);
 
   /// As the module gave them, on the CPU.
-  [[nodiscard]] const Tensor& outputs() const noexcept { return outputs_; }
+  [[nodiscard]] const Tensor& outputs() const& noexcept { return outputs_; }
+  [[nodiscard]] Tensor outputs() const&& { return outputs(); }
   [[nodiscard]] std::int64_t rows() const noexcept { return outputs_.rows(); }
   /// The names of the classes; empty if they are not known.
-  [[nodiscard]] const std::vector<std::string>& names() const noexcept { return names_; }
+  [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
+  [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
 
   /// The number of each row's most likely class, the first of equal ones.
   [[nodiscard]] std::vector<std::int64_t> classes() const;

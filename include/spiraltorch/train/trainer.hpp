@@ -58,8 +58,10 @@ class SPIRALTORCH_API ModuleTrainer {
   [[nodiscard]] double curvature() const noexcept;
   [[nodiscard]] double hyper_learning_rate() const noexcept;
   [[nodiscard]] double fallback_learning_rate() const noexcept;
-  [[nodiscard]] const std::shared_ptr<optim::Optimizer>& optimizer() const noexcept;
-  [[nodiscard]] const std::shared_ptr<optim::Scheduler>& scheduler() const noexcept;
+  [[nodiscard]] const std::shared_ptr<optim::Optimizer>& optimizer() const noexcept
+      SPIRALTORCH_BOUND;
+  [[nodiscard]] const std::shared_ptr<optim::Scheduler>& scheduler() const noexcept
+      SPIRALTORCH_BOUND;
   [[nodiscard]] std::optional<double> clip_norm() const noexcept;
   /// Lets a card train a dense network on up to `count` batches before it answers, 1 to 1024
   /// (`invalid_value`). The bits are the same. These batches are drawn ahead, and callbacks,
@@ -71,7 +73,7 @@ class SPIRALTORCH_API ModuleTrainer {
   [[nodiscard]] std::int64_t epoch() const noexcept;
   [[nodiscard]] std::int64_t step() const noexcept;
   /// Of the running or last epoch; after an exception, of its finished batches.
-  [[nodiscard]] const std::optional<EpochStats>& last_stats() const noexcept;
+  [[nodiscard]] const std::optional<EpochStats>& last_stats() const noexcept SPIRALTORCH_BOUND;
   /// A copy of them, which other threads may take while this one trains.
   [[nodiscard]] std::optional<EpochStats> copy_last_stats() const;
   /// Of the running or last fit; after an exception, its finished epochs. For any thread.
@@ -79,7 +81,7 @@ class SPIRALTORCH_API ModuleTrainer {
   [[nodiscard]] std::string repr() const;
 
   /// What was trained or resumed last, which checkpoints take where none is given; null before.
-  [[nodiscard]] const nn::ModulePtr& module() const noexcept;
+  [[nodiscard]] const nn::ModulePtr& module() const noexcept SPIRALTORCH_BOUND;
   void forget_module() noexcept;
 
   /// Chooses the ranks that train together; without this call they are those of

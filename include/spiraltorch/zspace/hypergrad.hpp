@@ -59,12 +59,12 @@ class SPIRALTORCH_API Hypergrad {
   /// for a text that of the origin and its point: where the weights are, `apply` sees.
   [[nodiscard]] std::vector<float> gradient() const;
   /// What was accumulated, without paths and texts to approach; replaced, never written.
-  [[nodiscard]] const Tensor& buffer() const noexcept { return buffer_; }
+  [[nodiscard]] const Tensor& buffer() const noexcept SPIRALTORCH_BOUND { return buffer_; }
   /// The paths and texts to approach, each as its stages.
   [[nodiscard]] const std::vector<std::vector<Tensor>>& targets() const noexcept { return ways_; }
   /// Accumulates this in place of what the buffer holds; paths and texts to approach stay.
   void replace_buffer(const Tensor& differential);
-  [[nodiscard]] const OpenTopos& topos() const noexcept { return topos_; }
+  [[nodiscard]] const OpenTopos& topos() const noexcept SPIRALTORCH_BOUND { return topos_; }
   [[nodiscard]] std::string repr() const;
   /// Sets the buffer to zero.
   void reset();

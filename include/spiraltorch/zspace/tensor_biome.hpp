@@ -32,11 +32,14 @@ class SPIRALTORCH_API TensorBiome {
   /// All tensors below each other in order of absorption.
   [[nodiscard]] Tensor stack() const;
 
-  [[nodiscard]] const OpenTopos& topos() const noexcept { return topos_; }
+  [[nodiscard]] const OpenTopos& topos() const& noexcept { return topos_; }
+  [[nodiscard]] OpenTopos topos() const&& { return topos(); }
   /// Whether it was made for points of the ball.
   [[nodiscard]] bool points() const noexcept { return points_; }
-  [[nodiscard]] const std::vector<std::string>& labels() const noexcept { return labels_; }
-  [[nodiscard]] const std::vector<double>& weights() const noexcept { return weights_; }
+  [[nodiscard]] const std::vector<std::string>& labels() const& noexcept { return labels_; }
+  [[nodiscard]] std::vector<std::string> labels() const&& { return labels(); }
+  [[nodiscard]] const std::vector<double>& weights() const& noexcept { return weights_; }
+  [[nodiscard]] std::vector<double> weights() const&& { return weights(); }
   /// Copies of the tensors.
   [[nodiscard]] std::vector<Tensor> shoots() const;
   [[nodiscard]] double total_weight() const;

@@ -74,7 +74,7 @@ bool pays_on_gpu(const Tensor& table, std::int64_t queries, std::int64_t k) {
 
 double HierarchyEmbedding::distance(std::string_view a, std::string_view b) const {
   const State now = finite("distance");
-  return places(now).distance(now->index(a), now->index(b));
+  return places(now).distance(now->index(a, "distance"), now->index(b, "distance"));
 }
 
 std::vector<double> HierarchyEmbedding::distance(List<std::string> a, List<std::string> b) const {
@@ -90,7 +90,7 @@ std::vector<double> HierarchyEmbedding::distance(List<std::string> a, List<std::
 Found HierarchyEmbedding::nearest(std::string_view name, std::int64_t k) const {
   const State now = finite("nearest");
   check_count("nearest", "k", k, 1);
-  return found_from(*now, places(now), is_euclidean(), now->index(name), k, false);
+  return found_from(*now, places(now), is_euclidean(), now->index(name, "nearest"), k, false);
 }
 
 // Converts a point from the convention of `coordinates` to the Poincaré ball, or to Euclidean
@@ -140,7 +140,7 @@ EmbeddingNeighbours HierarchyEmbedding::nearest_many(List<std::string> names,
   std::vector<std::int64_t> queries;
   for (const std::string& name : names) {
     check_interrupt();
-    queries.push_back(now->index(name));
+    queries.push_back(now->index(name, "nearest_many"));
   }
   const PointTable places = this->places(now);
   const std::int64_t most = std::min<std::int64_t>(k, std::ssize(now->nodes->names) - 1);
@@ -158,7 +158,7 @@ Found HierarchyEmbedding::ancestors_guess(std::string_view name, std::int64_t k)
   const State now = finite("ancestors_guess");
   check_count("ancestors_guess", "k", k, 1);
   check_hyperbolic("ancestors_guess");
-  return found_from(*now, places(now), false, now->index(name), k, true);
+  return found_from(*now, places(now), false, now->index(name, "ancestors_guess"), k, true);
 }
 
 double HierarchyEmbedding::score(std::string_view child, std::string_view parent,
@@ -167,7 +167,7 @@ double HierarchyEmbedding::score(std::string_view child, std::string_view parent
           "alpha: got a number that is not finite, expected a finite one");
   const State now = finite("score");
   check_hyperbolic("score");
-  const std::int64_t below = now->index(child), above = now->index(parent);
+  const std::int64_t below = now->index(child, "score"), above = now->index(parent, "score");
   const PointTable places = this->places(now);
   return -(1.0 + alpha * (places.norm(above) - places.norm(below))) * places.distance(below, above);
 }

@@ -93,7 +93,7 @@ EmbeddingGuess HierarchyEmbedding::guessed(const Question& question, List<std::s
   EmbeddingGuess out{.question = question.title};
   Relatives::Rows of;
   for (const std::string& name : names) {
-    of.push_back(now->index(name));
+    of.push_back(now->index(name, question.function));
     out.of.push_back(nodes.names[static_cast<std::size_t>(of.back())]);
     out.of_labels.push_back(nodes.label(of.back()));
   }
@@ -111,7 +111,8 @@ EmbeddingGuess HierarchyEmbedding::guessed(const Question& question, List<std::s
 bool HierarchyEmbedding::is_ancestor(std::string_view ancestor, std::string_view node) const {
   const State now = finite("is_ancestor");
   check_hyperbolic("is_ancestor");
-  const std::int64_t above = now->index(ancestor), below = now->index(node);
+  const std::int64_t above = now->index(ancestor, "is_ancestor"),
+                     below = now->index(node, "is_ancestor");
   const PointTable points = places(now);
   return Relatives(*now, points, radius(), rule_for(options_, *now)).is_ancestor(above, below);
 }

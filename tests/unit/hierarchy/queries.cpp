@@ -81,3 +81,11 @@ TEST_CASE("a moved subtree is one change") {
   CHECK(before.diff(after).text() == "moved    root > b > c: from a to b\n");
   CHECK(before.diff(before).empty());
 }
+
+TEST_CASE("the error for an unknown node names the query that was called") {
+  const auto h = Hierarchy::from_edges({{"Chairs", "Furniture"}});
+  check_fails(Errc::out_of_range, {"[parents] ", "did you mean 'Chairs'"},
+              [&] { (void)h.parents("Chiars"); });
+  check_fails(Errc::out_of_range, {"[distance] "}, [&] { (void)h.distance("Chairs", "Chiars"); });
+  check_fails(Errc::out_of_range, {"[index] "}, [&] { (void)h.index("Chiars"); });
+}

@@ -63,3 +63,8 @@ TEST_CASE("transpose, copies and devices") {
   CHECK(kX.to({}).is_same(kX));
   CHECK(!kX.clone().is_same(kX));
 }
+
+TEST_CASE("matmul names the two sizes that differ") {
+  const Tensor a(2, 3);
+  check_fails(Errc::shape_mismatch, {"a has 3 columns, b has 2 rows"}, [&] { (void)a.matmul(a); });
+}

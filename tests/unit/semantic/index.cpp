@@ -1,7 +1,9 @@
 #include <doctest/doctest.h>
 
+#include <sstream>
 #include <thread>
 
+#include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/semantic.hpp"
 #include "temporary.hpp"
 
@@ -96,4 +98,38 @@ TEST_CASE("match keeps a reviewer's decisions, also after a round trip through a
     options.decisions =
         HierarchyMapping::read_decisions(folder.file(name), mapping.source, mapping.target, true);
   }
+}
+
+TEST_CASE("from_bytes restores what to_bytes returned, and refuses truncated bytes") {
+  const SemanticIndex index(drinks("tea"));
+  std::vector<std::byte> bytes = index.to_bytes();
+  CHECK(SemanticIndex::from_bytes(bytes).search({"white tea"}) == index.search({"white tea"}));
+  std::vector<std::string> names;
+  for (const auto& name : SemanticIndex::from_bytes(bytes).hierarchy().nodes())
+    names.push_back(name);
+  CHECK(names == index.hierarchy().nodes());
+  bytes.pop_back();
+  CHECK_THROWS_AS((void)SemanticIndex::from_bytes(bytes), FormatError);
+}
+
+TEST_CASE("match takes empty braces as the default options") {
+  const SemanticIndex index(drinks("tea"));
+  CHECK(index.match(index, {}).matches == index.match(index).matches);
+  CHECK(index.match(index, {.k = 2}).matches == index.match(index, 2).matches);
+}
+
+TEST_CASE("audits, mappings, scores and tables print with <<") {
+  const auto printed = [](const auto& x) { return (std::ostringstream() << x).str(); };
+  const HierarchyAudit audit{{{"lemon tea", "juice", "", 2.5}}, {{"tea", "juice", 0.5}}};
+  CHECK(printed(audit) ==
+        "kind\tnode\tparent\tbetter_parent\tduplicate\tscore\n"
+        "suspect\tlemon tea\tjuice\t\t\t2.5\nduplicate\ttea\t\t\tjuice\t0.5\n");
+  CHECK(printed(audit.table(drinks("juice")))
+            .ends_with("duplicate\ttea\ttea\t\t\t\t\tjuice\tjuice\t0.5\n"));
+  CHECK(printed(HierarchyAudit{{}, {{"a\tb", "\x1B", 0.5}}}).ends_with("a b\t\t\t\\x1B\t0.5\n"));
+  CHECK(printed(ResultTable{}).empty());
+  CHECK(printed(RankingScores{4, 0.25, 0.75, 0.5}) ==
+        "RankingScores(queries=4, top1=0.25, top5=0.75, mrr=0.5)");
+  const SemanticIndex index(drinks("tea"));
+  CHECK(printed(index.match(index)).starts_with("source\tsource_label\ttarget\t"));
 }
