@@ -133,6 +133,7 @@ std::int64_t row_number(const char* op, nb::handle object, std::int64_t position
                         std::int64_t rows) {
   constexpr std::int64_t kBetweenSignals = 65536;
   if (position % kBetweenSignals == 0 && PyErr_CheckSignals() != 0) nb::raise_python_error();
+  if (PyBool_Check(object.ptr())) fail_type(op, object, "integers; for a mask use x[mask]", "rows");
   const std::int64_t value = integer(op, "rows", object);
   if (value >= 0 && value < rows) return value;
   st::fail(st::Errc::out_of_range, op,

@@ -4,7 +4,10 @@
 #include <numeric>
 #include <utility>
 
+#include "base/process_limits.hpp"
+#include "spiraltorch/base/error.hpp"
 #include "spiraltorch/base/interrupt.hpp"
+#include "spiraltorch/base/text.hpp"
 
 namespace spiraltorch::detail {
 namespace {
@@ -18,10 +21,20 @@ IndexTensor new_index_row(std::int64_t length) {
   return IndexTensor::empty(1, length, ElementType::i32);
 }
 
+// Every row has an offset of eight bytes, even an empty one. They may take a quarter of the memory.
+void check_offsets_fit(std::int64_t rows) {
+  static const std::int64_t most = usable_memory() / 4 / 8;
+  if (rows <= most) return;
+  fail(Errc::out_of_memory, "SparseMatrix",
+       text("got an axis of ", rows, ", expected at most ", most,
+            " for this machine's memory: number the nodes from 0 without gaps"));
+}
+
 }  // namespace
 
 CompressedPositions compress_positions(Shape shape, std::span<const std::int64_t> rows,
                                        std::span<const std::int64_t> cols, DeviceId device) {
+  check_offsets_fit(shape.rows);
   auto pattern = std::make_shared<SparsePattern>();
   pattern->shape = shape;
   pattern->offsets = IndexTensor::empty(1, shape.rows + 1, ElementType::i64);

@@ -23,6 +23,7 @@ if(SPIRALTORCH_TOOLKIT)
   spiraltorch_program(released.cpp)
 endif()
 spiraltorch_program(warning.cpp)
+# traps.cpp is no program: tests/python/test_headers.py compiles it, and expects its diagnostics.
 
 # The examples, of which docs/cpp.md shows parts.
 if(NOT SPIRALTORCH_BUILD_EXAMPLES)

@@ -1,6 +1,7 @@
 """Index tensors and sparse matrices, against NumPy and SciPy."""
 
 import copy
+import os
 import pickle
 
 import numpy as np
@@ -57,6 +58,7 @@ def test_an_index_tensor_is_made_from_arrays_lists_and_tensors():
         (lambda: st.IndexTensor(np.zeros((1, 1, 1), int)), st.InvalidArgument, "axes"),
         (lambda: st.IndexTensor([2**24 + 1]).to_tensor(), st.InvalidArgument, "2\\^24"),
         (lambda: st.Tensor(3, 1).index_select(np.array([0, 3])), IndexError, "position 1: got 3"),
+        (lambda: st.Tensor(2, 1).index_select([True, False]), TypeError, "mask"),
         (lambda: st.Tensor(3, 1)[np.array([-4])], IndexError, "got -4"),
     ],
 )
@@ -203,6 +205,13 @@ LINE = SparseMatrix.from_edges([(0, 1)])
 def test_malformed_matrices_raise(call, message):
     with pytest.raises(st.InvalidArgument, match=message):
         call()
+
+
+def test_node_ids_whose_offsets_would_fill_the_memory_are_refused():
+    if os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") >= 4 * 8 * 2_000_000_000:
+        pytest.skip("this machine has the memory")
+    with pytest.raises(MemoryError, match="number the nodes from 0"):
+        SparseMatrix.from_edges([(0, 2_000_000_000)])
 
 
 def test_a_sparse_matrix_where_a_dense_one_is_expected_raises():

@@ -125,7 +125,7 @@ def in_a_copy(files, tmp_path, monkeypatch):
 def test_options_of_the_view(kind, has_columns):
     shown = GRAPH if kind == "hierarchy" else HierarchyEmbedding.load("e.safetensors")
     values = dict.fromkeys(["link", "image", "text", "colour", "color"], "note")
-    values |= {"size": "size", "marks": {"n5": "new"}}
+    values |= {"size": "size", "marks": {"n5": "new"}, "language": "fr"}
     values |= {"title": "Tree", "table": "notes.csv", "hierarchy": GRAPH, "beside": shown}
     signature = shown.view_html.__doc__.splitlines()[0]
     names = re.findall(r"(\w+): ", signature)
