@@ -155,11 +155,16 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
     if (d.target.empty()) listed_sources.insert(d.source);
     if (d.source.empty()) listed_targets.insert(d.target);
   }
+
+  // The matches of each source, and then the targets without a match.
+  std::set<std::pair<std::string_view, std::string_view>> confirmed;  // also with a side empty
   for (std::int32_t i = 0; i < source.size(); ++i) {
     const std::string& node = source.nodes()[at(i)];
     const RankedNodes& found = mapping.matches[at(i)];
     if (mapping.equivalent && found.empty() && !listed_sources.contains(node))
       put(node, "", none, none, "", "");
+    if (mapping.confirmed[at(i)] && !found.empty())
+      confirmed.insert({{node, found[0].first}, {node, ""}, {"", found[0].first}});
     for (std::size_t k = 0; k < found.size(); ++k) {
       const MatchGrade grade = is_wide ? grade_of(mapping, i, k) : MatchGrade();
       if (mapping.equivalent) listed_targets.insert(found[k].first);
@@ -170,8 +175,12 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
   for (const std::string& node : target.nodes()) {
     if (mapping.equivalent && !listed_targets.contains(node)) put("", node, none, none, "", "");
   }
-  for (const MatchDecision& d : mapping.exclusions)
-    put(d.source, d.target, none, none, excluded_tier(d), kReviewed);
+
+  // A table cannot deny one predicate and confirm another, so a confirmed pair stands alone.
+  for (const MatchDecision& d : mapping.exclusions) {
+    if (!confirmed.contains({d.source, d.target}))
+      put(d.source, d.target, none, none, excluded_tier(d), kReviewed);
+  }
 }
 
 class SssomWriter {

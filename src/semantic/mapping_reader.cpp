@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <unordered_map>
+#include <utility>
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
@@ -82,7 +83,7 @@ class NodeFinder {
  public:
   /// `prefixes` is null for a plain table, which has no compact URIs.
   NodeFinder(const Hierarchy& hierarchy, const char* side, const Prefixes* prefixes)
-      : hierarchy_(hierarchy), prefixes_(prefixes) {
+      : hierarchy_(hierarchy), prefixes_(prefixes), side_(side) {
     if (prefixes == nullptr) return;
     // Without a declared prefix, a node's compact URI is the one that `write` gives.
     const auto add = [&](const Curie& curie, const std::string& name) {
@@ -105,6 +106,15 @@ class NodeFinder {
     if (const auto own = by_iri_.find(comparable(iri)); own != by_iri_.end()) return own->second;
     if (hierarchy_.contains(iri)) return iri;  // also that of a replaced term
 
+    // A node without an id is named by its path, which changes when an ancestor does.
+    const std::string base = text(kSssomBase, "unknown_prefix/", side_, '/');
+    const auto moved = by_iri_.find(comparable(base + iri.substr(iri.rfind('/') + 1)));
+    if (iri.starts_with(base) && moved != by_iri_.end()) {
+      if (!std::exchange(has_warned_, true))
+        warn(text("match: paths such as '", shown(cell), "' have changed; they are read by name"));
+      return moved->second;
+    }
+
     // pandas writes 3 as 3.0 in a column with gaps, and `guard_formulas` puts ' before a name.
     const std::size_t first = cell.starts_with('\'') ? 1 : 0;
     const std::size_t zero = cell.ends_with(".0") && io::number_of(cell) ? 2 : 0;
@@ -118,6 +128,8 @@ class NodeFinder {
  private:
   const Hierarchy& hierarchy_;
   const Prefixes* prefixes_;
+  const char* side_;
+  mutable bool has_warned_ = false;
   std::unordered_map<std::string, std::string> by_curie_, by_iri_;
 };
 
@@ -197,6 +209,13 @@ class DecisionReader {
     return std::string(io::stripped(row[column->second]));
   }
 
+  [[nodiscard]] bool is_negated(const Cells& row, const std::string& origin) const {
+    const std::string modifier = cell(row, "predicate_modifier");
+    if (modifier.empty() || small_letters(modifier) == "not") return !modifier.empty();
+    throw FormatError("match", text(origin, ": predicate_modifier: got '", shown(modifier),
+                                    "', expected Not or an empty cell"));
+  }
+
   void add_plain(const Cells& row, const std::string& origin) {
     MatchDecision d{cell(row, "source"), cell(row, "target"), "", false, origin};
     const std::string tier = small_letters(cell(row, "tier")), rank = cell(row, "rank");
@@ -207,9 +226,13 @@ class DecisionReader {
       return;
     }
 
-    d.rejected = tier == "rejected";
+    d.rejected = is_negated(row, origin) || tier == "rejected";
+    if (d.rejected && !is_pair)
+      throw FormatError("match", text(origin, ": reject a pair with both nodes, or say no match"));
+
+    // A number belongs to a user's own column of that title.
     if (!d.rejected) d.predicate = predicate_of_tier(tier);
-    if (!tier.empty() && !d.rejected && d.predicate.empty()) {
+    if (!tier.empty() && !d.rejected && d.predicate.empty() && !io::number_of(tier)) {
       throw FormatError("match", text(origin, ": tier: got '", shown(tier),
                                       "', expected exact, close, broad, narrow, related, rejected "
                                       "or no match"));
@@ -225,7 +248,7 @@ class DecisionReader {
 
   void add_sssom(const Cells& row, const std::string& origin) {
     MatchDecision d{cell(row, "subject_id"), cell(row, "object_id"), cell(row, "predicate_id"),
-                    small_letters(cell(row, "predicate_modifier")) == "not", origin};
+                    is_negated(row, origin), origin};
     if (d.source.empty() || d.target.empty()) return;
     for (std::string* id : {&d.source, &d.target}) {
       if (*id == kNoTerm || expanded(prefixes_, *id) == text(kSssomBase, "NoTermFound"))

@@ -12,7 +12,7 @@
 namespace spiraltorch::semantic {
 namespace {
 
-constexpr std::u32string_view kSigns = U"<>=+#%$≤≥≠±";
+constexpr std::u32string_view kSigns = U"<>=+#%$!*~≤≥≠±";
 constexpr std::u32string_view kHyphens = U"‐‑‒–−", kApostrophes = U"‘’ʼ′";
 constexpr std::u32string_view kPunctuation = U"—―‚“”„«»·…、。・";
 
@@ -52,19 +52,23 @@ std::size_t token_end(std::u32string_view s, std::size_t i) {
     return end;
   }
 
-  // A hyphen is a sign in "CD4- cell" and "(-)", but not in "T-shirt" or "A - Z".
-  const bool is_minus = s[i] == U'-' && (is_in_word(s[i - 1]) || s[i - 1] == U'(') &&
+  // A hyphen is a sign in "CD4- cell", "(-)" and "Rh -", but not in "T-shirt" or "A - Z".
+  const bool is_last = i + 3 == s.size();
+  const bool is_minus = s[i] == U'-' && (is_in_word(s[i - 1]) || s[i - 1] == U'(' || is_last) &&
                         !is_in_word(s[i + 1]) && s[i + 1] != U'-';
-  return is_minus || is_one_of(kSigns, s[i]) ? i + 1 : i;
+  // After a numeral, quotes mean feet and inches, except in "1990's".
+  const bool is_unit = is_figure(s[i - 1]) && is_one_of(U"'\"", s[i]) && s[i + 1] != U's';
+  return is_minus || is_unit || is_one_of(kSigns, s[i]) ? i + 1 : i;
 }
 
-// Roman numerals up to 39 in Arabic digits. Larger ones are more often words, such as "mix".
+// Roman numerals up to 39 in Arabic digits. Larger ones are more often words, such as "mix", and
+// X alone is more often a letter, as in "chromosome X".
 std::u32string arabic(const std::u32string& word) {
   constexpr std::array<std::u32string_view, 10> kOnes{U"",  U"i",  U"ii",  U"iii",  U"iv",
                                                       U"v", U"vi", U"vii", U"viii", U"ix"};
   const std::size_t tens = std::min(word.find_first_not_of(U'x'), word.size());
   const auto* ones = std::ranges::find(kOnes, std::u32string_view(word).substr(tens));
-  if (tens > 3 || ones == kOnes.end()) return word;
+  if (tens > 3 || word == U"x" || ones == kOnes.end()) return word;
   const std::string digits =
       std::to_string(10 * std::ssize(word.substr(0, tens)) + (ones - kOnes.begin()));
   return {digits.begin(), digits.end()};

@@ -220,3 +220,9 @@ def test_read_suggests_the_columns_of_a_parts_list(tmp_path: Path) -> None:
 def test_read_says_why_it_refuses_a_table(tmp_path: Path, rows: str, reason: str) -> None:
     with pytest.raises(st.FormatError, match=reason):
         Hierarchy.read(saved(tmp_path, rows))
+
+
+def test_read_warns_of_concepts_without_an_id(tmp_path: Path) -> None:
+    rows = "id,parent,prefLabel@en,altLabel@en / 1,,Tools, / 2,1,Saws,Blades"
+    with pytest.warns(RuntimeWarning, match="2 of the first 4 rows have texts.*'id'"):
+        Hierarchy.read(saved(tmp_path, rows + " / ,,,Cutters / ,,Hammers,"))

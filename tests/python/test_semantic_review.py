@@ -52,6 +52,11 @@ def test_match_grades_equal_names_as_exact(ours: str, theirs: str) -> None:
         ("Cable .5 m", "Cable 5 m"),
         ("Bolt 1/2 inch", "Bolt 12 inch"),
         ("Size 1 2", "Size 12"),
+        ("Chromosome X", "Chromosome 10"),
+        ('Pipe 6"', "Pipe 6'"),
+        ("x != y", "x = y"),
+        ("Grade A*", "Grade A"),
+        ("Blood Rh -", "Blood Rh"),
         ("Children < 5 years", "Children > 5 years"),
         ("Freezer -20 C", "Freezer 20 C"),
         ("CD4+ T cell", "CD4- T cell"),
@@ -229,3 +234,53 @@ def test_the_command_shows_tiers_and_reasons(tmp_path: Path) -> None:
     assert "VGA to HDMI  (close: similar names)" in shown
     written = run("match", *files, "--equivalent", "-o", str(tmp_path / "m.csv")).out
     assert written.endswith("10 exact, 1 close\n")
+
+
+def saws_after(path: Path, decisions: str) -> HierarchyMapping:
+    path.write_text(decisions, encoding="utf-8")
+    return SemanticIndex(shop("Saws")).match(shop("Saw"), equivalent=True, confirmed=path)
+
+
+SSSOM_TITLES = "subject_id\tpredicate_id\tpredicate_modifier\tobject_id\n"
+
+
+@pytest.mark.parametrize(
+    ("decisions", "message"),
+    [
+        ("source,target,tier\nSaws,,rejected\n", "line 2: reject a pair with both nodes"),
+        (SSSOM_TITLES + "source:Saws\tskos:exactMatch\tNo\ttarget:Saw\n", "line 2.*got 'No'"),
+    ],
+)
+def test_match_refuses_an_unclear_rejection(tmp_path: Path, decisions: str, message: str) -> None:
+    with pytest.raises(st.FormatError, match=message):
+        saws_after(tmp_path / "review.txt", decisions)
+
+
+def test_match_reads_a_modifier_and_a_numeric_tier_in_a_plain_table(tmp_path: Path) -> None:
+    path = tmp_path / "review.csv"
+    assert saws_after(path, "source,target,predicate_modifier\nSaws,Saw,Not\n")["Saws"] == []
+    assert saws_after(path, "source,target,tier\nSaws,Saw,2\n").reason("Saws") == "reviewed"
+
+
+@pytest.mark.parametrize("denial", ["Not\ttarget:Saw", "\tsssom:NoTermFound"])
+def test_a_close_match_that_is_not_exact_survives_a_table(tmp_path: Path, denial: str) -> None:
+    rows = f"source:Saws\tskos:exactMatch\t{denial}\nsource:Saws\tskos:closeMatch\t\ttarget:Saw\n"
+    saws_after(tmp_path / "review.sssom.tsv", SSSOM_TITLES + rows).write(tmp_path / "out.csv")
+    table = (tmp_path / "out.csv").read_text(encoding="utf-8")
+    assert saws_after(tmp_path / "review.csv", table).tier("Saws") == "close"
+
+
+def test_a_rejection_in_sssom_survives_a_renamed_ancestor(tmp_path: Path) -> None:
+    def tools(root: str) -> Hierarchy:
+        lines = f"{root} > Tools > Hand saws\n{root} > Tools > Drills\n{root} > Garden > Rakes\n"
+        (tmp_path / "paths.txt").write_text(lines, encoding="utf-8")
+        return Hierarchy.read(tmp_path / "paths.txt")
+
+    path, pair = tmp_path / "review.sssom.tsv", ("Hand saws", "Hand saws")
+    SemanticIndex(tools("Shop")).match(tools("Shop"), equivalent=True, rejected=[pair]).write(path)
+    lines = path.read_text(encoding="utf-8").splitlines(keepends=True)
+    kept = [line for line in lines if not line.startswith("source:") or "Not" in line]
+    path.write_text("".join(kept), encoding="utf-8")
+    with pytest.warns(RuntimeWarning, match="read by name"):
+        again = SemanticIndex(tools("Store")).match(tools("Shop"), equivalent=True, confirmed=path)
+    assert again["Hand saws"] == []

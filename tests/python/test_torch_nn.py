@@ -257,6 +257,20 @@ def test_the_cone_loss_pushes_negative_pairs_to_the_margin() -> None:
     assert_close(loss(parent, children, torch.tensor([False, False])), torch.tensor([0.5, 0]))
 
 
+def test_a_parent_at_the_origin_entails_all_and_gets_no_gradient() -> None:
+    ball, parent = PoincareBall(), torch.zeros(1, 4, requires_grad=True)
+    loss = nn.EntailmentConeLoss(manifold=ball)(parent, ball.expmap0(torch.randn(20, 4)))
+    loss.backward()
+    assert loss.item() == 0
+    assert_close(parent.grad, torch.zeros(1, 4))
+
+
+def test_a_learnable_ball_refuses_points_far_outside() -> None:
+    layer = nn.PoincareMLR(4, 2, manifold=PoincareBall(learnable=True))
+    with pytest.raises(ValueError, match="expmap0"):
+        layer(torch.full((1, 4), 12.0))
+
+
 @pytest.mark.parametrize("name", ["linear", "lorentz_mlr", "encoder", "residual", "layer_norm"])
 def test_an_empty_batch_gives_an_empty_result(name: str) -> None:
     case = case_of(name)

@@ -361,6 +361,21 @@ void warn_of_skipped_rows(const Evidence& e, const TableLayout& layout, Hierarch
   }
 }
 
+// A row that continues the one above, or a new concept that has no id yet, names no node.
+void warn_of_rows_without_id(const Evidence& e, const TableLayout& layout,
+                             HierarchyBuilder& result) {
+  if (layout.kind != TableLayout::Kind::pairs || layout.concept_columns.empty()) return;
+  const std::size_t count = e.count_rows([&](std::size_t r) {
+    const auto is_filled = [&](const ConceptColumn& c) { return !e.value(r, c.column).empty(); };
+    const bool has_label = layout.label && !e.value(r, *layout.label).empty();
+    return e.value(r, layout.child).empty() &&
+           (has_label || std::ranges::any_of(layout.concept_columns, is_filled));
+  });
+  if (count == 0) return;
+  result.add_warning(count, " of the first ", e.rows(),
+                     " rows have texts but were skipped: fill in ", e.describe(layout.child));
+}
+
 // A list with another separator than the expected one would silently become one synonym.
 void warn_of_unsplit_lists(const Evidence& e, const TableLayout& layout, HierarchyBuilder& result) {
   for (const ConceptColumn& column : layout.concept_columns) {
@@ -383,6 +398,7 @@ void warn_of_omissions(const Evidence& e, const TableLayout& layout, HierarchyBu
   const std::size_t before = result.report().warnings.size();
   warn_of_omitted_columns(e, layout, result);
   if (result.report().warnings.size() == before) warn_of_skipped_rows(e, layout, result);
+  warn_of_rows_without_id(e, layout, result);
   warn_of_unsplit_lists(e, layout, result);
 
   // In a list of parents, one redundant parent is no evidence of a closure.

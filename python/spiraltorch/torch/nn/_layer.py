@@ -92,7 +92,7 @@ def kappa_of(manifold: Manifold) -> float | Tensor:
 
 def check_on_manifold(name: str, argument: str, x: Tensor, manifold: Manifold) -> None:
     """Raises an error for points off the manifold; NaN passes. Stored points lag behind a curvature
-    that is trained, so then only the light cone is checked, and nothing in the ball."""
+    that is trained, so then only the light cone is checked, or twice the ball's radius."""
     curvature, x = manifold._curvature(), x.detach()
     is_trained = any(p.requires_grad for p in manifold.parameters())
     is_trained = is_trained or getattr(curvature, "requires_grad", False)
@@ -100,7 +100,7 @@ def check_on_manifold(name: str, argument: str, x: Tensor, manifold: Manifold) -
 
     if isinstance(manifold, PoincareBall):
         norm = torch.linalg.vector_norm(x, dim=-1)
-        if not is_trained and (norm > radius * (1 + _TOLERANCE)).any():
+        if (norm > radius * (2 if is_trained else 1 + _TOLERANCE)).any():
             raise InvalidArgument(
                 f"[{name}] {argument}: got a point of norm {norm.nan_to_num().max():.4g}, expected "
                 f"less than {radius:.4g}: map features into the ball with manifold.expmap0"

@@ -77,6 +77,8 @@ class HyperbolicContrastiveLoss(_Loss):
 
     def forward(self, x: Tensor, y: Tensor, target: Tensor | None = None) -> Tensor:
         x, y = self._pair(("x", "y"), x, y, 2)
+        if target is not None and getattr(target, "dtype", None) is not torch.int64:
+            raise InvalidArgument(f"[{self._name}] target: expected a tensor of int64 indices")
         fits = x.shape == y.shape if target is None else target.shape == x.shape[:-1]
         if not fits or x.shape[:-2] != y.shape[:-2] or 0 in (*x.shape, *y.shape):
             shapes = ", ".join(str(tuple(t.shape)) for t in (x, y, target) if t is not None)
@@ -149,7 +151,8 @@ class EntailmentConeLoss(_Loss):
 
         sine = 2 * self.aperture  # times 1/length
         cosine = (length * length - sine**2).clamp_min(LEAST_NORM**2).sqrt()
-        energy = (angle - (sine / cosine).atan()).relu().squeeze(-1)
+        energy = (angle - (sine / cosine).atan()).relu()
+        energy = energy.masked_fill(length <= LEAST_NORM, 0).squeeze(-1)  # the origin entails all
         return energy.to(torch.promote_types(parent.dtype, child.dtype))
 
     def forward(self, parent: Tensor, child: Tensor, target: Tensor | None = None) -> Tensor:
