@@ -101,7 +101,7 @@ def test_labels_and_weights_follow_their_columns(tmp_path):
     [
         ["level1,level2,level3", "r,b,a", "r,b,c"],
         ["animal", "  mammal", "    dog", "  bird"],
-        [json.dumps({"id": i, "parents": list(range(i)), "name": f"N{i}"}) for i in range(4)],
+        [json.dumps({"id": i, "parents": list(range(i))[-2:], "name": f"N{i}"}) for i in range(4)],
     ],
 )
 def test_a_single_file_may_have_any_layout(tmp_path, lines):
