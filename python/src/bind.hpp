@@ -175,7 +175,7 @@ inline nb::object owned(PyObject* result) {
 
 /// Wraps a getter that has an overload for temporaries, whose address nanobind cannot take.
 template <class Out, class T>
-auto getter(const Out& (T::*get)() const&) {
+auto by_ref(const Out& (T::*get)() const&) {
   return [get](const T& self) -> const Out& { return (self.*get)(); };
 }
 

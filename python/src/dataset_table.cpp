@@ -166,10 +166,10 @@ void bind_encoding(nb::module_& m) {
                             "How the rows of a table become inputs and targets, with all that was "
                             "fitted to its values: scales, categories, classes, points.")
       .def_prop_ro("width", &TableEncoding::width, "The number of input columns.")
-      .def_prop_ro("columns", getter(&TableEncoding::columns))
+      .def_prop_ro("columns", by_ref(&TableEncoding::columns))
       .def("names", &TableEncoding::names, "A name for each column of the input.")
-      .def_prop_ro("target", getter(&TableEncoding::target))
-      .def_prop_ro("classes", getter(&TableEncoding::classes), "Names of the classes.")
+      .def_prop_ro("target", by_ref(&TableEncoding::target))
+      .def_prop_ro("classes", by_ref(&TableEncoding::classes), "Names of the classes.")
       .def(
           "encode",
           [](const TableEncoding& e, GivenTable rows, const std::optional<std::string>& encoding,
@@ -214,11 +214,11 @@ void bind_table_class(nb::module_& m) {
       .def("__len__", &Table::rows, "Rows with a target.")
       .def_prop_ro("left_out", &Table::left_out,
                    "Rows that were left out, with a warning, because their target is missing.")
-      .def_prop_ro("columns", getter(&Table::columns), "All columns but the target.")
-      .def_prop_ro("target", getter(&Table::target))
-      .def_prop_ro("weight", getter(&Table::weight),
+      .def_prop_ro("columns", by_ref(&Table::columns), "All columns but the target.")
+      .def_prop_ro("target", by_ref(&Table::target))
+      .def_prop_ro("weight", by_ref(&Table::weight),
                    "The name of the column with the rows' weights, or None.")
-      .def_prop_ro("classes", getter(&Table::classes),
+      .def_prop_ro("classes", by_ref(&Table::classes),
                    "Names of the classes; none where the target is a number.")
       .def(
           "loader", [](const Table& t) { return PyDataLoader{t.loader()}; }, Unlocked(),

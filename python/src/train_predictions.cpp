@@ -65,8 +65,8 @@ void bind_prediction(nb::module_& m) {
             new (self) Prediction(rows_or_column(outputs), std::move(names), scores_of(scores));
           },
           "outputs"_a, "names"_a = std::vector<std::string>(), "scores"_a = "logits")
-      .def_prop_ro("outputs", getter(&Prediction::outputs), "The module's raw outputs, on the CPU.")
-      .def_prop_ro("names", getter(&Prediction::names),
+      .def_prop_ro("outputs", by_ref(&Prediction::outputs), "The module's raw outputs, on the CPU.")
+      .def_prop_ro("names", by_ref(&Prediction::names),
                    "The names of the classes; empty if they are not known.")
       .def_prop_ro(
           "classes",
@@ -151,7 +151,7 @@ void bind_confusion(nb::module_& m) {
   nb::class_<ConfusionMatrix> c(m, "ConfusionMatrix",
                                 "Counts of rows by true and predicted class.");
   def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
-  c.def_prop_ro("names", getter(&ConfusionMatrix::names), "The names of the classes.")
+  c.def_prop_ro("names", by_ref(&ConfusionMatrix::names), "The names of the classes.")
       .def_prop_ro("rows", &ConfusionMatrix::rows, "How many rows were compared.")
       .def_prop_ro("counts", &ConfusionMatrix::counts, "`counts[true class][predicted class]`.")
       .def_prop_ro("weighted", &ConfusionMatrix::weighted,
@@ -192,7 +192,7 @@ void bind_curve(nb::module_& m) {
       m, "LearningCurve",
       "The loss and each metric of a fit by epoch, with the best epoch marked.");
   def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
-  c.def_prop_ro("best_epoch", getter(&LearningCurve::best_epoch), "The best epoch, or None.")
+  c.def_prop_ro("best_epoch", by_ref(&LearningCurve::best_epoch), "The best epoch, or None.")
       .def_prop_ro(
           "series",
           [](const LearningCurve& curve) -> Result<"dict[str, tuple[list[float], list[float]]]"> {

@@ -63,10 +63,10 @@ void bind_biome(nb::module_& m) {
           },
           "mode"_a = "mean", "Weighted mean, or with 'gyro' row by row the gyromidpoint.")
       .def("stack", &st::TensorBiome::stack, "All tensors below each other.")
-      .def("topos", getter(&st::TensorBiome::topos), "The guard.")
+      .def("topos", by_ref(&st::TensorBiome::topos), "The guard.")
       .def("points", &st::TensorBiome::points, "Whether it was made for points of the ball.")
-      .def("labels", getter(&st::TensorBiome::labels), "Labels in order.")
-      .def("weights", getter(&st::TensorBiome::weights), "Weights in order.")
+      .def("labels", by_ref(&st::TensorBiome::labels), "Labels in order.")
+      .def("weights", by_ref(&st::TensorBiome::weights), "Weights in order.")
       .def("shoots", &st::TensorBiome::shoots, "Copies of the tensors.")
       .def("total_weight", &st::TensorBiome::total_weight, "Sum of the weights.")
       .def("len", &st::TensorBiome::len, "Number of tensors.")
