@@ -36,7 +36,7 @@ class ArrowOwned {
   T value_{};
 };
 
-/// Whether bit i of an Arrow bitmap is set. The least significant bit comes first.
+/// Returns whether bit i of an Arrow bitmap is set. The least significant bit comes first.
 [[nodiscard]] inline bool arrow_bit(const unsigned char* bits, std::int64_t i) noexcept {
   return ((bits[i >> 3] >> (i & 7)) & 1) != 0;
 }

@@ -1,3 +1,4 @@
+// The structs of the Arrow C data and stream interfaces.
 #pragma once
 
 #include <cstdint>

@@ -16,8 +16,8 @@ class SPIRALTORCH_API FileNotFound : public IoError {
   using IoError::IoError;
 };
 
-/// Throws "[op] cannot open 'path': reason", or with another `action`: a FileNotFound if that is
-/// the reason, else an IoError.
+/// Throws `FileNotFound` if `reason` says that the path does not exist, and else `IoError`. The
+/// message is "[op] cannot open 'path': reason", with `action` in place of "open".
 [[noreturn]] SPIRALTORCH_API void fail_to_open(std::string_view op, std::string_view path,
                                                std::error_code reason,
                                                std::string_view action = "open",

@@ -77,7 +77,7 @@ class SPIRALTORCH_API CtrlC {
   ~CtrlC();
   CtrlC(const CtrlC&) = delete;
   CtrlC& operator=(const CtrlC&) = delete;
-  /// Whether Ctrl-C was pressed and has not interrupted a call yet.
+  /// Returns whether Ctrl-C was pressed and has not interrupted a call yet.
   [[nodiscard]] bool pending() const noexcept;
 
  private:
@@ -103,7 +103,7 @@ class SPIRALTORCH_API NoInterrupt {
 /// Runs the checks of this thread's scopes and of the process if they are due. Call it in long
 /// loops: it takes a few nanoseconds.
 SPIRALTORCH_API void check_interrupt();
-/// Whether there is a check that may interrupt this thread.
+/// Returns whether there is a check that may interrupt this thread.
 [[nodiscard]] SPIRALTORCH_API bool is_interruptible() noexcept;
 
 }  // namespace spiraltorch

@@ -12,23 +12,23 @@
 
 namespace spiraltorch {
 
-/// Up to `most` of `names` that resemble an unknown name, the most likely first. Candidates differ
-/// in case, spaces, hyphens, underscores or by a typo; or they begin with such a name ("dog.n.01"
-/// for "dog"); or they contain it as a word. About 20 ms for 100,000 names.
+/// Returns up to `most` of `names` that resemble an unknown name, the most likely first. Candidates
+/// differ in case, spaces, hyphens, underscores or by a typo; or they begin with such a name
+/// ("dog.n.01" for "dog"); or they contain it as a word. About 20 ms for 100,000 names.
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> near_names(
     std::string_view name, std::span<const std::string> names, std::size_t most = 3);
 
-/// The rank that `near_names` gives each of `names`: 0 for the same name, 1 for one that begins
-/// with it, more for typos, and -1 for an unlikely one.
+/// Returns the rank that `near_names` gives each of `names`: 0 for the same name, 1 for one that
+/// begins with it, more for typos, and -1 for an unlikely one.
 [[nodiscard]] SPIRALTORCH_API std::vector<int> name_unlikeness(std::string_view name,
                                                                std::span<const std::string> names);
 
-/// The end of a message about an unknown name: "; did you mean 'dog.n.01'?", or empty. After a
-/// search of many names, suggestions pause for twenty times its duration, so that programs which
-/// try thousands of unknown names are not slowed down.
+/// Returns the end of a message about an unknown name: "; did you mean 'dog.n.01'?", or empty.
+/// After a search of many names, suggestions pause for twenty times its duration, so that programs
+/// which try thousands of unknown names are not slowed down.
 [[nodiscard]] SPIRALTORCH_API std::string did_you_mean(std::string_view name,
                                                        std::span<const std::string> names);
-/// The same for a short list of names, such as the values of an option.
+/// Suggests from a short list of names, such as the values of an option.
 [[nodiscard]] SPIRALTORCH_API std::string did_you_mean(
     std::string_view name, std::initializer_list<std::string_view> names);
 

@@ -26,7 +26,7 @@ class SPIRALTORCH_API OneThread {
     OneThread* door_;
   };
 
-  /// Acquires the lock, or throws `invalid_value` if another thread holds it. `what` names the
+  /// Acquires the lock, or throws `InvalidArgument` if another thread holds it. `what` names the
   /// object.
   [[nodiscard]] Use enter(std::string_view op, std::string_view what);
   /// Waits for the lock; for short critical sections.

@@ -20,7 +20,7 @@ struct CallProgress {
   double seconds = 0.0;                  ///< elapsed time
   std::optional<double> seconds_left{};  ///< an estimate; none at the start and the end
 };
-/// The text that `operator<<` prints.
+/// Returns the text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const CallProgress& progress);
 
 /// While it exists, `report` receives the progress of this thread's long call about ten times a

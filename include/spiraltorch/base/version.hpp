@@ -12,7 +12,7 @@
 
 namespace spiraltorch {
 
-/// The version of the library that a program runs with, as "0.3.0".
+/// Returns the version of the library that a program runs with, as "0.3.0".
 [[nodiscard]] SPIRALTORCH_API std::string_view version() noexcept;
 
 }  // namespace spiraltorch
