@@ -33,29 +33,29 @@ struct SPIRALTORCH_API PathAnswer {
   std::vector<std::string> labels{};  ///< of the path's nodes; a node without one has its id
   bool calibrated = true;  ///< false if too few texts were held out; confidences then only rank
 
-  /// The text that `operator<<` prints.
+  /// Returns the text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 };
 
 /// The predictions for many texts.
 class SPIRALTORCH_API PathAnswers {
  public:
-  /// The number of texts.
+  /// Returns the number of texts.
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// A text's prediction; `out_of_range` for an invalid row.
+  /// Returns a text's prediction. Throws `OutOfRange` if there is no such row.
   [[nodiscard]] PathAnswer operator[](std::int64_t row) const;
-  /// For each text an id of its predicted path. Equal paths have equal ids, and the empty path has
-  /// 0.
+  /// Returns for each text an id of its predicted path. Equal paths have equal ids, and the empty
+  /// path has 0.
   [[nodiscard]] std::vector<std::int64_t> nodes() const;
-  /// For each text its prediction's `confidence`.
+  /// Returns for each text its prediction's `confidence`.
   [[nodiscard]] std::vector<double> confidences() const;
-  /// A row for each text, with the columns that `PathClassifier::label_file` adds.
+  /// Returns a row for each text, with the columns that `PathClassifier::label_file` adds.
   [[nodiscard]] ResultTable table() const;
-  /// The predictions as JSON, without the classifier.
+  /// Returns the predictions as JSON, without the classifier.
   [[nodiscard]] std::string json() const;
-  /// Reads what `json` returned; `invalid_value` for another text.
+  /// Reads what `json` returned. Throws `InvalidArgument` if the text is anything else.
   [[nodiscard]] static PathAnswers from_json(std::string_view json);
-  /// The text that `operator<<` prints.
+  /// Returns the text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 
  private:
@@ -80,63 +80,66 @@ class SPIRALTORCH_API PathClassifier {
   /// Trains, and reports the scores on held-out texts. A label is the names of its levels, or one
   /// string with separators. If it fails or is interrupted, the classifier is unchanged.
   PathReport fit(const TextRows& texts, const TextRows& labels, const PathFitOptions& options = {});
-  /// The same from a table with a header, which may be larger than memory.
+  /// Trains from a table with a header, which may be larger than memory.
   PathReport fit_file(const std::string& path, const PathColumns& columns,
                       const PathFitOptions& options = {});
 
-  /// The path of the most likely class, as far as its confidence reaches the threshold.
+  /// Predicts the path of the most likely class, down to the last level whose confidence reaches
+  /// the threshold.
   [[nodiscard]] PathAnswer predict(const TextRow& text, const PathQuestion& question = {}) const;
-  /// The same for many texts, on all threads.
+  /// Predicts for many texts in parallel.
   [[nodiscard]] PathAnswers predict_many(const TextRows& texts,
                                          const PathQuestion& question = {}) const;
-  /// Of a multi-label classifier: for each text the classes, at most 32, whose confidence reaches
-  /// the question's threshold or else `threshold()`. None of them is an ancestor of another.
+  /// With a multi-label classifier, predicts for each text the classes, at most 32, whose
+  /// confidence reaches the question's threshold or else `threshold()`. None of them is an ancestor
+  /// of another.
   [[nodiscard]] std::vector<std::vector<PathAnswer>> predict_labels(
       const TextRows& texts, const PathQuestion& question = {}) const;
-  /// A row for each text with the confidence of each of `classes()`.
+  /// Returns a row for each text with the confidence of each of `classes()`.
   [[nodiscard]] Tensor predict_proba(const TextRows& texts,
                                      const std::optional<Tensor>& features = {}) const;
-  /// The k most likely classes, the best first.
+  /// Returns the k most likely classes, the best first.
   [[nodiscard]] std::vector<PathAnswer> top(const TextRow& text, std::int64_t k = 5,
                                             const std::optional<Tensor>& features = {}) const;
-  /// The most influential words, strongest first, each with the confidence that the best class
-  /// loses without it. The first 256 distinct words are tried.
+  /// Returns the most influential words, strongest first, each with the confidence that the best
+  /// class loses without it. The first 256 distinct words are tried.
   [[nodiscard]] std::vector<std::pair<std::string, double>> why(
       const TextRow& text, const std::optional<Tensor>& features = {}) const;
   /// Compares predictions with labels.
   [[nodiscard]] PathReport evaluate(const TextRows& texts, const TextRows& labels,
                                     const std::optional<Tensor>& features = {},
                                     std::int64_t suspects = 20) const;
-  /// The same for a table, whose columns are by default those of the training.
+  /// Evaluates on a table, whose columns are by default those of the training.
   [[nodiscard]] PathReport evaluate_file(const std::string& path, const PathColumns& columns = {},
                                          std::int64_t suspects = 20) const;
-  /// The text columns of a table, or the lines of a file.
+  /// Reads the text columns of a table, or the lines of a file.
   [[nodiscard]] static TextRows read_texts(const std::string& path, const PathColumns& columns);
   /// Copies a table of any size as CSV (TSV for a name that ends so), with columns for the
   /// predictions. Returns the number of rows.
   std::int64_t label_file(const std::string& path, const std::string& out,
                           const PathLabelOptions& options = {}) const;
-  /// The same, but passes the CSV to a function in chunks.
+  /// Labels a table, and passes the CSV to a function in chunks.
   std::int64_t label_file(const std::string& path, const std::function<void(std::string_view)>& put,
                           const PathLabelOptions& options = {}) const;
 
-  /// Whether it is trained.
+  /// Returns whether it is trained.
   [[nodiscard]] bool is_fitted() const noexcept { return model_ != nullptr; }
-  /// The options that it was constructed with.
+  /// Returns the options that it was constructed with.
   [[nodiscard]] PathClassifierOptions options() const { return options_; }
   /// Sets the option `reject_off_topic`, which needs no new training.
   void set_reject_off_topic(bool reject);
-  /// The paths of all classes.
+  /// Returns the paths of all classes.
   [[nodiscard]] std::vector<std::vector<std::string>> classes() const;
-  /// The columns that it was trained on, if they had names.
+  /// Returns the columns that it was trained on, if they had names.
   [[nodiscard]] PathColumnNames column_names() const;
-  /// The calibration temperature that divides the scores, fitted to the held-out texts.
+  /// Returns the calibration temperature that divides the scores, fitted to the held-out texts.
   [[nodiscard]] double temperature() const;
-  /// Whether enough texts were held out to calibrate the confidences.
+  /// Returns whether enough texts were held out to calibrate the confidences.
   [[nodiscard]] bool is_calibrated() const noexcept;
-  /// Of a multi-label classifier: the confidence from which a label is predicted.
+  /// Returns the confidence from which a multi-label classifier predicts a label; nullopt for
+  /// others.
   [[nodiscard]] std::optional<double> threshold() const noexcept;
-  /// The text that `operator<<` prints.
+  /// Returns the text that `operator<<` prints.
   [[nodiscard]] std::string repr() const;
 
   /// Writes safetensors, with vectors in half precision. What is loaded gives bit-identical
@@ -149,9 +152,10 @@ class SPIRALTORCH_API PathClassifier {
   /// The encoder that the file records is opened unless it is given; another one is refused.
   [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap,
                                            std::optional<SentenceEncoder> encoder);
-  /// The same with the recorded encoder.
+  /// Reads a file, optionally memory-mapped, and opens the encoder that it records.
   [[nodiscard]] static PathClassifier load(const std::string& path, bool mmap);
-  /// The contents of the file that `save` writes. An untrained classifier stores only its options.
+  /// Returns the contents of the file that `save` writes. An untrained classifier stores only its
+  /// options.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;
   /// Reads what `to_bytes` returned.
   [[nodiscard]] static PathClassifier from_bytes(std::span<const std::byte> bytes);

@@ -38,8 +38,8 @@ struct PathClassifierOptions {
   /// a negative example. Columns of 0 and 1 are an indicator matrix, named by `column_names`.
   bool multilabel = false;
   std::string label_separator{};  ///< between the labels of a cell; by default ';' or '|'
-  /// With `multilabel`: a text gets no label if much less of it is recognised than of the
-  /// training's.
+  /// With `multilabel`: a text gets no label if the classifier recognises much less of it than of a
+  /// typical training text.
   bool reject_off_topic = true;
 };
 

@@ -68,13 +68,13 @@ struct SPIRALTORCH_API PathReport {
   std::vector<double> precision_at{}, recall_at{};
   std::optional<double> f1{};  ///< micro-averaged, of the labels that reach the threshold
 
-  /// The report as readable text.
+  /// Returns the report as readable text.
   [[nodiscard]] std::string text() const;
-  /// All members, for programs.
+  /// Returns all members as a JSON object.
   [[nodiscard]] std::string json() const;
-  /// The tree, coloured by accuracy.
+  /// Returns an SVG image of the tree, coloured by accuracy.
   [[nodiscard]] std::string svg() const;
-  /// Writes `json()` or `svg()` to a name that ends so, else `text()`.
+  /// Writes `json()` if the path ends in ".json", `svg()` if it ends in ".svg", and else `text()`.
   void save(const std::string& path) const;
 };
 

@@ -29,7 +29,7 @@ class SPIRALTORCH_API TextRows {
  public:
   TextRows() = default;
   TextRows(std::initializer_list<TextRow> rows);
-  /// A row for each text.
+  /// Creates a row for each text.
   TextRows(const std::vector<std::string>& texts);
   TextRows(const std::vector<std::vector<std::string>>& rows);
 
@@ -37,7 +37,7 @@ class SPIRALTORCH_API TextRows {
   void add_row();
   /// Adds a cell to the last row, or to a first one.
   void add_cell(std::string_view text);
-  /// The number of rows.
+  /// Returns the number of rows.
   [[nodiscard]] std::size_t size() const noexcept { return first_cells_.size(); }
   /// Puts views of a row's cells into `out`. They are valid until something is added.
   void cells(std::size_t row, std::vector<std::string_view>& out) const;
