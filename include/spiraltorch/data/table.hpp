@@ -50,7 +50,7 @@ struct TableColumn {
   std::string why{};                    ///< the reason for `kind`, such as "3 different texts"
 };
 
-/// The text that `operator<<` prints.
+/// Returns the text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const TableColumn& column);
 
 /// A table that has been read once. Its training data is held in memory or, if large, in an unnamed
@@ -60,23 +60,24 @@ class SPIRALTORCH_API Table {
   struct State;
   explicit Table(std::shared_ptr<const State> state) noexcept;
 
-  /// The number of rows with a target.
+  /// Returns the number of rows with a target.
   [[nodiscard]] std::int64_t rows() const noexcept;
-  /// The number of rows that were dropped, with a warning, because their target is missing.
+  /// Returns the number of rows that were dropped, with a warning, because their target is missing.
   [[nodiscard]] std::int64_t left_out() const noexcept;
-  /// All columns but the target.
+  /// Returns all columns but the target.
   [[nodiscard]] const std::vector<TableColumn>& columns() const& noexcept;
   [[nodiscard]] std::vector<TableColumn> columns() const&& { return columns(); }
+  /// Returns the name of the target column.
   [[nodiscard]] const std::string& target() const& noexcept;
   [[nodiscard]] std::string target() const&& { return target(); }
-  /// Names of the classes; none where the target is a number.
+  /// Returns the names of the classes; empty if the target is a number.
   [[nodiscard]] const std::vector<std::string>& classes() const& noexcept;
   [[nodiscard]] std::vector<std::string> classes() const&& { return classes(); }
-  /// The name of the column with the rows' weights, if there is one.
+  /// Returns the name of the column with the rows' weights, if there is one.
   [[nodiscard]] const std::optional<std::string>& weight() const& noexcept;
   [[nodiscard]] std::optional<std::string> weight() const&& { return weight(); }
 
-  /// All rows, with an encoding fitted to all of them.
+  /// Returns all rows, with an encoding fitted to all of them.
   [[nodiscard]] DataLoader loader() const;
   /// Splits into training rows and round(share·rows) validation rows, drawn by `seed` as in
   /// `DataLoader::holdout`. `stratify` preserves the class proportions, and is the default for
@@ -86,7 +87,7 @@ class SPIRALTORCH_API Table {
   /// Splits into the given rows and all others. The encoding is fitted to the given rows.
   [[nodiscard]] std::pair<DataLoader, DataLoader> parts(List<std::int64_t> train) const;
 
-  /// A line for the table and one for each column: kind, missing values, examples and why.
+  /// Returns a line for the table and one for each column: kind, missing values, examples and why.
   [[nodiscard]] std::string repr() const;
 
  private:
@@ -95,8 +96,8 @@ class SPIRALTORCH_API Table {
 
 /// Reads a table and infers its column types: numbers (also "1,250.00", "$980", "45%"), categories,
 /// dates, texts and missing values. Delimiter, encoding, compression and format (CSV, workbook,
-/// JSON, LIBSVM) are detected. An ambiguous table is refused with the option that decides. Dropped
-/// rows, and choices without effect, give a warning.
+/// JSON, LIBSVM) are detected. If the table is ambiguous, the exception names the option that
+/// decides. Dropped rows, and choices without effect, give a warning.
 ///
 /// @code
 ///   const Table table = from_table("penguins.csv", "species");
@@ -108,7 +109,7 @@ class SPIRALTORCH_API Table {
                                                const TableChoices& choices = {});
 [[nodiscard]] SPIRALTORCH_API Table from_table(const ColumnBatch& rows, const Column& target,
                                                const TableChoices& choices = {});
-/// Takes ownership of the stream, and releases it even if it throws.
+/// Reads Arrow record batches. It takes ownership of the stream, and releases it even if it throws.
 [[nodiscard]] SPIRALTORCH_API Table from_table(ArrowArrayStream* rows, const Column& target,
                                                const TableChoices& choices = {});
 

@@ -30,9 +30,9 @@ enum class ColumnKind : std::uint8_t {
   points,  ///< names of points, such as a hierarchy's nodes
   skip     ///< uninformative, or excluded by the user
 };
-/// The enumerator's name.
+/// Returns the enumerator's name.
 [[nodiscard]] SPIRALTORCH_API std::string_view kind_name(ColumnKind kind) noexcept;
-/// The kind of that name, or null.
+/// Returns the kind of that name, or null.
 [[nodiscard]] SPIRALTORCH_API const ColumnKind* find_kind(std::string_view name) noexcept;
 
 /// Named vectors, one in each row of `points`, such as the embedding of a hierarchy's nodes.
@@ -60,24 +60,25 @@ class SPIRALTORCH_API ColumnBatch {
   using Cell = std::variant<detail::Number, std::string, std::int64_t>;
   ColumnBatch(std::initializer_list<std::pair<std::string, Cell>> row);
 
-  /// Adds a column. `invalid_value` for a duplicate name; `shape_mismatch` for another number of
-  /// rows, or a tensor of several columns.
+  /// Adds a column. Throws `InvalidArgument` if the name is taken, and `InvalidArgument`
+  /// (`shape_mismatch`) if the number of rows differs or a tensor has several columns.
   ColumnBatch& add(std::string name, Values values);
-  /// A column of mixed cells. Those marked in `numbers` are numbers as programs print them, with a
-  /// decimal point whatever the other cells use. `shape_mismatch` unless each text has a mark.
+  /// Adds a column of mixed cells. Those marked in `numbers` are numbers as programs print them,
+  /// with a decimal point whatever the other cells use. Throws `InvalidArgument` (`shape_mismatch`)
+  /// unless each text has a mark.
   ColumnBatch& add(std::string name, std::vector<std::string> texts, std::vector<bool> numbers);
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
   [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
-  /// Whether there is a column of this name.
+  /// Returns whether there is a column of this name.
   [[nodiscard]] bool contains(std::string_view name) const noexcept;
-  /// The values of a column by name; `out_of_range` for an unknown one.
+  /// Returns the values of a column by name. Throws `OutOfRange` if there is no such column.
   [[nodiscard]] const Values& operator[](std::string_view name) const SPIRALTORCH_BOUND;
-  /// The values of a column by its number, from 0.
+  /// Returns the values of a column by its number, from 0.
   [[nodiscard]] const Values& at(std::size_t column) const SPIRALTORCH_BOUND {
     return values_.at(column);
   }
-  /// The marks of a column of mixed cells; empty for other columns.
+  /// Returns the marks of a column of mixed cells; empty for other columns.
   [[nodiscard]] const std::vector<bool>& numbers(std::size_t column) const SPIRALTORCH_BOUND {
     return numbers_.at(column);
   }
@@ -102,7 +103,7 @@ struct EncodedColumn {
   bool indices = false;
 };
 
-/// The text that `operator<<` prints.
+/// Returns the text that `operator<<` prints.
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const EncodedColumn& column);
 
 /// The target column of a table.
@@ -127,11 +128,12 @@ class SPIRALTORCH_API TableEncoding {
   struct State;
   explicit TableEncoding(std::shared_ptr<const State> state) noexcept;
 
-  /// The number of input columns.
+  /// Returns the number of input columns.
   [[nodiscard]] std::int64_t width() const noexcept;
+  /// Returns how each of the table's columns maps to input columns.
   [[nodiscard]] const std::vector<EncodedColumn>& columns() const& noexcept;
   [[nodiscard]] std::vector<EncodedColumn> columns() const&& { return columns(); }
-  /// A name for each column of the input: "age", "town=Bonn", "age is a gap".
+  /// Returns a name for each column of the input: "age", "town=Bonn", "age is a gap".
   [[nodiscard]] std::vector<std::string> names() const;
   [[nodiscard]] const EncodedTarget& target() const& noexcept;
   [[nodiscard]] EncodedTarget target() const&& { return target(); }
@@ -139,22 +141,24 @@ class SPIRALTORCH_API TableEncoding {
   [[nodiscard]] std::vector<std::string> classes() const&& { return classes(); }
 
   /// Encodes new rows as a model input. Columns are found by name, in any order, and others are
-  /// ignored. `out_of_range` names a missing column, and a FormatError locates an unreadable cell.
-  /// Unseen categories count as "other" or as missing. Each row is encoded independently of the
-  /// others.
+  /// ignored. Throws `OutOfRange` if a column is missing, and `FormatError` if a cell is
+  /// unreadable. Unseen categories count as "other" or as missing. Each row is encoded
+  /// independently of the others.
   [[nodiscard]] Tensor encode(const std::string& path,
                               const std::optional<std::string>& encoding = {}) const;
   [[nodiscard]] Tensor encode(const ColumnBatch& rows) const;
-  /// Takes ownership of the stream, and releases it even if it throws.
+  /// Encodes Arrow record batches. It takes ownership of the stream, and releases it even if it
+  /// throws.
   [[nodiscard]] Tensor encode(ArrowArrayStream* rows) const;
 
-  /// A copy that reads all numbers of new rows with this decimal mark, '.' or ','.
+  /// Returns a copy that reads all numbers of new rows with this decimal mark, '.' or ','.
   [[nodiscard]] TableEncoding with_decimal(char mark) const;
-  /// Whether both have the same input columns, scales, categories and classes.
+  /// Returns whether both have the same input columns, scales, categories and classes.
   [[nodiscard]] bool agrees_with(const TableEncoding& other) const;
 
+  /// Returns the encoding as JSON.
   [[nodiscard]] std::string to_json() const;
-  /// FormatError for a text that `to_json` did not write.
+  /// Parses what `to_json` returned. Throws `FormatError` if the text is anything else.
   [[nodiscard]] static TableEncoding from_json(std::string_view json);
   [[nodiscard]] std::string repr() const;
   [[nodiscard]] const State& state() const noexcept { return *state_; }
