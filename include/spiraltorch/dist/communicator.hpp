@@ -1,3 +1,4 @@
+// Collective communication between the processes of a distributed job.
 #pragma once
 
 #include <cstdint>
@@ -45,50 +46,50 @@ struct InitOptions {
 /// @endcode
 class SPIRALTORCH_API Communicator {
  public:
-  /// This process alone: every collective is the identity.
+  /// Creates a group of only this process, in which every collective is the identity.
   Communicator();
-  /// For the library's own layers.
+  /// Wraps a group. It is for the library's internal use.
   explicit Communicator(std::shared_ptr<Group> group) noexcept;
   // Copies only, so that a moved-from communicator still has its group.
   Communicator(const Communicator&) = default;
   Communicator& operator=(const Communicator&) = default;
   ~Communicator() = default;
 
-  /// This process' number, from 0.
+  /// Returns this process' number, from 0.
   [[nodiscard]] int rank() const noexcept;
-  /// The number of ranks.
+  /// Returns the number of ranks.
   [[nodiscard]] int world_size() const noexcept;
-  /// This process' number among those of its host.
+  /// Returns this process' number among those of its host.
   [[nodiscard]] int local_rank() const noexcept;
-  /// "mpi", "nccl" or "rccl"; "none" for a single rank without a library.
+  /// Returns "mpi", "nccl" or "rccl"; "none" for a single rank without a library.
   [[nodiscard]] std::string backend() const;
-  /// The device on which this rank should place its model.
+  /// Returns the device on which this rank should place its model.
   [[nodiscard]] DeviceId device() const noexcept;
-  /// The bytes that this rank has sent so far, counting collectives as ring algorithms.
+  /// Returns the bytes that this rank has sent so far, counting collectives as ring algorithms.
   [[nodiscard]] std::int64_t bytes_sent() const noexcept;
   [[nodiscard]] std::string repr() const;
 
-  /// In place: the "sum", "mean", "max" or "min" over all ranks, the same bytes on each. A NaN on
-  /// any rank gives NaN.
+  /// Replaces the tensor by the "sum", "mean", "max" or "min" over all ranks, the same bytes on
+  /// each. A NaN on any rank gives NaN.
   void all_reduce(Tensor& tensor, std::string_view op = "sum") const;
-  /// In place: the tensor of rank `root`.
+  /// Replaces the tensor by that of rank `root`.
   void broadcast(Tensor& tensor, int root = 0) const;
-  /// The tensors of all ranks, concatenated by rows in rank order.
+  /// Returns the tensors of all ranks, concatenated by rows in rank order.
   [[nodiscard]] Tensor all_gather(const Tensor& tensor) const;
-  /// This rank's block of the rows that `all_reduce` would give. `shape_mismatch` unless the ranks
-  /// divide the rows.
+  /// Returns this rank's block of the rows that `all_reduce` would give. Throws `InvalidArgument`
+  /// (`shape_mismatch`) if the number of ranks does not divide the rows.
   [[nodiscard]] Tensor reduce_scatter(const Tensor& tensor, std::string_view op = "sum") const;
   /// Returns once every rank has called it.
   void barrier() const;
-  /// A new group of the ranks that give the same color >= 0, in their order here.
+  /// Creates a new group of the ranks that give the same color >= 0, in their order here.
   [[nodiscard]] Communicator split(int color) const;
 
-  /// Makes every rank's present or next call raise. Any thread may call it.
+  /// Makes every rank's present or next call throw. Any thread may call it.
   void abort(std::string_view reason = "by the program") const;
   /// Leaves the group; this rank makes no further call. The end of the process does the same.
   void close() const;
 
-  /// For the library's own layers.
+  /// Returns the group. It is for the library's internal use.
   [[nodiscard]] const std::shared_ptr<Group>& group() const noexcept { return group_; }
 
  private:
@@ -98,12 +99,13 @@ class SPIRALTORCH_API Communicator {
 /// Joins the processes that mpirun, srun or torchrun has started; without a launcher there is one
 /// rank. Until `close`, trainers and `fit` of embeddings use all ranks.
 ///
-/// Errors: `invalid_value` for numbers that are missing or contradict each other, and for a second
-/// call; `device` without the back end's library, or without all ranks within the timeout.
+/// Throws `InvalidArgument` if ranks or sizes are missing or inconsistent, or on a second call.
+/// Throws `DeviceError` if the back end's library is missing, or if not all ranks join within the
+/// timeout.
 SPIRALTORCH_API Communicator init(const InitOptions& options = {});
-/// Whether the communicator of `init` is open.
+/// Returns whether the communicator of `init` is open.
 [[nodiscard]] SPIRALTORCH_API bool is_initialized();
-/// The communicator of this thread's Scope, else that of `init`, else this process alone.
+/// Returns the communicator of this thread's Scope, else that of `init`, else this process alone.
 [[nodiscard]] SPIRALTORCH_API Communicator current();
 
 /// While it lives, `current` is this communicator on this thread. By default the process works

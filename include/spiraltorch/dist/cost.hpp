@@ -48,19 +48,20 @@ struct SPIRALTORCH_API Cost {
   double bytes_sent = 0;        ///< by one rank
   double memory_bytes = 0;      ///< peak of one rank, without the program itself
 
-  /// The sum of the four times.
+  /// Returns the sum of the four times.
   [[nodiscard]] double seconds() const noexcept;
-  /// A description of the cost of that many epochs, steps or calls.
+  /// Returns a description of the cost of that many epochs, steps or calls.
   [[nodiscard]] std::string text(std::int64_t times = 1) const;
   [[nodiscard]] std::string repr() const;
 };
 
-/// By the model of docs/internals/cost-model.md. The parts are "embedding", "sharded embedding",
-/// "evaluation", "training", "compressed training" and "selection". `invalid_value` for others, and
-/// for numbers that are not positive.
+/// Estimates the cost of a part by the model of docs/internals/cost-model.md. The parts are
+/// "embedding", "sharded embedding", "evaluation", "training", "compressed training" and
+/// "selection". Throws `InvalidArgument` if the part is unknown or a number is not positive.
 [[nodiscard]] SPIRALTORCH_API Cost cost(std::string_view part, int ranks, const Workload& work = {},
                                         const Cluster& cluster = {});
-/// A table of each part's time on 1, 2, 4, … ranks, and where and why the part stops scaling.
+/// Returns a table of each part's time on 1, 2, 4, … ranks, and where and why the part stops
+/// scaling.
 [[nodiscard]] SPIRALTORCH_API std::string simulate(const Workload& work = {},
                                                    const Cluster& cluster = {},
                                                    int most_ranks = 1024);

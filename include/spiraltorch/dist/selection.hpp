@@ -20,17 +20,17 @@ struct SelectionOptions {
   NanPolicy nan = NanPolicy::last;  ///< as for one tensor
 };
 
-/// The k largest elements of each row of a sharded matrix, bit-identical to `topk` on the whole
-/// matrix. Indices count all its columns, of which there must be fewer than 2³². Shards may have
-/// any width, and a rank without columns passes nullopt. With column shards no gradient is
-/// recorded, and `plan` is that of the final selection among the ranks' candidates. Errors are
-/// those of `topk`, on every rank.
+/// Returns the k largest elements of each row of a sharded matrix, bit-identical to `topk` on the
+/// whole matrix. Indices count all its columns, of which there must be fewer than 2³². Shards may
+/// have any width, and a rank without columns passes nullopt. With column shards no gradient is
+/// recorded, and `plan` is that of the final selection among the ranks' candidates. It throws as
+/// `topk` does, on every rank.
 [[nodiscard]] SPIRALTORCH_API RankResult topk(const std::optional<Tensor>& local, std::int64_t k,
                                               const SelectionOptions& options = {});
-/// The same for the k central elements.
+/// Selects in the same way the k central elements.
 [[nodiscard]] SPIRALTORCH_API RankResult midk(const std::optional<Tensor>& local, std::int64_t k,
                                               const SelectionOptions& options = {});
-/// The same for the k smallest elements.
+/// Selects in the same way the k smallest elements.
 [[nodiscard]] SPIRALTORCH_API RankResult bottomk(const std::optional<Tensor>& local, std::int64_t k,
                                                  const SelectionOptions& options = {});
 
