@@ -27,15 +27,16 @@ struct SettingsComparison {
   bool sampled = false;                     ///< whether they are a sample of the hierarchy
   bool finished = false;                    ///< false if stopped early, with some settings missing
 
-  /// The fewest dimensions whose MAP is within `within` of the best that this objective reached;
-  /// `out_of_range` for an objective that was not tried.
+  /// Returns the fewest dimensions whose MAP is within `within` of the best that this objective
+  /// reached. Throws `OutOfRange` if the objective was not tried.
   [[nodiscard]] SPIRALTORCH_API std::int64_t smallest_dim(std::string_view objective,
                                                           double within = 0.005) const;
-  /// One sentence on what the other settings gain over the first one. Empty if there is only one.
+  /// Returns one sentence on what the other settings gain over the first one. Empty if there is
+  /// only one.
   [[nodiscard]] SPIRALTORCH_API std::string advice() const;
-  /// A table for a terminal, and the advice.
+  /// Returns a table for a terminal, and the advice.
   [[nodiscard]] SPIRALTORCH_API std::string text() const;
-  /// All of it as a JSON object.
+  /// Returns all members as a JSON object.
   [[nodiscard]] SPIRALTORCH_API std::string json() const;
 };
 
@@ -50,8 +51,8 @@ struct SettingsToCompare {
 /// Trains and evaluates a hierarchy with each setting. A hierarchy with more than `sample` nodes is
 /// reduced to random nodes with all their ancestors and edges. `model` has all other options.
 /// `progress` is called after each epoch, counted over all trainings, and stops them by returning
-/// false. Errors: `empty_input` without a setting, `invalid_value` for a sample below 2,
-/// `unsupported` for the goal "distances", and those of `HierarchyEmbedding`.
+/// false. Throws `InvalidArgument` if there is no setting or `sample` is below 2, `Unsupported` if
+/// the goal is "distances", and otherwise as `HierarchyEmbedding` does.
 ///
 /// @code
 ///   const auto tried = compare_settings(Hierarchy::read("tree.csv"));

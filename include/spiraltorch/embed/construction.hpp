@@ -21,8 +21,8 @@ namespace spiraltorch {
 embed_hierarchy(const Hierarchy& hierarchy, EmbeddingOptions options = {},
                 const ProgressCallback& progress = {});
 
-/// The fewest dimensions, up to 20, in which the construction makes every node exact; none if 20
-/// do not. It bisects, with the dtype, seed and threads of `options`.
+/// Returns the fewest dimensions, up to 20, in which the construction makes every node exact; none
+/// if 20 do not. It bisects, with the dtype, seed and threads of `options`.
 [[nodiscard]] SPIRALTORCH_API std::optional<std::int64_t> smallest_exact_dim(
     const Hierarchy& hierarchy, EmbeddingOptions options = {});
 

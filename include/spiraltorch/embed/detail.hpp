@@ -28,7 +28,7 @@ struct EmbeddingOptionField {
   const char* value_name;  ///< in the help of the command line; empty for a flag
   const char* description;
 
-  /// Whether setting this option selects training instead of the construction.
+  /// Returns whether setting this option selects training instead of the construction.
   [[nodiscard]] constexpr bool is_for_training() const {
     return (traits & (kRankingOnly | kTrainingOnly)) != 0;
   }

@@ -18,7 +18,8 @@ struct DistanceEvaluation {
   bool sampled = false;             ///< whether these pairs are a sample
 };
 
-/// "DistanceEvaluation(average_distortion=0.013, worst_distortion=1.7, scale=1.6, pairs=15649215)"
+/// Returns a text such as "DistanceEvaluation(average_distortion=0.013, worst_distortion=1.7,
+/// scale=1.6, pairs=15649215)"
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const DistanceEvaluation& evaluation);
 
 }  // namespace spiraltorch

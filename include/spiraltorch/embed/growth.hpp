@@ -38,7 +38,7 @@ struct EmbeddingGrowth {
   std::vector<std::string> moved;  ///< existing nodes whose point has changed
 };
 
-/// "EmbeddingGrowth(added=2, removed=0, moved=1)"
+/// Returns a text such as "EmbeddingGrowth(added=2, removed=0, moved=1)"
 [[nodiscard]] SPIRALTORCH_API std::string to_text(const EmbeddingGrowth& growth);
 
 }  // namespace spiraltorch

@@ -38,13 +38,14 @@ struct SPIRALTORCH_API EmbeddingGuess {
   [[nodiscard]] bool empty() const noexcept { return nodes.empty(); }
   [[nodiscard]] const Node& operator[](std::size_t i) const& { return nodes[i]; }
   [[nodiscard]] Node operator[](std::size_t i) const&& { return nodes[i]; }
+  /// Returns the names of `nodes`.
   [[nodiscard]] std::vector<std::string> names() const;
-  /// The first name; none where nothing was found.
+  /// Returns the first name, or nullopt if nothing was found.
   [[nodiscard]] std::optional<std::string> best() const;
 
-  /// One line for each of up to `most` nodes, which says whether the hierarchy confirms it.
+  /// Returns one line for each of up to `most` nodes, which says whether the hierarchy confirms it.
   [[nodiscard]] std::string text(std::size_t most = 20) const;
-  /// All of it as a JSON object.
+  /// Returns all members as a JSON object.
   [[nodiscard]] std::string json() const;
 };
 

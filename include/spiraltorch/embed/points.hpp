@@ -7,9 +7,9 @@
 
 namespace spiraltorch {
 
-/// An embedding's vectors as features for a table's column of nodes, so that a model generalises to
-/// related and unseen nodes. A cell may hold a name or a unique label. Points are scaled to the
-/// unit ball; those of a Euclidean embedding are unchanged.
+/// Returns an embedding's vectors as features for a table's column of nodes, so that a model
+/// generalises to related and unseen nodes. A cell may hold a name or a unique label. Points are
+/// scaled to the unit ball; those of a Euclidean embedding are unchanged.
 ///
 /// @code
 ///   const auto table = dataset::from_table("dogs.csv", "weight",

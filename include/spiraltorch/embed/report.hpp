@@ -45,9 +45,9 @@ struct EmbeddingReport {
   /// The comparison with other settings, if it was requested.
   std::optional<SettingsComparison> comparison{};
 
-  /// For a terminal: tables of a few lines, and the comparison.
+  /// Returns short tables and the comparison, for a terminal.
   [[nodiscard]] SPIRALTORCH_API std::string text() const;
-  /// All of it as a JSON object.
+  /// Returns all members as a JSON object.
   [[nodiscard]] SPIRALTORCH_API std::string json() const;
 };
 
@@ -67,7 +67,8 @@ struct ReportOptions {
 /// `HierarchyEmbedding::evaluate`, and measures whether other settings would help. `progress` is
 /// that of the comparison.
 ///
-/// Errors: those of `evaluate`; `invalid_value` for `worst` below 0 and `sample` below 1.
+/// Throws `InvalidArgument` if `worst` is negative or `sample` is below 1, and otherwise as
+/// `evaluate` does.
 ///
 /// @code
 ///   std::cout << embedding_report(embedding, hierarchy).text();
@@ -75,7 +76,7 @@ struct ReportOptions {
 [[nodiscard]] SPIRALTORCH_API EmbeddingReport
 embedding_report(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
                  const ReportOptions& options = {}, const ProgressCallback& progress = {});
-/// The same with the embedding's own hierarchy; `invalid_value` if it has none.
+/// Reports on the embedding's own hierarchy. Throws `InvalidArgument` if it has none.
 [[nodiscard]] SPIRALTORCH_API EmbeddingReport
 embedding_report(const HierarchyEmbedding& embedding, const ReportOptions& options = {},
                  const ProgressCallback& progress = {});

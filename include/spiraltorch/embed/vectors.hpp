@@ -33,19 +33,21 @@ struct SPIRALTORCH_API VectorGuide {
   [[nodiscard]] std::string json() const;
 };
 
-/// Writes an embedding's points for a vector database, and measures how to ask it:
+/// Writes an embedding's points for a vector database, and returns how to query it:
 /// - "numpy", "faiss": a .npy file of float32, by row;
 /// - "qdrant": a JSON object a line with id, vector and the name as payload;
 /// - "milvus": a JSON list of rows with id, name and vector;
 /// - "pgvector": CSV for COPY with id, name and embedding.
-/// `invalid_value` for another engine; `unsupported` for a Euclidean embedding; `io`.
+///
+/// Throws `InvalidArgument` if the engine is unknown, `Unsupported` if the embedding is Euclidean,
+/// and `IoError` if the file cannot be written.
 SPIRALTORCH_API VectorGuide export_vectors(const HierarchyEmbedding& embedding,
                                            const std::string& path, const std::string& engine);
 
 /// Writes a table with a header: `id`, `label` if the nodes have labels, and the coordinates `x0`,
 /// `x1`, … as `export_csv` has them. `format` is "csv", "tsv", "parquet" or "feather"; by default
-/// that of the extension, else "csv". `HierarchyEmbedding::read_points` reads CSV and TSV.
-/// `invalid_value` for another format; `io`.
+/// that of the extension, else "csv". `HierarchyEmbedding::read_points` reads CSV and TSV. Throws
+/// `InvalidArgument` if the format is unknown, and `IoError` if the file cannot be written.
 SPIRALTORCH_API void export_table(const HierarchyEmbedding& embedding, const std::string& path,
                                   const std::optional<std::string>& format = {},
                                   bool guard_formulas = false);
