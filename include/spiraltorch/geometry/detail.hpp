@@ -1,3 +1,4 @@
+// The geometry's kernels, for bindings to other tensor libraries.
 #pragma once
 
 #include <optional>

@@ -16,12 +16,14 @@ struct GroupMeansOptions {
   std::int64_t max_iter = 1000;
 };
 
-/// (g,c): row k is the Fréchet mean of the rows of x, (r,c), whose group is k. `groups`, (1,r) or
-/// (r,1), has every number from 0 to g − 1. All groups are computed at once, on the host, as
-/// `PoincareBall::frechet_mean` computes one; gradients by x and by a tensor of weights too.
+/// Returns a (g,c) tensor whose row k is the Fréchet mean of the rows of x, (r,c), whose group is
+/// k. `groups`, (1,r) or (r,1), has every number from 0 to g − 1. All groups are computed at once,
+/// on the host, as `PoincareBall::frechet_mean` computes one. It is differentiable by x and by a
+/// tensor of weights.
 ///
-/// Errors: `length_mismatch`; `out_of_range` for a negative number; `invalid_value` for one that no
-/// row has; those of `frechet_mean`.
+/// Throws `InvalidArgument` (`length_mismatch`) if the lengths differ, `OutOfRange` if a group
+/// number is negative, `InvalidArgument` if a group has no row, and otherwise as `frechet_mean`
+/// does.
 ///
 /// @code
 ///   const auto groups = IndexTensor::from_values(1, 3, {0, 1, 0});

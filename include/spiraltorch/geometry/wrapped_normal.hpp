@@ -16,8 +16,9 @@ namespace spiraltorch {
 /// parallel-transported to the mean and mapped by the exponential map. `mean` is (1,c) or (r,c);
 /// `scale` is a number or a tensor of 1 or r rows and 1 or c columns, finite and > 0. Samples and
 /// densities are differentiable in both. Samples are clipped at the ball's boundary, so keep the
-/// mean's radius plus a few deviations below 12.2/√κ. Errors: `shape_mismatch`; `device`;
-/// `non_finite` or `invalid_value` for a scale.
+/// mean's radius plus a few deviations below 12.2/√κ. Throws `InvalidArgument` if the shapes do not
+/// fit or a scale is not finite and positive, and `DeviceError` if the tensors are on different
+/// devices.
 ///
 /// @code
 ///   const WrappedNormal normal(Tensor(1, 2, {0.3F, -0.1F}), 0.5);
@@ -42,7 +43,7 @@ class SPIRALTORCH_API WrappedNormal {
   /// generator.
   [[nodiscard]] Tensor sample(std::optional<std::int64_t> rows = {},
                               std::optional<std::uint64_t> seed = {}) const;
-  /// (r,1): the log-density at each row of x, with respect to the hyperbolic volume.
+  /// Returns the (r,1) log-density at each row of x, with respect to the hyperbolic volume.
   [[nodiscard]] Tensor log_prob(const Tensor& x) const;
 
  private:
