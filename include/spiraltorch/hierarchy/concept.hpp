@@ -44,7 +44,7 @@ struct Concept {
 
 /// Returns `HierarchyParts::statements` as a text, to store them.
 [[nodiscard]] SPIRALTORCH_API std::string statements_json(const Statements& statements);
-/// Restores them. Throws `invalid_value` if `statements_json` did not make the text.
+/// Restores them. Throws `InvalidArgument` if `statements_json` did not make the text.
 [[nodiscard]] SPIRALTORCH_API std::shared_ptr<const Statements> statements_from_json(
     std::string_view json);
 

@@ -31,23 +31,25 @@ struct SPIRALTORCH_API HierarchyDiff {
   /// Names in `newer`; those of removed nodes in `older`.
   std::vector<std::string> added{}, removed{}, moved{}, renamed{}, edited{};
 
+  /// Returns whether there is no change.
   [[nodiscard]] bool empty() const noexcept { return changes.empty(); }
-  /// "2 added, 0 removed, 1 moved, 0 renamed", and the edited nodes if there are any.
+  /// Returns counts such as "2 added, 0 removed, 1 moved, 0 renamed", and the edited nodes if there
+  /// are any.
   [[nodiscard]] std::string summary() const;
-  /// For an obsoleted or merged node, the nodes of `newer` that have its id as a synonym.
+  /// Returns, for an obsoleted or merged node, the nodes of `newer` that have its id as a synonym.
   [[nodiscard]] std::vector<std::int32_t> replacements(const NodeChange& change) const;
-  /// "from Computers (2) to Phones (3)", "was Notebooks" or "replaced by Laptops (7)"; may be
-  /// empty.
+  /// Describes a change, as in "from Computers (2) to Phones (3)", "was Notebooks" or "replaced by
+  /// Laptops (7)"; may be empty.
   [[nodiscard]] std::string detail(const NodeChange& change) const;
-  /// A line for each change.
+  /// Returns a line for each change.
   [[nodiscard]] std::string text() const;
-  /// An object with a list for each kind. A change has the keys name, label, path and parents, and
-  /// the same with "old_" before them. An edited node also has definition and synonyms, old and
-  /// new, and a replaced one has replaced_by.
+  /// Returns a JSON object with a list for each kind. A change has the keys name, label, path and
+  /// parents, and the same with "old_" before them. An edited node also has definition and
+  /// synonyms, old and new, and a replaced one has replaced_by.
   [[nodiscard]] std::string json() const;
-  /// A row for each change: its kind, then these keys. '|' separates the items of a list.
+  /// Returns a row for each change: its kind, then these keys. '|' separates the items of a list.
   [[nodiscard]] ResultTable table() const;
-  /// `table` as text. `guard_formulas` is as for `Hierarchy::write`.
+  /// Returns `table` as text. `guard_formulas` is as for `Hierarchy::write`.
   [[nodiscard]] std::string csv(bool guard_formulas = false) const;
 };
 

@@ -36,15 +36,15 @@ struct HierarchyCache;
 struct HierarchyDiff;
 struct HierarchySplit;
 
-/// One directed edge by name, child below parent. A node without a parent has an empty one: so
-/// roots and isolated nodes are given.
+/// A directed edge from a child to its parent, by name. An empty parent declares a root or an
+/// isolated node.
 struct NamedEdge {
   std::string child;
   std::string parent;
   double weight = 1.0;
 };
 
-/// The same by node id.
+/// A directed edge from a child to its parent, by their positions in `Hierarchy::nodes`.
 struct Edge {
   std::int32_t child;
   std::int32_t parent;
@@ -54,8 +54,8 @@ struct Edge {
 /// Which closure edges `Hierarchy::split` may hold out.
 enum class SplitPairs : std::uint8_t {
   any,
-  /// None of the hierarchy's own edges: of a node whose one parent is hidden nothing tells it from
-  /// the parent's siblings.
+  /// Excludes the hierarchy's own edges. A node whose only parent is hidden cannot be told from
+  /// that parent's siblings.
   inferred,
   /// None with a root or a leaf at an end, as in Nickel & Kiela (2017): those are trivial to
   /// predict or hardly possible.
@@ -69,7 +69,7 @@ enum class CyclePolicy : std::uint8_t {
   drop       ///< edges that lead from a root back up to a node on the way are left out
 };
 
-/// What was read, and what it became.
+/// Statistics of a hierarchy, and how its source was read.
 struct HierarchyReport {
   std::int64_t nodes = 0;
   std::int64_t edges = 0;
@@ -81,7 +81,7 @@ struct HierarchyReport {
   std::string read_as{};  ///< "child 'id', parent 'parent_id'"; empty where no table was read
   /// Lines and records that were left out: "comments", 2.
   std::vector<std::pair<std::string, std::int64_t>> skipped{};
-  /// A sentence each: what looks upside down or torn apart, names that look the same.
+  /// One sentence for each likely problem: reversed edges, disconnected parts or look-alike names.
   std::vector<std::string> warnings{};
   ReadOptions options{};                      ///< reading the file with these gives the same result
   std::vector<std::string> unused_columns{};  ///< "'price'", or "column 2" without a name
@@ -140,11 +140,13 @@ struct WriteOptions {
 
 /// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.
 ///
-/// Errors: `empty_input` (no edge), `invalid_value` (empty name, weight not > 0, cycle, bad UTF-8,
-/// options), `non_finite` (weight), `length_mismatch` (columns of a line), `out_of_range` (unknown
-/// name or parent), `io` (file). What is wrong in a file is a FormatError of these codes that names
-/// the place. Nothing is half read. Memory is linear in nodes and edges: about 45 bytes and the
-/// name's beyond 15 a node, 16 an edge, and half as much again while they are read.
+/// Errors: the factories throw `InvalidArgument` if there is no edge, a name is empty or invalid
+/// UTF-8, a weight is not finite and positive, or an option is invalid. Readers throw `IoError` if
+/// a file cannot be read, and `FormatError`, with the location, if it is malformed; they return no
+/// partial result. Queries throw `OutOfRange` if a name is unknown or ambiguous.
+///
+/// Memory is about 45 bytes per node, plus names longer than 15 bytes, and 16 bytes per edge.
+/// Reading needs half as much again.
 ///
 /// @code
 ///   auto animals = Hierarchy::from_edges({{"dog", "mammal"}, {"cat", "mammal"}});
@@ -152,9 +154,10 @@ struct WriteOptions {
 /// @endcode
 class SPIRALTORCH_API Hierarchy {
  public:
+  /// Builds a hierarchy from a list of edges.
   [[nodiscard]] static Hierarchy from_edges(List<NamedEdge> edges);
   [[nodiscard]] static Hierarchy from_edges(std::initializer_list<NamedEdge> edges);
-  /// Pairs of child and parent.
+  /// Builds a hierarchy from (child, parent) pairs.
   template <class Name>
   [[nodiscard]] static Hierarchy from_edges(const std::vector<std::pair<Name, Name>>& pairs) {
     std::vector<NamedEdge> edges;
@@ -184,20 +187,21 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] static Hierarchy from_csv(const std::string& path);
   /// Reads the given columns of delimited text.
   [[nodiscard]] static Hierarchy from_csv(const std::string& path, const CsvOptions& options);
-  /// JSON lines: of each line's object, the values of these keys. Names are strings or whole
-  /// numbers; a node whose parent is null is a root.
+  /// Reads a JSON Lines file, whose objects have these keys. Names are strings or integers, and a
+  /// null parent marks a root.
   [[nodiscard]] static Hierarchy from_jsonl(const std::string& path,
                                             const std::string& child = "child",
                                             const std::string& parent = "parent",
                                             const std::optional<std::string>& weight = {});
-  /// Columns of record batches by the Arrow C stream interface (spiraltorch/data/arrow_abi.hpp),
-  /// which is taken and released. Names are strings, whole numbers or dictionaries of either; a
-  /// node whose parent is null is a root; other types are FormatErrors.
+  /// Reads columns of Arrow record batches (spiraltorch/base/arrow_abi.hpp), and releases the
+  /// stream. Names are strings, integers or dictionaries of either, and a null parent marks a root.
+  /// Throws `FormatError` if a column has another type.
   [[nodiscard]] static Hierarchy from_arrow(ArrowArrayStream* stream,
                                             const ArrowEdgeColumn& child = "child",
                                             const ArrowEdgeColumn& parent = "parent",
                                             const std::optional<ArrowEdgeColumn>& weight = {});
-  /// Node i is named by its number; parents[i] = -1 for a root.
+  /// Builds a hierarchy from each node's parent, or -1 for a root. Node i is named by its number.
+  /// Throws `OutOfRange` if a parent is not a node.
   [[nodiscard]] static Hierarchy from_parents(List<std::int64_t> parents);
   template <std::integral Number>
   requires(!std::same_as<Number, std::int64_t>) [[nodiscard]] static Hierarchy
@@ -211,38 +215,41 @@ class SPIRALTORCH_API Hierarchy {
     }
     return from_parents(same);
   }
-  /// WordNet's nouns: Princeton's data.noun (a file, or a folder that holds it beside index.noun;
-  /// by default where distributions install it), hypernym and instance-hypernym pointers, nodes
-  /// named like dog.n.01.
+  /// Reads WordNet's nouns with their hypernym and instance-hypernym edges. Nodes have names like
+  /// dog.n.01. `path` is Princeton's data.noun, or a folder with it and index.noun; by default the
+  /// system's copy is used.
   [[nodiscard]] static Hierarchy wordnet_nouns(const std::optional<std::string>& path = {});
-  /// The subtree below mammal.n.01.
+  /// Reads the subtree of WordNet's nouns below mammal.n.01.
   [[nodiscard]] static Hierarchy wordnet_mammals(const std::optional<std::string>& path = {});
 
+  /// Returns the names of the nodes, in order of first appearance.
   [[nodiscard]] const std::vector<std::string>& nodes() const& noexcept;
   [[nodiscard]] std::vector<std::string> nodes() const&& { return nodes(); }
+  /// Returns the edges, which refer to nodes by their positions in `nodes`.
   [[nodiscard]] const std::vector<Edge>& edges() const& noexcept { return edges_; }
   [[nodiscard]] std::vector<Edge> edges() && { return std::move(edges_); }
-  /// Nodes.
+  /// Returns the number of nodes.
   [[nodiscard]] std::int64_t size() const noexcept { return std::ssize(nodes()); }
   [[nodiscard]] std::int64_t len() const noexcept { return size(); }
-  /// Facts in the order of their reading; roots and depth are counted by the call.
+  /// Returns statistics and details of the reading. Each call computes the roots and the depth.
   [[nodiscard]] HierarchyReport report() const;
-  /// The report's warnings.
+  /// Returns the report's warnings.
   [[nodiscard]] const std::vector<std::string>& warnings() const& noexcept {
     return report_.warnings;
   }
   [[nodiscard]] std::vector<std::string> warnings() && { return std::move(report_.warnings); }
-  /// One line: nodes, edges, roots with the first names, depth, how columns were read, lines
-  /// skipped and why, the options that repeat the reading, and sample paths.
+  /// Describes the hierarchy in one line: its size, roots and depth, how the columns were read,
+  /// skipped lines, the options that reproduce the reading, and sample paths.
   [[nodiscard]] std::string summary() const;
   [[nodiscard]] std::string repr() const;
-  /// All nodes that a text names, each once, in the order of `MatchKind`. A path is written as
-  /// "Clothing > Men > Shoes", with any spacing around '>', and every step must hold.
+  /// Returns all nodes that a text names, each once, in the order of `MatchKind`. A path is written
+  /// as "Clothing > Men > Shoes", with any spacing around '>', and every step must hold.
   [[nodiscard]] std::vector<NodeMatch> resolve(std::string_view text) const;
-  /// The position in `nodes` of the node with this id, else of the only one that `resolve` finds.
-  /// Every query names nodes in this way. `out_of_range` lists the candidates of an ambiguous name.
+  /// Returns the position in `nodes` of the node with this id, else of the only one that `resolve`
+  /// finds. Every query names nodes in this way. Throws `OutOfRange` if the name is unknown or
+  /// ambiguous; the message lists the candidates, and names `op` as the failed call.
   [[nodiscard]] std::int32_t index(std::string_view name, std::string_view op = "index") const;
-  /// The same for many names, faster than one by one.
+  /// Returns the `index` of each name, faster than separate calls.
   [[nodiscard]] std::vector<std::int32_t> indices(List<std::string_view> names,
                                                   std::string_view op = "indices") const;
   template <class Names>
@@ -257,73 +264,77 @@ class SPIRALTORCH_API Hierarchy {
       return indices(copies, op);
     }
   }
-  /// Whether `index` finds it.
+  /// Returns whether `index` finds the name.
   [[nodiscard]] bool contains(std::string_view name) const;
-  /// Returns a node's label, or its name if it has none. Throws `out_of_range` if there is no such
+  /// Returns a node's label, or its name if it has none. Throws `OutOfRange` if there is no such
   /// node.
   [[nodiscard]] const std::string& label(std::int32_t node) const&;
   [[nodiscard]] const std::string& label(std::string_view node) const&;
   [[nodiscard]] std::string label(std::int32_t node) const&& { return label(node); }
   [[nodiscard]] std::string label(std::string_view node) const&& { return label(node); }
-  /// Returns a node's definition, or an empty text. Throws `out_of_range` if there is no such node.
+  /// Returns a node's definition, or an empty text. Throws `OutOfRange` if there is no such node.
   [[nodiscard]] std::string definition(std::int32_t node) const;
   [[nodiscard]] std::string definition(std::string_view node) const;
   /// Returns all that the source says about a node (spiraltorch/hierarchy/concept.hpp). Throws
-  /// `out_of_range` if `index` does not find it.
+  /// `OutOfRange` if `index` does not find it.
   [[nodiscard]] Concept concept_of(std::string_view node) const;
   /// Returns the concept schemes that the source names, with their titles as labels.
   [[nodiscard]] std::vector<Concept> schemes() const;
   /// Returns the language tags of the preferred labels, in lower case and sorted.
   [[nodiscard]] std::vector<std::string> languages() const;
   /// Returns a copy with labels and definitions in this language. A node without it gets English,
-  /// else an untagged text, else another. Throws `invalid_value` if no label has the language.
+  /// else an untagged text, else another. Throws `InvalidArgument` if no label has the language.
   [[nodiscard]] Hierarchy with_language(std::string_view language) const;
-  /// Whether any node has a label of its own.
+  /// Returns whether any node has a label of its own.
   [[nodiscard]] bool has_labels() const noexcept;
-  /// The labels along `path`, joined by " > ". A label that repeats its parent's path is shortened.
-  /// Ids replace ambiguous labels, so that `index` of the result is this node.
+  /// Returns the labels along `path`, joined by " > ". A label that repeats its parent's path is
+  /// shortened. Ids replace ambiguous labels, so that `index` of the result is this node.
   [[nodiscard]] std::string path_text(std::int32_t node) const;
-  /// Up to k nodes whose name, label or synonym resembles the text, best first. Tolerates case and
-  /// typos, and finds parts of labels.
+  /// Returns up to k nodes whose name, label or synonym resembles the text, best first. Tolerates
+  /// case and typos, and finds parts of labels.
   [[nodiscard]] std::vector<std::string> find(std::string_view text, std::int64_t k = 10) const;
 
   // Exact queries. The first one builds an index in linear time, which copies share. All are
   // thread-safe. `path` and the queries of pairs refuse a hierarchy with a cycle (`invalid_value`).
 
-  /// In the order of the edges.
+  /// Returns a node's parents, in the order of the edges.
   [[nodiscard]] std::vector<std::string> parents(std::string_view node) const;
+  /// Returns a node's children, in the order of the edges.
   [[nodiscard]] std::vector<std::string> children(std::string_view node) const;
-  /// Nearest first, without the node itself.
+  /// Returns all nodes above a node, nearest first.
   [[nodiscard]] std::vector<std::string> ancestors(std::string_view node) const;
+  /// Returns all nodes below a node, nearest first.
   [[nodiscard]] std::vector<std::string> descendants(std::string_view node) const;
-  /// The other children of the node's parents; of a root, the other roots.
+  /// Returns the other children of the node's parents; for a root, the other roots.
   [[nodiscard]] std::vector<std::string> siblings(std::string_view node) const;
-  /// From a root down to the node itself; the longest path if there are several.
+  /// Returns the nodes from a root down to this node. Of several paths it returns the longest.
   [[nodiscard]] std::vector<std::string> path(std::string_view node) const;
-  /// False for the node itself.
+  /// Returns whether `ancestor` lies above `node`. A node is not its own ancestor.
   [[nodiscard]] bool is_ancestor(std::string_view ancestor, std::string_view node) const;
-  /// The common ancestors that have no other one below them, deepest first. Here a node counts as
-  /// its own ancestor. Separate trees have none, and a DAG may have several.
+  /// Returns the common ancestors that have no other one below them, deepest first. Here a node
+  /// counts as its own ancestor. Separate trees have none, and a DAG may have several.
   [[nodiscard]] std::vector<std::string> lowest_common_ancestors(List<std::string> nodes) const;
   [[nodiscard]] std::vector<std::string> lowest_common_ancestors(const std::string& a,
                                                                  const std::string& b) const {
     return lowest_common_ancestors({a, b});
   }
-  /// The first of these.
+  /// Returns the first of `lowest_common_ancestors`, or nullopt if there is none.
   [[nodiscard]] std::optional<std::string> lowest_common_ancestor(std::string_view a,
                                                                   std::string_view b) const;
-  /// Edges on the shortest way through a common ancestor, if there is one.
+  /// Returns the number of edges on the shortest path through a common ancestor, or nullopt if
+  /// there is none.
   [[nodiscard]] std::optional<std::int64_t> distance(std::string_view a, std::string_view b) const;
-  /// By "wu_palmer", "path", "jaccard", "lin" (all from 0 to 1) or "resnik"; 0 without a common
-  /// ancestor. docs/queries.md has the definitions.
+  /// Returns the similarity of two nodes by "wu_palmer", "path", "jaccard", "lin" (all from 0 to 1)
+  /// or "resnik"; 0 without a common ancestor. docs/queries.md has the definitions.
   [[nodiscard]] double similarity(std::string_view a, std::string_view b,
                                   std::string_view method = "wu_palmer") const;
-  /// Up to k other nodes with a similarity above 0, most similar first.
+  /// Returns up to k other nodes with a similarity above 0, most similar first.
   [[nodiscard]] std::vector<std::pair<std::string, double>> most_similar(
       std::string_view node, std::int64_t k = 10, const SimilarOptions& options = {}) const;
 
-  /// The same for arrays of `indices`, pair by pair; an array of one pairs with all of the other.
-  /// Without a common ancestor the index is -1 and the distance infinite.
+  /// Node positions, as `indices` returns them. The following overloads query two arrays pair by
+  /// pair; an array of one element is paired with every element of the other. Without a common
+  /// ancestor the index is -1 and the distance is infinite.
   using Indices = List<std::int32_t>;
   [[nodiscard]] std::vector<std::uint8_t> is_ancestor(Indices ancestors, Indices nodes) const;
   [[nodiscard]] std::vector<std::vector<std::int32_t>> lowest_common_ancestors(Indices a,
@@ -333,47 +344,51 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::vector<double> similarity(Indices a, Indices b,
                                                std::string_view method = "wu_palmer") const;
 
-  /// What changed from this version to a newer one (spiraltorch/hierarchy/diff.hpp).
+  /// Returns what changed from this version to a newer one (spiraltorch/hierarchy/diff.hpp).
   [[nodiscard]] HierarchyDiff diff(const Hierarchy& newer) const;
-  /// Cycles, edges that a longer path implies, siblings with the same label, and stray roots: those
-  /// without children, and those beside a root that holds two thirds of all nodes.
+  /// Finds cycles, edges that a longer path implies, siblings with the same label, and stray roots:
+  /// those without children, and those beside a root that holds two thirds of all nodes.
   [[nodiscard]] std::vector<HierarchyProblem> problems() const;
 
-  /// Every node to all its ancestors, weight 1, same nodes and ids. More than 500 million pairs
-  /// are refused, before the memory is taken (`out_of_memory`): 8 GB as edges.
+  /// Returns the transitive closure: the same nodes, each with an edge of weight 1 to every
+  /// ancestor. Throws `OutOfMemory`, before allocating, if there are more than 500 million pairs (8
+  /// GB), and `InvalidArgument` if there is a cycle and `cycles` is `raise`.
   [[nodiscard]] Hierarchy closure(CyclePolicy cycles = CyclePolicy::raise) const;
-  /// Closure edges for training and others for a test of link prediction, chosen by seed alone.
-  /// Pairs are looked at in random order; one that `pairs` allows is held out if each of its ends
-  /// is then still in a pair for training, until the share `test` of those allowed, rounded, at
-  /// least one, is held out or none can be. Both results have the nodes and ids of this hierarchy
-  /// and edges of weight 1. The closure of `train` holds most of `test` again: train on its edges
-  /// as they are. `invalid_value` for a share outside (0, 1), or where nothing can be held out (a
-  /// star).
+  /// Splits the closure's edges into a training and a test set for link prediction. It holds out
+  /// the fraction `test` (at least one) of the edges that `pairs` allows, in an order that depends
+  /// only on `seed`. An edge is held out only if both its nodes keep a training edge, so there may
+  /// be fewer.
+  ///
+  /// Both results have this hierarchy's nodes, and edges of weight 1. Train on the edges of `train`
+  /// as they are, because its closure contains most of `test`. Throws `InvalidArgument` if `test`
+  /// is outside (0, 1), or if no edge can be held out, as in a star.
   [[nodiscard]] HierarchySplit split(double test = 0.1, std::uint64_t seed = 0,
                                      SplitPairs pairs = SplitPairs::any) const;
-  /// The hierarchy without cycles; itself where it has none. Names of merged nodes stay known to
-  /// `index`.
+  /// Returns a copy whose cycles are resolved as `cycles` says. `index` still finds the names of
+  /// merged nodes.
   [[nodiscard]] Hierarchy without_cycles(CyclePolicy cycles) const;
-  /// A node and all that lies below it.
+  /// Returns the hierarchy of a node and its descendants.
   [[nodiscard]] Hierarchy subtree(std::string_view root) const;
-  /// Names of nodes without parents / without children.
+  /// Returns the names of the nodes without parents.
   [[nodiscard]] std::vector<std::string> roots() const;
+  /// Returns the names of the nodes without children.
   [[nodiscard]] std::vector<std::string> leaves() const;
-  /// Edges of the longest path from a root down; `invalid_value` on a cycle.
+  /// Returns the number of edges on the longest path from a root. Throws `InvalidArgument` if there
+  /// is a cycle.
   [[nodiscard]] std::int64_t depth() const;
-  /// Longest path from a root to each node.
+  /// Returns for each node the number of edges on the longest path from a root to it.
   [[nodiscard]] std::vector<std::int64_t> depths() const;
-  /// child, parent and, unless all are 1, weight, separated by tabs, one edge a line, then isolated
-  /// nodes with an empty parent; a header where the first edge would be taken for one. `io`, and
-  /// `invalid_value` for a name that readers would take for something else: with a tab, a line end
-  /// or a NUL, beginning with #, or equal to another but for white space around it, which readers
-  /// take off.
+  /// Writes one edge per line: child, parent and, unless all are 1, the weight, separated by tabs.
+  /// Isolated nodes follow with an empty parent. A header is added if the first edge looks like
+  /// one. Throws `IoError` if the file cannot be written, and `InvalidArgument` if a name would be
+  /// misread: it contains a tab, a line break or NUL, begins with #, or differs from another only
+  /// in surrounding white space.
   void write_tsv(const std::string& path) const;
   /// Writes a file that `read` and other programs read. `format` overrides the extension: "csv",
   /// "tsv", "json" ("jsontree" for one tree without weights, else "jsongraph"), "dot", "graphml",
   /// "newick" or "skos". `guard_formulas`, for csv and tsv, puts a single quote before names that
-  /// spreadsheets would run, such as "=1+1". One warning counts what the format leaves out.
-  /// Throws `invalid_value` if the format cannot hold the nodes or edges, and `io` if the file
+  /// spreadsheets would run, such as "=1+1". One warning counts what the format leaves out. Throws
+  /// `InvalidArgument` if the format cannot hold the nodes or edges, and `IoError` if the file
   /// cannot be written; an existing file is then unchanged.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
@@ -383,13 +398,16 @@ class SPIRALTORCH_API Hierarchy {
   void write(const std::string& path, const WriteOptions& options) const {
     write(path, std::nullopt, options);
   }
-  /// The hierarchy as rows: "edges"; "levels" and "paths", with a row for each path from a root; or
-  /// "closure", with each node's ancestors and itself. docs/data-frames.md has columns and limits.
-  /// All but "edges" refuse a cycle (`invalid_value`) and too many rows (`out_of_memory`).
+  /// Returns the hierarchy as rows: "edges"; "levels" and "paths", with a row for each path from a
+  /// root; or "closure", with each node's ancestors and itself. docs/data-frames.md has columns and
+  /// limits. Except for "edges", it throws `InvalidArgument` if there is a cycle, and `OutOfMemory`
+  /// if there are too many rows.
   [[nodiscard]] ResultTable table(std::string_view layout = "edges") const;
-  /// `invalid_value` where `write` knows no form for the path or of that name.
+  /// Checks the arguments of `write` without writing. Throws `InvalidArgument` if the format or the
+  /// extension is unknown.
   static void check_form(const std::string& path, const std::optional<std::string>& format = {},
                          bool guard_formulas = false);
+  /// Writes to a stream in one of the formats of `write`.
   void write(std::ostream& out, const std::string& format, bool guard_formulas = false) const;
   void write(std::ostream& out, const std::string& format, const WriteOptions& options) const;
   /// Returns what `write` would write.
@@ -398,8 +416,9 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] std::string write_text(const std::string& format,
                                        const WriteOptions& options) const;
 
+  /// Returns a copy of all that `from_parts` needs to restore the hierarchy.
   [[nodiscard]] HierarchyParts parts() const;
-  /// `invalid_value` and `out_of_range` for parts that no hierarchy has.
+  /// Restores a hierarchy. Throws `InvalidArgument` or `OutOfRange` if the parts are inconsistent.
   [[nodiscard]] static Hierarchy from_parts(HierarchyParts parts);
 
   // These take a name. A literal 0 would be read as a null pointer, so it does not compile.
@@ -425,7 +444,7 @@ class SPIRALTORCH_API Hierarchy {
   std::shared_ptr<HierarchyCache> cache_;  // shared with copies
 };
 
-/// What `Hierarchy::split` gives.
+/// The result of `Hierarchy::split`.
 struct HierarchySplit {
   Hierarchy train;
   Hierarchy test;

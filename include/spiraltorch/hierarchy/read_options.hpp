@@ -18,8 +18,8 @@ namespace spiraltorch {
 struct ReadOptions {
   using Column = std::variant<std::int64_t, std::string>;  ///< by number (from 0) or name
 
-  /// Child, parent and perhaps weight, by number (from 0) or name; or, where the third holds no
-  /// numbers or there are more, one column a level from the root down.
+  /// The columns of child, parent and optionally weight, by number (from 0) or name. If the third
+  /// holds no numbers, or there are more, they are the levels from the root down.
   std::vector<std::variant<std::int64_t, std::string>> columns{};
   std::optional<bool> header{};           ///< whether the first record names the columns
   std::optional<char> delimiter{};        ///< between the cells of a text
@@ -52,9 +52,9 @@ struct ReadOptions {
   std::optional<std::string> language{};
   std::optional<char> quotechar{};  ///< the character that encloses cells; by default detected
 
-  /// The options that are set, as a JSON object of Python's keyword arguments.
+  /// Returns the options that are set, as a JSON object of Python's keyword arguments.
   [[nodiscard]] SPIRALTORCH_API std::string json() const;
-  /// The inverse of `json`. `invalid_value` for another text.
+  /// Parses what `json` returned. Throws `InvalidArgument` if the text is anything else.
   [[nodiscard]] SPIRALTORCH_API static ReadOptions from_json(std::string_view json);
 };
 
