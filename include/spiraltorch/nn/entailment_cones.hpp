@@ -12,8 +12,8 @@ namespace spiraltorch::nn {
 /// Returns the (r,1) angles by which each child lies outside its parent's cone, and 0 inside it.
 ///
 /// The cone at x opens away from the origin, with the half aperture asin(K(1 − κ‖x‖²)/(√κ‖x‖)).
-/// Near the origin, where the sine would exceed 1, it is a half-space. K is `aperture`.
-/// Throws `invalid_value` if K is not positive, and `shape_mismatch` if the shapes differ.
+/// Near the origin, where the sine would exceed 1, it is a half-space. K is `aperture`. Throws
+/// `InvalidArgument` if K is not positive, and `shape_mismatch` if the shapes differ.
 [[nodiscard]] SPIRALTORCH_API Tensor entailment_energy(const Tensor& parent, const Tensor& child,
                                                        const PoincareBall& ball = PoincareBall(),
                                                        double aperture = 0.1);
@@ -22,10 +22,12 @@ namespace spiraltorch::nn {
 ///
 /// Each row of the prediction holds a parent's point and then its child's, as `PoincareEmbedding`
 /// returns them for pairs. The target t is 1 for a true pair and 0 for a negative one. `forward`
-/// throws `shape_mismatch` if the columns are odd, and `invalid_value` if t is outside [0, 1].
+/// throws `InvalidArgument` (`shape_mismatch`) if the columns are odd, and `InvalidArgument` if t
+/// is outside [0, 1].
 class SPIRALTORCH_API EntailmentConeLoss final : public Loss {
  public:
-  /// Throws `invalid_value` if `aperture` or `margin` is not positive, and as `PoincareBall` does.
+  /// Throws `InvalidArgument` if `aperture` or `margin` is not positive, and as `PoincareBall`
+  /// does.
   explicit EntailmentConeLoss(double curvature = -1.0, double aperture = 0.1, double margin = 1.0,
                               double rim = kBallMax);
   [[nodiscard]] Tensor forward(const Tensor& prediction, const Tensor& target) const override;

@@ -19,13 +19,13 @@ namespace spiraltorch::nn {
 /// you build it. The weight is (input_dim, output_dim), initialised as by Glorot & Bengio (2010).
 class SPIRALTORCH_API GraphLayer : public Module {
  public:
-  /// Returns one row per node. Throws `shape_mismatch` if the input does not fit the layer or the
-  /// matrix, and `device` if the three are not on one device.
+  /// Returns one row per node. Throws `InvalidArgument` (`shape_mismatch`) if the input does not
+  /// fit the layer or the matrix, and `DeviceError` if the three are not on one device.
   Tensor forward(const Tensor& input, const SparseMatrix& adjacency);
   Tensor operator()(const Tensor& input, const SparseMatrix& adjacency) {
     return forward(input, adjacency);
   }
-  /// Throws `unsupported`: call the layer from a module that holds the graph.
+  /// Throws `Unsupported`: call the layer from a module that holds the graph.
   Tensor forward(const Tensor& input) final;
 
   [[nodiscard]] const Parameter& weight() const noexcept SPIRALTORCH_BOUND { return weight_; }
@@ -61,7 +61,7 @@ struct GraphConvOptions {
 /// The graph convolution A·X·W + b (Kipf & Welling 2017).
 class SPIRALTORCH_API GraphConv final : public GraphLayer {
  public:
-  /// Throws `invalid_value` if a size is not positive.
+  /// Throws `InvalidArgument` if a size is not positive.
   GraphConv(std::int64_t input_dim, std::int64_t output_dim, std::string name = "graph_conv",
             GraphConvOptions options = {});
   [[nodiscard]] std::string repr() const override;
@@ -83,7 +83,7 @@ struct GraphAttentionOptions {
 /// ignored.
 class SPIRALTORCH_API GraphAttention final : public GraphLayer {
  public:
-  /// Throws `invalid_value` if a size is not positive, `heads` does not divide `output_dim`, or
+  /// Throws `InvalidArgument` if a size is not positive, `heads` does not divide `output_dim`, or
   /// `dropout` is outside [0, 1).
   GraphAttention(std::int64_t input_dim, std::int64_t output_dim,
                  std::string name = "graph_attention", GraphAttentionOptions options = {});
@@ -133,7 +133,7 @@ class SPIRALTORCH_API HyperbolicGraphLayer : public GraphLayer {
 /// log₀(y) = A·log₀(h).
 class SPIRALTORCH_API HyperbolicGraphConv final : public HyperbolicGraphLayer {
  public:
-  /// Throws `invalid_value` if a size is not positive, a ball is null, or `dropout` is outside
+  /// Throws `InvalidArgument` if a size is not positive, a ball is null, or `dropout` is outside
   /// [0, 1).
   HyperbolicGraphConv(std::int64_t input_dim, std::int64_t output_dim,
                       AnyBall ball = PoincareBall(), std::string name = "hyperbolic_graph_conv",

@@ -15,8 +15,8 @@ namespace spiraltorch::nn {
 /// it is `expmap0`, which makes points of features.
 ///
 /// All curvatures are one ball in different units: √κ·x is x in the ball of curvature −1. So
-/// `from_unit(layer(to_unit(x)))` runs layers of curvature −1 in this ball. float32 rounds once
-/// more on either way.
+/// `from_unit(layer(to_unit(x)))` runs layers of curvature −1 in this ball. Each of the two
+/// conversions adds one float32 rounding.
 ///
 /// @code
 ///   LearnableBall ball(-1.0);
@@ -25,11 +25,11 @@ namespace spiraltorch::nn {
 /// @endcode
 class SPIRALTORCH_API LearnableBall final : public Module {
  public:
-  /// `curvature` is the initial value. It and `rim` are as for `PoincareBall`.
+  /// Creates the ball. `curvature` is the initial value. It and `rim` are as for `PoincareBall`.
   explicit LearnableBall(double curvature = -1.0, std::string name = "ball", double rim = kBallMax);
   Tensor forward(const Tensor& input) override { return expmap0(input); }
   [[nodiscard]] const Parameter& log_curvature() const noexcept { return log_curvature_; }
-  /// The current curvature as a tracked (1,1) tensor.
+  /// Returns the current curvature as a tracked (1,1) tensor.
   [[nodiscard]] Tensor curvature() const;
   /// Returns 1/√κ as a tracked (1,1) tensor.
   [[nodiscard]] Tensor radius() const;
@@ -40,26 +40,26 @@ class SPIRALTORCH_API LearnableBall final : public Module {
 
   /// Rescales points, tangent vectors or distances to the ball of curvature −1.
   [[nodiscard]] Tensor to_unit(const Tensor& x) const;
-  /// The inverse of `to_unit`.
+  /// Inverts `to_unit`.
   [[nodiscard]] Tensor from_unit(const Tensor& x) const;
 
-  /// x, or its radial projection if it lies beyond the clipping radius.
+  /// Returns x, or its radial projection if it lies beyond the clipping radius.
   [[nodiscard]] Tensor project(const Tensor& x) const;
-  /// The exponential map at the origin.
+  /// Returns the exponential map at the origin.
   [[nodiscard]] Tensor expmap0(const Tensor& v) const;
-  /// The logarithmic map at the origin.
+  /// Returns the logarithmic map at the origin.
   [[nodiscard]] Tensor logmap0(const Tensor& y) const;
-  /// The exponential map at x.
+  /// Returns the exponential map at x.
   [[nodiscard]] Tensor expmap(const Tensor& x, const Tensor& v) const;
-  /// The tangent vector at x whose exponential is y.
+  /// Returns the tangent vector at x whose exponential is y.
   [[nodiscard]] Tensor logmap(const Tensor& x, const Tensor& y) const;
-  /// x ⊕ y.
+  /// Returns x ⊕ y.
   [[nodiscard]] Tensor mobius_add(const Tensor& x, const Tensor& y) const;
-  /// The point at t of the geodesic from x (0) to y (1).
+  /// Returns the point at t of the geodesic from x (0) to y (1).
   [[nodiscard]] Tensor geodesic(const Tensor& x, const Tensor& y, const Scalars& t) const;
-  /// (r,1): geodesic distances, squared on demand.
+  /// Returns the (r,1) geodesic distances, or with `squared` their squares.
   [[nodiscard]] Tensor dist(const Tensor& x, const Tensor& y, bool squared = false) const;
-  /// (r,s) distances of all pairs of rows; without y of x to itself.
+  /// Returns the (r,s) distances between all rows of x and all rows of y, which is x by default.
   [[nodiscard]] Tensor dist_matrix(const Tensor& x, const std::optional<Tensor>& y = {}) const;
 
   // `PoincareBall` and `geometry::group_means` document the following operations.

@@ -17,7 +17,7 @@ namespace spiraltorch::nn {
 /// `from_unit(layer(to_unit(x)))` runs a layer of curvature −1 on this hyperboloid.
 class SPIRALTORCH_API LearnableLorentz final : public Module {
  public:
-  /// `curvature` is the initial value. Throws `curvature` if `Lorentz` would.
+  /// `curvature` is the initial value. Throws `InvalidArgument` (`curvature`) if `Lorentz` would.
   explicit LearnableLorentz(double curvature = -1.0, std::string name = "lorentz");
   Tensor forward(const Tensor& input) override { return expmap0(lift(input)); }
   [[nodiscard]] const Parameter& log_curvature() const noexcept { return log_curvature_; }

@@ -24,7 +24,8 @@ struct LorentzLinearOptions {
 /// output_dim), and its first row multiplies the time.
 class SPIRALTORCH_API LorentzLinear final : public Module {
  public:
-  /// Throws `invalid_value` if a size or the gain is not positive, and `curvature` as `Lorentz`.
+  /// Throws `InvalidArgument` if a size or the gain is not positive, and `InvalidArgument`
+  /// (`curvature`) as `Lorentz`.
   LorentzLinear(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,
                 std::string name = "lorentz_linear", LorentzLinearOptions options = {});
   Tensor forward(const Tensor& input) override;
@@ -55,7 +56,8 @@ struct LorentzMLROptions {
 /// `dim` counts spatial coordinates. Train it with `CrossEntropy`.
 class SPIRALTORCH_API LorentzMLR final : public Module {
  public:
-  /// Throws `invalid_value` if a size or the gain is not positive, and `curvature` as `Lorentz`.
+  /// Throws `InvalidArgument` if a size or the gain is not positive, and `InvalidArgument`
+  /// (`curvature`) as `Lorentz`.
   LorentzMLR(std::int64_t dim, std::int64_t classes, double curvature = -1.0,
              std::string name = "lorentz_mlr", LorentzMLROptions options = {});
   Tensor forward(const Tensor& input) override;

@@ -13,7 +13,7 @@
 namespace spiraltorch::nn {
 
 /// Registers modules under the names 0, 1, …, so that the owner trains and saves them. It does not
-/// apply them: `forward` throws `unsupported`.
+/// apply them: `forward` throws `Unsupported`.
 ///
 /// @code
 ///   ModuleList heads({Linear(8, 2), Linear(8, 5)});
@@ -26,12 +26,13 @@ class SPIRALTORCH_API ModuleList final : public Module {
   explicit ModuleList(std::initializer_list<AnyModule> modules) : ModuleList(modules_of(modules)) {}
 
   Tensor forward(const Tensor& input) override;
+  /// Adds a module at the end.
   void append(const ModulePtr& module);
   [[nodiscard]] std::size_t size() const noexcept { return entries().size(); }
-  /// The i-th module; `out_of_range` beyond the last.
+  /// Returns module i. Throws `OutOfRange` if there is none.
   [[nodiscard]] ModulePtr at(std::size_t i) const;
   [[nodiscard]] ModulePtr operator[](std::size_t i) const { return at(i); }
-  /// The modules in order. One that was added twice appears twice.
+  /// Returns the modules in order. One that was added twice appears twice.
   [[nodiscard]] std::vector<ModulePtr> modules() const;
   [[nodiscard]] std::string repr() const override;
   using Cursor = spiraltorch::detail::IndexCursor<ModuleList, std::size_t>;

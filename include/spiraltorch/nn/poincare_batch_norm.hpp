@@ -16,13 +16,13 @@ struct PoincareBatchNormOptions {
   double rim = kBallMax;  ///< the clipping radius, as in `PoincareBall`
 };
 
-/// Batch normalisation in the ball (Lou et al. 2020): of the batch the Fréchet mean μ and the
-/// variance v = mean d(μ, x)²; y = exp_b(w/√(v + ε) · P_μ→b log_μ(x)). The weight w is one number,
-/// at first 1, the bias b a point, at first 0.
+/// Batch normalisation in the ball (Lou et al. 2020). With the batch's Fréchet mean μ and variance
+/// v = mean d(μ, x)², it returns y = exp_b(w/√(v + ε) · P_μ→b log_μ(x)). The weight w is a number,
+/// initially 1, and the bias b is a point, initially 0.
 ///
-/// In training the buffers `running_mean` and `running_variance` follow the batches, along the
-/// geodesic and the line; in evaluation they take the place of μ and v. A batch to train on has two
-/// rows at least: `invalid_value`.
+/// Training updates the buffers `running_mean` (along the geodesic) and `running_variance`, which
+/// replace μ and v in evaluation. `forward` throws `InvalidArgument` if a training batch has fewer
+/// than two rows.
 class SPIRALTORCH_API PoincareBatchNorm final : public Module {
  public:
   explicit PoincareBatchNorm(std::int64_t dim, double curvature = -1.0,

@@ -18,8 +18,9 @@ struct PoincareFCOptions {
 /// The fully connected layer of Hyperbolic Neural Networks++ (Shimizu, Mukuta & Harada 2021): the
 /// point y whose signed distance from the hyperplane through 0 across axis k is v_k(x), the logit
 /// of `PoincareMLR`; y = w/(1 + √(1 + κ‖w‖²)), w_k = sinh(√κ v_k)/√κ. Column k of the weight is a
-/// normal, offset r_k half the hyperplane's signed distance from 0. Near 0 it is y ≈ 2xW; at first
-/// the weight is symmetric within gain/(2√in), which is `PoincareLinear`'s size. O(B·in·out).
+/// normal, offset r_k half the hyperplane's signed distance from 0. Near 0 it is y ≈ 2xW; the
+/// initial weights lie within ±gain/(2√in), which matches the scale of `PoincareLinear`. It takes
+/// O(B·in·out) time.
 class SPIRALTORCH_API PoincareFC final : public Module {
  public:
   PoincareFC(std::int64_t input_dim, std::int64_t output_dim, double curvature = -1.0,

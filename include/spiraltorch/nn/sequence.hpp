@@ -20,11 +20,12 @@ namespace spiraltorch::nn {
 class SPIRALTORCH_API SequenceModule : public Module {
  public:
   using Module::operator();
+  /// Runs the layer on sequences of these lengths.
   Tensor operator()(const Tensor& input, const Sequences& lengths);
 };
 
-/// Adds a trained vector for each position in a sequence; they start as N(0, 0.02²). A sequence
-/// longer than `max_len` is `out_of_range`.
+/// Adds a trained vector for each position in a sequence; they start as N(0, 0.02²). `forward`
+/// throws `OutOfRange` if a sequence is longer than `max_len`.
 class SPIRALTORCH_API LearnedPositions final : public SequenceModule {
  public:
   LearnedPositions(std::int64_t max_len, std::int64_t dim, std::string name = "positions");
@@ -47,14 +48,14 @@ class SPIRALTORCH_API SinusoidalPositions final : public SequenceModule {
   [[nodiscard]] std::string repr() const override;
 };
 
-/// One row per sequence: the mean of its tokens.
+/// Returns one row per sequence: the mean of its tokens.
 class SPIRALTORCH_API MeanPooling final : public SequenceModule {
  public:
   Tensor forward(const Tensor& input) override;
   [[nodiscard]] std::string repr() const override { return "MeanPooling()"; }
 };
 
-/// One row per sequence: its first token.
+/// Returns one row per sequence: its first token.
 class SPIRALTORCH_API FirstTokenPooling final : public SequenceModule {
  public:
   Tensor forward(const Tensor& input) override;
@@ -71,7 +72,8 @@ struct PackedOptions {
 
 /// Runs a module on the tokens of a batch of B sequences of T tokens, one row per token, and gives
 /// the lengths to the sequence layers in it. The result has B rows after pooling, otherwise B·T,
-/// with zeros for padding. `shape_mismatch`; `invalid_value` for a sequence of padding alone.
+/// with zeros for padding. `forward` throws `InvalidArgument` (`shape_mismatch`) if the input does
+/// not fit the options, and `InvalidArgument` if a sequence is all padding.
 ///
 /// @code
 ///   Packed model(sequential({Embedding(100, 32), TransformerBlock(32, 4), MeanPooling()}),

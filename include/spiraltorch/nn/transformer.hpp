@@ -13,7 +13,8 @@
 
 namespace spiraltorch::nn {
 
-/// x + module(x); `shape_mismatch` if the module changes the shape.
+/// Computes x + module(x). `forward` throws `InvalidArgument` (`shape_mismatch`) if the module
+/// changes the shape.
 class SPIRALTORCH_API Residual final : public Module {
  public:
   explicit Residual(const ModulePtr& module);
@@ -26,7 +27,7 @@ class SPIRALTORCH_API Residual final : public Module {
 };
 
 /// Self-attention between two `Linear` layers: "in_proj", whose 3·dim outputs are q, k and v, and
-/// "out_proj". `invalid_value` unless `heads` divides `dim`.
+/// "out_proj". The constructor throws `InvalidArgument` if `heads` does not divide `dim`.
 class SPIRALTORCH_API MultiheadAttention final : public SequenceModule {
  public:
   MultiheadAttention(std::int64_t dim, std::int64_t heads, bool causal = false);
