@@ -18,22 +18,24 @@ namespace spiraltorch {
 /// token, without padding. Immutable, and cheap to copy.
 class SPIRALTORCH_API Sequences {
  public:
-  /// Lengths >= 1 whose sum is below 2³¹, else `invalid_value`; `empty_input`.
+  /// Takes the lengths of the sequences. Throws `InvalidArgument` if there is none, one is below 1,
+  /// or their sum reaches 2³¹.
   Sequences(const std::vector<std::int64_t>& lengths);    // NOLINT(google-explicit-constructor)
   Sequences(std::initializer_list<std::int64_t> lengths)  // NOLINT(google-explicit-constructor)
       : Sequences(std::vector(lengths)) {}
-  /// `rows` tokens in sequences of one length; `shape_mismatch` unless it divides them.
+  /// Divides `rows` tokens into sequences of one length. Throws `InvalidArgument`
+  /// (`shape_mismatch`) if `length` does not divide `rows`.
   [[nodiscard]] static Sequences uniform(std::int64_t rows, std::int64_t length);
-  /// Those of the innermost `SequenceScope`, or without one all rows as one sequence.
-  /// `shape_mismatch` if the lengths do not add up to `rows`.
+  /// Returns the sequences of the innermost `SequenceScope`, or else all rows as one sequence.
+  /// Throws `InvalidArgument` (`shape_mismatch`) if the lengths do not add up to `rows`.
   [[nodiscard]] static Sequences current(std::string_view op, std::int64_t rows);
 
   [[nodiscard]] std::int64_t count() const noexcept { return std::ssize(offsets()) - 1; }
   [[nodiscard]] std::int64_t longest() const noexcept;
-  /// The first row of each sequence, then the number of rows.
+  /// Returns the first row of each sequence, then the number of rows.
   [[nodiscard]] const std::vector<std::int64_t>& offsets() const& noexcept;
   [[nodiscard]] std::vector<std::int64_t> offsets() const&& { return offsets(); }
-  /// The same as int32 (1, count + 1) on a device, where it is cached.
+  /// Returns the offsets as int32 (1, count + 1) on a device, where it is cached.
   [[nodiscard]] IndexTensor offsets(DeviceId device) const;
 
  private:
@@ -64,16 +66,18 @@ struct AttentionOptions {
   bool causal = false;                 ///< whether a token attends only to itself and earlier ones
 };
 
-/// softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q, k, v and the
-/// result are (tokens, D) and d = D/heads. Scores are never stored, so memory is linear in the
-/// length (Dao et al. 2022). `shape_mismatch`, `invalid_value`, `device`.
+/// Computes softmax(q·kᵀ/√d)·v within each sequence and head (Vaswani et al. 2017), where q, k, v
+/// and the result are (tokens, D) and d = D/heads. Scores are never stored, so memory is linear in
+/// the length (Dao et al. 2022). Throws `InvalidArgument` if the shapes or options do not fit, and
+/// `DeviceError` if the tensors are on different devices.
 ///
 /// @code
 ///   Tensor y = ops::attention(q, k, v, {.heads = 4, .lengths = Sequences{5, 3}, .causal = true});
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& q, const Tensor& k, const Tensor& v,
                                                const AttentionOptions& options = {});
-/// The same of q, k and v side by side, (tokens, 3·D), as one matrix product gives them.
+/// Computes attention from q, k and v side by side, (tokens, 3·D), as one matrix product gives
+/// them.
 [[nodiscard]] SPIRALTORCH_API Tensor attention(const Tensor& qkv, const AttentionOptions& options);
 
 }  // namespace ops

@@ -1,3 +1,4 @@
+// Elementwise comparisons of tensors, and selection by masks.
 #pragma once
 
 #include <concepts>
@@ -11,31 +12,34 @@
 namespace spiraltorch {
 namespace ops {
 
-/// a < b.
+/// Returns the mask of a < b.
 [[nodiscard]] SPIRALTORCH_API Mask less(const Tensor& a, const Tensor& b);
-/// a ≤ b.
+/// Returns the mask of a ≤ b.
 [[nodiscard]] SPIRALTORCH_API Mask less_equal(const Tensor& a, const Tensor& b);
-/// a > b.
+/// Returns the mask of a > b.
 [[nodiscard]] SPIRALTORCH_API Mask greater(const Tensor& a, const Tensor& b);
-/// a ≥ b.
+/// Returns the mask of a ≥ b.
 [[nodiscard]] SPIRALTORCH_API Mask greater_equal(const Tensor& a, const Tensor& b);
-/// a = b.
+/// Returns the mask of a = b.
 [[nodiscard]] SPIRALTORCH_API Mask equal(const Tensor& a, const Tensor& b);
-/// a ≠ b.
+/// Returns the mask of a ≠ b.
 [[nodiscard]] SPIRALTORCH_API Mask not_equal(const Tensor& a, const Tensor& b);
 
-/// a where the mask is true, else b. Each element's gradient flows to the operand that supplied it.
+/// Returns a where the mask is true, else b. Each element's gradient flows to the operand that
+/// supplied it.
 [[nodiscard]] SPIRALTORCH_API Tensor where(const Mask& mask, const Tensor& a, const Tensor& b);
 
-/// The elements where a mask of x's shape is true, row by row, (1,n). A mask of one column selects
-/// rows, one of one row columns. Differentiable. `shape_mismatch` for other masks.
+/// Returns the elements where a mask of x's shape is true, row by row, (1,n). A mask of one column
+/// selects rows, and a mask of one row selects columns. It is differentiable. Throws
+/// `InvalidArgument` (`shape_mismatch`) if the mask has another shape.
 [[nodiscard]] SPIRALTORCH_API Tensor masked_select(const Tensor& x, const Mask& mask);
 
-/// Writes a number, or as many as are selected, to where a mask of x's shape is true. Recorded, as
-/// Tensor::assign is.
+/// Writes one number, or one for each selected element, where a mask of x's shape is true. Autograd
+/// records it, as it does `Tensor::assign`.
 SPIRALTORCH_API void masked_assign(Tensor& x, const Mask& mask, const Tensor& value);
 
-/// The elements at flat positions, row by row, (1,m); `out_of_range` outside x. Differentiable.
+/// Returns the elements at flat positions, row by row, (1,m). It is differentiable. Throws
+/// `OutOfRange` if a position is outside x.
 [[nodiscard]] SPIRALTORCH_API Tensor take(const Tensor& x, const IndexTensor& positions);
 
 }  // namespace ops
@@ -50,7 +54,7 @@ concept ComparedTensor = std::derived_from<T, Tensor>;
 }
 }  // namespace detail
 
-/// x > 0, x <= y: element by element.
+/// Compares element by element, as in `x > 0` or `x <= y`.
 template <detail::ComparedTensor A, detail::ComparedTensor B>
 [[nodiscard]] Mask operator<(const A& a, const B& b) {
   return ops::less(a, b);

@@ -35,8 +35,9 @@ struct SPIRALTORCH_API Function {
   ForwardFunction forward;
   BackwardFunction backward;
 
-  /// Runs `forward` and records the operation. The backward pass throws `length_mismatch`,
-  /// `shape_mismatch` or `device` if `backward` returns gradients that do not fit the inputs.
+  /// Runs `forward` and records the operation. The backward pass throws `InvalidArgument`
+  /// (`length_mismatch`), `shape_mismatch` or `DeviceError` if `backward` returns gradients that do
+  /// not fit the inputs.
   [[nodiscard]] Tensor operator()(const std::vector<Tensor>& inputs) const;
 };
 
@@ -54,7 +55,7 @@ struct GradcheckOptions {
 /// Compares the Jacobian of `function` by each input that requires a gradient with central
 /// differences, and returns whether they agree within atol + rtol·|numerical|, plus the rounding
 /// error of the difference. It calls `function` on copies, twice per input element, and changes no
-/// `grad`. Throws `invalid_value` if no input requires a gradient, or, with `raise_exception`, if
+/// `grad`. Throws `InvalidArgument` if no input requires a gradient, or, with `raise_exception`, if
 /// an entry disagrees.
 SPIRALTORCH_API bool gradcheck(const std::function<Tensor(const std::vector<Tensor>&)>& function,
                                const std::vector<Tensor>& inputs,

@@ -11,15 +11,16 @@
 namespace spiraltorch::ops {
 
 /// Returns the integers of a tensor, such as the node numbers in a batch, on its device. Throws
-/// `invalid_value` if an element is no integer or exceeds 2²⁴, beyond which float32 skips integers.
+/// `InvalidArgument` if an element is no integer or exceeds 2²⁴, beyond which float32 skips
+/// integers.
 [[nodiscard]] SPIRALTORCH_API IndexTensor to_indices(const Tensor& x);
 
-/// Copies an array of integers, to int32 if all of them fit it. Throws `dtype` if its elements are
-/// no integers, and `invalid_value` if one exceeds int64.
+/// Copies an array of integers, to int32 if all of them fit it. Throws `DTypeError` if its elements
+/// are no integers, and `InvalidArgument` if one exceeds int64.
 [[nodiscard]] SPIRALTORCH_API IndexTensor to_indices(const ArrayView& array,
                                                      DeviceId device = default_device());
 
-/// Returns the indices as float32, on their device. Throws `invalid_value` if one exceeds 2²⁴.
+/// Returns the indices as float32, on their device. Throws `InvalidArgument` if one exceeds 2²⁴.
 [[nodiscard]] SPIRALTORCH_API Tensor to_tensor(const IndexTensor& x);
 
 /// Returns a copy of the rows and columns that Python's slices would select.

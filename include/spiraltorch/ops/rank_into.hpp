@@ -22,7 +22,7 @@ struct SelectionArrays {
 ///
 /// Returns false, and writes nothing, unless a native CUDA kernel serves the problem and `x` is
 /// contiguous float32, float16 or bfloat16, aligned to 16 bytes. `topk` serves all other cases.
-/// `invalid_value` without a `StreamScope`.
+/// Throws `InvalidArgument` if there is no `StreamScope`.
 [[nodiscard]] SPIRALTORCH_API bool select_into(RankKind kind, const ArrayView& x, DeviceId device,
                                                std::int64_t k, const SelectionArrays& out,
                                                bool sorted = true);

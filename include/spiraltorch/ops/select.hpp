@@ -17,9 +17,9 @@ struct Selected {
   friend bool operator==(const Selected&, const Selected&) = default;
 };
 
-/// The k largest, central or smallest of numbers in memory, by the rules that hold for a row of a
-/// tensor (ops/rank.hpp): equal ones by index, NaN never, so there may be fewer than k. Numbers of
-/// type double are compared as such. `invalid_value` for a k outside [0, size].
+/// Returns the k largest numbers, by the rules for a tensor's row (ops/rank.hpp): ties go by index,
+/// and NaN is never selected, so there may be fewer than k. Doubles are compared in double
+/// precision. Throws `InvalidArgument` if k is outside [0, size].
 ///
 /// @code
 ///   const std::vector<double> seconds{0.3, 2.5, 0.4};
@@ -29,10 +29,12 @@ struct Selected {
                                                          std::int64_t k);
 [[nodiscard]] SPIRALTORCH_API std::vector<Selected> topk(std::span<const float> numbers,
                                                          std::int64_t k);
+/// Returns the k central numbers, by the rules of `topk`.
 [[nodiscard]] SPIRALTORCH_API std::vector<Selected> midk(std::span<const double> numbers,
                                                          std::int64_t k);
 [[nodiscard]] SPIRALTORCH_API std::vector<Selected> midk(std::span<const float> numbers,
                                                          std::int64_t k);
+/// Returns the k smallest numbers, by the rules of `topk`.
 [[nodiscard]] SPIRALTORCH_API std::vector<Selected> bottomk(std::span<const double> numbers,
                                                             std::int64_t k);
 [[nodiscard]] SPIRALTORCH_API std::vector<Selected> bottomk(std::span<const float> numbers,

@@ -52,9 +52,9 @@ class SPIRALTORCH_API SparseMatrix {
 
   /// Builds a matrix from the row, the column and the value of each entry, in any order. Each
   /// argument is one row or one column. Values at one position are summed. The matrix is on the
-  /// device of `values`, and is differentiable by them.
-  /// Throws `invalid_shape` if an axis is below 1 or too long, `length_mismatch` if the lengths
-  /// differ, `out_of_range` if an index is outside the shape, and `non_finite` if a value is.
+  /// device of `values`, and is differentiable by them. Throws `InvalidArgument` (`invalid_shape`)
+  /// if an axis is below 1 or too long, `length_mismatch` if the lengths differ, `OutOfRange` if an
+  /// index is outside the shape, and `non_finite` if a value is.
   [[nodiscard]] static SparseMatrix from_coo(const IndexTensor& rows, const IndexTensor& cols,
                                              const Tensor& values, Shape shape);
   /// Builds a matrix from SciPy's three arrays: row i has the entries from indptr[i] to
@@ -106,13 +106,13 @@ class SPIRALTORCH_API SparseMatrix {
   [[nodiscard]] std::string repr() const;
 
   /// Returns a matrix with the same positions and other values, such as attention scores, in
-  /// constant time. Throws `shape_mismatch` if they are not (nnz,1), and `device` if they are on
-  /// another device.
+  /// constant time. Throws `InvalidArgument` (`shape_mismatch`) if they are not (nnz,1), and
+  /// `DeviceError` if they are on another device.
   [[nodiscard]] SparseMatrix with_values(const Tensor& values) const;
   /// Returns the matrix with a 1 at each place of the diagonal that has no entry. Throws
-  /// `shape_mismatch` if it is not square.
+  /// `InvalidArgument` (`shape_mismatch`) if it is not square.
   [[nodiscard]] SparseMatrix with_self_loops() const;
-  /// Returns the scaled matrix. Throws `invalid_value` if a value is negative or NaN.
+  /// Returns the scaled matrix. Throws `InvalidArgument` if a value is negative or NaN.
   [[nodiscard]] SparseMatrix normalize(Normalization kind = Normalization::symmetric) const;
   /// Returns the matrix with the softmax of the stored entries of each row.
   [[nodiscard]] SparseMatrix softmax() const;
@@ -122,12 +122,13 @@ class SPIRALTORCH_API SparseMatrix {
 
   /// Returns the product with a dense (cols,c) tensor, in O(nnz·c). It is differentiable by x and
   /// by the values. The CPU sums in double; a GPU needs memory for nnz·c numbers. Throws
-  /// `shape_mismatch` if x has another number of rows, and `device` if it is on another device.
+  /// `InvalidArgument` (`shape_mismatch`) if x has another number of rows, and `DeviceError` if it
+  /// is on another device.
   [[nodiscard]] Tensor matmul(const Tensor& x) const;
 
   /// Draws `count` positions without an entry, uniformly and with replacement, as a (count,2)
   /// tensor on the matrix's device. The diagonal of a square matrix is never drawn. Without a seed
-  /// it uses the process-wide generator. Throws `invalid_value` if no position is free.
+  /// it uses the process-wide generator. Throws `InvalidArgument` if no position is free.
   [[nodiscard]] IndexTensor sample_negative_edges(std::int64_t count,
                                                   std::optional<std::uint64_t> seed = {}) const;
 

@@ -1,3 +1,4 @@
+// Positions of extremes, variance and standard deviation of tensors.
 #pragma once
 
 #include "spiraltorch/base/api.hpp"
@@ -7,17 +8,18 @@
 /// Argmax, argmin, variance and standard deviation.
 namespace spiraltorch::ops {
 
-/// The position of the largest element: its row down the columns (`Axis::rows`), its column along
-/// the rows (`Axis::cols`), or its flat position. Of equal ones the first; a NaN counts as the
-/// largest. `invalid_shape` where there is no element.
+/// Returns the position of the largest element: its row down the columns (`Axis::rows`), its column
+/// along the rows (`Axis::cols`), or its flat position. Ties go to the first, and NaN counts as the
+/// largest. Throws `InvalidArgument` (`invalid_shape`) if there is no element.
 [[nodiscard]] SPIRALTORCH_API IndexTensor argmax(const Tensor& x, Axis axis = Axis::all);
-/// The position of the smallest element, by the rules of `argmax`. A NaN counts as the smallest.
+/// Returns the position of the smallest element, by the rules of `argmax`. A NaN counts as the
+/// smallest.
 [[nodiscard]] SPIRALTORCH_API IndexTensor argmin(const Tensor& x, Axis axis = Axis::all);
 
-/// Σ(x − mean)²/(n − ddof); ddof = 1 gives the unbiased sample variance. NaN where n ≤ ddof.
-/// Differentiable.
+/// Returns Σ(x − mean)²/(n − ddof); ddof = 1 gives the unbiased sample variance. NaN where n ≤
+/// ddof. Differentiable.
 [[nodiscard]] SPIRALTORCH_API Tensor var(const Tensor& x, Axis axis = Axis::all, double ddof = 0);
-/// The standard deviation, √var; derivative 0 at 0.
+/// Returns the standard deviation, √var. Its derivative at 0 is 0.
 [[nodiscard]] SPIRALTORCH_API Tensor stddev(const Tensor& x, Axis axis = Axis::all,
                                             double ddof = 0);
 
