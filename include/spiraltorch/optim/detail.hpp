@@ -1,3 +1,4 @@
+// The optimisers' kernel, for bindings to other tensor libraries.
 #pragma once
 
 #include <span>
