@@ -1,3 +1,4 @@
+// Running on the streams of other CUDA and HIP libraries.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +14,11 @@
 namespace spiraltorch {
 
 /// Makes what is enqueued on `stream` from now on wait for the operations enqueued on `device` so
-/// far. The host does not wait. Throws `device` unless it is a CUDA or HIP device.
+/// far. The host does not wait. Throws `DeviceError` unless it is a CUDA or HIP device.
 SPIRALTORCH_API void make_stream_wait(DeviceId device, void* stream);
 
-/// The address of a buffer's first byte on the host, or on its CUDA or HIP device; null on WebGPU.
+/// Returns the address of a buffer's first byte on the host, or on its CUDA or HIP device; null on
+/// WebGPU.
 [[nodiscard]] SPIRALTORCH_API void* address_of(const Buffer& buffer);
 
 /// While it lives, this thread's operations on `device` run on another library's stream, in memory
@@ -37,16 +39,16 @@ class SPIRALTORCH_API StreamScope {
   /// allocator must reuse it in stream order.
   using Allocate = std::function<std::shared_ptr<void>(std::size_t bytes)>;
 
-  /// Throws `device` unless it is a CUDA or HIP device.
+  /// Throws `DeviceError` unless it is a CUDA or HIP device.
   StreamScope(DeviceId device, void* stream, Allocate allocate);
   ~StreamScope();
   StreamScope(const StreamScope&) = delete;
   StreamScope& operator=(const StreamScope&) = delete;
 
-  /// This thread's innermost scope for the device, or null.
+  /// Returns this thread's innermost scope for the device, or null.
   [[nodiscard]] static const StreamScope* current(DeviceId device) noexcept;
   [[nodiscard]] void* stream() const noexcept { return stream_; }
-  /// Throws `out_of_memory` if the allocator returns null.
+  /// Throws `OutOfMemory` if the allocator returns null.
   [[nodiscard]] std::shared_ptr<void> allocate(std::size_t bytes) const;
 
  private:
