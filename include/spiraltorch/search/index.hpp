@@ -1,3 +1,4 @@
+// An exact nearest-neighbour index for points in hyperbolic space.
 #pragma once
 
 #include <cstddef>
@@ -52,9 +53,10 @@ struct Neighbours {
 /// An exact nearest-neighbour index, based on k-d trees. Results equal those of comparing a query
 /// with every point in double precision, in the order that `HierarchyEmbedding::evaluate` ranks by.
 /// Other threads may query while one adds points, and see each addition wholly or not at all.
-/// Errors: `invalid_value` for points outside the ball or off the hyperboloid, for k below 1 and
-/// for duplicate names; `non_finite`; `shape_mismatch` for another width; `empty_input` without
-/// points; `out_of_range` for unknown names and rows; `io` for files.
+///
+/// Its functions throw `InvalidArgument` if there is no point, a point is not finite, has the wrong
+/// width or lies outside the space, k is below 1, or a name occurs twice. They throw `OutOfRange`
+/// if a name or row is unknown, and `IoError` if a file cannot be read or written.
 ///
 /// @code
 ///   const search::Index index(embedding);
@@ -66,26 +68,28 @@ class SPIRALTORCH_API Index {
   /// Names and distances, nearest first.
   using Found = std::vector<std::pair<std::string, double>>;
 
-  /// Indexes a snapshot of an embedding, with its rows and names. `empty_input` before its `fit`.
+  /// Indexes a snapshot of an embedding, with its rows and names. Throws `InvalidArgument`
+  /// (`empty_input`) if it is not fitted.
   explicit Index(const HierarchyEmbedding& embedding);
+  /// Indexes the rows of a matrix.
   explicit Index(const PointRows& points, IndexOptions options = {});
 
   Index(const Index& other);
   Index& operator=(const Index& other);
   ~Index();
 
-  /// The k nearest neighbours of each point, which is given in the index's coordinates. The result
-  /// is narrower if the index has fewer than k points.
+  /// Returns the k nearest neighbours of each point, which is given in the index's coordinates. The
+  /// result is narrower if the index has fewer than k points.
   [[nodiscard]] Neighbours nearest(const PointRows& points, std::int64_t k = 10,
                                    const Among& among = {}) const;
-  /// The same for named points of the index, excluding the points themselves.
+  /// Returns the neighbours of named points of the index, excluding the points themselves.
   [[nodiscard]] Neighbours nearest_many(List<std::string> names, std::int64_t k = 10,
                                         const Among& among = {}) const;
   [[nodiscard]] Found nearest(std::string_view name, std::int64_t k = 10,
                               const Among& among = {}) const;
-  /// All other points up to this distance.
+  /// Returns all other points up to this distance.
   [[nodiscard]] Found within(std::string_view name, double radius, const Among& among = {}) const;
-  /// All points up to this distance from a single one.
+  /// Returns all points up to this distance from a single one.
   [[nodiscard]] Found within(const PointRows& point, double radius, const Among& among = {}) const;
 
   /// Inserts points without a rebuild, and returns the row of the first. An index with names needs
@@ -93,13 +97,14 @@ class SPIRALTORCH_API Index {
   std::int64_t add(const PointRows& points, List<std::string> names = {});
 
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// The number of coordinates of an input point.
+  /// Returns the number of coordinates of an input point.
   [[nodiscard]] std::int64_t width() const noexcept;
   [[nodiscard]] double curvature() const noexcept;
-  /// Memory of coordinates and tree, without names.
+  /// Returns the bytes that coordinates and tree take, without the names.
   [[nodiscard]] std::size_t bytes() const noexcept;
-  /// The row of a name, and the reverse; `out_of_range`.
+  /// Returns the row of a name. Throws `OutOfRange` if it is unknown.
   [[nodiscard]] std::int64_t row(std::string_view name) const;
+  /// Returns the name of a row. Throws `OutOfRange` if there is no such row.
   [[nodiscard]] std::string name(std::int64_t row) const;
 
   /// Saves as safetensors. `load` also reads an embedding's file that was saved with an index. It
@@ -107,9 +112,9 @@ class SPIRALTORCH_API Index {
   /// truncated.
   void save(const std::string& path) const;
   [[nodiscard]] static Index load(const std::string& path);
-  /// What `save` writes, in memory.
+  /// Returns what `save` writes, in memory.
   [[nodiscard]] std::vector<std::byte> to_bytes() const;
-  /// The index that `to_bytes` wrote.
+  /// Reads what `to_bytes` returned.
   [[nodiscard]] static Index from_bytes(std::span<const std::byte> bytes);
   [[nodiscard]] std::string repr() const;
 

@@ -17,7 +17,7 @@ struct SPIRALTORCH_API PointRows {
 
   PointRows(const Tensor& points);  // NOLINT(google-explicit-constructor)
   PointRows(std::vector<double> all, std::int64_t count) : values(std::move(all)), rows(count) {}
-  /// The number of coordinates of a point.
+  /// Returns the number of coordinates of a point.
   [[nodiscard]] std::int64_t cols() const noexcept {
     return rows == 0 ? 0 : std::ssize(values) / rows;
   }

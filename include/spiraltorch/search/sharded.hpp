@@ -8,9 +8,9 @@
 
 namespace spiraltorch::distributed {
 
-/// The k nearest neighbours of each point among the indexes of all ranks, returned on every rank.
-/// Ranks hold consecutive ranges of rows, and a rank without any passes null. All pass the same
-/// `points`. The result is bit-identical to that of one index of all points.
+/// Returns the k nearest neighbours of each point among the indexes of all ranks, returned on every
+/// rank. Ranks hold consecutive ranges of rows, and a rank without any passes null. All pass the
+/// same `points`. The result is bit-identical to that of one index of all points.
 [[nodiscard]] SPIRALTORCH_API search::Neighbours nearest(const search::Index* local,
                                                          const search::PointRows& points,
                                                          std::int64_t k = 10,
