@@ -46,7 +46,8 @@ struct SPIRALTORCH_API HierarchyAudit {
   std::vector<SuspectNode> suspects;
   std::vector<DuplicateNodes> duplicates;
 
-  /// For `ViewOptions::marks`, to show them on the map of the audited hierarchy.
+  /// Returns marks for `ViewOptions::marks`, which show the findings on the audited hierarchy's
+  /// map.
   [[nodiscard]] std::vector<NodeMark> marks(const Hierarchy& hierarchy) const;
   /// Returns a row for each suspect node, then for each pair of duplicates: kind, node, parent,
   /// better_parent, duplicate and score. With the audited hierarchy, each node is followed by its
@@ -98,17 +99,19 @@ struct SPIRALTORCH_API HierarchyMapping {
   [[nodiscard]] std::string tier(std::string_view node) const;
   /// Returns why it has that tier, such as "same label", "similar names" or "reviewed".
   [[nodiscard]] std::string reason(std::string_view node) const;
-  /// One row per pair and per exclusion: source, source_label, target, target_label, rank and
-  /// score. With `equivalent`, the unmatched nodes of both sides have rows too. With `equivalent`,
-  /// with exclusions or with a reviewer's predicates, the columns tier and reason follow.
+  /// Returns one row per pair and per exclusion: source, source_label, target, target_label, rank
+  /// and score. With `equivalent`, the unmatched nodes of both sides have rows too. With
+  /// `equivalent`, with exclusions or with a reviewer's predicates, the columns tier and reason
+  /// follow.
   [[nodiscard]] ResultTable table() const;
   /// Writes these rows. `format` is "csv", "tsv" or "sssom"; by default it follows from the
   /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
+  /// Returns what `write` would write.
   [[nodiscard]] std::string write_text(const std::string& format,
                                        bool guard_formulas = false) const;
-  /// The format that `write` would use; `invalid_value` if there is none.
+  /// Returns the format that `write` would use. Throws `InvalidArgument` if there is none.
   [[nodiscard]] static std::string format_of(const std::string& path,
                                              const std::optional<std::string>& format = {});
   /// Reads the decisions in a table with the columns "source" and "target", or in an SSSOM file.
@@ -160,27 +163,28 @@ struct AuditScores {
 /// @endcode
 class SPIRALTORCH_API SemanticIndex {
  public:
-  /// Without an encoder, texts are compared by their character n-grams alone. `invalid_value` for
-  /// a cycle, and for names without any letter.
+  /// Indexes a hierarchy. Without an encoder, texts are compared only by their character n-grams.
+  /// Throws `InvalidArgument` if there is a cycle, or if the names have no letters.
   explicit SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder> encoder = {});
 
-  /// For each text, up to k nodes by similarity, which is at most 1. `invalid_value` for a blank
-  /// text and for k < 1, here and below.
+  /// Returns for each text up to k nodes with their similarity, which is at most 1. Throws
+  /// `InvalidArgument` if a text is blank or k < 1, as do the following queries.
   [[nodiscard]] std::vector<RankedNodes> search(List<std::string> texts, std::int64_t k = 10) const;
-  /// For each new name, up to k (at most 64) parents. The scores of all candidates sum to 1. The
-  /// empty name stands for the top level of a hierarchy with several roots. `definitions` has
-  /// one for each name, which may be blank. Without one, a name that is much longer than those of
-  /// the nodes is read as a name followed by its definition.
+  /// Suggests for each new name up to k (at most 64) parents. The scores of all candidates sum to
+  /// 1. The empty name stands for the top level of a hierarchy with several roots. `definitions`
+  /// has one for each name, which may be blank. Without one, a name that is much longer than those
+  /// of the nodes is read as a name followed by its definition.
   [[nodiscard]] std::vector<RankedNodes> suggest_parents(List<std::string> names,
                                                          std::int64_t k = 5,
                                                          List<std::string> definitions = {}) const;
-  /// Up to k suspect nodes, and up to k likely duplicates.
+  /// Returns up to k suspect nodes, and up to k likely duplicates.
   [[nodiscard]] HierarchyAudit audit(std::int64_t k = 20) const;
-  /// For each node, up to k counterparts in another index of the same encoder. A node without an
-  /// equal maps to a broader one. `confirmed` pairs are taken as given, and guide their relatives.
+  /// Finds for each node up to k counterparts in another index of the same encoder. A node without
+  /// an equal maps to a broader one. `confirmed` pairs are taken as given, and guide their
+  /// relatives.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other, std::int64_t k = 1,
                                        const NodePairs& confirmed = {}) const;
-  /// The same, or with `{.equivalent = true}` only exact and close matches, one to one.
+  /// Matches with options. `{.equivalent = true}` gives only exact and close matches, one to one.
   [[nodiscard]] HierarchyMapping match(const SemanticIndex& other,
                                        const MatchOptions& options) const;
   /// Makes `match(other, {})` use the default options, and not k = 0.
@@ -197,9 +201,9 @@ class SPIRALTORCH_API SemanticIndex {
   /// `definitions` the queries include the leaves' definitions.
   [[nodiscard]] RankingScores evaluate_suggestions(std::uint64_t seed = 0,
                                                    bool definitions = false) const;
-  /// Moves as many leaves as 1% of the nodes.
+  /// Moves as many leaves as 1% of the nodes to wrong parents, and measures how many `audit` finds.
   [[nodiscard]] AuditScores evaluate_audit(std::uint64_t seed = 0) const;
-  /// Two-fold cross-validation of the confirmed pairs.
+  /// Scores `match` by two-fold cross-validation of the confirmed pairs.
   [[nodiscard]] RankingScores evaluate_match(const SemanticIndex& other, const NodePairs& confirmed,
                                              std::uint64_t seed = 0) const;
 
@@ -212,7 +216,9 @@ class SPIRALTORCH_API SemanticIndex {
   /// Stores the hierarchy, the encoded texts, the encoder's name and the ranker of parents, as
   /// safetensors. It refines the ranker first, unless `suggest_parents` has done so.
   void save(const std::string& path) const;
-  /// Opens the recorded encoder unless one is given; `invalid_value` if that is another model.
+  /// Reads what `save` wrote, and opens the recorded encoder unless one is given. Throws
+  /// `InvalidArgument` if that is another model, and `FormatError` if the file is damaged or no
+  /// index.
   [[nodiscard]] static SemanticIndex load(const std::string& path,
                                           std::optional<SentenceEncoder> encoder = {});
   /// Returns the contents of the file that `save` writes.
@@ -220,10 +226,11 @@ class SPIRALTORCH_API SemanticIndex {
   /// Reads what `to_bytes` returned. It takes the encoder, and throws, as `load` does.
   [[nodiscard]] static SemanticIndex from_bytes(std::span<const std::byte> bytes,
                                                 std::optional<SentenceEncoder> encoder = {});
-  /// Whether a file is one that `save` wrote.
+  /// Returns whether a file is one that `save` wrote.
   [[nodiscard]] static bool is_saved(const std::string& path);
 
-  /// A parent ranker trained on the leaves of these indexes, as JSON: for tools/train_ranker.py.
+  /// Trains a parent ranker on the leaves of these indexes, and returns it as JSON, for
+  /// tools/train_ranker.py.
   [[nodiscard]] static std::string train_ranker(List<SemanticIndex> indexes);
 
  private:

@@ -35,19 +35,20 @@ struct SentenceEncoderOptions {
 class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
  public:
   /// Opens a folder, or the model of that name in Hugging Face's cache; "multilingual" stands for
-  /// paraphrase-multilingual-MiniLM-L12-v2. `FileNotFound` says how to download a missing one;
-  /// `unsupported` for another architecture or tokenizer; `FormatError`.
+  /// paraphrase-multilingual-MiniLM-L12-v2. Throws `FileNotFound`, with download instructions, if
+  /// the model is missing, `Unsupported` if it has another architecture or tokenizer, and
+  /// `FormatError` if a file is malformed.
   explicit SentenceEncoder(const std::string& name_or_folder = kDefaultSentenceEncoder,
                            const SentenceEncoderOptions& options = {});
 
-  /// One row per text, on the host; of length 1 if the model normalises. Texts are truncated to
-  /// `max_length` tokens. `empty_input`; `invalid_value` for text that is not UTF-8.
+  /// Returns one row per text, on the host; of length 1 if the model normalises. Texts are
+  /// truncated to `max_length` tokens. Throws `InvalidArgument` if the input is empty or not UTF-8.
   [[nodiscard]] Tensor encode(List<std::string> texts) const;
-  /// The same with the model's prompt for queries, such as E5's "query: ", if it has one.
+  /// Encodes with the model's prompt for queries, such as E5's "query: ", if it has one.
   [[nodiscard]] Tensor encode_query(List<std::string> texts) const;
-  /// The same with its prompt for documents.
+  /// Encodes with the model's prompt for documents, if it has one.
   [[nodiscard]] Tensor encode_document(List<std::string> texts) const;
-  /// A copy that ignores these two prompts, as 0.2.0 did. It may have another fingerprint.
+  /// Returns a copy that ignores these two prompts, as 0.2.0 did. It may have another fingerprint.
   [[nodiscard]] SentenceEncoder without_prompts() const;
   /// Returns a copy with other prompts for queries and documents. Indexes and classifiers store
   /// them.
@@ -61,10 +62,11 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   /// Returns what `encode_document` puts before a text.
   [[nodiscard]] const std::string& document_prompt() const& noexcept { return document_prompt_; }
   [[nodiscard]] std::string document_prompt() const&& { return document_prompt(); }
-  /// The ids of a text's tokens, including the first and last special token.
+  /// Returns the ids of a text's tokens, including the first and last special token.
   [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
 
-  /// The exponential map at the origin of the unit vector, which is first cut or padded to `dim`.
+  /// Returns the exponential map at the origin of the unit vector, which is first cut or padded to
+  /// `dim`.
   [[nodiscard]] Tensor encode_z_space(std::string_view text,
                                       std::optional<std::int64_t> dim = {}) const override;
   [[nodiscard]] Tensor encode_rows(List<std::string> texts,
@@ -73,13 +75,14 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   [[nodiscard]] std::optional<std::int64_t> dim() const noexcept override;
   [[nodiscard]] std::int64_t max_length() const noexcept;
   [[nodiscard]] DeviceId device() const noexcept;
-  /// The model's name, or the absolute path of its folder.
+  /// Returns the model's name, or the absolute path of its folder.
   [[nodiscard]] const std::string& name() const& noexcept;
   [[nodiscard]] std::string name() const&& { return name(); }
-  /// The commit of a named model; empty for a folder.
+  /// Returns the commit of a named model; empty for a folder.
   [[nodiscard]] const std::string& revision() const& noexcept;
   [[nodiscard]] std::string revision() const&& { return revision(); }
-  /// A checksum of weights, vocabulary and settings, by which files recognise their encoder.
+  /// Returns a checksum of weights, vocabulary and settings, by which files recognise their
+  /// encoder.
   [[nodiscard]] const std::string& fingerprint() const& noexcept;
   [[nodiscard]] std::string fingerprint() const&& { return fingerprint(); }
   [[nodiscard]] std::shared_ptr<const TextEncoder> clone() const override;
@@ -94,8 +97,8 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
 /// Downloads the files of a model that match the patterns, and returns their folder.
 using ModelDownloader = std::string (*)(const std::string& name, const std::string& revision,
                                         const std::vector<std::string>& patterns);
-/// What fetches a named model that is not in the cache. The library has no network code; the Python
-/// package sets one that uses `huggingface_hub`.
+/// Sets the function that downloads a named model that is not in the cache. The library has no
+/// network code; the Python package sets one that uses `huggingface_hub`.
 SPIRALTORCH_API void set_model_downloader(ModelDownloader downloader) noexcept;
 
 }  // namespace spiraltorch
