@@ -48,24 +48,24 @@ struct ServerOptions {
 class SPIRALTORCH_API Server {
  public:
   /// Loads the files, in any order: a hierarchy or a saved `SemanticIndex`, an embedding, and a
-  /// `PathClassifier`. One of them suffices. `invalid_value` for options that are wrong or unsafe;
-  /// `unsupported` in a build without cpp-httplib.
+  /// `PathClassifier`. One of them suffices. Throws `InvalidArgument` if the options are invalid or
+  /// unsafe, and `Unsupported` if the library was built without cpp-httplib.
   explicit Server(const std::vector<std::string>& files, ServerOptions options = {});
   ~Server();
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  /// Listens and returns; does nothing if it is running. `io` if the port is in use.
+  /// Listens and returns; does nothing if it is running. Throws `IoError` if the port is in use.
   void start();
   /// Stops listening, and returns when the requests in flight are answered.
   void stop();
   /// Loads the files again now. If that throws, the former model is still served.
   void reload();
-  /// `Hierarchy::summary` of what is served now.
+  /// Returns the `Hierarchy::summary` of what is served now.
   [[nodiscard]] std::string summary() const;
-  /// The port that it listens on; before the first `start`, that of the options.
+  /// Returns the port that it listens on; before the first `start`, that of the options.
   [[nodiscard]] int port() const noexcept;
-  /// "http://127.0.0.1:8000"
+  /// Returns the server's address, such as "http://127.0.0.1:8000"
   [[nodiscard]] std::string url() const;
 
  private:
