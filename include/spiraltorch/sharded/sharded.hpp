@@ -30,20 +30,20 @@ struct ShardOptions {
 /// as node indices, and no rank stores the transitive closure. Copies share the data.
 class SPIRALTORCH_API ShardedHierarchy {
  public:
-  /// Tables of child and parent, or folders of them, read as by `Hierarchy::read`. Every rank names
-  /// all files, and rank r opens the files r, r + ranks, …, one at a time. Nodes are numbered as in
-  /// one table of all files' records. Errors are those of `Hierarchy::read`, and `invalid_value`
-  /// for a cycle, on every rank.
+  /// Reads tables of child and parent, or folders of them, read as by `Hierarchy::read`. Every rank
+  /// names all files, and rank r opens the files r, r + ranks, …, one at a time. Nodes are numbered
+  /// as in one table of all files' records. On every rank it throws as `Hierarchy::read` does, and
+  /// `InvalidArgument` if there is a cycle.
   [[nodiscard]] static ShardedHierarchy read(const std::vector<std::string>& paths,
                                              const ShardOptions& options = {});
 
-  /// The number of nodes on all ranks.
+  /// Returns the number of nodes on all ranks.
   [[nodiscard]] std::int64_t size() const noexcept;
-  /// The number of (node, ancestor) pairs on all ranks.
+  /// Returns the number of (node, ancestor) pairs on all ranks.
   [[nodiscard]] std::int64_t pairs() const noexcept;
-  /// This rank's nodes.
+  /// Returns this rank's nodes.
   [[nodiscard]] std::vector<std::string> local_names() const;
-  /// The whole hierarchy with labels and weights, on every rank. Edges are sorted by child.
+  /// Returns the whole hierarchy with labels and weights, on every rank. Edges are sorted by child.
   [[nodiscard]] Hierarchy gather() const;
   [[nodiscard]] std::string repr() const;
 
@@ -71,41 +71,42 @@ class SPIRALTORCH_API ShardedEmbedding {
   /// Names and distances, nearest first.
   using Found = std::vector<std::pair<std::string, double>>;
 
-  /// `unsupported` for options that the mode "tiles" lacks, for uniform initialisation, and for
-  /// `closure` false.
+  /// Creates an unfitted embedding. Throws `Unsupported` if the mode "tiles" lacks an option, the
+  /// initialisation is uniform, or `closure` is false.
   explicit ShardedEmbedding(const ShardedHierarchy& hierarchy, EmbeddingOptions options = {});
-  /// Loads what `save` wrote with any number of ranks; `invalid_value` for another hierarchy.
+  /// Loads what `save` wrote with any number of ranks. Throws `InvalidArgument` if it was saved for
+  /// another hierarchy.
   [[nodiscard]] static ShardedEmbedding load(const std::string& folder,
                                              const ShardedHierarchy& hierarchy);
 
   /// Describes what `fit` will do and cost. Not collective: one rank may call it alone.
   [[nodiscard]] std::string plan(const Cluster& cluster = {}) const;
   /// Trains from the start, and returns whether it ran to the end. Any rank's `progress` stops all.
-  /// `out_of_memory` beforehand where the plan exceeds a rank's memory. Where the option `method`
-  /// constructs, rank 0 makes all points and sends them to their owners.
+  /// Throws `OutOfMemory`, before it starts, if the plan exceeds a rank's memory. Where the option
+  /// `method` constructs, rank 0 makes all points and sends them to their owners.
   bool fit(const ProgressCallback& progress = {});
   /// Resumes a stopped or loaded training, with the result of an uninterrupted run.
   bool resume(const ProgressCallback& progress = {});
 
-  /// As `HierarchyEmbedding::evaluate`: exact, for all nodes or a sample.
+  /// Evaluates all nodes or a sample exactly, as `HierarchyEmbedding::evaluate` does.
   [[nodiscard]] EmbeddingEvaluation evaluate(std::optional<std::int64_t> sample = {},
                                              std::uint64_t seed = 0) const;
-  /// The k nearest other nodes among those of all ranks.
+  /// Returns the k nearest other nodes among those of all ranks.
   [[nodiscard]] Found nearest(const std::string& name, std::int64_t k = 10) const;
-  /// The same for several nodes in one exchange.
+  /// Returns the neighbours of several nodes in one exchange.
   [[nodiscard]] std::vector<Found> nearest_many(List<std::string> names, std::int64_t k = 10) const;
-  /// The embedding of these nodes, in the hierarchy's order, on every rank. By default of all
-  /// nodes.
+  /// Returns the embedding of these nodes, in the hierarchy's order, on every rank. By default of
+  /// all nodes.
   [[nodiscard]] HierarchyEmbedding gather(
       const std::optional<std::vector<std::string>>& names = {}) const;
   /// Writes shards that `HierarchyEmbedding::load` reads, and then their list, `shards.json`. All
   /// ranks must see the folder. A failure leaves the former save intact.
   void save(const std::string& folder) const;
 
-  /// This and the following accessors are not collective.
+  /// Returns the options. This and the following accessors are not collective.
   [[nodiscard]] const EmbeddingOptions& options() const noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] std::int64_t epochs_done() const noexcept;
-  /// As `HierarchyEmbedding::exact_nodes`.
+  /// Returns what `HierarchyEmbedding::exact_nodes` would.
   [[nodiscard]] std::optional<std::int64_t> exact_nodes() const noexcept;
   [[nodiscard]] std::string repr() const;
 
@@ -115,8 +116,8 @@ class SPIRALTORCH_API ShardedEmbedding {
   detail::Kept<State> state_;
 };
 
-/// A distributed `embedding.evaluate`: every rank holds the whole embedding, and evaluates a part
-/// of the nodes on its device. The scores are bit-identical to those of one process.
+/// Runs `embedding.evaluate` in parallel: every rank holds the whole embedding, and evaluates a
+/// part of the nodes on its device. The scores are bit-identical to those of one process.
 [[nodiscard]] SPIRALTORCH_API EmbeddingEvaluation
 evaluate(const HierarchyEmbedding& embedding, const Hierarchy& hierarchy,
          std::optional<std::int64_t> sample = {}, std::uint64_t seed = 0,
