@@ -1,3 +1,4 @@
+// Sharing and copying arrays between tensors and other libraries, by pointer or by DLPack.
 #pragma once
 
 #include <concepts>
@@ -37,9 +38,9 @@ enum class NumberType : std::uint8_t {
   boolean,  ///< a byte that is 0 or 1
 };
 
-/// Bytes of one number.
+/// Returns the size of one element in bytes.
 [[nodiscard]] SPIRALTORCH_API std::int64_t byte_size(NumberType type) noexcept;
-/// The type for a DLPack type code, width and lane count; nullopt if it is not supported.
+/// Returns the type for a DLPack type code, width and lane count; nullopt if it is not supported.
 [[nodiscard]] SPIRALTORCH_API std::optional<NumberType> number_type(int dlpack_code, int bits,
                                                                     int lanes = 1) noexcept;
 
@@ -73,16 +74,18 @@ struct SPIRALTORCH_API ArrayView {
                   row_bytes, col_bytes) {
     writable = !std::is_const_v<T>;
   }
-  /// A read-only view, whose element type is given at run time.
+  /// Creates a read-only view, whose element type is given at run time.
   ArrayView(const void* first, NumberType number, std::int64_t row_count, std::int64_t col_count,
             std::optional<std::int64_t> row_bytes = {}, std::optional<std::int64_t> col_bytes = {});
-  /// A read-only view with this type, shape and strides, whose first element is `offset` bytes into
-  /// `memory`; `invalid_shape` unless all elements are within `memory`.
+  /// Returns a read-only view with this type, shape and strides, whose first element is `offset`
+  /// bytes into `memory`. Throws `InvalidArgument` (`invalid_shape`) if an element lies outside
+  /// `memory`.
   [[nodiscard]] ArrayView within(std::span<const std::byte> memory, std::int64_t offset) const;
 
-  /// Whether rows follow each other without gaps.
+  /// Returns whether rows follow each other without gaps.
   [[nodiscard]] bool is_contiguous() const noexcept;
-  /// Whether a tensor can share this memory: writable, aligned, contiguous float32, and not empty.
+  /// Returns whether a tensor can share this memory: writable, aligned, contiguous float32, and not
+  /// empty.
   [[nodiscard]] bool is_shareable() const noexcept;
 
   const void* data;
@@ -101,33 +104,37 @@ enum class CopyPolicy : std::uint8_t {
   never,  ///< shared, or else the error `no_copy`
 };
 
-/// A tensor of the same numbers, rounded to float32. An axis may be 0.
+/// Returns a tensor of the same numbers, rounded to float32. An axis may be 0.
 [[nodiscard]] SPIRALTORCH_API Tensor from_array(const ArrayView& array, TensorOptions options = {});
-/// Copies the elements in row-major order; `length_mismatch` unless `to` has exactly their number.
+/// Copies the elements in row-major order. Throws `InvalidArgument` (`length_mismatch`) if `to` has
+/// another size.
 SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<float> to);
 SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
-/// A tensor in that memory, which `owner` keeps alive (null: the caller does), or else a copy.
-/// Memory that is not writable is copied, so that nobody writes there.
+/// Returns a tensor that shares the array's memory if it can, and else a copy. `owner` keeps the
+/// memory alive; if it is null, the caller must. Read-only memory is never shared. Throws
+/// `InvalidArgument` (`no_copy`) if `copy` forbids a copy that is needed.
 [[nodiscard]] SPIRALTORCH_API Tensor adopt_array(const ArrayView& array,
                                                  std::shared_ptr<void> owner,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
-/// The same for an array in the memory of `device`: the CPU, CUDA or HIP. On a GPU the array must
-/// be ready on the default stream, or on that of a `StreamScope`. It is shared only if it is
-/// aligned to 16 bytes, and else converted on the GPU. `owner` is held until the work on the array
-/// has ended.
+/// Adopts an array in the memory of `device`: the CPU, CUDA or HIP. On a GPU the array must be
+/// ready on the default stream, or on that of a `StreamScope`. It is shared only if it is aligned
+/// to 16 bytes, and else converted on the GPU. `owner` is held until the work on the array has
+/// ended.
 [[nodiscard]] SPIRALTORCH_API Tensor adopt_array(const ArrayView& array, DeviceId device,
                                                  std::shared_ptr<void> owner,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 
-/// DLPack's type and number of a device. Throws `device` for WebGPU.
+/// Returns DLPack's type and number of a device. Throws `DeviceError` for WebGPU.
 [[nodiscard]] SPIRALTORCH_API std::pair<int, int> dlpack_device(DeviceId device);
-/// The device for a DLPack type and index; nullopt for a type other than the CPU, CUDA and ROCm.
+/// Returns the device for a DLPack type and index; nullopt for a type other than the CPU, CUDA and
+/// ROCm.
 [[nodiscard]] SPIRALTORCH_API std::optional<DeviceId> device_of_dlpack(int type,
                                                                        int index) noexcept;
 
 /// Imports a DLPack tensor, shared or copied as by `adopt_array`. Its deleter is called once it is
-/// no longer needed, even if this throws: `device` unless it is on the CPU, CUDA or HIP,
-/// `invalid_shape` for more than two axes, `dtype`, and `unsupported` for another major version.
+/// no longer needed, even if this throws. Throws `DeviceError` if it is not on the CPU, CUDA or
+/// HIP, `InvalidArgument` (`invalid_shape`) if it has more than two axes, `DTypeError` if its
+/// element type is not supported, and `Unsupported` if it has another major version.
 [[nodiscard]] SPIRALTORCH_API Tensor from_dlpack(DLManagedTensorVersioned* array,
                                                  CopyPolicy copy = CopyPolicy::if_needed);
 /// Imports a tensor of DLPack before 1.0. That has no read-only flag, so it is copied unless `copy`
@@ -137,22 +144,22 @@ SPIRALTORCH_API void copy_array(const ArrayView& array, std::span<double> to);
 
 /// Exports to a DLPack consumer, which calls the deleter on any thread. The elements are shared,
 /// and marked read-only if the tensor is tracked. A tensor that a live graph needs is copied,
-/// because some consumers ignore that flag; with `never` it is the error `no_copy`. `device` on
-/// WebGPU. With CUDA and HIP the elements are ready on the default stream: call `make_stream_wait`
-/// afterwards for another one.
+/// because some consumers ignore that flag. Throws `InvalidArgument` (`no_copy`) if `copy` forbids
+/// that, and `DeviceError` if the tensor is on WebGPU. With CUDA and HIP the elements are ready on
+/// the default stream: call `make_stream_wait` afterwards for another one.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
-/// Exports for DLPack before 1.0, which has no read-only flag. Throws `graph` for a tensor that is
-/// tracked or that a live graph needs, unless `copy` is `always`.
+/// Exports for DLPack before 1.0, which has no read-only flag. Throws `InvalidArgument` (`graph`)
+/// for a tensor that is tracked or that a live graph needs, unless `copy` is `always`.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(
     const Tensor& x, CopyPolicy copy = CopyPolicy::if_needed);
 /// Exports a copy of the indices on their device. The backward pass relies on the original, and
 /// some consumers ignore the read-only flag.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensorVersioned* to_dlpack(const IndexTensor& x);
-/// The same for DLPack before 1.0.
+/// Exports a copy of the indices for DLPack before 1.0.
 [[nodiscard]] SPIRALTORCH_API DLManagedTensor* to_dlpack_unversioned(const IndexTensor& x);
 
-/// Calls the deleter of one that no consumer took.
+/// Calls the deleter of an exported tensor that no consumer took.
 SPIRALTORCH_API void release_dlpack(DLManagedTensorVersioned* array) noexcept;
 SPIRALTORCH_API void release_dlpack(DLManagedTensor* array) noexcept;
 

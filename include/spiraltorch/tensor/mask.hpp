@@ -18,31 +18,34 @@ namespace spiraltorch {
 /// An immutable, row-major Boolean matrix in host memory. Copies share the values. Axes may be 0.
 class SPIRALTORCH_API Mask {
  public:
-  /// An empty (0,0) mask.
+  /// Creates an empty (0,0) mask.
   Mask() noexcept = default;
-  /// rows·cols values in row-major order, true where not 0; `length_mismatch` otherwise.
+  /// Creates a mask from values in row-major order; nonzero is true. Throws `InvalidArgument`
+  /// (`length_mismatch`) if there are not rows·cols of them.
   Mask(std::int64_t rows, std::int64_t cols, std::vector<std::uint8_t> values);
 
   [[nodiscard]] std::int64_t rows() const noexcept { return shape_.rows; }
   [[nodiscard]] std::int64_t cols() const noexcept { return shape_.cols; }
   [[nodiscard]] std::int64_t size() const noexcept { return shape_.size(); }
   [[nodiscard]] Shape shape() const noexcept { return shape_; }
-  /// 1 for true and 0 for false, row by row, as long as a copy of the mask lives.
+  /// Returns 1 for true and 0 for false, row by row, valid as long as a copy of the mask lives.
   [[nodiscard]] std::span<const std::uint8_t> span() const&;
   std::span<const std::uint8_t> span() const&& = delete;
-  /// Negative positions count from the end; `out_of_range`.
+  /// Returns an element; negative positions count from the end. Throws `OutOfRange` if there is
+  /// none.
   [[nodiscard]] bool at(std::int64_t i, std::int64_t j) const;
   [[nodiscard]] bool operator()(std::int64_t i, std::int64_t j) const { return at(i, j); }
 
-  /// The value of a (1,1) mask, so that `if (loss < 0.1)` works; `shape_mismatch` for others.
+  /// Returns the value of a (1,1) mask, so that `if (loss < 0.1)` works. Throws `InvalidArgument`
+  /// (`shape_mismatch`) if it has another shape.
   explicit operator bool() const;
-  /// The number of true elements.
+  /// Returns the number of true elements.
   [[nodiscard]] std::int64_t count() const;
   [[nodiscard]] bool any() const { return count() > 0; }
   [[nodiscard]] bool all() const { return count() == size(); }
-  /// The flat row-major indices of the true elements, (1, count).
+  /// Returns the flat row-major indices of the true elements, (1, count).
   [[nodiscard]] IndexTensor positions(DeviceId device = {}) const;
-  /// 1 for true and 0 for false.
+  /// Returns a tensor with 1 for true and 0 for false.
   [[nodiscard]] Tensor to_tensor(DeviceId device = {}) const;
   [[nodiscard]] std::string repr() const;
 
