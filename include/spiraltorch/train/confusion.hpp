@@ -25,33 +25,36 @@ struct Confusion {
 /// too many classes the most confused pairs.
 class SPIRALTORCH_API ConfusionMatrix {
  public:
-  /// From the true and the predicted class of each row, each in [0, names.size()).
+  /// Counts from the true and the predicted class of each row, each in [0, names.size()).
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said,
                   std::vector<std::string> names);
-  /// The same where accuracy, precision and recall count each row by its weight, a finite number
-  /// >= 0. Without weights each row has 1.
+  /// Counts so that accuracy, precision and recall count each row by its weight, a finite number >=
+  /// 0. Without weights each row has 1.
   ConfusionMatrix(List<std::int64_t> truth, List<std::int64_t> said, std::vector<std::string> names,
                   std::span<const float> weights);
 
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
   [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
-  /// The counts, indexed by [true class][predicted class].
+  /// Returns the counts, indexed by [true class][predicted class].
   [[nodiscard]] std::vector<std::vector<std::int64_t>> counts() const;
-  /// Whether the rows have weights.
+  /// Returns whether the rows have weights.
   [[nodiscard]] bool weighted() const noexcept { return weighted_; }
-  /// The sums of the rows' weights, indexed by [true class][predicted class].
+  /// Returns the sums of the rows' weights, indexed by [true class][predicted class].
   [[nodiscard]] std::vector<std::vector<double>> weighted_counts() const;
-  /// The fraction of rows that were predicted correctly.
+  /// Returns the fraction of rows that were predicted correctly.
   [[nodiscard]] double accuracy() const;
-  /// For each class, the fraction of its predictions that are correct; 0 without predictions.
+  /// Returns for each class, the fraction of its predictions that are correct; 0 without
+  /// predictions.
   [[nodiscard]] std::vector<double> precision() const;
-  /// For each class, the fraction of its rows that are predicted correctly; 0 without rows.
+  /// Returns for each class, the fraction of its rows that are predicted correctly; 0 without rows.
   [[nodiscard]] std::vector<double> recall() const;
-  /// Pairs of different classes, most rows first.
+  /// Returns pairs of different classes, most rows first.
   [[nodiscard]] std::vector<Confusion> most_confused(std::int64_t count = 10) const;
 
+  /// Returns the matrix as text of at most 80 columns.
   [[nodiscard]] std::string text() const;
+  /// Returns the matrix as an SVG image.
   [[nodiscard]] std::string svg() const;
   /// Writes it as an SVG file.
   void view(const std::string& path) const;
@@ -70,8 +73,8 @@ class SPIRALTORCH_API ConfusionMatrix {
 };
 
 /// Compares a prediction with the true class numbers or rows of probabilities. Classes without
-/// names are shown by number. `shape_mismatch` unless there are equally many rows. (B, T) class
-/// numbers count as B·T rows, and those equal to `ignore_index` are left out.
+/// names are shown by number. Throws `InvalidArgument` (`shape_mismatch`) if the numbers of rows
+/// differ. (B, T) class numbers count as B·T rows, and those equal to `ignore_index` are left out.
 ///
 /// @code
 ///   std::cout << confusion_matrix(trainer.predict(model, check), check).text();
@@ -79,12 +82,13 @@ class SPIRALTORCH_API ConfusionMatrix {
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                const Tensor& targets,
                                                                std::int64_t ignore_index = -100);
-/// The same with the targets of a loader's epoch 0, which is what was predicted. The classes of a
+/// Compares with the targets of a loader's epoch 0, which is what was predicted. The classes of a
 /// table's loader are matched by name.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                const DataLoader& targets,
                                                                std::int64_t ignore_index = -100);
-/// The same with names of classes; `invalid_value` for one that the prediction does not know.
+/// Compares with the true class names. Throws `InvalidArgument` if the prediction does not know
+/// one.
 [[nodiscard]] SPIRALTORCH_API ConfusionMatrix confusion_matrix(const Prediction& prediction,
                                                                List<std::string> targets);
 

@@ -56,8 +56,9 @@ struct SPIRALTORCH_API TableReport {
   /// Classes without a training row of positive weight.
   std::vector<std::string> untrained_classes{};
 
-  /// A score by name; `out_of_range` if there is none.
+  /// Returns a score by name. Throws `OutOfRange` if there is none.
   [[nodiscard]] double metric(const std::string& name) const;
+  /// Returns the report as readable text.
   [[nodiscard]] std::string text() const;
 };
 
@@ -65,13 +66,13 @@ struct SPIRALTORCH_API TableReport {
 struct SPIRALTORCH_API TableFit {
   std::shared_ptr<TableModel> model;
   TableReport report;
-  /// The scores in two lines.
+  /// Returns the scores in two lines.
   [[nodiscard]] std::string repr() const;
 };
 
 /// Holds out test rows, fits the encoding and the model to the others, and reports the test scores.
 /// Equal seeds give equal models, whatever other threads do. An option without effect gives a
-/// warning. Errors: those of `from_table`; `invalid_value` for options.
+/// warning. Throws `InvalidArgument` if an option is invalid, and otherwise as `from_table` does.
 ///
 /// @code
 ///   const TableFit fit = fit_table("penguins.csv", "species");

@@ -27,7 +27,9 @@ class SPIRALTORCH_API LearningCurve {
   [[nodiscard]] std::vector<Series> series() const&& { return series(); }
   [[nodiscard]] const std::optional<std::int64_t>& best_epoch() const& noexcept { return best_; }
   [[nodiscard]] std::optional<std::int64_t> best_epoch() const&& { return best_epoch(); }
+  /// Returns the plot as text.
   [[nodiscard]] std::string text() const;
+  /// Returns the plot as an SVG image.
   [[nodiscard]] std::string svg() const;
   /// Writes it as an SVG file.
   void view(const std::string& path) const;
@@ -37,6 +39,8 @@ class SPIRALTORCH_API LearningCurve {
   std::optional<std::int64_t> best_;
 };
 
+/// Returns the curves of a fit's history.
+///
 /// @code
 ///   std::cout << learning_curve(trainer.fit(model, loss, train, 30, check)).text();
 /// @endcode

@@ -21,13 +21,13 @@ class SPIRALTORCH_API Metric {
 
   [[nodiscard]] virtual std::string name() const = 0;
   [[nodiscard]] virtual bool higher_is_better() const { return true; }
-  /// A new metric of the same type that has seen no batch.
+  /// Returns a new metric of the same type that has seen no batch.
   [[nodiscard]] virtual std::unique_ptr<Metric> fresh() const = 0;
-  /// `prediction` is the module's output for `batch.input`.
+  /// Adds a batch. `prediction` is the module's output for `batch.input`.
   virtual void update(const Tensor& prediction, const Batch& batch) = 0;
   /// Adds the state of another metric of the same type.
   virtual void merge(const Metric& other) = 0;
-  /// The score of all batches so far; NaN without any.
+  /// Returns the score of all batches so far; NaN without any.
   [[nodiscard]] virtual double value() const = 0;
 };
 

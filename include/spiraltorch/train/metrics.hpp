@@ -19,9 +19,10 @@
 
 namespace spiraltorch {
 
-/// A metric by its name. All count a row as much as its `weight`, if batches have any.
+/// Creates a built-in metric by name. All of them weight rows by the batch's `weight`, if it has
+/// one.
 ///
-/// Of classes: "accuracy"; "balanced_accuracy", the mean recall of the classes that occur;
+/// For classification: "accuracy"; "balanced_accuracy", the mean recall of the classes that occur;
 /// "precision", "recall" and "f1", of class 1 if there are two classes, else the mean over the
 /// classes that occur in targets or predictions; "auc", the area under the ROC curve, for more than
 /// two classes the mean of each against the rest, over all rows (8 bytes a row and class);
@@ -30,10 +31,10 @@ namespace spiraltorch {
 /// trainer knows that a module which ends with Softmax or Sigmoid gives probabilities. Targets are
 /// class numbers, or rows of probabilities, each with sum 1 ± 10⁻⁴.
 ///
-/// Of numbers: "mean_absolute_error", "root_mean_squared_error", "r2", the mean over columns.
+/// For regression: "mean_absolute_error", "root_mean_squared_error", "r2", the mean over columns.
 ///
-/// Errors: `invalid_value` for an unknown name, for targets that are no classes, and for an auc of
-/// rows of one class; `shape_mismatch`; `non_finite` for predictions that are not finite.
+/// Throws `InvalidArgument` if the name is unknown. The metric throws it if targets are not
+/// classes, shapes differ, a prediction is not finite, or "auc" has seen only one class.
 ///
 /// @code
 ///   const auto f1 = metric_named("f1");
@@ -41,7 +42,7 @@ namespace spiraltorch {
 ///   f1->value();
 /// @endcode
 [[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_named(std::string_view name);
-/// The names that `metric_named` accepts.
+/// Returns the names that `metric_named` accepts.
 [[nodiscard]] SPIRALTORCH_API std::vector<std::string> metric_names();
 
 /// A list of metrics, given by name or as objects: {"accuracy", metric_of("gap", gap)}.
@@ -72,13 +73,13 @@ class Metrics : public std::vector<std::shared_ptr<const Metric>> {
 /// Computes a score from the predictions and targets of all rows, which are stored until then.
 /// Sample weights are ignored.
 using Measure = std::function<double(const Tensor& prediction, const Tensor& target)>;
-/// A custom metric from such a function.
+/// Creates a custom metric from such a function.
 [[nodiscard]] SPIRALTORCH_API std::unique_ptr<Metric> metric_of(std::string name, Measure measure,
                                                                 bool higher_is_better = true);
 
-/// Balanced weights for `CrossEntropy`: n/(k·n_c) for each of k classes, where class c has n_c of
-/// the n rows. A class without rows has weight 1; pass `classes` if the last classes may have no
-/// rows. Targets may be (B, T) class numbers; `ignore_index` is not counted.
+/// Returns balanced weights for `CrossEntropy`: n/(k·n_c) for each of k classes, where class c has
+/// n_c of the n rows. A class without rows has weight 1; pass `classes` if the last classes may
+/// have no rows. Targets may be (B, T) class numbers; `ignore_index` is not counted.
 ///
 /// @code
 ///   const nn::CrossEntropy loss(class_weights(targets));
@@ -86,7 +87,8 @@ using Measure = std::function<double(const Tensor& prediction, const Tensor& tar
 [[nodiscard]] SPIRALTORCH_API std::vector<double> class_weights(
     const Tensor& targets, std::optional<std::int64_t> classes = {},
     std::int64_t ignore_index = -100);
-/// Of the targets that one pass over the loader gives; `unsupported` for one without a length.
+/// Returns balanced weights for the targets of one pass over the loader. Throws `Unsupported` if it
+/// has no length.
 [[nodiscard]] SPIRALTORCH_API std::vector<double> class_weights(
     const DataLoader& loader, std::optional<std::int64_t> classes = {},
     std::int64_t ignore_index = -100);

@@ -25,8 +25,9 @@ struct Choice {
 };
 
 /// A module's predictions for some rows. Classification has a column for each class, or one column
-/// for two named classes. One column without names is a regression. Errors: `unsupported` for a
-/// method that does not apply to these outputs; `non_finite` if a needed output is not finite.
+/// for two named classes. One column without names is a regression. Methods throw `Unsupported` if
+/// they do not apply to these outputs, and `InvalidArgument` (`non_finite`) if an output that they
+/// need is not finite.
 ///
 /// @code
 ///   const Prediction p = predict(model, rows);
@@ -35,31 +36,34 @@ struct Choice {
 /// @endcode
 class SPIRALTORCH_API Prediction {
  public:
-  /// `names` are those of the classes, if known. `shape_mismatch` for a single name, and unless
-  /// there is a column for each class or one column for two.
+  /// Wraps a module's outputs, with the class names if they are known. Throws `InvalidArgument`
+  /// (`shape_mismatch`) if there is a single name, or if there is neither a column for each class
+  /// nor one column for two.
   explicit Prediction(const Tensor& outputs, std::vector<std::string> names = {},
                       Scores scores = Scores::logits);
 
-  /// As the module gave them, on the CPU.
+  /// Returns the module's raw outputs, on the CPU.
   [[nodiscard]] const Tensor& outputs() const& noexcept { return outputs_; }
   [[nodiscard]] Tensor outputs() const&& { return outputs(); }
   [[nodiscard]] std::int64_t rows() const noexcept { return outputs_.rows(); }
-  /// The names of the classes; empty if they are not known.
+  /// Returns the names of the classes; empty if they are not known.
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }
   [[nodiscard]] std::vector<std::string> names() const&& { return names(); }
 
-  /// The number of each row's most likely class, the first of equal ones.
+  /// Returns the number of each row's most likely class, the first of equal ones.
   [[nodiscard]] std::vector<std::int64_t> classes() const;
-  /// The name of each row's most likely class; `unsupported` without names.
+  /// Returns the name of each row's most likely class. Throws `Unsupported` if the classes have no
+  /// names.
   [[nodiscard]] std::vector<std::string> labels() const;
-  /// A column for each class: the softmax of logits, else the outputs themselves.
+  /// Returns a column for each class: the softmax of logits, else the outputs themselves.
   [[nodiscard]] Tensor probabilities() const;
-  /// The `count` most likely classes of each row, the most likely first; all if there are fewer.
+  /// Returns the `count` most likely classes of each row, the most likely first; all if there are
+  /// fewer.
   [[nodiscard]] std::vector<std::vector<Choice>> top(std::int64_t count = 3) const;
-  /// The number that a regression gives each row.
+  /// Returns the number that a regression gives each row.
   [[nodiscard]] std::vector<double> values() const;
 
-  /// The first rows as a table.
+  /// Returns the first rows as a table.
   [[nodiscard]] std::string repr() const;
 
  private:
@@ -76,9 +80,9 @@ class SPIRALTORCH_API Prediction {
 
 /// Predicts for each row, in evaluation mode and without gradients. It needs no trainer. Class
 /// names come from the module's metadata "classes", a JSON list. Outputs of a final Softmax or
-/// Sigmoid are read as probabilities. `empty_input` without rows.
+/// Sigmoid are read as probabilities. Throws `InvalidArgument` (`empty_input`) if there is no row.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module, const Tensor& rows);
-/// The same for the inputs of batches (a loader's epoch 0); targets are ignored.
+/// Predicts for the inputs of batches (a loader's epoch 0); targets are ignored.
 [[nodiscard]] SPIRALTORCH_API Prediction predict(const nn::ModulePtr& module,
                                                  const EpochSource& batches);
 

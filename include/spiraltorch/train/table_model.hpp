@@ -32,8 +32,8 @@ struct TableModelOptions {
 /// A wide-and-deep model for table rows (Cheng et al. 2016): the outputs of a linear part and of
 /// hidden layers are added. Each column of category indices gets an `Embedding`. It returns a score
 /// for each class, or a number in the target's unit. Its file has all that prediction needs:
-/// columns, scales, categories and class names. Errors: `invalid_value` for sizes and dropout;
-/// those of `TableEncoding` for rows.
+/// columns, scales, categories and class names. Throws `InvalidArgument` if a size or the dropout
+/// is invalid, and for raw rows as `TableEncoding` does.
 ///
 /// @code
 ///   const auto [train, check] = dataset::from_table("penguins.csv", "species").holdout(0.2);
@@ -45,24 +45,25 @@ struct TableModelOptions {
 class SPIRALTORCH_API TableModel final : public nn::Module {
  public:
   explicit TableModel(dataset::TableEncoding encoding, TableModelOptions options = {});
-  /// Loads what `save` wrote. FormatError for other files.
+  /// Loads what `save` wrote. Throws `FormatError` if the file is anything else.
   [[nodiscard]] static std::shared_ptr<TableModel> open(const std::string& path);
   [[nodiscard]] static std::shared_ptr<TableModel> open(std::istream& in);
 
-  /// Takes rows that `encoding()` has encoded.
+  /// Returns the outputs for rows that `encoding()` has encoded.
   Tensor forward(const Tensor& input) override;
 
   /// Predicts for raw rows, whose columns are found by name.
   [[nodiscard]] Prediction predict(const std::string& path) const;
   [[nodiscard]] Prediction predict(const dataset::ColumnBatch& rows) const;
-  /// Takes ownership of the stream, and releases it even if it throws.
+  /// Predicts for Arrow record batches. It takes ownership of the stream, and releases it even if
+  /// it throws.
   [[nodiscard]] Prediction predict(ArrowArrayStream* rows) const;
   /// Predicts for encoded rows.
   [[nodiscard]] Prediction predict(const Tensor& rows) const;
 
-  /// The encoding of raw rows, from the last `fit` or `load`.
+  /// Returns the encoding of raw rows, from the last `fit` or `load`.
   [[nodiscard]] dataset::TableEncoding encoding() const;
-  /// Names of the classes; none where the target is a number.
+  /// Returns the names of the classes; empty if the target is a number.
   [[nodiscard]] std::vector<std::string> classes() const { return encoding().classes(); }
   [[nodiscard]] const TableModelOptions& options() const noexcept { return options_; }
   [[nodiscard]] std::string repr() const override;
@@ -99,7 +100,7 @@ class SPIRALTORCH_API TableModel final : public nn::Module {
 /// Stores an encoding and its class names in a module's metadata ("table" and "classes"), which is
 /// saved with it. `fit` does this for a table's loader.
 SPIRALTORCH_API void describe_table(nn::Module& module, const dataset::TableEncoding& encoding);
-/// The encoding that a module's metadata has; `unsupported` where there is none.
+/// Returns the encoding in a module's metadata. Throws `Unsupported` if there is none.
 [[nodiscard]] SPIRALTORCH_API dataset::TableEncoding table_encoding_of(const nn::Module& module);
 
 /// Predicts for raw rows with the encoding in the module's metadata.
