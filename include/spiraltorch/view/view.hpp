@@ -1,3 +1,4 @@
+// Interactive HTML maps of hierarchies and their embeddings.
 #pragma once
 
 #include <optional>
@@ -34,12 +35,12 @@ struct ViewOptions {
   /// Edges, sizes and colours; its one root is the centre. By default the embedding's own, unless
   /// that has a cycle.
   const Hierarchy* hierarchy = nullptr;
-  /// A table for `columns`: a file, or record batches, which are taken and released. One of its
-  /// columns names nodes and is found by that.
+  /// A table for `columns`: a file, or in `rows` record batches, which are released after reading.
+  /// The column that names nodes is detected.
   std::string table{};
   ArrowArrayStream* rows = nullptr;
   ViewColumns columns{};
-  /// A second embedding, shown at the right. Who selects a node there sees it here as well.
+  /// A second embedding, shown on the right. Selecting a node there also selects it here.
   const HierarchyEmbedding* beside = nullptr;
   ReadOptions reading{};  ///< of the table's file: its part, encoding, delimiter and header
   /// Of several marks of a node the first gives the colour. They replace `columns.colour`.
@@ -54,27 +55,26 @@ struct ViewOptions {
 /// each branch has a sector of its own, and each node its distance from the one root (without one:
 /// from the origin). Without a hierarchy (`HierarchyEmbedding::without_hierarchy`) a projection is
 /// shown: tangent vectors at the origin on their two principal axes, each at its own length.
-/// Distances and neighbours in a node's card are the embedding's in any case.
+/// Distances and neighbours in a node's details always come from the embedding.
 ///
-/// Errors: `empty_input` (not fitted), `unsupported` (not in the Poincaré ball), `non_finite`
-/// (coordinates), `out_of_range` (a node of the hierarchy that the embedding does not have, an
-/// unknown column), `invalid_value` (a table that names no node, a column without numbers for
-/// `size`), `io`. The file is written beside the target and renamed, so a failure leaves a former
-/// file.
+/// Throws `InvalidArgument` if the embedding is not fitted or not finite, the table names no node,
+/// or the column for `size` has no numbers. Throws `Unsupported` if the embedding is not in the
+/// Poincaré ball, `OutOfRange` if it lacks a node of the hierarchy or a column is unknown, and
+/// `IoError` if the file cannot be written. An existing file is then unchanged.
 ///
 /// @code
 ///   write_view(embedding, "disk.html", {.title = "Mammals", .hierarchy = &mammals});
 /// @endcode
 SPIRALTORCH_API void write_view(const HierarchyEmbedding& embedding, const std::string& path,
                                 const ViewOptions& options = {});
-/// The same of a hierarchy that has no embedding: a second for a million nodes.
+/// Writes the map of a hierarchy without an embedding, in about a second per million nodes.
 SPIRALTORCH_API void write_view(const Hierarchy& hierarchy, const std::string& path,
                                 const ViewOptions& options = {});
-/// The newer version together with the removed nodes, and a mark for each change.
+/// Writes the map of the newer version together with the removed nodes, and a mark for each change.
 SPIRALTORCH_API void write_view(const HierarchyDiff& diff, const std::string& path,
                                 ViewOptions options = {});
 
-/// The page as a text: for a server, or a frame in another page.
+/// Returns the page that `write_view` would write, for a server or a frame in another page.
 [[nodiscard]] SPIRALTORCH_API std::string view_html(const HierarchyEmbedding& embedding,
                                                     const ViewOptions& options = {});
 [[nodiscard]] SPIRALTORCH_API std::string view_html(const Hierarchy& hierarchy,
