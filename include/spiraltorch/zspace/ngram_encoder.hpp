@@ -33,20 +33,21 @@ struct NgramFrequencies {
 /// @endcode
 class SPIRALTORCH_API NgramEncoder final : public TextEncoder {
  public:
-  /// With `texts`, n-grams are weighted by inverse document frequency (Spärck Jones 1972): one that
-  /// occurs in d of n texts adds ±ln((n + 2)/(d + 1)). That favours topics over spelling.
+  /// Creates an encoder. with `texts`, n-grams are weighted by inverse document frequency (Spärck
+  /// Jones 1972): one that occurs in d of n texts adds ±ln((n + 2)/(d + 1)). That favours topics
+  /// over spelling.
   explicit NgramEncoder(std::int64_t dim, double curvature = -1.0, List<std::string> texts = {});
-  /// An encoder equal to the one that `frequencies` came from. `invalid_value` for a count outside
-  /// 1 to `texts`.
+  /// Restores the encoder that `frequencies` came from. Throws `InvalidArgument` if a count is
+  /// outside 1 to `texts`.
   [[nodiscard]] static NgramEncoder from_frequencies(std::int64_t dim, double curvature,
                                                      const NgramFrequencies& frequencies);
-  /// The document frequencies of the n-grams in its `texts`.
+  /// Returns the document frequencies of the n-grams in its `texts`.
   [[nodiscard]] NgramFrequencies frequencies() const;
 
   [[nodiscard]] std::optional<std::int64_t> dim() const noexcept override { return dim_; }
-  /// The text as a Euclidean unit vector, (1, dim).
+  /// Returns the text as a Euclidean unit vector, (1, dim).
   [[nodiscard]] Tensor encode(std::string_view text) const;
-  /// The exponential map at the origin of that row, hashed into `dim` numbers where given.
+  /// Returns the exponential map at the origin of that row, hashed into `dim` numbers where given.
   [[nodiscard]] Tensor encode_z_space(std::string_view text,
                                       std::optional<std::int64_t> dim = {}) const override;
   [[nodiscard]] std::shared_ptr<const TextEncoder> clone() const override;

@@ -27,56 +27,61 @@ struct ResonanceViewOptions {
 /// the path. The barycenter and the tower of levels are references from which the path's distance
 /// is measured. `contributions` attributes the change in the output to the inputs by integrated
 /// gradients (Sundararajan, Taly, Yan 2017). A part that the trace was not given throws
-/// `empty_input`. `path_…` and `contributions` need a trace with a module or a baseline.
+/// `InvalidArgument` (`empty_input`). `path_…` and `contributions` need a trace with a module or a
+/// baseline.
 class SPIRALTORCH_API DifferentialResonance {
  public:
-  /// (r,c), path: the last of H_k = exp_{H_{k−1}}(G_k∘D_k), from the imported seed.
+  /// Returns the (r,c) end of the path: the last H_k = exp_{H_{k−1}}(G_k∘D_k), from the imported
+  /// seed.
   [[nodiscard]] Tensor homotopy_flow() const { return value("homotopy_flow"); }
-  /// (r,c), path: log_{H₁₂}(H₂₁) of the first two deformations; zeros if there are fewer.
+  /// Returns the (r,c) log_{H₁₂}(H₂₁) of the first two deformations; zeros if there are fewer.
   [[nodiscard]] Tensor commutator() const { return value("commutator"); }
-  /// (r,q), model: its output for the source, by default the seed; source·K for a kernel.
+  /// Returns the model's (r,q) output for the source, by default the seed; source·K for a kernel.
   [[nodiscard]] Tensor functor_value() const { return value("functor_value"); }
-  /// (r,q), model: D·K, the derivative of x ↦ x·K along the last direction. With modules (r,1):
-  /// that of the explained outputs.
+  /// Returns the (r,q) product D·K, the derivative of x ↦ x·K along the last direction. With
+  /// modules it is (r,1): that of the explained outputs.
   [[nodiscard]] Tensor functor_linearisation() const { return value("functor_linearisation"); }
-  /// (1,5), barycenter energies: objectives of its intermediates.
+  /// Returns the (1,5) objectives of the barycenter's intermediate densities.
   [[nodiscard]] Tensor recursive_objective() const { return value("recursive_objective"); }
-  /// (r,c), tower: mean of its levels.
+  /// Returns the (r,c) mean of the tower's levels.
   [[nodiscard]] Tensor infinity_projection() const { return value("infinity_projection"); }
-  /// (1,L), tower: |c_l|·‖X_l‖².
+  /// Returns the (1,L) energies of the tower's levels, |c_l|·‖X_l‖².
   [[nodiscard]] Tensor infinity_energy() const { return value("infinity_energy"); }
 
-  /// (n·r,c): the path's n points, concatenated by rows. The path is linear between them.
+  /// Returns (n·r,c) values: the path's n points, concatenated by rows. The path is linear between
+  /// them.
   [[nodiscard]] Tensor path_points() const { return value("path_points"); }
-  /// (n,1): the path parameter of each point, from 0 to 1.
+  /// Returns (n,1) values: the path parameter of each point, from 0 to 1.
   [[nodiscard]] Tensor path_positions() const { return value("path_positions"); }
-  /// (n,r): the explained output at each point, a column for each row of the model's output.
+  /// Returns (n,r) values: the explained output at each point, a column for each row of the model's
+  /// output.
   [[nodiscard]] Tensor path_answers() const { return value("path_answers"); }
-  /// (n,1): distance of each point from the barycenter's density, if that has the seed's shape:
-  /// hyperbolic if the trace has deformations, else straight.
+  /// Returns the (n,1) distance of each point from the barycenter's density, if that has the seed's
+  /// shape: hyperbolic if the trace has deformations, else straight.
   [[nodiscard]] Tensor path_barycenter_distances() const {
     return value("path_barycenter_distances");
   }
-  /// (n,L): the same from each level of the tower.
+  /// Returns (n,L) values: each point's distance from each level of the tower.
   [[nodiscard]] Tensor path_tower_distances() const { return value("path_tower_distances"); }
-  /// (r,c): each input's contribution to the change in the output. They add up to the last output
-  /// less the first, in each row, or in all together where the model mixes rows.
+  /// Returns (r,c) values: each input's contribution to the change in the output. They add up to
+  /// the last output less the first, in each row, or in all together where the model mixes rows.
   [[nodiscard]] Tensor contributions() const { return value("contributions"); }
-  /// The largest difference between a sum of contributions and the change that it explains: below
-  /// .001, unless the output has jumps, is random (dropout in training mode) or too large for
-  /// float32 to resolve that.
+  /// Returns the largest difference between a sum of contributions and the change that it explains:
+  /// below 0.001, unless the output has jumps, is random (dropout in training mode) or too large
+  /// for float32 to resolve that.
   [[nodiscard]] double unexplained() const;
-  /// Whether a row of the output depends on other rows of the input, as with attention, or is
-  /// random. `contributions` and `unexplained` then explain the sum of all rows' outputs.
+  /// Returns whether a row of the output depends on other rows of the input, as with attention, or
+  /// is random. `contributions` and `unexplained` then explain the sum of all rows' outputs.
   [[nodiscard]] bool mixes_rows() const;
-  /// The explained column of the model's output, for each of its rows.
+  /// Returns the explained column of the model's output, for each of its rows.
   [[nodiscard]] std::vector<std::int64_t> outputs() const;
 
-  /// Draws the contributions and the output along the path as an SVG file. `shape_mismatch`,
-  /// `length_mismatch`, `out_of_range`, `io`.
+  /// Draws the contributions and the output along the path as an SVG file. Throws `InvalidArgument`
+  /// if the options' shape or names do not fit, `OutOfRange` if there is no such row, and `IoError`
+  /// if the file cannot be written.
   void view(const std::string& path, const ResonanceViewOptions& options = {}) const;
 
-  /// All available results, by name.
+  /// Returns all available results, by name.
   [[nodiscard]] std::vector<std::pair<std::string, Tensor>> as_dict() const;
   [[nodiscard]] std::string repr() const;
 

@@ -15,9 +15,8 @@
 
 namespace spiraltorch {
 
-/// The base class of text encoders. Text is UTF-8: `empty_input` if it is empty, and
-/// `invalid_value` with the offset of an invalid byte. An encoder is immutable, so threads may
-/// share it.
+/// The base class of text encoders. Encoding throws `InvalidArgument` if a text is empty or not
+/// UTF-8. An encoder is immutable, so threads may share it.
 ///
 /// @code
 ///   const NgramEncoder encoder(256);
@@ -28,22 +27,22 @@ class SPIRALTORCH_API TextEncoder {
   virtual ~TextEncoder() = default;
 
   [[nodiscard]] double curvature() const noexcept { return curvature_; }
-  /// The default dimension of a point; nullopt if it depends on the text.
+  /// Returns the default dimension of a point; nullopt if it depends on the text.
   [[nodiscard]] virtual std::optional<std::int64_t> dim() const noexcept { return {}; }
-  /// The text's point, with `dim` (>= 1) numbers where given: (1, dim).
+  /// Returns the text's point, with `dim` (>= 1) numbers where given: (1, dim).
   [[nodiscard]] virtual Tensor encode_z_space(std::string_view text,
                                               std::optional<std::int64_t> dim = {}) const = 0;
-  /// The individual results, in order, computed in parallel; a bad text's index is in the message.
+  /// Encodes each text, in parallel. An exception gives the index of the invalid text.
   [[nodiscard]] std::vector<Tensor> encode_many(List<std::string> texts,
                                                 std::optional<std::int64_t> dim = {}) const;
-  /// The same as the rows of one tensor, (n, dim). Where the widths depend on the texts, the widest
-  /// point's, and zeros beyond the others.
+  /// Encodes the texts as the rows of one (n, dim) tensor. Points of different widths are padded
+  /// with zeros to the widest.
   [[nodiscard]] virtual Tensor encode_rows(List<std::string> texts,
                                            std::optional<std::int64_t> dim = {}) const;
   /// Writes the similarity matrix of up to 100 texts as an SVG file, from white (nothing in common)
   /// to blue (the same direction from the origin).
   void view(const std::string& path, List<std::string> texts) const;
-  /// A copy that the caller owns.
+  /// Returns a copy that the caller owns.
   [[nodiscard]] virtual std::shared_ptr<const TextEncoder> clone() const = 0;
   [[nodiscard]] virtual std::string repr() const = 0;
 
