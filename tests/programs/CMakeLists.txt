@@ -39,3 +39,6 @@ add_test(NAME program.debug_build
   COMMAND bash ${CMAKE_CURRENT_SOURCE_DIR}/debug_build.sh ${PROJECT_SOURCE_DIR})
 set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOUT 600
   PASS_REGULAR_EXPRESSION "^pass")
+
+# This source must not compile, so it is in no build: tests/python/test_cpp_traps.py checks it.
+set_source_files_properties(traps.cpp PROPERTIES HEADER_FILE_ONLY ON)

@@ -1,3 +1,4 @@
+// Owners that release the structs of the Arrow C data interface.
 #pragma once
 
 #include <cstdint>

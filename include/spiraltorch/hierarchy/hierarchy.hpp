@@ -64,7 +64,7 @@ enum class SplitPairs : std::uint8_t {
 
 /// What `Hierarchy::closure` does with a cycle.
 enum class CyclePolicy : std::uint8_t {
-  raise,     ///< `invalid_value` naming one
+  raise,     ///< throws `InvalidArgument`, which names a cycle
   collapse,  ///< each strongly connected component becomes its first node (Tarjan 1972)
   drop       ///< edges that lead from a root back up to a node on the way are left out
 };

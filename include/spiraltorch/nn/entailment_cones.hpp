@@ -13,7 +13,7 @@ namespace spiraltorch::nn {
 ///
 /// The cone at x opens away from the origin, with the half aperture asin(K(1 − κ‖x‖²)/(√κ‖x‖)).
 /// Near the origin, where the sine would exceed 1, it is a half-space. K is `aperture`. Throws
-/// `InvalidArgument` if K is not positive, and `shape_mismatch` if the shapes differ.
+/// `InvalidArgument` if K is not positive or the shapes differ.
 [[nodiscard]] SPIRALTORCH_API Tensor entailment_energy(const Tensor& parent, const Tensor& child,
                                                        const PoincareBall& ball = PoincareBall(),
                                                        double aperture = 0.1);

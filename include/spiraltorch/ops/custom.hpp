@@ -36,8 +36,7 @@ struct SPIRALTORCH_API Function {
   BackwardFunction backward;
 
   /// Runs `forward` and records the operation. The backward pass throws `InvalidArgument`
-  /// (`length_mismatch`), `shape_mismatch` or `DeviceError` if `backward` returns gradients that do
-  /// not fit the inputs.
+  /// or `DeviceError` if `backward` returns gradients that do not fit the inputs.
   [[nodiscard]] Tensor operator()(const std::vector<Tensor>& inputs) const;
 };
 

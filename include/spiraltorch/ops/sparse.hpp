@@ -52,20 +52,20 @@ class SPIRALTORCH_API SparseMatrix {
 
   /// Builds a matrix from the row, the column and the value of each entry, in any order. Each
   /// argument is one row or one column. Values at one position are summed. The matrix is on the
-  /// device of `values`, and is differentiable by them. Throws `InvalidArgument` (`invalid_shape`)
-  /// if an axis is below 1 or too long, `length_mismatch` if the lengths differ, `OutOfRange` if an
-  /// index is outside the shape, and `non_finite` if a value is.
+  /// device of `values`, and is differentiable by them. Throws `InvalidArgument`
+  /// if an axis is below 1 or too long, the lengths differ or a value is not finite, and
+  /// `OutOfRange` if an index is outside the shape.
   [[nodiscard]] static SparseMatrix from_coo(const IndexTensor& rows, const IndexTensor& cols,
                                              const Tensor& values, Shape shape);
   /// Builds a matrix from SciPy's three arrays: row i has the entries from indptr[i] to
-  /// indptr[i + 1]. Throws as `from_coo`, and `invalid_value` if `indptr` does not rise from 0 to
+  /// indptr[i + 1]. Throws as `from_coo`, and also if `indptr` does not rise from 0 to
   /// the number of entries.
   [[nodiscard]] static SparseMatrix from_csr(const IndexTensor& indptr, const IndexTensor& indices,
                                              const Tensor& values, Shape shape);
   /// Builds the (nodes, nodes) adjacency matrix of the edges in the rows of an (m,2) tensor.
   /// Without `nodes`, the largest index is the last node. Without `weights`, a repeated edge counts
   /// once; with them, its weights are summed. The matrix is on the device of `weights`, or else on
-  /// the default device. Throws as `from_coo`, and `shape_mismatch` if `edges` is not (m,2).
+  /// the default device. Throws as `from_coo`, and also if `edges` is not (m,2).
   [[nodiscard]] static SparseMatrix from_edges(const IndexTensor& edges,
                                                std::optional<std::int64_t> nodes = {},
                                                const GraphOptions& options = {},

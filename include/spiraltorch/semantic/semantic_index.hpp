@@ -193,7 +193,8 @@ class SPIRALTORCH_API SemanticIndex {
     return match(other);
   }
 
-  // Estimates of accuracy on this hierarchy; `invalid_value` where nothing can be held out.
+  // Estimates of accuracy on this hierarchy. They throw `InvalidArgument` if nothing can be held
+  // out.
 
   /// Searches the names alone for up to 1,000 synonyms and definitions.
   [[nodiscard]] RankingScores evaluate_search(std::uint64_t seed = 0) const;
