@@ -1,3 +1,4 @@
+// Owners that release the structs of the Arrow C data interface.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +37,7 @@ class ArrowOwned {
   T value_{};
 };
 
-/// Whether bit i of an Arrow bitmap is set. The least significant bit comes first.
+/// Returns whether bit i of an Arrow bitmap is set. The least significant bit comes first.
 [[nodiscard]] inline bool arrow_bit(const unsigned char* bits, std::int64_t i) noexcept {
   return ((bits[i >> 3] >> (i & 7)) & 1) != 0;
 }

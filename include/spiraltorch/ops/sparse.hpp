@@ -52,20 +52,20 @@ class SPIRALTORCH_API SparseMatrix {
 
   /// Builds a matrix from the row, the column and the value of each entry, in any order. Each
   /// argument is one row or one column. Values at one position are summed. The matrix is on the
-  /// device of `values`, and is differentiable by them.
-  /// Throws `invalid_shape` if an axis is below 1 or too long, `length_mismatch` if the lengths
-  /// differ, `out_of_range` if an index is outside the shape, and `non_finite` if a value is.
+  /// device of `values`, and is differentiable by them. Throws `InvalidArgument`
+  /// if an axis is below 1 or too long, the lengths differ or a value is not finite, and
+  /// `OutOfRange` if an index is outside the shape.
   [[nodiscard]] static SparseMatrix from_coo(const IndexTensor& rows, const IndexTensor& cols,
                                              const Tensor& values, Shape shape);
   /// Builds a matrix from SciPy's three arrays: row i has the entries from indptr[i] to
-  /// indptr[i + 1]. Throws as `from_coo`, and `invalid_value` if `indptr` does not rise from 0 to
+  /// indptr[i + 1]. Throws as `from_coo`, and also if `indptr` does not rise from 0 to
   /// the number of entries.
   [[nodiscard]] static SparseMatrix from_csr(const IndexTensor& indptr, const IndexTensor& indices,
                                              const Tensor& values, Shape shape);
   /// Builds the (nodes, nodes) adjacency matrix of the edges in the rows of an (m,2) tensor.
   /// Without `nodes`, the largest index is the last node. Without `weights`, a repeated edge counts
   /// once; with them, its weights are summed. The matrix is on the device of `weights`, or else on
-  /// the default device. Throws as `from_coo`, and `shape_mismatch` if `edges` is not (m,2).
+  /// the default device. Throws as `from_coo`, and also if `edges` is not (m,2).
   [[nodiscard]] static SparseMatrix from_edges(const IndexTensor& edges,
                                                std::optional<std::int64_t> nodes = {},
                                                const GraphOptions& options = {},
@@ -106,13 +106,13 @@ class SPIRALTORCH_API SparseMatrix {
   [[nodiscard]] std::string repr() const;
 
   /// Returns a matrix with the same positions and other values, such as attention scores, in
-  /// constant time. Throws `shape_mismatch` if they are not (nnz,1), and `device` if they are on
-  /// another device.
+  /// constant time. Throws `InvalidArgument` (`shape_mismatch`) if they are not (nnz,1), and
+  /// `DeviceError` if they are on another device.
   [[nodiscard]] SparseMatrix with_values(const Tensor& values) const;
   /// Returns the matrix with a 1 at each place of the diagonal that has no entry. Throws
-  /// `shape_mismatch` if it is not square.
+  /// `InvalidArgument` (`shape_mismatch`) if it is not square.
   [[nodiscard]] SparseMatrix with_self_loops() const;
-  /// Returns the scaled matrix. Throws `invalid_value` if a value is negative or NaN.
+  /// Returns the scaled matrix. Throws `InvalidArgument` if a value is negative or NaN.
   [[nodiscard]] SparseMatrix normalize(Normalization kind = Normalization::symmetric) const;
   /// Returns the matrix with the softmax of the stored entries of each row.
   [[nodiscard]] SparseMatrix softmax() const;
@@ -122,12 +122,13 @@ class SPIRALTORCH_API SparseMatrix {
 
   /// Returns the product with a dense (cols,c) tensor, in O(nnz·c). It is differentiable by x and
   /// by the values. The CPU sums in double; a GPU needs memory for nnz·c numbers. Throws
-  /// `shape_mismatch` if x has another number of rows, and `device` if it is on another device.
+  /// `InvalidArgument` (`shape_mismatch`) if x has another number of rows, and `DeviceError` if it
+  /// is on another device.
   [[nodiscard]] Tensor matmul(const Tensor& x) const;
 
   /// Draws `count` positions without an entry, uniformly and with replacement, as a (count,2)
   /// tensor on the matrix's device. The diagonal of a square matrix is never drawn. Without a seed
-  /// it uses the process-wide generator. Throws `invalid_value` if no position is free.
+  /// it uses the process-wide generator. Throws `InvalidArgument` if no position is free.
   [[nodiscard]] IndexTensor sample_negative_edges(std::int64_t count,
                                                   std::optional<std::uint64_t> seed = {}) const;
 
