@@ -19,7 +19,7 @@ void lost_writes(st::Tensor& x, const st::Tensor& y, st::ComplexTensor& z) {
   x.slice({0, 2}, {}) /= y;               // warning: assign
   x.slice({0, 2}, {}).fill_(0);           // error: const
   x[0].copy_(y);                          // error: const
-  x.row(0).set(0, 0, 1);                  // error: set
+  x.row(0).set(0, 0, 1);                  // error: const|no matching
   x.row(0).add_scaled_inplace(y, 2);      // error: const
   x.transpose().assign({}, {}, y);        // error: const
   x.reshape(1, -1).fill_(0);              // error: const

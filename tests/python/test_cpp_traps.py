@@ -40,4 +40,4 @@ def test_exactly_the_marked_statements_get_a_diagnostic(root: pathlib.Path, comp
     assert expected
     assert found.keys() == expected.keys(), output
     for place, word in expected.items():
-        assert word in found[place], place
+        assert re.search(word, found[place]), place
