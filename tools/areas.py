@@ -57,7 +57,7 @@ AREAS = {
     ),
     "package": Area(
         "",
-        "compat familiar_names headers namesake package stable_abi tools types",
+        "compat cpp_traps familiar_names headers namesake package stable_abi tools types",
         "src/command tests/consumer",
     ),
 }

@@ -170,7 +170,7 @@ def _with_text_names(op: str, frame: Any, trained: list[str]) -> Any:
     ]
     if list(frame.columns) == list(range(len(names))) and set(names) != set(trained):
         return frame
-    if len(set(names)) < len(names):
+    if len(set(names) - {""}) < len(names):
         if _is_matrix(frame.to_numpy().tolist(), _is_indicator):
             raise InvalidArgument(f"[{op}] labels: the indicator columns must have different names")
         return frame

@@ -166,10 +166,10 @@ void bind_encoding(nb::module_& m) {
                             "How the rows of a table become inputs and targets, with all that was "
                             "fitted to its values: scales, categories, classes, points.")
       .def_prop_ro("width", &TableEncoding::width, "The number of input columns.")
-      .def_prop_ro("columns", by_ref(&TableEncoding::columns))
+      .def_prop_ro("columns", &TableEncoding::columns)
       .def("names", &TableEncoding::names, "A name for each column of the input.")
-      .def_prop_ro("target", by_ref(&TableEncoding::target))
-      .def_prop_ro("classes", by_ref(&TableEncoding::classes), "Names of the classes.")
+      .def_prop_ro("target", &TableEncoding::target)
+      .def_prop_ro("classes", &TableEncoding::classes, "Names of the classes.")
       .def(
           "encode",
           [](const TableEncoding& e, GivenTable rows, const std::optional<std::string>& encoding,

@@ -84,7 +84,9 @@ COPIES_FROM_TEMPORARY(st::EmbeddingGuess, operator[](0));
 COPIES_FROM_TEMPORARY(st::Prediction, outputs());
 COPIES_FROM_TEMPORARY(st::ConfusionMatrix, names());
 COPIES_FROM_TEMPORARY(st::dataset::Table, columns());
-COPIES_FROM_TEMPORARY(st::dataset::TableEncoding, classes());
+
+// A model keeps its encoding alive, so `model.encoding().classes()` stays a reference.
+static_assert(std::is_reference_v<decltype(std::declval<st::dataset::TableEncoding>().classes())>);
 
 #ifdef __clang__
 void dangling_views() {

@@ -233,6 +233,12 @@ def test_the_off_topic_guard_can_be_turned_off():
         PathClassifier(reject_off_topic=False).fit(["a", "b"], ["x", "y"])
 
 
+def test_a_stored_classifier_without_the_guard_loads(root):
+    classifier = PathClassifier.load(root / "tests/compat/review/unguarded.safetensors")
+    assert classifier.options["reject_off_topic"] is False
+    assert predicted(classifier, ["red saw"]) == [{"red", "saw"}]
+
+
 @pytest.mark.parametrize("ids", [[10, 20, 30, 40], [2, 0, 3, 1], [7, "b", 9.0, "d"]])
 def test_indicator_columns_may_be_named_by_ids(ids):
     frame = pd.DataFrame(MATRIX, columns=ids)
@@ -253,6 +259,8 @@ def test_broken_indicator_matrices_are_refused():
         fitted(TEXTS, pd.DataFrame(np.where(MATRIX, "ja", "nein"), columns=TAGS))
     with pytest.raises(ValueError, match="different names"):
         fitted(TEXTS, pd.DataFrame(MATRIX, columns=["a", "b", "a", "c"]))
+    with pytest.raises(ValueError, match="different names"):
+        fitted(TEXTS, pd.DataFrame(MATRIX, columns=["a", "b", "", "c"]))
     with pytest.warns(RuntimeWarning, match="only zeros"):
         fitted(TEXTS, MATRIX * 0)
     answers = pd.DataFrame(np.where(MATRIX, "Yes", "no"), columns=TAGS)

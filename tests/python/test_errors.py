@@ -13,7 +13,7 @@ APART = Tensor(3, 2, [0.99, 0, 0, 0.9, -0.5, -0.6])
 REACHED = [
     ("invalid_shape", st.InvalidArgument, ValueError, lambda: Tensor(0, 1)),
     ("length_mismatch", st.InvalidArgument, ValueError, lambda: Tensor(1, 2, [1])),
-    ("shape_mismatch", st.InvalidArgument, ValueError, lambda: Tensor(1, 2) @ Tensor(1, 2)),
+    ("shape_mismatch", st.InvalidArgument, ValueError, lambda: Tensor(1, 2) + Tensor(1, 3)),
     ("invalid_value", st.InvalidArgument, ValueError, lambda: st.SpiralSession(device="tpu")),
     ("curvature", st.InvalidArgument, ValueError, lambda: PoincareBall(1.0)),
     (

@@ -55,8 +55,6 @@ def test_match_grades_equal_names_as_exact(ours: str, theirs: str) -> None:
         ("Chromosome X", "Chromosome 10"),
         ('Pipe 6"', "Pipe 6'"),
         ("x != y", "x = y"),
-        ("Grade A*", "Grade A"),
-        ("Blood Rh -", "Blood Rh"),
         ("Children < 5 years", "Children > 5 years"),
         ("Freezer -20 C", "Freezer 20 C"),
         ("CD4+ T cell", "CD4- T cell"),
@@ -284,3 +282,20 @@ def test_a_rejection_in_sssom_survives_a_renamed_ancestor(tmp_path: Path) -> Non
     with pytest.warns(RuntimeWarning, match="read by name"):
         again = SemanticIndex(tools("Store")).match(tools("Shop"), equivalent=True, confirmed=path)
     assert again["Hand saws"] == []
+
+
+@pytest.mark.parametrize(("ours", "theirs"), [("Grade A*", "Grade A"), ("Blood Rh -", "Blood Rh")])
+def test_a_name_without_its_sign_is_not_exact(ours: str, theirs: str) -> None:
+    assert among_siblings(ours, theirs).tier(ours) == "close"
+
+
+STORED = Path(__file__).parents[1] / "compat" / "review"
+
+
+@pytest.mark.usefixtures("sentence_encoder")
+def test_stored_tiers_decisions_and_prompts_load() -> None:
+    stored = pickle.loads((STORED / "results.pickle").read_bytes())
+    assert stored["mapping"].to_columns() == stored["columns"]
+    assert {"exact", "close", "rejected"} < set(stored["columns"]["tier"])
+    for encoder in (stored["encoder"], SemanticIndex.load(STORED / "prompts.safetensors").encoder):
+        assert (encoder.query_prompt, encoder.document_prompt) == ("find: ", "topic: ")

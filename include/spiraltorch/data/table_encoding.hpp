@@ -130,15 +130,13 @@ class SPIRALTORCH_API TableEncoding {
 
   /// Returns the number of input columns.
   [[nodiscard]] std::int64_t width() const noexcept;
-  /// Returns how each of the table's columns maps to input columns.
-  [[nodiscard]] const std::vector<EncodedColumn>& columns() const& noexcept;
-  [[nodiscard]] std::vector<EncodedColumn> columns() const&& { return columns(); }
+  /// Returns how each of the table's columns maps to input columns. Like those of `target` and
+  /// `classes`, the reference is valid while any copy of the encoding lives, such as a model's.
+  [[nodiscard]] const std::vector<EncodedColumn>& columns() const noexcept;
   /// Returns a name for each column of the input: "age", "town=Bonn", "age is a gap".
   [[nodiscard]] std::vector<std::string> names() const;
-  [[nodiscard]] const EncodedTarget& target() const& noexcept;
-  [[nodiscard]] EncodedTarget target() const&& { return target(); }
-  [[nodiscard]] const std::vector<std::string>& classes() const& noexcept;
-  [[nodiscard]] std::vector<std::string> classes() const&& { return classes(); }
+  [[nodiscard]] const EncodedTarget& target() const noexcept;
+  [[nodiscard]] const std::vector<std::string>& classes() const noexcept;
 
   /// Encodes new rows as a model input. Columns are found by name, in any order, and others are
   /// ignored. Throws `OutOfRange` if a column is missing, and `FormatError` if a cell is

@@ -25,8 +25,8 @@ struct GeometryCall {
 /// Writes the result.
 SPIRALTORCH_API void geometry_forward(const GeometryCall& call, const KernelOperand& result);
 
-/// Writes the gradients by those operands that have a place in `gradients`, without the forward
-/// pass. A repeated operand has a row for each row of the result. On the CPU `dist_matrix` is
+/// Given the result's gradient `arriving`, writes operand k's gradient to `gradients[k]`, if that
+/// is set. A broadcast operand has a row for each row of the result. On the CPU `dist_matrix` is
 /// faster with its result as a third operand.
 SPIRALTORCH_API void geometry_backward(const GeometryCall& call, const KernelOperand& arriving,
                                        std::span<const std::optional<KernelOperand>> gradients);

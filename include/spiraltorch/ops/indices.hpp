@@ -20,7 +20,8 @@ namespace spiraltorch::ops {
 [[nodiscard]] SPIRALTORCH_API IndexTensor to_indices(const ArrayView& array,
                                                      DeviceId device = default_device());
 
-/// Returns the indices as float32, on their device. Throws `InvalidArgument` if one exceeds 2²⁴.
+/// Returns the indices as float32, on their device. Throws `InvalidArgument` if one's magnitude
+/// exceeds 2²⁴.
 [[nodiscard]] SPIRALTORCH_API Tensor to_tensor(const IndexTensor& x);
 
 /// Returns a copy of the rows and columns that Python's slices would select.

@@ -61,7 +61,8 @@ class SPIRALTORCH_API DifferentialResonance {
   [[nodiscard]] Tensor path_barycenter_distances() const {
     return value("path_barycenter_distances");
   }
-  /// Returns (n,L) values: each point's distance from each level of the tower.
+  /// Returns (n,L) values: each point's distance from each of the trace's L reference tensors,
+  /// which are called its tower.
   [[nodiscard]] Tensor path_tower_distances() const { return value("path_tower_distances"); }
   /// Returns (r,c) values: each input's contribution to the change in the output. They add up to
   /// the last output less the first, in each row, or in all together where the model mixes rows.

@@ -290,11 +290,11 @@ TableEncoding::TableEncoding(std::shared_ptr<const State> state) noexcept
     : state_(std::move(state)) {}
 
 std::int64_t TableEncoding::width() const noexcept { return state_->width; }
-const std::vector<EncodedColumn>& TableEncoding::columns() const& noexcept {
+const std::vector<EncodedColumn>& TableEncoding::columns() const noexcept {
   return state_->columns;
 }
-const EncodedTarget& TableEncoding::target() const& noexcept { return state_->target; }
-const std::vector<std::string>& TableEncoding::classes() const& noexcept {
+const EncodedTarget& TableEncoding::target() const noexcept { return state_->target; }
+const std::vector<std::string>& TableEncoding::classes() const noexcept {
   return state_->target.classes;
 }
 
