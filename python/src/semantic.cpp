@@ -189,6 +189,17 @@ SentenceEncoder unpickled(const EncoderState& state, const SentenceEncoder& mode
            st::text("the model in '", model.name(), "' has changed since it was pickled"));
 }
 
+PromptedState encoder_state(const SentenceEncoder& e) {
+  const EncoderState model{e.name(), e.revision(), st::to_text(e.device()), e.curvature(),
+                           e.fingerprint()};
+  return {model, e.query_prompt(), e.document_prompt()};
+}
+
+void set_encoder_state(SentenceEncoder& self, const PromptedState& state) {
+  const auto& [model, query, document] = state;
+  new (&self) SentenceEncoder(unpickled(model, opened(model).with_prompts(query, document)));
+}
+
 void bind_sentence_encoder(nb::module_& m) {
   nb::class_<SentenceEncoder, st::TextEncoder>(
       m, "SentenceEncoder",
@@ -236,18 +247,8 @@ void bind_sentence_encoder(nb::module_& m) {
                    "A checksum of weights, vocabulary and settings.")
       .def(
           "__deepcopy__", [](const SentenceEncoder& e, GivenMemo) { return e; }, "memo"_a)
-      .def("__getstate__",
-           [](const SentenceEncoder& e) {
-             return PromptedState(
-                 {e.name(), e.revision(), st::to_text(e.device()), e.curvature(), e.fingerprint()},
-                 e.query_prompt(), e.document_prompt());
-           })
-      .def("__setstate__",
-           [](SentenceEncoder& self, const PromptedState& state) {
-             const auto& [model, query, document] = state;
-             new (&self)
-                 SentenceEncoder(unpickled(model, opened(model).with_prompts(query, document)));
-           })
+      .def("__getstate__", encoder_state)
+      .def("__setstate__", set_encoder_state)
       .def("__setstate__", [](SentenceEncoder& self, const EncoderState& state) {  // older pickles
         new (&self) SentenceEncoder(unpickled(state, opened(state)));
       });

@@ -66,10 +66,15 @@ Json node_json(const Hierarchy& h, const std::string& name) {
   return {{"name", name}, {"label", h.label(node)}, {"path", listed_path(h, node)}};
 }
 
+struct TierAndReason {
+  std::string tier, reason;
+};
+
 // `heading` is printed above the nodes, unless it is empty.
 void print_ranking(const SemanticArguments& a, const Hierarchy& h, Json query,
                    const std::string& heading, const RankedNodes& nodes,
-                   const std::string& tier = "", const std::string& reason = "") {
+                   const TierAndReason& grade = {}) {
+  const auto& [tier, reason] = grade;
   Json results = Json::array();
   std::string lines = heading.empty() ? "" : heading + '\n';
   for (const auto& [name, score] : nodes) {
@@ -204,8 +209,9 @@ int match_names(const SemanticArguments& a) {
   }
   for (std::size_t i = 0; !is_table && i < mapping.matches.size(); ++i) {
     const std::string& name = from.nodes()[i];
-    print_ranking(a, to, node_json(from, name), node_text(from, name), mapping.matches[i],
-                  a.equivalent ? mapping.tier(name) : "", a.equivalent ? mapping.reason(name) : "");
+    print_ranking(
+        a, to, node_json(from, name), node_text(from, name), mapping.matches[i],
+        a.equivalent ? TierAndReason{mapping.tier(name), mapping.reason(name)} : TierAndReason{});
   }
   if (a.eval)
     print_accuracy(

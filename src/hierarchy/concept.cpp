@@ -226,7 +226,9 @@ std::vector<Fact> facts_of(const Hierarchy& hierarchy, std::int32_t node) {
     out.push_back({TextRole::definition, {}, definition->second});
   stated.insert({label, names[node]});
   const auto add = [&](const std::vector<OtherTexts::Text>& texts, TextRole role) {
-    for (const auto& one : std::ranges::equal_range(texts, node, {}, &OtherTexts::Text::first)) {
+    const auto first = std::ranges::lower_bound(texts, node, {}, &OtherTexts::Text::first);
+    const auto last = std::ranges::upper_bound(texts, node, {}, &OtherTexts::Text::first);
+    for (const auto& one : std::span(first, last)) {
       if (!stated.insert(one.second).second) continue;
       out.push_back({is_absolute_iri(one.second) ? TextRole::identifier : role, {}, one.second});
     }

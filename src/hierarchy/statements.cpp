@@ -83,7 +83,8 @@ void Statements::sort() {
 }
 
 std::span<const Statements::Row> Statements::rows_of(std::int32_t node) const {
-  return std::ranges::equal_range(rows, node, {}, &Row::node);
+  return {std::ranges::lower_bound(rows, node, {}, &Row::node),
+          std::ranges::upper_bound(rows, node, {}, &Row::node)};
 }
 
 Fact Statements::fact(const Row& row) const {
@@ -124,8 +125,8 @@ std::vector<std::string> Statements::languages() const {
 }
 
 const Statements& statements_of(const NodeNames& names) {
-  static const auto* const kNone = new Statements;
-  return names.statements ? *names.statements : *kNone;
+  static auto& none = *new Statements;
+  return names.statements ? *names.statements : none;
 }
 
 const Statements& statements_of(const Hierarchy& hierarchy) {

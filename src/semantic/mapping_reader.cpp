@@ -102,7 +102,7 @@ class NodeFinder {
   [[nodiscard]] std::string name_of(const std::string& cell) const {
     if (cell.empty()) return cell;
     if (const auto own = by_curie_.find(cell); own != by_curie_.end()) return own->second;
-    const std::string iri = prefixes_ == nullptr ? cell : expanded(*prefixes_, cell);
+    std::string iri = prefixes_ == nullptr ? cell : expanded(*prefixes_, cell);
     if (const auto own = by_iri_.find(comparable(iri)); own != by_iri_.end()) return own->second;
     if (hierarchy_.contains(iri)) return iri;  // also that of a replaced term
 
@@ -140,7 +140,7 @@ struct RowPreference {
   double lack_of_score = 0;
   Tier tier = Tier::exact;
   double lack_of_confidence = 0;
-  auto operator<=>(const RowPreference&) const = default;
+  auto operator<=>(const RowPreference&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // Another text, such as "NA" or the rank "species", ties with the best rank or score.

@@ -220,13 +220,17 @@ bool read_concept_title(string_view name, ColumnTitle& out) {
   return true;
 }
 
+// Jira exports a title as "Custom field (Title)".
+string_view without_custom_field(string_view name) {
+  constexpr string_view kCustom = "Custom field (";
+  if (!name.starts_with(kCustom) || !name.ends_with(')')) return name;
+  return name.substr(kCustom.size(), name.size() - kCustom.size() - 1);
+}
+
 }  // namespace
 
 ColumnTitle parse_title(string_view name) {
-  constexpr string_view kCustom = "Custom field (";  // Jira's
-  if (name.starts_with(kCustom) && name.ends_with(')')) {
-    name = name.substr(kCustom.size(), name.size() - kCustom.size() - 1);
-  }
+  name = without_custom_field(name);
 
   // Split the title into words. The titles of a thesaurus have rules of their own.
   ColumnTitle out;

@@ -97,7 +97,7 @@ struct LinkScore {
   bool has_id_title;
   double share_of_parents;  // that are among the children
 
-  auto operator<=>(const LinkScore&) const = default;
+  auto operator<=>(const LinkScore&) const = default;  // NOLINT(modernize-use-nullptr)
 };
 
 // `children` have the title of children, and `ids` says whether a key has that of an id.

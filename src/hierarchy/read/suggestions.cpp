@@ -99,6 +99,26 @@ Columns find_shared_parts(const Evidence& e) {
   return {};
 }
 
+bool is_no_id_path(std::string_view value) {
+  return !value.starts_with('/') || value.find_first_not_of("/0123456789") != value.npos;
+}
+
+// Whether a value extends another by a colon, as "Assets:Cash" does "Assets".
+bool has_colon_paths(const Evidence& e, std::size_t column) {
+  return e.any_value(column, [&](std::string_view v) {
+    const std::size_t colon = v.rfind(':');
+    return colon != v.npos && colon > 0 && e.count(column, stripped(v.substr(0, colon))) > 0;
+  });
+}
+
+// The column of ids that tells records of the same name apart.
+std::optional<std::size_t> find_id_of_namesakes(const Evidence& e, std::size_t name) {
+  const auto id = std::ranges::find_if(e.usable, [&](std::size_t c) {
+    return e.is_key(c) && !e.is_key(name) && e.words[c].is_id();
+  });
+  return id == e.usable.end() ? std::nullopt : std::optional(*id);
+}
+
 std::string suggest_layouts(const Evidence& e) {
   // A layout is suggested only if a trial with it links most nodes.
   constexpr int kMost = 3;
@@ -126,15 +146,8 @@ std::string suggest_layouts(const Evidence& e) {
 
   // Paths, as in "/1/4/" and "Assets:Cash".
   for (const std::size_t c : e.compared()) {
-    const auto is_other = [](std::string_view v) {
-      return !v.starts_with('/') || v.find_first_not_of("/0123456789") != std::string_view::npos;
-    };
-    if (!e.any_value(c, is_other)) add("paths", {c}, "these are paths of ids", name);
-    const auto extends_another = [&](std::string_view v) {
-      const std::size_t colon = v.rfind(':');
-      return colon != v.npos && colon > 0 && e.count(c, stripped(v.substr(0, colon))) > 0;
-    };
-    if (is_text(c) && e.any_value(c, extends_another)) add("paths", {c}, "these are paths");
+    if (!e.any_value(c, is_no_id_path)) add("paths", {c}, "these are paths of ids", name);
+    if (is_text(c) && has_colon_paths(e, c)) add("paths", {c}, "these are paths");
   }
 
   // Codes, or depths.
@@ -162,12 +175,9 @@ std::string suggest_layouts(const Evidence& e) {
     return is_text(c) && e[c].distinct > 1 && 2 * e[c].distinct <= e.rows();
   });
   if (out.empty() && name && !groups.empty()) {
-    const auto id = std::ranges::find_if(e.usable, [&](std::size_t c) {
-      return e.is_key(c) && !e.is_key(*name) && e.words[c].is_id();
-    });
-    const bool has_id = id != e.usable.end();  // which tells records of the same name apart
-    add("levels", {groups[0], has_id ? *id : *name}, "the first groups the second",
-        has_id ? name : std::nullopt);
+    const std::optional<std::size_t> id = find_id_of_namesakes(e, *name);
+    add("levels", {groups[0], id.value_or(*name)}, "the first groups the second",
+        id ? name : std::nullopt);
   }
   return out;
 }

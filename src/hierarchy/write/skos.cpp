@@ -84,7 +84,7 @@ class SkosWriter {
   [[nodiscard]] std::string iri_of(std::int32_t node) const { return bracketed(iris_[at(node)]); }
 
   std::string name_of(std::string_view iri) {
-    const std::string compact = vocabulary::compact_iri(iri);
+    std::string compact = vocabulary::compact_iri(iri);
     if (compact == iri)
       return bracketed(valid_iri(iri.find(':') == iri.npos ? text(base_, iri) : std::string(iri)));
     used_prefixes_.insert(compact.substr(0, compact.find(':') + 1));
@@ -103,7 +103,7 @@ class SkosWriter {
   }
 
   std::string literal(const Fact& fact) {
-    const std::string quoted = Json(fact.value).dump({.repair = true});
+    std::string quoted = Json(fact.value).dump({.repair = true});
     if (fact.kind == ValueKind::typed) return text(quoted, "^^", name_of(fact.tag));
     const bool is_words = fact.role == TextRole::other ? !is_verbatim_
                                                        : fact.role != TextRole::notation &&
