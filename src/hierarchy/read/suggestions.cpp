@@ -119,8 +119,8 @@ std::optional<std::size_t> find_id_of_namesakes(const Evidence& e, std::size_t n
   return id == e.usable.end() ? std::nullopt : std::optional(*id);
 }
 
+// A layout is suggested only if a trial with it links most nodes.
 std::string suggest_layouts(const Evidence& e) {
-  // A layout is suggested only if a trial with it links most nodes.
   constexpr int kMost = 3;
   std::string out;
   int count = 0;
