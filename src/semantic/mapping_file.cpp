@@ -24,6 +24,10 @@
 // Writes mappings as plain tables and as SSSOM.
 namespace spiraltorch {
 
+std::string semantic::own_base(const char* side) {
+  return text(kSssomBase, "unknown_prefix/", side, '/');
+}
+
 semantic::Curie semantic::curie_of(const std::string& name, const char* side) {
   using write::percent_encoded;
   const std::size_t colon = name.find(':');
@@ -39,11 +43,11 @@ semantic::Curie semantic::curie_of(const std::string& name, const char* side) {
       percent_encoded(prefix + local) == prefix + local) {
     return {prefix, text("http://purl.obolibrary.org/obo/", prefix, '_'), local};
   }
-  return {side, text(kSssomBase, "unknown_prefix/", side, '/'), percent_encoded(name)};
+  return {side, own_base(side), percent_encoded(name)};
 }
 
 std::vector<semantic::Curie> semantic::curies_of(const Hierarchy& hierarchy, const char* side) {
-  const std::string own = text(kSssomBase, "unknown_prefix/", side, '/');
+  const std::string own = own_base(side);
   std::vector<Curie> out;
   for (const std::string& iri : node_iris(hierarchy, own)) {
     const std::string& name = hierarchy.nodes()[out.size()];

@@ -107,7 +107,7 @@ class NodeFinder {
     if (hierarchy_.contains(iri)) return iri;  // also that of a replaced term
 
     // A node without an id is named by its path, which changes when an ancestor does.
-    const std::string base = text(kSssomBase, "unknown_prefix/", side_, '/');
+    const std::string base = own_base(side_);
     const auto moved = by_iri_.find(comparable(base + iri.substr(iri.rfind('/') + 1)));
     if (iri.starts_with(base) && moved != by_iri_.end()) {
       if (!std::exchange(has_warned_, true))

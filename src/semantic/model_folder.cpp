@@ -125,7 +125,7 @@ bool ModelFolder::is_e5() const {
   if (!revision_.empty() && names_e5(name_)) return true;
   if (names_e5(setting_or<std::string>(json("config.json"), "_name_or_path", ""))) return true;
 
-  // The card's front matter names the model as "model-index:", then "- name: e5-small-v2".
+  // The model card's front matter names it as "model-index:", then "- name: e5-small-v2".
   const std::string card = has(kModelCard) ? read(kModelCard) : "";
   const std::size_t name = card.find("- name:", card.find("model-index:"));
   return name != card.npos && names_e5(card.substr(name, card.find('\n', name) - name));

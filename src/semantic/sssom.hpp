@@ -35,4 +35,7 @@ struct Curie {
 // The compact URI of each node, which stands for the IRI that the node has in SKOS.
 [[nodiscard]] std::vector<Curie> curies_of(const Hierarchy& hierarchy, const char* side);
 
+/// The base of the IRIs of one side's nodes that have no IRI of their own.
+[[nodiscard]] std::string own_base(const char* side);
+
 }  // namespace spiraltorch::semantic
