@@ -1,0 +1,25 @@
+"""What the bridges released stays usable: the checks of tests/compat that need PyTorch and JAX."""
+
+import subprocess
+import sys
+
+import pytest
+
+
+@pytest.mark.parametrize(
+    "check",
+    [
+        ("fa39b4c3/files.py",),
+        ("check_api.py", "--bridges", "--api", "tests/compat/fa39b4c3/bridges.json"),
+    ],
+    ids=["fa39b4c3-files", "fa39b4c3-api"],
+)
+def test_released_bridges_still_work(root, check):
+    for library in ("torch", "jax", "sklearn"):
+        pytest.importorskip(library)
+    script, *arguments = check
+    done = subprocess.run(
+        [sys.executable, root / "tests" / "compat" / script, *arguments],
+        cwd=root, capture_output=True, text=True, check=False, timeout=300,
+    )  # fmt: skip
+    assert done.returncode == 0, done.stdout + done.stderr
