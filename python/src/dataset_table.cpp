@@ -215,8 +215,8 @@ void bind_table_class(nb::module_& m) {
       .def_prop_ro("left_out", &Table::left_out,
                    "Rows that were left out, with a warning, because their target is missing.")
       .def_prop_ro("columns", by_ref(&Table::columns), "All columns but the target.")
-      .def_prop_ro("target", by_ref(&Table::target))
-      .def_prop_ro("weight", by_ref(&Table::weight),
+      .def_prop_ro("target", &Table::target)
+      .def_prop_ro("weight", &Table::weight,
                    "The name of the column with the rows' weights, or None.")
       .def_prop_ro("classes", by_ref(&Table::classes),
                    "Names of the classes; none where the target is a number.")

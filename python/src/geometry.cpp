@@ -39,9 +39,9 @@ void bind_wrapped_normal(nb::module_& m) {
            "Points, by default one for each mean; without a seed from the process-wide generator.")
       .def("log_prob", &WrappedNormal::log_prob, "x"_a, Unlocked(),
            "(r, 1): the logarithm of the density at each row, by the ball's own volume.")
-      .def_prop_ro("mean", by_ref(&WrappedNormal::mean), "The mean point, or points.")
-      .def_prop_ro("scale", by_ref(&WrappedNormal::scale), "The deviations, as a tensor.")
-      .def_prop_ro("ball", by_ref(&WrappedNormal::ball), "The manifold of its points.")
+      .def_prop_ro("mean", &WrappedNormal::mean, "The mean point, or points.")
+      .def_prop_ro("scale", &WrappedNormal::scale, "The deviations, as a tensor.")
+      .def_prop_ro("ball", &WrappedNormal::ball, "The manifold of its points.")
       .def("__repr__", &WrappedNormal::repr)
       .def("__reduce__", [](const WrappedNormal& n) -> AnyTuple {
         return nb::make_tuple(nb::type<WrappedNormal>(),

@@ -228,9 +228,8 @@ void bind_sentence_encoder(nb::module_& m) {
            "A copy that ignores these two prompts, as 0.2.0 did.")
       .def("with_prompts", &SentenceEncoder::with_prompts, "query"_a, "document"_a,
            "A copy with other prompts. Indexes and classifiers store them.")
-      .def_prop_ro("query_prompt", by_ref(&SentenceEncoder::query_prompt),
-                   "The prompt of `encode_query`.")
-      .def_prop_ro("document_prompt", by_ref(&SentenceEncoder::document_prompt),
+      .def_prop_ro("query_prompt", &SentenceEncoder::query_prompt, "The prompt of `encode_query`.")
+      .def_prop_ro("document_prompt", &SentenceEncoder::document_prompt,
                    "That of `encode_document`.")
       .def(
           "tokenize",
@@ -238,12 +237,10 @@ void bind_sentence_encoder(nb::module_& m) {
             return e.tokenize(texts_in("tokenize", text)[0]);
           },
           "text"_a, "The ids of a text's tokens, including the first and last special token.")
-      .def_prop_ro("name", by_ref(&SentenceEncoder::name),
-                   "The model's name, or the path of its folder.")
-      .def_prop_ro("revision", by_ref(&SentenceEncoder::revision),
-                   "The commit; empty for a folder.")
+      .def_prop_ro("name", &SentenceEncoder::name, "The model's name, or the path of its folder.")
+      .def_prop_ro("revision", &SentenceEncoder::revision, "The commit; empty for a folder.")
       .def_prop_ro("max_length", &SentenceEncoder::max_length, "The most tokens of a text.")
-      .def_prop_ro("fingerprint", by_ref(&SentenceEncoder::fingerprint),
+      .def_prop_ro("fingerprint", &SentenceEncoder::fingerprint,
                    "A checksum of weights, vocabulary and settings.")
       .def(
           "__deepcopy__", [](const SentenceEncoder& e, GivenMemo) { return e; }, "memo"_a)
@@ -456,7 +453,7 @@ void bind_semantic(nb::module_& m) {
       "hierarchy"_a, "encoder"_a = nb::none());
   bind_tasks(c);
   bind_estimates(c);
-  c.def_prop_ro("hierarchy", by_ref(&SemanticIndex::hierarchy), "The hierarchy.");
+  c.def_prop_ro("hierarchy", &SemanticIndex::hierarchy, "The hierarchy.");
   c.def_prop_ro(
       "encoder", [](const SemanticIndex& x) { return x.encoder(); }, "The encoder, or None.");
   c.def("save", on_file(&SemanticIndex::save), "path"_a,

@@ -186,8 +186,7 @@ void bind_session(nb::module_& m) {
         return make_plan(kind, rows, cols, k, s.device());
       },
       "kind"_a, "rows"_a, "cols"_a, "k"_a, "plan() for the device that computes.");
-  c.def_prop_ro("requested_device", by_ref(&SpiralSession::requested_device),
-                "The requested device.");
+  c.def_prop_ro("requested_device", &SpiralSession::requested_device, "The requested device.");
   c.def_prop_ro("hyper_learning_rate", &SpiralSession::hyper_learning_rate,
                 "The learning rate of tapes.");
   c.def_prop_ro("fallback_learning_rate", &SpiralSession::fallback_learning_rate,

@@ -65,7 +65,7 @@ void bind_prediction(nb::module_& m) {
             new (self) Prediction(rows_or_column(outputs), std::move(names), scores_of(scores));
           },
           "outputs"_a, "names"_a = std::vector<std::string>(), "scores"_a = "logits")
-      .def_prop_ro("outputs", by_ref(&Prediction::outputs), "The module's raw outputs, on the CPU.")
+      .def_prop_ro("outputs", &Prediction::outputs, "The module's raw outputs, on the CPU.")
       .def_prop_ro("names", by_ref(&Prediction::names),
                    "The names of the classes; empty if they are not known.")
       .def_prop_ro(
@@ -192,7 +192,7 @@ void bind_curve(nb::module_& m) {
       m, "LearningCurve",
       "The loss and each metric of a fit by epoch, with the best epoch marked.");
   def_drawing(c, "The plot as SVG.", "Writes it as an SVG file.");
-  c.def_prop_ro("best_epoch", by_ref(&LearningCurve::best_epoch), "The best epoch, or None.")
+  c.def_prop_ro("best_epoch", &LearningCurve::best_epoch, "The best epoch, or None.")
       .def_prop_ro(
           "series",
           [](const LearningCurve& curve) -> Result<"dict[str, tuple[list[float], list[float]]]"> {

@@ -63,7 +63,7 @@ void bind_biome(nb::module_& m) {
           },
           "mode"_a = "mean", "Weighted mean, or with 'gyro' row by row the gyromidpoint.")
       .def("stack", &st::TensorBiome::stack, "All tensors below each other.")
-      .def("topos", by_ref(&st::TensorBiome::topos), "The guard.")
+      .def("topos", &st::TensorBiome::topos, "The guard.")
       .def("points", &st::TensorBiome::points, "Whether it was made for points of the ball.")
       .def("labels", by_ref(&st::TensorBiome::labels), "Labels in order.")
       .def("weights", by_ref(&st::TensorBiome::weights), "Weights in order.")

@@ -189,7 +189,7 @@ bool DataLoader::drop_last() const noexcept { return plan_->drop_last; }
 std::int64_t DataLoader::prefetch_depth() const noexcept { return plan_->depth; }
 std::uint64_t DataLoader::epoch() const noexcept { return plan_->epoch; }
 
-const std::shared_ptr<const dataset::TableEncoding>& DataLoader::encoding() const& noexcept {
+const std::shared_ptr<const dataset::TableEncoding>& DataLoader::encoding() const noexcept {
   return plan_->encoding;
 }
 

@@ -307,7 +307,7 @@ const std::vector<std::string>& HierarchyEmbedding::names() const& noexcept {
   return current_.lend().names;
 }
 
-const std::string& HierarchyEmbedding::label(std::int64_t row) const& {
+const std::string& HierarchyEmbedding::label(std::int64_t row) const {
   return current_.lend().label(row);
 }
 

@@ -51,11 +51,8 @@ std::string Hierarchy::repr() const {
   return text("Hierarchy(nodes=", len(), ", edges=", edges_.size(), ")");
 }
 
-const std::string& Hierarchy::label(std::string_view node) const& {
-  return label(index(node, "label"));
-}
-
-const std::string& Hierarchy::label(std::int32_t node) const& {
+const std::string& Hierarchy::label(NodeKey key) const {
+  const std::int32_t node = key.name ? index(*key.name, "label") : key.position;
   if (node < 0 || node >= len()) {
     fail(Errc::out_of_range, "label",
          text("node: got ", node, ", expected a value in [0, ", len(), ")"));

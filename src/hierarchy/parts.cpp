@@ -35,11 +35,8 @@ HierarchyParts Hierarchy::parts() const {
   return out;
 }
 
-std::string Hierarchy::definition(std::string_view node) const {
-  return definition(index(node, "definition"));
-}
-
-std::string Hierarchy::definition(std::int32_t node) const {
+std::string Hierarchy::definition(NodeKey key) const {
+  const std::int32_t node = key.name ? index(*key.name, "definition") : key.position;
   (void)label(node);  // checks the index
   const auto found = names_->definitions.find(node);
   return found == names_->definitions.end() ? std::string() : found->second;

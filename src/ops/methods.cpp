@@ -18,12 +18,10 @@ Tensor Tensor::cat_rows(List<Tensor> parts) { return ops::cat(parts, Axis::rows)
 Tensor Tensor::cat_cols(List<Tensor> parts) { return ops::cat(parts, Axis::cols); }
 Tensor Tensor::clone() const { return ops::clone(*this); }
 Tensor Tensor::to(DeviceId device) const { return ops::to_device(*this, device); }
-const Tensor Tensor::transpose() const { return ops::transpose(*this); }
-const Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const {
-  return ops::reshape(*this, r, c);
-}
-const Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
-const Tensor Tensor::row(std::int64_t i) const {
+Tensor Tensor::transpose() const { return ops::transpose(*this); }
+Tensor Tensor::reshape(std::int64_t r, std::int64_t c) const { return ops::reshape(*this, r, c); }
+Tensor Tensor::slice(Slice r, Slice c) const { return ops::slice(*this, r, c); }
+Tensor Tensor::row(std::int64_t i) const {
   return ops::slice(*this, ops::index_slice("row", "row", i, rows()), Slice{});
 }
 

@@ -65,8 +65,8 @@ SemanticIndex::SemanticIndex(Hierarchy hierarchy, std::optional<SentenceEncoder>
                                          Tensor());
 }
 
-const Hierarchy& SemanticIndex::hierarchy() const& noexcept { return state_->hierarchy; }
-const std::optional<SentenceEncoder>& SemanticIndex::encoder() const& noexcept {
+const Hierarchy& SemanticIndex::hierarchy() const noexcept { return state_->hierarchy; }
+const std::optional<SentenceEncoder>& SemanticIndex::encoder() const noexcept {
   return state_->encoder;
 }
 

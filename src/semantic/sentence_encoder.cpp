@@ -384,9 +384,9 @@ Tensor SentenceEncoder::encode_z_space(std::string_view text,
 std::optional<std::int64_t> SentenceEncoder::dim() const noexcept { return model_->dim; }
 std::int64_t SentenceEncoder::max_length() const noexcept { return model_->max_length; }
 DeviceId SentenceEncoder::device() const noexcept { return model_->bert.device(); }
-const std::string& SentenceEncoder::name() const& noexcept { return model_->name; }
-const std::string& SentenceEncoder::revision() const& noexcept { return model_->revision; }
-const std::string& SentenceEncoder::fingerprint() const& noexcept { return fingerprint_; }
+const std::string& SentenceEncoder::name() const noexcept { return model_->name; }
+const std::string& SentenceEncoder::revision() const noexcept { return model_->revision; }
+const std::string& SentenceEncoder::fingerprint() const noexcept { return fingerprint_; }
 
 std::shared_ptr<const TextEncoder> SentenceEncoder::clone() const {
   return std::make_shared<SentenceEncoder>(*this);

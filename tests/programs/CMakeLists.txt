@@ -23,7 +23,6 @@ if(SPIRALTORCH_TOOLKIT)
   spiraltorch_program(released.cpp)
 endif()
 spiraltorch_program(warning.cpp)
-# traps.cpp is no program: tests/python/test_headers.py compiles it, and expects its diagnostics.
 
 # The examples, of which docs/cpp.md shows parts.
 if(NOT SPIRALTORCH_BUILD_EXAMPLES)
@@ -47,5 +46,5 @@ add_test(NAME program.debug_build
 set_tests_properties(program.debug_build PROPERTIES LABELS long-compilers TIMEOUT 600
   PASS_REGULAR_EXPRESSION "^pass")
 
-# This source must not compile, so it is in no build: tests/python/test_cpp_traps.py checks it.
-set_source_files_properties(traps.cpp PROPERTIES HEADER_FILE_ONLY ON)
+# These sources are in no build: tests/python/test_cpp_traps.py checks their diagnostics.
+set_source_files_properties(traps.cpp released_statements.cpp PROPERTIES HEADER_FILE_ONLY ON)

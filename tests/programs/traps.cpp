@@ -8,25 +8,19 @@
 namespace st = spiraltorch;
 namespace nn = spiraltorch::nn;
 
-void lost_writes(st::Tensor& x, const st::Tensor& y, st::ComplexTensor& z) {
-  x[0] = y[1];                            // error: deleted
-  x[0] = y;                               // error: deleted
-  x.row(0) = y;                           // error: deleted
-  x.slice({0, 2}, {}) = y + 1;            // error: deleted
-  x[0] += 1;                              // warning: assign
-  x[0] -= y[1];                           // warning: assign
-  x.row(0) *= 2.0;                        // warning: assign
-  x.slice({0, 2}, {}) /= y;               // warning: assign
-  x.slice({0, 2}, {}).fill_(0);           // error: const
-  x[0].copy_(y);                          // error: const
-  x.row(0).set(0, 0, 1);                  // error: const|no matching
-  x.row(0).add_scaled_inplace(y, 2);      // error: const
-  x.transpose().assign({}, {}, y);        // error: const
-  x.reshape(1, -1).fill_(0);              // error: const
-  z.real().fill_(0);                      // error: const
-  z.slice({0, 1}, {}).assign({}, {}, z);  // error: const
-  x.detach() = y;                         // warning: no effect
-  *x.grad() = y;                          // warning: no effect
+void lost_writes(st::Tensor& x, const st::Tensor& y) {
+  x[0] = y[1];                  // warning: assign
+  x[0] = y;                     // warning: assign
+  x.row(0) = y;                 // warning: no effect
+  x.slice({0, 2}, {}) = y + 1;  // warning: no effect
+  x[0] += 1;                    // warning: assign
+  x[0] -= y[1];                 // warning: assign
+  x[0] *= 2.0;                  // warning: assign
+  x[0] /= y;                    // warning: assign
+  x[0].fill_(0);                // warning: assign
+  x[0].copy_(y);                // warning: assign
+  x.detach() = y;               // warning: no effect
+  *x.grad() = y;                // warning: no effect
 }
 
 st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchNorm& norm) {
@@ -54,34 +48,19 @@ st::Tensor correct_writes(st::Tensor& x, const st::Tensor& y, nn::PoincareBatchN
   return st::Tensor::cat_rows({either(true), x[0], x.slice({0, 1}, {})});
 }
 
-void null_names(const st::Hierarchy& h, const st::HierarchyEmbedding& embedding,
-                const st::search::Index& index, const st::PathClassifier& classifier) {
-  (void)h.parents(0);             // error: deleted
-  (void)h.children(nullptr);      // error: deleted
-  (void)h.path(0);                // error: deleted
-  (void)h.contains(0);            // error: deleted
-  (void)h.most_similar(0, 5);     // error: deleted
-  (void)embedding.vector(0);      // error: deleted
-  (void)embedding.nearest(0, 5);  // error: deleted
-  (void)embedding.ancestors(0);   // error: deleted
-  (void)index.nearest(0);         // error: deleted
+void null_names(const st::PathClassifier& classifier) {
   (void)classifier.top(nullptr);  // error: deleted
-
-  std::cout << h.label(0) << h.label("dog") << h.definition(0) << h.definition("dog");
   std::cout << classifier.predict(std::string_view("tea")) << classifier.predict({"tea", "Acme"});
 }
 
-// A getter returns a reference into a variable, and a copy from a temporary.
+// A getter of a list returns a reference into a variable, and a copy from a temporary.
 #define COPIES_FROM_TEMPORARY(Type, call)                                   \
   static_assert(std::is_reference_v<decltype(std::declval<Type&>().call)>); \
   static_assert(!std::is_reference_v<decltype(std::declval<Type>().call)>)
 
-COPIES_FROM_TEMPORARY(st::SemanticIndex, hierarchy().nodes());
-COPIES_FROM_TEMPORARY(st::SentenceEncoder, name());
-COPIES_FROM_TEMPORARY(st::Hierarchy, label("dog"));
-COPIES_FROM_TEMPORARY(st::HierarchyEmbedding, label(0));
-COPIES_FROM_TEMPORARY(st::EmbeddingGuess, operator[](0));
-COPIES_FROM_TEMPORARY(st::Prediction, outputs());
+COPIES_FROM_TEMPORARY(st::Hierarchy, nodes());
+COPIES_FROM_TEMPORARY(st::HierarchyEmbedding, names());
+COPIES_FROM_TEMPORARY(st::Prediction, names());
 COPIES_FROM_TEMPORARY(st::ConfusionMatrix, names());
 COPIES_FROM_TEMPORARY(st::dataset::Table, columns());
 
@@ -90,9 +69,10 @@ static_assert(std::is_reference_v<decltype(std::declval<st::dataset::TableEncodi
 
 #ifdef __clang__
 void dangling_views() {
-  const st::List<int> list = std::vector<int>(3);         // clang warning: temporary
-  const auto& column = st::dataset::ColumnBatch().at(0);  // clang warning: temporary
-  const auto& weight = nn::Linear(2, 2).weight();         // clang warning: temporary
-  std::cout << list.size() << column.index() << weight;
+  const st::List<int> list = std::vector<int>(3);          // clang warning: temporary
+  const auto& column = st::dataset::ColumnBatch().at(0);   // clang warning: temporary
+  const auto& weight = nn::Linear(2, 2).weight();          // clang warning: temporary
+  const auto& outputs = st::Prediction(weight).outputs();  // clang warning: temporary
+  std::cout << list.size() << column.index() << weight << outputs;
 }
 #endif

@@ -1,7 +1,6 @@
 """C++ statements that would silently do the wrong thing get a diagnostic, and correct ones none."""
 
 import os
-import pathlib
 import re
 import shutil
 import subprocess
@@ -15,11 +14,12 @@ DIAGNOSTIC = re.compile(r"^(.+?):(\d+):\d+: (?:fatal )?(error|warning): (.+)", r
 @pytest.mark.parametrize(
     "compiler", ["g++", pytest.param("clang++", marks=pytest.mark.tier("compilers"))]
 )
-def test_exactly_the_marked_statements_get_a_diagnostic(root: pathlib.Path, compiler: str) -> None:
+@pytest.mark.parametrize("name", ["traps.cpp", "released_statements.cpp"])
+def test_exactly_the_marked_statements_get_a_diagnostic(root, compiler, name):
     if shutil.which(compiler) is None:
         pytest.skip(f"{compiler} is missing")
     is_clang = b"clang" in subprocess.check_output([compiler, "--version"])
-    source = root / "tests" / "programs" / "traps.cpp"
+    source = root / "tests" / "programs" / name
     expected = {
         (str(source), number, mark[2]): mark[3]
         for number, line in enumerate(source.read_text("utf-8").splitlines(), 1)
@@ -27,6 +27,7 @@ def test_exactly_the_marked_statements_get_a_diagnostic(root: pathlib.Path, comp
     }
 
     flags = ["-std=c++20", "-fsyntax-only", "-Wall", "-Wextra", f"-I{root}/include"]
+    flags += ["-Wno-missing-field-initializers", "-Wno-pessimizing-move"]
     flags += ["-ferror-limit=0"] if is_clang else []
     output = subprocess.run(
         [compiler, *flags, source],
@@ -37,7 +38,7 @@ def test_exactly_the_marked_statements_get_a_diagnostic(root: pathlib.Path, comp
     ).stderr
     found = {(m[1], int(m[2]), m[3]): m[4] for m in DIAGNOSTIC.finditer(output)}
 
-    assert expected
+    assert bool(expected) == (name == "traps.cpp")
     assert found.keys() == expected.keys(), output
     for place, word in expected.items():
         assert re.search(word, found[place]), place

@@ -110,8 +110,8 @@ class SPIRALTORCH_API DataLoader {
   [[nodiscard]] std::uint64_t epoch() const noexcept;
   /// How the rows of a table became these samples; null for other sources. Adapters but
   /// `map` keep it.
-  [[nodiscard]] const std::shared_ptr<const dataset::TableEncoding>& encoding() const& noexcept;
-  [[nodiscard]] auto encoding() const&& { return encoding(); }
+  [[nodiscard]] const std::shared_ptr<const dataset::TableEncoding>& encoding() const noexcept
+      SPIRALTORCH_BOUND;
   /// The same loader, which knows how a table's rows became its samples.
   [[nodiscard]] DataLoader with_encoding(
       std::shared_ptr<const dataset::TableEncoding> encoding) const;

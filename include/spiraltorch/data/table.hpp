@@ -68,14 +68,12 @@ class SPIRALTORCH_API Table {
   [[nodiscard]] const std::vector<TableColumn>& columns() const& noexcept;
   [[nodiscard]] std::vector<TableColumn> columns() const&& { return columns(); }
   /// Returns the name of the target column.
-  [[nodiscard]] const std::string& target() const& noexcept;
-  [[nodiscard]] std::string target() const&& { return target(); }
+  [[nodiscard]] const std::string& target() const noexcept SPIRALTORCH_BOUND;
   /// Returns the names of the classes; empty if the target is a number.
   [[nodiscard]] const std::vector<std::string>& classes() const& noexcept;
   [[nodiscard]] std::vector<std::string> classes() const&& { return classes(); }
   /// Returns the name of the column with the rows' weights, if there is one.
-  [[nodiscard]] const std::optional<std::string>& weight() const& noexcept;
-  [[nodiscard]] std::optional<std::string> weight() const&& { return weight(); }
+  [[nodiscard]] const std::optional<std::string>& weight() const noexcept SPIRALTORCH_BOUND;
 
   /// Returns all rows, with an encoding fitted to all of them.
   [[nodiscard]] DataLoader loader() const;

@@ -306,8 +306,9 @@ class SPIRALTORCH_API HierarchyEmbedding {
                                                       std::vector<std::string> names = {},
                                                       const PointSpace& space = {});
 
-  [[nodiscard]] const EmbeddingOptions& options() const& noexcept { return options_; }
-  [[nodiscard]] EmbeddingOptions options() const&& { return options(); }
+  [[nodiscard]] const EmbeddingOptions& options() const noexcept SPIRALTORCH_BOUND {
+    return options_;
+  }
   [[nodiscard]] bool is_fitted() const { return current_.get() != nullptr; }
   [[nodiscard]] std::int64_t epochs_done() const noexcept;
   /// The certificate of a constructed embedding; none of a trained one. So many nodes are proven
@@ -342,8 +343,7 @@ class SPIRALTORCH_API HierarchyEmbedding {
   [[nodiscard]] bool contains(std::string_view name) const;
   /// What the hierarchy calls a row's node: the label beside its name, else the name. It lives as
   /// long as `names`.
-  [[nodiscard]] const std::string& label(std::int64_t row) const&;
-  [[nodiscard]] std::string label(std::int64_t row) const&& { return label(row); }
+  [[nodiscard]] const std::string& label(std::int64_t row) const SPIRALTORCH_BOUND;
   [[nodiscard]] double distance(std::string_view a, std::string_view b) const;
   /// The same pair by pair; a list of one pairs with all of the other.
   [[nodiscard]] std::vector<double> distance(List<std::string> a, List<std::string> b) const;
@@ -471,15 +471,6 @@ class SPIRALTORCH_API HierarchyEmbedding {
   /// without it ASCII's is `invalid_value`, as names are that become equal so.
   void export_word2vec(const std::string& path, const std::optional<std::string>& space = {}) const;
   [[nodiscard]] std::string repr() const;
-
-  // These take a name. A literal 0 would be read as a null pointer, so it does not compile.
-  void vector(std::nullptr_t) const = delete;
-  void nearest(std::nullptr_t, auto...) const = delete;
-  void most_similar(std::nullptr_t, auto...) const = delete;
-  void closest_parents(std::nullptr_t, auto...) const = delete;
-  void ancestors(std::nullptr_t, auto...) const = delete;
-  void children(std::nullptr_t, auto...) const = delete;
-  void descendants(std::nullptr_t, auto...) const = delete;
 
  private:
   friend SPIRALTORCH_API dataset::NamedPoints named_points(const HierarchyEmbedding& embedding);

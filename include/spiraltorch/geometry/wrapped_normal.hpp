@@ -30,12 +30,9 @@ class SPIRALTORCH_API WrappedNormal {
   WrappedNormal(const Tensor& mean, const Scalars& scale,
                 const PoincareBall& ball = PoincareBall());
 
-  [[nodiscard]] const Tensor& mean() const& noexcept { return mean_; }
-  [[nodiscard]] Tensor mean() const&& { return mean(); }
-  [[nodiscard]] const Tensor& scale() const& noexcept { return scale_; }
-  [[nodiscard]] Tensor scale() const&& { return scale(); }
-  [[nodiscard]] const PoincareBall& ball() const& noexcept { return ball_; }
-  [[nodiscard]] PoincareBall ball() const&& { return ball(); }
+  [[nodiscard]] const Tensor& mean() const noexcept SPIRALTORCH_BOUND { return mean_; }
+  [[nodiscard]] const Tensor& scale() const noexcept SPIRALTORCH_BOUND { return scale_; }
+  [[nodiscard]] const PoincareBall& ball() const noexcept SPIRALTORCH_BOUND { return ball_; }
   [[nodiscard]] std::string repr() const;
 
   /// Draws (rows,c) points: `rows` (by default 1) for a single mean, or one for each of several

@@ -51,6 +51,17 @@ struct Edge {
   double weight = 1.0;
 };
 
+/// An argument that gives a node by its position in `Hierarchy::nodes`, or by a name that
+/// `Hierarchy::index` finds. It refers to the name, and does not copy it.
+struct NodeKey {
+  std::int32_t position = 0;
+  std::optional<std::string_view> name;
+
+  NodeKey(std::int32_t node) noexcept : position(node) {}
+  template <std::convertible_to<std::string_view> Name>
+  NodeKey(const Name& node) : name(node) {}
+};
+
 /// Which closure edges `Hierarchy::split` may hold out.
 enum class SplitPairs : std::uint8_t {
   any,
@@ -223,7 +234,7 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] static Hierarchy wordnet_mammals(const std::optional<std::string>& path = {});
 
   /// Returns the names of the nodes, in order of first appearance.
-  [[nodiscard]] const std::vector<std::string>& nodes() const& noexcept;
+  [[nodiscard]] const std::vector<std::string>& nodes() const& noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] std::vector<std::string> nodes() const&& { return nodes(); }
   /// Returns the edges, which refer to nodes by their positions in `nodes`.
   [[nodiscard]] const std::vector<Edge>& edges() const& noexcept { return edges_; }
@@ -268,13 +279,9 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] bool contains(std::string_view name) const;
   /// Returns a node's label, or its name if it has none. Throws `OutOfRange` if there is no such
   /// node.
-  [[nodiscard]] const std::string& label(std::int32_t node) const&;
-  [[nodiscard]] const std::string& label(std::string_view node) const&;
-  [[nodiscard]] std::string label(std::int32_t node) const&& { return label(node); }
-  [[nodiscard]] std::string label(std::string_view node) const&& { return label(node); }
+  [[nodiscard]] const std::string& label(NodeKey key) const SPIRALTORCH_BOUND;
   /// Returns a node's definition, or an empty text. Throws `OutOfRange` if there is no such node.
-  [[nodiscard]] std::string definition(std::int32_t node) const;
-  [[nodiscard]] std::string definition(std::string_view node) const;
+  [[nodiscard]] std::string definition(NodeKey key) const;
   /// Returns all that the source says about a node (spiraltorch/hierarchy/concept.hpp). Throws
   /// `OutOfRange` if `index` does not find it.
   [[nodiscard]] Concept concept_of(std::string_view node) const;
@@ -420,19 +427,6 @@ class SPIRALTORCH_API Hierarchy {
   [[nodiscard]] HierarchyParts parts() const;
   /// Restores a hierarchy. Throws `InvalidArgument` or `OutOfRange` if the parts are inconsistent.
   [[nodiscard]] static Hierarchy from_parts(HierarchyParts parts);
-
-  // These take a name. A literal 0 would be read as a null pointer, so it does not compile.
-  void index(std::nullptr_t) const = delete;
-  void contains(std::nullptr_t) const = delete;
-  void concept_of(std::nullptr_t) const = delete;
-  void parents(std::nullptr_t) const = delete;
-  void children(std::nullptr_t) const = delete;
-  void ancestors(std::nullptr_t) const = delete;
-  void descendants(std::nullptr_t) const = delete;
-  void siblings(std::nullptr_t) const = delete;
-  void path(std::nullptr_t) const = delete;
-  void subtree(std::nullptr_t) const = delete;
-  void most_similar(std::nullptr_t, auto...) const = delete;
 
  private:
   friend class HierarchyBuilder;

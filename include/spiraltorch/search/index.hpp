@@ -118,10 +118,6 @@ class SPIRALTORCH_API Index {
   [[nodiscard]] static Index from_bytes(std::span<const std::byte> bytes);
   [[nodiscard]] std::string repr() const;
 
-  // These take a name. A literal 0 would be read as a null pointer, so it does not compile.
-  void nearest(std::nullptr_t, auto...) const = delete;
-  void within(std::nullptr_t, auto...) const = delete;
-
  private:
   friend class IndexParts;
   explicit Index(std::unique_ptr<IndexParts> parts) noexcept;

@@ -57,11 +57,13 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   /// earlier release; nullopt if there is none.
   [[nodiscard]] std::optional<SentenceEncoder> with_fingerprint(const std::string& wanted) const;
   /// Returns what `encode_query` puts before a text.
-  [[nodiscard]] const std::string& query_prompt() const& noexcept { return query_prompt_; }
-  [[nodiscard]] std::string query_prompt() const&& { return query_prompt(); }
+  [[nodiscard]] const std::string& query_prompt() const noexcept SPIRALTORCH_BOUND {
+    return query_prompt_;
+  }
   /// Returns what `encode_document` puts before a text.
-  [[nodiscard]] const std::string& document_prompt() const& noexcept { return document_prompt_; }
-  [[nodiscard]] std::string document_prompt() const&& { return document_prompt(); }
+  [[nodiscard]] const std::string& document_prompt() const noexcept SPIRALTORCH_BOUND {
+    return document_prompt_;
+  }
   /// Returns the ids of a text's tokens, including the first and last special token.
   [[nodiscard]] std::vector<std::int64_t> tokenize(std::string_view text) const;
 
@@ -76,15 +78,12 @@ class SPIRALTORCH_API SentenceEncoder final : public TextEncoder {
   [[nodiscard]] std::int64_t max_length() const noexcept;
   [[nodiscard]] DeviceId device() const noexcept;
   /// Returns the model's name, or the absolute path of its folder.
-  [[nodiscard]] const std::string& name() const& noexcept;
-  [[nodiscard]] std::string name() const&& { return name(); }
+  [[nodiscard]] const std::string& name() const noexcept SPIRALTORCH_BOUND;
   /// Returns the commit of a named model; empty for a folder.
-  [[nodiscard]] const std::string& revision() const& noexcept;
-  [[nodiscard]] std::string revision() const&& { return revision(); }
+  [[nodiscard]] const std::string& revision() const noexcept SPIRALTORCH_BOUND;
   /// Returns a checksum of weights, vocabulary and settings, by which files recognise their
   /// encoder.
-  [[nodiscard]] const std::string& fingerprint() const& noexcept;
-  [[nodiscard]] std::string fingerprint() const&& { return fingerprint(); }
+  [[nodiscard]] const std::string& fingerprint() const noexcept SPIRALTORCH_BOUND;
   [[nodiscard]] std::shared_ptr<const TextEncoder> clone() const override;
   [[nodiscard]] std::string repr() const override;
 

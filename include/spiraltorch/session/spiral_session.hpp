@@ -77,8 +77,9 @@ class SPIRALTORCH_API SpiralSession {
   /// The memo's plan for the device that computes.
   [[nodiscard]] SharedPlan plan(RankKind kind, std::int64_t rows, std::int64_t cols,
                                 std::int64_t k) const;
-  [[nodiscard]] const std::string& requested_device() const& noexcept { return options_.device; }
-  [[nodiscard]] std::string requested_device() const&& { return requested_device(); }
+  [[nodiscard]] const std::string& requested_device() const noexcept SPIRALTORCH_BOUND {
+    return options_.device;
+  }
   [[nodiscard]] double curvature() const noexcept { return options_.curvature; }
   [[nodiscard]] double hyper_learning_rate() const noexcept { return options_.hyper_learning_rate; }
   [[nodiscard]] double fallback_learning_rate() const noexcept {
@@ -128,8 +129,9 @@ class SPIRALTORCH_API SpiralSession {
   [[nodiscard]] SpiralSessionBuilder builder() const;
   /// A text encoder of the session's curvature.
   [[nodiscard]] LanguageWaveEncoder encoder(double temperature = 0.5) const;
-  [[nodiscard]] const SessionOptions& options() const& noexcept { return options_; }
-  [[nodiscard]] SessionOptions options() const&& { return options(); }
+  [[nodiscard]] const SessionOptions& options() const noexcept SPIRALTORCH_BOUND {
+    return options_;
+  }
   /// Ends the session: what it made lives on, its methods throw `invalid_value` from now on.
   void close() noexcept { closed_ = true; }
   [[nodiscard]] bool is_closed() const noexcept { return closed_; }

@@ -96,8 +96,7 @@ class SPIRALTORCH_API SoT3DPlan {
   explicit SoT3DPlan(std::int64_t total_steps, SpiralOptions options = {});
 
   [[nodiscard]] std::int64_t total_steps() const noexcept { return steps_; }
-  [[nodiscard]] const SpiralOptions& options() const& noexcept { return options_; }
-  [[nodiscard]] SpiralOptions options() const&& { return options(); }
+  [[nodiscard]] const SpiralOptions& options() const noexcept SPIRALTORCH_BOUND { return options_; }
   /// Calls body(step) for each step in order.
   void for_each(const std::function<void(const SoT3DStep&)>& body) const;
   [[nodiscard]] std::vector<SoT3DStep> steps() const;

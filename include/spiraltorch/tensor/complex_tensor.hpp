@@ -41,7 +41,7 @@ class SPIRALTORCH_API ComplexTensor {
   [[nodiscard]] ComplexTensor clone() const;
   [[nodiscard]] ComplexTensor to(DeviceId device) const;
   /// Rows and columns selected as by Python's slices, a copy.
-  [[nodiscard]] const ComplexTensor slice(Slice rows, Slice cols) const;
+  [[nodiscard]] ComplexTensor slice(Slice rows, Slice cols) const;
   /// Replaces the selected elements.
   void assign(Slice rows, Slice cols, const ComplexTensor& value);
 
@@ -61,8 +61,8 @@ class SPIRALTORCH_API ComplexTensor {
   /// No conjugation.
   [[nodiscard]] ComplexTensor matmul(const ComplexTensor& o) const;
   [[nodiscard]] ComplexTensor conj() const;
-  [[nodiscard]] const Tensor real() const;
-  [[nodiscard]] const Tensor imag() const;
+  [[nodiscard]] Tensor real() const;
+  [[nodiscard]] Tensor imag() const;
   /// Moduli (hypot) and arguments (atan2).
   [[nodiscard]] Tensor abs() const;
   [[nodiscard]] Tensor angle() const;

@@ -136,7 +136,6 @@ class SPIRALTORCH_API Tensor {
   operator=(const Tensor& other) && noexcept {
     return *this = other;
   }
-  void operator=(const Tensor&) const&& = delete;  // this is a copy: use x.assign(rows, cols, y)
   ~Tensor();
 
   // --- facts and host access ----------------------------------------------------------------
@@ -189,16 +188,15 @@ class SPIRALTORCH_API Tensor {
   /// Same storage, not tracked.
   [[nodiscard]] Tensor detach() const;
   [[nodiscard]] Tensor to(DeviceId device) const;
-  // NumPy and PyTorch return views from the following four. Here they return copies, which are
-  // const so that a lost write such as `x.row(0).fill_(1)` does not compile. `assign` and `set`
-  // write to a part of a tensor.
-  [[nodiscard]] const Tensor transpose() const;
+  // NumPy and PyTorch return views from the following four. Here they return copies, so
+  // `x.row(0).fill_(1)` leaves x as it is. `assign` and `set` write to a part of a tensor.
+  [[nodiscard]] Tensor transpose() const;
   /// Same elements in another shape (a copy); -1 for one side infers it.
-  [[nodiscard]] const Tensor reshape(std::int64_t rows, std::int64_t cols) const;
+  [[nodiscard]] Tensor reshape(std::int64_t rows, std::int64_t cols) const;
   /// Rows and columns selected as by Python's slices; an empty selection is `invalid_shape`.
-  [[nodiscard]] const Tensor slice(Slice rows, Slice cols) const;
+  [[nodiscard]] Tensor slice(Slice rows, Slice cols) const;
   /// One row, (1, cols); a negative i counts from the end.
-  [[nodiscard]] const Tensor row(std::int64_t i) const;
+  [[nodiscard]] Tensor row(std::int64_t i) const;
   /// Negative positions count from the end; `out_of_range`.
   [[nodiscard]] double at(std::int64_t i, std::int64_t j) const;
 
@@ -207,7 +205,7 @@ class SPIRALTORCH_API Tensor {
   [[nodiscard]] double operator()(std::int64_t i, std::int64_t j) && { return at(i, j); }
   [[nodiscard]] TensorElement operator()(std::int64_t i, std::int64_t j) &;
   /// Row i, a copy, of which [j] is an element.
-  [[nodiscard]] const TensorRow operator[](std::int64_t i) const;
+  [[nodiscard]] TensorRow operator[](std::int64_t i) const;
 
   // --- arithmetic (broadcasting: (1,c), (r,1), (1,1)) ---------------------------------------
   [[nodiscard]] Tensor add(const Tensor& o) const;
@@ -364,33 +362,41 @@ inline TensorElement Tensor::operator()(std::int64_t i, std::int64_t j) & { retu
 class TensorRow : public Tensor {
  public:
   explicit TensorRow(Tensor row) noexcept : Tensor(std::move(row)) {}
-  void operator=(const Tensor&) const&& =
-      delete;  // x[i] is a copy: use x.assign({i, i + 1}, {}, y)
+  TensorRow(const TensorRow&) = default;
+  TensorRow(TensorRow&&) noexcept = default;
+  ~TensorRow() = default;
   [[nodiscard]] double operator[](std::int64_t j) const { return at(0, j); }
+
+  // A row in a variable changes as any tensor does. A write to `x[i]` itself is lost, and warns.
+  TensorRow& operator=(const TensorRow&) & = default;
+  TensorRow& operator=(TensorRow&&) & noexcept = default;
+  [[deprecated("changes a copy; use x.assign")]] Tensor& operator=(const Tensor& y) && noexcept {
+    return Tensor::operator=(y);
+  }
+  void fill_(double value) & { Tensor::fill_(value); }
+  [[deprecated("changes a copy; use x.assign")]] void fill_(double value) && { fill_(value); }
+  void copy_(const Tensor& source) & { Tensor::copy_(source); }
+  [[deprecated("changes a copy; use x.assign")]] void copy_(const Tensor& source) && {
+    copy_(source);
+  }
 };
 
-inline const TensorRow Tensor::operator[](std::int64_t i) const { return TensorRow(row(i)); }
-
-namespace detail {
-/// The type that `T&&` deduces for the const temporaries that `row`, `slice` and `x[i]` return.
-template <class T>
-concept TensorCopy = std::same_as<T, const Tensor> || std::same_as<T, const TensorRow>;
-}  // namespace detail
+inline TensorRow Tensor::operator[](std::int64_t i) const { return TensorRow(row(i)); }
 
 // `x[0] += 1` changes a copy and not x. These operators warn, and return the changed copy.
-template <detail::TensorCopy Copy>
+template <std::same_as<TensorRow> Copy>
 [[deprecated("changes a copy; use x.assign")]] Tensor operator+=(Copy&& copy, const auto& y) {
   return Tensor(copy) += y;
 }
-template <detail::TensorCopy Copy>
+template <std::same_as<TensorRow> Copy>
 [[deprecated("changes a copy; use x.assign")]] Tensor operator-=(Copy&& copy, const auto& y) {
   return Tensor(copy) -= y;
 }
-template <detail::TensorCopy Copy>
+template <std::same_as<TensorRow> Copy>
 [[deprecated("changes a copy; use x.assign")]] Tensor operator*=(Copy&& copy, const auto& y) {
   return Tensor(copy) *= y;
 }
-template <detail::TensorCopy Copy>
+template <std::same_as<TensorRow> Copy>
 [[deprecated("changes a copy; use x.assign")]] Tensor operator/=(Copy&& copy, const auto& y) {
   return Tensor(copy) /= y;
 }

@@ -25,8 +25,9 @@ class SPIRALTORCH_API LearningCurve {
 
   [[nodiscard]] const std::vector<Series>& series() const& noexcept { return series_; }
   [[nodiscard]] std::vector<Series> series() const&& { return series(); }
-  [[nodiscard]] const std::optional<std::int64_t>& best_epoch() const& noexcept { return best_; }
-  [[nodiscard]] std::optional<std::int64_t> best_epoch() const&& { return best_epoch(); }
+  [[nodiscard]] const std::optional<std::int64_t>& best_epoch() const noexcept SPIRALTORCH_BOUND {
+    return best_;
+  }
   /// Returns the plot as text.
   [[nodiscard]] std::string text() const;
   /// Returns the plot as an SVG image.

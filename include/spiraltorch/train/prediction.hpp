@@ -43,8 +43,7 @@ class SPIRALTORCH_API Prediction {
                       Scores scores = Scores::logits);
 
   /// Returns the module's raw outputs, on the CPU.
-  [[nodiscard]] const Tensor& outputs() const& noexcept { return outputs_; }
-  [[nodiscard]] Tensor outputs() const&& { return outputs(); }
+  [[nodiscard]] const Tensor& outputs() const noexcept SPIRALTORCH_BOUND { return outputs_; }
   [[nodiscard]] std::int64_t rows() const noexcept { return outputs_.rows(); }
   /// Returns the names of the classes; empty if they are not known.
   [[nodiscard]] const std::vector<std::string>& names() const& noexcept { return names_; }

@@ -69,8 +69,9 @@ class SPIRALTORCH_API RoundtableSchedule {
 
   [[nodiscard]] std::int64_t rows() const noexcept { return rows_; }
   [[nodiscard]] std::int64_t cols() const noexcept { return cols_; }
-  [[nodiscard]] const RoundtableOptions& options() const& noexcept { return options_; }
-  [[nodiscard]] RoundtableOptions options() const&& { return options(); }
+  [[nodiscard]] const RoundtableOptions& options() const noexcept SPIRALTORCH_BOUND {
+    return options_;
+  }
   /// TopK of top_k, MidK of mid_k, BottomK of bottom_k.
   [[nodiscard]] const std::array<SharedPlan, 3>& plans() const& noexcept { return plans_; }
   [[nodiscard]] std::array<SharedPlan, 3> plans() const&& { return plans(); }

@@ -32,8 +32,7 @@ class SPIRALTORCH_API TensorBiome {
   /// All tensors below each other in order of absorption.
   [[nodiscard]] Tensor stack() const;
 
-  [[nodiscard]] const OpenTopos& topos() const& noexcept { return topos_; }
-  [[nodiscard]] OpenTopos topos() const&& { return topos(); }
+  [[nodiscard]] const OpenTopos& topos() const noexcept SPIRALTORCH_BOUND { return topos_; }
   /// Whether it was made for points of the ball.
   [[nodiscard]] bool points() const noexcept { return points_; }
   [[nodiscard]] const std::vector<std::string>& labels() const& noexcept { return labels_; }

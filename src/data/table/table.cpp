@@ -262,9 +262,9 @@ Table::Table(std::shared_ptr<const State> state) noexcept : state_(std::move(sta
 std::int64_t Table::rows() const noexcept { return state_->records->rows(); }
 std::int64_t Table::left_out() const noexcept { return state_->left_out; }
 const std::vector<TableColumn>& Table::columns() const& noexcept { return state_->columns; }
-const std::string& Table::target() const& noexcept { return state_->target.name; }
+const std::string& Table::target() const noexcept { return state_->target.name; }
 const std::vector<std::string>& Table::classes() const& noexcept { return state_->classes; }
-const std::optional<std::string>& Table::weight() const& noexcept { return state_->choices.weight; }
+const std::optional<std::string>& Table::weight() const noexcept { return state_->choices.weight; }
 
 DataLoader Table::loader() const {
   return table::loader_of(state_, table::learn_encoding(*state_, nullptr), nullptr);

@@ -1,0 +1,92 @@
+// Correct statements of the releases 88310570 and fa39b4c3. It is only compiled:
+// tests/python/test_cpp_traps.py expects no diagnostic.
+#include <algorithm>
+#include <functional>
+#include <spiraltorch/spiraltorch.hpp>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+namespace st = spiraltorch;
+using st::Tensor;
+
+// 1. Results of row, slice, reshape, transpose, x[i], real and imag.
+
+void take(Tensor&& tensor);
+
+void bind_row(const Tensor& x) { [[maybe_unused]] Tensor&& row = x.row(0); }
+void pass_row(const Tensor& x) { take(x.row(0)); }
+void pass_indexed_row(const Tensor& x) { take(x[0]); }
+void pass_moved_slice(const Tensor& x) { take(std::move(x.slice({0, 1}, {}))); }
+void pass_real_part(const st::ComplexTensor& z) { take(z.real()); }
+
+Tensor change_own_copy(const Tensor& x) {
+  auto&& copy = x.transpose();
+  copy += 1;
+  return copy;
+}
+
+Tensor forward_to_generic_code(const Tensor& x) {
+  const auto doubled = [](auto&& t) {
+    t *= 2.0;
+    return t;
+  };
+  return doubled(x.reshape(1, -1));
+}
+
+void collect_rows(const Tensor& x) {
+  std::vector<decltype(x.row(0))> rows;
+  rows.push_back(x.row(0));
+}
+
+void table_of_methods() {
+  using Method = Tensor (Tensor::*)() const;
+  [[maybe_unused]] const Method methods[] = {&Tensor::relu, &Tensor::transpose};
+}
+
+// 2. Getters of temporaries, used within the full expression.
+
+float first_output(const st::nn::ModulePtr& model, const Tensor& x) {
+  return st::predict(model, x).outputs().span()[0];
+}
+
+std::string last_node(const std::string& path) {
+  return *std::ranges::max_element(st::SemanticIndex::load(path).hierarchy().nodes());
+}
+
+// 3. Getters as projections and callables.
+
+void sort_by_name(std::vector<st::SentenceEncoder>& encoders) {
+  std::ranges::sort(encoders, {}, &st::SentenceEncoder::name);
+}
+
+void all_outputs(const std::vector<st::Prediction>& all, std::vector<Tensor>& out) {
+  std::ranges::transform(all, out.begin(), &st::Prediction::outputs);
+}
+
+void options_of() { [[maybe_unused]] auto get = std::mem_fn(&st::HierarchyEmbedding::options); }
+
+// 4. Queries as callables.
+
+void bind_queries(const st::Hierarchy& h, const st::HierarchyEmbedding& embedding) {
+  (void)std::bind_front(&st::Hierarchy::parents, &h)("dog");
+  (void)std::bind_front(&st::Hierarchy::contains, &h)("dog");
+  (void)std::bind_front(&st::Hierarchy::subtree, &h)("dog");
+  (void)std::bind_front(&st::HierarchyEmbedding::vector, &embedding)("dog");
+  (void)std::bind_front(&st::Hierarchy::label, &h)(0);
+  (void)std::bind_front(&st::Hierarchy::definition, &h)("dog");
+}
+
+// 5. What fa39b4c3 added.
+
+void name_nodes(const st::Hierarchy& h, const std::string& name, std::int32_t position) {
+  (void)(h.label(name) + h.label("dog") + h.label(position) + h.label(0));
+  (void)(h.definition(name) + h.definition("dog") + h.definition(position) + h.definition(0));
+  (void)h.index(name, "caller");
+  (void)h.write_text("csv", {.layout = "levels"});
+}
+
+bool is_on_hyperboloid(const st::nn::Parameter& p) {
+  return std::holds_alternative<st::Lorentz>(p.manifold());
+}
