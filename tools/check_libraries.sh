@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The bridges to PyTorch and JAX, beside geoopt, and ranks that torchrun starts. Needs micromamba and the wheel
 # of test.sh. PyTorch comes from conda-forge, whose build for CPUs leaves out the gigabytes for GPUs.
+# With --install, it only installs these packages.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=tools/setup.sh
@@ -17,9 +18,12 @@ if [ "$(cat "$environment/wanted" 2>/dev/null)" != "${wanted[*]}" ]; then
   echo "${wanted[*]}" >"$environment/wanted"
 fi
 export PIP_ROOT_USER_ACTION=ignore # the environment is ours alone
-ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0
+ensure_venv "$environment" geoopt==0.5.1 jax==0.10.2 pytest==9.2.0 pytest-xdist==3.9.0 scikit-learn==1.9.1 \
+  safetensors==0.8.0
+[ "${1:-}" != --install ] || exit 0
+
 "$python" -m pip install -q --disable-pip-version-check --force-reinstall --no-deps build/dist/*-linux_*.whl
-"$python" -m pytest -q -rs tests/python/test_{torch*,jax,exchange,everyday_gradients,foreign_arrays}.py \
+OMP_NUM_THREADS=1 "$python" -m pytest -q -rs -n "$(nproc)" --dist loadgroup tests/python/test_{torch*,jax,exchange,everyday_gradients,foreign_arrays}.py \
   tests/python/test_dist.py::test_torchrun_starts_ranks_of_gpus
 "$python" -m pytest -q tests/python/test_snippets.py -k "a_page and (gpu.md or integrations.md or torch-layers.md)"
 "$python" bench/bench_torch_nn.py --rehearse --radii 3 >/dev/null

@@ -21,17 +21,17 @@ compilers  ^(src|include)/.*pp$|^cmake/|^CMakeLists|^tests/(consumer|programs)/|
 alone      ^cmake/|precompiled\.hpp$|^(src|python)/.*CMakeLists
 stack      ^cmake/|CMakeLists|^include/spiraltorch/spiraltorch\.hpp|^examples/cpp/|^tests/consumer/
 wheels     ^cmake/|^CMakeLists|^pyproject|^src/system/|^tools/(build|check)_wheels
-bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(arrays|tensor_exchange)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
-browser    ^src/((embed/)?view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
+bridges    ^python/spiraltorch/(torch|jax|_bridge)|^python/src/(array|dlpack|tensor_exchange|torch_kernels)|^src/(tensor|geometry)/|test_(torch|jax)|^tools/check_libraries
+browser    ^src/(view|serve)/|^tests/python/(test_)?view|^tools/(webdriver|screenshot_view)
 sanitizers ^(src|include|tests/unit)/.*pp$
-threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/(train|tiles)|^src/backend/wgpu/
-fuzz       ^src/(io|data|hierarchy|embed/(read|write))/|^src/base/(json|safetensors)|^tests/fuzz/
+threads    ^src/(runtime|data|dist|serve)/[^/]*$|^src/base/(per_|interrupt)|^src/embed/train/|^src/backend/wgpu/
+fuzz       ^src/(io|data|hierarchy|embed/files)/|^src/base/(json|safetensors)|^tests/fuzz/
 gpu        ^src/backend/(gpu/|rtc/|wgpu/|expressions)|^tests/(unit/(gpu|rtc)|fakes)/|^tools/check_(gpu|kernels)
-ranks      ^src/(dist|train/ranks|sharded|embed/shards)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
+ranks      ^src/(dist|train/ranks|sharded)/|^tests/(ranks|unit/dist)/|test_dist(_|\.)|^tools/ranks
 lengths    ^src/(system|backend/cpu|embed|train|data|classify|semantic|serve)/|^src/base/atomic_file|^examples/
-ontologies ^src/(io/graph|hierarchy|semantic|embed/read)/
+ontologies ^src/(io/graph|hierarchy|semantic|embed/files)/
 clusters   ^docs/data-frames|^python/spiraltorch/_(columnar|copies)|^src/classify/answers|^src/hierarchy/write/|test_clusters
-openrefine ^src/serve/|test_serve_openrefine
+openrefine ^src/serve/|test_serve_(openrefine|standards)
 mutations  ^tools/check_tests'
 
 # The tests that are marked as this part's: in CTest by the label long-PART, in Python by tier("PART").
@@ -142,7 +142,7 @@ check_fuzz() {
 
 check_gpu() {
   say "Every operation on emulated NVIDIA and AMD GPUs, and every kernel through their compilers"
-  prepare
+  current_package
   build tests/unit/gpu/all tests/unit/rtc/all tests/fakes/all
   cpp_tier gpu
   python_tier gpu
@@ -195,8 +195,14 @@ check_clusters() {
 }
 
 check_openrefine() {
-  say "OpenRefine reconciles a column with the server"
-  ensure_packages openrefine
+  say "OpenRefine reconciles a column with the server, whose replies fit the specification's schemas"
+  ensure_packages openrefine git ca-certificates
+  if [ -z "${SPIRALTORCH_RECONCILIATION_SCHEMAS:-}" ]; then
+    local specs=$PWD/build/reconciliation-specs
+    [ -d "$specs" ] || git clone -q https://github.com/reconciliation-api/specs "$specs"
+    git -C "$specs" checkout -q 8d66bdba2e351a890a1126f2a8f139c9afd47553
+    export SPIRALTORCH_RECONCILIATION_SCHEMAS=$specs/0.2/schemas
+  fi
   python_tier openrefine
 }
 

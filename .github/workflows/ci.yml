@@ -1,4 +1,5 @@
-# Every change runs .ci/run, each week runs the long checks, and a tag builds the wheels.
+# Every change runs .ci/run, and each week runs the long checks. A tag or a manual run builds the wheels, and
+# runs the contract's programs on macOS and Windows.
 name: CI
 
 on:
@@ -35,6 +36,10 @@ jobs:
           path: /ccache
           key: ccache-${{ github.sha }}
           restore-keys: ccache-
+      - uses: mamba-org/setup-micromamba@v2 # for PyTorch's CPU build
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run
 
@@ -65,8 +70,7 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD"
-      - if: matrix.part == 'bridges' || matrix.part == 'wheels'
-        uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -78,7 +82,7 @@ jobs:
           PART: ${{ matrix.part }}
 
   wheels:
-    if: github.ref_type == 'tag'
+    if: github.ref_type == 'tag' || github.event_name == 'workflow_dispatch'
     needs: test
     runs-on: ubuntu-24.04
     container: debian:12
@@ -101,3 +105,34 @@ jobs:
           name: wheels-${{ matrix.target }}
           path: build/dist/*.whl
           if-no-files-found: error
+
+  installed:
+    needs: wheels
+    runs-on: ${{ matrix.system.runner }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        python: ["3.10", "3.11", "3.13"] # one for each wheel
+        system:
+          - { runner: macos-14, target: macos-arm64 }
+          - { runner: windows-2022, target: windows-x86_64 }
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          sparse-checkout: examples/session
+      - uses: actions/setup-python@v5
+        with:
+          python-version: ${{ matrix.python }}
+      - uses: actions/download-artifact@v4
+        with:
+          name: wheels-${{ matrix.system.target }}
+          path: wheels
+      - run: python -m pip install --no-index --find-links wheels spiraltorch-cpp
+      - run: python -m spiraltorch devices
+      - run: for program in examples/session/*.py; do python "$program"; done
+        env:
+          PYTHONUTF8: "1"

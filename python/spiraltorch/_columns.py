@@ -150,6 +150,11 @@ def _is_indicator(value: Any) -> bool:
     return isinstance(value, int | float) and value in (0, 1)
 
 
+def _repeats_indicators(row: Any) -> bool:
+    values = list(row)
+    return values.count(0) > 1 or values.count(1) > 1
+
+
 def _refuse_numbers(op: str) -> NoReturn:
     raise DTypeError(
         f"[{op}] labels: got a matrix of numbers, expected an indicator matrix of 0 and 1 with "
@@ -211,8 +216,13 @@ def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
         return (["1" if value else "0" for value in row] for row in rows)
     if is_numeric:
         _refuse_numbers(op)
-    if _is_matrix(rows, lambda value: isinstance(value, int)):  # ids, or a broken matrix
-        return ([str(int(value)) for value in row] for row in rows)
+    if _is_matrix(rows, lambda value: isinstance(value, int)) and any(map(_repeats_indicators, rows)):
+        warnings.warn(
+            f"{op}: the lists resemble an indicator matrix, but are read as labels, since they "
+            "have other values than 0 and 1",
+            RuntimeWarning,
+            stacklevel=3,
+        )
     return map(_json_cell, rows)
 
 

@@ -4604,14 +4604,14 @@ class Hierarchy:
 
     def __repr__(self) -> str: ...
 
-    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None) -> None:
+    def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False, *, layout: str = 'edges', base_iri: str | None = None, language: str | None = None, iris: str | None = None) -> None:
         """
-        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. One warning counts what the file leaves out. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
+        Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, .graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag with `language`. `iris` names a node without an id by its name ('names', the default with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. guard_formulas=True, for csv and tsv, puts a single quote before names and labels that spreadsheets would run, such as '=1+1'; read takes it for a part of the name.
         """
 
     def to_pandas(self, layout: str = 'edges') -> Any:
         """
-        A data frame of 'edges'; of 'levels' or 'paths', with a row for each path from a root; or of the 'closure': ancestor, descendant and distance, with each node itself at 0.
+        A data frame of 'edges'; of 'levels' or 'paths', with a row for each path from a root; of the 'closure': ancestor, descendant and distance, with each node itself at 0; or of 'concepts', with a row for each node and a column for each property and language.
         """
 
     def to_columns(self, layout: str = 'edges') -> dict[str, list[Any]]:
@@ -6184,7 +6184,7 @@ class HierarchyMapping:
 
     def write(self, path: spiraltorch.typing.AnyPath, format: str | None = None, guard_formulas: bool = False) -> None:
         """
-        Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from the extension, which for SSSOM is .sssom.tsv.
+        Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from the extension, which for SSSOM is .sssom.tsv. SSSOM identifies a node without an id by its path, and 'sssom-names' by its name.
         """
 
     def __repr__(self) -> str: ...

@@ -432,19 +432,21 @@ void bind_hierarchy_write(nb::module_&) {
           "write",
           [](const Hierarchy& h, GivenPath path, const std::optional<std::string>& format,
              bool guard_formulas, const std::string& layout,
-             const std::optional<std::string>& base_iri,
-             const std::optional<std::string>& language) {
+             const std::optional<std::string>& base_iri, const std::optional<std::string>& language,
+             const std::optional<std::string>& iris) {
             unlocked([&, file = path_of(path)] {
-              h.write(file, format, {layout, guard_formulas, base_iri, language});
+              h.write(file, format, {layout, guard_formulas, base_iri, language, iris});
             });
           },
           "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false, nb::kw_only(),
           "layout"_a = "edges", "base_iri"_a = nb::none(), "language"_a = nb::none(),
+          "iris"_a = nb::none(),
           "Writes .csv, .tsv, .parquet or .feather in a `layout` of `to_pandas`, or .json, .dot, "
           ".graphml, .nwk or .ttl. `format`, such as 'newick' or 'skos', overrides the extension. "
           "JSON is nested for one tree ('jsontree'), else lists of nodes and edges ('jsongraph'). "
           "SKOS puts `base_iri` before names that are no IRIs, and tags the texts that have no tag "
-          "with `language`. One warning counts what the file leaves out. "
+          "with `language`. `iris` names a node without an id by its name ('names', the default "
+          "with `base_iri`) or by its path ('paths'). One warning counts what the file leaves out. "
           "guard_formulas=True, for csv and tsv, puts a single quote before names and labels that "
           "spreadsheets would run, such as '=1+1'; read takes it for a part of the name.")
       .def(
@@ -454,7 +456,8 @@ void bind_hierarchy_write(nb::module_&) {
           },
           "layout"_a = "edges",
           "A data frame of 'edges'; of 'levels' or 'paths', with a row for each path from a root; "
-          "or of the 'closure': ancestor, descendant and distance, with each node itself at 0.")
+          "of the 'closure': ancestor, descendant and distance, with each node itself at 0; or of "
+          "'concepts', with a row for each node and a column for each property and language.")
       .def(
           "to_columns",
           [](const Hierarchy& h, std::string_view layout) {

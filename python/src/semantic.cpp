@@ -345,7 +345,8 @@ void bind_mapping(nb::module_& m) {
           },
           "path"_a, "format"_a = nb::none(), "guard_formulas"_a = false,
           "Writes one row per pair as 'csv', 'tsv' or 'sssom'. By default the format follows from "
-          "the extension, which for SSSOM is .sssom.tsv.")
+          "the extension, which for SSSOM is .sssom.tsv. SSSOM identifies a node without an id by "
+          "its path, and 'sssom-names' by its name.")
       .def("__repr__", [](const HierarchyMapping& mapping) {
         return st::text("HierarchyMapping(", mapping.source.size(), " nodes to ",
                         mapping.target.size(), ")");

@@ -23,6 +23,7 @@ constexpr double kMostDeviations = 8.0;
 // Unknown words that are left out count as so many unknown n-grams, about those of one word.
 // Chosen on examples/products.csv and Banking77.
 constexpr float kLeftOutNgrams = 16;
+constexpr int kDrowningWords = 6;  // fewer unknown words do not hide a known name
 
 constexpr std::size_t kLeastCounted = 4000000;
 constexpr std::size_t kMostWordBytes = 2000000;  // limit on a column's words with precomputed sums
@@ -305,14 +306,14 @@ float Encoder::encode_known_words(const Item& item, std::vector<Term>& terms) {
   terms.clear();
   if (v.ngrams == 0) return 0.0F;
   float columns = 0.0F;
-  bool has_unknown = false;
+  int unknown_words = 0;
   for (std::size_t column = 0; column < item.cells.size(); ++column) {
     std::string known;
     words_.read(item.cells[column], column);
     for (std::size_t i = 0; i < words_.size(); ++i) {
       const bool is_known = v.index.find(words_.key(i)) < v.ngrams;
       if (is_known) known.append(words_.spelling(i)).push_back(' ');
-      has_unknown = has_unknown || !is_known;
+      unknown_words += is_known ? 0 : 1;
     }
     if (known.empty()) continue;
 
@@ -324,7 +325,7 @@ float Encoder::encode_known_words(const Item& item, std::vector<Term>& terms) {
     rescale(std::span(terms).subspan(first), unknown, kTermsLength * v.column_weights[column]);
     columns += v.column_weights[column];
   }
-  return has_unknown ? columns : 0.0F;
+  return unknown_words >= kDrowningWords ? columns : 0.0F;
 }
 
 // Computes the features' means and deviations (Welford 1962).

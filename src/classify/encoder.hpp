@@ -23,7 +23,7 @@ class Encoder {
   /// column's weight, however long its text is.
   void encode(const Item& item, std::vector<Term>& terms, Dropout dropout = {});
   /// Lists the terms of an item's known words alone, without its features. Returns the sum of the
-  /// weights of the columns that have such words; 0 if no word is unknown.
+  /// weights of the columns that have such words; 0 if only a few words are unknown.
   float encode_known_words(const Item& item, std::vector<Term>& terms);
   /// Appends the terms of the known n-grams among the keys. Returns the sum of squared weights of
   /// the unknown ones, which each weigh as much as the rarest.

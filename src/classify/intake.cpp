@@ -113,8 +113,8 @@ class IndicatorReader {
     std::vector<float> features;
     double weight;
   };
-  // Whether the first rows are an indicator matrix. With several labels it may be a broken one,
-  // whose wrong cells `next` refuses.
+  // Whether the first rows are an indicator matrix; `next` refuses wrong cells in later rows. What
+  // only resembles one may be a broken matrix, or ids that are mostly 0 and 1.
   [[nodiscard]] bool buffer_indicators() {
     LabelCells cells;
     for (Example row; buffered_.size() < kInspectedRows;) {
@@ -128,7 +128,12 @@ class IndicatorReader {
       cells.add(row.label);
       if (!task_.options.multilabel && cells.indicators < cells.values) return false;
     }
-    return cells.resemble_indicators();
+    if (!cells.resemble_indicators()) return false;
+    if (cells.indicators == cells.values) return true;
+    warn(text(task_.op,
+              ": the label columns resemble an indicator matrix, but are read as labels, since "
+              "they have other values than 0 and 1"));
+    return false;
   }
 
   // Columns without names have those of the training, or else their numbers.

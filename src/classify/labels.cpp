@@ -286,8 +286,9 @@ Node LabelReader::resolved(std::string_view cell, std::int64_t row) {
   }
   if (nodes.size() == 1) {
     const std::vector<NodeMatch> matches = h.resolve(label);
-    if (matches.size() > 1 && has_id(h, nodes[0])) id_and_label_ = label;
-    if (matches.size() == 1 && matches[0].kind == MatchKind::label) label_alone_ = label;
+    if (matches.size() > 1 && matches[0].kind == MatchKind::id && has_id(h, nodes[0]))
+      id_and_label_ = label;
+    if (!matches.empty() && matches[0].kind == MatchKind::label) label_alone_ = label;
     return tree_node(nodes[0]);
   }
   if (nodes.size() > 1) {

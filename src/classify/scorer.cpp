@@ -84,17 +84,18 @@ float Scorer::evidence_of(const Item& item, std::span<float> vector) {
   return item.has_text() ? std::max(std::ranges::max(logits), 1e-3F) : 0.0F;
 }
 
-// Scales the vector as if all columns had such text, and returns its length. If unknown words have
-// drowned the known ones, the vector is replaced by that of the known words alone.
+// Scales the vector as if all columns had such text. The evidence is its former length times only
+// the fourth root of that factor, or else an empty column would vouch for any text. If unknown
+// words have drowned the known ones, the vector is replaced by that of the known words alone.
 float Scorer::ngram_evidence(const Item& item, std::span<float> vector) {
   const std::vector<float>& weights = model_.vocabulary.column_weights;
   const float all = std::accumulate(weights.begin(), weights.end(), 0.0F);
   const auto complete = [all](std::span<float> x, float filled) {
-    if (filled > 0.0F && filled < all) {
-      for (float& number : x) number *= all / filled;
-      finish_vector(x);
-    }
-    return std::sqrt(std::inner_product(x.begin() + 1, x.end(), x.begin() + 1, 0.0F));
+    const float length = std::sqrt(std::inner_product(x.begin() + 1, x.end(), x.begin() + 1, 0.0F));
+    if (filled <= 0.0F || filled >= all) return length;
+    for (float& number : x) number *= all / filled;
+    finish_vector(x);
+    return length * std::sqrt(std::sqrt(all / filled));
   };
 
   float filled = 0.0F;

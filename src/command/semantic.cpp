@@ -313,7 +313,8 @@ void add_semantic(Parser& parser) {
   c.add_flag("--equivalent", a.equivalent, "only exact and close matches, one to one");
   option(c, "--threshold", "X", "the least similarity of such pairs (0.75)", a.threshold, real);
   files.output(option(c, "--out", "PATH", "write a table: .csv, .tsv or .sssom.tsv", a.out));
-  option(c, "--to", "{csv,tsv,sssom}", "the table's format, whatever the extension", a.to);
+  option(c, "--to", "{csv,tsv,sssom,sssom-names}", "the table's format, whatever the extension",
+         a.to);
   c.add_flag("--guard-formulas", a.guard_formulas,
              "escape names that spreadsheets would run as formulas, such as =1+1");
 }

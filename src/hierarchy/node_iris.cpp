@@ -117,7 +117,7 @@ std::string valid_iri(std::string_view iri) {
   return out;
 }
 
-std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base, bool keeps_obo) {
+std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base, IriStyle style) {
   const Statements& statements = statements_of(h);
   std::vector<std::string> out;
   out.reserve(h.nodes().size());
@@ -127,7 +127,7 @@ std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base, bo
     const bool is_from_rdf = statements.traits.names_are_iris && !statements.rows_of(node).empty();
     if (is_absolute_iri(name)) {
       out.push_back(valid_iri(name));
-    } else if (std::string obo = obo_iri(name); keeps_obo && !obo.empty() && !is_from_rdf) {
+    } else if (std::string obo = obo_iri(name); style.keeps_obo && !obo.empty() && !is_from_rdf) {
       out.push_back(std::move(obo));
     } else if (is_from_rdf) {  // a relative IRI, or one of another scheme
       out.push_back(valid_iri(name.find(':') == std::string::npos ? text(base, name) : name));
@@ -135,7 +135,7 @@ std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base, bo
       out.push_back(text(base, path_segment(name)));
     }
   }
-  if (statements.traits.names_are_paths) use_paths(h, base, out);
+  if (style.uses_paths && statements.traits.names_are_paths) use_paths(h, base, out);
   return out;
 }
 

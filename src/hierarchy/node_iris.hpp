@@ -9,11 +9,15 @@
 
 namespace spiraltorch {
 
-/// Each node's IRI, which does not depend on the other nodes. An IRI stays, and an OBO id becomes
-/// OBO's IRI unless `keeps_obo` is false. Any other name follows `base`; where a source identifies
-/// nodes by their position, the node's whole path does.
+struct IriStyle {
+  bool keeps_obo = true;   ///< an OBO id becomes OBO's IRI
+  bool uses_paths = true;  ///< for nodes that a source identifies by their position
+};
+
+/// Each node's IRI. An IRI stays, and any other name follows `base` unless `style` says otherwise.
+/// With paths, it does not depend on the other nodes.
 [[nodiscard]] std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base,
-                                                 bool keeps_obo = true);
+                                                 IriStyle style = {});
 
 /// Whether a name is meant as an IRI: "https://example.org/a" or "urn:x:1", but not "GO:1".
 [[nodiscard]] bool is_absolute_iri(std::string_view name);

@@ -207,7 +207,12 @@ NodeIds nodes_meant(const Hierarchy& hierarchy, std::string_view text,
   constexpr std::size_t kMostParts = 256;  // of one name
   if (const auto id = HierarchyBuilder::names_of(hierarchy)->find_id(text); id >= 0) return {id};
   NodeIds out;
-  for (const NodeMatch& match : hierarchy.resolve(text)) out.push_back(match.node);
+  const std::vector<NodeMatch> matches = hierarchy.resolve(text);
+  for (const NodeMatch& match : matches) {
+    // A node's own label wins over other nodes' synonyms, translations and notations.
+    if (match.kind != MatchKind::synonym || matches[0].kind != MatchKind::label)
+      out.push_back(match.node);
+  }
   if (!out.empty() || separators.empty()) return out;
   return best_path_ends(hierarchy, path_parts(text, separators), kMostParts);
 }
@@ -244,7 +249,11 @@ bool Hierarchy::contains(std::string_view name) const {
   if (!names_) return false;
   if (names_->find_id(name) >= 0) return true;
   // A label of many nodes is refused without listing them.
-  return names_->find_any(name) != NodeNames::kSeveral && resolve(name).size() == 1;
+  const LabelIndex& known = labels_of(*this);
+  if (names_->find_any(name) == NodeNames::kSeveral &&
+      row_of_text(known.labels, known.nodes, name).size() != 1)
+    return false;
+  return nodes_meant(*this, name).size() == 1;
 }
 
 }  // namespace spiraltorch

@@ -189,8 +189,10 @@ void visit_pairs(const HierarchyMapping& mapping, const ResultTable::Visitor& vi
 
 class SssomWriter {
  public:
-  SssomWriter(const HierarchyMapping& mapping, bool guard)
+  SssomWriter(const HierarchyMapping& mapping, bool uses_paths, bool guard)
       : mapping_(mapping),
+        sources_(ids_of(mapping.source, "source", uses_paths)),
+        targets_(ids_of(mapping.target, "target", uses_paths)),
         guard_(guard),
         has_tiers_(has_tiers(mapping)),
         is_ranked_(std::ranges::any_of(mapping.matches, [](auto& m) { return m.size() > 1; })) {}
@@ -219,6 +221,13 @@ class SssomWriter {
   }
 
  private:
+  static std::vector<Curie> ids_of(const Hierarchy& hierarchy, const char* side, bool uses_paths) {
+    if (uses_paths) return semantic::curies_of(hierarchy, side);
+    std::vector<Curie> out;
+    for (const std::string& name : hierarchy.nodes()) out.push_back(semantic::curie_of(name, side));
+    return out;
+  }
+
   static std::string yaml_quoted(std::string_view given) {
     std::string out = "'";
     for (const char c : given) out.append(c == '\'' ? 2 : 1, c);
@@ -256,8 +265,7 @@ class SssomWriter {
   }
 
   const HierarchyMapping& mapping_;
-  std::vector<Curie> sources_ = semantic::curies_of(mapping_.source, "source"),
-                     targets_ = semantic::curies_of(mapping_.target, "target");
+  std::vector<Curie> sources_, targets_;
   bool guard_, has_tiers_, is_ranked_;
   std::map<std::string, std::string> bases_;  // by prefix
   std::string rows_;
@@ -270,9 +278,11 @@ std::string HierarchyMapping::format_of(const std::string& path,
   const std::string lower = small_letters(path);
   std::string chosen =
       format.value_or(lower.ends_with(".sssom.tsv") ? "sssom" : lower.substr(lower.rfind('.') + 1));
-  if (chosen == "csv" || chosen == "tsv" || chosen == "sssom") return chosen;
+  if (chosen == "csv" || chosen == "tsv" || chosen == "sssom" || format == "sssom-names")
+    return chosen;
   fail(Errc::invalid_value, "write",
-       format ? text("format: got '", shown(*format), "', expected 'csv', 'tsv' or 'sssom'")
+       format ? text("format: got '", shown(*format),
+                     "', expected 'csv', 'tsv', 'sssom' or 'sssom-names'")
               : text("cannot tell the format of '", shown(path),
                      "': use the extension .csv, .tsv or .sssom.tsv"));
 }
@@ -302,7 +312,8 @@ std::string HierarchyMapping::reason(std::string_view node) const {
 
 std::string HierarchyMapping::write_text(const std::string& format, bool guard_formulas) const {
   check_lengths(*this);
-  if (format_of("", format) == "sssom") return SssomWriter(*this, guard_formulas).file();
+  if (format_of("", format).starts_with("sssom"))
+    return SssomWriter(*this, format == "sssom", guard_formulas).file();
   if (format == "csv") return io::csv_text(table(), {',', guard_formulas, put_csv_text});
   const auto breaks_tsv = [](const std::string& name) {
     return name.find_first_of("\t\r\n") != name.npos;

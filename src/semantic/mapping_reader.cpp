@@ -158,14 +158,16 @@ class DecisionReader {
       : equivalent_(equivalent) {
     for (std::size_t i = 0; i < titles.size(); ++i)
       columns_.emplace(small_letters(io::stripped(titles[i])), i);
-    if (columns_.contains(is_sssom() ? "object_id" : "target") &&
-        (is_sssom() || columns_.contains("source")))
-      return;
+    if (is_sssom() || (columns_.contains("source") && columns_.contains("target"))) return;
     throw FormatError(
         "match", text(name, " needs the columns source and target, or subject_id and object_id"));
   }
 
-  [[nodiscard]] bool is_sssom() const { return columns_.contains("subject_id"); }
+  [[nodiscard]] bool is_sssom() const {
+    const bool is_plain = columns_.contains("source") && columns_.contains("target");
+    return columns_.contains("subject_id") && columns_.contains("object_id") &&
+           (!is_plain || columns_.contains("predicate_id"));
+  }
   void declare(Prefixes prefixes) { prefixes_.merge(prefixes); }
 
   void add(const Cells& row, const std::string& origin) {
@@ -174,6 +176,10 @@ class DecisionReader {
 
   [[nodiscard]] std::vector<MatchDecision> decisions(const Hierarchy& source,
                                                      const Hierarchy& target) const {
+    // A column without any tier's name is a user's own.
+    if (!unknown_tier_.empty() && has_tier_names_) throw FormatError("match", unknown_tier_);
+    if (!unknown_tier_.empty()) warn(text("match: ", unknown_tier_, "; the column is ignored"));
+
     const Prefixes* prefixes = is_sssom() ? &prefixes_ : nullptr;
     const NodeFinder ours(source, "source", prefixes), theirs(target, "target", prefixes);
     std::vector<MatchDecision> out;
@@ -220,6 +226,13 @@ class DecisionReader {
     MatchDecision d{cell(row, "source"), cell(row, "target"), "", false, origin};
     const std::string tier = small_letters(cell(row, "tier")), rank = cell(row, "rank");
     const bool is_pair = !d.source.empty() && !d.target.empty();
+    if (tier == "no match" || tier == "rejected" || !predicate_of_tier(tier).empty()) {
+      has_tier_names_ = true;
+    } else if (unknown_tier_.empty() && !tier.empty() && !io::number_of(tier)) {
+      unknown_tier_ =
+          text(origin, ": tier: got '", shown(tier),
+               "', expected exact, close, broad, narrow, related, rejected or no match");
+    }
     if (tier == "no match") {
       if (!d.source.empty()) d.target.clear();
       if (!d.source.empty() || !d.target.empty()) exclusions_.push_back(std::move(d));
@@ -230,13 +243,8 @@ class DecisionReader {
     if (d.rejected && !is_pair)
       throw FormatError("match", text(origin, ": reject a pair with both nodes, or say no match"));
 
-    // A number belongs to a user's own column of that title.
     if (!d.rejected) d.predicate = predicate_of_tier(tier);
-    if (!tier.empty() && !d.rejected && d.predicate.empty() && !io::number_of(tier)) {
-      throw FormatError("match", text(origin, ": tier: got '", shown(tier),
-                                      "', expected exact, close, broad, narrow, related, rejected "
-                                      "or no match"));
-    }
+
     // An unmatched node's row says nothing. One whose suggestion was erased still has its rank, and
     // keeps the next suggestion from counting as confirmed.
     if (is_pair && !confirms(d, equivalent_)) {
@@ -292,7 +300,8 @@ class DecisionReader {
     return out;
   }
 
-  bool equivalent_;
+  bool equivalent_, has_tier_names_ = false;
+  std::string unknown_tier_;  // the message about the first one
   std::map<std::string, std::size_t, std::less<>> columns_;
   Prefixes prefixes_{kBuiltIn.begin(), kBuiltIn.end()};
   std::vector<std::pair<MatchDecision, RowPreference>> candidates_;

@@ -105,7 +105,11 @@ std::string lower_case(std::string_view name) {
 
 NodeIds Taxonomy::nodes_named(std::string_view name) const {
   NodeIds exact;
-  for (const NodeMatch& match : hierarchy.resolve(name)) exact.push_back(match.node);
+  const std::vector<NodeMatch> matches = hierarchy.resolve(name);
+  for (const NodeMatch& match : matches) {
+    if (match.kind != MatchKind::synonym || matches[0].kind != MatchKind::label)
+      exact.push_back(match.node);
+  }
   if (!exact.empty()) return exact;
   const auto& nodes = by_lower_case_.get([this] {
     std::map<std::string, NodeIds> out;

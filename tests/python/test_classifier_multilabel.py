@@ -210,6 +210,34 @@ def test_an_empty_column_does_not_count_as_off_topic():
     assert sum(a == set(b) for a, b in zip(found, labels, strict=True)) > 475
 
 
+def test_an_empty_column_does_not_vouch_for_an_off_topic_text():
+    r = random.Random(0)
+
+    def request(verb, noun):
+        """Two words of a topic among four that all requests share."""
+        return " ".join([word(r.randrange(12)) for _ in range(4)] + [word(verb), word(noun)])
+
+    def own(topic):
+        return request(f"verb {topic} {r.randrange(2)}", f"noun {topic} {r.randrange(2)}")
+
+    topics = [i % 12 for i in range(600)]
+    classifier = fitted([[own(t), own(t)] for t in topics], [[f"topic {t}"] for t in topics])
+    foreign = [request(f"verb {t} 0", f"other {i}") for i, t in enumerate(topics[:200])]
+    assert sum(map(bool, predicted(classifier, [[own(t), ""] for t in topics[:200]]))) >= 190
+    assert sum(map(bool, predicted(classifier, [[text, ""] for text in foreign]))) <= 100
+
+
+def test_two_label_columns_with_two_classes_are_labels(tmp_path):
+    r = random.Random(0)
+    pairs = [r.choices(["billing", "delivery"], k=2) for _ in range(100)]
+    rows = "".join(f"about {a} and {b},{a},{b}\n" for a, b in pairs)
+    (tmp_path / "tickets.csv").write_text("text,first,second\n" + rows)
+    classifier = PathClassifier(multilabel=True)
+    with pytest.warns(RuntimeWarning, match="read as labels"):
+        classifier.fit_file(tmp_path / "tickets.csv", "text", ["first", "second"])
+    assert sorted(path[-1] for path in classifier.classes) == ["billing", "delivery"]
+
+
 @HEADS
 @pytest.mark.parametrize("unknown", [10, 100])
 def test_unknown_words_do_not_hide_a_known_name(head, unknown):
@@ -247,16 +275,31 @@ def test_indicator_columns_may_be_named_by_ids(ids):
     assert classifier.evaluate(TEXTS, frame[sorted(ids, key=str)]).f1 > 0.95
 
 
-def test_broken_indicator_matrices_are_refused():
+def test_what_only_resembles_an_indicator_matrix_trains_as_labels():
+    def classes(labels):
+        return sorted(path[-1] for path in fitted(TEXTS, labels).classes)
+
+    assert classes([[0, 1] if i % 10 else [1, 2] for i in range(len(TEXTS))]) == ["0", "1", "2"]
     broken = MATRIX.copy()
     broken[7, 1] = 2
-    for labels in (pd.DataFrame(broken, columns=TAGS), broken.tolist()):
-        with pytest.raises(ValueError, match="row 7: got '2', expected 0 or 1"):
-            fitted(TEXTS, labels)
+    for labels, expected in [
+        (pd.DataFrame(broken, columns=TAGS), ["0", "1", "2"]),
+        (broken.tolist(), ["0", "1", "2"]),
+        (pd.DataFrame(np.where(MATRIX, "ja", "nein"), columns=TAGS), ["ja", "nein"]),
+    ]:
+        with pytest.warns(RuntimeWarning, match="resemble an indicator matrix"):
+            assert classes(labels) == expected
+
+
+def test_broken_indicator_matrices_are_refused():
+    times = 1000 // len(MATRIX) + 2
+    broken = np.tile(MATRIX, (times, 1))
+    broken[1007, 1] = 2
+    with pytest.raises(ValueError, match="row 1007: got '2', expected 0 or 1"):
+        fitted(list(TEXTS) * times, pd.DataFrame(broken, columns=TAGS))
+    broken = broken[-len(MATRIX) :] * 2
     with pytest.raises(TypeError, match="indicator matrix of 0 and 1"):
         fitted(TEXTS, csr_array(broken))
-    with pytest.raises(ValueError, match="expected 0 or 1"):
-        fitted(TEXTS, pd.DataFrame(np.where(MATRIX, "ja", "nein"), columns=TAGS))
     with pytest.raises(ValueError, match="different names"):
         fitted(TEXTS, pd.DataFrame(MATRIX, columns=["a", "b", "a", "c"]))
     with pytest.raises(ValueError, match="different names"):

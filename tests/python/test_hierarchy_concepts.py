@@ -19,6 +19,7 @@ from serve_client import get
 from test_cli import command
 
 import spiraltorch as st
+from spiraltorch.classify import PathClassifier
 from spiraltorch.embed import HierarchyEmbedding
 from spiraltorch.hierarchy import Concept, Hierarchy
 from spiraltorch.serve import Server
@@ -315,3 +316,48 @@ def test_resolve_finds_written_paths(tmp_path: Path) -> None:
     assert "Shop > Cables (USB)" in table["path"]
     for node, path in zip(table["id"], table["path"], strict=True):
         assert [name for name, _ in shop.resolve(path)] == [node], path
+
+
+@pytest.mark.parametrize(
+    ("options", "iri"),
+    [
+        ({"base_iri": str(V)}, f"{V}Saws"),
+        ({"base_iri": str(V), "iris": "paths"}, f"{V}Shop/Tools/Saws"),
+        ({"iris": "names"}, "https://example.org/thesaurus/Saws"),
+        ({}, "https://example.org/thesaurus/Shop/Tools/Saws"),
+    ],
+)
+def test_write_skos_names_nodes_by_name_or_path(tmp_path: Path, options: Any, iri: str) -> None:
+    source = saved(tmp_path, "shop.txt", "Shop > Tools > Saws\nShop > Toys > Dolls\n")
+    graph = skos_of(Hierarchy.read(source), tmp_path, **options)
+    assert graph.value(None, SKOS.prefLabel, Literal("Saws")) == URIRef(iri)
+    flags = [f"--{key.replace('_', '-')}={value}" for key, value in options.items()]
+    assert command("convert", source, tmp_path / "cli.ttl", *flags).returncode == 0
+    assert set(rdflib.Graph().parse(tmp_path / "cli.ttl")) == set(graph)
+    with pytest.raises(ValueError, match="iris: got 'ids'"):
+        skos_of(Hierarchy.read(source), tmp_path, iris="ids")
+
+
+@pytest.mark.parametrize("title", ["synonyms", "prefLabel@de", "hiddenLabel", "notation"])
+def test_a_label_wins_over_the_other_names_of_other_nodes(tmp_path: Path, title: str) -> None:
+    rows = "1,,Animals,\n2,1,Dog,Hound\n3,2,Hound,\n4,1,Cat,Pet\n5,1,Fish,Pet\n"
+    path = saved(tmp_path, "animals.csv", f"id,parent,label,{title}\n{rows}")
+    animals = Hierarchy.read(path)
+    assert animals.parents("Hound") == ["2"]
+    assert "Hound" in animals
+    assert "Pet" not in animals
+    assert [name for name, _ in animals.resolve("Hound")] == ["3", "2"]
+    assert len(embedded(animals).nearest("Hound", 1)) == 1
+
+    classifier = PathClassifier(epochs=1)
+    classifier.fit(["beagle", "tabby"] * 4, ["Hound", "Cat"] * 4, hierarchy=animals)
+    assert {len(path) for path in classifier.classes} == {2, 3}  # Cat, and Hound below Dog
+    with Server(path, port=0) as server:
+        assert get(server, "/node", node="Hound").json["path"] == "Animals > Dog > Hound"
+
+
+def test_read_closure_drops_only_edges_that_others_imply(tmp_path: Path) -> None:
+    rows = "animal,mammal,1\nanimal,pet,1\nmammal,dog,2\nanimal,bird,1\npet,bird,2\n"
+    animals = Hierarchy.read(saved(tmp_path, "levels.csv", "ancestor,descendant,level\n" + rows))
+    assert sorted(animals.ancestors("bird")) == ["animal", "pet"]
+    assert sorted(animals.ancestors("dog")) == ["animal", "mammal"]

@@ -305,6 +305,10 @@ def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
     assert set(Hierarchy.read(tmp_path / "h.ttl").nodes) == set(map(str, label))
 
 
+UNTITLED_SCHEME = "Concept scheme has no label(s). Use --label option to set the concept scheme label."
+UNKNOWN_PROPERTY = "X"
+
+
 @pytest.mark.tier("clusters")
 @pytest.mark.filterwarnings("ignore::RuntimeWarning", "ignore::ResourceWarning")
 def test_skosify_finds_nothing_to_repair(organs, tmp_path, caplog):
@@ -313,11 +317,13 @@ def test_skosify_finds_nothing_to_repair(organs, tmp_path, caplog):
     for seed in range(6):
         odd_thesaurus(seed, tmp_path / f"{seed}.ttl")
     for path in tmp_path.glob("*.ttl"):
+        caplog.clear()
         with caplog.at_level(logging.INFO):
             repaired = skosify.skosify(str(path), break_cycles=True, eliminate_redundancy=True)
         # No title is invented for the scheme, and SKOS has no property for related synonyms.
         remarks = [record.message for record in caplog.records]
-        assert not [r for r in remarks if "scheme has no label" not in r and "RelatedSyn" not in r]
+        expected = [UNTITLED_SCHEME] + [UNKNOWN_PROPERTY] * (path.stem == "organs")
+        assert sorted(remarks) == expected
         assert set(repaired) == set(rdflib.Graph().parse(path))
 
 

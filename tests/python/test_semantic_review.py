@@ -196,7 +196,7 @@ def test_an_appended_pair_precedes_the_row_of_the_unmatched_node(tmp_path: Path)
     ],
 )
 def test_errors_name_the_file_the_line_and_the_side(tmp_path: Path, row: str, message: str) -> None:
-    (tmp_path / "m.csv").write_text(f"source,target,tier\nRugs,Rugs,\n{row}\n")
+    (tmp_path / "m.csv").write_text(f"source,target,tier\nRugs,Rugs,exact\n{row}\n")
     with pytest.raises(st.Error, match=f"m.csv, {message}"):
         SemanticIndex(OURS).match(THEIRS, confirmed=tmp_path / "m.csv")
 
@@ -299,3 +299,23 @@ def test_stored_tiers_decisions_and_prompts_load() -> None:
     assert {"exact", "close", "rejected"} < set(stored["columns"]["tier"])
     for encoder in (stored["encoder"], SemanticIndex.load(STORED / "prompts.safetensors").encoder):
         assert (encoder.query_prompt, encoder.document_prompt) == ("find: ", "topic: ")
+
+
+def test_confirmed_pairs_may_have_own_columns_named_tier_and_subject_id(tmp_path: Path) -> None:
+    (tmp_path / "m.csv").write_text("source,target,tier\nRugs,Lamps,gold\n")
+    with pytest.warns(RuntimeWarning, match="'gold'.*the column is ignored"):
+        mapping = SemanticIndex(OURS).match(THEIRS, confirmed=tmp_path / "m.csv")
+    assert mapping["Rugs"] == [("Lamps", 1)]
+    frame = pd.DataFrame({"subject_id": [7], "source": ["Rugs"], "target": ["Lamps"]})
+    assert SemanticIndex(OURS).match(THEIRS, confirmed=frame)["Rugs"] == [("Lamps", 1)]
+
+
+@pytest.mark.parametrize(
+    ("form", "subject"), [("sssom", "source:Shop/Tools/Saws"), ("sssom-names", "source:Saws")]
+)
+def test_sssom_identifies_a_node_by_path_or_name(tmp_path: Path, form: str, subject: str) -> None:
+    (tmp_path / "shop.txt").write_text("Shop > Tools > Saws\nShop > Tools > Drills\n")
+    levels, file = Hierarchy.read(tmp_path / "shop.txt"), tmp_path / "m.sssom.tsv"
+    SemanticIndex(levels).match(levels, confirmed={"Saws": "Drills"}).write(file, form)
+    assert subject in pd.read_csv(file, sep="\t", comment="#")["subject_id"].tolist()
+    assert SemanticIndex(levels).match(levels, confirmed=file)["Saws"] == [("Drills", 1)]

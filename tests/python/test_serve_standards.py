@@ -25,6 +25,18 @@ LONG = os.environ.get("SPIRALTORCH_LONG_TESTS") == "1"
 # The folder 0.2/schemas of a clone of github.com/reconciliation-api/specs.
 SCHEMAS = os.environ.get("SPIRALTORCH_RECONCILIATION_SCHEMAS")
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}
+HOOKS = """
+import pathlib
+import schemathesis
+
+@schemathesis.check
+def only_unknown_names_give_404(ctx, response, case):
+    pathlib.Path("checked").touch()
+    if response.status_code != 404 or "no label has the language" in response.text:
+        return
+    names_a_node = {"node", "a", "b", "under"} & {*case.query, *case.path_parameters}
+    assert names_a_node and " nodes" in response.text, response.text
+"""
 
 
 @pytest.fixture(scope="module")
@@ -65,10 +77,13 @@ def test_schemathesis_finds_no_error_and_no_mismatch(full, tmp_path):
         include-path = "/reconcile"
         checks.positive_data_acceptance.enabled = false
     """)
+    (tmp_path / "hooks.py").write_text(HOOKS)
     effort = ["-n", "100"] if LONG else ["-n", "5", "--seed", "1"]
     words = [sys.executable, "-m", "schemathesis.cli", "run", f"{full.url}/openapi.json", *effort]
-    done = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, check=False)
+    env = os.environ | {"SCHEMATHESIS_HOOKS": "hooks"}
+    done = subprocess.run(words, cwd=tmp_path, env=env, capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
+    assert (tmp_path / "checked").exists()
     statuses = get(full, "/metrics").body.decode()
     for path in get(full, "/openapi.json").json["paths"]:
         assert f'route="{path}",status="200"' in statuses
@@ -146,6 +161,7 @@ def test_the_manifest_leads_to_suggestions(plain):
     assert behind_tls["view"]["url"].startswith("https://127.0.0.1:")
 
 
+@pytest.mark.tier("openrefine")
 @pytest.mark.skipif(SCHEMAS is None, reason="SPIRALTORCH_RECONCILIATION_SCHEMAS is not set")
 def test_the_specifications_schemas(plain, full):
     schemas = {p.stem: json.loads(p.read_text()) for p in pathlib.Path(SCHEMAS).glob("*.json")}

@@ -87,6 +87,30 @@ def test_the_line_budget_counts_the_library_without_its_stubs(check):
     assert f"{budget + 1:,} lines" in finding
 
 
+def test_the_toolkit_has_its_own_budget(check, root):
+    texts = {"src/embed/a.cpp": check.TOOLKIT_BUDGET - 5, "include/spiraltorch/serve/b.hpp": 5}
+    texts = {pathlib.Path(name): "x\n" * lines for name, lines in texts.items()}
+    assert list(check.over_budget(texts | {pathlib.Path("src/nn/c.cpp"): "x\n"})) == []
+    (finding,) = check.over_budget(texts | {pathlib.Path("src/view/c.js"): "x\n"})
+    assert f"toolkit's layers: {check.TOOLKIT_BUDGET + 1:,} lines" in finding
+    assert f"spiraltorch_toolkit_layers {check.TOOLKIT})" in (root / "CMakeLists.txt").read_text()
+
+
+def test_docstrings_of_bindings_are_free_but_messages_are_not(check):
+    binding = """constexpr const char* kNameDoc =
+        "A constant :) docstring.";
+    m.def(
+        "name",
+        [] { fail(op,
+                  "a message of "
+                  "two lines"); },
+        "x"_a, "A docstring begins here, "
+        "and has (three "
+        "lines.");"""
+    assert check.lines_of_code(pathlib.Path("python/src/a.cpp"), binding) == 7
+    assert check.lines_of_code(pathlib.Path("src/nn/a.cpp"), binding) == 10
+
+
 @pytest.mark.parametrize(
     ("name", "text"),
     [
@@ -286,6 +310,20 @@ def test_every_tier_is_run_by_a_script(root):
     assert marked == found(r"(?:--tier|python_tier) ([a-z]+)\b", *scripts)
     labelled = found(r"\blong-([a-z]+)\b", "tests/**/CMakeLists.txt")
     assert labelled == found(r"cpp_tier ([a-z]+)\b", *scripts)
+
+
+def test_every_pattern_of_the_long_checks_names_a_file(root):
+    def alternatives(pattern):
+        if group := re.search(r"\(([^()]*)\)\??", pattern):
+            start, end = pattern[: group.start()], pattern[group.end() :]
+            return {one for part in group[1].split("|") for one in alternatives(start + part + end)}
+        return set(pattern.split("|"))
+
+    files = subprocess.check_output(["git", "ls-files"], cwd=root, text=True)
+    table = re.search(r"table='(.*?)'", (root / "tools/long_checks.sh").read_text(), re.DOTALL)[1]
+    patterns = {one for line in table.splitlines() for one in alternatives(line.split()[1])}
+    assert len(patterns) > 50
+    assert [one for one in patterns if not re.search(one, files, re.MULTILINE)] == []
 
 
 def test_long_checks_are_picked_by_what_changed(root, clone):

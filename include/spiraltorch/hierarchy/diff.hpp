@@ -13,7 +13,7 @@ namespace spiraltorch {
 /// One change of a node. Its index is -1 in a version that lacks it.
 struct NodeChange {
   /// "added", "removed", "moved" (it has other parents), "renamed" or "edited" (it has another
-  /// definition or other synonyms).
+  /// definition, other synonyms or other statements, such as notes and mappings).
   std::string kind;
   std::int32_t old_index, new_index;
 };

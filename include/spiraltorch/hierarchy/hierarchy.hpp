@@ -147,6 +147,9 @@ struct WriteOptions {
   bool guard_formulas = false;
   std::optional<std::string> base_iri{};  ///< SKOS: precedes the names that are no IRIs
   std::optional<std::string> language{};  ///< SKOS: the tag of the texts that have none
+  /// SKOS: whether a node without an id is named by its name alone ("names") or by its path
+  /// ("paths"). By default by its name with a `base_iri`, and else by its path.
+  std::optional<std::string> iris{};
 };
 
 /// Named nodes and directed, weighted edges child → parent. Ids follow first appearance.
@@ -406,9 +409,10 @@ class SPIRALTORCH_API Hierarchy {
     write(path, std::nullopt, options);
   }
   /// Returns the hierarchy as rows: "edges"; "levels" and "paths", with a row for each path from a
-  /// root; or "closure", with each node's ancestors and itself. docs/data-frames.md has columns and
-  /// limits. Except for "edges", it throws `InvalidArgument` if there is a cycle, and `OutOfMemory`
-  /// if there are too many rows.
+  /// root; "closure", with each node's ancestors and itself; or "concepts", with a row for each
+  /// node and a column for each property and language. docs/data-frames.md has columns and limits.
+  /// Except for "edges" and "concepts", it throws `InvalidArgument` if there is a cycle, and
+  /// `OutOfMemory` if there are too many rows.
   [[nodiscard]] ResultTable table(std::string_view layout = "edges") const;
   /// Checks the arguments of `write` without writing. Throws `InvalidArgument` if the format or the
   /// extension is unknown.

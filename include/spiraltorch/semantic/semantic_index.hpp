@@ -106,6 +106,7 @@ struct SPIRALTORCH_API HierarchyMapping {
   [[nodiscard]] ResultTable table() const;
   /// Writes these rows. `format` is "csv", "tsv" or "sssom"; by default it follows from the
   /// extension, which for SSSOM is ".sssom.tsv". `guard_formulas` is as for `Hierarchy::write`.
+  /// SSSOM identifies a node without an id by its path, and "sssom-names" by its name.
   void write(const std::string& path, const std::optional<std::string>& format = {},
              bool guard_formulas = false) const;
   /// Returns what `write` would write.

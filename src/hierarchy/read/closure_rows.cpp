@@ -1,6 +1,7 @@
 // Closure tables, which list each node with all its ancestors: reads their direct edges, and
 // recognises a closure among edges that were read as direct ones.
 #include <algorithm>
+#include <utility>
 
 #include "base/index.hpp"
 #include "hierarchy/ancestors.hpp"
@@ -52,17 +53,31 @@ std::optional<std::size_t> find_distance_column(const Evidence& e, const Link& l
 
 void keep_direct_edges(HierarchyBuilder& builder) {
   const NodeRows parents = parent_rows(builder);
-  std::vector<bool> has_direct_edge(at(builder.names().size()), false);
+  std::vector<Edge> stated;  // those of distance 1
   for (const Edge& e : builder.edges()) {
-    if (e.weight >= 1) has_direct_edge[at(e.child)] = true;
+    if (e.weight >= 1) stated.push_back({e.child, e.parent});
   }
+  const NodeRows stated_parents =
+      rows_by(builder.names().size(), stated, &Edge::child, &Edge::parent);
 
-  // Without distances, an ancestor is indirect if a deeper ancestor has it too.
   std::vector<Edge> direct;
-  std::vector<std::int32_t> implied_for(has_direct_edge.size(), -1);
+  std::vector<std::int32_t> implied_for(at(builder.names().size()), -1);
   for (std::int32_t node = 0; node < builder.names().size(); ++node) {
     check_interrupt();
-    if (has_direct_edge[at(node)]) continue;
+    const auto is_implied = [&](std::int32_t above) { return implied_for[at(above)] == node; };
+    if (stated_parents.size(node) == parents.size(node)) continue;
+
+    // The column may hold levels rather than distances, so only paths of stated edges count.
+    for (std::vector pending{node}; !pending.empty();) {
+      const auto above = stated_parents.row(pending.back());
+      pending.pop_back();
+      for (const std::int32_t parent : above) {
+        if (std::exchange(implied_for[at(parent)], node) != node) pending.push_back(parent);
+      }
+    }
+    if (std::ranges::all_of(parents.row(node), is_implied)) continue;
+
+    // Otherwise an ancestor is indirect if a deeper ancestor has it too.
     for (const std::int32_t near : parents.row(node)) {
       if (parents.size(near) >= parents.size(node)) continue;
       for (const std::int32_t far : parents.row(near)) {
@@ -70,12 +85,10 @@ void keep_direct_edges(HierarchyBuilder& builder) {
       }
     }
     for (const std::int32_t parent : parents.row(node)) {
-      if (implied_for[at(parent)] != node) direct.push_back({node, parent});
+      if (!is_implied(parent)) direct.push_back({node, parent});
     }
   }
-  for (const Edge& e : builder.edges()) {
-    if (e.weight >= 1) direct.push_back({e.child, e.parent});
-  }
+  direct.insert(direct.end(), stated.begin(), stated.end());
 
   if (const auto dropped = std::ssize(builder.edges()) - std::ssize(direct); dropped > 0)
     builder.report().skipped.emplace_back("indirect ancestors", dropped);

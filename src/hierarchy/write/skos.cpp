@@ -42,7 +42,10 @@ class SkosWriter {
         graph_(is_verbatim_ ? graph_of(h) : acyclic_graph_of(kWrite, h)),
         language_(options.language.value_or("")),
         base_(options.base_iri.value_or(kDefaultBase)),
-        iris_(node_iris(h, base_, !options.base_iri)),
+        iris_(
+            node_iris(h, base_,
+                      {.keeps_obo = !options.base_iri && options.iris != "names",
+                       .uses_paths = options.iris ? options.iris == "paths" : !options.base_iri})),
         left_out_(left_out) {
     // Concepts that get their IRIs here get a scheme too, unless the source names one.
     const auto is_new = [this](const std::string& iri) { return iri.starts_with(base_); };

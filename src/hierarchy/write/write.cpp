@@ -173,6 +173,10 @@ void check_options(const std::string& path, const std::optional<std::string>& fo
   check(!options.guard_formulas || form.delimiter != 0, "guard_formulas", "csv and tsv");
   check(!options.base_iri || form.name == "skos", "base_iri", "skos");
   check(!options.language || form.name == "skos", "language", "skos");
+  check(!options.iris || form.name == "skos", "iris", "skos");
+  require(!options.iris || options.iris == "names" || options.iris == "paths", Errc::invalid_value,
+          kWrite,
+          text("iris: got '", shown(options.iris.value_or("")), "', expected 'names' or 'paths'"));
 }
 
 std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, const std::string& path,
