@@ -306,7 +306,10 @@ def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
 
 
 UNTITLED_SCHEME = "Concept scheme has no label(s). Use --label option to set the concept scheme label."
-UNKNOWN_PROPERTY = "X"
+UNKNOWN_PROPERTY = (
+    "Don't know what to do with literal "
+    "http://www.geneontology.org/formats/oboInOwl#hasRelatedSynonym"
+)
 
 
 @pytest.mark.tier("clusters")
