@@ -228,7 +228,9 @@ using HierarchyState =
                std::vector<std::pair<std::string, std::int32_t>>, std::int64_t, std::int64_t,
                std::string, std::vector<std::pair<std::string, std::int64_t>>,
                std::vector<std::string>>;
-constexpr int kStateVersion = 1;
+// Since version 2 an edge without nodes ends the edges, so that a truncated list is noticed.
+constexpr int kStateVersion = 2;
+constexpr std::int32_t kNoNode = -1;
 
 // The options of a file that was read, its unused columns and its records without a node.
 using ReadingState = std::tuple<std::string, std::vector<std::string>, std::int64_t>;
@@ -237,6 +239,7 @@ using ReadingState = std::tuple<std::string, std::vector<std::string>, std::int6
 // the last that is not empty.
 AnyTuple state_of(const Hierarchy& h) {
   st::HierarchyParts p = h.parts();
+  p.edges.push_back({kNoNode, kNoNode, static_cast<double>(p.edges.size())});
   const bool was_read = !p.report.read_as.empty();
   const nb::object state = nb::cast(HierarchyState{
       kStateVersion, std::move(p.nodes),
@@ -274,13 +277,19 @@ void set_state(Hierarchy& h, const AnyTuple& stored) {
   st::require(fits, st::Errc::dtype, "Hierarchy", "the pickled state is damaged");
   auto& [version, nodes, edges, labels, aliases, duplicates, loops, read_as, skipped, warnings] =
       state;
-  if (version != kStateVersion || edges.size() % sizeof(st::Edge) != 0) {
+  if (version < 1 || version > kStateVersion || edges.size() % sizeof(st::Edge) != 0) {
     st::fail(st::Errc::invalid_value, "Hierarchy",
              st::text("state: got version ", version, ", expected ", kStateVersion));
   }
   st::HierarchyParts p{std::move(nodes), {}, std::move(labels), std::move(aliases), {}};
   p.edges.resize(edges.size() / sizeof(st::Edge));
   if (edges.size() > 0) std::memcpy(p.edges.data(), edges.data(), edges.size());
+  if (version > 1) {
+    const st::Edge end = p.edges.empty() ? st::Edge{0, 0} : p.edges.back();
+    st::require(end.child == kNoNode && end.weight + 1 == static_cast<double>(p.edges.size()),
+                st::Errc::invalid_value, "Hierarchy", "the pickled edges are incomplete");
+    p.edges.pop_back();
+  }
   p.definitions = std::move(definitions);
   p.related_synonyms = std::move(related);
   p.has_id.assign(has_id.begin(), has_id.end());

@@ -298,7 +298,8 @@ void bind_diff(nb::module_& m, nb::class_<Hierarchy>& hierarchy) {
   list("removed", &Diff::removed, &Diff::older, "Nodes that only the old version has.");
   list("moved", &Diff::moved, &Diff::newer, "Nodes with other parents, without their descendants.");
   list("renamed", &Diff::renamed, &Diff::newer, "Nodes with another label.");
-  list("edited", &Diff::edited, &Diff::newer, "Nodes with another definition or other synonyms.");
+  list("edited", &Diff::edited, &Diff::newer,
+       "Nodes with other statements, such as synonyms, translations, notes or mappings.");
   c.def_prop_ro(
       "replaced_by", [](const Diff& d) -> Result<"dict[str, list[str]]"> {
         nb::dict out;

@@ -71,8 +71,8 @@ void add_convert(Parser& parser) {
                      a->out))
       ->required();
   option(c, "--to", kForms, "the output format, whatever the extension", a->to);
-  option(c, "--to-layout", "{edges,levels,paths,closure}", "the rows and columns of a table",
-         a->options.layout);
+  option(c, "--to-layout", "{edges,levels,paths,closure,concepts}",
+         "the rows and columns of a table", a->options.layout);
   option(c, "--base-iri", "IRI", "skos: precedes the names that are no IRIs", a->options.base_iri);
   option(c, "--iris", "{names,paths}", "skos: what names a node without an id", a->options.iris);
   option(c, "--to-language", "TAG", "skos: the language tag of the texts that have none",

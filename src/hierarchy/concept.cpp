@@ -21,19 +21,6 @@ namespace {
 
 using StatementRows = std::span<const Statements::Row>;
 
-std::string primary_language(std::string_view tag) {
-  return small_letters(tag.substr(0, tag.find_first_of("-_")));
-}
-
-// Ranks a language tag: the wanted one, another variety of it, English, none, and all others.
-int language_rank(std::string_view tag, std::string_view wanted) {
-  if (tag.empty()) return 3;
-  const std::string primary = primary_language(tag);
-  if (primary == primary_language(wanted))
-    return small_letters(tag) == small_letters(wanted) ? 0 : 1;
-  return primary == "en" ? 2 : 4;
-}
-
 // Chooses each node's label and definition.
 class TextChooser {
  public:
@@ -133,6 +120,7 @@ bool is_named_in_words(const NodeNames& names, std::int32_t node) {
   if (statements_of(names).traits.names_are_iris && !statements_of(names).rows_of(node).empty())
     return false;
   if (is_absolute_iri(name) || !obo_iri(name).empty()) return false;
+  if (!declared_iri(statements_of(names), name).empty()) return false;
   return !names.has_labels() || !names.has_id(node) || !read::has_digit(name);
 }
 
@@ -149,10 +137,12 @@ OtherTexts index_other_texts(const NodeNames& names) {
 
 Concept concept_from(std::string_view name, const std::vector<Fact>& facts) {
   Concept out{std::string(name)};
-  const auto add = [](auto& list, auto item) {
-    if (std::ranges::count(list, item) == 0) list.push_back(std::move(item));
-  };
+  std::set<std::tuple<TextRole, std::string_view, std::string_view>> listed;
   for (const Fact& fact : facts) {
+    const auto add = [&](auto& list, auto item) {
+      const std::string_view tag = fact.role == TextRole::notation ? "" : fact.language();
+      if (listed.emplace(fact.role, fact.value, tag).second) list.push_back(std::move(item));
+    };
     const TaggedText text{std::string(fact.value), std::string(fact.language())};
     if (fact.role == TextRole::preferred) {
       out.preferred_labels.emplace(text.language, text.text);
@@ -164,7 +154,7 @@ Concept concept_from(std::string_view name, const std::vector<Fact>& facts) {
       add(out.definitions, text);
     } else if (fact.role == TextRole::notation) {
       add(out.notations, text.text);
-    } else if (fact.property == vocabulary::kInScheme || fact.property == vocabulary::kTopOf) {
+    } else if (vocabulary::names_scheme(fact)) {
       add(out.schemes, text.text);
     } else if (!vocabulary::is_structural(fact)) {
       out.statements.push_back(
@@ -175,6 +165,22 @@ Concept concept_from(std::string_view name, const std::vector<Fact>& facts) {
 }
 
 }  // namespace
+
+std::string primary_language(std::string_view tag) {
+  return small_letters(tag.substr(0, tag.find_first_of("-_")));
+}
+
+int language_rank(std::string_view tag, std::string_view wanted) {
+  if (tag.empty()) return 3;
+  const std::string primary = primary_language(tag);
+  if (primary != primary_language(wanted)) return primary == "en" ? 2 : 4;
+  std::string own = small_letters(tag) + '-', other = small_letters(wanted) + '-';
+  std::ranges::replace(other, '_', '-');
+  const auto shared =
+      static_cast<int>(std::count(own.begin(), std::ranges::mismatch(own, other).in1, '-'));
+  constexpr int kPrefix = 1000;
+  return -1 - shared - (other.starts_with(own) ? kPrefix : 0);
+}
 
 void show_statements(NodeNames& names, std::string_view language, bool keeps_texts) {
   const Statements& statements = statements_of(names);
@@ -195,7 +201,7 @@ void show_statements(NodeNames& names, std::string_view language, bool keeps_tex
 
 std::string find_language_fault(const Statements& statements, std::string_view language) {
   const std::vector<std::string> tags = statements.languages();
-  const auto fits = [&](const std::string& tag) { return language_rank(tag, language) <= 1; };
+  const auto fits = [&](const std::string& tag) { return language_rank(tag, language) < 0; };
   if (std::ranges::any_of(tags, fits)) return {};
   return tags.empty() ? "no language tags" : shown_names(tags);
 }
@@ -253,8 +259,7 @@ std::vector<Concept> Hierarchy::schemes() const {
   std::map<std::string_view, std::vector<Fact>> found;
   for (const Statements::Row& row : statements.rows) {
     const Fact fact = statements.fact(row);
-    if (fact.property == vocabulary::kInScheme || fact.property == vocabulary::kTopOf)
-      found.try_emplace(fact.value);
+    if (vocabulary::names_scheme(fact)) found.try_emplace(fact.value);
     if (row.node < 0 && fact.property == vocabulary::kType && fact.value == vocabulary::kScheme)
       found.try_emplace(statements.terms[row.subject]);
   }

@@ -7,6 +7,7 @@
 #include "base/index.hpp"
 #include "base/shown.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/interrupt.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -45,6 +46,28 @@ void add_merged_edges(const Hierarchy& h, const Ids& ids, HierarchyBuilder& to) 
   }
 }
 
+// The preferred labels of a merged concept become alternative ones, unless its representative has
+// the same. Its IRI is lost.
+HierarchyParts with_demoted_labels(HierarchyParts parts, const Ids& representatives) {
+  if (!parts.statements || parts.statements->rows.empty()) return parts;
+  const Statements& known = *parts.statements;
+  const auto out = std::make_shared<Statements>(known);
+  for (Statements::Row& row : out->rows) {
+    if (row.node < 0 || representatives[at(row.node)] == row.node) continue;
+    const auto is_same = [&row](const Statements::Row& own) {
+      return own.role == row.role && own.value == row.value && own.tag == row.tag;
+    };
+    if (std::ranges::any_of(known.rows_of(representatives[at(row.node)]), is_same)) continue;
+    if (row.role == TextRole::preferred) row.role = TextRole::alternative;
+    if (const std::string& iri = known.terms[row.property]; iri.ends_with("#prefLabel"))
+      row.property = out->terms.intern(iri.substr(0, iri.rfind('#')) + "#altLabel");
+  }
+  for (std::int32_t i = 0; i < std::ssize(representatives); ++i)
+    out->left_out["concepts that were merged into others"] += representatives[at(i)] != i ? 1 : 0;
+  parts.statements = out;
+  return parts;
+}
+
 // `read` is the reader's report, which is preserved.
 Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
   const Ids representatives = strong_components(rows_of_parents(h));
@@ -61,7 +84,7 @@ Hierarchy collapse(const Hierarchy& h, HierarchyReport read) {
     builder.names().add_alias(representative, h.nodes()[at(i)]);
     if (h.label(i) != h.nodes()[at(i)]) builder.names().add_alias(representative, h.label(i));
   }
-  builder.add_further_texts(h.parts(), ids);
+  builder.add_further_texts(with_demoted_labels(h.parts(), representatives), ids);
   add_merged_edges(h, ids, builder);
   if (builder.edges().empty()) builder.root(0);  // the hierarchy was nothing but cycles
   read.warnings.push_back(describe_merges(h.nodes(), representatives));

@@ -1,14 +1,13 @@
 // `Hierarchy::diff`, and its result as text, JSON and CSV.
 #include "spiraltorch/hierarchy/diff.hpp"
 
-#include <set>
-
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/strings.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/node_lookup.hpp"
+#include "hierarchy/statements.hpp"
 #include "io/csv.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -38,41 +37,16 @@ std::vector<std::string> synonyms_of(const Hierarchy& h, std::int32_t node) {
   return out;
 }
 
-// A text as tables keep it, which have no tabs, and no line breaks in lists.
-std::string comparable_text(std::string_view given) {
-  std::string out;
-  for (const char c : composed(given)) {
-    const bool is_space = kWhiteSpace.find(c) != std::string_view::npos;
-    if (!is_space || !out.ends_with(' ')) out += is_space ? ' ' : c;
-  }
-  return out;
+std::vector<std::string> edits_of(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
+  return edited_properties(diff, old, node, has_moved(diff, old, node));
 }
 
-std::set<std::string> comparable_texts(const std::vector<std::string>& texts) {
-  std::set<std::string> out;
-  for (const std::string& one : texts) out.insert(comparable_text(one));
-  return out;
-}
-
-// Which texts differ: "definition", "synonyms", both or none. The id of a replaced node does not
-// count as a new synonym.
-std::string edited_texts(const HierarchyDiff& diff, std::int32_t old, std::int32_t node) {
-  const auto before = HierarchyBuilder::names_of(diff.older);
-  const auto after = HierarchyBuilder::names_of(diff.newer);
-  const bool has_definitions =
-      before->definitions.empty()
-          ? !after->definitions.empty() && HierarchyBuilder::was_read(diff.older)
-          : !after->definitions.empty() || HierarchyBuilder::was_read(diff.newer);
-  const bool is_redefined =
-      has_definitions && comparable_text(diff.older.definition((*before)[old])) !=
-                             comparable_text(diff.newer.definition((*after)[node]));
-  const auto were = synonyms_of(diff.older, old);
-  auto are = synonyms_of(diff.newer, node);
-  std::erase_if(are, [&](const std::string& name) {
-    return before->find(name) >= 0 && after->find(name) < 0 && std::ranges::count(were, name) == 0;
-  });
-  if (comparable_texts(were) == comparable_texts(are)) return is_redefined ? "definition" : "";
-  return is_redefined ? "definition and synonyms" : "synonyms";
+// The properties of a change, if its definitions and synonyms do not show them all.
+std::vector<std::string> further_edits(const HierarchyDiff& diff, const NodeChange& change) {
+  if (change.kind != "edited") return {};
+  std::vector<std::string> out = edits_of(diff, change.old_index, change.new_index);
+  const auto is_shown = [](const auto& name) { return name == "definition" || name == "synonyms"; };
+  return std::ranges::all_of(out, is_shown) ? std::vector<std::string>() : out;
 }
 
 std::string nodes_text(const Hierarchy& h, List<std::int32_t> nodes) {
@@ -99,6 +73,7 @@ Json change_record(const HierarchyDiff& diff, const NodeChange& change) {
   put("old_", diff.older, change.old_index);
   if (const NodeIds others = diff.replacements(change); !others.empty())
     out.set("replaced_by", names_at(diff.newer, others));
+  if (const auto names = further_edits(diff, change); !names.empty()) out.set("properties", names);
   return out;
 }
 
@@ -124,7 +99,7 @@ HierarchyDiff Hierarchy::diff(const Hierarchy& newer) const {
     if (has_moved(out, old, node)) note("moved", out.moved, old, node);
     const std::string_view was = short_label(*this, old), is = short_label(newer, node);
     if (was != is && composed(was) != composed(is)) note("renamed", out.renamed, old, node);
-    if (!edited_texts(out, old, node).empty()) note("edited", out.edited, old, node);
+    if (!edits_of(out, old, node).empty()) note("edited", out.edited, old, node);
   }
   for (std::int32_t old = 0; old < size(); ++old) {
     if (out.new_indices[at(old)] < 0) note("removed", out.removed, old, -1);
@@ -150,7 +125,8 @@ NodeIds HierarchyDiff::replacements(const NodeChange& change) const {
 
 std::string HierarchyDiff::detail(const NodeChange& change) const {
   if (change.kind == "renamed") return "was " + printable(short_label(older, change.old_index));
-  if (change.kind == "edited") return edited_texts(*this, change.old_index, change.new_index);
+  if (change.kind == "edited")
+    return printable(join(edits_of(*this, change.old_index, change.new_index), " and "));
   if (const NodeIds others = replacements(change); !others.empty())
     return "replaced by " + nodes_text(newer, others);
   if (change.kind != "moved") return {};
@@ -191,6 +167,8 @@ ResultTable HierarchyDiff::table() const {
     keys.insert(keys.end(), {"definition", "synonyms", "old_definition", "old_synonyms"});
   if (std::ranges::any_of(changes, [&](const auto& one) { return !replacements(one).empty(); }))
     keys.emplace_back("replaced_by");
+  if (std::ranges::any_of(changes, [&](auto& one) { return !further_edits(*this, one).empty(); }))
+    keys.emplace_back("properties");
   std::vector<ResultTable::Column> columns{{"change"}};
   for (const std::string& key : keys) columns.push_back({key});
   return {columns, [diff = *this, keys](const ResultTable::Visitor& visit) {

@@ -81,27 +81,4 @@ std::vector<std::string> Hierarchy::roots() const { return names_without(*this, 
 
 std::vector<std::string> Hierarchy::leaves() const { return names_without(*this, &Edge::parent); }
 
-Hierarchy Hierarchy::subtree(std::string_view root) const {
-  const NodeGraph& graph = graph_of(*this);
-  std::vector<bool> inside(nodes().size(), false);
-  for (const std::int32_t node : graph.reach(graph.children, index(root, "subtree")))
-    inside[at(node)] = true;
-  HierarchyBuilder builder("subtree");
-  builder.trust_names();
-  std::vector<std::int32_t> ids(nodes().size(), -1);
-  const auto id = [&](std::int32_t i) {
-    if (ids[at(i)] >= 0) return ids[at(i)];
-    ids[at(i)] = builder.node(nodes()[at(i)]);
-    if (label(i) != nodes()[at(i)]) builder.names().set_label(ids[at(i)], label(i));
-    return ids[at(i)];
-  };
-  for (const Edge& e : edges_) {
-    if (!inside[at(e.child)] || !inside[at(e.parent)]) continue;
-    const std::int32_t child = id(e.child);
-    builder.distinct_edge(child, id(e.parent), e.weight);
-  }
-  builder.add_further_texts(parts(), ids);
-  return builder.finish();
-}
-
 }  // namespace spiraltorch

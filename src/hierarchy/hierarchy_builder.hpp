@@ -104,6 +104,10 @@ class HierarchyBuilder {
   [[nodiscard]] static bool was_read(const Hierarchy& hierarchy) {
     return !hierarchy.report_.read_as.empty();
   }
+  /// What the reader reported, without computing the shape.
+  [[nodiscard]] static const HierarchyReport& report_of(const Hierarchy& hierarchy) {
+    return hierarchy.report_;
+  }
   /// Begins with a hierarchy's nodes and with those of its edges that stay.
   template <class Stays>
   void begin_with(const Hierarchy& hierarchy, Stays stays) {

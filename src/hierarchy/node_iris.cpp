@@ -1,12 +1,14 @@
 #include "hierarchy/node_iris.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <unordered_map>
 
 #include "base/checksum.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/statements.hpp"
 #include "io/number.hpp"
+#include "spiraltorch/base/unicode.hpp"
 
 namespace spiraltorch {
 namespace {
@@ -22,6 +24,27 @@ bool is_hex_digit(char c) {
 bool is_never_in_iris(char c) {
   return static_cast<unsigned char>(c) <= ' ' || c == '\x7F' ||
          kNotInIris.find(c) != std::string_view::npos;
+}
+
+// Whether RFC 3987 allows the character, beyond ASCII, at the beginning of a text.
+bool begins_with_iri_character(std::string_view rest) {
+  rest = rest.substr(0, at(std::countl_one(static_cast<unsigned char>(rest[0]))));
+  const std::uint32_t c = find_invalid_utf8(rest) ? 0 : decode_utf8(rest)[0];
+  if (c > 0xFFFF) return (c & 0xFFFFU) < 0xFFFE && (c < 0xE0000 || (c >= 0xE1000 && c < 0xF0000));
+  return (c >= 0xA0 && c < 0xD800) || (c >= 0xF900 && c < 0xFDD0) || (c >= 0xFDF0 && c < 0xFFF0);
+}
+
+std::string_view without_brackets(std::string_view name) {
+  return name.starts_with('<') && name.ends_with('>') ? name.substr(1, name.size() - 2) : name;
+}
+
+// A node's step in its path is its label without a language, which `with_language` does not change.
+std::string_view step_of(const Hierarchy& h, std::int32_t node) {
+  const Statements& statements = statements_of(h);
+  for (const Statements::Row& row : statements.rows_of(node)) {
+    if (row.role == TextRole::preferred && row.tag == 0) return statements.terms[row.value];
+  }
+  return h.label(node);
 }
 
 // The host and port of "scheme://user@host:port/path".
@@ -43,19 +66,21 @@ std::string path_segment(std::string_view name) {
 void use_paths(const Hierarchy& h, std::string_view base, std::vector<std::string>& iris) {
   constexpr std::size_t kLongestPath = 1000;  // bytes; whole paths would take quadratic space
   const NodeGraph& graph = graph_of(h);
-  std::unordered_map<std::string, int> uses;
   const auto name_all = [&](std::span<const std::int32_t> siblings, std::string above) {
     if (above.size() > kLongestPath) above = text('~', hex_digits(checksum_of(above)), '/');
-    uses = {};
+    std::unordered_map<std::string, int> uses;
     for (const std::int32_t node : siblings) {
       if (has_id(h, node) || !iris[at(node)].starts_with(base)) continue;
-      const std::string step = path_segment(h.label(node));
+      const std::string step = path_segment(step_of(h, node));
       const int number = ++uses[step];
       iris[at(node)] = text(base, above, step, number > 1 ? text('~', number) : "");
     }
   };
 
   name_all(graph.roots, "");
+  if (const std::string& path = statements_of(h).root_path;
+      !path.empty() && graph.roots.size() == 1)
+    iris[at(graph.roots[0])] = text(base, path);
   for (const std::int32_t parent : graph.order) {
     check_interrupt();
     if (graph.children.size(parent) == 0) continue;
@@ -77,7 +102,16 @@ std::string percent_encoded(std::string_view text, std::string_view allowed) {
   return out;
 }
 
+std::string declared_iri(const Statements& statements, std::string_view name) {
+  const std::size_t colon = name.find(':');
+  if (colon == std::string_view::npos) return {};
+  const auto found = statements.prefixes.find(std::string(name.substr(0, colon)));
+  if (found == statements.prefixes.end()) return {};
+  return valid_iri(text(without_brackets(found->second), name.substr(colon + 1)));
+}
+
 bool is_absolute_iri(std::string_view name) {
+  name = without_brackets(name);
   const std::string_view scheme = name.substr(0, name.find(':'));
   if (scheme.empty() || scheme.size() == name.size() || !io::is_letter(scheme[0]) ||
       !std::ranges::all_of(scheme, is_alphanumeric) || std::ranges::any_of(name, is_never_in_iris))
@@ -95,16 +129,23 @@ std::string obo_iri(std::string_view name) {
 }
 
 std::string valid_iri(std::string_view iri) {
+  iri = without_brackets(iri);
   const std::string_view host = host_of(iri);
   const std::size_t host_begin =
       host.empty() ? 0 : static_cast<std::size_t>(host.data() - iri.data());
-  const bool is_ip_literal = host.starts_with('[') && host.find(']') != std::string_view::npos;
+  const bool is_ip_literal =
+      host.starts_with('[') && std::ranges::count(host, ':') > 1 &&
+      host.find(']') != std::string_view::npos &&
+      host.find_first_not_of("0123456789abcdefABCDEF:.", 1) == host.find(']');
   const std::size_t fragment = iri.find('#');
   std::string out;
+  bool stays = true;  // the later bytes of a character follow its first
   for (std::size_t i = 0; i < iri.size(); ++i) {
     const char c = iri[i];
     const bool is_in_host = i >= host_begin && i < host_begin + host.size();
-    bool stays = !is_never_in_iris(c);
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < 0x80) stays = !is_never_in_iris(c);
+    if (byte >= 0xC0) stays = begins_with_iri_character(iri.substr(i));
     if (c == '%')
       stays = i + 2 < iri.size() && is_hex_digit(iri[i + 1]) && is_hex_digit(iri[i + 2]);
     if (c == '[' || c == ']') stays = is_in_host && is_ip_literal;
@@ -127,6 +168,9 @@ std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base, Ir
     const bool is_from_rdf = statements.traits.names_are_iris && !statements.rows_of(node).empty();
     if (is_absolute_iri(name)) {
       out.push_back(valid_iri(name));
+    } else if (std::string own = declared_iri(statements, name);
+               !own.empty() && (style.keeps_obo || obo_iri(name).empty())) {
+      out.push_back(std::move(own));
     } else if (std::string obo = obo_iri(name); style.keeps_obo && !obo.empty() && !is_from_rdf) {
       out.push_back(std::move(obo));
     } else if (is_from_rdf) {  // a relative IRI, or one of another scheme

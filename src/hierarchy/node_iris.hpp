@@ -19,7 +19,9 @@ struct IriStyle {
 [[nodiscard]] std::vector<std::string> node_iris(const Hierarchy& h, std::string_view base,
                                                  IriStyle style = {});
 
-/// Whether a name is meant as an IRI: "https://example.org/a" or "urn:x:1", but not "GO:1".
+/// The IRI of a name such as "v:saws" if the source declares its prefix; else empty.
+[[nodiscard]] std::string declared_iri(const Statements& statements, std::string_view name);
+/// Whether a name is meant as an IRI: "https://example.org/a", "<urn:x:1>", but not "GO:1".
 [[nodiscard]] bool is_absolute_iri(std::string_view name);
 /// The IRI of an id such as "GO:0008150" or "NCIT:C3262"; empty for another name.
 [[nodiscard]] std::string obo_iri(std::string_view name);

@@ -70,8 +70,9 @@ void add_step_ends(const Hierarchy& h, std::int32_t parent, std::string_view ste
 
   const std::string plain = with_plain_angles(step);
   NodeIds found;
-  for (auto open = step.find(" ("); open != step.npos && step.ends_with(')');
-       open = step.find(" (", open + 1)) {
+  int brackets = 32;  // that an id may have, since each costs a pass over the step
+  for (auto open = step.rfind(" ("); open != step.npos && step.ends_with(')') && brackets-- > 0;
+       open = step.substr(0, open).rfind(" (")) {
     const std::string_view id = step.substr(open + 2, step.size() - open - 3);
     add_named_children(h, parent, id, StepKinds::ids, found);
     if (has_angle) add_named_children(h, parent, with_plain_angles(id), StepKinds::ids, found);

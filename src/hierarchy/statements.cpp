@@ -97,6 +97,8 @@ Statements Statements::up_to(TextRole last) const {
   out.traits = traits;
   out.traits.is_verbatim = false;
   out.left_out = left_out;
+  out.prefixes = prefixes;
+  out.root_path = root_path;
   std::vector<std::int64_t> counts(at(terms.size()), 0);  // by property
   for (const Row& row : rows) {
     check_interrupt();
@@ -124,6 +126,22 @@ std::vector<std::string> Statements::languages() const {
   return {out.begin(), out.end()};
 }
 
+std::set<std::string_view> Statements::schemes_of(std::int32_t node) const {
+  std::set<std::string_view> out;
+  for (const Row& row : rows_of(node)) {
+    if (vocabulary::names_scheme(fact(row))) out.insert(terms[row.value]);
+  }
+  return out;
+}
+
+bool Statements::has_parent_in(std::string_view scheme,
+                               std::span<const std::int32_t> parents) const {
+  return std::ranges::any_of(parents, [&](std::int32_t parent) {
+    const std::set<std::string_view> own = schemes_of(parent);
+    return own.empty() || own.contains(scheme);
+  });
+}
+
 const Statements& statements_of(const NodeNames& names) {
   static auto& none = *new Statements;
   return names.statements ? *names.statements : none;
@@ -145,6 +163,7 @@ void add_statements(NodeNames& to, const Statements& from,
   const auto out = std::make_shared<Statements>(statements_of(to));
   if (!to.statements) out->traits = from.traits;
   for (const auto& [kind, count] : from.left_out) out->left_out[kind] += count;
+  out->prefixes.insert(from.prefixes.begin(), from.prefixes.end());
 
   // Links follow the nodes that they refer to. Blank nodes of two sources are different ones.
   std::vector<std::int32_t> old_nodes(at(from.terms.size()), -1);  // by term
@@ -166,9 +185,12 @@ void add_statements(NodeNames& to, const Statements& from,
     const std::int32_t node = row.node < 0 ? Statements::kNoNode : ids[at(row.node)];
     const std::int32_t target = is_link ? old_nodes[at(row.value)] : -1;
     if (row.node < 0 ? is_orphan[at(row.subject)] : node < 0) continue;
-    if (target >= 0 && (ids[at(target)] < 0 || (ids[at(target)] == node && target != row.node)))
-      continue;
     Fact fact = from.fact(row);
+    if (target >= 0 && (ids[at(target)] < 0 || (ids[at(target)] == node && target != row.node))) {
+      if (row.node >= 0 && !vocabulary::is_structural(fact))
+        ++out->left_out[vocabulary::compact_iri(fact.property) + " to removed concepts"];
+      continue;
+    }
     const std::string value = is_link ? resource(row.value) : "";
     if (is_link) fact.value = value;
     out->add(node, fact, row.node < 0 ? resource(row.subject) : "");
@@ -190,6 +212,8 @@ std::string statements_json(const Statements& statements) {
   for (const auto& [key, trait] : kTraitKeys) {
     if (statements.traits.*trait) out.set(key, true);
   }
+  if (!statements.prefixes.empty()) out.set("prefixes", statements.prefixes);
+  if (!statements.root_path.empty()) out.set("root_path", statements.root_path);
   return out.dump({.repair = true});
 }
 
@@ -206,6 +230,8 @@ std::shared_ptr<const Statements> statements_from_json(std::string_view json) tr
   for (const auto& [kind, number] : given.at("left_out").items())
     out->left_out[kind] = number.get<std::int32_t>();
   for (const auto& [key, trait] : kTraitKeys) out->traits.*trait = given.value(key, false);
+  if (given.contains("prefixes")) given.at("prefixes").get_to(out->prefixes);
+  if (given.contains("root_path")) given.at("root_path").get_to(out->root_path);
   out->sort();
   return out;
 } catch (const JsonError& error) {

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@
 #include "hierarchy/name_table.hpp"
 
 namespace spiraltorch {
+
+struct HierarchyDiff;
 
 /// Numbers of statements by their kind, such as "skos:note".
 using StatementCounts = std::map<std::string, std::int64_t>;
@@ -49,11 +52,18 @@ class Statements {
   [[nodiscard]] Statements up_to(TextRole last) const;
   /// The tags of the labels in lower case, sorted.
   [[nodiscard]] std::vector<std::string> languages() const;
+  /// The schemes that a node is in, or a top concept of.
+  [[nodiscard]] std::set<std::string_view> schemes_of(std::int32_t node) const;
+  /// Whether one of a concept's parents is in this scheme, or in none: then it is no top concept.
+  [[nodiscard]] bool has_parent_in(std::string_view scheme,
+                                   std::span<const std::int32_t> parents) const;
 
   NameTable terms;
   std::vector<Row> rows;
   Traits traits;
-  StatementCounts left_out;  ///< what the source has and the rows lack
+  StatementCounts left_out;                     ///< what the source has and the rows lack
+  std::map<std::string, std::string> prefixes;  ///< the IRI for each that the source declares
+  std::string root_path;  ///< of a subtree whose nodes their paths identify, as a relative IRI
 };
 
 /// The statements of a hierarchy; empty ones if it has none.
@@ -69,6 +79,11 @@ void add_statements(NodeNames& to, const Statements& from,
 
 // concept.cpp
 
+/// "de" for "de-AT".
+[[nodiscard]] std::string primary_language(std::string_view tag);
+/// Ranks a language tag, best first. Varieties of the wanted language are negative, and begin with
+/// the longest prefix of it (RFC 4647). English, no tag and all others follow.
+[[nodiscard]] int language_rank(std::string_view tag, std::string_view wanted);
 /// Derives labels, synonyms and definitions from the statements, after reading. With
 /// `keeps_texts`, a label or a definition that a node has already stays.
 void show_statements(NodeNames& names, std::string_view language, bool keeps_texts);
@@ -78,5 +93,13 @@ void show_statements(NodeNames& names, std::string_view language, bool keeps_tex
 /// All that a hierarchy knows of a node: its statements, and the texts that it has without one. At
 /// most one label for each language has the role `preferred`, and none has the role `title`.
 [[nodiscard]] std::vector<Fact> facts_of(const Hierarchy& hierarchy, std::int32_t node);
+
+// statement_diff.cpp
+
+/// The properties in which two versions of a node differ, such as "exactMatch" and "prefLabel@fr",
+/// in alphabetical order. Its label and its parents do not count.
+[[nodiscard]] std::vector<std::string> edited_properties(const HierarchyDiff& diff,
+                                                         std::int32_t old, std::int32_t node,
+                                                         bool has_moved);
 
 }  // namespace spiraltorch

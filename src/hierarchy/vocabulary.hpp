@@ -18,6 +18,7 @@ inline constexpr std::string_view kBroader = "http://www.w3.org/2004/02/skos/cor
 inline constexpr std::string_view kNarrower = "http://www.w3.org/2004/02/skos/core#narrower";
 inline constexpr std::string_view kInScheme = "http://www.w3.org/2004/02/skos/core#inScheme";
 inline constexpr std::string_view kTopOf = "http://www.w3.org/2004/02/skos/core#topConceptOf";
+inline constexpr std::string_view kRelated = "http://www.w3.org/2004/02/skos/core#related";
 inline constexpr std::string_view kReplaces = "http://purl.org/dc/terms/replaces";
 
 inline constexpr auto kPrefixes = std::to_array<std::pair<std::string_view, std::string_view>>({
@@ -58,7 +59,7 @@ inline constexpr auto kProperties = std::to_array<Property>({
     {"historyNote", "http://www.w3.org/2004/02/skos/core#historyNote"},
     {"editorialNote", "http://www.w3.org/2004/02/skos/core#editorialNote"},
     {"changeNote", "http://www.w3.org/2004/02/skos/core#changeNote"},
-    {"skos:related", "http://www.w3.org/2004/02/skos/core#related", TextRole::other, true},
+    {"skos:related", kRelated, TextRole::other, true},
     {"exactMatch", "http://www.w3.org/2004/02/skos/core#exactMatch", TextRole::other, true},
     {"closeMatch", "http://www.w3.org/2004/02/skos/core#closeMatch", TextRole::other, true},
     {"broadMatch", "http://www.w3.org/2004/02/skos/core#broadMatch", TextRole::other, true},
@@ -67,6 +68,14 @@ inline constexpr auto kProperties = std::to_array<Property>({
     {"inScheme", kInScheme, TextRole::other, true},
     {"topConceptOf", kTopOf, TextRole::other, true},
 });
+
+/// The column of the layout "concepts" for both of these. Top concepts follow from the edges.
+inline constexpr Property kSchemeColumn{"conceptScheme", kInScheme, TextRole::other, true};
+
+/// Whether a fact names a scheme of its concept.
+[[nodiscard]] inline bool names_scheme(const Fact& fact) {
+  return fact.property == kInScheme || fact.property == kTopOf;
+}
 
 /// The property that stands for a role other than `title` and `other`.
 [[nodiscard]] inline const Property& property_of(TextRole role) {

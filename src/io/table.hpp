@@ -149,6 +149,8 @@ struct TableOptions {
     std::string id{};
     std::vector<std::string> label{};  ///< joined by spaces
   } keys{};
+  /// Selects the keys of nodes in JSON and GraphML whose texts are yielded besides id and label.
+  bool (*is_text_key)(std::string_view) = nullptr;
   /// The preferred language of labels in RDF.
   std::string language{};
   /// The layout of the CSV table that this one continues, instead of `delimiter`.

@@ -118,8 +118,10 @@ MatchConstraints apply_decisions(const MatchOptions& options, const Tree& source
     (void)decided_node(mapping.target, to, "target", "");
     all.push_back(placed({from, to}, mapping, source, target));
   }
-  for (const MatchDecision& d : options.decisions)
+  for (const MatchDecision& d : options.decisions) {
     all.push_back(placed(d, mapping, source, target));
+    mapping.additions.insert(d.additions.begin(), d.additions.end());
+  }
 
   // Exclusions stay in the mapping, so that its file carries them to the next match.
   MatchConstraints out{std::vector<std::int32_t>(at(source.size()))};

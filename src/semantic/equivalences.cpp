@@ -137,7 +137,7 @@ std::vector<std::int32_t> sole_namesakes(const NameList& from, const NameList& t
 }
 
 /// The best kind of name that two nodes share.
-enum class Shared : std::uint8_t { nothing, related_synonym, synonym, label };
+enum class Shared : std::uint8_t { nothing, other_language, related_synonym, synonym, label };
 /// Why a pair is assigned before all that have a lower precedence.
 enum class Precedence : std::uint8_t { none, unique_name, unique_label, confirmed };
 
@@ -257,8 +257,11 @@ class Aligner {
         const bool is_same = key != 0 && key == theirs.side.keys[at(b)];
         if (is_same) {
           const bool is_proper = a < ours.side.proper_names && b < theirs.side.proper_names;
-          const Shared kind = is_proper ? Shared::synonym : Shared::related_synonym;
-          pair.shared = std::max(pair.shared, i + j == 0 ? Shared::label : kind);
+          Shared kind = is_proper ? Shared::synonym : Shared::related_synonym;
+          if (i + j == 0) kind = Shared::label;
+          if (!ours.side.languages[at(a)].agree(theirs.side.languages[at(b)]))
+            kind = Shared::other_language;
+          pair.shared = std::max(pair.shared, kind);
         }
         if (!is_same && std::min(i, j) >= kLeadingNames) continue;
         const float s = name_similarity(ours.side.vectors, a, theirs.side.vectors, b);
@@ -381,6 +384,7 @@ class Aligner {
       return Equivalence{target_[pair.y].id, pair.score, is_exact, reason};
     };
     if (pair.shared == Shared::nothing) return result(false, "similar names");
+    if (pair.shared == Shared::other_language) return result(false, "name in another language");
     if (pair.shared == Shared::related_synonym) return result(false, "related synonym");
     if (pair.precedence == Precedence::none && pair.score < kEqualNames)
       return result(false, "ambiguous name");

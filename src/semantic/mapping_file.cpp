@@ -12,6 +12,7 @@
 #include "hierarchy/node_iris.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/statements.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/csv.hpp"
 #include "semantic/decisions.hpp"
@@ -19,6 +20,7 @@
 #include "semantic/tree_space.hpp"
 #include "spiraltorch/base/safetensors.hpp"
 #include "spiraltorch/base/text.hpp"
+#include "spiraltorch/base/warning.hpp"
 #include "spiraltorch/semantic/semantic_index.hpp"
 
 // Writes mappings as plain tables and as SSSOM.
@@ -53,6 +55,10 @@ std::vector<semantic::Curie> semantic::curies_of(const Hierarchy& hierarchy, con
     const std::string& name = hierarchy.nodes()[out.size()];
     if (iri.starts_with(own)) {
       out.push_back({side, own, iri.substr(own.size())});
+    } else if (!declared_iri(statements_of(hierarchy), name).empty()) {
+      const std::string prefix = name.substr(0, name.find(':'));
+      const std::string base = declared_iri(statements_of(hierarchy), prefix + ':');
+      out.push_back({prefix, base, iri.substr(std::min(base.size(), iri.size()))});
     } else if (iri.find("://") != iri.npos) {
       out.push_back(curie_of(iri == obo_iri(name) ? name : iri, side));
     } else {  // "urn:isbn:0451450523"
@@ -312,6 +318,10 @@ std::string HierarchyMapping::reason(std::string_view node) const {
 
 std::string HierarchyMapping::write_text(const std::string& format, bool guard_formulas) const {
   check_lengths(*this);
+  if (!additions.empty()) {
+    warn(text("write: the file leaves out what was added to the reviewed one: ",
+              shown_names({additions.begin(), additions.end()}), ". Keep that file, or copy them"));
+  }
   if (format_of("", format).starts_with("sssom"))
     return SssomWriter(*this, format == "sssom", guard_formulas).file();
   if (format == "csv") return io::csv_text(table(), {',', guard_formulas, put_csv_text});

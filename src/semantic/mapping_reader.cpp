@@ -2,18 +2,21 @@
 #include <cmath>
 #include <map>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <utility>
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
 #include "base/small_letters.hpp"
+#include "base/strings.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "io/formats.hpp"
 #include "io/graph/formats.hpp"
 #include "io/number.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
+#include "io/word_list.hpp"
 #include "semantic/decisions.hpp"
 #include "semantic/sssom.hpp"
 #include "spiraltorch/base/format_error.hpp"
@@ -26,6 +29,14 @@ namespace semantic {
 namespace {
 
 using Prefixes = std::map<std::string, std::string>;  // with their bases
+
+// What `HierarchyMapping::write` writes itself.
+constexpr std::string_view kOwnColumns =
+    "source source_label target target_label rank score tier subject_id subject_label predicate_id "
+    "predicate_modifier object_id object_label mapping_justification similarity_score other";
+constexpr auto kReasons = std::to_array<std::string_view>(
+    {"reviewed", "closest", "same label", "same synonym", "related synonym", "ambiguous name",
+     "similar names", "name in another language"});
 
 // The YAML of the `curie_map` in a file's first comments. The other comments may be free text, so
 // only their line breaks are kept.
@@ -62,6 +73,21 @@ Prefixes read_prefixes(std::string path, std::string_view content) {
     throw FormatError("match",
                       text("the curie_map of '", path, "' must give an IRI for each prefix"));
   }
+}
+
+// The keys of an SSSOM file's metadata whose values `write` did not choose.
+std::set<std::string> added_metadata(std::string_view content) {
+  std::set<std::string> out;
+  if (content.starts_with("\xEF\xBB\xBF")) content.remove_prefix(3);
+  while (content.starts_with('#')) {
+    const std::string_view line = content.substr(0, content.find('\n'));
+    const std::string_view key = strip(line.substr(0, line.find(':')), "# \t\r");
+    const bool is_ours =
+        io::is_listed("curie_map mapping_tool", key) || line.find(kSssomBase) != line.npos;
+    if (!is_ours && !key.empty() && !line.starts_with("#  ")) out.emplace(key);
+    content.remove_prefix(std::min(line.size() + 1, content.size()));
+  }
+  return out;
 }
 
 std::string expanded(const Prefixes& prefixes, const std::string& curie) {
@@ -124,6 +150,17 @@ class NodeFinder {
   [[nodiscard]] bool knows(const std::string& cell) const {
     return cell.empty() || hierarchy_.contains(name_of(cell));
   }
+  /// Whether a row's label is not that of its id. Other programs spell labels in their own way, so
+  /// in SSSOM it must also name another node.
+  [[nodiscard]] bool disagree(const std::string& id, const std::string& label) const {
+    if (label.empty() || !knows(id)) return false;
+    const std::vector<NodeMatch> named = hierarchy_.resolve(label);
+    if (id.empty()) return !named.empty() || prefixes_ == nullptr;
+    const std::int32_t node = hierarchy_.index(name_of(id));
+    if (std::ranges::count(named, node, &NodeMatch::node) > 0) return false;
+    return !named.empty() || (prefixes_ == nullptr && name_of(label) != name_of(id) &&
+                              !label.ends_with(hierarchy_.label(node)));
+  }
 
  private:
   const Hierarchy& hierarchy_;
@@ -168,10 +205,23 @@ class DecisionReader {
     return columns_.contains("subject_id") && columns_.contains("object_id") &&
            (!is_plain || columns_.contains("predicate_id"));
   }
-  void declare(Prefixes prefixes) { prefixes_.merge(prefixes); }
+  void declare(Prefixes prefixes, std::set<std::string> metadata) {
+    prefixes_.merge(prefixes);
+    additions_.merge(metadata);
+  }
 
   void add(const Cells& row, const std::string& origin) {
     is_sssom() ? add_sssom(row, origin) : add_plain(row, origin);
+    const bool is_plain = !is_sssom();
+    labelled_.push_back({cell(row, is_plain ? "target" : "object_id"),
+                         cell(row, is_plain ? "target_label" : "object_label"), origin});
+    for (const auto& [title, column] : columns_) {
+      const std::string value = cell(row, title.c_str());
+      const bool is_ours = io::is_listed("comment reason", title)
+                               ? std::ranges::count(kReasons, value) > 0
+                               : io::is_listed(kOwnColumns, title);
+      if (!is_ours && !value.empty() && !title.empty()) additions_.insert(title);
+    }
   }
 
   [[nodiscard]] std::vector<MatchDecision> decisions(const Hierarchy& source,
@@ -199,6 +249,8 @@ class DecisionReader {
         (void)decided_node(target, theirs.name_of(d.target), "target", d.origin);
       }
     }
+    if (!out.empty()) out[0].additions.assign(additions_.begin(), additions_.end());
+    warn_of_typed_labels(theirs);
     for (const auto& [predicate, count] : unconfirming_) {
       warn(text("match: ", count, " rows with the predicate '", shown(predicate),
                 "' confirm no pair; ",
@@ -209,10 +261,27 @@ class DecisionReader {
   }
 
  private:
+  struct LabelledRow {
+    std::string id, label, origin;
+  };
+
   [[nodiscard]] std::string cell(const Cells& row, const char* title) const {
     const auto column = columns_.find(title);
     if (column == columns_.end() || column->second >= row.size()) return "";
     return std::string(io::stripped(row[column->second]));
+  }
+
+  void warn_of_typed_labels(const NodeFinder& targets) const {
+    std::vector<const LabelledRow*> rows;
+    for (const LabelledRow& row : labelled_) {
+      if (targets.disagree(row.id, row.label)) rows.push_back(&row);
+    }
+    if (rows.empty()) return;
+    warn(text("match: ", rows[0]->origin, ": the label '", shown(rows[0]->label),
+              "' is not that of the target '", shown(rows[0]->id), "', and is ignored",
+              rows.size() > 1 ? text(", as in ", rows.size() - 1, " further rows") : "",
+              ". To choose another node, type its id or label in the column ",
+              is_sssom() ? "object_id" : "target"));
   }
 
   [[nodiscard]] bool is_negated(const Cells& row, const std::string& origin) const {
@@ -306,6 +375,8 @@ class DecisionReader {
   Prefixes prefixes_{kBuiltIn.begin(), kBuiltIn.end()};
   std::vector<std::pair<MatchDecision, RowPreference>> candidates_;
   std::vector<MatchDecision> exclusions_;
+  std::vector<LabelledRow> labelled_;                 // the targets of all rows
+  std::set<std::string> additions_;                   // the reviewer's own metadata and columns
   std::map<std::string, std::int64_t> unconfirming_;  // rows by predicate
 };
 
@@ -334,7 +405,8 @@ std::vector<MatchDecision> HierarchyMapping::read_decisions(const std::string& p
   while (is_comment(titles) && table->next()) titles = cells();
 
   semantic::DecisionReader reader(text("'", path, "'"), titles, equivalent);
-  if (reader.is_sssom()) reader.declare(semantic::read_prefixes(path, content));
+  if (reader.is_sssom())
+    reader.declare(semantic::read_prefixes(path, content), semantic::added_metadata(content));
   while (table->next()) reader.add(cells(), text(path, ", line ", table->place().line));
   return reader.decisions(source, target);
 }

@@ -23,6 +23,7 @@ struct MatchSide {
   std::vector<NameKey> keys;  ///< of these names
   TextVectors vectors;        ///< of the texts, with the n-gram weights of both sides
   TreeSpace space;
+  std::vector<NameLanguages> languages;  ///< of the names
 };
 
 /// A reviewer's decisions, by positions in the two trees.

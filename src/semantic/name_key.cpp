@@ -84,6 +84,7 @@ Stems name_tokens(std::string_view name) {
     const bool is_possessive = word == U"s" && s[i - 1] == U'\'' && !out.empty();
     if (word.empty() || is_possessive || word == U"the" || (word == U"and" && !out.empty()))
       continue;
+    if (!out.empty() && out.back() == U"no" && is_figure(word[0])) out.back() = U"nr";  // "No. 5"
     const bool is_initial = out.empty() && word.size() == 1;  // as in "X ray"
     out.push_back(is_initial ? word : stem_of(arabic(word)));
   }
@@ -118,7 +119,9 @@ int count_lacking(const Stems& a, const Stems& b, StemTest is_of_kind) {
 std::u32string stem_of(std::u32string word) {
   if (word.size() > 4 && word.ends_with(U"ies")) return word.replace(word.size() - 3, 3, U"y");
   if (word.size() > 3 && word.ends_with(U's') && !word.ends_with(U"ss")) word.pop_back();
-  if (word.size() > 3 && word.ends_with(U'e') && word.find_last_of(U"sxzho") == word.size() - 2)
+  if (word.size() > 3 && word.ends_with(U'e') &&
+      (word.find_last_of(U"sxzo") == word.size() - 2 || word.ends_with(U"che") ||
+       word.ends_with(U"she")))
     word.pop_back();
   return word;
 }
@@ -156,7 +159,7 @@ bool contradict(const Stems& a, const Stems& b) {
     return is_numeral(stem) || (stem.size() == 1 && stem[0] < 0x80);
   };
   const auto is_negation = [](const std::u32string& stem) {
-    return stem == U"non" || stem == U"not" || stem == U"without";
+    return stem == U"no" || stem == U"non" || stem == U"not" || stem == U"without";
   };
   const auto has_suffix = [](const Stems& name) { return is_one_of(U"+#", name.back()[0]); };
   return both_have_other(a, b, is_numeral) || both_have_other(a, b, is_sign) ||

@@ -1,11 +1,13 @@
 #include "semantic/node_texts.hpp"
 
 #include <algorithm>
+#include <map>
 #include <unordered_map>
 
 #include "base/index.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/read/cell_name.hpp"
+#include "hierarchy/statements.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch::semantic {
@@ -50,7 +52,52 @@ bool adds_text(std::string_view synonym, const std::string& name) {
   return !is_identifier(synonym) && readable_name(synonym) != name;
 }
 
+// The nodes' other names that are only notations or ids, such as "A1".
+std::set<std::pair<std::int32_t, std::string_view>> notations_of(const Hierarchy& hierarchy) {
+  std::set<std::pair<std::int32_t, std::string_view>> out;
+  const Statements& statements = statements_of(hierarchy);
+  if (statements.rows.empty() && !statements.traits.aliases_are_ids) return out;
+  for (std::int32_t node = 0; node < hierarchy.size(); ++node) {
+    const std::vector<Fact> facts = facts_of(hierarchy, node);
+    for (const Fact& fact : facts) {
+      if (fact.role == TextRole::notation || fact.role == TextRole::identifier)
+        out.emplace(node, io::stripped(fact.value));
+    }
+    for (const Fact& fact : facts) {
+      if (fact.role <= TextRole::hidden) out.erase({node, io::stripped(fact.value)});
+    }
+  }
+  return out;
+}
+
 }  // namespace
+
+bool NameLanguages::agree(const NameLanguages& other) const {
+  if (tags.empty() || other.tags.empty()) return is_shown && other.is_shown;
+  return std::ranges::any_of(tags,
+                             [&](const std::string& tag) { return other.tags.contains(tag); });
+}
+
+std::vector<NameLanguages> name_languages(const Hierarchy& hierarchy, const NodeTexts& texts,
+                                          std::int64_t count) {
+  const Statements& statements = statements_of(hierarchy);
+  std::map<std::pair<std::int32_t, std::string>, std::set<std::string>> tags;  // by node and text
+  for (const Statements::Row& row : statements.rows) {
+    const Fact fact = statements.fact(row);
+    if (row.node < 0 || row.role > TextRole::related || fact.language().empty()) continue;
+    tags[{row.node, readable_name(io::stripped(fact.value))}].insert(primary_language(fact.tag));
+  }
+
+  std::vector<NameLanguages> out(at(count));
+  for (std::size_t i = 0; i < out.size() && !tags.empty(); ++i) {
+    const auto found = tags.find({texts.nodes[i], texts.texts[i]});
+    if (found == tags.end()) continue;
+    const NameLanguages& label = out[at(texts.nodes[i])];
+    out[i].tags = found->second;
+    out[i].is_shown = !label.tags.empty() && label.agree(out[i]);
+  }
+  return out;
+}
 
 std::string readable_name(std::string_view name) {
   if (name.find(' ') != name.npos) return std::string(name);
@@ -84,6 +131,9 @@ NodeTexts node_texts(const Hierarchy& hierarchy) {
           "the nodes have no names in words: read the hierarchy with a column of labels");
   const HierarchyParts parts = hierarchy.parts();
   auto synonyms = parts.aliases;
+  std::erase_if(synonyms, [notations = notations_of(hierarchy)](const auto& alias) {
+    return notations.contains({alias.second, alias.first});
+  });
   std::ranges::copy(parts.related_synonyms, std::back_inserter(synonyms));
   for (const auto& [alias, node] : synonyms) {
     if (adds_text(alias, out.texts[at(node)])) add(node, readable_name(alias));

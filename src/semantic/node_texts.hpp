@@ -3,6 +3,7 @@
 // The texts of a hierarchy's nodes: names, synonyms and definitions.
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,5 +24,17 @@ struct NodeTexts {
 [[nodiscard]] NodeTexts node_texts(const Hierarchy& hierarchy);
 /// How many of a hierarchy's texts are related synonyms, which follow the other synonyms.
 [[nodiscard]] std::int64_t count_related(const Hierarchy& hierarchy, const NodeTexts& texts);
+
+/// The languages of a name, without regions.
+struct NameLanguages {
+  std::set<std::string> tags{};  ///< empty for a name without a tag
+  bool is_shown = true;          ///< whether its node's label has one of them
+
+  /// A name without a tag is taken to be in the language that the other hierarchy shows.
+  [[nodiscard]] bool agree(const NameLanguages& other) const;
+};
+/// Those of the first `count` texts.
+[[nodiscard]] std::vector<NameLanguages> name_languages(const Hierarchy& hierarchy,
+                                                        const NodeTexts& texts, std::int64_t count);
 
 }  // namespace spiraltorch::semantic

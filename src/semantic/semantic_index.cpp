@@ -214,8 +214,13 @@ HierarchyMapping SemanticIndex::match(const SemanticIndex& other,
     std::vector<semantic::NameKey> keys(at(s.names));
     for (std::size_t i = 0; i < keys.size(); ++i) keys[i] = semantic::name_key(s.texts.texts[i]);
     const std::int64_t proper = s.names - semantic::count_related(s.hierarchy, s.texts);
-    return semantic::MatchSide{
-        s.texts, proper, s.names, std::move(keys), std::move(vectors), std::move(space)};
+    return semantic::MatchSide{s.texts,
+                               proper,
+                               s.names,
+                               std::move(keys),
+                               std::move(vectors),
+                               std::move(space),
+                               semantic::name_languages(s.hierarchy, s.texts, s.names)};
   };
   semantic::MatchSide source = side_of(*state_), target = side_of(*other.state_);
 

@@ -126,7 +126,11 @@ const Hierarchy& Taxonomy::in_language(std::string_view language) const {
   // Varieties that no label has share one copy, so that clients cannot fill the memory.
   std::string tag = small_letters(language);
   const auto& known = languages_.get([this] { return hierarchy.languages(); });
-  if (std::ranges::count(known, tag) == 0) tag = tag.substr(0, tag.find_first_of("-_"));
+  const auto extends = [&tag](const std::string& one) {
+    return (one + '-').starts_with(tag + '-');
+  };
+  while (std::ranges::none_of(known, extends) && tag.find_first_of("-_") != std::string::npos)
+    tag.resize(tag.find_last_of("-_"));
 
   const std::lock_guard lock(translating_);
   if (const auto found = translations_.find(tag); found != translations_.end())

@@ -319,3 +319,57 @@ def test_sssom_identifies_a_node_by_path_or_name(tmp_path: Path, form: str, subj
     SemanticIndex(levels).match(levels, confirmed={"Saws": "Drills"}).write(file, form)
     assert subject in pd.read_csv(file, sep="\t", comment="#")["subject_id"].tolist()
     assert SemanticIndex(levels).match(levels, confirmed=file)["Saws"] == [("Drills", 1)]
+
+
+def thesaurus(folder: Path, name: str, header: str, cells: str) -> Hierarchy:
+    """A root, one concept with these cells, and the siblings with labels in the first column."""
+    gaps = "," * header.count(",")
+    rows = "".join(f"{i + 3},1,{label}{gaps}\n" for i, label in enumerate(SIBLINGS))
+    (folder / name).write_text(f"id,parent,{header}\n1,,Goods{gaps}\n2,1,{cells}\n{rows}")
+    return Hierarchy.read(folder / name)
+
+
+@pytest.mark.parametrize(
+    ("ours", "theirs", "is_exact"),
+    [
+        (("prefLabel@en,prefLabel@de", "Poison,Gift"), ("prefLabel@en", "Gift"), False),
+        (("prefLabel@en,prefLabel@de", "Poison,Gift"), ("label", "Gift"), False),
+        (("prefLabel@fr", "lait"), ("prefLabel@fi", "lait"), False),
+        (("label,notation", "Knives,A1"), ("label,notation", "Lawn mowers,A1"), False),
+        (("label", "Cloths"), ("label", "Clothes"), False),
+        (("label", "Laths"), ("label", "Lathes"), False),
+        (("prefLabel@en,prefLabel@de", "Poison,Gift"), ("prefLabel@en,altLabel@de-AT", "Toxin,Gift"), True),
+        (("prefLabel@en,altLabel@en", "Poison,Toxin"), ("label", "Toxins"), True),
+        (("label", "Benches No. 5"), ("label", "bench no 5"), True),
+    ],
+)
+def test_an_exact_match_needs_the_same_name_in_the_same_language(
+    tmp_path: Path, ours: tuple[str, str], theirs: tuple[str, str], is_exact: bool
+) -> None:
+    index = SemanticIndex(thesaurus(tmp_path, "ours.csv", *ours))
+    other = thesaurus(tmp_path, "theirs.csv", *theirs)
+    for one in (index, pickle.loads(pickle.dumps(index))):
+        assert (one.match(other, equivalent=True).tier("2") == "exact") == is_exact
+
+
+def test_no_is_a_negation() -> None:
+    assert among_siblings("Drinks with sugar", "Drinks with no sugar")["Drinks with sugar"] == []
+
+
+def test_a_typed_label_that_is_not_followed_gets_a_warning(tmp_path: Path) -> None:
+    for target in ("Rugs", ""):
+        (tmp_path / "m.csv").write_text(f"source,target,target_label\nRugs,{target},Lamps\n")
+        with pytest.warns(RuntimeWarning, match="line 2: the label 'Lamps' is not that of"):
+            SemanticIndex(OURS).match(THEIRS, equivalent=True, confirmed=tmp_path / "m.csv")
+
+
+def test_write_names_what_a_reviewer_has_added(tmp_path: Path) -> None:
+    index, file = SemanticIndex(OURS), tmp_path / "m.sssom.tsv"
+    index.match(THEIRS, equivalent=True).write(file)
+    index.match(THEIRS, equivalent=True, confirmed=file).write(tmp_path / "unchanged.sssom.tsv")
+    text = file.read_text().replace("w3id.org/sssom/license", "licence.example")
+    text = text.replace("\tcomment\n", "\tcomment\tmapping_date\n")
+    file.write_text(text.replace("same label", "checked\t2024-01-31"))
+    mapping = index.match(THEIRS, equivalent=True, confirmed=file)
+    with pytest.warns(RuntimeWarning, match="'comment', 'license', 'mapping_date'"):
+        mapping.write(file)

@@ -45,7 +45,8 @@ struct SPIRALTORCH_API HierarchyDiff {
   [[nodiscard]] std::string text() const;
   /// Returns a JSON object with a list for each kind. A change has the keys name, label, path and
   /// parents, and the same with "old_" before them. An edited node also has definition and
-  /// synonyms, old and new, and a replaced one has replaced_by.
+  /// synonyms, old and new, and the list properties if others have changed. A replaced one has
+  /// replaced_by.
   [[nodiscard]] std::string json() const;
   /// Returns a row for each change: its kind, then these keys. '|' separates the items of a list.
   [[nodiscard]] ResultTable table() const;

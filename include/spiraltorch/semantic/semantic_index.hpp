@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -66,6 +67,8 @@ struct MatchDecision {
   std::string predicate{};
   bool rejected = false;  ///< negates the predicate, and excludes the pair
   std::string origin{};   ///< for error messages, such as "mapping.csv, line 3"
+  /// What else the reviewer has added to its file, such as "license" or "comment".
+  std::vector<std::string> additions{};
 };
 
 /// What a mapping states about a node's first counterpart, and why.
@@ -92,6 +95,7 @@ struct SPIRALTORCH_API HierarchyMapping {
   bool equivalent = false;                  ///< whether the matches are equivalences
   std::vector<MatchGrade> grades{};         ///< for each of the source's nodes, or empty
   std::vector<MatchDecision> exclusions{};  ///< the decisions that confirm no pair
+  std::set<std::string> additions{};  ///< those of the decisions; `write` warns that it lacks them
 
   /// Returns "exact", "close" or "broad" for a node's first counterpart, and "" if it has none.
   /// Only equal names and confirmed pairs are exact. Throws `OutOfRange` if the source lacks the

@@ -296,6 +296,11 @@ bool means_children(string_view name) {
          (word.role == Role::child && word.word.ends_with('s'));
 }
 
+bool lists_children(string_view name) {
+  const std::string word = parse_title(name).word;
+  return word == "children" || word == "narrower" || word.starts_with("skosnarrower");
+}
+
 std::vector<std::vector<int>> level_ranks(const std::vector<ColumnTitle>& levels) {
   std::vector<std::vector<int>> out;
   const auto add = [&](auto&& rank_of) {

@@ -52,6 +52,8 @@ struct ColumnTitle {
 
 /// Whether a column is named for several children: "children", "hyponyms".
 [[nodiscard]] bool means_children(std::string_view name);
+/// Whether such a column describes the node of its row: "children", "skos:narrower".
+[[nodiscard]] bool lists_children(std::string_view name);
 
 /// For each known scheme that has all these levels, their ranks from the root down: "country" is
 /// above "city", and "level1" above "level2".

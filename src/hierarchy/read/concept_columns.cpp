@@ -28,6 +28,7 @@ std::string property_word(std::string_view title) {
 }
 
 const vocabulary::Property* find_property(std::string_view title, bool is_tagged) {
+  if (title == vocabulary::kSchemeColumn.title) return &vocabulary::kSchemeColumn;
   const std::string word = property_word(title);
   for (const vocabulary::Property& property : vocabulary::kProperties) {
     if (property_word(property.title) == word) return &property;
@@ -72,7 +73,8 @@ std::optional<ConceptColumn> parse_concept_title(std::string_view title) {
 
   const bool is_tagged = title.find('@') != title.npos;
   take_title_tag(title, out);
-  out.property = find_property(title, is_tagged);
+  out.is_plain_label = !is_tagged && !out.tag.empty() && property_word(title) == "label";
+  out.property = find_property(title, is_tagged || out.is_plain_label);
   if (out.property == nullptr) return {};
 
   const std::string word = property_word(title);
@@ -84,6 +86,12 @@ std::optional<ConceptColumn> parse_concept_title(std::string_view title) {
       out.property->role == TextRole::preferred || (is_bare && word == "definition");
   if (is_single && !has_separator) out.separator = 0;
   return out;
+}
+
+bool is_concept_key(std::string_view key) {
+  if (key == kLabelLanguage || key == kDefinitionLanguage || key == "definition") return true;
+  const auto column = parse_concept_title(key);
+  return column && !column->is_common_word;
 }
 
 std::vector<std::string> split_items(std::string_view cell, const ConceptColumn& column) {

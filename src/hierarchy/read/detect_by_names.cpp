@@ -1,9 +1,11 @@
 #include <algorithm>
 #include <unordered_map>
+#include <utility>
 
 #include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/layout_rules.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/text.hpp"
 
 // Rules for tables whose titles name a column of parents. The titles select the candidates; the
@@ -170,6 +172,17 @@ void separate_namesakes(const Evidence& e, TableLayout& layout) {
   layout.by_label = true;
 }
 
+// The concepts of a thesaurus keep their IRIs, even if their relatives are given by label.
+void keep_iris(const Evidence& e, TableLayout& layout) {
+  const Columns iris = e.select_columns([&](std::size_t c) {
+    return io::is_listed("uri iri concepturi conceptiri", e.words[c].word) && e.is_filled(c);
+  });
+  const auto title = parse_concept_title(e.title(layout.child));
+  if (iris.empty() || !title || title->property->role != TextRole::preferred) return;
+  layout.label = std::exchange(layout.child, iris[0]);
+  layout.parent_label.reset();
+}
+
 // Whether all of a column's values are relations such as "is_a", whatever its title.
 bool holds_relations(const Evidence& e, std::size_t column) {
   return e.rows() > 0 &&
@@ -209,6 +222,7 @@ TableLayout parent_layout(const Evidence& e, const Columns& parents) {
     const bool titled = e.words[c].role == Role::relation;
     if (titled || (!taken && !out.relation && holds_relations(e, c))) out.relation = c;
   }
+  keep_iris(e, out);
   separate_namesakes(e, out);
 
   // Decide which edges are read, and check a direction that the titles leave open.
@@ -275,6 +289,33 @@ Match match_parent_columns(const Evidence& e) {
     if (Match codes = match_codes(e)) return codes;  // "WBS, task, owner"
   }
   return e.parents.empty() || path ? Match() : parent_layout(e, e.parents);
+}
+
+// "id, name, children": each record lists its children. A count of children refers to no record.
+Match match_children_column(const Evidence& e) {
+  const Columns lists = e.select_columns([&](std::size_t c) { return lists_children(e.title(c)); });
+  if (lists.size() != 1 || !e.parents.empty() || e.sample.columns() < 3 || e.options.reverse)
+    return {};
+  const std::size_t list = lists[0];
+  const bool is_skos = e.words[list].word != "children";
+  if (!is_skos && e[list].numbers && e[list].distinct < e[list].filled) return {};
+
+  // The records are named by the column that has the most of the children, or else by an id.
+  const auto fit = [&](std::size_t c) {
+    const std::size_t known = e.count_rows([&](std::size_t r) {
+      const std::string_view cell = e.value(r, list);
+      return !cell.empty() && e.count(c, stripped(cell.substr(0, cell.find_first_of("|;,")))) > 0;
+    });
+    return std::pair(known, e.words[c].is_id());
+  };
+  const Columns names =
+      e.select_columns([&](std::size_t c) { return c != list && e.is_filled(c); });
+  if (names.empty()) return {};
+  const std::size_t record = std::ranges::max(names, {}, fit);
+  if (!is_skos && 2 * fit(record).first <= e[list].filled) return {};
+  TableLayout out = children_layout(e, record, list);
+  keep_iris(e, out);
+  return out;
 }
 
 // Components are parts of the only other column, or of the one that is titled for assemblies.

@@ -5,6 +5,7 @@
 
 #include "base/long_call.hpp"
 #include "base/stream_path.hpp"
+#include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/read/multi_table.hpp"
 #include "hierarchy/readers.hpp"
 #include "io/bytes.hpp"
@@ -60,6 +61,7 @@ io::TableOptions read::table_options(const char* op, const ReadOptions& options)
   const auto key = [](const ReadOptions::Column& c) {
     return std::visit([](const auto& name) { return text(name); }, c);
   };
+  out.is_text_key = is_concept_key;
   out.keys = {options.children, options.id ? key(*options.id) : ""};
   for (const ReadOptions::Column& column : options.label) out.keys.label.push_back(key(column));
   if (!out.graphs && !options.children.empty()) {

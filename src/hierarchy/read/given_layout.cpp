@@ -22,6 +22,9 @@ std::optional<std::size_t> optional_column(const Columns& columns, std::size_t p
 }
 
 TableLayout given_edges(const Evidence& e, const Columns& c) {
+  if (c.size() == 2 && e.sample.columns() > 2 && lists_children(e.title(c[0])) &&
+      (e.is_key(c[1]) || e[c[0]].filled < e.rows()))
+    return children_layout(e, c[1], c[0]);
   TableLayout out = labelled_pair_layout(e, {c[0], c[1]});
   out.weight = optional_column(c, 2);
   return out;

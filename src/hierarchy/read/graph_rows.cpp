@@ -13,6 +13,7 @@
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
 #include "hierarchy/read/rdf_statements.hpp"
+#include "hierarchy/read/rows.hpp"
 #include "hierarchy/read/tree_names.hpp"
 #include "io/number.hpp"
 #include "spiraltorch/base/interrupt.hpp"
@@ -50,6 +51,11 @@ class GraphRows {
     if (kind == GraphTable::Record::definition || kind == GraphTable::Record::related) {
       auto& texts = kind == GraphTable::Record::related ? related_ : definitions_;
       if (!label.empty()) texts.emplace_back(child, label);
+      return;
+    }
+
+    if (kind == GraphTable::Record::cell) {
+      cells_[child].emplace(record.text(GraphTable::kRelation), label);
       return;
     }
 
@@ -346,6 +352,11 @@ class GraphRows {
     for (const auto& [node, text] : related_) {
       if (ids[at(node)] >= 0) builder_.names().related_synonyms.emplace_back(text, ids[at(node)]);
     }
+    std::map<std::int32_t, NodeCells> cells;
+    for (auto& [node, own] : cells_) {
+      if (ids[at(node)] >= 0) cells[ids[at(node)]].merge(own);
+    }
+    add_node_cells(cells, builder_.names());
   }
 
   // Names nodes by their labels, where keys are only internal. A parent may come later in the file
@@ -409,6 +420,7 @@ class GraphRows {
   std::vector<std::int64_t> uses_;  // edges of each relation
   std::vector<std::pair<std::int32_t, std::int32_t>> synonyms_;
   std::vector<std::pair<std::int32_t, std::string>> definitions_, related_;
+  std::map<std::int32_t, NodeCells> cells_;
   std::string read_as_;
 };
 

@@ -7,6 +7,7 @@
 #include "base/shown.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_stats.hpp"
+#include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/readers.hpp"
 #include "spiraltorch/base/text.hpp"
 
@@ -154,18 +155,28 @@ Header make_header(const io::TableHead& sample, std::size_t row) {
   return out;
 }
 
+auto cells_of(const io::TableHead& sample) {
+  return [&sample](std::size_t r) {
+    return r < sample.rows() ? std::optional(sample.values(r)) : std::nullopt;
+  };
+}
+
 // The header has more values than any record above it.
 std::optional<std::size_t> find_header_row(const io::TableHead& sample,
                                            const std::function<bool(std::size_t)>& is_header) {
   std::ptrdiff_t most = 0;
-  return io::find_header(
-      [&](std::size_t r) {
-        return r < sample.rows() ? std::optional(sample.values(r)) : std::nullopt;
-      },
-      [&](std::size_t r, const io::Titles& cells) {
-        const auto filled = std::ssize(cells) - std::count(cells.begin(), cells.end(), "");
-        return filled > std::exchange(most, std::max(most, filled)) && is_header(r);
-      });
+  return io::find_header(cells_of(sample), [&](std::size_t r, const io::Titles& cells) {
+    const auto filled = std::ssize(cells) - std::count(cells.begin(), cells.end(), "");
+    return filled > std::exchange(most, std::max(most, filled)) && is_header(r);
+  });
+}
+
+// Whether a record has several titles of SKOS. Rows of remarks or of metadata may precede it.
+bool has_skos_titles(std::size_t, const io::Titles& cells) {
+  return std::ranges::count_if(cells, [](const std::string& cell) {
+           return cell.starts_with("skos:") && (parse_concept_title(cell) || lists_children(cell) ||
+                                                parse_title(cell).word == "skosbroader");
+         }) > 1;
 }
 
 Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
@@ -188,7 +199,9 @@ Header find_titles(const io::TableHead& sample, const ReadOptions& options) {
   want(options.id);
   want(options.definition);
 
-  // Look for a record with these titles, or else with known words.
+  // Look for a record with these titles, or else with those of SKOS, or else with known words.
+  const auto skos = io::find_header(cells_of(sample), has_skos_titles);
+  if (skos && io::has_titles(sample.values(*skos), wanted)) return make_header(sample, *skos);
   auto row = find_header_row(sample, [&](std::size_t r) {
     // A title row may be the one name among `columns`, but has no cells for the others.
     const io::Titles cells = sample.values(r);

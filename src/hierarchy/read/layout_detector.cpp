@@ -27,6 +27,7 @@ constexpr auto kLayoutRules = std::to_array<Rule*>({
     reject_non_tabular,  // nested JSON, Newick, "animal: mammal bird"
     // By the titles.
     match_closure,           // ancestor, descendant, depth
+    match_children_column,   // id, name, children
     match_untitled_parents,  // unit, manager, higher unit
     match_generations,       // grandparent, parent, child
     match_parent_columns,    // id, name, parent_id

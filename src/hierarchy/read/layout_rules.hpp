@@ -94,7 +94,8 @@ void add_record_ids(const Evidence& e, TableLayout& layout);
 Rule reject_non_tabular;
 
 // detect_by_names.cpp
-Rule match_untitled_parents, match_parent_columns, match_assemblies, match_one_level;
+Rule match_untitled_parents, match_parent_columns, match_children_column, match_assemblies,
+    match_one_level;
 /// Sets whether the children are records, to which the parents refer. `has_ids` states that.
 void mark_records(const Evidence& e, TableLayout& layout, bool has_ids);
 /// Selects the best kind of relation that the column has: "is a" before "part of".
@@ -148,6 +149,11 @@ inline void use_first_record_as_header(const Evidence& e, TableLayout& layout) {
   out.label = e.find_label(link.child);
   if (e.find_label(link.parent) != out.label) out.parent_label = e.find_label(link.parent);
   return out;
+}
+/// A record for each node, with a list of its children.
+[[nodiscard]] inline TableLayout children_layout(const Evidence& e, std::size_t node,
+                                                 std::size_t list) {
+  return {.child = node, .parents = {list}, .label = e.find_label(node), .has_children = true};
 }
 /// One column a level, from the root down.
 [[nodiscard]] inline TableLayout level_layout(const Columns& columns) {

@@ -12,9 +12,11 @@
 #include "hierarchy/read/node_labels.hpp"
 #include "hierarchy/read/normalize_nodes.hpp"
 #include "hierarchy/readers.hpp"
+#include "io/formats.hpp"
 #include "io/graph/graph_table.hpp"
 #include "io/table_head.hpp"
 #include "io/unpack.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/file_not_found.hpp"
 #include "spiraltorch/base/format_error.hpp"
 #include "spiraltorch/base/text.hpp"
@@ -282,8 +284,14 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   };
   std::vector<const TableFile*> trees, labels;
   for (const TableFile& file : files) {
-    io::TableHead head = sample(file);
-    const bool alone = holds_only_labels(head, options);
+    bool alone = false;
+    try {
+      io::TableHead head = sample(file);
+      alone = holds_only_labels(head, options);
+    } catch (const FormatError&) {
+      refuse_graph_file(file, table);
+      throw;
+    }
     if (alone) refuse_graph_file(file, table);
     (alone ? labels : trees).push_back(&file);
   }
@@ -296,6 +304,8 @@ Hierarchy read_several(const std::vector<TableFile>& files, const ReadOptions& o
   JoinedTrees joined(kReadOp);
   std::string read_as;
   for (const TableFile* file : trees) {
+    if (io::is_listed(".ttl .nt .nq .trig .obo", io::suffix_of(file->path)))
+      refuse_graph_file(*file, table);
     const Hierarchy tree = read_table({kReadOp, file->path}, *file->open(table), options);
     joined.add(tree, file->path);
     read_as += text(read_as.empty() ? "" : ", ", tree.report().read_as, " of ", shown(file->name));

@@ -41,10 +41,11 @@ class NodeNormalizer {
 
   HierarchyBuilder run(std::vector<std::string>* root_marks) {
     const bool pairs = layout_.kind == TableLayout::Kind::pairs;
+    if (pairs) index_labels();
     if (pairs) find_lists();  // first, since a line "x, a|b" is linked only through its parts
     if (layout_.maybe_header) find_header();
     if (layout_.doubted_header) doubt_header(layout_.titles[0], layout_.titles[1]);
-    if (layout_.by_label) find_labels();
+    if (layout_.by_label || !by_label_.empty()) find_labels();
     if (pairs) {
       find_root_marks();
       find_floats();
@@ -167,15 +168,32 @@ class NodeNormalizer {
     return linked ? word : -1;
   }
 
+  // The parents in a thesaurus may be given by a preferred label in any language.
+  void index_labels() {
+    const Statements& statements = statements_of(builder_.names());
+    for (const Statements::Row& row : statements.rows) {
+      if (row.role != TextRole::preferred) continue;
+      std::int32_t& node =
+          by_label_.try_emplace(statements.terms[row.value], row.node).first->second;
+      if (node != row.node) node = NodeNames::kSeveral;
+    }
+  }
+
+  // The record with this label, or `NodeNames::kUnknown` or `kSeveral`.
+  [[nodiscard]] std::int32_t find_labelled(std::string_view label) const {
+    if (const auto found = by_label_.find(label); found != by_label_.end()) return found->second;
+    const std::int32_t other = builder_.names().others().find(label);
+    const bool counts = other >= 0 && (layout_.by_label || !by_label_.empty());
+    return counts ? builder_.names().meant(other) : NodeNames::kUnknown;
+  }
+
   // Resolves parents that are given by label to the records with those labels.
   void find_labels() {
     check_interrupt();
-    const NodeNames& names = builder_.names();
     std::int64_t unclear = 0;
     for (std::int32_t i = 0; i < count(); ++i) {
-      const std::int32_t label = sides_[at(i)] == kParent ? names.others().find(name(i)) : -1;
-      if (label < 0) continue;
-      const std::int32_t record = names.meant(label);
+      if (sides_[at(i)] != kParent) continue;
+      const std::int32_t record = find_labelled(name(i));
       if (record >= 0) move(i, record);
       unclear += record == NodeNames::kSeveral ? 1 : 0;
     }
@@ -303,11 +321,11 @@ class NodeNormalizer {
   // side suffices. Names contain commas too, so for these all parts must be known.
   void split_lists(unsigned char side) {
     std::unordered_map<std::int32_t, std::vector<std::string>> found;
-    bool known_bars = side == kChild;  // its title is a plural
+    bool known_bars = side == kChild || layout_.has_children;  // its title is a plural
     for (std::int32_t i = 0; i < count(); ++i) {
       if (sides_[at(i)] != side) continue;
       const char sign = list_sign(name(i));
-      if (sign == 0) continue;
+      if (sign == 0 || (!by_label_.empty() && find_labelled(name(i)) >= 0)) continue;
 
       // Split the cell, and count the parts that the other side knows.
       std::vector<std::string> parts;
@@ -318,7 +336,7 @@ class NodeNormalizer {
         rest.remove_prefix(std::min(end + 1, rest.size()));
         if (part.empty()) continue;
         const std::int32_t node = builder_.names().find(part);
-        known += node >= 0 && (sides_[at(node)] & ~side) != 0 ? 1 : 0;
+        known += (node >= 0 && (sides_[at(node)] & ~side) != 0) || find_labelled(part) >= 0 ? 1 : 0;
         parts.emplace_back(part);
       }
 
@@ -388,7 +406,8 @@ class NodeNormalizer {
     if (list == lists_.end()) return ids[at(node)] == kGone ? Ids() : Ids{ids[at(node)]};
     Ids nodes;
     for (const std::string& part : list->second) {
-      const std::int32_t known = builder_.names().find(part);
+      std::int32_t known = builder_.names().find(part);
+      if (known < 0) known = find_labelled(part);
       nodes.push_back(known >= 0 && ids[at(known)] != kGone ? ids[at(known)] : out.node(part));
     }
     return nodes;
@@ -438,6 +457,7 @@ class NodeNormalizer {
   std::vector<std::int32_t> into_;    // the node that each is merged into; empty if none is
   // the parts of each name that is a list
   std::unordered_map<std::int32_t, std::vector<std::string>> lists_;
+  std::unordered_map<std::string_view, std::int32_t> by_label_;  // of preferred labels
   std::int64_t unsplit_ = 0;  // cells with commas that may be lists
   bool whole_ = false;        // whether ".0" is removed from names
 };

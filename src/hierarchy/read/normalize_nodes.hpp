@@ -19,6 +19,10 @@ namespace spiraltorch::read {
 /// child's number.
 [[nodiscard]] std::string parent_without_record(const HierarchyBuilder& builder);
 
+/// For a table with a row for each node: warns of relatives that have none, as after a typo or the
+/// deletion of a row.
+void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout);
+
 /// Whether the first edge shares a node with another; else whether it is the only such one.
 enum class FirstEdge : std::uint8_t { linked, alone, one_of_several };
 [[nodiscard]] FirstEdge classify_first_edge(const std::vector<Edge>& edges,

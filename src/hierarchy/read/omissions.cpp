@@ -287,6 +287,10 @@ Columns levels_read(const TableLayout& layout, const HierarchyBuilder& result) {
 void warn_of_omitted_columns(const Evidence& e, const TableLayout& layout,
                              HierarchyBuilder& result) {
   if (layout.unused(e.sample.columns()).empty()) return;
+  if (layout.kind == TableLayout::Kind::pairs &&
+      (layout.has_children ||
+       (e.states(layout.child, Role::child) && e.states(layout.parents[0], Role::parent))))
+    return;
   const Columns read = levels_read(layout, result);
   if (read.empty() || layout.is_verbatim || (layout.fill_down && layout.label)) return;
   LevelSearch search(e, layout, read);

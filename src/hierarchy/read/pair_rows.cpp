@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cmath>
+#include <utility>
 
 #include "base/index.hpp"
 #include "base/json.hpp"
@@ -264,6 +265,40 @@ void PairRows::describe(std::int32_t node, const io::Table& record) {
   if (layout_.label) set_label(node, label(record));
   if (!definition(record).empty()) builder_.names().definitions.emplace(node, definition(record));
   if (layout_.has_statements()) take_statements(node, record);
+  const bool has_ids =
+      layout_.child < layout_.titles.size() && layout_.titles[layout_.child] == "id";
+  if (layout_.has_statements() || (layout_.label && has_ids)) check_texts(node, record);
+}
+
+// A node with several parents may have a record for each, which an edit must keep alike.
+void PairRows::check_texts(std::int32_t node, const io::Table& record) {
+  const std::string& name = builder_.names()[node];
+  if (layout_.label_language && !label(record).empty() &&
+      cell_text(record, *layout_.label_language).empty())
+    untagged_.push_back(name);
+
+  std::string texts = text(label(record), '\n', definition(record));
+  for (const ConceptColumn& column : layout_.concept_columns)
+    texts.append("\n").append(stripped(record.text(column.column)));
+  if (stripped(texts).empty()) return;
+  texts_.resize(at(builder_.names().size()));
+  const std::size_t hash = std::hash<std::string>()(texts);
+  if (const auto before = std::exchange(texts_[at(node)], hash); before != 0 && before != hash)
+    disagreeing_.push_back(name);
+}
+
+HierarchyBuilder PairRows::finish() {
+  if (!disagreeing_.empty()) {
+    builder_.add_warning(
+        "the rows of one id disagree, and were merged: ", shown_names(disagreeing_),
+        ". Give each concept its own id, and the same texts in all its rows");
+  }
+  if (!untagged_.empty()) {
+    builder_.add_warning("the labels of ", shown_names(untagged_), " have no language: fill in '",
+                         kLabelLanguage, "'");
+  }
+  finish_statements();
+  return std::move(builder_);
 }
 
 void PairRows::set_label(std::int32_t node, std::string_view label) {

@@ -71,6 +71,10 @@ bool TripleRows::take(const io::GraphTable& record) {
   if (!std::ranges::all_of(std::array{subject, fact.property, fact.value, fact.tag},
                            is_plain_text)) {
     ++statements_.left_out["statements that are not UTF-8"];
+  } else if (kind == Record::prefix) {
+    statements_.prefixes.emplace(subject, fact.value);
+  } else if (kind == Record::unread) {
+    ++statements_.left_out[std::string(fact.property)];
   } else if (fact.value.empty() && fact.kind == ValueKind::typed &&
              fact.tag.ends_with("#XMLLiteral")) {
     ++statements_.left_out["XML literals"];
@@ -109,7 +113,8 @@ void TripleRows::spell_out_resources() {
 }
 
 void TripleRows::finish(const io::GraphTable& table, std::string_view language, NodeNames& names) {
-  if (statements_.rows.empty()) return;
+  if (statements_.rows.empty() && statements_.left_out.empty() && statements_.prefixes.empty())
+    return;
   spell_out_resources();
   for (Statements::Row& row : statements_.rows) {
     check_interrupt();

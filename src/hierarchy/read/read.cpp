@@ -90,6 +90,12 @@ void refuse_inverted(const io::TableHead& sample, const TableLayout& layout,
                         edge_columns(layout)));
 }
 
+void reverse_edges(HierarchyBuilder& builder) {
+  std::vector<Edge> edges = builder.edges();
+  for (Edge& e : edges) std::swap(e.child, e.parent);
+  builder.replace_edges(std::move(edges));
+}
+
 template <class Rows>
 HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableLayout& layout) {
   // Read the records, and normalize the names.
@@ -110,8 +116,12 @@ HierarchyBuilder read_with(io::TableHead& sample, io::Table& table, const TableL
   }
   if (builder.edges().empty()) fail_empty({sample.op(), sample.path()});
 
-  // Reduce a closure to its direct edges, and keep the texts of the table.
+  // Keep the direct edges from child to parent, and the texts of the table.
+  if (layout.kind == TableLayout::Kind::pairs && !layout.is_closure)
+    read::warn_of_missing_rows(builder, layout);
+  if (layout.has_children) reverse_edges(builder);
   if (layout.is_closure) read::keep_direct_edges(builder);
+  read::complete_schemes(layout, builder);
   read::show_table_texts(sample, layout, builder.names());
 
   // Check the result where the layout was uncertain.

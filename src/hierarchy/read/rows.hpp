@@ -103,10 +103,7 @@ class PairRows : public Rows {
     }
   }
   void take(const io::Table& record);
-  [[nodiscard]] HierarchyBuilder finish() {
-    finish_statements();
-    return std::move(builder_);
-  }
+  [[nodiscard]] HierarchyBuilder finish();
 
  private:
   void check_keys(const io::Table& record) const;
@@ -119,6 +116,7 @@ class PairRows : public Rows {
   [[nodiscard]] double weight(const io::Table& record);
   [[nodiscard]] bool take_relation(const io::Table& record);
   void describe(std::int32_t node, const io::Table& record);
+  void check_texts(std::int32_t node, const io::Table& record);
   void set_label(std::int32_t node, std::string_view label);
 
   std::string title_;            // the child column's title, if a record holds it
@@ -126,6 +124,8 @@ class PairRows : public Rows {
   bool is_selected_ = true;      // whether such edges are read
   bool inverse_ = false;
   std::vector<std::int32_t> lines_;  // node of each record
+  std::vector<std::size_t> texts_;   // by node: a hash of the texts in its first record, or 0
+  std::vector<std::string> disagreeing_, untagged_;  // the names of records
 };
 
 /// Reads a path from each record: from a column of paths, and from one column for each level. Equal
@@ -179,6 +179,13 @@ class DepthRows : public TreeRows {
 [[nodiscard]] HierarchyBuilder read_rows(io::TableHead& sample, io::Table& rest,
                                          const TableLayout& layout);
 
+/// Makes the top concepts of a table's schemes follow from its edges, and warns of concepts that
+/// are in no scheme.
+void complete_schemes(const TableLayout& layout, HierarchyBuilder& builder);
+/// The cells of a node in JSON or GraphML, by their keys.
+using NodeCells = std::map<std::string, std::string, std::less<>>;
+/// Reads them as the columns of a table with these titles are read.
+void add_node_cells(const std::map<std::int32_t, NodeCells>& cells, NodeNames& names);
 /// Gives the nodes of a table that was read the labels, synonyms and definitions of its statements.
 void show_table_texts(const io::TableHead& sample, const TableLayout& layout, NodeNames& names);
 

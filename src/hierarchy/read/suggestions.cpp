@@ -185,7 +185,7 @@ std::string suggest_layouts(const Evidence& e) {
 auto roles_of(const TableLayout& l) {
   return std::tie(l.kind, l.child, l.parents, l.weight, l.relation, l.label, l.more_labels,
                   l.parent_label, l.alias, l.id, l.depth, l.levels, l.relations, l.own_records,
-                  l.by_label, l.fill_down, l.padded, l.is_closure, l.prefix);
+                  l.by_label, l.fill_down, l.padded, l.is_closure, l.prefix, l.has_children);
 }
 
 // The name of a layout and its columns, as `given_layout` takes them.
@@ -243,6 +243,7 @@ ReadOptions spell_out(const Evidence& e, const TableLayout& layout) {
   out.columns.clear();
   out.level_labels.clear();
   for (const std::size_t c : columns) out.columns.push_back(column(c));
+  if (layout.has_children) std::swap(out.columns[0], out.columns[1]);
   for (const TableLayout::Level& level : layout.levels) {
     out.level_labels.push_back(level.label ? std::optional(column(*level.label)) : std::nullopt);
   }

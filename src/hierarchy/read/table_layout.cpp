@@ -73,6 +73,8 @@ std::string TableLayout::text() const {
     out = "codes in " + name(child);
   } else if (kind == Kind::depth) {
     out = "rows in order: " + name(child) + (depth ? ", depth " + name(*depth) : ", indented");
+  } else if (has_children) {
+    out = "child " + name(parents[0]) + ", parent " + name(child);
   } else {
     out = "child " + name(child) + ", parent " + name(parents[0]);
   }

@@ -57,6 +57,7 @@ struct TableLayout {
   bool chooses_label = false;  ///< `label` is one of the preferred labels: the language decides
   bool is_closure = false;     ///< the parents are all ancestors, and `depth` is their distance
 
+  bool has_children = false;      ///< `parents` holds the children of each record instead
   bool direction_stated = false;  ///< titles say which name is the parent, whatever relations say
   int relations = 0;              ///< rank of the relations that are read; 0: all
   std::vector<std::string> given_relations{};  ///< relations to read instead, by name

@@ -71,7 +71,8 @@ std::string_view find_value_type(const Evidence& e, const TableLayout& layout, s
 }
 
 bool has_parent_title(const Evidence& e, const TableLayout& layout) {
-  return !layout.parents.empty() && e.words[layout.parents[0]].role == Role::parent;
+  return layout.has_children ||
+         (!layout.parents.empty() && e.words[layout.parents[0]].role == Role::parent);
 }
 
 }  // namespace

@@ -170,6 +170,30 @@ std::string parent_without_record(const HierarchyBuilder& builder) {
   return 2 * meant > std::ssize(edges) ? names[at(edges[0].parent)] : std::string{};
 }
 
+void warn_of_missing_rows(HierarchyBuilder& builder, const TableLayout& layout) {
+  // An ordinary list of edges has no row for a root.
+  const bool lists_roots = layout.label && !builder.roots().empty();
+  if (layout.parent_label || layout.relation || !(lists_roots || layout.has_statements())) return;
+  std::vector<bool> has_row(at(builder.names().size()), false);
+  for (const Edge& e : builder.edges()) has_row[at(e.child)] = true;
+  for (const std::int32_t root : builder.roots()) has_row[at(root)] = true;
+
+  std::vector<std::string> missing, referring;
+  bool has_inner_rows = lists_roots;
+  for (const Edge& e : builder.edges()) {
+    has_inner_rows = has_inner_rows || has_row[at(e.parent)];
+    if (has_row[at(e.parent)]) continue;
+    referring.push_back(builder.names()[e.child]);
+    missing.push_back(builder.names()[e.parent]);
+  }
+  if (missing.empty() || !has_inner_rows) return;
+  std::ranges::sort(missing);
+  missing.erase(std::unique(missing.begin(), missing.end()), missing.end());
+  builder.add_warning(layout.has_children ? "children" : "parents",
+                      " without a row were added as nodes: ", shown_names(missing),
+                      ". Add their rows, or correct those of ", shown_names(referring));
+}
+
 Shape shape_of(const HierarchyBuilder& builder) {
   constexpr unsigned char kHasParent = 1, kHasChild = 2;
   std::vector<unsigned char> sides(at(builder.names().size()), 0);

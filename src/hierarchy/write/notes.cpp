@@ -1,10 +1,13 @@
 #include "hierarchy/write/notes.hpp"
 
 #include <algorithm>
+#include <climits>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "base/index.hpp"
+#include "hierarchy/node_graph.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/concept_columns.hpp"
 #include "hierarchy/vocabulary.hpp"
@@ -13,24 +16,6 @@
 
 namespace spiraltorch::write {
 namespace {
-
-bool has_more_than_labels(const Hierarchy& h) {
-  const auto names = HierarchyBuilder::names_of(h);
-  return !statements_of(*names).rows.empty() || !names->synonyms().empty() ||
-         !names->definitions.empty() || !names->related_synonyms.empty();
-}
-
-// The property of the column that holds a fact; null if there is none.
-const vocabulary::Property* column_property(const Fact& fact) {
-  const bool is_link = fact.kind == ValueKind::resource;
-  const auto* found = std::ranges::find(vocabulary::kProperties, vocabulary::skos_property(fact),
-                                        &vocabulary::Property::iri);
-  const bool fits = found != vocabulary::kProperties.end() && found->role == fact.role &&
-                    found->is_link == is_link &&
-                    !(is_link && fact.value.starts_with(io::kRdfBlank)) &&
-                    !read::stripped(fact.value).empty();
-  return fits ? found : nullptr;
-}
 
 // Escapes an item of a list: see `read::split_items`.
 std::string list_item(std::string_view value, bool keeps_lines) {
@@ -47,11 +32,12 @@ class NoteCollector {
  public:
   explicit NoteCollector(const Hierarchy& h) : h_(h), names_(HierarchyBuilder::names_of(h)) {}
 
+  void add_by_language(std::int32_t node) {
+    for (const Fact& fact : begin(node)) add_fact(fact, std::nullopt);
+  }
+
   void add(std::int32_t node) {
-    std::vector<Fact> facts = facts_of(h_, node);
-    for (Fact& fact : facts) fact.value = read::stripped(fact.value);
-    node_ = node;
-    known_.clear();
+    std::vector<Fact> facts = begin(node);
 
     // The label and the definition have plain columns, and their tags columns of their own.
     const std::string& label = h_.label(node);
@@ -74,13 +60,25 @@ class NoteCollector {
  private:
   static constexpr std::ptrdiff_t kPlain = -2, kLanguage = -1;  // the columns that come first
 
-  // Removes the fact that a plain column holds, and returns its language.
+  std::vector<Fact> begin(std::int32_t node) {
+    std::vector<Fact> facts = facts_of(h_, node);
+    for (Fact& fact : facts) fact.value = read::stripped(fact.value);
+    node_ = node;
+    known_.clear();
+    return facts;
+  }
+
+  // Removes the fact that a plain column holds, and returns its language. A text that several
+  // languages share is in the one that the hierarchy shows.
   std::string_view take_view(std::vector<Fact>& facts, TextRole role, std::string_view value,
                              bool has_column, std::string_view title) {
-    const auto view = std::ranges::find_if(facts, [&](const Fact& fact) {
+    const auto is_it = [&](const Fact& fact) {
       return fact.role == role && fact.value == value && (has_column || fact.tag.empty());
+    };
+    const auto view = std::ranges::min_element(facts, {}, [&](const Fact& fact) {
+      return is_it(fact) ? language_rank(fact.language(), shown_language_) : INT_MAX;
     });
-    if (view == facts.end()) return {};
+    if (view == facts.end() || !is_it(*view)) return {};
     const Fact fact = *view;
     std::erase_if(facts, [&](const Fact& f) {
       return f.role == role && f.value == value && f.tag == fact.tag;
@@ -90,13 +88,16 @@ class NoteCollector {
     return fact.language();
   }
 
-  void add_fact(const Fact& fact, std::string_view label_language) {
+  // Without `label_language`, no synonym has a plain column, and all schemes share one.
+  void add_fact(const Fact& fact, std::optional<std::string_view> label_language) {
     const vocabulary::Property* property = column_property(fact);
     if (property == nullptr) return;
     std::pair key(property - vocabulary::kProperties.data(), std::string(property->title));
     const bool is_synonym = fact.role == TextRole::alternative || fact.role == TextRole::related;
     if (is_synonym && fact.language() == label_language) {
       key = {kPlain, fact.role == TextRole::related ? "related_synonyms" : "synonyms"};
+    } else if (!label_language && vocabulary::names_scheme(fact)) {
+      key = {std::ssize(vocabulary::kProperties), std::string(vocabulary::kSchemeColumn.title)};
     } else if (fact.kind == ValueKind::typed) {
       key.second += text("^^<", fact.tag, '>');
     } else if (!fact.language().empty()) {
@@ -115,6 +116,7 @@ class NoteCollector {
   const Hierarchy& h_;
   std::shared_ptr<const NodeNames> names_;
   std::map<std::pair<std::ptrdiff_t, std::string>, std::map<std::int32_t, std::string>> columns_;
+  std::string shown_language_ = HierarchyBuilder::report_of(h_).options.language.value_or("");
   std::int32_t node_ = 0;
   std::set<std::pair<std::string, std::string_view>> known_;  // the node's titles and values
 };
@@ -128,6 +130,32 @@ std::string kind_of_fact(const Fact& fact) {
 }
 
 }  // namespace
+
+bool has_more_than_labels(const Hierarchy& h) {
+  const auto names = HierarchyBuilder::names_of(h);
+  return !statements_of(*names).rows.empty() || !names->synonyms().empty() ||
+         !names->definitions.empty() || !names->related_synonyms.empty();
+}
+
+const vocabulary::Property* column_property(const Fact& fact) {
+  const bool is_link = fact.kind == ValueKind::resource;
+  const auto* found = std::ranges::find(vocabulary::kProperties, vocabulary::skos_property(fact),
+                                        &vocabulary::Property::iri);
+  const bool fits = found != vocabulary::kProperties.end() && found->role == fact.role &&
+                    found->is_link == is_link &&
+                    !(is_link && fact.value.starts_with(io::kRdfBlank)) &&
+                    !read::stripped(fact.value).empty();
+  return fits ? found : nullptr;
+}
+
+NodeNotes concept_columns_of(const Hierarchy& h) {
+  NoteCollector collector(h);
+  for (std::int32_t node = 0; node < h.size(); ++node) {
+    check_interrupt();
+    collector.add_by_language(node);
+  }
+  return collector.finish();
+}
 
 NodeNotes notes_of(const Hierarchy& h) {
   if (!has_more_than_labels(h)) return {};
@@ -162,6 +190,14 @@ void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_ou
       }
     }
   }
+}
+
+std::int64_t count_inner_top_concepts(const Hierarchy& h) {
+  const Statements& statements = statements_of(h);
+  return std::ranges::count_if(statements.rows, [&](const Statements::Row& row) {
+    return row.node >= 0 && statements.terms[row.property] == vocabulary::kTopOf &&
+           statements.has_parent_in(statements.terms[row.value], graph_of(h).parents.row(row.node));
+  });
 }
 
 }  // namespace spiraltorch::write

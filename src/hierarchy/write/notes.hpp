@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "hierarchy/statements.hpp"
+#include "hierarchy/vocabulary.hpp"
 
 namespace spiraltorch::write {
 
@@ -17,10 +18,18 @@ struct NoteColumn {
 };
 using NodeNotes = std::vector<NoteColumn>;
 
+[[nodiscard]] bool has_more_than_labels(const Hierarchy& h);
+/// The property of the column that holds a fact; null if there is none.
+[[nodiscard]] const vocabulary::Property* column_property(const Fact& fact);
+
+/// A column for each property and language, the labels included.
+[[nodiscard]] NodeNotes concept_columns_of(const Hierarchy& h);
 /// The columns that the hierarchy needs besides ids, labels and parents.
 [[nodiscard]] NodeNotes notes_of(const Hierarchy& h);
 /// Counts by kind what these columns cannot hold or, without `has_notes`, all that a format of
 /// names, labels and edges cannot.
 void count_left_out(const Hierarchy& h, bool has_notes, StatementCounts& left_out);
+/// Counts the top concepts that do not follow from the edges.
+[[nodiscard]] std::int64_t count_inner_top_concepts(const Hierarchy& h);
 
 }  // namespace spiraltorch::write

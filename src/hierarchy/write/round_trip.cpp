@@ -20,13 +20,13 @@ namespace {
 
 // The sorted edges, with nodes mapped through `ids` unless it is empty.
 std::vector<std::tuple<std::int32_t, std::int32_t, double>> sorted_edges(
-    const Hierarchy& h, const std::vector<std::int32_t>& ids) {
+    const Hierarchy& h, const std::vector<std::int32_t>& ids, bool with_weights) {
   std::vector<std::tuple<std::int32_t, std::int32_t, double>> out;
   out.reserve(h.edges().size());
   const auto id = [&](std::int32_t node) { return ids.empty() ? node : ids[at(node)]; };
   for (const Edge& e : h.edges()) {
     check_interrupt();
-    out.emplace_back(id(e.child), id(e.parent), e.weight);
+    out.emplace_back(id(e.child), id(e.parent), with_weights ? e.weight : 1.0);
   }
   std::sort(out.begin(), out.end());
   return out;
@@ -51,7 +51,7 @@ std::optional<std::string> find_table_fault(const Hierarchy& h, std::string_view
       }
       same = same && is_preserved && (!labels || back.label(ids.back()) == h.label(i));
     }
-    if (same && sorted_edges(h, ids) == sorted_edges(back, {})) return {};
+    if (same && sorted_edges(h, ids, labels) == sorted_edges(back, {}, labels)) return {};
   } catch (const Error&) {  // reported below
   }
   return "some names would be read as a header or make the table look like another format: rename "

@@ -2,11 +2,13 @@
 // was read from RDF gets its own triples back. Other hierarchies get their texts in the terms of
 // SKOS.
 #include <map>
+#include <set>
 #include <unordered_map>
 #include <unordered_set>
 
 #include "base/json.hpp"
 #include "base/shown.hpp"
+#include "base/small_letters.hpp"
 #include "hierarchy/node_iris.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/statements.hpp"
@@ -14,6 +16,7 @@
 #include "hierarchy/write/formats.hpp"
 #include "io/graph/rdf_words.hpp"
 #include "spiraltorch/base/error.hpp"
+#include "spiraltorch/base/warning.hpp"
 
 namespace spiraltorch::write {
 namespace {
@@ -30,6 +33,34 @@ void check_skos_options(const WriteOptions& options) {
   const std::string tag = options.language.value_or("en");
   require(vocabulary::is_language_tag(tag), Errc::invalid_value, kWrite,
           text("language: got '", shown(tag), "', expected a tag such as 'de' or 'pt-BR'"));
+}
+
+// BCP 47 allows subtags of up to eight characters. One of a single character begins an extension.
+bool is_well_formed(const std::string& tag) {
+  for (std::size_t i = 0, end = 0; i < tag.size(); i = end + 1) {
+    end = std::min(tag.find('-', i), tag.size());
+    const bool is_private = ('-' + tag).find("-x-") < i;
+    if (end - i > 8 || (end - i == 1 && end == tag.size() && !is_private)) return false;
+  }
+  return vocabulary::is_language_tag(tag);
+}
+
+// SKOS allows one preferred label for each language (S14), and one role for each label (S13).
+void enforce_label_conditions(std::vector<Fact>& facts, std::string_view language) {
+  std::vector<Fact*> labels;
+  for (Fact& fact : facts) {
+    if (fact.role <= TextRole::hidden) labels.push_back(&fact);
+  }
+  std::ranges::stable_sort(labels, {}, [](Fact* f) { return std::pair(f->role, f->tag.empty()); });
+  std::set<std::string> languages;
+  std::set<std::pair<std::string, std::string_view>> texts;
+  for (Fact* fact : labels) {
+    const std::string tag = small_letters(fact->tag.empty() ? language : fact->tag);
+    if (fact->role == TextRole::preferred && !languages.insert(tag).second)
+      *fact = {TextRole::alternative, {}, fact->value, fact->tag};
+    if (!texts.emplace(tag, fact->value).second) fact->value = {};
+  }
+  std::erase_if(facts, [](const Fact& f) { return f.role <= TextRole::hidden && f.value.empty(); });
 }
 
 class SkosWriter {
@@ -70,6 +101,7 @@ class SkosWriter {
       put_concept(node);
     }
     put_named_schemes();
+    if (!is_verbatim_) warn_of_violations();
 
     std::string head;
     for (const auto& [prefix, space] : vocabulary::kPrefixes) {
@@ -100,6 +132,7 @@ class SkosWriter {
       return text("_:b", blanks_.try_emplace(value, blanks_.size()).first->second);
     if (const std::int32_t node = names_.find(value); node >= 0) return iri_of(node);
     if (is_verbatim_ || is_absolute_iri(value)) return name_of(value);
+    if (const auto own = declared_iri(statements_, value); !own.empty()) return bracketed(own);
     if (const std::string obo = obo_iri(value); !obo.empty()) return bracketed(obo);
     const std::int32_t node = names_.find_any(value);
     return node >= 0 ? iri_of(node) : std::string();
@@ -113,14 +146,14 @@ class SkosWriter {
                                                              fact.role != TextRole::identifier;
     std::string tag(fact.tag.empty() && is_words ? language_ : fact.tag);
     std::ranges::replace(tag, '_', '-');
-    if (vocabulary::is_language_tag(tag)) return text(quoted, '@', tag);
+    if (is_well_formed(tag)) return text(quoted, '@', tag);
     if (!tag.empty()) ++left_out_["invalid language tags"];
     return quoted;
   }
 
   void begin(std::string subject) {
     subject_ = std::move(subject);
-    written_.clear();
+    written_ = decltype(written_)();  // `clear` would visit the buckets of the widest concept
   }
 
   void put(std::string_view property, const std::string& object) {
@@ -142,8 +175,7 @@ class SkosWriter {
       return;
     }
     put(property, object);
-    if (is_verbatim_ || (property != vocabulary::kInScheme && property != vocabulary::kTopOf))
-      return;
+    if (is_verbatim_ || !vocabulary::names_scheme(fact)) return;
     std::vector<std::string>& tops = named_schemes_[object];
     if (property == vocabulary::kTopOf) tops.push_back(subject_);
   }
@@ -179,7 +211,8 @@ class SkosWriter {
   }
 
   void put_concept(std::int32_t node) {
-    const std::vector<Fact> facts = facts_of(h_, node);
+    std::vector<Fact> facts = facts_of(h_, node);
+    if (!is_verbatim_) enforce_label_conditions(facts, language_);
     begin(iri_of(node));
     if (std::ranges::count(facts, vocabulary::kType, &Fact::property) == 0)
       put(vocabulary::kType, name_of(vocabulary::kConcept));
@@ -202,7 +235,8 @@ class SkosWriter {
         facts, [&](const Fact& f) { return f.role == TextRole::preferred && f.value == name; });
     const bool is_id = names_.has_id(node) || name == names_.label(node);
     if (is_id && !has_words && !has_notations_ && !is_absolute_iri(name) &&
-        !statements_.traits.names_are_iris)
+        !statements_.traits.names_are_iris &&
+        (declared_iri(statements_, name).empty() || !obo_iri(name).empty()))
       put_fact({TextRole::notation, {}, name});
 
     if (has_own_scheme_) put(vocabulary::kInScheme, bracketed(base_));
@@ -234,6 +268,28 @@ class SkosWriter {
       put(vocabulary::kType, name_of(vocabulary::kScheme));
       for (const std::string& top : tops) put(kHasTop, top);
     }
+  }
+
+  // A table may say what SKOS forbids (S9 and S27). Only its owner can tell which part is wrong.
+  void warn_of_violations() const {
+    std::set<std::string> violators;
+    for (const Statements::Row& row : statements_.rows) {
+      check_interrupt();
+      const Fact fact = statements_.fact(row);
+      if (row.node < 0 || fact.kind != ValueKind::resource) continue;
+      const std::int32_t other = names_.find_any(fact.value);
+      if (other < 0) continue;
+      const std::string &a = names_[row.node], &b = names_[other];
+      const bool is_related = fact.property == vocabulary::kRelated;
+      if (is_related ? h_.is_ancestor(a, b) || h_.is_ancestor(b, a)
+                     : vocabulary::names_scheme(fact))
+        violators.insert(a);
+    }
+    if (violators.empty()) return;
+    warn(
+        text("write: SKOS forbids skos:related to an ancestor or a descendant, and a scheme that "
+             "is a concept. Correct ",
+             shown_names({violators.begin(), violators.end()})));
   }
 
   const Hierarchy& h_;

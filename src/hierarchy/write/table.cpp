@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "base/shown.hpp"
+#include "base/strings.hpp"
 #include "base/unicode_nfc.hpp"
 #include "hierarchy/node_lookup.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "hierarchy/write/notes.hpp"
+#include "io/word_list.hpp"
 #include "spiraltorch/base/error.hpp"
 
 namespace spiraltorch {
@@ -20,6 +22,31 @@ namespace {
 using Row = ResultTable::Row;
 using Visitor = ResultTable::Visitor;
 constexpr auto kInteger = ResultTable::Type::integer, kBoolean = ResultTable::Type::boolean;
+
+std::vector<std::string> cells_of(const NodeNotes& notes, std::int32_t node) {
+  std::vector<std::string> out;
+  for (const auto& [key, texts] : notes) out.push_back(texts.contains(node) ? texts.at(node) : "");
+  for (std::string& cell : out) std::ranges::replace(cell, '\t', ' ');  // it would end a cell
+  return out;
+}
+
+// A row for each node, with '|' between its parents.
+ResultTable concept_table(const Hierarchy& h) {
+  NodeNotes notes = concept_columns_of(h);
+  ResultTable out{{{"id"}, {"parent"}}};
+  for (const auto& [key, texts] : notes) out.columns.push_back({key});
+  out.for_each_row = [h, notes = std::move(notes)](const Visitor& visit) {
+    for (std::int32_t node = 0; node < h.size(); ++node) {
+      check_interrupt();
+      const std::string parents = join(names_at(h, graph_of(h).parents.row(node)), "|");
+      const std::vector<std::string> cells = cells_of(notes, node);
+      Row row{h.nodes()[at(node)], parents};
+      row.insert(row.end(), cells.begin(), cells.end());
+      visit(row);
+    }
+  };
+  return out;
+}
 
 // A row for each edge and each root. Columns besides id and parent appear only if needed.
 ResultTable edge_table(const Hierarchy& h) {
@@ -45,10 +72,7 @@ ResultTable edge_table(const Hierarchy& h) {
       row = {name, parent == kNone ? std::string_view() : h.nodes()[at(parent)]};
       if (has_labels) row.emplace(row.begin() + 1, label == name ? std::string_view() : label);
       if (has_weights) row.emplace_back(weight);
-      std::vector<std::string> lists;
-      for (const auto& [key, texts] : notes)
-        lists.push_back(texts.contains(child) ? texts.at(child) : "");
-      for (std::string& list : lists) std::ranges::replace(list, '\t', ' ');  // it would end a cell
+      const std::vector<std::string> lists = cells_of(notes, child);
       row.insert(row.end(), lists.begin(), lists.end());
       visit(row);
     }
@@ -235,9 +259,10 @@ ResultTable closure_table(const Hierarchy& h) {
 }  // namespace
 
 void check_layout(std::string_view layout) {
-  if (layout == "edges" || layout == "levels" || layout == "paths" || layout == "closure") return;
+  if (io::is_listed("edges levels paths closure concepts", layout)) return;
   fail(Errc::invalid_value, "table",
-       text("layout: got '", shown(layout), "', expected edges, levels, paths or closure"));
+       text("layout: got '", shown(layout),
+            "', expected edges, levels, paths, closure or concepts"));
 }
 
 }  // namespace write
@@ -245,6 +270,7 @@ void check_layout(std::string_view layout) {
 ResultTable Hierarchy::table(std::string_view layout) const {
   write::check_layout(layout);
   if (layout == "edges") return write::edge_table(*this);
+  if (layout == "concepts") return write::concept_table(*this);
   return layout == "closure" ? write::closure_table(*this)
                              : write::path_table(*this, layout == "paths");
 }

@@ -9,6 +9,7 @@
 #include "hierarchy/hierarchy_builder.hpp"
 #include "hierarchy/read/cell_name.hpp"
 #include "hierarchy/read/column_roles.hpp"
+#include "hierarchy/read/table_layout.hpp"
 #include "hierarchy/write/formats.hpp"
 #include "hierarchy/write/notes.hpp"
 #include "io/columnar.hpp"
@@ -112,6 +113,10 @@ void check_names(const Hierarchy& h, const OutputFormat& form) {
   }
 }
 
+bool holds_texts(const WriteOptions& options) {
+  return options.layout == "edges" || options.layout == "concepts";
+}
+
 // One warning counts all that the file lacks, the most frequent kinds first.
 void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOptions& options,
                     StatementCounts left_out) {
@@ -120,13 +125,14 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
   if (!has_edges || form.name == "skos")
     left_out["weights"] =
         std::ranges::count_if(h.edges(), [](const Edge& e) { return e.weight != 1.0; });
-  if (form.name != "skos")
-    count_left_out(h, has_edges && !io::is_listed("dot newick", form.name), left_out);
+  const bool has_notes = holds_texts(options) && !io::is_listed("dot newick", form.name);
+  if (form.name != "skos") count_left_out(h, has_notes, left_out);
+  if (options.layout == "concepts")
+    left_out["skos:topConceptOf of concepts with parents"] = count_inner_top_concepts(h);
   for (const auto& [kind, count] : statements_of(h).left_out) left_out[kind] += count;
 
   std::vector<std::pair<std::string, std::int64_t>> kinds(left_out.begin(), left_out.end());
   std::erase_if(kinds, [](const auto& kind) { return kind.second == 0; });
-  if (kinds.empty()) return;
   std::ranges::stable_sort(kinds, std::greater(), [](const auto& kind) { return kind.second; });
   std::vector<std::string> items;
   std::int64_t others = 0;
@@ -138,11 +144,13 @@ void warn_of_losses(const Hierarchy& h, const OutputFormat& form, const WriteOpt
     }
   }
   if (others > 0) items.push_back(text("other statements (", others, ')'));
+  const std::vector<std::string>& unused = HierarchyBuilder::report_of(h).unused_columns;
+  if (form.name == "skos" && !unused.empty()) items.push_back(read::describe_unused(unused));
+  if (items.empty()) return;
   const bool has_better = statements_of(h).traits.is_verbatim && form.name != "skos";
-  const bool holds_less = !has_edges || io::is_listed("dot newick", form.name);
   warn(text("write: the file leaves out ", join(items, ", "),
             has_better   ? ". SKOS keeps all statements"
-            : holds_less ? ". A table of edges keeps weights and texts"
+            : !has_notes ? ". A table of edges keeps weights and texts"
                          : ""));
 }
 
@@ -152,8 +160,8 @@ std::string whole_content(const Hierarchy& h, const OutputFormat& form, const Wr
     return form.text != nullptr ? form.text(h) : skos_text(h, options, left_out);
   const ResultTable table = h.table(options.layout);
   std::string csv = io::csv_text(table, style);
-  if (options.layout == "edges" && !options.guard_formulas) {
-    if (const auto fault = find_table_fault(h, csv, true))
+  if (holds_texts(options) && !options.guard_formulas) {
+    if (const auto fault = find_table_fault(h, csv, options.layout == "edges"))
       fail(Errc::invalid_value, kWrite, *fault);
   }
   return form.delimiter != 0 ? std::move(csv) : columnar_bytes(table, csv, form.name);
@@ -189,7 +197,7 @@ std::function<void(const io::PutText&)> prepare_content(const Hierarchy& h, cons
                            put_cell};
   std::function<void(const io::PutText&)> out;
   StatementCounts left_out;
-  if (form.delimiter != 0 && options.layout != "edges") {
+  if (form.delimiter != 0 && !holds_texts(options)) {
     out = std::bind_front(io::write_csv, h.table(options.layout), style);
   } else {
     out = [whole = whole_content(h, form, options, style, left_out)](const io::PutText& put) {

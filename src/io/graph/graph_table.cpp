@@ -7,7 +7,8 @@
 
 namespace spiraltorch::io {
 
-GraphTable::GraphTable(const Opening& opening) : title_(opening.title) {
+GraphTable::GraphTable(const Opening& opening)
+    : title_(opening.title), is_text_key_(opening.options.is_text_key) {
   op_ = opening.op;
   path_ = opening.path;
   code_ = opening.options.code;
@@ -60,6 +61,19 @@ void GraphTable::add_child(std::string_view node, std::string_view parent, std::
   StoredRecord& reported = add(Record::edge, node);
   put(reported, kParent, parent);
   put(reported, kLabel, label);
+}
+
+bool GraphTable::is_text_key(std::string_view key) {
+  if (is_text_key_ == nullptr || key.empty()) return false;
+  const auto found = known_keys_.find(key);
+  return found != known_keys_.end() ? found->second
+                                    : known_keys_.emplace(key, is_text_key_(key)).first->second;
+}
+
+void GraphTable::add_cell(std::string_view node, std::string_view key, std::string_view text) {
+  StoredRecord& reported = add(Record::cell, node);
+  put(reported, kRelation, key);
+  put(reported, kLabel, text);
 }
 
 void GraphTable::add_statement(Record kind, std::string_view subject, std::string_view property,

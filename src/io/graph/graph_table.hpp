@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -29,7 +30,10 @@ class GraphTable : public Table {
     related,     ///< gives it a related synonym, which does not name it
     definition,  ///< gives it a definition
     removed,     ///< removes a node whatever other records say: an obsolete term
+    cell,        ///< gives it the text `kLabel` under the key `kRelation`
     replaces,    ///< gives it the id of an obsolete term that it replaces
+    prefix,      ///< declares that ids with the prefix `kNode` stand for IRIs after `kLabel`
+    unread,      ///< counts a statement of the kind `kRelation` that is not read
     // Statements about any resource, whose property is `kRelation` and whose value is `kLabel`.
     // Their texts are unchecked.
     text,   ///< `kWeight` is its language tag
@@ -98,6 +102,9 @@ class GraphTable : public Table {
   }
   void add_statement(Record kind, std::string_view subject, std::string_view property,
                      std::string_view value, std::string_view tag = {});
+  /// Whether `TableOptions::is_text_key` selects a key, whose texts then go to `add_cell`.
+  [[nodiscard]] bool is_text_key(std::string_view key);
+  void add_cell(std::string_view node, std::string_view key, std::string_view text);
   void remove_node(std::string_view node) { (void)add(Record::removed, node); }
 
   /// Counts skipped content for the report, such as "obsolete terms".
@@ -115,9 +122,11 @@ class GraphTable : public Table {
   void put(StoredRecord& record, Column column, std::string_view text);
 
   std::string title_;
-  std::vector<StoredRecord> records_;  // a reused buffer
-  std::size_t count_ = 0;              // number of valid entries in `records_`
-  std::size_t at_ = 0;                 // one past the current record
+  bool (*is_text_key_)(std::string_view);
+  std::map<std::string, bool, std::less<>> known_keys_;  // its results
+  std::vector<StoredRecord> records_;                    // a reused buffer
+  std::size_t count_ = 0;                                // number of valid entries in `records_`
+  std::size_t at_ = 0;                                   // one past the current record
   std::int64_t line_ = 0;
   bool finished_ = false;
 };

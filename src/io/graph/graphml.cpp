@@ -53,6 +53,8 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
     if (element == "key") {
       const std::string attribute = json_key(attributes.value("attr.name"));
       keys_[std::string(attributes.value("id"))] = attribute;
+      if (is_text_key(attributes.value("attr.name")))
+        text_keys_.emplace(attributes.value("id"), attributes.value("attr.name"));
       declared_ = attributes.value("for") == "node" ? std::string() : attribute;
     } else if (element == "graph") {
       directed_.push_back(attributes.value("edgedefault") != "undirected");
@@ -65,6 +67,7 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
     } else if (element == "data") {
       const auto key = keys_.find(std::string(attributes.value("key")));
       attribute_ = key == keys_.end() ? std::string() : key->second;
+      key_id_ = attributes.value("key");
     } else if (element == "default" || element == "NodeLabel" || element == "EdgeLabel") {
       attribute_ = element == "EdgeLabel" ? "relation" : "label";  // yEd's drawings
     } else if (edges_.empty() && (element == "Label" || element == "Label.Text")) {  // yFiles
@@ -122,10 +125,12 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
   // Stores the text of an attribute in the open edge or node.
   void take_attribute() {
     const std::string attribute = std::exchange(attribute_, {});
+    const auto text_key = text_keys_.find(std::exchange(key_id_, {}));
     if (text_.find_first_not_of(" \t\r\n") == std::string::npos) return;
     if (!edges_.empty()) {
       edges_.back().take(attribute, text_);
     } else if (!nodes_.empty()) {
+      if (text_key != text_keys_.end()) add_cell(nodes_.back().id, text_key->second, text_);
       const std::size_t rank = find_word(kGraphmlLabels, attribute);
       if (rank >= nodes_.back().rank) return;
       nodes_.back().rank = rank;
@@ -135,6 +140,8 @@ class GraphmlTable final : public DrawnTable, private XmlEvents {
 
   XmlReader reader_;
   std::unordered_map<std::string, std::string> keys_;  // names of attributes by the ids of <key>
+  std::unordered_map<std::string, std::string> text_keys_;  // the wanted ones, as they are written
+  std::string key_id_;                                      // of the open <data>
   std::string declared_;        // the attribute of the last <key>, if it is for edges
   Edge usual_;                  // the default attributes of edges
   std::vector<bool> directed_;  // for each open graph

@@ -30,6 +30,7 @@ class JsonItem {
     std::string way;
     std::string text;
     bool number = false;
+    std::string key{};  ///< as it is written, if it is the object's own
   };
 
   /// Reads the object or list that has just begun, to its end.
@@ -50,6 +51,7 @@ class JsonItem {
         if (size_ == values_.size()) values_.emplace_back();
         Value& value = values_[size_++];
         value.way.assign(way).append(json_key(json.name()));
+        value.key = way.empty() ? json.name() : "";
         value.text = json.text();
         value.number = json.kind() == Kind::number;
       }
@@ -245,6 +247,7 @@ class JsonGraphTable final : public DrawnTable {
     }
     for (std::size_t i = 0; i < item_.size(); ++i) {
       if (item_[i].way == "meta/synonyms//val") add_synonym(key, item_[i].text);
+      if (is_text_key(item_[i].key)) add_cell(key, item_[i].key, item_[i].text);
     }
   }
 

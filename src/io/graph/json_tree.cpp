@@ -144,6 +144,8 @@ class JsonTreeTable final : public NestedTable {
     }
     if (holds == Open::Holds::way) return;
     take_given_key(node);
+    if (holds == Open::Holds::node || holds == Open::Holds::maybe)
+      set_cell(node, json_.name(), json_.text());
     const std::string key = json_key(json_.name());
     const std::size_t further = holds == Open::Holds::names ? kFurther : 0;
     const auto offer_id = [&, node = node](std::size_t rank) {

@@ -119,6 +119,9 @@ void NestedTable::add_record(std::size_t i) {
     add_child(key(i), key(parent), label);
   }
   if (!keys && node.id.size > 0 && node.name.size > 0) add_synonym(key(i), text(node.id));
+  if (const auto found = further_texts_.find(i); found != further_texts_.end()) {
+    for (const auto& [name, value] : found->second) add_cell(key(i), name, value);
+  }
 }
 
 bool NestedTable::read() {

@@ -7,7 +7,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "io/graph/graph_table.hpp"
@@ -31,7 +33,14 @@ class NestedTable : public GraphTable {
   /// Adds a child that is given by name only. It may refer to a root that is defined elsewhere.
   void refer(std::int32_t parent, std::string_view text);
   /// Removes the last node, which must have no children.
-  void drop_node() { nodes_.pop_back(); }
+  void drop_node() {
+    nodes_.pop_back();
+    further_texts_.erase(nodes_.size());
+  }
+  /// Keeps a further text of a node, if its key is wanted.
+  void set_cell(std::int32_t node, std::string_view key, std::string_view text) {
+    if (is_text_key(key)) further_texts_[static_cast<std::size_t>(node)].emplace_back(key, text);
+  }
   /// Offers an id or a name for a node. The lowest rank wins, and the first among equal ranks.
   void set_id(std::int32_t node, std::string_view text, std::size_t rank) {
     set_text(nodes_[static_cast<std::size_t>(node)].id, text, rank);
@@ -75,6 +84,7 @@ class NestedTable : public GraphTable {
   void add_record(std::size_t i);
 
   std::string texts_;
+  std::unordered_map<std::size_t, std::vector<std::pair<std::string, std::string>>> further_texts_;
   std::vector<Node> nodes_;  // a parent before its children
   std::size_t next_ = 0;     // the next node to yield
   Names names_ = Names::labels;

@@ -111,6 +111,7 @@ class OboTable final : public GraphTable {
       begin(line.substr(1, line.find(']') - 1));
       return true;
     }
+    if (begun_ == 0 && line.starts_with("idspace:")) take_idspace(line.substr(line.find(':') + 1));
     if (stanza_ == Stanza::other) return true;
     const std::size_t colon = line.find(':');
     if (colon == std::string_view::npos) refuse("a line without a colon", "'tag: value'");
@@ -177,7 +178,20 @@ class OboTable final : public GraphTable {
       other_ids_.push_back(take_obo_word(value));
     } else if (tag == "synonym" || tag == "exact_synonym" || tag == "related_synonym") {
       take_synonym(value, tag == "related_synonym");
+    } else {
+      count_unread(tag);
     }
+  }
+
+  // Reads "GO http://example.org/GO_".
+  void take_idspace(std::string_view value) {
+    value = strip(value, kOboBlanks);
+    const std::string prefix = take_obo_word(value), base = take_obo_word(value);
+    if (!base.empty()) add_statement(Record::prefix, prefix, {}, base);
+  }
+
+  void count_unread(std::string_view tag) {
+    if (stanza_ == Stanza::term) add_statement(Record::unread, {}, tag, {});
   }
 
   void take_edge(std::string relation, std::string_view value, std::vector<Edge>& edges) {
@@ -211,6 +225,8 @@ class OboTable final : public GraphTable {
     const std::string scope = take_obo_word(value);
     if (scope != "BROAD" && scope != "NARROW") {
       (is_related || scope == "RELATED" ? related_ : synonyms_).push_back(std::move(text));
+    } else {
+      count_unread("broad and narrow synonyms");
     }
   }
 

@@ -1,0 +1,144 @@
+// Compares the statements of two versions of a node. Only what both sources can hold is compared.
+#include <algorithm>
+#include <map>
+#include <tuple>
+
+#include "base/small_letters.hpp"
+#include "base/strings.hpp"
+#include "base/unicode_nfc.hpp"
+#include "hierarchy/node_lookup.hpp"
+#include "hierarchy/statements.hpp"
+#include "hierarchy/write/notes.hpp"
+#include "io/graph/rdf_words.hpp"
+#include "spiraltorch/hierarchy/diff.hpp"
+
+namespace spiraltorch {
+namespace {
+
+// A text as tables keep it, which have no tabs, and no line breaks in lists.
+std::string comparable_text(std::string_view given) {
+  std::string out;
+  for (const char c : composed(strip(given))) {
+    const bool is_space = kWhiteSpace.find(c) != std::string_view::npos;
+    if (!is_space || !out.ends_with(' ')) out += is_space ? ' ' : c;
+  }
+  return out;
+}
+
+// A blank node has another id in each file, so it is compared by its own statements.
+std::string blank_node_text(const Statements& statements, std::string_view id) {
+  std::set<std::string> parts;
+  for (const Statements::Row& row :
+       std::ranges::equal_range(statements.rows_of(Statements::kNoNode), statements.terms.find(id),
+                                {}, &Statements::Row::subject)) {
+    const Fact f = statements.fact(row);
+    parts.insert(text(f.property, ' ', f.value.starts_with(io::kRdfBlank) ? "" : f.value, f.tag));
+  }
+  return join({parts.begin(), parts.end()}, "\n");
+}
+
+// False for a hierarchy of edges, and for that of a saved embedding, which has only names.
+bool has_all_texts(const Hierarchy& h) {
+  return HierarchyBuilder::was_read(h) || statements_of(h).traits.is_verbatim ||
+         !HierarchyBuilder::names_of(h)->definitions.empty();
+}
+
+std::string name_of_property(const Fact& fact) {
+  if (fact.role == TextRole::alternative && fact.tag.empty()) return "synonyms";
+  const std::string name = vocabulary::compact_iri(vocabulary::skos_property(fact));
+  return text(name.starts_with("skos:") ? name.substr(name.find(':') + 1) : name,
+              fact.language().empty() ? "" : "@", fact.language());
+}
+
+class StatementComparison {
+ public:
+  using Key = std::tuple<std::string_view, std::string, std::string>;  // property, tag and value
+
+  StatementComparison(const HierarchyDiff& diff, bool has_moved)
+      : diff_(diff),
+        is_rdf_(statements_of(diff.older).traits.is_verbatim &&
+                statements_of(diff.newer).traits.is_verbatim),
+        has_roles_(!statements_of(diff.older).rows.empty() &&
+                   !statements_of(diff.newer).rows.empty()),
+        has_texts_(has_all_texts(diff.older) && has_all_texts(diff.newer)),
+        compares_tops_(is_rdf_ && !has_moved) {}
+
+  /// The statements of a node of `older` or `newer`, by what identifies them in both.
+  [[nodiscard]] std::multimap<Key, Fact> keyed(const Hierarchy& h, std::int32_t node) const {
+    std::multimap<Key, Fact> out;
+    for (Fact fact : facts_of(h, node)) {
+      if (vocabulary::is_structural(fact) || (!has_texts_ && fact.role > TextRole::identifier))
+        continue;
+      if (fact.property == vocabulary::kTopOf) {  // which implies skos:inScheme
+        if (compares_tops_) out.emplace(key_of(h, fact), fact);
+        fact.property = vocabulary::kInScheme;
+      }
+      if (is_rdf_ || write::column_property(fact) != nullptr) out.emplace(key_of(h, fact), fact);
+    }
+    return out;
+  }
+
+  /// Whether a statement that only one version has is an edit. A table's empty cell may stand for
+  /// its only scheme.
+  [[nodiscard]] bool counts(const Fact& fact, const Hierarchy& other, std::int32_t node) const {
+    return is_rdf_ || fact.property != vocabulary::kInScheme ||
+           !statements_of(other).schemes_of(node).empty() || statements_of(other).rows.empty();
+  }
+
+ private:
+  // A source without statements has no tags, and does not tell its kinds of names apart.
+  [[nodiscard]] Key key_of(const Hierarchy& h, const Fact& fact) const {
+    const bool is_any_name = !has_roles_ && fact.role <= TextRole::identifier;
+    Key out{is_any_name ? "" : vocabulary::skos_property(fact),
+            has_roles_ ? small_letters(fact.tag) : "", comparable_text(fact.value)};
+    if (fact.kind != ValueKind::resource || is_any_name) return out;
+
+    // A link to a node follows that node into the new version.
+    std::int32_t target = HierarchyBuilder::names_of(h)->find_any(fact.value);
+    if (target >= 0 && &h == &diff_.older) target = diff_.new_indices[at(target)];
+    if (target >= 0) std::get<2>(out) = diff_.newer.nodes()[at(target)];
+    if (target < 0 && fact.value.starts_with(io::kRdfBlank))
+      std::get<2>(out) = blank_node_text(statements_of(h), fact.value);
+    return out;
+  }
+
+  const HierarchyDiff& diff_;
+  bool is_rdf_, has_roles_, has_texts_, compares_tops_;
+};
+
+}  // namespace
+
+std::vector<std::string> edited_properties(const HierarchyDiff& diff, std::int32_t old,
+                                           std::int32_t node, bool has_moved) {
+  if (!write::has_more_than_labels(diff.older) && !write::has_more_than_labels(diff.newer))
+    return {};
+  const StatementComparison comparison(diff, has_moved);
+  const auto were = comparison.keyed(diff.older, old), are = comparison.keyed(diff.newer, node);
+  const auto before = HierarchyBuilder::names_of(diff.older);
+  const auto after = HierarchyBuilder::names_of(diff.newer);
+  const bool is_renamed = before->label(old) != after->label(node);
+
+  // The node's own ids and labels are no edits, and neither is the id of a node that it replaces.
+  const auto is_told_otherwise = [&](const Fact& fact, bool is_new) {
+    if (fact.role > TextRole::identifier) return false;
+    const std::string_view name = strip(fact.value);
+    const std::string& label = is_new ? after->label(node) : before->label(old);
+    if (name == label && fact.role == TextRole::preferred) return is_renamed || fact.tag.empty();
+    return name == (*before)[old] || name == (*after)[node] ||
+           (is_new && before->find(name) >= 0 && after->find(name) < 0);
+  };
+  std::set<std::string> out;
+  for (const auto& [key, fact] : were) {
+    if (!are.contains(key) && !is_told_otherwise(fact, false) &&
+        comparison.counts(fact, diff.newer, node))
+      out.insert(name_of_property(fact));
+  }
+  for (const auto& [key, fact] : are) {
+    if (!were.contains(key) && !is_told_otherwise(fact, true) &&
+        comparison.counts(fact, diff.older, old))
+      out.insert(name_of_property(fact));
+  }
+  return {out.begin(), out.end()};
+}
+
+}  // namespace spiraltorch
