@@ -216,7 +216,9 @@ def label_lists(op: str, labels: Any, trained: list[str]) -> Any:
         return (["1" if value else "0" for value in row] for row in rows)
     if is_numeric:
         _refuse_numbers(op)
-    if _is_matrix(rows, lambda value: isinstance(value, int)) and any(map(_repeats_indicators, rows)):
+    if _is_matrix(rows, lambda value: isinstance(value, int)) and any(
+        map(_repeats_indicators, rows)
+    ):
         warnings.warn(
             f"{op}: the lists resemble an indicator matrix, but are read as labels, since they "
             "have other values than 0 and 1",

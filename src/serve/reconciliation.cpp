@@ -67,6 +67,8 @@ Json candidates(const Call& c, const std::string& query, std::int64_t limit) {
   if (query.empty()) return out;
   const NodeIds exact = c.model.taxonomy->nodes_named(query);
   for (const std::int32_t node : exact) add(node, 1, exact.size() == 1);
+  for (const NodeMatch& synonym : c.model.taxonomy->hierarchy.resolve(query))
+    add(synonym.node, 1, false);
   if (c.model.classifier) {
     for (const PathAnswer& one : c.model.classifier->top(c.model.cells(query), limit)) {
       add(c.model.node_of(one), one.confidence,

@@ -305,7 +305,9 @@ def test_rdflib_reads_skos_of_any_names(seed, tmp_path):
     assert set(Hierarchy.read(tmp_path / "h.ttl").nodes) == set(map(str, label))
 
 
-UNTITLED_SCHEME = "Concept scheme has no label(s). Use --label option to set the concept scheme label."
+UNTITLED_SCHEME = (
+    "Concept scheme has no label(s). Use --label option to set the concept scheme label."
+)
 UNKNOWN_PROPERTY = (
     "Don't know what to do with literal "
     "http://www.geneontology.org/formats/oboInOwl#hasRelatedSynonym"

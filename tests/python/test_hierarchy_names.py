@@ -288,7 +288,10 @@ def test_all_entry_points_agree_on_hostile_names(seed, tmp_path):
             possible = ends_of_paths(text, names, parents)
             assert {n for n in names if text in names[n]} <= set(matches) <= possible, text
             assert bool(matches) == bool(possible), text
-            meant = text if text in labels else matches[0] if len(matches) == 1 else None
+            # A label wins over synonyms.
+            is_label = text not in labels and any(text in (labels[n], *short[n]) for n in labels)
+            best = [n for n, kind in h.resolve(text) if kind != "synonym" or not is_label]
+            meant = text if text in labels else best[0] if len(best) == 1 else None
             assert (text in h) == (text in embedding) == (meant is not None), text
             assert outcome(lambda t=text: h.nodes[h.index(t)]) == meant
             assert outcome(lambda t=text: embedding.names[embedding.index(t)]) == meant
@@ -298,7 +301,7 @@ def test_all_entry_points_agree_on_hostile_names(seed, tmp_path):
             assert len({one["name"] for one in found}) == len(found)
             if not matches:
                 continue
-            assert [one["id"] for one in found if one["match"]] == matches[: len(matches) == 1]
+            assert [one["id"] for one in found if one["match"]] == best[: len(best) == 1]
             pair = {h.nodes[0]: text}
             assert (
                 outcome(lambda p=pair: index.match(index, confirmed=p)[h.nodes[0]][0][0]) == meant
