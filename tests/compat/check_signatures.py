@@ -18,7 +18,7 @@ import tempfile
 from cpp_names import names_in
 
 SNAPSHOT = pathlib.Path(__file__).resolve().with_name("signatures.txt")
-PRINTER = 'template <class T> void show(const char* name) { std::printf("%s %s\\n", name, __PRETTY_FUNCTION__); }'
+PRINTER = "template <class T> void show(const char* name) { std::printf(\"%s %s\\n\", name, __PRETTY_FUNCTION__); }"
 
 
 def compile_lines(include: pathlib.Path, lines: list[str], *flags: str) -> dict[int, str]:
@@ -27,15 +27,7 @@ def compile_lines(include: pathlib.Path, lines: list[str], *flags: str) -> dict[
     source = "#include <cstdio>\n#include <type_traits>\n"
     source += "".join(f"#include <{path.relative_to(include).as_posix()}>\n" for path in headers)
     source += '#line 1 "signatures"\n' + "\n".join(lines) + "\n"
-    command = [
-        os.environ.get("CXX", "g++"),
-        "-std=c++20",
-        "-w",
-        f"-I{include}",
-        *flags,
-        "-xc++",
-        "-",
-    ]
+    command = [os.environ.get("CXX", "g++"), "-std=c++20", "-w", f"-I{include}", *flags, "-xc++", "-"]
     done = subprocess.run(command, input=source, capture_output=True, text=True, check=False)
     errors = re.findall(r"^signatures:(\d+):\d+: error: (.*)", done.stderr, flags=re.M)
     if done.returncode and not errors:
@@ -49,44 +41,27 @@ def signatures_in(include: pathlib.Path) -> dict[str, str]:
         f"{scope}::{name}"
         for scope, kinds in names_in(include).items()
         for name in kinds.get("functions", [])
-        if scope
-        and "detail" not in scope
-        and name.isidentifier()
-        and not scope.endswith(f"::{name}")
+        if scope and "detail" not in scope and name.isidentifier() and not scope.endswith(f"::{name}")
     ]
-    failed = compile_lines(
-        include, [f"using T{i} = decltype(&{n});" for i, n in enumerate(names)], "-fsyntax-only"
-    )
+    failed = compile_lines(include, [f"using T{i} = decltype(&{n});" for i, n in enumerate(names)], "-fsyntax-only")
     calls = [f'show<decltype(&{n})>("{n}");' for i, n in enumerate(names) if i not in failed]
 
     with tempfile.TemporaryDirectory() as folder:
-        errors = compile_lines(
-            include, [PRINTER, "int main() {", *calls, "}"], "-o", f"{folder}/show"
-        )
+        errors = compile_lines(include, [PRINTER, "int main() {", *calls, "}"], "-o", f"{folder}/show")
         assert not errors, errors
         printed = subprocess.check_output([f"{folder}/show"], text=True)
 
     # GCC's spelling, without the names that are its own.
-    printed = printed.replace("std::__cxx11::", "std::").replace(
-        "std::basic_string<char>", "std::string"
-    )
-    printed = printed.replace("long unsigned int", "std::uint64_t").replace(
-        "long int", "std::int64_t"
-    )
-    printed = printed.replace("std::basic_string_view<char>", "std::string_view").replace(
-        "spiraltorch::", "st::"
-    )
+    printed = printed.replace("std::__cxx11::", "std::").replace("std::basic_string<char>", "std::string")
+    printed = printed.replace("long unsigned int", "std::uint64_t").replace("long int", "std::int64_t")
+    printed = printed.replace("std::basic_string_view<char>", "std::string_view").replace("spiraltorch::", "st::")
     printed = printed.replace("18446744073709551615", "std::dynamic_extent").replace(" >", ">")
     return dict(re.findall(r"^(\S+) .*?\[with T = (.*)\]$", printed, flags=re.M))
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
-    parser.add_argument(
-        "--include", type=pathlib.Path, required=True, help="folder of the C++ headers"
-    )
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--include", type=pathlib.Path, required=True, help="folder of the C++ headers")
     parser.add_argument("--write", action="store_true")
     args = parser.parse_args()
     released = dict(line.split(" ", 1) for line in SNAPSHOT.read_text("utf-8").splitlines())
