@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import pickle
 import random
 import re
@@ -138,6 +139,10 @@ def test_write_table_reads_back_with_all_texts(tmp_path: Path, suffix: str) -> N
             for s, p, o in with_inverses(source)
             if isinstance(s, URIRef) and p not in lost
         }
+        # SKOS allows a text one role (S13).
+        roles = [SKOS.prefLabel, SKOS.altLabel, SKOS.hiddenLabel]
+        for first, second in itertools.combinations(roles, 2):
+            expected -= {(s, second, o) for s, o in source.subject_objects(first)}
         written = set(skos_of(back, tmp_path))
         assert written <= expected, seed
         assert expected - written <= {(V.scheme, RDF.type, SKOS.ConceptScheme)}, seed

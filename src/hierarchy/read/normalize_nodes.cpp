@@ -23,9 +23,10 @@ std::string_view behind_sign(std::string_view name) {
 
 // The separator of a list of names, or 0: "Acme, Inc.; Bolt" has two.
 char list_sign(std::string_view name) {
-  const std::size_t bar = name.find_first_of("|;");
-  if (bar != std::string_view::npos) return name[bar];
-  return name.find(',') == std::string_view::npos ? '\0' : ',';
+  for (const char sign : {'|', ';', ','}) {
+    if (name.find(sign) != std::string_view::npos) return sign;
+  }
+  return '\0';
 }
 
 class NodeNormalizer {

@@ -38,7 +38,8 @@ void complete_schemes(const TableLayout& layout, HierarchyBuilder& builder) {
     check_interrupt();
     std::set<std::string_view> own = known.schemes_of(node);
     if (own.empty() && is_implied && all.size() == 1) own = all;
-    if (own.empty() && lists_members) outside.push_back(names[node]);
+    if (own.empty() && lists_members && !known.rows_of(node).empty())
+      outside.push_back(names[node]);
     if (!is_implied) continue;
     for (const std::string_view scheme : own) {
       out->add(node, {TextRole::other, vocabulary::kInScheme, scheme, {}, ValueKind::resource});

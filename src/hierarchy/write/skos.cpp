@@ -46,7 +46,8 @@ bool is_well_formed(const std::string& tag) {
 }
 
 // SKOS allows one preferred label for each language (S14), and one role for each label (S13).
-void enforce_label_conditions(std::vector<Fact>& facts, std::string_view language) {
+// Returns the number of labels that it has removed.
+std::int64_t enforce_label_conditions(std::vector<Fact>& facts, std::string_view language) {
   std::vector<Fact*> labels;
   for (Fact& fact : facts) {
     if (fact.role <= TextRole::hidden) labels.push_back(&fact);
@@ -54,13 +55,18 @@ void enforce_label_conditions(std::vector<Fact>& facts, std::string_view languag
   std::ranges::stable_sort(labels, {}, [](Fact* f) { return std::pair(f->role, f->tag.empty()); });
   std::set<std::string> languages;
   std::set<std::pair<std::string, std::string_view>> texts;
+  std::int64_t removed = 0;
   for (Fact* fact : labels) {
     const std::string tag = small_letters(fact->tag.empty() ? language : fact->tag);
-    if (fact->role == TextRole::preferred && !languages.insert(tag).second)
-      *fact = {TextRole::alternative, {}, fact->value, fact->tag};
-    if (!texts.emplace(tag, fact->value).second) fact->value = {};
+    if (!texts.emplace(tag, fact->value).second) {
+      removed += fact->role == TextRole::preferred ? 0 : 1;
+      fact->value = {};
+    } else if (fact->role == TextRole::preferred && !languages.insert(tag).second) {
+      fact->role = TextRole::alternative;
+    }
   }
   std::erase_if(facts, [](const Fact& f) { return f.role <= TextRole::hidden && f.value.empty(); });
+  return removed;
 }
 
 class SkosWriter {
@@ -212,7 +218,8 @@ class SkosWriter {
 
   void put_concept(std::int32_t node) {
     std::vector<Fact> facts = facts_of(h_, node);
-    if (!is_verbatim_) enforce_label_conditions(facts, language_);
+    if (const auto count = is_verbatim_ ? 0 : enforce_label_conditions(facts, language_); count > 0)
+      left_out_["labels that repeat another of their concept"] += count;
     begin(iri_of(node));
     if (std::ranges::count(facts, vocabulary::kType, &Fact::property) == 0)
       put(vocabulary::kType, name_of(vocabulary::kConcept));
